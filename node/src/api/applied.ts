@@ -1,17 +1,8 @@
 // From what raft applied to what a client is told.
-import {
-  EtcdError,
-  LateAnswer,
-  assert,
-  type Answer,
-  type CallContext,
-  type Clock,
-} from '../base/index.ts';
-import type { Identity } from '../auth/index.ts';
+import { EtcdError, assert, type Answer, type CallContext, type Clock } from '../base/index.ts';
 import type { Applied, Outcome } from '../apply/index.ts';
 import type { ResponseHeader } from '../wire/gen/rpc.ts';
 import type { InternalRaftRequest } from '../wire/gen/raft-internal.ts';
-import type { EncodedMessage } from '../wire/index.ts';
 import { headerOf, type MemberApi } from './member-api.ts';
 
 interface Headed {
@@ -32,61 +23,67 @@ export async function proposed<Res extends Headed>(
   return responseOf(member, await proposeFor(member, request, call));
 }
 
-/** Encodes an answer that takes long; undefined for others. */
-type EncodeLong<Res> = (clock: Clock, response: Res) => Promise<EncodedMessage> | undefined;
-
 /**
- * The same for a handler that has nothing to do behind it, as those of nearly all writes: without promises, and with nothing
- * that keeps the request until it is answered.
+ * The same for a handler that does not read its request afterwards: a large one's memory is free as soon as it is proposed.
+ * @param finish makes the answer of the response
  */
-export function proposedLast<Res extends Headed>(
+export function proposedLast<Res extends Headed, Sent = Res>(
   member: MemberApi,
   request: Partial<InternalRaftRequest>,
   call: CallContext,
-): Answer<Res>;
-export function proposedLast<Res extends Headed>(
-  member: MemberApi,
-  request: Partial<InternalRaftRequest>,
-  call: CallContext,
-  encodeLong: EncodeLong<Res>,
-): Answer<Res | EncodedMessage>;
-export function proposedLast<Res extends Headed>(
-  member: MemberApi,
-  request: Partial<InternalRaftRequest>,
-  call: CallContext,
-  encodeLong?: EncodeLong<Res>,
-): Answer<Res | EncodedMessage> {
-  if (member.access.isOn) {
-    const answer = proposed<Res>(member, request, call);
-    return encodeLong === undefined ? answer : encodedIfLong(member, answer, encodeLong);
-  }
-  const answer = new ProposalAnswer<Res>(member, call, encodeLong);
-  member.submit(request, answer);
-  return answer;
+  finish: (clock: Clock, response: Res) => Answer<Res | Sent> = asItIs,
+): Promise<Res | Sent> {
+  const outcome = submit(member, request, new LastOutcome(call));
+  return outcome.then((applied) => finish(member.world.clock, responseOf(member, applied)));
 }
 
-async function encodedIfLong<Res>(
-  { world }: MemberApi,
-  answer: Promise<Res>,
-  encodeLong: EncodeLong<Res>,
-): Promise<Res | EncodedMessage> {
-  const response = await answer;
-  return (await encodeLong(world.clock, response)) ?? response;
+const asItIs = <Res>(_: Clock, response: Res): Res => response;
+
+/** What applying came to. */
+export function proposeFor(
+  member: MemberApi,
+  request: Partial<InternalRaftRequest>,
+  call: CallContext | undefined,
+): Promise<Applied> {
+  return call === undefined
+    ? member.propose(request)
+    : submit(member, request, new CallOutcome(call));
 }
 
-class ProposalAnswer<Res extends Headed>
-  extends LateAnswer<Res | EncodedMessage>
-  implements Outcome
-{
-  private readonly member: MemberApi;
-  private readonly call: CallContext;
-  private readonly encodeLong: EncodeLong<Res> | undefined;
+function submit(
+  member: MemberApi,
+  request: Partial<InternalRaftRequest>,
+  outcome: CallOutcome,
+): Promise<Applied> {
+  if (member.access.isOn) return submitAsUser(member, request, outcome);
+  member.submit(request, outcome);
+  return outcome.promise;
+}
 
-  constructor(member: MemberApi, call: CallContext, encodeLong: EncodeLong<Res> | undefined) {
-    super();
-    this.member = member;
+async function submitAsUser(
+  member: MemberApi,
+  request: Partial<InternalRaftRequest>,
+  outcome: CallOutcome,
+): Promise<Applied> {
+  const caller = await member.access.identify(outcome.call);
+  const isOfLease = request.leaseGrant !== undefined || request.leaseRevoke !== undefined;
+  if (caller === undefined && isOfLease) throw new EtcdError('UserEmpty');
+  member.submit(request, outcome, caller);
+  return outcome.promise;
+}
+
+/** A write may wait for long, and its client go meanwhile. */
+class CallOutcome implements Outcome {
+  applied!: (applied: Applied) => void;
+  failed!: (error: Error) => void;
+  readonly promise = new Promise<Applied>((resolve, reject) => {
+    this.applied = resolve;
+    this.failed = reject;
+  });
+  readonly call: CallContext;
+
+  constructor(call: CallContext) {
     this.call = call;
-    this.encodeLong = encodeLong;
   }
 
   get isWanted(): boolean {
@@ -96,79 +93,19 @@ class ProposalAnswer<Res extends Headed>
   proposed(data: Uint8Array): void {
     this.call.asked = data;
   }
+}
 
-  applied(applied: Applied): void {
-    if (applied.error !== undefined) {
-      this.reject(applied.error);
-      return;
-    }
-    const response = responseOf<Res>(this.member, applied);
-    const encoded = this.encodeLong?.(this.member.world.clock, response);
-    if (encoded === undefined) this.resolve(response);
-    else void encoded.then((message) => this.resolve(message));
+class LastOutcome extends CallOutcome {
+  override proposed(data: Uint8Array): void {
+    super.proposed(data);
+    this.call.freeRequest?.();
   }
-
-  failed(error: Error): void {
-    this.reject(error);
-  }
-}
-
-/** What applying came to. */
-export function proposeFor(
-  member: MemberApi,
-  request: Partial<InternalRaftRequest>,
-  call: CallContext | undefined,
-): Promise<Applied> {
-  if (call === undefined) return member.propose(request);
-  return member.access.isOn ? proposeAs(member, request, call) : submitted(member, request, call);
-}
-
-/** A write may wait for long, and its client go meanwhile. */
-function submitted(
-  member: MemberApi,
-  request: Partial<InternalRaftRequest>,
-  call: CallContext,
-  caller?: Identity,
-): Promise<Applied> {
-  return new Promise((applied, failed) => {
-    const outcome: Outcome = {
-      applied,
-      failed,
-      get isWanted() {
-        return !call.canceled;
-      },
-    };
-    member.submit(request, outcome, caller);
-  });
-}
-
-async function proposeAs(
-  member: MemberApi,
-  request: Partial<InternalRaftRequest>,
-  call: CallContext,
-): Promise<Applied> {
-  const caller = await member.access.identify(call);
-  const isOfLease = request.leaseGrant !== undefined || request.leaseRevoke !== undefined;
-  if (caller === undefined && isOfLease) throw new EtcdError('UserEmpty');
-  return submitted(member, request, call, caller);
 }
 
 /**
- * As `proposedLast` for a request that adds data. One that would pass the quota is refused here and leaves nothing behind
- * (etcd: server/etcdserver/api/v3rpc/quota.go).
+ * For a request that would pass the quota, ahead of all other checks (etcd: server/etcdserver/api/v3rpc/quota.go).
+ * @throws EtcdError NoSpace
  */
-export function proposedWithinQuota<Res extends Headed>(
-  member: MemberApi,
-  costBytes: number,
-  request: Partial<InternalRaftRequest>,
-  call: CallContext,
-): Answer<Res> {
-  return member.quota.allows(costBytes)
-    ? proposedLast(member, request, call)
-    : refuseForSpace(member);
-}
-
-/** A request is refused for this before it is for anything that it says, as by etcd. @throws EtcdError NoSpace */
 export async function refuseForSpace(member: MemberApi): Promise<never> {
   await member.raiseNoSpace();
   throw new EtcdError('NoSpace');

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { LateAnswer, promisedAnswer, type Answer } from '../base/index.ts';
+import type { Answer } from '../base/index.ts';
 import { KVService, WatchService } from '../wire/gen/rpc.ts';
 import { aroundMethod, type Around, type CallFollower } from './around.ts';
 import { bidi, unary } from './registration.ts';
@@ -18,8 +18,7 @@ async function heard(handler: Handler, admit: (one: CallFollower) => ReturnType<
     notes.push(['begins', request]);
     return admit(follower);
   });
-  const run = async () =>
-    method.kind === 'unary' && promisedAnswer(method.handler('request', new FakeCall()));
+  const run = async () => method.kind === 'unary' && method.handler('request', new FakeCall());
   const told = await run().catch(String);
   return [...notes, told];
 }
@@ -27,11 +26,6 @@ async function heard(handler: Handler, admit: (one: CallFollower) => ReturnType<
 const atOnce = (follower: CallFollower) => follower;
 const later = (follower: CallFollower) => Promise.resolve(follower);
 
-function late(end: (answer: LateAnswer) => void): LateAnswer {
-  const answer = new LateAnswer();
-  queueMicrotask(() => end(answer));
-  return answer;
-}
 function fail(): never {
   throw new Error('no');
 }
@@ -39,7 +33,6 @@ function fail(): never {
 test.each<[string, Handler]>([
   ['at once', () => 'yes'],
   ['by a promise', async () => 'yes'],
-  ['late', () => late((answer) => answer.resolve('yes'))],
 ])('a call that is answered %s is followed to its end', async (_, handler) => {
   const expected = [['begins', 'request'], ['answered', 'yes'], 'yes'];
   expect(await heard(handler, atOnce)).toEqual(expected);
@@ -49,7 +42,6 @@ test.each<[string, Handler]>([
 test.each<[string, Handler]>([
   ['at once', fail],
   ['by a promise', async () => fail()],
-  ['late', () => late((answer) => answer.reject(new Error('no')))],
 ])('a call that fails %s is followed to its end', async (_, handler) => {
   const expected = [['begins', 'request'], ['failed', 'Error: no'], 'Error: no'];
   expect(await heard(handler, atOnce)).toEqual(expected);
@@ -97,11 +89,6 @@ describe('a follower that has the call wait', () => {
   const handlers: [string, Handler, Handler][] = [
     ['at once', () => 'yes', fail],
     ['by a promise', async () => 'yes', async () => fail()],
-    [
-      'late',
-      () => late((answer) => answer.resolve('yes')),
-      () => late((answer) => answer.reject(new Error('no'))),
-    ],
   ];
 
   /** What the client of `handler` is told when the follower is done, and whether it was told before. */
@@ -110,8 +97,7 @@ describe('a follower that has the call wait', () => {
     const follower = { answered: () => done.promise, failed: () => done.promise };
     const method = aroundMethod({ ...unary(KVService.put, handler as never) }, () => follower);
     let told: unknown;
-    const run = async () =>
-      method.kind === 'unary' && promisedAnswer(method.handler('request', new FakeCall()));
+    const run = async () => method.kind === 'unary' && method.handler('request', new FakeCall());
     const ended = run()
       .catch(String)
       .then((one) => (told = one));

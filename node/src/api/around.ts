@@ -1,8 +1,7 @@
-// What stands around the handlers of all methods, such as the audit log: asked before each call, told of its end.
+// What stands around the handlers of all methods, such as limits, the audit log and traces: asked before each call, told of its end.
 import {
-  LateAnswer,
+  MessageBlock,
   type Answer,
-  type AnswerSink,
   type BidiStreamHandler,
   type CallContext,
   type RequestStream,
@@ -18,6 +17,8 @@ import type { Registration } from './registration.ts';
  * promise, the call goes on when that resolves; it fails with what that rejects with.
  */
 export interface CallFollower {
+  /** Calls a unary handler, where that has to run in a context of the follower's. */
+  within?(handler: Handler, request: unknown): Answer<unknown>;
   /** One request of a stream of them, before the handler has it. @throws what the call is to end with */
   requested?(request: unknown): Wait;
   /** One message of a stream of responses, but for those that are encoded already, as events of watchers. */
@@ -59,67 +60,27 @@ function aroundUnary(handler: Handler, around: Around): Handler {
   ): Answer<unknown> => {
     if (follower === undefined) return handler(request, call);
     try {
-      return followedAnswer(handler(request, call), follower);
+      const answer =
+        follower.within === undefined ? handler(request, call) : follower.within(handler, request);
+      if (!(answer instanceof Promise)) return followedResponse(answer, follower);
+      return answer.then(
+        (response) => followedResponse(response, follower),
+        (error: unknown) => followedError(error, follower),
+      );
     } catch (error) {
-      return failedAnswer(error, follower);
+      return followedError(error, follower);
     }
   };
   return (request, call) => {
     const follower = around(call, request);
     if (!(follower instanceof Promise)) return run(request, call, follower);
-    return follower.then((one) => promisedOf(run(request, call, one)));
+    return follower.then((one) => run(request, call, one));
   };
 }
 
-/** `answer` in the form in which it comes, for the server sees in it how long the request is needed. */
-export function followedAnswer(
-  answer: Answer<unknown>,
-  follower: Pick<CallFollower, 'answered' | 'failed'>,
-): Answer<unknown> {
-  if (answer instanceof LateAnswer) {
-    const followed = new FollowedAnswer(follower);
-    answer.attach(followed);
-    return followed;
-  }
-  if (answer instanceof Promise) {
-    return answer.then(
-      (response: unknown) => {
-        const wait = follower.answered(response);
-        return wait instanceof Promise ? responseAfter(wait, response) : response;
-      },
-      (error: unknown) => failedAnswer(error, follower),
-    );
-  }
-  const wait = follower.answered(answer);
-  return wait instanceof Promise ? responseAfter(wait, answer) : answer;
-}
-
-class FollowedAnswer extends LateAnswer implements AnswerSink {
-  private readonly follower: Pick<CallFollower, 'answered' | 'failed'>;
-
-  constructor(follower: Pick<CallFollower, 'answered' | 'failed'>) {
-    super();
-    this.follower = follower;
-  }
-
-  answer(response: unknown): void {
-    const wait = this.follower.answered(response);
-    if (wait instanceof Promise) this.settleBy(responseAfter(wait, response));
-    else this.resolve(response);
-  }
-
-  failed(error: unknown): void {
-    const wait = this.follower.failed(error);
-    if (wait instanceof Promise) this.settleBy(errorAfter(wait, error));
-    else this.reject(error);
-  }
-
-  private settleBy(outcome: Promise<unknown>): void {
-    outcome.then(
-      (response) => this.resolve(response),
-      (error: unknown) => this.reject(error),
-    );
-  }
+function followedResponse(response: unknown, follower: CallFollower): Answer<unknown> {
+  const wait = follower.answered(response);
+  return wait instanceof Promise ? responseAfter(wait, response) : response;
 }
 
 async function responseAfter(wait: Promise<void>, response: unknown): Promise<unknown> {
@@ -132,22 +93,9 @@ async function responseAfter(wait: Promise<void>, response: unknown): Promise<un
   return response;
 }
 
-async function errorAfter(wait: Promise<void>, error: unknown): Promise<never> {
-  await wait;
+async function followedError(error: unknown, follower: CallFollower): Promise<never> {
+  await follower.failed(error);
   throw error;
-}
-
-/** @throws `error`, at once unless the follower has the call wait */
-function failedAnswer(error: unknown, follower: Pick<CallFollower, 'failed'>): Promise<never> {
-  const wait = follower.failed(error);
-  if (wait instanceof Promise) return errorAfter(wait, error);
-  throw error;
-}
-
-/** A promise can't carry a LateAnswer: the server would take it for the response. */
-function promisedOf(answer: Answer<unknown>): Promise<unknown> {
-  if (!(answer instanceof LateAnswer)) return Promise.resolve(answer);
-  return new Promise((resolve, reject) => answer.attach({ answer: resolve, failed: reject }));
 }
 
 function aroundServerStream(
@@ -195,10 +143,10 @@ function followedResponses(
   if (follower?.responded === undefined) return responses;
   return {
     send(message) {
-      if (!(message instanceof EncodedMessage)) follower.responded?.(message);
+      const isEncoded = message instanceof EncodedMessage || message instanceof MessageBlock;
+      if (!isEncoded) follower.responded?.(message);
       return responses.send(message);
     },
-    sendTogether: (messages) => responses.sendTogether(messages),
     drained: () => responses.drained(),
     end: (status, message) => responses.end(status, message),
   };

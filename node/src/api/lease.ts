@@ -3,7 +3,6 @@ import {
   EtcdError,
   bytesFromLatin1,
   isEtcdError,
-  type Answer,
   type CallContext,
   type LeaseId,
   type Random,
@@ -22,7 +21,7 @@ import {
   type LeaseTimeToLiveRequest,
 } from '../wire/gen/rpc.ts';
 import { LEASE_COST_BYTES, checkKeys, checkLeaseKeys } from '../apply/index.ts';
-import { proposedLast, proposedWithinQuota } from './applied.ts';
+import { proposed, refuseForSpace } from './applied.ts';
 import type { LeaseDependencies } from './deps.ts';
 import { headerOf, type MemberApi } from './member-api.ts';
 import { bidi, unary, type Registration } from './registration.ts';
@@ -34,7 +33,7 @@ export function leaseService(member: MemberApi, dependencies: LeaseDependencies)
       grantLease(member, dependencies.random, request, call),
     ),
     unary(LeaseService.leaseRevoke, (request, call) =>
-      proposedLast<LeaseRevokeResponse>(member, { leaseRevoke: request }, call),
+      proposed<LeaseRevokeResponse>(member, { leaseRevoke: request }, call),
     ),
     bidi(LeaseService.leaseKeepAlive, (requests, call, responses) => {
       const keep = (): Promise<void> => keepAlive(member, dependencies, requests, call, responses);
@@ -61,10 +60,11 @@ export function grantLease(
   random: Random,
   request: LeaseGrantRequest,
   call: CallContext,
-): Answer<LeaseGrantResponse> {
+): Promise<LeaseGrantResponse> {
   const id = request.id === 0n ? randomLeaseId(random) : request.id;
   const leaseGrant = { ...request, id };
-  return proposedWithinQuota<LeaseGrantResponse>(member, LEASE_COST_BYTES, { leaseGrant }, call);
+  if (!member.quota.allows(LEASE_COST_BYTES)) return refuseForSpace(member);
+  return proposed<LeaseGrantResponse>(member, { leaseGrant }, call);
 }
 
 /** A positive int64. */

@@ -7,7 +7,6 @@ import {
   bytesFromLatin1,
   isEtcdError,
   latin1FromBytes,
-  promisedAnswer,
   type CallContext,
   type LeaseId,
   prefixEnd,
@@ -28,7 +27,7 @@ import {
   type RangeResponse,
   type TxnResponse,
 } from '../wire/gen/rpc.ts';
-import { proposed, proposedWithinQuota } from './applied.ts';
+import { proposed, refuseForSpace } from './applied.ts';
 import type { RecipeDependencies } from './deps.ts';
 import { checkDeleteRequest, checkTxnRequest } from './kv-checks.ts';
 import { grantLease } from './lease.ts';
@@ -53,16 +52,15 @@ export class LockQueue {
     if (lease !== 0n) return lease;
     const request = { ttl: SESSION_TTL_SECONDS, id: 0n };
     const granted = grantLease(this.member, this.dependencies.random, request, call);
-    return (await promisedAnswer(granted)).id;
+    return (await granted).id;
   }
 
   async txn(request: Partial<TxnRequest>, call: CallContext): Promise<TxnResponse> {
     const txn = TxnRequest.create(request);
     checkTxnRequest(txn, this.member.maxTxnOps);
     const costBytes = txnCostBytes(txn);
-    return await promisedAnswer(
-      proposedWithinQuota<TxnResponse>(this.member, costBytes, { txn }, call),
-    );
+    if (!this.member.quota.allows(costBytes)) return refuseForSpace(this.member);
+    return proposed<TxnResponse>(this.member, { txn }, call);
   }
 
   async delete(key: string, call: CallContext): Promise<DeleteRangeResponse> {

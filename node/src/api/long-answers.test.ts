@@ -10,7 +10,7 @@ import {
   ResponseOp,
   TxnResponse,
 } from '../wire/gen/rpc.ts';
-import { decode, encode } from '../wire/index.ts';
+import { decode, encode, type EncodedMessage } from '../wire/index.ts';
 import { encodeLongDeletion, encodeLongTxn } from './long-answers.ts';
 
 const keys = (count: number): KeyValue[] =>
@@ -37,17 +37,17 @@ test('a long answer of a transaction is encoded in pieces, and means the same', 
     ],
   });
   const clock = new FakeClock();
-  const encoded = await encodeLongTxn(clock, response);
-  expect(encoded?.parts.length).toBeGreaterThan(5700 / 500);
-  const bytes = concatBytes(encoded!.parts);
-  expect(bytes).toHaveLength(encoded!.sizeBytes);
+  const encoded = (await encodeLongTxn(clock, response)) as EncodedMessage;
+  expect(encoded.parts.length).toBeGreaterThan(5700 / 500);
+  const bytes = concatBytes(encoded.parts);
+  expect(bytes).toHaveLength(encoded.sizeBytes);
   expect(decode(TxnResponse, bytes)).toEqual(decode(TxnResponse, encode(TxnResponse, response)));
-  expect(encodeLongTxn(clock, nested)).toBeUndefined();
+  expect(encodeLongTxn(clock, nested)).toBe(nested);
 
   const long = { ...deletion, prevKvs: keys(5000) };
-  const parts = (await encodeLongDeletion(clock, long))!.parts;
+  const { parts } = (await encodeLongDeletion(clock, long)) as EncodedMessage;
   expect(decode(DeleteRangeResponse, concatBytes(parts))).toEqual(
     decode(DeleteRangeResponse, encode(DeleteRangeResponse, long)),
   );
-  expect(encodeLongDeletion(clock, deletion)).toBeUndefined();
+  expect(encodeLongDeletion(clock, deletion)).toBe(deletion);
 });

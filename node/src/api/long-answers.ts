@@ -1,7 +1,7 @@
 // Answers of writes that return very many keys: they are encoded in steps, so that others are served in between. Messages that follow
 // each other are one message, in which lists go on.
 import { LARGE_KEYS } from '../apply/index.ts';
-import { SLICE_MS, inTurns, type Clock, type Steps } from '../base/index.ts';
+import { SLICE_MS, inTurns, type Answer, type Clock, type Steps } from '../base/index.ts';
 import {
   DeleteRangeResponse,
   RangeResponse,
@@ -14,12 +14,12 @@ import { operationPrefix } from './read-txn.ts';
 /** Keys that are encoded at a time. */
 const PIECE = 500;
 
-/** Undefined for an answer that is short. */
+/** A short answer stays as it is. */
 export function encodeLongTxn(
   clock: Clock,
   response: TxnResponse,
-): Promise<EncodedMessage> | undefined {
-  if (keysOfTxn(response) < LARGE_KEYS) return undefined;
+): Answer<TxnResponse | EncodedMessage> {
+  if (keysOfTxn(response) < LARGE_KEYS) return response;
   return inTurns(partsOfTxn(response), clock, SLICE_MS).then(encodedMessage);
 }
 
@@ -27,8 +27,8 @@ export function encodeLongTxn(
 export function encodeLongDeletion(
   clock: Clock,
   response: DeleteRangeResponse,
-): Promise<EncodedMessage> | undefined {
-  if (response.prevKvs.length < LARGE_KEYS) return undefined;
+): Answer<DeleteRangeResponse | EncodedMessage> {
+  if (response.prevKvs.length < LARGE_KEYS) return response;
   return inTurns(partsOfDeletion(response), clock, SLICE_MS).then(encodedMessage);
 }
 

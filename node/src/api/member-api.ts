@@ -65,7 +65,7 @@ export interface MemberApi {
    */
   propose(request: Partial<InternalRaftRequest>, caller?: Identity): Promise<Applied>;
   /**
-   * The same without a user, and without a promise: `outcome` is told in the turn in which the request is applied.
+   * The same for a client that may go meanwhile: `outcome` says whether it still waits.
    * @throws EtcdError RequestTooLarge, RequestTooManyRequests, Stopped: then `outcome` is told nothing
    */
   submit(request: Partial<InternalRaftRequest>, outcome: Outcome, caller?: Identity): void;

@@ -2,9 +2,9 @@
 import {
   EMPTY_BYTES,
   MESSAGE_PREFIX_BYTES,
+  MessageBlock,
   present,
   writeMessagePrefix,
-  type EncodedMessages,
   type WatchId,
 } from '../base/index.ts';
 import { WatchResponse, type ResponseHeader } from '../wire/gen/rpc.ts';
@@ -37,7 +37,7 @@ export class HeaderField {
  * The responses with the same events to watchers of one call, encoded side by side. Every call can use the same object: what
  * `fill` took is written before the next one is filled.
  */
-export class ResponseBlock implements EncodedMessages {
+export class ResponseBlock extends MessageBlock {
   size = 0;
   private headerField: Uint8Array = EMPTY_BYTES;
   private watchers: readonly Watcher[] = [];

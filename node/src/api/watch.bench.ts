@@ -1,5 +1,5 @@
 // What a watch response and a keep-alive cost in the services: from the hub or the lessor to the bytes for the connection.
-import type { CallContext, ResponseStream } from '../base/index.ts';
+import { MessageBlock, type CallContext, type ResponseStream } from '../base/index.ts';
 import type { Benchmarks } from '../base/testing/benchmark.ts';
 import { Event, EventType, KeyValue } from '../wire/gen/kv.ts';
 import { LeaseKeepAliveRequest, WatchCreateRequest, WatchRequest } from '../wire/gen/rpc.ts';
@@ -19,13 +19,8 @@ const RENEWALS = 100;
 class Forgotten implements ResponseStream<unknown> {
   sent = 0;
 
-  send(): boolean {
-    this.sent++;
-    return true;
-  }
-
-  sendTogether(messages: { size: number; write(target: Uint8Array, at: number): void }): boolean {
-    messages.write(new Uint8Array(messages.size), 0);
+  send(message: unknown): boolean {
+    if (message instanceof MessageBlock) message.write(new Uint8Array(message.size), 0);
     this.sent++;
     return true;
   }

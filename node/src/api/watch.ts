@@ -122,7 +122,7 @@ class WatchSession implements WatchSink {
     const field = this.encoding.header.of(this.member, revision);
     if (!watcher.options.fragment) {
       const block = this.encoding.block.fill(field, [watcher], events);
-      if (block.size <= COPIED_BYTES) return this.responses.sendTogether(block);
+      if (block.size <= COPIED_BYTES) return this.responses.send(block);
       return this.responses.send(encodedMessage(eventParts(field, watcher, events)));
     }
     const maxBytes = this.member.maxRequestBytes + OVERHEAD_BYTES;
@@ -139,7 +139,7 @@ class WatchSession implements WatchSink {
     events: readonly SharedEvent[],
   ): boolean {
     const field = this.encoding.header.of(this.member, revision);
-    return this.responses.sendTogether(this.encoding.block.fill(field, watchers, events));
+    return this.responses.send(this.encoding.block.fill(field, watchers, events));
   }
 
   sendProgress(watchId: WatchId, revision: number): boolean {

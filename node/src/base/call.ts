@@ -1,5 +1,5 @@
-// One gRPC call as a handler sees it, whatever carries it: rpc/ implements it, api/ uses it, tests fake it.
-import { present } from './assert.ts';
+// One gRPC call as a handler sees it, whatever carries it: rpc/ implements it, api/ uses it, tests fake it. A handler
+// answers in one of two ways: a unary one returns its response, a streaming one calls `send`.
 import type { ClientCosts } from './client-costs.ts';
 import type { GrpcStatus } from './errors.ts';
 
@@ -21,6 +21,8 @@ export interface CallContext {
   readonly client?: ClientCosts | undefined;
   /** What it asks for, until it is answered: its request, or the bytes of the proposal that was made of it. For the log. */
   asked?: unknown;
+  /** Frees the request's memory ahead of the answer: the handler does not read its bytes any more. */
+  freeRequest?(): void;
   /** When it arrived, by the monotonic clock, where that is known. */
   readonly startedMs?: number;
   /** Milliseconds left when the call arrived, or undefined without a deadline. */
@@ -48,36 +50,22 @@ export function writeMessagePrefix(target: Uint8Array, at: number, length: numbe
   return at + MESSAGE_PREFIX_BYTES;
 }
 
-/** Messages for one receiver that are encoded side by side, once there is memory for them. */
-export interface EncodedMessages {
-  readonly count: number;
+/**
+ * Messages for one client that are encoded side by side, once there is memory for them: an event for a thousand watchers of one
+ * call is counted, framed and queued once.
+ */
+export abstract class MessageBlock {
+  abstract readonly count: number;
   /** Bytes of all of them with their prefixes. */
-  readonly size: number;
-  /** Writes them, each behind its prefix. Called once at most, before the send returns. */
-  write(target: Uint8Array, at: number): void;
-}
-
-/** Each of `messages` by itself, without its prefix. */
-export function separated(messages: EncodedMessages): Uint8Array[] {
-  const bytes = new Uint8Array(messages.size);
-  messages.write(bytes, 0);
-  const view = new DataView(bytes.buffer);
-  const each: Uint8Array[] = [];
-  let at = 0;
-  while (at < bytes.length) {
-    const start = at + MESSAGE_PREFIX_BYTES;
-    at = start + view.getUint32(at + 1);
-    each.push(bytes.subarray(start, at));
-  }
-  return each;
+  abstract readonly size: number;
+  /** Writes them, each behind its prefix. Called once at most, before `send` returns. */
+  abstract write(target: Uint8Array, at: number): void;
 }
 
 /** The sending half of a call that answers with a stream. */
 export interface ResponseStream<Res> {
   /** Queues a message. Returns false when the peer's window and the send buffer are full: wait for `drained`. */
-  send(message: Res): boolean;
-  /** Queues several messages at once. */
-  sendTogether(messages: EncodedMessages): boolean;
+  send(message: Res | MessageBlock): boolean;
   /** Resolves when sending makes sense again, or at once; also when the call ends. */
   drained(): Promise<void>;
   /** Ends the call; nothing can be sent afterwards. Without arguments: OK. */
@@ -93,34 +81,12 @@ export interface AnswerSink {
   failed(error: unknown): void;
 }
 
-/**
- * Returned by a unary handler in place of an answer or a promise: the answer goes out in the turn in which it is known, and
- * nothing is kept of the request until then. Settles once, and not before the handler has returned.
- */
-export class LateAnswer<Res = unknown> {
-  private sink: AnswerSink | undefined = undefined;
-
-  /** Called by the server, at once when the handler has returned. */
-  attach(sink: AnswerSink): void {
-    this.sink = sink;
-  }
-
-  resolve(response: Res): void {
-    present(this.sink, 'the handler has returned').answer(response);
-  }
-
-  reject(error: unknown): void {
-    present(this.sink, 'the handler has returned').failed(error);
-  }
-}
-
 /** What a unary handler returns. */
-export type Answer<Res> = Promise<Res> | LateAnswer<Res> | Res;
+export type Answer<Res> = Promise<Res> | Res;
 
 /** Hands on what a handler returned, now or later. */
 export function passAnswer(answer: unknown, sink: AnswerSink): void {
-  if (answer instanceof LateAnswer) answer.attach(sink);
-  else if (answer instanceof Promise) {
+  if (answer instanceof Promise) {
     answer.then(
       (response) => sink.answer(response),
       (error: unknown) => sink.failed(error),
@@ -128,18 +94,7 @@ export function passAnswer(answer: unknown, sink: AnswerSink): void {
   } else sink.answer(answer);
 }
 
-/** The same as a promise, for code that calls handlers itself. */
-export function promisedAnswer<Res>(answer: Answer<Res>): Promise<Res> {
-  return new Promise((resolve, reject) => {
-    // A handler's own type of answer comes out of it.
-    passAnswer(answer, { answer: (response) => resolve(response as Res), failed: reject });
-  });
-}
-
-/**
- * Bytes of a request are valid until it is answered without an error, for a handler that returns a LateAnswer until then: one that wants them for
- * longer copies them.
- */
+/** Bytes of a request are valid until it is answered without an error: a handler that needs them for longer copies them. */
 export type UnaryHandler<Req, Res> = (request: Req, call: CallContext) => Answer<Res>;
 /** Ends the call itself, or by returning (OK) or throwing (the error's status). */
 export type ServerStreamHandler<Req, Res> = (

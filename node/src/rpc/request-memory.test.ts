@@ -1,6 +1,6 @@
 // What a request keeps of the memory in which it came. A large one lies in memory of its own, which is free when it is answered.
 import { afterEach, expect, test } from 'vitest';
-import { LateAnswer, type Answer, type RequestStream } from '../base/call.ts';
+import type { Answer, CallContext, RequestStream } from '../base/call.ts';
 import { EtcdError } from '../base/errors.ts';
 import { decode, encode } from '../wire/codec.ts';
 import { PutRequest } from '../wire/gen/rpc.ts';
@@ -35,9 +35,9 @@ async function put(size: number, isAnswered: boolean): Promise<[Uint8Array, Buff
 /** Sends a value to a handler; returns the body of the answer. */
 async function send(
   size: number,
-  handler: (request: PutRequest) => Answer<PutRequest>,
+  handler: (request: PutRequest, call: CallContext) => Answer<PutRequest>,
 ): Promise<Buffer> {
-  const erased = (request: unknown): unknown => handler(request as PutRequest); // the codec's own type
+  const erased = (request: unknown, call: CallContext) => handler(request as PutRequest, call); // the codec's own type
   fixture = await startServer([method('/t.S/Echo', 'unary', erased, PutRequest, PutRequest)]);
   const client = await RawClient.open(fixture.port, [[4, 0x7fff_ffff]]);
   client.send(headersFrame(1, REQUEST));
@@ -60,17 +60,15 @@ test('it is given back behind the answer, which may repeat it', async () => {
   expect(Buffer.alloc(40_000, 7).equals(value)).toBe(true);
 });
 
-test('it is given back before the answer to a handler that answers late', async () => {
+test('it is given back before the answer where the handler frees it', async () => {
   let held = new Uint8Array(1) as Uint8Array;
   let heldAtAnswer = -1;
-  const answer = await send(40_000, (request) => {
+  const answer = await send(40_000, async (request, call) => {
     held = request.value;
-    const late = new LateAnswer<PutRequest>();
-    setImmediate(() => {
-      heldAtAnswer = held.length;
-      late.resolve(PutRequest.create({ lease: 5n }));
-    });
-    return late;
+    call.freeRequest?.();
+    await new Promise((resolve) => setImmediate(resolve));
+    heldAtAnswer = held.length;
+    return PutRequest.create({ lease: 5n });
   });
   expect(heldAtAnswer).toBe(0);
   expect(decode(PutRequest, answer.subarray(5)).lease).toBe(5n);

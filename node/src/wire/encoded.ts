@@ -1,5 +1,6 @@
 // Messages that are encoded before they come to the server: what lies encoded in the store needs no decoding.
-import type { Codec } from './codec.ts';
+import { MESSAGE_PREFIX_BYTES, MessageBlock } from '../base/call.ts';
+import { encode, type Codec } from './codec.ts';
 import type { Writer } from './writer.ts';
 
 /** An encoded message. Its parts, one behind the other, are its bytes; they do not change before they are released. */
@@ -21,6 +22,21 @@ export function encodedMessage(parts: readonly Uint8Array[]): EncodedMessage {
     parts,
     parts.reduce((sum, { length }) => sum + length, 0),
   );
+}
+
+/** The bytes of each message that a handler sends, without gRPC's prefix. */
+export function encodeEach<T>(codec: Codec<T>, sent: T | MessageBlock): Uint8Array[] {
+  if (!(sent instanceof MessageBlock)) return [encode(codec, sent)];
+  const bytes = new Uint8Array(sent.size);
+  sent.write(bytes, 0);
+  const view = new DataView(bytes.buffer);
+  const each: Uint8Array[] = [];
+  for (let at = 0; at < bytes.length;) {
+    const start = at + MESSAGE_PREFIX_BYTES;
+    at = start + view.getUint32(at + 1);
+    each.push(bytes.subarray(start, at));
+  }
+  return each;
 }
 
 /** Gives back the memory of an answer that will not be sent. */

@@ -3,10 +3,8 @@
 import {
   GrpcStatus,
   passAnswer,
-  separated,
   type AnswerSink,
   type CallContext,
-  type EncodedMessages,
   type ResponseStream,
   type Timer,
 } from '../../../node/src/base/index.ts';
@@ -14,7 +12,7 @@ import type { Registration } from '../../../node/src/api/index.ts';
 import { decodeRequest } from '../../../node/src/rpc/grpc/request-message.ts';
 import { RequestQueue, type QueuedMessage } from '../../../node/src/rpc/grpc/request-queue.ts';
 import { foreseen } from '../../../node/src/rpc/grpc/status.ts';
-import { encode } from '../../../node/src/wire/index.ts';
+import { encode, encodeEach } from '../../../node/src/wire/index.ts';
 import type { ServingProcess } from './ports.ts';
 
 /** What a client lets a member send on one stream before it has read it: small, so that slow readers are met often. */
@@ -154,12 +152,9 @@ export class ServerCall implements AnswerSink, CallContext, ResponseStream<unkno
   // ResponseStream
 
   send(message: unknown): boolean {
-    return this.enqueue(encode(this.entry.method.response, message));
-  }
-
-  sendTogether(messages: EncodedMessages): boolean {
     let hasRoom = true;
-    for (const message of separated(messages)) hasRoom = this.enqueue(message);
+    for (const bytes of encodeEach(this.entry.method.response, message))
+      hasRoom = this.enqueue(bytes);
     return hasRoom;
   }
 

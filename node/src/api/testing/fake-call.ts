@@ -1,14 +1,7 @@
 // A call without a connection: what a client sends and gets, for tests of handlers.
-import {
-  EtcdError,
-  GrpcStatus,
-  StatusError,
-  concatBytes,
-  promisedAnswer,
-  separated,
-} from '../../base/index.ts';
-import type { CallContext, EncodedMessages, ResponseStream } from '../../base/index.ts';
-import { EncodedMessage, decode, encode, orEncoded, type Codec } from '../../wire/index.ts';
+import { EtcdError, GrpcStatus, StatusError, concatBytes } from '../../base/index.ts';
+import type { CallContext, MessageBlock, ResponseStream } from '../../base/index.ts';
+import { EncodedMessage, decode, encodeEach, orEncoded, type Codec } from '../../wire/index.ts';
 import type { Registration } from '../registration.ts';
 
 export class FakeCall implements CallContext {
@@ -62,17 +55,11 @@ export class FakeResponses<Res> implements ResponseStream<Res> {
     this.room = capacity;
   }
 
-  send(message: Res): boolean {
-    return this.take(encode(orEncoded(this.codec), message));
-  }
-
-  private take(bytes: Uint8Array): boolean {
-    this.received.push(decode(this.codec, bytes));
-    return --this.room > 0;
-  }
-
-  sendTogether(messages: EncodedMessages): boolean {
-    for (const message of separated(messages)) this.take(message);
+  send(message: Res | MessageBlock): boolean {
+    for (const bytes of encodeEach(orEncoded(this.codec), message)) {
+      this.received.push(decode(this.codec, bytes));
+      this.room--;
+    }
     return this.room > 0;
   }
 
@@ -155,7 +142,7 @@ export async function callUnary<Req, Res>(
 ): Promise<Res> {
   const found = find(service, name);
   if (found.kind !== 'unary') throw new Error(`${name} is ${found.kind}`);
-  const response = await promisedAnswer(found.handler(request, call));
+  const response = await found.handler(request, call);
   if (!(response instanceof EncodedMessage)) return response as Res;
   const bytes = concatBytes(response.parts);
   response.release?.();

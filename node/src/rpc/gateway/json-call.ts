@@ -3,10 +3,8 @@
 import { messageOf } from '../../base/index.ts';
 import {
   passAnswer,
-  separated,
   type AnswerSink,
   type CallContext,
-  type EncodedMessages,
   type ResponseStream,
 } from '../../base/call.ts';
 import type { ClientCosts } from '../../base/client-costs.ts';
@@ -14,7 +12,7 @@ import { present } from '../../base/assert.ts';
 import { GrpcStatus, StatusError } from '../../base/errors.ts';
 import type { Timer } from '../../base/world.ts';
 import { encode } from '../../wire/codec.ts';
-import { releaseUnsent } from '../../wire/encoded.ts';
+import { encodeEach, releaseUnsent } from '../../wire/encoded.ts';
 import { METHOD_MESSAGES } from '../../wire/gen/json-fields.ts';
 import { JsonError, messageFromJson, parseJson } from '../../wire/json/from-json.ts';
 import { jsonFromLongMessage, jsonFromMessage } from '../../wire/json/to-json.ts';
@@ -165,19 +163,16 @@ export class JsonCall implements CallContext, AnswerSink, ResponseStream<unknown
   // ResponseStream
 
   send(message: unknown): boolean {
-    return this.sendBytes(encode(this.entry.method.response, message));
+    let hasRoom = true;
+    for (const bytes of encodeEach(this.entry.method.response, message))
+      hasRoom = this.sendBytes(bytes);
+    return hasRoom;
   }
 
   private sendBytes(bytes: Uint8Array): boolean {
     if (this.ended) return false;
     this.observeSent(bytes.length);
     return this.output.send(jsonFromMessage(this.messages[1], bytes));
-  }
-
-  sendTogether(messages: EncodedMessages): boolean {
-    let hasRoom = true;
-    for (const message of separated(messages)) hasRoom = this.sendBytes(message);
-    return hasRoom;
   }
 
   drained(): Promise<void> {

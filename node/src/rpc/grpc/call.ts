@@ -2,7 +2,7 @@
 import { messageOf } from '../../base/index.ts';
 import { freeBytes } from '../../base/bytes.ts';
 import type { ClientCosts } from '../../base/client-costs.ts';
-import { LateAnswer, passAnswer, type AnswerSink, type CallContext } from '../../base/call.ts';
+import { passAnswer, type AnswerSink, type CallContext } from '../../base/call.ts';
 import { GrpcStatus, StatusError } from '../../base/errors.ts';
 import type { Timer } from '../../base/world.ts';
 import { releaseUnsent } from '../../wire/encoded.ts';
@@ -278,9 +278,7 @@ export class GrpcCall
       const request = decodeRequest(this.entry.method.request, bytes);
       if (entry.kind === 'unary') {
         this.asked = request;
-        const answer = entry.handler(request, this);
-        if (answer instanceof LateAnswer) this.freeRequest();
-        passAnswer(answer, this);
+        passAnswer(entry.handler(request, this), this);
       } else if (entry.kind === 'serverStream') {
         this.settleWith(entry.handler(request, this, this));
       }
@@ -289,8 +287,7 @@ export class GrpcCall
     }
   }
 
-  /** The handler does not look at the request any more. */
-  private freeRequest(): void {
+  freeRequest(): void {
     const { request } = this;
     this.request = undefined;
     if (request !== undefined) freeBytes(request.bytes);

@@ -1,7 +1,6 @@
 // The sending half of a call: messages are encoded, counted in the connection's budget, and queued on the stream. A part of the
 // call rather than a thing of its own, since there are many of them and each is short.
-import { writeMessagePrefix } from '../../base/call.ts';
-import type { EncodedMessages, ResponseStream } from '../../base/call.ts';
+import { MessageBlock, writeMessagePrefix, type ResponseStream } from '../../base/call.ts';
 import type { ClientCosts } from '../../base/client-costs.ts';
 import { GrpcStatus } from '../../base/errors.ts';
 import { EncodedMessage } from '../../wire/encoded.ts';
@@ -59,6 +58,7 @@ export abstract class Responses implements ResponseStream<unknown> {
   }
 
   send(message: unknown): boolean {
+    if (message instanceof MessageBlock) return this.sendBlock(message);
     if (message instanceof EncodedMessage) return this.sendKept(message);
     const codec = this.entry.method.response;
     const length = codec.sizeOf(message);
@@ -69,7 +69,7 @@ export abstract class Responses implements ResponseStream<unknown> {
     return this.sendMemory(writer.bytes, PREFIX_BYTES + length);
   }
 
-  sendTogether(messages: EncodedMessages): boolean {
+  private sendBlock(messages: MessageBlock): boolean {
     const { size, count } = messages;
     const writer = this.memory(size);
     if (writer === undefined) return false;

@@ -1,6 +1,5 @@
 // A call in blocking mode: on record before anything is done, and told honestly what became of it when the log fails.
 import { expect, test } from 'vitest';
-import { promisedAnswer } from '../../base/index.ts';
 import { aroundMethod, unary } from '../../api/index.ts';
 import { FakeCall, statusOf } from '../../api/testing/fake-call.ts';
 import { realClock } from '../../platform/index.ts';
@@ -33,7 +32,7 @@ async function put(...failing: number[]) {
   });
   const answer = async () =>
     followed.kind === 'unary' &&
-    promisedAnswer(followed.handler(PutRequest.create(), new FakeCall()));
+    Promise.resolve(followed.handler(PutRequest.create(), new FakeCall()));
   return { told: await answer().then(() => 'OK', statusOf), lines };
 }
 

@@ -49,6 +49,7 @@ export function withProposalSpans(member: Member): Member {
     const proposal = new Proposal(around, request);
     try {
       const seen: Outcome = {
+        proposed: (data) => outcome.proposed?.(data),
         applied(applied) {
           proposal.applied();
           outcome.applied(applied);

@@ -1,6 +1,4 @@
 // Spans of what clients ask for on their streams: each watcher from its creation until it ends, each renewal of a lease.
-import type { RequestStream, ResponseStream } from '../../base/index.ts';
-import { EncodedMessage } from '../../wire/index.ts';
 import {
   LeaseService,
   WatchService,
@@ -80,27 +78,3 @@ class RenewalSpans implements StreamSpans {
     this.renewal?.end();
   }
 }
-
-/** `requests`, each of which `spans` is told of when the handler takes it. */
-export async function* followedRequests(
-  requests: RequestStream<unknown>,
-  spans: StreamSpans,
-): AsyncGenerator<unknown> {
-  for await (const request of requests) {
-    spans.requested(request);
-    yield request;
-  }
-}
-
-export const followedResponses = (
-  responses: ResponseStream<unknown>,
-  spans: StreamSpans,
-): ResponseStream<unknown> => ({
-  send(message) {
-    if (!(message instanceof EncodedMessage)) spans.responded(message);
-    return responses.send(message);
-  },
-  sendTogether: (messages) => responses.sendTogether(messages),
-  drained: () => responses.drained(),
-  end: (status, message) => responses.end(status, message),
-});

@@ -1,0 +1,13 @@
+import { expect, test, vi } from 'vitest';
+import type { Outcome } from '../../apply/index.ts';
+import { currentSpan, withProposalSpans } from './proposal-spans.ts';
+
+test('a traced write learns what raft was given for it: the log of slow requests reads its keys there', () => {
+  const data = Uint8Array.of(1, 2, 3);
+  const member = { submit: (_: unknown, outcome: Outcome) => outcome.proposed?.(data) };
+  const outcome = { proposed: vi.fn(), applied: vi.fn(), failed: vi.fn() };
+  const span = { happened: vi.fn() };
+  currentSpan.run(span as never, () => withProposalSpans(member as never).submit({}, outcome));
+  expect(span.happened).toHaveBeenCalledWith('Send raft proposal');
+  expect(outcome.proposed).toHaveBeenCalledWith(data);
+});
