@@ -82,7 +82,7 @@ export class Supervisor implements ScalingHost {
     const awaited = this.state.members.filter((member) => member.phase === 'member');
     const begun = Date.now();
     const announced = new Set<string>();
-    let isPatient = true;
+    let isStillOnTime = true;
     while (!this.isStopping) {
       const views = await this.look(false);
       const serving = views.filter((view) => ['leader', 'follower', 'learner'].includes(view.role));
@@ -93,8 +93,8 @@ export class Supervisor implements ScalingHost {
       }
       const missing = awaited.filter(({ name }) => !serving.some((view) => view.name === name));
       const isAll = missing.length === 0;
-      if (isPatient && !isAll && Date.now() - begun > PATIENCE_MS) {
-        isPatient = false;
+      if (isStillOnTime && !isAll && Date.now() - begun > PATIENCE_MS) {
+        isStillOnTime = false;
         const names = missing.map(({ name }) => name).join(', ');
         this.notices.warn(`not up after ${PATIENCE_MS / 1000} s: ${names}; see .binnacle/logs`);
       }

@@ -30,10 +30,10 @@ import {
   checkTxnRequest,
 } from './kv-checks.ts';
 import { headerOf, type MemberApi } from './member-api.ts';
-import { Ranges } from './range.ts';
-import { streamRange } from './range-stream.ts';
+import { Ranges } from './range/ranges.ts';
+import { streamRange } from './range/stream.ts';
 import { encodeLongDeletion, encodeLongTxn } from './long-answers.ts';
-import { answerReadTxn } from './read-txn.ts';
+import { answerReadTxn } from './range/read-txn.ts';
 import { serverStream, unary, type Registration } from './registration.ts';
 
 export function kvService(member: MemberApi): Registration[] {
@@ -97,7 +97,7 @@ async function answerPermitted(
   ranges: Ranges,
   request: RangeRequest,
   call: CallContext,
-): Promise<RangeResponse | EncodedMessage> {
+): Promise<EncodedMessage> {
   const { access } = member;
   const caller = await access.requireRange(call, 'read', request.key, request.rangeEnd);
   return unlessStale(member, caller, await ranges.answer(request, call));

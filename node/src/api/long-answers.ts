@@ -9,7 +9,7 @@ import {
   type ResponseOp,
 } from '../wire/gen/rpc.ts';
 import { encode, encodedMessage, type EncodedMessage } from '../wire/index.ts';
-import { operationPrefix } from './read-txn.ts';
+import { operationPrefix } from './range/read-txn.ts';
 
 /** Keys that are encoded at a time. */
 const PIECE = 500;

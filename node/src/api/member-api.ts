@@ -45,7 +45,7 @@ export interface MemberApi {
     hashKv: MvccStore['hashKv'];
     hash(): Promise<number>;
     openRange: MvccStore['openRange'];
-    listKeys: MvccStore['listKeys'];
+    encodedAt: MvccStore['encodedAt'];
     count: MvccStore['count'];
   };
   readonly leases: LeaseView;

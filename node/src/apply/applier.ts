@@ -5,6 +5,7 @@ import {
   EtcdError,
   StatusError,
   assert,
+  atOnce,
   isEtcdError,
   type LeaseId,
   type Steps,
@@ -34,7 +35,7 @@ import type { Alarms } from './alarms.ts';
 import { applyAuthRequest, type AuthResponse } from './auth-requests.ts';
 import { headerAt } from './header.ts';
 import type { Membership } from './membership.ts';
-import { LARGE_KEYS, deleteRangeInSteps, isLarge, txnInSteps } from './large.ts';
+import { LARGE_KEYS, isLarge } from './large.ts';
 import { checkDelete, checkKeys, checkLeaseKeys, checkPut, checkTxn } from './permission-checks.ts';
 import { LEASE_COST_BYTES, putCostBytes, txnCostBytes, type Quota } from './quota.ts';
 import { executeRange } from './range.ts';
@@ -130,11 +131,11 @@ export class Applier {
     const caller: Identity = request.header ?? ANONYMOUS;
     if (request.txn !== undefined) {
       const withinQuota = this.checkTxn(request.txn, caller);
-      return withQuota(withinQuota, yield* txnInSteps(store, leases, request.txn));
+      return withQuota(withinQuota, yield* executeTxn(store, leases, request.txn, true));
     }
     if (request.deleteRange !== undefined) {
       this.checkDelete(request.deleteRange, caller);
-      return { response: yield* deleteRangeInSteps(store, request.deleteRange) };
+      return { response: yield* executeDeleteRange(store, request.deleteRange, true) };
     }
     assert(request.leaseRevoke !== undefined, 'no other request is large');
     const { id } = request.leaseRevoke;
@@ -155,7 +156,7 @@ export class Applier {
     const { auth, store } = this.parts;
     if (request.deleteRange !== undefined) {
       this.checkDelete(request.deleteRange, caller);
-      return { response: executeDeleteRange(store, request.deleteRange) };
+      return { response: atOnce(executeDeleteRange(store, request.deleteRange, false)) };
     }
     if (request.range !== undefined) {
       this.refuseWhenCorrupt();
@@ -208,7 +209,8 @@ export class Applier {
 
   private txn(request: TxnRequest, caller: Identity): Applied {
     const withinQuota = this.checkTxn(request, caller);
-    return withQuota(withinQuota, executeTxn(this.parts.store, this.parts.leases, request));
+    const { store, leases } = this.parts;
+    return withQuota(withinQuota, atOnce(executeTxn(store, leases, request, false)));
   }
 
   /** Returns whether it is within the quota. */

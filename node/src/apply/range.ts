@@ -1,53 +1,82 @@
 // Range: limit, filters, order (etcd: server/etcdserver/txn/range.go).
-import { EMPTY_BYTES, EtcdError, compareBytes } from '../base/index.ts';
-import type { RangeOptions, RangeResult } from '../storage/index.ts';
+import {
+  EMPTY_BYTES,
+  EtcdError,
+  atOnce,
+  compareBytes,
+  present,
+  type Steps,
+} from '../base/index.ts';
+import type { RangeOptions } from '../storage/index.ts';
 import type { KeyValue } from '../wire/gen/kv.ts';
 import { RangeResponse, SortOrder, SortTarget, type RangeRequest } from '../wire/gen/rpc.ts';
 import { headerAt } from './header.ts';
 import type { ReadView } from './store-view.ts';
+
+/** Keys that are looked up one by one in a step. */
+const STEP_KEYS = 256;
 
 /**
  * Answers a RangeRequest from `view`. The header holds the revision only.
  * @throws EtcdError Compacted, FutureRev
  */
 export function executeRange(view: ReadView, request: RangeRequest): RangeResponse {
-  const { key, rangeEnd } = request;
-  return rangeResponse(view, request, view.range(key, rangeEnd, rangeOptions(request)));
+  return atOnce(rangeInSteps(view, request));
 }
 
-/** What the store is asked for. */
-export function rangeOptions(request: RangeRequest): RangeOptions {
-  const { revision, countOnly, keysOnly, sortTarget } = request;
-  return {
-    revision,
-    limit: pushedDownLimit(request),
-    countOnly,
-    keysOnly: isChosenByIndex(request) || (keysOnly && sortTarget !== SortTarget.VALUE),
-  };
+/** The same in steps, all at the revision of the first. */
+export function* rangeInSteps(view: ReadView, request: RangeRequest): Steps<RangeResponse> {
+  const { countOnly, keysOnly, sortTarget } = request;
+  const isOfIndex = isChosenByIndex(request) || (keysOnly && sortTarget !== SortTarget.VALUE);
+  const options = { limit: pushedDownLimit(request), countOnly, keysOnly: isOfIndex };
+  const found: KeyValue[] = [];
+  const { count, revision } = yield* eachKeyValue(view, request, options, (kv) => found.push(kv));
+  const { kvs, more } = arrange(found, request);
+  if (keysOnly) for (const kv of kvs) kv.value = EMPTY_BYTES;
+  else if (isOfIndex) {
+    const pinned = { revision: request.revision > 0 ? request.revision : revision, isPart: true };
+    for (const [at, { key }] of kvs.entries()) {
+      kvs[at] = present(view.range(key, undefined, pinned).kvs[0], 'the index knows the key');
+      if (at % STEP_KEYS === STEP_KEYS - 1) yield;
+    }
+  }
+  return { header: headerAt(revision), kvs, more, count };
 }
 
-/** Makes the answer of what the store has found. */
-export function rangeResponse(
+/**
+ * Visits a range in the order of its keys, some hundred a step. Returns its count, and the revision that `view` had at the beginning.
+ * @throws EtcdError Compacted, also between two steps; FutureRev
+ */
+export function* eachKeyValue(
   view: ReadView,
-  request: RangeRequest,
-  result: RangeResult,
-): RangeResponse {
-  const { revision, keysOnly } = request;
-  const { more, kvs: arranged } = arrange(result.kvs, request);
-  let kvs = arranged;
-  if (keysOnly) kvs = kvs.map(withoutValue);
-  else if (isChosenByIndex(request))
-    kvs = kvs.flatMap(({ key }) => view.range(key, undefined, { revision }).kvs);
-  return {
-    header: headerAt(result.revision),
-    kvs,
-    more,
-    count: result.count,
-  };
+  request: Pick<RangeRequest, 'key' | 'rangeEnd' | 'revision'>,
+  { limit = 0, countOnly = false, keysOnly = false }: RangeOptions,
+  visit: (kv: KeyValue, following: number) => void,
+): Steps<{ readonly count: number; readonly revision: number }> {
+  const { rangeEnd } = request;
+  const options = { revision: request.revision, limit, countOnly, keysOnly, isPart: false };
+  const whole = { count: 0, revision: 0 };
+  for (let { key } = request; ;) {
+    // The index counts any number of keys at once.
+    const next = options.countOnly ? undefined : view.nextPiece(key, rangeEnd);
+    const { kvs, count, revision } = view.range(key, next ?? rangeEnd, options);
+    for (let at = 0; at < kvs.length; at++) visit(kvs[at]!, kvs.length - at - 1);
+    whole.count += count;
+    whole.revision ||= revision;
+    if (next === undefined) return whole;
+    key = next;
+    options.isPart = true;
+    if (options.revision <= 0) options.revision = revision;
+    if (limit > 0) {
+      options.limit -= kvs.length;
+      options.countOnly = options.limit === 0;
+    }
+    yield;
+  }
 }
 
 /** Filters, sorts and limits what the store has found. */
-export function arrange(
+function arrange(
   found: KeyValue[],
   request: RangeRequest,
 ): { readonly kvs: KeyValue[]; readonly more: boolean } {
@@ -58,7 +87,7 @@ export function arrange(
 }
 
 /** Whether the index alone tells which few of many are wanted, such as the newest, which elections ask for. */
-export function isChosenByIndex(request: RangeRequest): boolean {
+function isChosenByIndex(request: RangeRequest): boolean {
   return (
     request.limit > 0 && pushedDownLimit(request) === 0 && request.sortTarget !== SortTarget.VALUE
   );
@@ -94,10 +123,6 @@ function passes(kv: KeyValue, r: RangeRequest): boolean {
     (r.maxCreateRevision === 0 || kv.createRevision <= r.maxCreateRevision) &&
     (r.minCreateRevision === 0 || kv.createRevision >= r.minCreateRevision)
   );
-}
-
-export function withoutValue(kv: KeyValue): KeyValue {
-  return { ...kv, value: EMPTY_BYTES };
 }
 
 /** Sorts in place. A target other than KEY without an order sorts ascending. */

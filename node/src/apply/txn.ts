@@ -1,14 +1,12 @@
 // Put, DeleteRange and Txn against the store (etcd: server/etcdserver/txn/).
 //
 // A transaction is decided before it is executed: all compares, nested ones too, see the state before it, and everything
-// that can be refused is refused before the first write. `Decided` carries that decision down the nesting.
-import { AssertionError, EtcdError, NO_LEASE, assert, compareBytes } from '../base/index.ts';
-import { KeyValue } from '../wire/gen/kv.ts';
+// that can be refused is refused before the first write. `Decided` carries that decision down the nesting. Deletions and
+// transactions go in steps, whose result does not depend on whether the member pauses between them.
+import { EtcdError, NO_LEASE, assert, atOnce, type Steps } from '../base/index.ts';
+import type { KeyValue } from '../wire/gen/kv.ts';
 import {
-  CompareResult,
-  CompareTarget,
   ResponseOp,
-  type Compare,
   type DeleteRangeRequest,
   type DeleteRangeResponse,
   type PutRequest,
@@ -18,8 +16,9 @@ import {
   type TxnRequest,
   type TxnResponse,
 } from '../wire/gen/rpc.ts';
+import { holds } from './compare.ts';
 import { headerAt } from './header.ts';
-import { checkRange, executeRange } from './range.ts';
+import { checkRange, executeRange, rangeInSteps } from './range.ts';
 import type { LeaseView, ReadView, Store, WriteView } from './store-view.ts';
 
 /** @throws EtcdError LeaseNotFound, KeyNotFound (ignore_value or ignore_lease on a missing key) */
@@ -33,29 +32,43 @@ export function executePut(store: Store, leases: LeaseView, request: PutRequest)
   }
 }
 
-export function executeDeleteRange(store: Store, request: DeleteRangeRequest): DeleteRangeResponse {
+/** @param mayPause whether other clients have their turn between the steps */
+export function executeDeleteRange(
+  store: Store,
+  request: DeleteRangeRequest,
+  mayPause: boolean,
+): Steps<DeleteRangeResponse> {
   const txn = store.beginWrite();
-  try {
-    return deleteRange(txn, request);
-  } finally {
-    txn.end();
-  }
+  return written(txn, deleteRange(txn, request), mayPause);
 }
 
 /**
  * Executes a transaction that may write.
  * @throws EtcdError before anything was written; any other error means that members could differ, and must end the process
  */
-export function executeTxn(store: Store, leases: LeaseView, request: TxnRequest): TxnResponse {
-  const decided = decide(store, request);
+export function* executeTxn(
+  store: Store,
+  leases: LeaseView,
+  request: TxnRequest,
+  mayPause: boolean,
+): Steps<TxnResponse> {
+  const decided = yield* decide(store, request);
   check(store, leases, decided);
-  if (isReadOnly(request)) return readOnlyTxn(store, decided);
-  const revision = store.revision;
   const txn = store.beginWrite();
-  const response = run(txn, decided);
-  const changed = txn.changeCount > 0;
+  const responses = yield* written(txn, run(txn, decided), mayPause);
+  return { header: headerAt(store.revision), succeeded: decided.succeeded, responses };
+}
+
+/** Does `work`, and ends the write transaction: until then no reader sees anything of it. */
+function* written<T>(txn: WriteView, work: Steps<T>, mayPause: boolean): Steps<T> {
+  let step = work.next();
+  for (; step.done !== true; step = work.next()) {
+    if (!mayPause) continue;
+    txn.pause();
+    yield;
+  }
   txn.end();
-  return withRevision(response, changed ? revision + 1 : revision);
+  return step.value;
 }
 
 /** Executes a transaction without writes. @throws EtcdError */
@@ -64,9 +77,11 @@ export function executeReadOnlyTxn(
   leases: LeaseView,
   request: TxnRequest,
 ): TxnResponse {
-  const decided = decide(store, request);
-  check(store, leases, decided);
-  return readOnlyTxn(store, decided);
+  const { succeeded, ranges } = decideReads(store, leases, request);
+  const responses = ranges.map((range) =>
+    ResponseOp.create({ responseRange: executeRange(store, range) }),
+  );
+  return { header: headerAt(store.revision), succeeded, responses };
 }
 
 /** The ranges that a transaction without writes comes to. @throws EtcdError as executing it does */
@@ -75,19 +90,10 @@ export function decideReads(
   leases: LeaseView,
   request: TxnRequest,
 ): { readonly succeeded: boolean; readonly ranges: readonly RangeRequest[] } {
-  const decided = decide(store, request);
+  const decided = atOnce(decide(store, request));
   check(store, leases, decided);
   const ranges = decided.operations.flatMap(({ requestRange }) => requestRange ?? []);
   return { succeeded: decided.succeeded, ranges };
-}
-
-function readOnlyTxn(view: ReadView, decided: Decided): TxnResponse {
-  return withRevision(run(new ReadOnlyView(view), decided), view.revision);
-}
-
-export function withRevision(response: TxnResponse, revision: number): TxnResponse {
-  response.header = headerAt(revision);
-  return response;
 }
 
 /** True when every operation, on both sides, is a range. A nested txn counts as a write, as in etcd. */
@@ -104,79 +110,25 @@ export function isSerializable(request: TxnRequest): boolean {
 }
 
 /** A transaction with its branch taken: the operations to run, nested transactions decided likewise. */
-export interface Decided {
+interface Decided {
   readonly succeeded: boolean;
   readonly operations: readonly RequestOp[];
   /** Parallel to `operations`: the decision where the operation is a nested txn. */
   readonly nested: readonly (Decided | undefined)[];
 }
 
-function decide(view: ReadView, request: TxnRequest): Decided {
-  const succeeded = request.compare.every((compare) => holds(view, compare));
+function* decide(view: ReadView, request: TxnRequest): Steps<Decided> {
+  let succeeded = true;
+  for (const compare of request.compare) succeeded &&= yield* holds(view, compare);
   const operations = succeeded ? request.success : request.failure;
-  const nested = operations.map((op) =>
-    op.requestTxn === undefined ? undefined : decide(view, op.requestTxn),
-  );
+  const nested: (Decided | undefined)[] = [];
+  for (const { requestTxn } of operations)
+    nested.push(requestTxn && (yield* decide(view, requestTxn)));
   return { succeeded, operations, nested };
 }
 
-/** What the index knows suffices to compare revisions and versions, which is what nearly all transactions compare. */
-const INDEXED = { keysOnly: true } as const;
-
-function holds(view: ReadView, compare: Compare): boolean {
-  return holdsForAll(view, compare) ?? holdsForMissing(compare);
-}
-
-/** Undefined where there is no key. */
-export function holdsForAll(view: ReadView, compare: Compare): boolean | undefined {
-  const isIndexed =
-    compare.target !== CompareTarget.VALUE && compare.target !== CompareTarget.LEASE;
-  const { kvs } = view.range(compare.key, compare.rangeEnd, isIndexed ? INDEXED : undefined);
-  return kvs.length === 0 ? undefined : kvs.every((kv) => satisfies(compare, kv));
-}
-
-/** A missing key has no value to compare; every other field of it counts as zero. */
-export function holdsForMissing(compare: Compare): boolean {
-  return compare.target !== CompareTarget.VALUE && satisfies(compare, KeyValue.create());
-}
-
-function satisfies(compare: Compare, kv: KeyValue): boolean {
-  const order = orderOf(compare, kv);
-  switch (compare.result) {
-    case CompareResult.EQUAL:
-      return order === 0;
-    case CompareResult.NOT_EQUAL:
-      return order !== 0;
-    case CompareResult.GREATER:
-      return order > 0;
-    case CompareResult.LESS:
-      return order < 0;
-    default:
-      return true;
-  }
-}
-
-function orderOf(compare: Compare, kv: KeyValue): number {
-  switch (compare.target) {
-    case CompareTarget.VALUE:
-      return compareBytes(kv.value, compare.value ?? new Uint8Array(0));
-    case CompareTarget.CREATE:
-      return kv.createRevision - (compare.createRevision ?? 0);
-    case CompareTarget.MOD:
-      return kv.modRevision - (compare.modRevision ?? 0);
-    case CompareTarget.VERSION:
-      return kv.version - (compare.version ?? 0);
-    case CompareTarget.LEASE: {
-      const lease = compare.lease ?? NO_LEASE;
-      return kv.lease < lease ? -1 : kv.lease > lease ? 1 : 0;
-    }
-    default:
-      return 0;
-  }
-}
-
 /** Refuses what would fail half-way: etcd's checkTxn. */
-export function check(view: ReadView, leases: LeaseView, decided: Decided): void {
+function check(view: ReadView, leases: LeaseView, decided: Decided): void {
   decided.operations.forEach((op, i) => {
     if (op.requestRange !== undefined) checkRange(view, op.requestRange);
     else if (op.requestPut !== undefined) {
@@ -189,29 +141,26 @@ export function check(view: ReadView, leases: LeaseView, decided: Decided): void
   });
 }
 
-function run(txn: WriteView, decided: Decided): TxnResponse {
-  const responses = decided.operations.map((op, i) => {
-    if (op.requestRange !== undefined) {
-      return ResponseOp.create({ responseRange: executeRange(txn, op.requestRange) });
+function* run(txn: WriteView, decided: Decided): Steps<ResponseOp[]> {
+  const responses: ResponseOp[] = [];
+  for (let at = 0; at < decided.operations.length; at++) {
+    const op = decided.operations[at]!;
+    const nested = decided.nested[at];
+    const response = ResponseOp.create();
+    if (op.requestRange !== undefined)
+      response.responseRange = yield* rangeInSteps(txn, op.requestRange);
+    else if (op.requestPut !== undefined)
+      response.responsePut = put(txn, op.requestPut, previous(txn, op.requestPut));
+    else if (op.requestDeleteRange !== undefined)
+      response.responseDeleteRange = yield* deleteRange(txn, op.requestDeleteRange);
+    else if (nested !== undefined) {
+      const { succeeded } = nested;
+      response.responseTxn = { header: headerAt(0), succeeded, responses: yield* run(txn, nested) };
     }
-    if (op.requestPut !== undefined) return putInTxn(txn, op.requestPut);
-    if (op.requestDeleteRange !== undefined) {
-      return ResponseOp.create({ responseDeleteRange: deleteRange(txn, op.requestDeleteRange) });
-    }
-    const nested = decided.nested[i];
-    return ResponseOp.create(nested === undefined ? {} : { responseTxn: nestedTxn(txn, nested) });
-  });
-  return { header: undefined, succeeded: decided.succeeded, responses };
-}
-
-export function putInTxn(txn: WriteView, request: PutRequest): ResponseOp {
-  return ResponseOp.create({ responsePut: put(txn, request, previous(txn, request)) });
-}
-
-function nestedTxn(txn: WriteView, decided: Decided): TxnResponse {
-  const response = run(txn, decided);
-  response.header = headerAt(0);
-  return response;
+    responses.push(response);
+    yield;
+  }
+  return responses;
 }
 
 function put(txn: WriteView, request: PutRequest, before: KeyValue | undefined): PutResponse {
@@ -228,11 +177,22 @@ function put(txn: WriteView, request: PutRequest, before: KeyValue | undefined):
   };
 }
 
-export function deleteRange(txn: WriteView, request: DeleteRangeRequest): DeleteRangeResponse {
-  const { rangeEnd } = request;
-  const prevKvs = request.prevKv ? txn.range(request.key, rangeEnd).kvs : [];
-  const { deleted, revision } = txn.deleteRange(request.key, rangeEnd);
-  return { header: headerAt(revision), deleted, prevKvs };
+/** Some hundred keys a step. */
+function* deleteRange(txn: WriteView, request: DeleteRangeRequest): Steps<DeleteRangeResponse> {
+  const response: DeleteRangeResponse = { header: undefined, deleted: 0, prevKvs: [] };
+  for (let key: Uint8Array | undefined = request.key; key !== undefined;) {
+    const next = txn.nextPiece(key, request.rangeEnd);
+    const end = next ?? request.rangeEnd;
+    if (request.prevKv)
+      for (const kv of txn.range(key, end, { isPart: key !== request.key }).kvs)
+        response.prevKvs.push(kv);
+    const { deleted, revision } = txn.deleteRange(key, end);
+    response.deleted += deleted;
+    response.header = headerAt(revision);
+    key = next;
+    yield;
+  }
+  return response;
 }
 
 function checkLease(leases: LeaseView, request: PutRequest): void {
@@ -252,38 +212,4 @@ function checkedPrevious(view: ReadView, request: PutRequest): KeyValue | undefi
 function previous(view: ReadView, request: PutRequest): KeyValue | undefined {
   if (!request.ignoreValue && !request.ignoreLease && !request.prevKv) return undefined;
   return view.range(request.key, undefined).kvs[0];
-}
-
-/** Lets the same code run a transaction that only reads. */
-class ReadOnlyView implements WriteView {
-  readonly changeCount = 0;
-  private readonly view: ReadView;
-
-  constructor(view: ReadView) {
-    this.view = view;
-  }
-
-  get revision(): number {
-    return this.view.revision;
-  }
-
-  get firstRevision(): number {
-    return this.view.firstRevision;
-  }
-
-  range: ReadView['range'] = (key, rangeEnd, options) => this.view.range(key, rangeEnd, options);
-
-  nextPiece: ReadView['nextPiece'] = (key, rangeEnd) => this.view.nextPiece(key, rangeEnd);
-
-  put(): never {
-    throw new AssertionError('a read-only transaction puts nothing');
-  }
-
-  deleteRange(): never {
-    throw new AssertionError('a read-only transaction deletes nothing');
-  }
-
-  pause(): void {}
-
-  end(): void {}
 }

@@ -15,6 +15,7 @@ export * from './human.ts';
 export * from './ids.ts';
 export * from './lists.ts';
 export * from './logger.ts';
+export * from './memory-pool.ts';
 export * from './nearest.ts';
 export * from './passing-map.ts';
 export * from './slab.ts';

@@ -30,6 +30,14 @@ export async function inTurns<T>(
   }
 }
 
+/** Does the work without a pause. */
+export function atOnce<T>(steps: Steps<T>): T {
+  for (;;) {
+    const step = steps.next();
+    if (step.done === true) return step.value;
+  }
+}
+
 /** Sorted at once. */
 const RUN = 2048;
 

@@ -17,11 +17,9 @@ export class EncodedMessage {
   }
 }
 
-export function encodedMessage(parts: readonly Uint8Array[]): EncodedMessage {
-  return new EncodedMessage(
-    parts,
-    parts.reduce((sum, { length }) => sum + length, 0),
-  );
+export function encodedMessage(parts: readonly Uint8Array[], release?: () => void): EncodedMessage {
+  const sizeBytes = parts.reduce((sum, { length }) => sum + length, 0);
+  return new EncodedMessage(parts, sizeBytes, release);
 }
 
 /** The bytes of each message that a handler sends, without gRPC's prefix. */

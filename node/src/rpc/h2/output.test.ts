@@ -1,8 +1,8 @@
 import { Duplex } from 'node:stream';
 import type { Socket } from 'node:net';
 import { describe, expect, test } from 'vitest';
-import { Output } from './output.ts';
-import { SLAB_BYTES, SMALL_SLAB_BYTES, SlabPool } from './slabs.ts';
+import { FakeClock } from '../../base/testing/fake-clock.ts';
+import { Output, SLAB_BYTES, SMALL_SLAB_BYTES, outputMemory } from './output.ts';
 
 /** A socket that keeps what it is given by reference until `takeAll`, as one does whose peer is slow. */
 class SlowSocket extends Duplex {
@@ -26,35 +26,32 @@ class SlowSocket extends Duplex {
   }
 }
 
-/** Knows the sizes of all slabs that were taken, and how many there are. */
-class CountingPool extends SlabPool {
-  readonly taken: number[] = [];
-  private readonly all = new Set<Buffer>();
-
-  get made(): number {
-    return this.all.size;
+/** Knows the sizes of all slabs that were taken, which there are, and which were not given back. */
+function countingPool() {
+  const memory = outputMemory(new FakeClock());
+  const counted = { memory, taken: [] as number[], made: new Set(), lent: new Set() };
+  for (const pool of Object.values(memory)) {
+    const [take, give] = [pool.take.bind(pool), pool.give.bind(pool)];
+    pool.take = () => {
+      const slab = take();
+      counted.taken.push(slab.length);
+      counted.made.add(slab);
+      counted.lent.add(slab);
+      return slab;
+    };
+    pool.give = (slab) => {
+      expect(counted.lent.delete(slab)).toBe(true);
+      give(slab);
+    };
   }
-
-  override take(): Buffer {
-    return this.counted(super.take());
-  }
-
-  override takeSmall(): Buffer {
-    return this.counted(super.takeSmall());
-  }
-
-  private counted(slab: Buffer): Buffer {
-    this.taken.push(slab.length);
-    this.all.add(slab);
-    return slab;
-  }
+  return counted;
 }
 
 function setUp() {
   const socket = new SlowSocket({ writableHighWaterMark: 1 << 30 });
   // Output uses what a Duplex has.
-  const pool = new CountingPool();
-  const output = new Output(socket as unknown as Socket, pool);
+  const pool = countingPool();
+  const output = new Output(socket as unknown as Socket, pool.memory);
   const place = (value: number, bytes: number): void => {
     output.makeRoom(bytes).fill(value, output.at, output.at + bytes);
     output.placed(bytes);
@@ -143,11 +140,26 @@ describe('output', () => {
     place(5, 100);
     output.write();
     expect(pool.taken).toHaveLength(4);
-    expect(pool.made).toBe(2);
+    expect(pool.made.size).toBe(2);
     await socket.takeAll();
     const sizes = [100, 50, 100, 100, 100];
     const expected = Buffer.concat(sizes.map((size, i) => Buffer.alloc(size, i + 1)));
     expect(Buffer.concat(socket.taken).equals(expected)).toBe(true);
+  });
+
+  test('gives all slabs back, once, when its socket is closed before they are written', async () => {
+    const { socket, pool, output, place } = setUp();
+    for (const bytes of [100, 50_000]) {
+      place(1, bytes);
+      output.write();
+    }
+    place(2, 100);
+    expect(pool.lent.size).toBe(3);
+    output.closed();
+    place(3, 100);
+    expect(pool.lent.size).toBe(0);
+    await socket.takeAll();
+    expect(pool.taken).toHaveLength(3);
   });
 
   test('that outgrows a small slab goes on in a large one', async () => {

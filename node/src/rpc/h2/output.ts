@@ -1,13 +1,26 @@
 // What a connection writes at the end of a turn: parts that were handed over, and bytes that were put together in slabs.
 import type { Socket } from 'node:net';
 import { empty } from '../../base/lists.ts';
+import { MemoryPool } from '../../base/memory-pool.ts';
 import { EMPTY_BYTES } from '../../base/text.ts';
-import { SLAB_BYTES, SMALL_SLAB_BYTES, type SlabPool } from './slabs.ts';
+import type { Clock } from '../../base/world.ts';
 
+/** Room for a few frames of the largest size. */
+export const SLAB_BYTES = 128 * 1024;
+/** Room for what a connection most often answers in one turn. */
+export const SMALL_SLAB_BYTES = 8 * 1024;
 /** Up to here, parts are copied into one buffer: cheaper than a vector. */
 const JOIN_BYTES = 32 * 1024;
 /** A part up to this size is copied into a slab. */
 const COPIED_BYTES = 1024;
+
+/** What all connections of a server write from. */
+export type OutputMemory = Readonly<Record<'small' | 'large', MemoryPool>>;
+
+export const outputMemory = (clock: Clock): OutputMemory => ({
+  small: new MemoryPool(clock, SMALL_SLAB_BYTES),
+  large: new MemoryPool(clock, SLAB_BYTES),
+});
 
 export class Output {
   /** Bytes to be written. */
@@ -15,23 +28,23 @@ export class Output {
   /** Where `target` is free, once `makeRoom` was called. */
   at = 0;
   private readonly socket: Socket;
-  private readonly pool: SlabPool;
+  private readonly memory: OutputMemory;
   private parts: Uint8Array[] = [];
-  private slabs: Buffer[] = [];
+  private slabs: Uint8Array[] = [];
   /** Called when all that is here has been written. */
   private waiters: (() => void)[] = [];
   /** Those whose bytes the socket has and has not written. */
   private handedOver: (() => void)[] = [];
   private isClosed = false;
-  private slab: Buffer | undefined = undefined;
+  private slab: Uint8Array | undefined = undefined;
   /** Where the bytes of the open slab begin that are not a part yet. */
   private start = 0;
   /** Small slabs that the socket had not written when they were handed over. */
-  private unwritten: Buffer[] = [];
+  private unwritten: Uint8Array[] = [];
 
-  constructor(socket: Socket, pool: SlabPool) {
+  constructor(socket: Socket, memory: OutputMemory) {
     this.socket = socket;
-    this.pool = pool;
+    this.memory = memory;
   }
 
   push(part: Uint8Array): void {
@@ -47,7 +60,7 @@ export class Output {
   }
 
   /** Memory that has room for `bytes` (SLAB_BYTES at most) from `at` on; `placed` says that they are there. */
-  makeRoom(bytes: number): Buffer {
+  makeRoom(bytes: number): Uint8Array {
     const open = this.slab;
     if (open !== undefined) {
       if (this.at + bytes <= open.length) return open;
@@ -56,8 +69,12 @@ export class Output {
     this.recycleUnwritten();
     // A connection that needs a second one may need much more.
     const isSmall = open === undefined && bytes <= SMALL_SLAB_BYTES / 2;
-    this.slab = isSmall ? this.pool.takeSmall() : this.pool.take();
-    this.slabs.push(this.slab);
+    // A closed socket writes nothing, so the pool would not get a slab back.
+    if (this.isClosed) this.slab = new Uint8Array(bytes);
+    else {
+      this.slab = (isSmall ? this.memory.small : this.memory.large).take();
+      this.slabs.push(this.slab);
+    }
     this.start = 0;
     this.at = 0;
     return this.slab;
@@ -74,13 +91,16 @@ export class Output {
     if (this.isClosed || (this.bytes === 0 && socket.writableLength === 0)) waiter();
     // It may be long until something else is written.
     else if (this.bytes === 0 && socket.writable)
-      socket.write(EMPTY_BYTES, this.whenWritten([], [waiter]));
+      socket.write(EMPTY_BYTES, this.whenWritten([waiter]));
     else this.waiters.push(waiter);
   }
 
   /** The socket is closed, and reads nothing any more. */
   closed(): void {
     this.isClosed = true;
+    this.slab = undefined;
+    this.giveBack(this.slabs);
+    this.giveBack(this.unwritten);
     const left = [...this.handedOver, ...this.waiters];
     this.handedOver = [];
     empty(this.waiters);
@@ -104,7 +124,8 @@ export class Output {
     }
     this.slabs = [];
     this.waiters = [];
-    const written = this.whenWritten(slabs, waiters);
+    waiters.push(() => this.giveBack(slabs));
+    const written = this.whenWritten(waiters);
     this.writeAll(parts, bytes, written);
     // Nothing is left in the socket: it is known already, before the callback says so.
     if (this.socket.writableLength === 0) written();
@@ -112,9 +133,14 @@ export class Output {
 
   /** Once the socket has written everything. An idle connection may keep a small slab until it writes again. */
   private recycleUnwritten(): void {
-    if (this.unwritten.length === 0 || this.socket.writableLength > 0) return;
-    this.pool.give(this.unwritten);
-    empty(this.unwritten);
+    if (this.unwritten.length > 0 && this.socket.writableLength === 0)
+      this.giveBack(this.unwritten);
+  }
+
+  private giveBack(slabs: Uint8Array[]): void {
+    const { small, large } = this.memory;
+    for (const slab of slabs) (slab.length === SLAB_BYTES ? large : small).give(slab);
+    empty(slabs);
   }
 
   private writeAll(
@@ -135,17 +161,13 @@ export class Output {
     }
   }
 
-  /** Gives memory back once, when the socket has written it; one that broke keeps slabs. */
-  private whenWritten(
-    slabs: readonly Buffer[],
-    waiters: readonly (() => void)[],
-  ): (error?: Error | null) => void {
+  /** Calls the waiters once, when the socket has written; those of one that broke wait until it is closed. */
+  private whenWritten(waiters: readonly (() => void)[]): (error?: Error | null) => void {
     let given = false;
     this.handedOver.push(...waiters);
     return (error) => {
       if (given || (error !== undefined && error !== null)) return;
       given = true;
-      this.pool.give(slabs);
       for (const waiter of waiters) this.release(waiter);
     };
   }
@@ -158,7 +180,7 @@ export class Output {
     waiter();
   }
 
-  private closePart(slab: Buffer): void {
+  private closePart(slab: Uint8Array): void {
     if (this.at > this.start) this.parts.push(slab.subarray(this.start, this.at));
     this.start = this.at;
   }

@@ -15,10 +15,9 @@ import {
   writeHeaderFrames,
 } from './frames.ts';
 import type { PeerInfo } from './connection.ts';
-import { Output } from './output.ts';
+import { Output, SLAB_BYTES, outputMemory, type OutputMemory } from './output.ts';
 import { Patience, PatientFrames, type PatientSender } from './patient-frames.ts';
 import { DEFAULT_WINDOW_BYTES, ErrorCode, MAX_FRAME_BYTES } from './protocol.ts';
-import { SLAB_BYTES, SlabPool } from './slabs.ts';
 import { newStreamMap, type Stream } from './stream.ts';
 
 /** DATA is framed only while less than this waits in the socket. */
@@ -29,8 +28,7 @@ const FEW_PARTS = 8;
 
 /** Connections with something to write, flushed together once the events of this turn are handled. */
 export class FlushQueue {
-  /** What all of them write from. */
-  readonly slabs = new SlabPool();
+  readonly memory: OutputMemory;
   readonly patience: Patience;
   private senders: Sender[] = [];
   private readonly run = (): void => {
@@ -40,6 +38,7 @@ export class FlushQueue {
   };
 
   constructor(clock: Clock) {
+    this.memory = outputMemory(clock);
     this.patience = new Patience(clock);
   }
 
@@ -81,7 +80,7 @@ export class Sender implements PatientSender {
   ) {
     this.socket = socket;
     this.peer = peer;
-    this.output = new Output(socket, queue.slabs);
+    this.output = new Output(socket, queue.memory);
     this.hold = hold;
     this.queue = queue;
     this.closeStream = closeStream;

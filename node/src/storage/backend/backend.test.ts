@@ -424,7 +424,7 @@ test('no branch but the root is left with one child: bbolt panics when it delete
 async function childCounts({ disk, clock }: World, bucket: string): Promise<number[]> {
   const database = await Database.open(disk, '/db', 'read', {
     cacheBytes: 1 << 22,
-    yieldNow: () => clock.yieldNow(),
+    clock,
   });
   const counts: number[] = [];
   const walk = (page: Page, depth: number): void => {

@@ -17,7 +17,7 @@ export class Batch {
   private writes = 0;
   private bytes = 0;
   /** It has waited for the interval, and waits for more writes. */
-  private isPatient = false;
+  private waitsForMore = false;
   private timer: Timer | undefined;
 
   constructor(
@@ -41,7 +41,7 @@ export class Batch {
     this.bytes += bytes;
     const isFull =
       this.writes === batchLimit ||
-      (this.isPatient && this.writes === FEW_WRITES) ||
+      (this.waitsForMore && this.writes === FEW_WRITES) ||
       (this.isLarge && !wasLarge);
     if (this.timer !== undefined && !isFull) return;
     this.timer?.cancel();
@@ -56,7 +56,7 @@ export class Batch {
     this.cancel();
     this.writes = 0;
     this.bytes = 0;
-    this.isPatient = false;
+    this.waitsForMore = false;
   }
 
   cancel(): void {
@@ -65,8 +65,8 @@ export class Batch {
   }
 
   private waited(): void {
-    this.isPatient = this.writes < FEW_WRITES;
-    this.commitAfter(this.isPatient ? FEW_WRITES_INTERVAL_MS - DEFAULT_INTERVAL_MS : 0);
+    this.waitsForMore = this.writes < FEW_WRITES;
+    this.commitAfter(this.waitsForMore ? FEW_WRITES_INTERVAL_MS - DEFAULT_INTERVAL_MS : 0);
   }
 
   private commitAfter(delayMs: number): void {

@@ -29,7 +29,7 @@ export async function checkFile(world: BackendWorld, path: string): Promise<stri
   try {
     database = await Database.open(world.disk, path, 'read', {
       cacheBytes: CACHE_BYTES,
-      yieldNow,
+      clock: world.clock,
       warn,
     });
   } catch (error) {

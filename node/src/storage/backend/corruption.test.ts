@@ -192,7 +192,7 @@ async function withFreelist(file: Uint8Array): Promise<{ file: Uint8Array; list:
   disk.setContent('/db', file);
   const database = await Database.open(disk, '/db', 'read', {
     cacheBytes: 1 << 20,
-    yieldNow: () => Promise.resolve(),
+    clock: new FakeClock(),
   });
   const { meta, pages } = database;
   const list = meta.highWater;

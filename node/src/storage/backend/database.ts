@@ -1,12 +1,14 @@
 // The file as a whole: metas, the tree of buckets, the commit. Copy on write: a commit writes changed pages to free
 // places, syncs, then writes the other of the two metas, and syncs. A crash in between leaves the commit before it.
 import {
-  type Disk,
-  type DiskFile,
   EMPTY_BYTES,
+  MemoryPool,
   Slab,
   bytesFromLatin1,
   latin1FromBytes,
+  type Clock,
+  type Disk,
+  type DiskFile,
 } from '../../base/index.ts';
 import { encodeBucket, openBucket } from './bucket-header.ts';
 import { FREELIST_PAGE, LEAF_PAGE, writePageHeader } from './format.ts';
@@ -18,15 +20,13 @@ import { PageStore } from './page-store.ts';
 import { type Judge, type Pruned, pruneTree } from './prune.ts';
 import { readMeta } from './read-meta.ts';
 import { scanFreePages } from './scan.ts';
-import { ReusedMemory } from './reused-memory.ts';
 import { Spill } from './spill.ts';
 import { Tree } from './tree.ts';
 import { writeCommit } from './write-commit.ts';
 
 export interface DatabaseOptions {
   readonly cacheBytes: number;
-  /** Called between slices of a long scan. */
-  readonly yieldNow: () => Promise<void>;
+  readonly clock: Clock;
   readonly warn?: (message: string, fields: Record<string, unknown>) => void;
 }
 
@@ -42,6 +42,8 @@ const SEQUENTIAL_BUCKET = 'key';
 
 /** Values from here on lie in memory that is used again: shorter ones are less work than what they lie in. */
 const REUSED_BYTES = 1024;
+/** Room for the largest value that etcd takes by default. */
+const PIECE_BYTES = 2 * 1024 * 1024;
 
 export class Database {
   readonly file: DiskFile;
@@ -52,9 +54,10 @@ export class Database {
   private readonly trees = new Map<string, Tree>();
   private readonly rootTree: Tree;
   /** Of values of the open batch, until they are in their pages; and of pages that continue over others, until they are in the file. */
-  private readonly valueMemory = new ReusedMemory();
-  private readonly pageMemory = new ReusedMemory();
-  private slab = new Slab();
+  private readonly valueMemory: Slab;
+  private readonly pageMemory: Slab;
+  private readonly pool: MemoryPool;
+  private readonly slab = new Slab();
   private freelistPages: number;
   /** A bucket was made or written since the last commit. */
   isDirty = false;
@@ -66,7 +69,11 @@ export class Database {
     pages: FreePages,
     meta: Meta,
     freelistPages: number,
+    clock: Clock,
   ) {
+    this.pool = new MemoryPool(clock, PIECE_BYTES);
+    this.valueMemory = new Slab(this.pool);
+    this.pageMemory = new Slab(this.pool);
     this.file = file;
     this.store = store;
     this.pages = pages;
@@ -92,7 +99,7 @@ export class Database {
       const store = new PageStore(file, meta.pageBytes, meta.highWater, options.cacheBytes);
       const list =
         meta.freelistId === undefined
-          ? { free: await scanFreePages(store, meta, options.yieldNow), pages: 0 }
+          ? { free: await scanFreePages(store, meta, () => options.clock.yieldNow()), pages: 0 }
           : readFreelist(store, meta.freelistId);
       const database = new Database(
         file,
@@ -100,6 +107,7 @@ export class Database {
         new FreePages(list.free, meta.highWater),
         meta,
         list.pages,
+        options.clock,
       );
       database.rootTree.rootPage();
       return database;
@@ -182,14 +190,8 @@ export class Database {
 
   /** As `put`, for a key above all others. A view of the value ends with the next commit. */
   append(name: string, key: Uint8Array, value: Uint8Array): void {
-    this.treeForWrite(name).append(this.slab.copy(key), this.copyOfValue(value));
-  }
-
-  private copyOfValue(value: Uint8Array): Uint8Array {
-    if (value.length < REUSED_BYTES) return this.slab.copy(value);
-    const copy = this.valueMemory.take(value.length);
-    copy.set(value);
-    return copy;
+    const memory = value.length < REUSED_BYTES ? this.slab : this.valueMemory;
+    this.treeForWrite(name).append(this.slab.copy(key), memory.copy(value));
   }
 
   delete(name: string, key: Uint8Array): void {
@@ -245,7 +247,7 @@ export class Database {
   private async finishCommit(): Promise<void> {
     await writeCommit(this.file, this.meta, this.store.dirtyPages());
     this.store.written();
-    this.pageMemory.giveAll();
+    this.pageMemory.reset();
     this.pages.commitDurable();
   }
 
@@ -270,8 +272,8 @@ export class Database {
     if (this.meta.freelistId !== undefined)
       this.pages.release(this.meta.freelistId, this.freelistPages);
     this.freelistPages = 0;
-    this.valueMemory.giveAll();
-    this.slab = new Slab();
+    this.valueMemory.reset();
+    this.slab.reset();
     this.store.highWater = this.pages.highWater;
     this.meta = {
       ...this.meta,
@@ -297,6 +299,7 @@ export class Database {
   /** Closes the file, or leaves that to the last snapshot that reads it. */
   async close(): Promise<void> {
     this.isClosing = true;
+    this.pool.close();
     if (this.pages.pinCount === 0) await this.file.close();
   }
 }

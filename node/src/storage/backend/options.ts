@@ -39,7 +39,7 @@ export interface BackendWorld {
 export function databaseOptions(world: BackendWorld, options: BackendOptions): DatabaseOptions {
   return {
     cacheBytes: options.cacheBytes ?? DEFAULT_CACHE_BYTES,
-    yieldNow: () => world.clock.yieldNow(),
+    clock: world.clock,
     warn: (message, fields) => options.logger.warn(message, fields),
   };
 }

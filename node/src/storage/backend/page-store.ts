@@ -36,7 +36,7 @@ export class PageStore {
   private old = new Map<number, Page>();
   private youngBytes = 0;
   /** What the young pages lie in, many in one allocation: the garbage collector has less to look at. */
-  private memory = new Slab();
+  private readonly memory = new Slab();
   private readonly generationBytes: number;
   private readonly ahead: ReadAhead;
 
@@ -154,7 +154,7 @@ export class PageStore {
     if (this.youngBytes > this.generationBytes) {
       this.old = this.young;
       this.young = new Map();
-      this.memory = new Slab();
+      this.memory.reset();
       this.youngBytes = page.bytes.length;
     }
     this.young.set(page.id, page);

@@ -18,10 +18,9 @@ export class ReadOnlyBackend {
 
   /** @throws BackendCorruptError, BackendUnsupportedError, or the disk's error when there is no file */
   static async open(world: BackendWorld, path: string): Promise<ReadOnlyBackend> {
-    const yieldNow = (): Promise<void> => world.clock.yieldNow();
     const database = await Database.open(world.disk, path, 'read', {
       cacheBytes: CACHE_BYTES,
-      yieldNow,
+      clock: world.clock,
     });
     return new ReadOnlyBackend(world, database);
   }

@@ -1,7 +1,6 @@
 // The commit's work on a tree: merge what became too small, split what became too large, write it all to new pages.
-import { EMPTY_BYTES, assert } from '../../base/index.ts';
+import { EMPTY_BYTES, assert, type Slab } from '../../base/index.ts';
 import type { FreePages } from './free-pages.ts';
-import type { ReusedMemory } from './reused-memory.ts';
 import { Node } from './node.ts';
 import { Page } from './page.ts';
 import type { PageStore } from './page-store.ts';
@@ -19,11 +18,11 @@ interface Pieces {
 export class Spill {
   private readonly store: PageStore;
   private readonly pages: FreePages;
-  private readonly memory: ReusedMemory;
+  private readonly memory: Slab;
   private spare = EMPTY_BYTES;
 
-  /** @param memory of pages that continue over others, which are read by nobody once they are written */
-  constructor(store: PageStore, pages: FreePages, memory: ReusedMemory) {
+  /** @param memory of pages that continue over others, which are not read there once they are written */
+  constructor(store: PageStore, pages: FreePages, memory: Slab) {
     this.store = store;
     this.pages = pages;
     this.memory = memory;

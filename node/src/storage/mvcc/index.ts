@@ -1,9 +1,7 @@
 // mvcc: the multi-version store. Read store.ts first, then write-txn.ts and read.ts, then key-index.ts.
 export { MvccStore } from './store.ts';
 export type { HashKvResult, MvccOptions, OnChanges } from './store.ts';
-export type { KeyListing } from './key-listing.ts';
-export type { EncodedSink, RangeCursor } from './range-cursor.ts';
-export type { Elements, Pieces, Progress, RangeWindow } from './range-window.ts';
+export { FEW_KEYS, VERY_FEW_KEYS, type EncodedSink } from './range-cursor.ts';
 export type { StoredSize } from './leaf-sums.ts';
 export { WriteTxn } from './write-txn.ts';
 export type { RangeOptions, RangeResult } from './read.ts';

@@ -1,31 +1,39 @@
-// A range that is read in several steps, other work in between, and still is the range of one moment: which revisions it
-// consists of is noted at the beginning, and a revision never changes.
-import { NO_RECORD } from './revision-pool.ts';
-import { keyRange } from './key-range.ts';
+// A range that is read in steps, other work in between, and still is the range of one moment: which revisions it consists of is
+// noted at the beginning, and a revision never changes.
+import { EtcdError, Slab, assert, type MemoryPool, type Steps } from '../../base/index.ts';
 import type { Finder } from '../backend/bucket.ts';
 import type { PageUse } from '../backend/page-store.ts';
-import { RangeWindow } from './range-window.ts';
-import type { Pieces, Progress } from './range-window.ts';
+import { keyRange } from './key-range.ts';
 import { revisionToRead, type RangeOptions } from './read.ts';
+import { NO_RECORD } from './revision-pool.ts';
 import type { StoreState } from './state.ts';
 
-/** Takes encoded mvccpb.KeyValues, [start, start + length) of `bytes`, which are valid only during the call. */
+/** Takes encoded mvccpb.KeyValues. */
 export interface EncodedSink {
-  add(bytes: Uint8Array, start: number, length: number): void;
+  /**
+   * @param encoded valid only during the call
+   * @param following keys that are known to come behind this one
+   */
+  add(encoded: Uint8Array, following: number): void;
 }
 
-/** What most of a range's keys are apart when they were written one after the other: they share pages, or nearly. */
+/** So many keys are hardly a list: their pages may be wanted again. */
+export const VERY_FEW_KEYS = 16;
+/** So many are read within a millisecond. The pages of more go past the cache. */
+export const FEW_KEYS = 1000;
+/** One step: a few tenths of a millisecond. */
+const STEP = { keys: 256, bytes: 128 * 1024 };
+/** What is read ahead at a time. */
+const WINDOW = { keys: 65_536, bytes: 64 * 1024 * 1024 };
+/** Keys that are no more revisions apart share pages, or nearly. */
 const NEAR_REVISIONS = 64;
-/** Read in one go: few enough for any limit of bytes. */
-const SOME_KEYS = 64;
-/** Returned for bytes: a revision is not there any more. */
-const GONE = -1;
-/** A range in which no more than one of so many keys is far from the one before is read as it is. */
-const ORDERLY = 16;
+/** A range in which more than one of so many keys is far from the one before is scattered. */
+const SCATTERED = 16;
+
+/** Copies of KeyValues, by their place in a window. */
+type Copies = (Uint8Array | undefined)[];
 
 export class RangeCursor {
-  /** The store's revision when the cursor was opened. */
-  readonly revision: number;
   /** Keys in the range, whatever the limit. */
   readonly count: number;
   private readonly current: () => StoreState;
@@ -41,75 +49,87 @@ export class RangeCursor {
     rangeEnd: Uint8Array | undefined,
     options: RangeOptions,
   ) {
-    const state = current();
     this.current = current;
-    this.state = state;
-    this.revision = state.revision;
+    this.state = current();
     this.count = this.collect(key, rangeEnd, options);
   }
 
-  /** Keys that the limit lets through and that were not read yet. */
-  get remaining(): number {
-    return this.mains.length - this.at;
+  /**
+   * Hands the keys to `sink` in their order.
+   * @param memory for reading ahead
+   * @throws EtcdError Compacted when a compaction or a leader's snapshot took what was still to be read
+   */
+  *read(sink: EncodedSink, memory?: MemoryPool): Steps<void> {
+    const { length } = this.mains;
+    const isScattered = memory !== undefined && length > FEW_KEYS && this.isScattered();
+    const slab = isScattered ? new Slab(memory) : undefined;
+    while (this.at < length) {
+      const end = Math.min(this.at + WINDOW.keys, length);
+      try {
+        const copies = slab && (yield* this.readAhead(end, slab));
+        while (this.step(sink, end, copies)) yield;
+      } finally {
+        slab?.reset();
+      }
+    }
   }
 
-  /** Whether keys that follow each other were mostly written one after the other: then their own order reads each page once. */
-  get isOrderly(): boolean {
+  /** Returns whether keys before `end` are left. */
+  private step(sink: EncodedSink, end: number, copies: Copies | undefined): boolean {
+    const finder = this.finder();
+    const last = Math.min(this.at + STEP.keys, end);
+    for (let bytes = 0; this.at < last && bytes < STEP.bytes; this.at++) {
+      const encoded = copies?.[this.at % WINDOW.keys] ?? this.find(finder, this.at);
+      sink.add(encoded, this.mains.length - this.at - 1);
+      bytes += encoded.length;
+    }
+    return this.at < end;
+  }
+
+  /**
+   * Copies the keys before `end` in the order of their revisions, so that each page is read once, and not once a key. FIGURE
+   */
+  private *readAhead(end: number, slab: Slab): Steps<Copies> {
+    const order = byRevision(this.mains.slice(this.at, end));
+    const copies: Copies = new Array<undefined>(order.length);
+    for (let done = 0, bytes = 0; done < order.length && bytes < WINDOW.bytes;) {
+      const finder = this.finder();
+      const last = Math.min(done + STEP.keys, order.length);
+      for (const enough = bytes + STEP.bytes; done < last && bytes < enough; done++) {
+        const place = order[done]!;
+        copies[place] = slab.copy(this.find(finder, this.at + place));
+        bytes += finder.length;
+      }
+      yield;
+    }
+    return copies;
+  }
+
+  private isScattered(): boolean {
     const { mains } = this;
     let jumps = 0;
     for (let at = 1; at < mains.length; at++) {
       const ahead = mains[at]! - mains[at - 1]!;
       if (ahead < 0 || ahead > NEAR_REVISIONS) jumps++;
     }
-    return jumps * ORDERLY <= mains.length;
+    return jumps * SCATTERED > mains.length;
   }
 
-  /** The encoded KeyValue of a range of one key, valid until the next write; undefined of others. */
-  get only(): Uint8Array | undefined {
-    const { state, mains, subs } = this;
-    return mains.length === 1 ? state.encodedAt(mains[0]!, subs[0]!) : undefined;
+  /** Valid for one step. */
+  private finder(): Finder {
+    if (this.current() !== this.state) throw new EtcdError('Compacted');
+    return this.state.keys.finder(pageUse(this.mains.length));
   }
 
-  /** Reads up to `maxKeys` more, or until they are `maxBytes`, in the order of the keys. */
-  read(sink: EncodedSink, maxKeys: number, maxBytes: number, use: PageUse): Progress {
-    const { state } = this;
-    if (this.current() !== state) return 'gone';
-    const finder = state.keys.finder(use);
-    const end = Math.min(this.at + maxKeys, this.mains.length);
-    for (let left = maxBytes; this.at < end && left > 0;) {
-      const bytes = this.readSome(sink, finder, Math.min(this.at + SOME_KEYS, end));
-      if (bytes === GONE) return 'gone';
-      left -= bytes;
+  private find(finder: Finder, at: number): Uint8Array {
+    if (!this.state.findWith(finder, this.mains[at]!, this.subs[at]!)) {
+      assert(
+        this.state.compactRevision > this.mains[at]!,
+        'the store has all revisions that its index knows',
+      );
+      throw new EtcdError('Compacted');
     }
-    return this.remaining === 0 ? 'done' : 'more';
-  }
-
-  /** Reads up to `end`; returns how many bytes, or GONE. A loop that is long and run rarely is compiled again and again. */
-  private readSome(sink: EncodedSink, finder: Finder, end: number): number {
-    const { state, mains, subs } = this;
-    let bytes = 0;
-    for (let at = this.at; at < end; at++) {
-      if (!state.findWith(finder, mains[at]!, subs[at]!)) return GONE;
-      // The sink may ask what remains.
-      this.at = at + 1;
-      sink.add(finder.bytes, finder.start, finder.length);
-      bytes += finder.length;
-    }
-    return bytes;
-  }
-
-  /** The next keys, at most `maxKeys`, to be read in the order of their revisions; undefined behind the last. */
-  nextWindow(maxKeys: number, memory: Pieces): RangeWindow | undefined {
-    const lo = this.at;
-    if (lo === this.mains.length) return undefined;
-    this.at = Math.min(lo + maxKeys, this.mains.length);
-    const { state, current } = this;
-    return new RangeWindow(
-      () => (current() === state ? state.keys : undefined),
-      memory,
-      this.mains.slice(lo, this.at),
-      this.subs.slice(lo, this.at),
-    );
+    return finder.bytes.subarray(finder.start, finder.start + finder.length);
   }
 
   private collect(
@@ -120,7 +140,7 @@ export class RangeCursor {
     const { state, mains, subs } = this;
     const { index } = state;
     const { from, to } = keyRange(key, rangeEnd);
-    const main = revisionToRead(state, state.revision, options.revision);
+    const main = revisionToRead(state, state.revision, options);
     if (to !== undefined) {
       const isWhole = index.collect(from, to, main, options.limit ?? 0, mains, subs);
       return isWhole ? mains.length : index.count(from, to, main);
@@ -131,4 +151,30 @@ export class RangeCursor {
     subs.push(index.pool.subOf(record));
     return 1;
   }
+}
+
+function pageUse(keys: number): PageUse {
+  if (keys <= VERY_FEW_KEYS) return 'keep';
+  return keys <= FEW_KEYS ? 'runs' : 'once';
+}
+
+/** Places in the order of main revisions. A number holds both, for the sort of plain numbers is the quickest there is. */
+function byRevision(mains: readonly number[]): Int32Array {
+  const { length } = mains;
+  const order = new Int32Array(length);
+  let lowest = Infinity;
+  let highest = 0;
+  for (let at = 0; at < length; at++) {
+    const main = mains[at]!;
+    order[at] = at;
+    if (main < lowest) lowest = main;
+    if (main > highest) highest = main;
+  }
+  // Any order is right; so far apart, revisions hardly share pages.
+  if ((highest - lowest + 1) * length > Number.MAX_SAFE_INTEGER) return order;
+  const sorted = new Float64Array(length);
+  for (let at = 0; at < length; at++) sorted[at] = (mains[at]! - lowest) * length + at;
+  sorted.sort();
+  for (let i = 0; i < length; i++) order[i] = sorted[i]! % length;
+  return order;
 }

@@ -15,8 +15,8 @@ export interface RangeOptions {
   readonly countOnly?: boolean | undefined;
   /** Answers from the index: key, revisions and version; value and lease stay empty, as in etcd 3.7. */
   readonly keysOnly?: boolean | undefined;
-  /** False: `count` may stop at `limit`. Default true: it counts every key of the range. */
-  readonly totalCount?: boolean | undefined;
+  /** One of several reads for a range that the metrics count once, elsewhere. */
+  readonly isPart?: boolean | undefined;
 }
 
 export interface RangeResult {
@@ -47,14 +47,14 @@ export function readRange(
 }
 
 /** Calls `visit` for the keys that the options let through, and returns the count of the range. */
-export function eachRecord(
+function eachRecord(
   state: StoreState,
   current: number,
   range: KeyRange,
   options: RangeOptions,
   visit: (key: string, record: number) => void,
 ): number {
-  const revision = revisionToRead(state, current, options.revision);
+  const revision = revisionToRead(state, current, options);
   const { index } = state;
   const { from, to } = range;
   if (to === undefined) {
@@ -73,15 +73,16 @@ export function eachRecord(
     cut = visited === limit;
     return !cut;
   });
-  return cut && options.totalCount !== false ? index.count(from, to, revision) : visited;
+  return cut ? index.count(from, to, revision) : visited;
 }
 
 /** @throws EtcdError Compacted, FutureRev */
-export function revisionToRead(state: StoreState, current: number, wanted = 0): number {
+export function revisionToRead(state: StoreState, current: number, options: RangeOptions): number {
+  const wanted = options.revision ?? 0;
   if (wanted > current) throw new EtcdError('FutureRev');
   const revision = wanted <= 0 ? current : wanted;
   if (revision < state.compactRevision) throw new EtcdError('Compacted');
-  state.totals.ranges++;
+  if (options.isPart !== true) state.totals.ranges++;
   return revision;
 }
 

@@ -1,5 +1,5 @@
 // What the store does for a change and for a read, on a database file.
-import { SILENT_LOGGER } from '../../base/index.ts';
+import { SILENT_LOGGER, atOnce } from '../../base/index.ts';
 import type { Benchmarks } from '../../base/testing/benchmark.ts';
 import { FakeClock } from '../../base/testing/fake-clock.ts';
 import { SteadyDisk } from '../../base/testing/steady-disk.ts';
@@ -60,7 +60,7 @@ export const benchmarks: Benchmarks = {
     calls: 10,
     start: async () => {
       const { store, keys } = await filled();
-      return (call) => store.range(keys[call]!, END, { limit: RANGE, totalCount: false });
+      return (call) => store.range(keys[call]!, END, { limit: RANGE });
     },
   },
   'mvcc: read a key of a range of 1,000 as it is encoded': {
@@ -70,11 +70,11 @@ export const benchmarks: Benchmarks = {
       const { store, keys } = await filled();
       let bytes = 0;
       const sink = {
-        add: (_: Uint8Array, _start: number, length: number) => void (bytes += length),
+        add: ({ length }: Uint8Array) => void (bytes += length),
       };
       return (call) => {
         const cursor = store.openRange(keys[call]!, END, { limit: RANGE });
-        cursor.read(sink, Infinity, Infinity, 'runs');
+        atOnce(cursor.read(sink));
         return bytes;
       };
     },

@@ -14,7 +14,6 @@ import { NO_RECORD } from './revision-pool.ts';
 import type { KeyValueBackend, LeaseAttacher } from './key-value-backend.ts';
 import { readRange } from './read.ts';
 import type { RangeOptions, RangeResult } from './read.ts';
-import { KeyListing } from './key-listing.ts';
 import { keyRange } from './key-range.ts';
 import { RangeCursor } from './range-cursor.ts';
 import { restoreState } from './restore.ts';
@@ -150,18 +149,9 @@ export class MvccStore {
     return new RangeCursor(() => this.state, key, rangeEnd, options);
   }
 
-  /** The keys of a range without their values, to be handed out in steps. @throws EtcdError Compacted, FutureRev */
-  listKeys(
-    key: Uint8Array,
-    rangeEnd: Uint8Array | undefined,
-    options: RangeOptions = {},
-  ): KeyListing {
-    return new KeyListing(this.state, key, rangeEnd, options);
-  }
-
   /** Keys of the range at a revision (0: now) without reading them. @throws EtcdError Compacted, FutureRev */
   count(key: Uint8Array, rangeEnd: Uint8Array | undefined, revision = 0): number {
-    return this.range(key, rangeEnd, { revision, countOnly: true }).count;
+    return this.range(key, rangeEnd, { revision, countOnly: true, isPart: true }).count;
   }
 
   /** See KeyIndex. */

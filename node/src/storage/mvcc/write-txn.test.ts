@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { EtcdError, SILENT_LOGGER, textFromUtf8, utf8FromText } from '../../base/index.ts';
+import { EtcdError, SILENT_LOGGER, atOnce, textFromUtf8, utf8FromText } from '../../base/index.ts';
 import { decode } from '../../wire/index.ts';
 import { KeyValue } from '../../wire/gen/kv.ts';
 import type { RangeCursor } from './range-cursor.ts';
@@ -18,9 +18,7 @@ function open(lessor = new MemoryLessor(), logger = SILENT_LOGGER): Promise<Mvcc
 
 function readAll(cursor: RangeCursor): KeyValue[] {
   const kvs: KeyValue[] = [];
-  const add = (bytes: Uint8Array, start: number, length: number): void =>
-    void kvs.push(decode(KeyValue, bytes.slice(start, start + length)));
-  cursor.read({ add }, Infinity, Infinity, 'keep');
+  atOnce(cursor.read({ add: (bytes) => void kvs.push(decode(KeyValue, bytes.slice())) }));
   return kvs;
 }
 
@@ -108,7 +106,7 @@ test('a cursor reads the store as it was when it was opened, until a compaction 
   put('2');
   expect(readAll(early).map(({ value }) => textFromUtf8(value))).toEqual(['1']);
   await store.compact(3);
-  expect(late.read({ add: () => expect.unreachable() }, 1, 1, 'keep')).toBe('gone');
+  expect(() => readAll(late)).toThrow('compacted');
 });
 
 test('a cursor hands out encoded what a range is, and both count beyond the limit', async () => {
@@ -120,10 +118,9 @@ test('a cursor hands out encoded what a range is, and both count beyond the limi
   }
   for (const options of [{}, { limit: 1 }, { revision: 2 }]) {
     const cursor = store.openRange(...ALL, options);
-    const { count, revision } = cursor;
+    const [{ count }, { revision }] = [cursor, store];
     expect({ kvs: readAll(cursor), count, revision }).toEqual(store.range(...ALL, options));
   }
-  expect(store.range(...ALL, { limit: 1, totalCount: false }).count).toBe(1);
   expect(store.count(...ALL)).toBe(2);
 });
 

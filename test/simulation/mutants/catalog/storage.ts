@@ -130,7 +130,7 @@ export const storageMutants: readonly Mutant[] = [
     like: 'textbook',
     profiles: ['calm'],
     file: 'storage/mvcc/read.ts',
-    find: 'return cut && options.totalCount !== false ? index.count(from, to, revision) : visited;',
+    find: 'return cut ? index.count(from, to, revision) : visited;',
     replace: 'return visited;',
   },
   {
@@ -139,10 +139,8 @@ export const storageMutants: readonly Mutant[] = [
     like: 'textbook',
     profiles: ['calm'],
     file: 'apply/txn.ts',
-    find: `    const nested = decided.nested[i];
-    return ResponseOp.create(`,
-    replace: `    const nested = op.requestTxn === undefined ? undefined : decide(txn, op.requestTxn);
-    return ResponseOp.create(`,
+    find: '    const nested = decided.nested[at];\n',
+    replace: '    const nested = op.requestTxn && (yield* decide(txn, op.requestTxn));\n',
   },
   {
     name: 'previous-value-is-the-new-one',

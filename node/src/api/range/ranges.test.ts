@@ -1,8 +1,9 @@
 // Ranges answered from what the store holds, against those that are put together message by message.
 import fc from 'fast-check';
 import { beforeEach, expect, test } from 'vitest';
-import { concatBytes, utf8FromText, type Clock } from '../base/index.ts';
-import { executeRange, executeReadOnlyTxn } from '../apply/index.ts';
+import { concatBytes, utf8FromText, type Clock } from '../../base/index.ts';
+import { executeRange, executeReadOnlyTxn } from '../../apply/index.ts';
+import type { KeyValue } from '../../wire/gen/kv.ts';
 import {
   CompactionRequest,
   Compare,
@@ -14,12 +15,12 @@ import {
   SortTarget,
   TxnRequest,
   TxnResponse,
-} from '../wire/gen/rpc.ts';
-import { decode, encode, type EncodedMessage } from '../wire/index.ts';
-import { kvService } from './kv.ts';
-import { headerOf, type MemberApi } from './member-api.ts';
-import { FakeCall, callUnary, statusOf } from './testing/fake-call.ts';
-import { FakeMember } from './testing/fake-member.ts';
+} from '../../wire/gen/rpc.ts';
+import { decode, encode, type EncodedMessage } from '../../wire/index.ts';
+import { kvService } from '../kv.ts';
+import { headerOf, type MemberApi } from '../member-api.ts';
+import { FakeCall, callUnary, statusOf } from '../testing/fake-call.ts';
+import { FakeMember } from '../testing/fake-member.ts';
 
 const text = utf8FromText;
 let fake: FakeMember;
@@ -116,10 +117,7 @@ test('so does a long list of keys without their values', async () => {
   const before = expected(all({ keysOnly: true }));
   let pauses = 0;
   meanwhile = async () => {
-    pauses++;
-    await fake.delete(keyOf(8999));
-    const revision = fake.store.revision;
-    await fake.api.propose({ compaction: CompactionRequest.create({ revision }) });
+    await fake.delete(keyOf(8999 - pauses++));
   };
   expect(await range(all({ keysOnly: true }))).toEqual(before);
   expect(pauses).toBeGreaterThan(1);
@@ -199,27 +197,54 @@ test('a transaction is read anew when a compaction takes what it was to read', a
   expect(response).toEqual(txnAtOnce(request));
 });
 
+test('a range that is read piece by piece has the keys and the count that the store has, and counts once', async () => {
+  await fill(2000);
+  for (let i = 300; i < 900; i++) await fake.delete(keyOf(i));
+  const fields = fc.record({
+    limit: fc.nat(1500),
+    revision: fc.nat(fake.store.revision),
+    keysOnly: fc.boolean(),
+  });
+  const marks = (kvs: KeyValue[]) => kvs.map(({ modRevision }) => modRevision);
+  await fc.assert(
+    fc.asyncProperty(fields, async (asked) => {
+      const { kvs, count } = fake.store.range(text('k'), text('l'), asked);
+      const before = fake.store.totals.ranges;
+      for (const answer of [await range(all(asked)), expected(all(asked))])
+        expect([marks(answer.kvs), answer.count, answer.more]).toEqual([
+          marks(kvs),
+          count,
+          count > kvs.length,
+        ]);
+      expect(fake.store.totals.ranges - before).toBe(2);
+    }),
+  );
+});
+
 test('a limit below zero is none', async () => {
   await fill(5000);
   for (const keysOnly of [true, false])
     expect((await range(all({ keysOnly, limit: -1 }))).kvs).toHaveLength(5000);
 });
 
-test('a long range is begun anew when a compaction takes what it was to read', async () => {
-  await fill(6000);
-  let compactions = 0;
-  meanwhile = async () => {
-    for (let i = 0; i < 6000; i += 100) await fake.put(keyOf(i), `again ${compactions}`);
-    const revision = fake.store.revision;
-    await fake.api.propose({ compaction: CompactionRequest.create({ revision }) });
-    for (let i = 0; i < 100; i++) await fake.clock.advance(10);
-    compactions++;
-  };
-  const response = await range(all());
-  expect(compactions).toBeGreaterThan(1);
-  expect(response).toEqual(expected(all()));
-  expect(response.kvs).toHaveLength(6000);
-});
+test.each([{}, { keysOnly: true }, { sortOrder: SortOrder.DESCEND }])(
+  'a long range is begun anew when a compaction takes what it was to read: %o',
+  async (fields) => {
+    await fill(6000);
+    let compactions = 0;
+    meanwhile = async () => {
+      for (let i = 0; i < 6000; i += 100) await fake.put(keyOf(i), `again ${compactions}`);
+      const revision = fake.store.revision;
+      await fake.api.propose({ compaction: CompactionRequest.create({ revision }) });
+      for (let i = 0; i < 100; i++) await fake.clock.advance(10);
+      compactions++;
+    };
+    const response = await range(all(fields));
+    expect(compactions).toBeGreaterThan(1);
+    expect(response).toEqual(expected(all(fields)));
+    expect(response.kvs).toHaveLength(6000);
+  },
+);
 
 test('of two long ranges the second begins when the first is done', async () => {
   await fill(9000);

@@ -1,7 +1,7 @@
 // Long answers take turns, so that they do not hold as much memory as all clients together ask for: none is begun while many
 // bytes of others wait for their sockets. Requests that wait are served in the order of coming.
-import { EtcdError, type CallContext, type Clock, type Timer } from '../base/index.ts';
-import { EncodedMessage } from '../wire/index.ts';
+import { EtcdError, type CallContext, type Clock, type Timer } from '../../base/index.ts';
+import { EncodedMessage } from '../../wire/index.ts';
 
 /** No answer is begun while so much of others is on its way: half a second of a network of 500 Mbit/s. */
 const ON_THE_WAY_BYTES = 32 * 1024 * 1024;
@@ -77,6 +77,15 @@ export class AnswerTurns {
       });
     }
     this.madeBytes += bytes;
+  }
+
+  /** What `make` comes to when it is this call's turn. @throws EtcdError Canceled when the call ends before */
+  inTurn<T>(call: CallContext, make: () => T): Promise<T> {
+    return new Promise((resolve, reject) => {
+      // In the same turn: the next waiter has to see what this one made.
+      const run = (): void => resolve(new Promise((made) => made(make())));
+      this.wait(call, run, reject);
+    });
   }
 
   /** Calls `run` when it is this call's turn; `canceled` instead when the call ends before. */

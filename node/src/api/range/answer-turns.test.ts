@@ -1,8 +1,8 @@
 import { beforeEach, expect, test, vi } from 'vitest';
-import { FakeClock } from '../base/testing/fake-clock.ts';
-import { EncodedMessage } from '../wire/index.ts';
+import { FakeClock } from '../../base/testing/fake-clock.ts';
+import { EncodedMessage } from '../../wire/index.ts';
 import { AnswerTurns } from './answer-turns.ts';
-import { FakeCall } from './testing/fake-call.ts';
+import { FakeCall } from '../testing/fake-call.ts';
 
 const MIB = 1024 * 1024;
 let clock: FakeClock;

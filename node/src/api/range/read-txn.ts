@@ -1,0 +1,82 @@
+// Transactions that only read. Those with long ranges are answered in steps, as the ranges alone are (ranges.ts): all that they
+// read is of the revision at which they were decided.
+import type { Answer, CallContext, MemoryPool, Steps } from '../../base/index.ts';
+import { decideReads, executeReadOnlyTxn, headerAt } from '../../apply/index.ts';
+import { FEW_KEYS } from '../../storage/index.ts';
+import { TxnResponse, type RequestOp, type TxnRequest } from '../../wire/gen/rpc.ts';
+import {
+  type EncodedMessage,
+  Writer,
+  delimitedSize,
+  encode,
+  encodedMessage,
+  varintSize,
+} from '../../wire/index.ts';
+import { headerOf, type MemberApi } from '../member-api.ts';
+import type { Ranges } from './ranges.ts';
+import { keysToRead, readRange } from './read.ts';
+
+/** TxnResponse.responses: field 3, length-delimited. */
+const RESPONSES_TAG = 26;
+/** The fields of ResponseOp: length-delimited. */
+const OPERATION_TAGS = { range: 10, deleteRange: 26, txn: 34 } as const;
+
+/** Reads from the local store. @throws EtcdError */
+export function answerReadTxn(
+  member: MemberApi,
+  ranges: Ranges,
+  request: TxnRequest,
+  call: CallContext,
+): Answer<TxnResponse | EncodedMessage> {
+  if (isLong(member, request))
+    return ranges.inSteps(call, (memory) => readInSteps(member, request, memory));
+  const response = executeReadOnlyTxn(member.store, member.leases, request);
+  response.header = headerOf(member);
+  return response;
+}
+
+function isLong(member: MemberApi, request: TxnRequest): boolean {
+  const isOfMany = (op: RequestOp): boolean => (op.requestRange?.rangeEnd.length ?? 0) > 0;
+  if (!request.success.some(isOfMany) && !request.failure.some(isOfMany)) return false;
+  const { ranges } = decideReads(member.store, member.leases, request);
+  let keys = 0;
+  for (const range of ranges) keys += keysToRead(member.store, range);
+  return keys > FEW_KEYS;
+}
+
+function* readInSteps(
+  member: MemberApi,
+  request: TxnRequest,
+  memory: MemoryPool,
+): Steps<EncodedMessage> {
+  const { store } = member;
+  const { revision } = store;
+  const { succeeded, ranges } = decideReads(store, member.leases, request);
+  const parts = [encode(TxnResponse, { header: headerOf(member), succeeded, responses: [] })];
+  const answers: EncodedMessage[] = [];
+  const release = (): void => answers.forEach((answer) => answer.release?.());
+  try {
+    for (const range of ranges) {
+      const pinned = range.revision > 0 ? range : { ...range, revision };
+      const answer = yield* readRange(store, pinned, headerAt(revision), memory);
+      answers.push(answer);
+      parts.push(operationPrefix('range', answer.sizeBytes), ...answer.parts);
+      yield;
+    }
+  } catch (error) {
+    release();
+    throw error;
+  }
+  return encodedMessage(parts, release);
+}
+
+/** What goes before the response to one operation in a transaction's answer. */
+export function operationPrefix(kind: keyof typeof OPERATION_TAGS, sizeBytes: number): Uint8Array {
+  const operationBytes = 1 + delimitedSize(sizeBytes);
+  const writer = new Writer(new Uint8Array(2 + varintSize(operationBytes) + varintSize(sizeBytes)));
+  writer.varint(RESPONSES_TAG);
+  writer.varint(operationBytes);
+  writer.varint(OPERATION_TAGS[kind]);
+  writer.varint(sizeBytes);
+  return writer.bytes;
+}

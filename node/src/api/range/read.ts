@@ -1,0 +1,86 @@
+// How a range is read: down to the store, which hands each key to the answer, and up with that answer. It is the same way for one key
+// and for a million; the caller chooses whether to pause between the steps.
+import {
+  eachKeyValue,
+  hasRevisionFilters,
+  pushedDownLimit,
+  rangeInSteps,
+} from '../../apply/index.ts';
+import type { MemoryPool, Steps } from '../../base/index.ts';
+import type { EncodedSink } from '../../storage/index.ts';
+import { KeyValue } from '../../wire/gen/kv.ts';
+import {
+  SortOrder,
+  SortTarget,
+  type RangeRequest,
+  type ResponseHeader,
+} from '../../wire/gen/rpc.ts';
+import { encode, type EncodedMessage } from '../../wire/index.ts';
+import type { MemberApi } from '../member-api.ts';
+import { RangeAnswer } from './answer.ts';
+
+type Store = MemberApi['store'];
+
+/** Keys that are encoded in a step. */
+const STEP_KEYS = 256;
+
+/** @throws EtcdError FutureRev; Compacted, also between two steps */
+export function* readRange(
+  store: Store,
+  request: RangeRequest,
+  header: ResponseHeader,
+  memory: MemoryPool,
+): Steps<EncodedMessage> {
+  const answer = new RangeAnswer(header, memory);
+  try {
+    if (isPlain(request)) {
+      const count = yield* readPlain(store, request, answer, memory);
+      return answer.finish(request.limit > 0 && count > request.limit, count);
+    }
+    const { kvs, more, count } = yield* rangeInSteps(store, request);
+    for (const [at, kv] of kvs.entries()) {
+      answer.add(encode(KeyValue, kv), kvs.length - at - 1);
+      if (at % STEP_KEYS === STEP_KEYS - 1) yield;
+    }
+    return answer.finish(more, count);
+  } catch (error) {
+    answer.release();
+    throw error;
+  }
+}
+
+/** Hands the keys to `sink` in their order, up to the limit. Returns the count of the whole range. */
+export function* readPlain(
+  store: Store,
+  request: RangeRequest,
+  sink: EncodedSink,
+  memory?: MemoryPool,
+): Steps<number> {
+  if (request.keysOnly) {
+    const { count } = yield* eachKeyValue(store, request, request, (kv, following) =>
+      sink.add(encode(KeyValue, kv), following),
+    );
+    return count;
+  }
+  const cursor = store.openRange(request.key, request.rangeEnd, request);
+  yield* cursor.read(sink, memory);
+  return cursor.count;
+}
+
+/** Whether the answer is the keys of the range in their order, none left out before the limit. */
+export function isPlain(request: RangeRequest): boolean {
+  return (
+    !request.countOnly &&
+    !hasRevisionFilters(request) &&
+    request.sortTarget === SortTarget.KEY &&
+    request.sortOrder !== SortOrder.DESCEND
+  );
+}
+
+/** How many keys have to be looked at for an answer, each by itself. */
+export function keysToRead(store: Store, request: RangeRequest): number {
+  if (request.countOnly) return 0;
+  if (request.rangeEnd.length === 0) return 1;
+  const count = store.count(request.key, request.rangeEnd, request.revision);
+  return pushedDownLimit(request) > 0 ? Math.min(request.limit, count) : count;
+}

@@ -1,0 +1,60 @@
+// The conditions of a transaction (etcd: applyCompare in server/etcdserver/txn/txn.go).
+import { NO_LEASE, compareBytes, type Steps } from '../base/index.ts';
+import { KeyValue } from '../wire/gen/kv.ts';
+import { CompareResult, CompareTarget, type Compare } from '../wire/gen/rpc.ts';
+import { eachKeyValue } from './range.ts';
+import type { ReadView } from './store-view.ts';
+
+/** Whether the compare holds for all keys of its range, some hundred a step. */
+export function* holds(view: ReadView, compare: Compare): Steps<boolean> {
+  const { key, rangeEnd, target } = compare;
+  // The index knows revisions and versions, which is what nearly all transactions compare.
+  const keysOnly = target !== CompareTarget.VALUE && target !== CompareTarget.LEASE;
+  let holdsForAll = true;
+  const { count } = yield* eachKeyValue(
+    view,
+    { key, rangeEnd, revision: 0 },
+    { keysOnly },
+    (kv) => {
+      holdsForAll &&= satisfies(compare, kv);
+    },
+  );
+  if (count > 0) return holdsForAll;
+  // A missing key has no value to compare; every other field of it counts as zero.
+  return target !== CompareTarget.VALUE && satisfies(compare, KeyValue.create());
+}
+
+function satisfies(compare: Compare, kv: KeyValue): boolean {
+  const order = orderOf(compare, kv);
+  switch (compare.result) {
+    case CompareResult.EQUAL:
+      return order === 0;
+    case CompareResult.NOT_EQUAL:
+      return order !== 0;
+    case CompareResult.GREATER:
+      return order > 0;
+    case CompareResult.LESS:
+      return order < 0;
+    default:
+      return true;
+  }
+}
+
+function orderOf(compare: Compare, kv: KeyValue): number {
+  switch (compare.target) {
+    case CompareTarget.VALUE:
+      return compareBytes(kv.value, compare.value ?? new Uint8Array(0));
+    case CompareTarget.CREATE:
+      return kv.createRevision - (compare.createRevision ?? 0);
+    case CompareTarget.MOD:
+      return kv.modRevision - (compare.modRevision ?? 0);
+    case CompareTarget.VERSION:
+      return kv.version - (compare.version ?? 0);
+    case CompareTarget.LEASE: {
+      const lease = compare.lease ?? NO_LEASE;
+      return kv.lease < lease ? -1 : kv.lease > lease ? 1 : 0;
+    }
+    default:
+      return 0;
+  }
+}

@@ -1,0 +1,89 @@
+import fc from 'fast-check';
+import { expect, test, vi } from 'vitest';
+import { MemoryPool } from './memory-pool.ts';
+import { Slab } from './slab.ts';
+import { FakeClock } from './testing/fake-clock.ts';
+
+const MIB = 1024 * 1024;
+
+function setUp(pieceBytes = MIB) {
+  const clock = new FakeClock();
+  const pool = new MemoryPool(clock, pieceBytes);
+  const take = (count: number) => Array.from({ length: count }, () => pool.take());
+  const give = (pieces: Uint8Array[]) => pieces.forEach((piece) => pool.give(piece));
+  return { clock, pool, take, give };
+}
+
+/** Views of memory that was freed have no length. */
+const stillThere = (pieces: Uint8Array[]) => pieces.filter(({ length }) => length > 0).length;
+
+test('pieces are used again, and all but 4 MiB go back to the system once they are idle', async () => {
+  const { clock, take, give } = setUp();
+  const pieces = take(4 + 33 + 10);
+  expect(new Set(pieces).size).toBe(47);
+  give(pieces);
+  await clock.advance(2000);
+  const again = take(10);
+  expect(again.every((piece) => pieces.includes(piece))).toBe(true);
+  give(again);
+  await clock.advance(2000);
+  expect(stillThere(pieces)).toBe(4 + 33);
+  await clock.advance(4000);
+  expect(stillThere(pieces)).toBe(4);
+});
+
+test('what is in use stays however long, and keeps no timer going', async () => {
+  const { clock, take, give } = setUp();
+  const pieces = take(6);
+  give(pieces.slice(0, 5));
+  await clock.advance(10_000);
+  const after = vi.spyOn(clock, 'after');
+  await clock.advance(60_000);
+  expect(after).not.toHaveBeenCalled();
+  expect(stillThere(pieces)).toBe(6);
+  give(pieces.slice(5));
+  await clock.advance(60_000);
+  expect(stillThere(pieces)).toBe(4);
+});
+
+test('what two slabs cut of one pool does not overlap, until it is given back', () => {
+  const { pool } = setUp(64);
+  const steps = fc.array(fc.tuple(fc.nat(1), fc.option(fc.nat(100))), {
+    maxLength: 60,
+    size: 'max',
+  });
+  fc.assert(
+    fc.property(steps, (all) => {
+      const users = [0, 1].map(() => ({
+        slab: new Slab(pool),
+        held: new Map<number, Uint8Array>(),
+      }));
+      for (const [mark, [user, length]] of all.entries()) {
+        const { slab, held } = users[user]!;
+        if (length !== null) held.set(mark, slab.copy(new Uint8Array(length).fill(mark)));
+        else {
+          slab.reset();
+          held.clear();
+        }
+      }
+      for (const [mark, bytes] of users.flatMap(({ held }) => [...held]))
+        expect(bytes).toEqual(new Uint8Array(all[mark]![1]!).fill(mark));
+    }),
+  );
+});
+
+test('a slab uses memory again only where it has a pool', () => {
+  const firstAfterReset = (slab: Slab) => {
+    const first = slab.copy(Uint8Array.of(1));
+    slab.reset();
+    slab.copy(Uint8Array.of(2));
+    return first[0];
+  };
+  expect(firstAfterReset(new Slab())).toBe(1);
+  expect(firstAfterReset(new Slab(setUp().pool))).toBe(2);
+});
+
+test('a piece is never all of its buffer: the cache of pages tells by that what it has to copy', () => {
+  for (const piece of setUp(2 * MIB).take(3))
+    expect(piece.buffer.byteLength).toBeGreaterThan(piece.length);
+});

@@ -1,0 +1,57 @@
+import { expect, test, vi } from 'vitest';
+import {
+  MemoryPool,
+  SILENT_LOGGER,
+  atOnce,
+  concatBytes,
+  textFromUtf8,
+  utf8FromText,
+} from '../../base/index.ts';
+import { decode } from '../../wire/index.ts';
+import { KeyValue } from '../../wire/gen/kv.ts';
+import { MvccStore } from './store.ts';
+import { MemoryBackend } from './testing/memory-backend.ts';
+import { QUICK_CLOCK } from './testing/quick-clock.ts';
+
+/** Keys that were written in no order of theirs; each value begins with its key's number. */
+async function scattered(count: number, valueBytes: number) {
+  const clock = QUICK_CLOCK;
+  const store = await MvccStore.open(new MemoryBackend(), { clock, logger: SILENT_LOGGER });
+  for (let i = 0; i < count; i++) {
+    const key = utf8FromText(String((i * 7919) % count).padStart(5, '0'));
+    const txn = store.beginWrite();
+    txn.put(key, concatBytes([key, new Uint8Array(valueBytes)]), 0n);
+    txn.end();
+  }
+  const memory = new MemoryPool(clock, 64 * 1024);
+  const [take, give] = [vi.spyOn(memory, 'take'), vi.spyOn(memory, 'give')];
+  const read: number[] = [];
+  const add = (encoded: Uint8Array) =>
+    void read.push(Number(textFromUtf8(decode(KeyValue, encoded).value.subarray(0, 5))));
+  const steps = store.openRange(Uint8Array.of(0), Uint8Array.of(0)).read({ add }, memory);
+  return { store, steps, read, take, give };
+}
+
+test.each([
+  ['more keys', 70_000, 0],
+  ['more bytes', 2300, 32_000],
+])(
+  'scattered keys come in their order, with %s than are read ahead at a time',
+  async (_, count, valueBytes) => {
+    const { steps, read, take, give } = await scattered(count, valueBytes);
+    atOnce(steps);
+    expect(read).toHaveLength(count);
+    expect(read.findIndex((number, at) => number !== at)).toBe(-1);
+    expect(take).toHaveBeenCalled();
+    expect(take.mock.calls.length).toBeLessThan(1100);
+    expect(give).toHaveBeenCalledTimes(take.mock.calls.length);
+  },
+);
+
+test('a cursor whose store was replaced says so, and gives back what it has read ahead', async () => {
+  const { store, steps, take, give } = await scattered(2000, 100);
+  steps.next();
+  await store.restore(new MemoryBackend());
+  expect(() => steps.next()).toThrow('compacted');
+  expect([take.mock.calls.length, give.mock.calls.length]).toEqual([1, 1]);
+});
