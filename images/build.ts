@@ -66,7 +66,7 @@ function buildOne(
     base: options.base,
     isolation: options.isolation,
     sourceDateEpoch: epochSeconds,
-    // Whoever sets it wants the same image bit by bit.
+    // A builder that sets it wants the same image bit by bit.
     mayReuse: process.env['SOURCE_DATE_EPOCH'] === undefined,
     arguments: {
       VERSION: version,

@@ -75,7 +75,7 @@ function hardLink(from: string, to: string): void {
   chmodSync(to, 0o755);
 }
 
-/** Whoever's machine it is: folders that everybody may enter, and one time. */
+/** The same on each machine: folders that every user may enter, and one time. */
 function settle(folder: string, time: number): void {
   for (const entry of readdirSync(folder, { withFileTypes: true })) {
     const path = join(folder, entry.name);

@@ -14,6 +14,6 @@ export const COMMAND_LINE = at('../node/src/cli/main.ts');
 export const CONSOLE_PAGE = at('../node/src/console/page');
 /** `binnacle up`, as the command line finds it in the sources. */
 export const UP_IN_SOURCES = at('../node/src/cli/up.ts');
-/** Take its place in the npm package, and in the image, where nobody runs a cluster of processes. */
+/** Take its place in the npm package, and in the image, where no cluster of processes runs. */
 export const UP_IN_PACKAGE = at('./npm/up.ts');
 export const UP_IN_IMAGE = at('./binnacle/up.ts');

@@ -12,7 +12,7 @@ export function placesOf(text: string, map: SourceMapPayload): Part[] {
   let distance = 0;
   for (const [i, line] of text.split('\n').entries()) {
     const entry = sourceMap.findEntry(i, Math.max(0, line.search(/\S/)));
-    // What the bundler added belongs to nobody, and takes no part in two.
+    // What the bundler added belongs to no source, and takes no part in two.
     if (!('originalSource' in entry)) continue;
     const source = entry.originalSource.replace(/^(?:\.\.\/)+/, '');
     const [place, original] = [i + 1, entry.originalLine + 1];

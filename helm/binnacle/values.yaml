@@ -249,7 +249,7 @@ audit:
   # Where members record who asks for what: stdout, or a file, such as
   # /var/lib/binnacle/audit/audit.log on a member's volume. Empty: no log.
   path: ""
-  # blocking: nobody is answered before the record is on the disk. One of batch, blocking.
+  # blocking: no client is answered before the record is on the disk. One of batch, blocking.
   mode: batch
   # Old files of 100 MB that stay beside the present one.
   maxFiles: 10
@@ -297,7 +297,7 @@ monitoring:
 networkPolicy:
   # Whether the peer port is closed to all but members and the kit's jobs.
   enabled: true
-  # Who may reach the client port, as peers of a NetworkPolicy; empty: everybody.
+  # The clients that may reach the client port, as peers of a NetworkPolicy; empty: all.
   clients: []
   # What members may reach besides each other, DNS and the API server (ports 443 and 6443), as rules
   # of a NetworkPolicy; empty: everything.

@@ -21,7 +21,7 @@ export async function writeDeclarations(): Promise<void> {
     format: 'cjs',
     entryFileNames: '[name].d.ts',
     chunkFileNames: 'shared/[name].d.ts',
-    // Since TypeScript 6, a program has no types of Node unless somebody names them.
+    // Since TypeScript 6, a program has no types of Node unless its tsconfig names them.
     banner: '/// <reference types="node" />',
   });
   await made.close();

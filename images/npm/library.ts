@@ -11,7 +11,7 @@ const FROM_SERVER = [
   "  require('node:path').join(__dirname, '../server/binnacle.mjs')).href;",
 ].join('\n');
 
-/** One entry finds another beside it: there is one client, whoever imports it. */
+/** One entry finds another beside it: there is one client, whichever entry imports it. */
 const entriesApart: Plugin = {
   name: 'entries-apart',
   setup({ onResolve, resolve }) {

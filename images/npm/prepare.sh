@@ -1,6 +1,6 @@
 #!/bin/sh
 # What `npm ci` in a clone has left to do, and `npm install` of a git URL, which makes a clone as well. package.json calls it under the
-# name `postprepare`: npm runs `prepare` twice there, and npm 11 asks whoever installs the package to review a script of that name.
+# name `postprepare`: npm runs `prepare` twice there, and npm 11 asks the user to review a script of that name.
 # `npm run prepare` gets here by an empty one.
 set -e
 cd "$(dirname "$0")/../.."

@@ -14,7 +14,7 @@ export function settled(archive: Buffer, epochSeconds: number): Buffer {
   for (let at = 0; at + BLOCK <= tar.length && tar[at] !== 0;) {
     const header = tar.subarray(at, at + BLOCK);
     const size = octal(header, SIZE);
-    // Who may run a file may be anybody; the rest is this machine's umask.
+    // Every user may run what the owner may; the rest is this machine's umask.
     const isOpen = (octal(header, MODE) & 0o100) !== 0 || header[TYPE] === 0x35;
     write(header, MODE, isOpen ? 0o755 : 0o644);
     write(header, TIME, epochSeconds);

@@ -1,4 +1,4 @@
-// Who signs: a private key in a file, or cosign with one of its own. `cosign verify-blob` takes the signatures of both.
+// The signer: a private key in a file, or cosign with one of its own. `cosign verify-blob` takes the signatures of both.
 import { createPrivateKey, createPublicKey, sign, type KeyObject } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { resolve } from 'node:path';

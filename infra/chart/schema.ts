@@ -27,7 +27,7 @@ export interface JsonSchema {
 /** Keys that a file may hold and that values.yaml does not show. */
 const NOT_SHOWN = new Set(['name', 'local', 'enabled']);
 
-/** Charts that have this one as a dependency write `condition: binnacle.enabled`. Where it is false, nobody looks here. */
+/** Charts that have this one as a dependency write `condition: binnacle.enabled`. Where it is false, helm does not look here. */
 const ENABLED: JsonSchema = {
   description: 'For the condition of a chart that has this one as a dependency.',
   enum: [true],

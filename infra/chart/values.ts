@@ -10,7 +10,7 @@ const HEAD = `# Values of the chart, each with its meaning and its default. They
 `;
 
 /**
- * Their defaults stand in comments: so the chart sees whether somebody wrote them, or left them to the keys of a parent chart
+ * Their defaults stand in comments: so the chart sees whether the user wrote them, or left them to the keys of a parent chart
  * (templates/_parents.tpl).
  */
 const LEFT_OPEN = 'members storage.size storage.quota tls.mode autoCompaction.mode'.split(' ');

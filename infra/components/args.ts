@@ -491,7 +491,7 @@ export interface AuditArgs {
    * /var/lib/binnacle/audit/audit.log on a member's volume. Empty: no log.
    */
   path?: Input<string>;
-  /** blocking: nobody is answered before the record is on the disk. Default: batch. */
+  /** blocking: no client is answered before the record is on the disk. Default: batch. */
   mode?: Input<AuditMode>;
   /** Old files of 100 MB that stay beside the present one. Default: 10. */
   maxFiles?: Input<number>;
@@ -499,7 +499,7 @@ export interface AuditArgs {
   policy?: PolicyArgs;
 }
 
-/** blocking: nobody is answered before the record is on the disk. */
+/** blocking: no client is answered before the record is on the disk. */
 export const AuditMode = { batch: 'batch', blocking: 'blocking' } as const;
 export type AuditMode = (typeof AuditMode)[keyof typeof AuditMode];
 
@@ -648,7 +648,7 @@ export interface DashboardArgs {
 export interface NetworkPolicyArgs {
   /** Whether the peer port is closed to all but members and the kit's jobs. Default: true. */
   enabled?: boolean;
-  /** Who may reach the client port, as peers of a NetworkPolicy; empty: everybody. */
+  /** The clients that may reach the client port, as peers of a NetworkPolicy; empty: all. */
   clients?: Input<Input<{ [key: string]: any }>[]>;
   /**
    * What members may reach besides each other, DNS and the API server (ports 443 and 6443), as

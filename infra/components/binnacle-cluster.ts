@@ -109,7 +109,7 @@ function registerMembers(
   const before = early.map((pending) => register(pending, { parent, name, after }));
   const members = register(main, { parent, name, dependsOn: [first, ...before] });
   warnOfClass(members, main, 'storage.class');
-  // What it throws ends the program, as all that nobody waits for.
+  // What it throws ends the program, as any promise does that is not awaited.
   void sameVolumes(name, members, isEphemeral);
   // Pulumi waits for the endpoints of a Service, which are there once members are ready.
   register(client, { parent, name, dependsOn: [members] });

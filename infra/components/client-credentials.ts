@@ -12,7 +12,7 @@ export interface ClientCredentials {
 }
 
 /**
- * Reads the Secret for clients, once it has been made. Whoever calls this takes the key into Pulumi's state, where it is
+ * Reads the Secret for clients, once it has been made. A program that calls this takes the key into Pulumi's state, where it is
  * encrypted as every secret; inside Kubernetes, mount the Secret `clientSecretName` instead.
  * @param name of the resource that stands for the Secret
  */

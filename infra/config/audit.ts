@@ -39,7 +39,7 @@ export const audit = section({
     ),
   mode: choice('AuditMode', ['batch', 'blocking'])
     .default('batch')
-    .describe('blocking: nobody is answered before the record is on the disk.'),
+    .describe('blocking: no client is answered before the record is on the disk.'),
   maxFiles: wholeNumber('a number of files', 1, 10_000)
     .default(10)
     .describe('Old files of 100 MB that stay beside the present one.'),

@@ -127,7 +127,7 @@ describe('a configuration is taken', () => {
     expect(warnings({ members: 4 })).toContain('survive the loss of 1, no more than 3 do');
     expect(warnings({ members: 9 })).toContain('each write waits for 5 of 9');
     expect(warnings({ storage: { size: '3Gi' } })).toContain('no room for a second copy');
-    expect(warnings({ tls: { mode: 'plain' } })).toContain('everybody');
+    expect(warnings({ tls: { mode: 'plain' } })).toContain('every client');
     expect(warnings({ tls: { caLifetimeDays: 30 } })).toContain('cut to the 30 of the CA');
     expect(warnings({ disruptionBudget: { maxUnavailable: 0 } })).toContain('be drained');
     expect(warnings({ image: { tag: 'latest' } })).toContain('another image each day');

@@ -178,7 +178,7 @@ function isOutside({ service, memberServices, tls }: ClusterConfig): boolean {
 
 /**
  * What is allowed, and said before it is deployed. An even number of members is among it: it is no error (a cluster has
- * one on its way from 3 to 5, and `kubectl scale` asks nobody), but it costs a node and makes nothing safer.
+ * one on its way from 3 to 5, and `kubectl scale` passes no check), but it costs a node and makes nothing safer.
  */
 export function warningsOf(config: ClusterConfig): string[] {
   const { members, storage, tls, disruptionBudget, image } = config;
@@ -204,7 +204,7 @@ export function warningsOf(config: ClusterConfig): string[] {
       'tls.extraSans: names no address outside Kubernetes, so clients there refuse the certificate: add the name or the address that they use',
     );
   if (tls.mode === 'plain')
-    found.push('tls.mode: plain lets everybody read and write who reaches the client port');
+    found.push('tls.mode: plain lets every client read and write that reaches the client port');
   if (disruptionBudget.enabled && disruptionBudget.maxUnavailable === 0)
     found.push('disruptionBudget.maxUnavailable: 0 lets no node with a member on it be drained');
   for (const [index, { name }] of config.extraEnv.entries())

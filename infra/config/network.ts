@@ -1,4 +1,4 @@
-// Who reaches the members, and how.
+// Which clients reach the members, and how.
 import { z } from 'zod';
 import {
   annotations,
@@ -91,7 +91,9 @@ export const networkPolicy = section({
       },
     )
     .default([])
-    .describe('Who may reach the client port, as peers of a NetworkPolicy; empty: everybody.'),
+    .describe(
+      'The clients that may reach the client port, as peers of a NetworkPolicy; empty: all.',
+    ),
   egress: z
     .array(verbatim('a rule for egress, such as {to: [{ipBlock: {cidr: 10.0.0.0/8}}]}'), {
       error: 'must be a list of rules for egress, such as [{to: [{ipBlock: {cidr: 10.0.0.0/8}}]}]',

@@ -1,4 +1,4 @@
-// Who shows whom a certificate, and where certificates come from.
+// Whether members and clients show certificates, and where certificates come from.
 import { z } from 'zod';
 import { schedule } from './cron.ts';
 import {

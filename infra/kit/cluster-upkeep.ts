@@ -1,4 +1,4 @@
-// `status`, `backup` and `restore` of a cluster on Kubernetes, whoever has found it.
+// `status`, `backup` and `restore` of a cluster on Kubernetes, for the kit and for kubectl's plugin.
 import { Problem } from '../local/problem.ts';
 import type { RestoreArguments } from './arguments.ts';
 import { gatherStatus } from './cluster-status.ts';

@@ -65,7 +65,7 @@ test('with Pulumi: its own command line, after the question', () => {
   const select = 'pulumi stack select --create test --cwd ';
   const asked = kit(programs, ['up']);
   expect(asked.status).toBe(1);
-  expect(asked.stderr).toContain('Nobody can be asked here: add --yes');
+  expect(asked.stderr).toContain('There is no terminal to ask on: add --yes');
   expect(kit(programs, ['up', '--plan', '--yes']).status).toBe(0);
   const preview =
     'pulumi preview --event-log events --stack test --cwd  --config-file Pulumi.test.yaml';

@@ -71,7 +71,7 @@ function jobOf({ spec }: CronJob, args: readonly string[], name: string): object
     kind: 'Job',
     metadata: { name, labels: labelsOf(template) },
     spec: {
-      // Whoever started it looks at what it says; and a restore is not tried again behind anybody's back.
+      // The operator reads what it says, and decides whether a restore is tried again.
       backoffLimit: 0,
       ttlSecondsAfterFinished: 24 * 3600,
       template: {

@@ -5,7 +5,7 @@ import { Problem } from '../local/problem.ts';
 export interface Screen {
   readonly color: boolean;
   line(text?: string): void;
-  /** The answer to a question; undefined where nobody can be asked. */
+  /** The answer to a question; undefined where there is no terminal. */
   ask(question: string): Promise<string | undefined>;
 }
 
@@ -23,7 +23,7 @@ export const terminal: Screen = {
   },
 };
 
-/** @throws Problem where nobody can be asked and --yes is missing */
+/** @throws Problem where there is no terminal and --yes is missing */
 export async function confirmed(
   screen: Screen,
   isConfirmed: boolean,
@@ -32,6 +32,7 @@ export async function confirmed(
   if (isConfirmed) return true;
   const question = word === undefined ? 'Go ahead? [y/N] ' : `Type ${word} to go ahead: `;
   const answer = await screen.ask(question);
-  if (answer === undefined) throw new Problem('Nobody can be asked here: add --yes to go ahead.');
+  if (answer === undefined)
+    throw new Problem('There is no terminal to ask on: add --yes to go ahead.');
   return word === undefined ? /^y(es)?$/i.test(answer) : answer === word;
 }

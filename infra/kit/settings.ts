@@ -83,7 +83,7 @@ export class SettingsFile {
     this.document.setIn(this.writable(at), value);
   }
 
-  /** Writes what was set. Whoever reads meanwhile finds the old text or the new one, never a part. */
+  /** Writes what was set. A process that reads meanwhile finds the old text or the new one, never a part. */
   save(): void {
     const target = realpathSync(this.path); // a link stays one
     const mode = statSync(target).mode & 0o777;

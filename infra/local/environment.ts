@@ -15,7 +15,7 @@ export function printEnvironment(paths: Paths, flags: Flags): void {
   if (state === undefined)
     throw new Problem(`There is no cluster in this folder yet: \`${toType('up')}\` makes one.`);
   const lines = environmentLines(accessTo(paths, state), shell);
-  // Whoever reads them himself has not set anything yet.
+  // A user who reads them on the terminal has not set anything yet.
   if (process.stdout.isTTY)
     lines.push(
       shell === 'fish'

@@ -23,7 +23,7 @@ export function lastErrorIn(logFile: string, from: number): string | undefined {
   return undefined;
 }
 
-/** A JSON line of a level that is an error; or one that is no JSON, as a crash prints it, and who does not understand its flags. */
+/** A JSON line of a level that is an error; or one that is no JSON, as a crash prints it, and a member that does not understand its flags. */
 function errorOf(line: string): string | undefined {
   if (!line.startsWith('{')) return /^binnacle: |error/i.test(line) ? line.trim() : undefined;
   try {

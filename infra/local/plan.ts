@@ -48,7 +48,7 @@ export function nextStep(situation: Situation): Step {
     const successor = known.id === leaderId ? heirOf(situation, known.id) : undefined;
     return { kind: 'remove', member: leaving, id: known.id, successor };
   }
-  // Somebody else removed it.
+  // Another client removed it.
   const gone = members.find(
     (member) => member.phase === 'member' && inCluster(member) === undefined,
   );

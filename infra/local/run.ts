@@ -62,7 +62,7 @@ export async function runCluster(paths: Paths, options: RunOptions): Promise<voi
 interface End {
   /** Resolves when all members have stopped. */
   readonly reached: Promise<void>;
-  /** Reports an error that nobody expected, and stops the members: without a supervisor they would run on unseen. */
+  /** Reports an unexpected error, and stops the members: without a supervisor they would run on unseen. */
   fail(error: unknown): void;
 }
 

@@ -1,4 +1,4 @@
-// Who may do what through the API server: members, the reconcile job and the backup job, each with the verbs that it
+// Which service account may do what through the API server: members, the reconcile job and the backup job, each with the verbs that it
 // uses and, where Kubernetes can tell, the names.
 import { MAX_MEMBERS } from '../../node/src/kubernetes/addresses.ts';
 import { metadataOf, namesOf, type Component } from './names.ts';

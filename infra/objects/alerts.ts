@@ -20,7 +20,7 @@ export interface Alert {
 export interface AlertWords {
   readonly namespace: string;
   readonly name: string;
-  /** As the configuration has them; members tell how many there are to be since somebody scaled the StatefulSet. */
+  /** As the configuration has them; members tell how many there are to be since an operator scaled the StatefulSet. */
   readonly members: string;
   readonly backupHours: string;
   readonly backupSeconds: string;

@@ -1,4 +1,4 @@
-// Who reaches which port of the members. The peer port is for members and the kit's own jobs.
+// Which pods reach which port of the members. The peer port is for members and the kit's own jobs.
 import { CLIENT_PORT, PEER_PORT, PROBE_PORT } from '../../node/src/kubernetes/addresses.ts';
 import { metadataOf, namesOf, selectorOf } from './names.ts';
 import { verbatim } from './pods.ts';

@@ -51,7 +51,7 @@ const DISK = 'ephemeral-storage';
 const BESIDE_DATABASE_MIB = 512;
 
 /**
- * The resources of who keeps a database on the node's disk, of which some clouds give a pod no more than it requests. What the user
+ * The resources of a pod that keeps a database on the node's disk, of which some clouds give a pod no more than it requests. What the user
  * has set for members counts where it is enough.
  */
 export function withDisk({ resources, storage }: ClusterConfig): ClusterConfig['resources'] {

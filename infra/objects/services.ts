@@ -68,7 +68,7 @@ export function memberServices(kit: Kit): KubernetesObject[] {
       },
       spec: {
         type,
-        // Clients spread by themselves: an address has to lead to its member, or to nobody.
+        // Clients spread by themselves: an address has to lead to its member, or to no pod.
         externalTrafficPolicy: 'Local',
         selector: { ...selectorOf(kit, 'member'), 'statefulset.kubernetes.io/pod-name': pod },
         ports: [

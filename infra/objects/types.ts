@@ -19,7 +19,7 @@ export interface KubernetesObject {
   readonly [section: string]: unknown;
 }
 
-/** Where the objects go, and who says so. */
+/** Where the objects go, and which tool manages them. */
 export interface Deployment {
   readonly namespace: string;
   readonly managedBy: 'Pulumi' | 'Helm';

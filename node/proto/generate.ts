@@ -1,6 +1,6 @@
 // Writes src/wire/gen/*.ts from the .proto files beside this program: one file of interfaces and codecs for each, and one
 // of what JSON needs to know about the messages of services.
-// Run it with `npm run generate`; its output is committed, so that nobody needs it to build.
+// Run it with `npm run generate`; its output is committed, so that a build does not need it.
 //
 // 64-bit integers become `number`, except identifiers, which become `bigint` (see BIG_FIELDS in field-code.ts).
 import { readFileSync, readdirSync, writeFileSync } from 'node:fs';

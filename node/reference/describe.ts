@@ -77,7 +77,7 @@ function memberOf(member: ts.ClassElement | ts.TypeElement, { checker }: Surroun
   return [lineOf(`${owner}${signatureOf(member)}`, documentedBy(member, checker), checker)];
 }
 
-/** The implementation behind overloads, which nobody can call. */
+/** The implementation behind overloads, which no program can call. */
 function hasOverloads(member: ts.ConstructorDeclaration | ts.MethodDeclaration): boolean {
   if (member.body === undefined || !ts.isClassDeclaration(member.parent)) return false;
   return member.parent.members.some(

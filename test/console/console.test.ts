@@ -192,7 +192,7 @@ describe.skipIf(missingBrowser !== undefined)('console', () => {
     await page.sees('Nothing has changed yet');
     await page.click('Leases');
     await page.sees('There are no leases');
-    await page.sees('Nobody holds a lock');
+    await page.sees('No client holds a lock');
     await page.click('Health');
     await page.sees('No backup job');
     await page.run(`location.hash = '#keys/missing'`);

@@ -1,6 +1,6 @@
 {{- /*
 Charts such as APISIX's and Milvus's bring Bitnami's etcd along, and have keys of it in their section: their clients' address comes from
-them. So these keys count where nobody wrote the key that this chart has for the same; values.yaml leaves those open. Nothing is taken out
+them. So these keys count where the user did not write the key that this chart has for the same; values.yaml leaves those open. Nothing is taken out
 of the section: the parent reads it, too.
 */}}
 {{- define "binnacle.takeFromParent" -}}

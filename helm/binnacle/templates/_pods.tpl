@@ -107,7 +107,7 @@ resources:
 {{- end }}
 
 {{- /*
-The resources of who keeps a database on the node's disk, of which some clouds give a pod no more than it requests: room for it, its
+The resources of a pod that keeps a database on the node's disk, of which some clouds give a pod no more than it requests: room for it, its
 log, and what it grows beyond its quota. What the user has set for members counts where it is enough.
 */}}
 {{- define "binnacle.resourcesWithDisk" -}}

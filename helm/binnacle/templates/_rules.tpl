@@ -1,4 +1,4 @@
-{{- /* Who may do what through the API server: the verbs that each uses and, where Kubernetes can tell, the names. */}}
+{{- /* Which service account may do what through the API server: the verbs that each uses and, where Kubernetes can tell, the names. */}}
 
 {{- /* A rule. (list APIGROUP RESOURCE VERBS NAME...), VERBS a text of words. */}}
 {{- define "binnacle.rule" -}}

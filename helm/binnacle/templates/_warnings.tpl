@@ -29,7 +29,7 @@
 {{- $found = append $found "tls.extraSans: names no address outside Kubernetes, so clients there refuse the certificate: add the name or the address that they use" }}
 {{- end }}
 {{- if eq $tls.mode "plain" }}
-{{- $found = append $found "tls.mode: plain lets everybody read and write who reaches the client port" }}
+{{- $found = append $found "tls.mode: plain lets every client read and write that reaches the client port" }}
 {{- end }}
 {{- if and .Values.disruptionBudget.enabled (eq (int .Values.disruptionBudget.maxUnavailable) 0) }}
 {{- $found = append $found "disruptionBudget.maxUnavailable: 0 lets no node with a member on it be drained" }}

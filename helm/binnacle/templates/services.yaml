@@ -78,7 +78,7 @@ metadata:
   {{- end }}
 spec:
   type: {{ $.Values.memberServices.type | quote }}
-  # Clients spread by themselves: an address has to lead to its member, or to nobody.
+  # Clients spread by themselves: an address has to lead to its member, or to no pod.
   externalTrafficPolicy: Local
   selector:
     {{- include "binnacle.selector" $ | nindent 4 }}

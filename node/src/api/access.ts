@@ -27,7 +27,7 @@ export interface AccessParts {
   readonly applied: (index: number) => Promise<void>;
 }
 
-/** Anybody can invent a token that another member may have given. */
+/** Any client can invent a token that another member may have given. */
 const MAX_AWAITED_TOKENS = 100;
 
 export class Access {
@@ -42,7 +42,7 @@ export class Access {
     this.signedTokens = parts.signedTokens;
   }
 
-  /** False while everybody may do everything: then nothing else here needs to be asked. */
+  /** False while every client may do everything: then nothing else here needs to be asked. */
   get isOn(): boolean {
     return this.auth.isOn;
   }
@@ -96,7 +96,7 @@ export class Access {
     return caller;
   }
 
-  /** Whether users or roles changed since the caller was identified: what he was given leave for may be his no more. */
+  /** Whether users or roles changed since the caller was identified: its permissions may be gone. */
   isStale({ authRevision }: Identity): boolean {
     return authRevision !== 0 && authRevision !== this.auth.revision;
   }

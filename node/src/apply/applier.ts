@@ -114,7 +114,7 @@ export class Applier {
   }
 
   /**
-   * Applies a request that `isLarge`, with the same result. Between the steps everybody reads what was before it, and nothing else
+   * Applies a request that `isLarge`, with the same result. Between the steps clients read what was before it, and nothing else
    * may be applied.
    */
   *applyInSteps(request: InternalRaftRequest): Steps<Applied> {

@@ -36,7 +36,7 @@ export function applyAuthRequest(
     const { name, simpleToken } = request.authenticate;
     return { header, token: auth.authenticate(name, simpleToken, indexBefore()) };
   }
-  // Everybody may see his own roles, and what they allow.
+  // Users may see their own roles, and what they allow.
   if (request.authUserGet !== undefined) {
     const { name } = request.authUserGet;
     if (name !== caller.username) auth.checkRoot(caller);

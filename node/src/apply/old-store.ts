@@ -27,7 +27,7 @@ export function oldStoreOf(
         peerURLs: member.peerUrls,
         ...(member.isLearner && { isLearner: true }),
       }),
-      // Of one that has not started yet nobody knows any.
+      // A member that has not started yet has published none.
       ...(isStarted(member) && {
         attributes: JSON.stringify({ name: member.name, clientURLs: member.clientUrls }),
       }),

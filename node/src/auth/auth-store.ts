@@ -1,4 +1,4 @@
-// Whether authentication is on, who may do what, and how that changes (etcd: server/auth/store.go). All of it comes from the log
+// Whether authentication is on, which user may do what, and how that changes (etcd: server/auth/store.go). All of it comes from the log
 // and lies in the backend; what members know for themselves is how long a token was not used.
 import { EMPTY_BYTES, EtcdError, type Logger } from '../base/index.ts';
 import { PermissionType, type Permission, type User } from '../wire/gen/auth.ts';

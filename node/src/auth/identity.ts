@@ -1,4 +1,4 @@
-// Who makes a request, as its entry in the log says it.
+// The user who makes a request, as its entry in the log says it.
 
 export interface Identity {
   readonly username: string;

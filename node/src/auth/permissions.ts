@@ -1,4 +1,4 @@
-// What a user may read and write: the permissions of all his roles together (etcd: server/auth/range_perm_cache.go).
+// What a user may read and write: the permissions of all their roles together (etcd: server/auth/range_perm_cache.go).
 import { latin1FromBytes } from '../base/index.ts';
 import { PermissionType, type Permission } from '../wire/gen/auth.ts';
 import { IntervalTree, type Interval } from './interval-tree.ts';

@@ -14,7 +14,7 @@ export interface ClusterAccess extends Owner {
   readonly name: string;
   readonly endpoints: readonly string[];
   readonly tls: ClusterTls | undefined;
-  /** Of a user with root's role, where authentication is on and the certificate is not his. */
+  /** Of a user with root's role, where authentication is on and the certificate is not that user's. */
   readonly login?: Login;
   /** The peer certificates must bear this common name; undefined checks the address instead. */
   readonly peerName?: string;

@@ -87,7 +87,7 @@ function newestIn(backups: readonly Manifest[], now: Date): Manifest | undefined
 
 /** Which backup is meant; at most one of name, time and revision is given, and none means the newest. */
 export interface Choice {
-  /** Whoever's it is. */
+  /** Of whichever cluster. */
   readonly name?: string;
   /** Whose backups all else chooses from; see `backupsToChooseFrom`. */
   readonly owner?: Owner | undefined;

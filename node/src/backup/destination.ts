@@ -20,7 +20,7 @@ export interface Destination {
   /** All objects, in no order. Uploads that are not complete are not among them. */
   list(): Promise<StoredObject[]>;
   /**
-   * Writes an object whose length nobody knows yet, and holds no more than a few parts of it. It appears whole or not at all.
+   * Writes an object whose length is not known yet, and holds no more than a few parts of it. It appears whole or not at all.
    * @param expectedBytes about as many, for those who show how far it is
    */
   write(name: string, content: AsyncIterable<Uint8Array>, expectedBytes?: number): Promise<void>;

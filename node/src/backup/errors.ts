@@ -15,7 +15,7 @@ export type BackupErrorCode =
   | 'Refused'
   /** A member did not do what a restore asked of it. */
   | 'Member'
-  /** Nobody can say whether a restore was ordered. */
+  /** The command cannot tell whether a restore was ordered. */
   | 'Unclear';
 
 export class BackupError extends Error {

@@ -19,7 +19,7 @@ import { backupOf } from './manifest.ts';
 const PART_SUFFIX = '.part';
 /** The object, and the process that writes it. */
 const PART = /^(?<object>.+)-\d+\.part$/;
-/** Whoever still writes has written a moment ago. What is left may be as large as a backup, and the next one need the room. */
+/** A job that still writes has written a moment ago. What is left may be as large as a backup, and the next one need the room. */
 const CUT_OFF_AGE_MS = 60 * 60_000;
 const FILE_MODE = 0o600;
 const FOLDER_MODE = 0o700;

@@ -17,7 +17,7 @@ const LOOK_PAUSE_MS = 200;
 
 export class HeldWrites {
   readonly holder: string;
-  /** Who runs a version that does not know how to let writes wait. */
+  /** Members that run a version that does not know how to let writes wait. */
   readonly unheld: readonly string[];
   /** All that was acknowledged is in a copy of a member that has applied this much. */
   readonly appliedIndex: number;
@@ -70,7 +70,7 @@ export class HeldWrites {
     const { signal } = this.stopped;
     while (!signal.aborted) {
       await sleep(RENEW_MS, undefined, { signal, ref: false }).catch(() => {});
-      // Whoever has let go says so when it is asked to go over.
+      // A member that has let go says so when it is asked to go over.
       if (!signal.aborted) await this.confirm().catch(() => {});
     }
   }
@@ -137,7 +137,7 @@ async function leaderOf(
   }
 }
 
-/** A member of an older version that leads takes everybody's writes. */
+/** A member of an older version that leads takes all clients' writes. */
 async function handOver(holding: readonly Answer[], access: ClusterAccess): Promise<void> {
   const target = holding.find(({ participant }) => !participant.survey.isLearner);
   if (target === undefined) return;

@@ -42,7 +42,7 @@ export async function localCluster(folder: string): Promise<ClusterAccess | unde
     kind: 'local',
     name: state.name,
     endpoints: state.members.map(({ clientPort }) => `${scheme}://${host}:${clientPort}`),
-    // Members of a local cluster let in whoever their CA knows.
+    // Members of a local cluster let in every client that their CA knows.
     tls: isSecure ? { client: tls, peer: tls } : undefined,
     dataDirs: new Map(state.members.map(({ name }) => [name, join(root, 'members', name)])),
   };

@@ -19,8 +19,8 @@ export function isOwnedBy({ cluster }: Manifest, owner: Owner): boolean {
 }
 
 /**
- * The backups to choose from where nobody named one: the owner's; where no owner is known, those of the only one that has any.
- * @throws BackupError NotFound when all are another's, or nobody can say whose are meant
+ * The backups to choose from where the operator named none: the owner's; where no owner is known, those of the only one that has any.
+ * @throws BackupError NotFound when all are another's, or it is not clear whose are meant
  */
 export function backupsToChooseFrom(
   backups: readonly Manifest[],

@@ -16,7 +16,7 @@ export interface Pruned {
 }
 
 export interface PruneOptions {
-  /** Whose backups the retention is for: others keep theirs. Undefined: for everybody's. */
+  /** Whose backups the retention is for: others keep theirs. Undefined: for every cluster's. */
   readonly owner?: Owner | undefined;
   readonly now?: Date;
   readonly dryRun?: boolean;
@@ -30,7 +30,7 @@ export async function prune(
 ): Promise<Pruned> {
   const catalog = await loadCatalog(destination);
   const concerned = catalog.backups.filter((one) => owner === undefined || isOwnedBy(one, owner));
-  // Each cluster's are counted by themselves: a busy one displaces nobody else's.
+  // Each cluster's are counted by themselves: a busy one displaces no other's.
   const deleted = [...Map.groupBy(concerned, ({ cluster }) => ownerText(cluster)).values()].flatMap(
     (backups) => expired(backups, retention, now),
   );

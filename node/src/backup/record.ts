@@ -16,7 +16,7 @@ import {
 import { BackupError, isBackupError } from './errors.ts';
 import type { Staged } from './peer-port.ts';
 
-/** Shorter than the leader waits before it takes back an order that nobody follows. */
+/** Shorter than the leader waits before it takes back an order that no member follows. */
 const RETRY = { limitMs: 60_000, pauseMs: 1_000 };
 
 export class RestoreRecord {
@@ -40,7 +40,7 @@ export class RestoreRecord {
 
   /**
    * From here on, a member of an older generation goes over to the restored data, or puts its own aside. Returns how to take it
-   * back. @throws BackupError Refused or Source when nothing was changed, Unclear when nobody can say
+   * back. @throws BackupError Refused or Source when nothing was changed, Unclear when that is not known
    */
   async write(
     { generation, clusterId }: Pick<Staged, 'generation' | 'clusterId'>,

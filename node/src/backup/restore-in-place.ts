@@ -190,7 +190,7 @@ async function notCommitted(
   reason: string,
 ): Promise<BackupError> {
   const surveys = await Promise.all(plan.participants.map(({ port }) => port.survey())).catch(
-    () => undefined, // nobody can say
+    () => undefined, // not known
   );
   if (surveys?.every(({ generation }) => generation < plan.generation) !== true) {
     return new BackupError(

@@ -1,4 +1,4 @@
-// A restore in place before it happens: who takes part, what is there, what would be lost.
+// A restore in place before it happens: which members take part, what is there, what would be lost.
 import { formatId, messageOf } from '../base/index.ts';
 import type { ClusterAccess } from './access.ts';
 import { BackupError } from './errors.ts';

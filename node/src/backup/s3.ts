@@ -32,7 +32,7 @@ const CONNECT_TIMEOUT_MS = 5_000;
 const SILENCE_TIMEOUT_MS = 5 * 60_000;
 /** Parts under way at the same time; what is held at most is this many, and one more that is being filled. */
 const PARALLEL_PARTS = 2;
-/** An upload of many parts may take its time, and nobody tells when its last part came. */
+/** An upload of many parts may take its time, and the store does not tell when its last part came. */
 const UPLOAD_AGE_MS = 24 * 60 * 60_000;
 /** Amazon does not look at it when a server of our own is meant, but the client wants one. */
 const DEFAULT_REGION = 'us-east-1';

@@ -1,6 +1,6 @@
 // A copy of a member's database as a stream, together with what the member said it holds.
 //
-// The copy is of one moment, but nobody says of which revision. So the member is asked for the hash of all it holds, the copy
+// The copy is of one moment, but the member does not say of which revision. So the member is asked for the hash of all it holds, the copy
 // is begun, and, when its first bytes are there (which is after that moment), the member is asked for the hash at the same
 // revision again. If both agree, no compaction came in between, and the copy holds exactly that at that revision; it may hold
 // writes behind it, up to the revision the member has by then.

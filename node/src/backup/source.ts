@@ -28,8 +28,8 @@ export function openClient(access: ClusterAccess): Client {
 }
 
 /**
- * The members that answer. Asks everybody for what they know themselves, so that it works without a quorum, too.
- * @throws BackupError Source when nobody answers
+ * The members that answer. Asks each for what it knows itself, so that it works without a quorum, too.
+ * @throws BackupError Source when no member answers
  */
 export async function surveyMembers(
   client: Client,

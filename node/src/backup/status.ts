@@ -1,4 +1,4 @@
-// How the last run went, for whoever watches over it: a file, or in Kubernetes ConfigMap R-backup-status and Events. Members
+// How the last run went, for monitoring: a file, or in Kubernetes ConfigMap R-backup-status and Events. Members
 // mount the ConfigMap and turn it into metrics; `binnacle doctor` reads it, too.
 import { readFile, rename, writeFile } from 'node:fs/promises';
 import { messageOf } from '../base/index.ts';

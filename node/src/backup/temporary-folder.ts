@@ -1,4 +1,4 @@
-// A folder for a copy of somebody's data: gone when the work is done, also when the process is told to end before.
+// A folder for a copy of a cluster's data: gone when the work is done, also when the process is told to end before.
 import { rmSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { constants, tmpdir } from 'node:os';

@@ -73,7 +73,7 @@ interface OwnCertificate extends TlsOptions {
 }
 
 /**
- * The member and this process show it to each other, and accept no other one: whoever else is on this machine can reach the ports,
+ * The member and this process show it to each other, and accept no other one: any user of this machine can reach the ports,
  * but not read the key, for the folder is this user's alone.
  */
 async function ownCertificate(folder: string): Promise<OwnCertificate> {
@@ -109,7 +109,7 @@ async function restore(
 }
 
 /**
- * Nobody has a password for the users of a backup: who may come in, the certificate decides. And nobody renews its leases: their ends
+ * The job has no password for the users of a backup, so the certificate lets it in. And no client renews its leases: their ends
  * would be taken for differences.
  */
 async function liveAlone(world: World, logger: Logger, database: string): Promise<void> {
@@ -120,7 +120,7 @@ async function liveAlone(world: World, logger: Logger, database: string): Promis
   await backend.close();
 }
 
-/** Undefined when somebody else took a port in between. */
+/** Undefined when another process took a port in between. */
 async function start(
   folder: string,
   dataDir: string,

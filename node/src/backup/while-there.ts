@@ -1,4 +1,4 @@
-// A call to one member is repeated until its time is over, which is long where a member has much to read. Whoever could go to another
+// A call to one member is repeated until its time is over, which is long where a member has much to read. A caller that could go to another
 // member wants to know earlier that this one is gone.
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Client } from '../client/index.ts';

@@ -1,4 +1,4 @@
-// What a socket receives, by the shortest way. Node's streams queue each chunk, ask whether anybody wants more, and plan to ask
+// What a socket receives, by the shortest way. Node's streams queue each chunk, ask whether a reader wants more, and plan to ask
 // again: for a lone client that is 15 of the 340 µs that a write takes, for one of many 3 of 40.
 
 import { freeBytes } from './bytes.ts';

@@ -1,6 +1,6 @@
 // Anything can be thrown. These tell it as an error, or as text.
 
-/** Node's advice on certificates of unknown authorities, for who starts Node himself. */
+/** Node's advice on certificates of unknown authorities, which is for users who start Node themselves. */
 const ADVICE_OF_NODE = /; if the root CA is installed locally, try running Node\.js .*$/;
 
 export const withoutAdvice = (message: string): string => message.replace(ADVICE_OF_NODE, '');

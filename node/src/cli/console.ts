@@ -1,4 +1,4 @@
-// `binnacle console`: a page about a cluster, for whoever typed it and with what they may do there.
+// `binnacle console`: a page about a cluster, for the user who typed it and with what they may do there.
 import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
@@ -33,7 +33,7 @@ export const CONSOLE: Program = {
       name: 'console',
       summary:
         'Opens a page about a cluster, on this machine alone: keys, what fills it, live changes, leases, health.\n' +
-        'It has the rights of whoever starts it, and ends with Ctrl-C.',
+        'It has the rights of the user who starts it, and ends with Ctrl-C.',
       flags: FLAGS,
       run: (args, flags) => {
         exactly(args, 'console');
@@ -98,7 +98,7 @@ async function examine(flags: Flags, options: ClientOptions, withHash: boolean):
   return healthOf(await observe(flags, { withHash, backupStatusFile }), options.tls);
 }
 
-/** Who is asked for rights: a name with a password, or that in the certificate. */
+/** The user whose rights count: a name with a password, or that in the certificate. */
 function userOf({ user, token, tls }: ClientOptions): string {
   if (user !== undefined) return user;
   const { cert, certFile } = tls ?? {};

@@ -8,7 +8,7 @@ import type { Discover, DiscoveryConfig } from '../server/index.ts';
 const FIRST_RETRY_MS = 1_000;
 const LAST_RETRY_MS = 60_000;
 
-/** Resolves when all members have come. @throws Error when nobody said how many they are, or others were faster */
+/** Resolves when all members have come. @throws Error when the discovery service does not say how many they are, or others were faster */
 export const joinByToken: Discover = async (config, { id, self }, logger) => {
   const client = clientOf(config);
   const keys = `/_etcd/registry/${config.token}`;

@@ -100,7 +100,7 @@ async function set(subject: Subject, flags: Flags): Promise<void> {
       .thenDo(change)
       .commit();
     if (!succeeded)
-      throw new Error('somebody else has changed these limits meanwhile; nothing was set');
+      throw new Error('another client has changed these limits meanwhile; nothing was set');
     process.stdout.write(`${textOf(subject)}: ${isEmpty ? 'no limits' : wordsOf(limits)}\n`);
   });
 }

@@ -170,7 +170,7 @@ async function isConfirmed({ survivor }: RecoveryPlan, answerGiven: string): Pro
     throw new UsageError(`--yes has ${answerGiven}, but the cluster's id is ${wanted}`);
   }
   if (!process.stdin.isTTY)
-    throw new UsageError(`there is nobody to ask: add --yes ${wanted} to go on`);
+    throw new UsageError(`there is no terminal to ask on: add --yes ${wanted} to go on`);
   const terminal = createInterface({ input: process.stdin, output: process.stdout });
   const answer = await terminal.question(`Type the cluster's id (${wanted}) to go on: `);
   terminal.close();

@@ -211,14 +211,14 @@ function withPeerFiles(access: ClusterAccess, flags: Flags): ClusterAccess {
   return { ...access, tls: { client, peer } };
 }
 
-/** @throws UsageError when nobody can be asked, or another cluster was meant */
+/** @throws UsageError when there is no terminal, or another cluster was meant */
 async function isConfirmed({ cluster }: RestorePlan, yes: string): Promise<boolean> {
   if (yes !== '') {
     if (yes === cluster) return true;
     throw new UsageError(`--yes=${yes}, but the cluster is called ${cluster}: nothing was changed`);
   }
   if (!process.stdin.isTTY) {
-    throw new UsageError(`nobody can be asked here: confirm with --yes=${cluster}`);
+    throw new UsageError(`there is no terminal to ask on: confirm with --yes=${cluster}`);
   }
   const lines = createInterface({ input: process.stdin, output: process.stdout });
   try {

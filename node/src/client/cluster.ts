@@ -97,11 +97,11 @@ export class ClusterClient {
     const request = MemberAddRequest.create({ peerUrls: [...peerUrls], isLearner });
     const call = { ...options, retry: 'once' } as const;
     const response = await this.#transport.unary(ClusterService.memberAdd, request, call);
-    return { ...membersOf(response), member: response.member ?? NOBODY };
+    return { ...membersOf(response), member: response.member ?? NO_MEMBER };
   }
 }
 
-const NOBODY: Member = { id: 0n, name: '', peerUrls: [], clientUrls: [], isLearner: false };
+const NO_MEMBER: Member = { id: 0n, name: '', peerUrls: [], clientUrls: [], isLearner: false };
 
 function membersOf(response: {
   header: Parameters<typeof headerOf>[0];

@@ -25,7 +25,7 @@ export interface GrantResult {
 
 /** A lease that the server has just confirmed. */
 interface Confirmed extends GrantResult {
-  /** When it ends, if nobody renews it, at the earliest; by performance.now(). */
+  /** When it ends, if no client renews it, at the earliest; by performance.now(). */
   readonly endsMs: number;
 }
 

@@ -30,11 +30,11 @@ export interface TlsOptions {
   readonly key?: Uint8Array;
   /** The name that servers' certificates must hold, when it is not the endpoint's host. */
   readonly serverName?: string;
-  /** Take any certificate from a server: whoever is in between can read and change everything. For tests only. */
+  /** Take any certificate from a server: an attacker who is in between can read and change everything. For tests only. */
   readonly insecureSkipVerify?: boolean;
 }
 
-/** Who a client is, where authentication is on and no certificate tells. */
+/** The user that a client logs in as, where authentication is on and no certificate tells. */
 export interface Login {
   /** Name and password; a token is fetched, and again when it is no longer valid. */
   readonly user?: string;

@@ -9,7 +9,7 @@ import { compare, op } from './txn.ts';
 
 /**
  * A member without a leader keeps a put for five seconds and twice its election timeout, and may propose it at the end of that, long
- * after the call has failed. The timeout is a second where nobody set it, and 50 at most.
+ * after the call has failed. The timeout is a second where the operator did not set it, and 50 at most.
  */
 const PUTS_HELD_MS: readonly number[] = [8_000, 106_000];
 
@@ -34,13 +34,13 @@ interface Claim {
 /**
  * The places of one session. Each `take` that succeeds is followed by `keep` or `giveUp`. When the answer to a `take` is
  * lost, the key may exist all the same, under a lease that is kept alive: it is deleted, or all behind it would wait for
- * nobody.
+ * no caller.
  */
 export class Places {
   readonly #client: Client;
   readonly #lease: Lease;
   readonly #claims = new Map<string, Claim>();
-  /** Keys that nobody wants and that may exist, each with a mark of its own for each time that this comes about. */
+  /** Keys that no caller wants and that may exist, each with a mark of its own for each time that this comes about. */
   readonly #leftovers = new Map<string, symbol>();
   /** Keys that a put may still make, each with a mark of the last one. */
   readonly #latePuts = new Map<string, symbol>();
@@ -165,7 +165,7 @@ export class Places {
   }
 
   /**
-   * Deletes a leftover, or finds that there is none. Each deletion names the very key that nobody wanted: one that comes
+   * Deletes a leftover, or finds that there is none. Each deletion names the very key that no caller wanted: one that comes
    * late does no harm to the next.
    */
   async #clear(

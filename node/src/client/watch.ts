@@ -97,7 +97,7 @@ export class Watch implements AsyncIterable<WatchResponse>, Disposable {
   ) {
     this.key = key;
     this.created = created;
-    created.catch(() => undefined); // whoever iterates learns of it there
+    created.catch(() => undefined); // the caller that iterates learns of it there
     this.#control = control;
     this.#maxBuffered = options.maxBufferedEvents ?? DEFAULT_MAX_BUFFERED_EVENTS;
     this.#listener = listener;

@@ -1,4 +1,4 @@
-// Who is answered: the page that was opened with the address on the terminal, and no other that the same browser shows.
+// What the server answers: the page that was opened with the address on the terminal, and no other that the same browser shows.
 import { createHash, timingSafeEqual } from 'node:crypto';
 import type { IncomingHttpHeaders } from 'node:http';
 

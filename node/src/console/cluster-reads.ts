@@ -9,7 +9,7 @@ const QUORUM_TIMEOUT_MS = 3_000;
 const PAGE_TIMEOUT_MS = 20_000;
 const PAGE_KEYS = 1_000;
 const PAGE_BYTES = 1_000_000;
-/** Nobody knows yet how large the values are. */
+/** The console does not know yet how large the values are. */
 const FIRST_VALUES = 50;
 
 /** The moment that an answer is about: the first read of it sets the revision, and all others are of the same. */
@@ -42,7 +42,7 @@ export class ClusterReads {
     this.client = client;
   }
 
-  /** The present. While the quorum is away nobody waits for it: it is looked for beside the reads. */
+  /** The present. While the quorum is away no read waits for it: it is looked for beside the reads. */
   async view(): Promise<View> {
     this.#looking ??= this.#look().finally(() => (this.#looking = undefined));
     if (!this.#isLost) await this.#looking;
@@ -77,7 +77,7 @@ export class ClusterReads {
 
   /**
    * All keys of a range, in pages of at most 1,000 keys and about 1 MB. All scans together have one page under way, so that
-   * nobody else waits for them. When the revision is compacted away meanwhile, the rest is read as it is then.
+   * no other client waits for them. When the revision is compacted away meanwhile, the rest is read as it is then.
    */
   async *slices(options: SliceOptions): AsyncGenerator<Slice, void, void> {
     const { rangeEnd, keysOnly, signal } = options;

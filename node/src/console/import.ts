@@ -88,7 +88,7 @@ async function write(
   if (!succeeded)
     throw new Refusal(
       'changed',
-      'Somebody is writing the same keys at this moment.',
+      'Another client is writing the same keys at this moment.',
       'The keys before were imported. Import the file again for the rest.',
     );
 }

@@ -39,7 +39,7 @@ export async function editAnswer(
     throw new Refusal(
       'request',
       'Objects of Kubernetes are not edited here.',
-      'Change it with kubectl edit: the API server checks it, and tells whoever works with it.',
+      'Change it with kubectl edit: the API server checks it, and tells the controllers that work with it.',
     );
   const { forms } = await showValue(value, 'text');
   return {

@@ -13,7 +13,7 @@ export interface Problem {
 export interface About {
   readonly version: string;
   readonly endpoints: readonly string[];
-  /** As whom the cluster is spoken with; '' where nobody logged in. */
+  /** As whom the cluster is spoken with; '' where no user logged in. */
   readonly user: string;
   readonly isWritable: boolean;
 }
@@ -139,7 +139,7 @@ export interface DeletePreview {
 
 export interface DeleteLine {
   readonly deleted: number;
-  /** Somebody has written them since the preview: they stay. */
+  /** Another client has written them since the preview: they stay. */
   readonly changed: readonly KeyText[];
 }
 

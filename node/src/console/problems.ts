@@ -14,7 +14,7 @@ export function problemOf(error: unknown, user: string): Problem {
       kind: 'rights',
       message: `${who} has no right to this.`,
       advice:
-        'Open a prefix that you may read, or start the console as somebody else: binnacle console --user NAME',
+        'Open a prefix that you may read, or start the console as another user: binnacle console --user NAME',
     };
   }
   if (statusOf(error) === GrpcStatus.Unauthenticated || isEtcdError(error, 'AuthFailed'))

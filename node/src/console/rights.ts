@@ -1,11 +1,11 @@
-// Where somebody may look who has no right to all keys.
+// Where a user may look who has no right to all keys.
 import { textFromUtf8 } from '../base/text.ts';
 import type { Client } from '../client/index.ts';
 import { prefixEnd } from '../client/keys.ts';
 import { keyText } from './key-text.ts';
 import type { KeyText } from './messages.ts';
 
-/** The prefixes and keys that a user may read. Everybody may ask for their own roles. */
+/** The prefixes and keys that a user may read. Users may ask for their own roles. */
 export async function readablePrefixes(
   client: Client,
   user: string,

@@ -38,7 +38,7 @@ async function* keysOf(
   for (const { kind, key: name } of entries) {
     const key = keyBytes(name);
     if (kind === 'key') {
-      // As it is now: the revision of a preview may be compacted away before somebody has decided.
+      // As it is now: the revision of a preview may be compacted away before the user has decided.
       const { kvs, revision } = await reads.range(
         key,
         { keysOnly, signal },
@@ -82,7 +82,7 @@ export async function previewDeletion(
   return { keys, count, revision: view.revision };
 }
 
-/** Deletes what the preview has counted. A key that somebody has written since then stays. @param revision the preview's */
+/** Deletes what the preview has counted. A key that another client has written since then stays. @param revision the preview's */
 export async function* deleteEntries(
   client: Client,
   reads: ClusterReads,

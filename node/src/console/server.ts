@@ -80,7 +80,7 @@ async function answerCall(
   parts: Parts,
 ): Promise<void> {
   const leaving = new AbortController();
-  // When the page goes away, nobody wants the rest.
+  // When the page goes away, the rest is not needed.
   response.once('close', () => leaving.abort(new Error('the page has gone')));
   const { signal } = leaving;
   const send = async (value: unknown): Promise<void> => {

@@ -7,7 +7,7 @@ import type { Entry, TreeLine } from './messages.ts';
 const SLASH = 0x2f;
 const FIRST_LIMIT = 64;
 const [MIN_LIMIT, MAX_LIMIT] = [16, 1_000];
-/** So many entries an answer: the page asks for more when somebody scrolls there. */
+/** So many entries an answer: the page asks for more when the user scrolls there. */
 const MAX_ENTRIES = 1_000;
 
 export interface Level {

@@ -46,7 +46,7 @@ export interface Order extends DataMark {
 }
 
 const KEY = 'record';
-/** Orders in a row that came to nothing: far more than anybody gives while a pod is away. */
+/** Orders in a row that came to nothing: far more than an operator gives while a pod is away. */
 const GIVEN_UP_LIMIT = 100;
 
 export class RecordStore {

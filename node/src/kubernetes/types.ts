@@ -12,7 +12,7 @@ export interface ObjectMeta {
   readonly labels?: Readonly<Record<string, string>>;
   readonly annotations?: Readonly<Record<string, string>>;
   readonly ownerReferences?: readonly unknown[];
-  /** Who has set which fields, for server-side apply. */
+  /** Which manager has set which fields, for server-side apply. */
   readonly managedFields?: readonly {
     readonly manager?: string;
     readonly operation?: string;

@@ -63,7 +63,7 @@ export class Lessor {
   grantedLeases = 0;
   revokedLeases = 0;
   renewals = 0;
-  /** Revoked because their time was up; counted by who proposes that. */
+  /** Revoked because their time was up; counted by the leader, which proposes that. */
   expiredLeases = 0;
   /** In seconds: up to three months. */
   readonly grantedTtls = new Distribution(doubling(1, 24));

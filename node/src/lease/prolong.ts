@@ -1,4 +1,4 @@
-// For a copy of the data in which nobody renews leases.
+// For a copy of the data in which no client renews leases.
 import type { LeaseId } from '../base/ids.ts';
 import { loadLeases, storeLease, type LeaseBackend } from './lease-bucket.ts';
 import { Lease } from './lease.ts';

@@ -1,4 +1,4 @@
-// How the user calls this program: what a message tells him to type next has to work where he is.
+// How the user calls this program: what a message tells them to type next has to work where they are.
 
 /** npm's scripts of the project's own folder, and the arguments that each stands for. */
 const SCRIPTS: ReadonlyMap<string, string> = new Map([

@@ -6,7 +6,7 @@ import { OldLogs, type LogRotation } from './old-logs.ts';
 
 /** Lines that a full disk has no room for wait for the next one to try again; what comes when so many wait is lost. */
 const MAX_WAITING_LINES = 1000;
-/** What a log tells is not for everybody. */
+/** What a log tells is not for every user of the machine. */
 const NEW_FILE_MODE = 0o600;
 
 export class RotatingLog {

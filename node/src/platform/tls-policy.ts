@@ -41,7 +41,7 @@ export function parseTlsPolicy(text: string): TlsPolicy {
   const reachable = accept === 'both' || (accept === 'plain') === (advertise === 'http');
   if (!reachable) {
     throw new Error(
-      `the TLS policy accepts ${JSON.stringify(accept)} and advertises ${advertise}: nobody could connect to the URLs that members advertise. Go through "both"`,
+      `the TLS policy accepts ${JSON.stringify(accept)} and advertises ${advertise}: no client could connect to the URLs that members advertise. Go through "both"`,
     );
   }
   return { accept, advertise };

@@ -125,7 +125,7 @@ export class Volume {
     await writeWhole(this.leftPath, markOfLeaving(memberId, await this.generation()));
   }
 
-  /** Who the members are by what the data tells; none where it can't be read, of which the start will complain. */
+  /** The members, by what the data tells; none where it can't be read, of which the start will complain. */
   async members({ memberId, clusterId }: Data): Promise<ClusterMember[]> {
     try {
       return (await this.membership(memberId, clusterId)).list();

@@ -88,11 +88,11 @@ export function sendHeld(raft: Raft, index: number, read: number): void {
     if (lacks(raft, progress, index)) sendAppend(raft, progress);
     else holdWhatIsNew(raft, progress);
   }
-  if (raft.readOnly.isWaiting(read)) askEverybody(raft, read);
+  if (raft.readOnly.isWaiting(read)) askAllVoters(raft, read);
   else raft.heldRead = raft.readOnly.lastNumber;
 }
 
-function askEverybody(raft: Raft, read: number): void {
+function askAllVoters(raft: Raft, read: number): void {
   const context = raft.readOnly.heartbeatContext();
   for (const progress of raft.tracker.members) {
     if (progress.id === raft.id || progress.isLearner) continue;

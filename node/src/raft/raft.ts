@@ -42,7 +42,7 @@ export class Raft {
    */
   floor: EntryId | undefined;
   /**
-   * The term in which the probation ended with everybody's testimony; otherwise 0. What its leader believes of this member may
+   * The term in which the probation ended with every member's testimony; otherwise 0. What its leader believes of this member may
    * be about another disk. Leaders of later terms begin with no belief.
    */
   doubtedTerm = 0;

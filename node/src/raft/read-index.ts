@@ -12,7 +12,7 @@ export function handleReadIndex(raft: Raft, request: Message): void {
   else confirmRead(raft, request);
 }
 
-/** Whether a read may begin with what this leader has applied of the log up to its commit index, without asking anybody. */
+/** Whether a read may begin with what this leader has applied of the log up to its commit index, without asking a follower. */
 export function readsAlone(raft: Raft): boolean {
   return raft.role === 'leader' && votesAlone(raft) && hasCommittedInTerm(raft);
 }

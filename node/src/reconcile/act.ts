@@ -25,7 +25,7 @@ export interface Deed {
   readonly now: Date;
 }
 
-/** @throws KubernetesError (Conflict, AlreadyExists) when somebody else was faster: look again */
+/** @throws KubernetesError (Conflict, AlreadyExists) when another run was faster: look again */
 export async function act(deed: Deed, action: Action): Promise<void> {
   const { authority } = deed.snapshot.observed;
   switch (action.kind) {

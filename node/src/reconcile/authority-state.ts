@@ -9,14 +9,14 @@ export interface AuthorityState {
   readonly generation: number;
   /** What issues. The key is '' when it was lost: then nothing can be issued until the next CA has taken over. */
   readonly current: Pair;
-  /** From the beginning of a rotation on, until everybody trusts it. */
+  /** From the beginning of a rotation on, until every member trusts it. */
   readonly next?: { readonly pair: Pair; readonly generation: number };
-  /** PEM of what issued before, until everybody shows certificates of the current one. */
+  /** PEM of what issued before, until every member shows certificates of the current one. */
   readonly previous?: string;
 }
 
 /**
- * stable → widening (next is made; everybody has to trust it before it issues) → reissuing (it is the current one and
+ * stable → widening (next is made; every member has to trust it before it issues) → reissuing (it is the current one and
  * issues; the previous one is trusted until its certificates are gone) → stable.
  */
 export type Phase = 'stable' | 'widening' | 'reissuing';

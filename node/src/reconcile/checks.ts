@@ -1,4 +1,4 @@
-// Whether certificates that somebody made are good for what members need them for.
+// Whether certificates that an issuer made are good for what members need them for.
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { messageOf } from '../base/index.ts';
 import { missingNames, missingUsages, type Pair, type WantedLeaf } from '../pki/index.ts';

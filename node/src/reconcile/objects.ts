@@ -51,7 +51,7 @@ export async function newestKit(api: Api, mounted: KitFile): Promise<KitFile> {
 
 /**
  * R-ca is read after the Secrets that are written by it. So a plan never goes back behind the step that a Secret is at:
- * whoever wrote it meanwhile has changed its resourceVersion.
+ * a run that wrote it meanwhile has changed its resourceVersion.
  */
 export async function observe(api: Api, kit: KitFile): Promise<Snapshot> {
   const { namespace } = kit;

@@ -1,4 +1,4 @@
-// Certificates that somebody else makes: cert-manager from the kit's Certificate objects, or the user.
+// Certificates that the job does not make: cert-manager from the kit's Certificate objects, or the user.
 import { podHosts, type KitFile } from '../kubernetes/index.ts';
 import { fingerprintOf, type WantedLeaf } from '../pki/index.ts';
 import { problemOf } from './checks.ts';

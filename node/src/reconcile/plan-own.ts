@@ -2,7 +2,7 @@
 //
 //   1 trust both   R-ca gets the next CA; the ca.crt of all Secrets names both     gate: every member trusts both
 //   2 re-issue     the next CA becomes the current one and issues all leaves       gate: every member shows its new leaf
-//   3 drop the old the ca.crt of all Secrets names the new CA alone                gate: nobody trusts the old one
+//   3 drop the old the ca.crt of all Secrets names the new CA alone                gate: no member trusts the old one
 //
 // A CA in the last third of its life is rotated, too: renewing it under its old key would keep the key for ever.
 import type { X509Certificate } from 'node:crypto';
@@ -79,7 +79,7 @@ function foreignTrust({ leaves }: Observed): X509Certificate[] {
 
 /**
  * CAs that issued what is shown now, and that R-ca knows nothing of, as after an older R-ca was put back: to drop them
- * at once would lock everybody out.
+ * at once would lock all clients out.
  */
 function strangersTo(trusted: readonly X509Certificate[], observed: Observed): X509Certificate[] {
   const known = new Set(trusted.map(fingerprintOf));
@@ -120,7 +120,7 @@ function planLeaf(
   const { signer, issuers } = signersOf(authority, now);
   const wanted = wantedLeaves(kit)[role];
   const reason = reasonToIssue(leaf?.pair, issuers, wanted, now);
-  // Nobody may trust the next CA yet: it issues only in place of what could not be used anyway.
+  // No member may trust the next CA yet: it issues only in place of what could not be used anyway.
   const mayIssue =
     signer !== undefined && (signer === authority.current || !isUsable(leaf, trusted, now));
   if (reason !== undefined && mayIssue)
@@ -141,7 +141,7 @@ function signersOf(
   return { signer, issuers: [...own, ...coming] };
 }
 
-/** Clients' kubelets load Secrets when they come round to it; nobody can ask them whether they have. */
+/** Clients' kubelets load Secrets when they come round to it; the job cannot ask them whether they have. */
 function afterGrace({ observed, clientGraceMs }: PlanInput): Pick<Step, 'notBefore'> {
   const written = ROLES.map((role) => observed.leaves[role]?.writtenAt?.getTime() ?? 0);
   return { notBefore: new Date(Math.max(...written) + clientGraceMs) };

@@ -27,7 +27,7 @@ export function plan(input: PlanInput): Step {
   const isInUse = policy.accept !== 'plain';
   if (isInUse || target.accept !== 'plain') {
     const step = planCertificates(input, isInUse);
-    // While nobody uses them, nobody has to have loaded them; but everybody has to have stopped using them.
+    // Members need not load certificates that are not in use; but all of them have to have stopped using them.
     if (step !== undefined) return isInUse ? step : gated(step, loadedGate(observed, policy));
   }
   const next = nextPolicy(policy, target);
@@ -39,14 +39,14 @@ export function plan(input: PlanInput): Step {
   return changed ? { gate, action: { kind: 'done' } } : { action: { kind: 'done' } };
 }
 
-/** Certificates in order, by whoever issues them; undefined when they are. */
+/** Certificates in order, by whichever issuer; undefined when they are. */
 function planCertificates(input: PlanInput, isInUse: boolean): Step | undefined {
   return input.kit.tls.issuer === 'self' ? planOwn(input, isInUse) : planForeign(input);
 }
 
 /**
- * Without a policy no member starts. Before the cluster is founded it is the wanted one at once; afterwards (somebody
- * deleted the ConfigMap) nobody knows by which URLs the members know each other, so that both have to be let in.
+ * Without a policy no member starts. Before the cluster is founded it is the wanted one at once; afterwards (an operator
+ * deleted the ConfigMap) the job does not know by which URLs the members know each other, so that both have to be let in.
  */
 function planFirstPolicy(input: PlanInput, target: Policy): Step {
   const { observed } = input;

@@ -27,7 +27,7 @@ export function nextPolicy(from: Policy, to: Policy): Policy | undefined {
     const direct = from.accept === 'both' || usesOnlyTls(from) === usesOnlyTls(to);
     return direct ? to : { accept: 'both', advertise: from.advertise };
   }
-  // URLs change only while everybody lets both in.
+  // URLs change only while every member lets both in.
   if (from.accept !== 'both') return { accept: 'both', advertise: from.advertise };
   return { accept: 'both', advertise: to.advertise };
 }

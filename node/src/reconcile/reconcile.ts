@@ -47,7 +47,7 @@ export async function reconcile(
   if (options.dryRun) return print(`next: ${await job.nextStep()}`);
   try {
     const kit = await newestKit(api, mounted);
-    // Where no member runs, there is nobody else to do it.
+    // Where no member runs, only the job can do it.
     const replaced = await rollForward(api, kit);
     if (replaced.length > 0) {
       const message = `${replaced.join(', ')} did not run, and are made anew from the newest template`;
@@ -66,7 +66,7 @@ export async function reconcile(
   }
 }
 
-/** Certificates of a clock that is ahead are not valid yet for anybody else: then the API server's counts. */
+/** Certificates of a clock that is ahead are not valid yet for other machines: then the API server's counts. */
 function earlierClock({ serverMs }: KubernetesApi): Date {
   const ownMs = realClock.wallMs();
   const isAhead = serverMs !== undefined && ownMs - serverMs > TOLERATED_AHEAD_MS;

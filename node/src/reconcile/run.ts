@@ -49,7 +49,7 @@ export class ReconcileError extends Error {
 /** Why the next action has to wait. */
 interface Obstacle {
   readonly title: string;
-  /** A line a pod, or for somebody else. */
+  /** A line a pod, or for whatever else the job waits for. */
   readonly lines: readonly string[];
   /** Pods whose kubelets should look for new Secrets. */
   readonly pods: readonly string[];
@@ -193,7 +193,7 @@ export class TlsJob {
       const isRace =
         isKubernetesError(error, 'Conflict') || isKubernetesError(error, 'AlreadyExists');
       if (!isRace) throw error;
-      print(`somebody else was faster, looking again: ${textOf(action, kit)}`);
+      print(`another writer was faster, looking again: ${textOf(action, kit)}`);
       return;
     }
     print(textOf(action, kit));

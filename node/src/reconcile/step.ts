@@ -9,7 +9,7 @@ import type { Policy } from './policy.ts';
 /** One of the Secrets that members and clients mount. */
 export interface StoredLeaf {
   readonly pair: Pair;
-  /** ca.crt: all CAs that whoever mounts it trusts. */
+  /** ca.crt: all CAs that a pod that mounts it trusts. */
   readonly bundle: string;
   /** When the job wrote it last. */
   readonly writtenAt?: Date;
@@ -32,7 +32,7 @@ export interface Observed {
 /** One write, or none. Each may be done again after a crash: the next look then finds what is left to do. */
 export type Action =
   | { readonly kind: 'create-authority'; readonly generation: number }
-  /** `adopted`: PEM of CAs that are trusted already and whose key nobody has. */
+  /** `adopted`: PEM of CAs that are trusted already and whose key the job does not have. */
   | {
       readonly kind: 'begin-rotation';
       readonly generation: number;
@@ -55,9 +55,9 @@ export type Action =
       readonly bundle: string;
     }
   | { readonly kind: 'set-policy'; readonly from: Policy | undefined; readonly policy: Policy }
-  /** Somebody else has to do something that takes a while. */
+  /** Another part of the cluster has to do something that takes a while. */
   | { readonly kind: 'wait'; readonly message: string }
-  /** Somebody has to put something right first. */
+  /** The operator has to put something right first. */
   | { readonly kind: 'fail'; readonly message: string }
   | { readonly kind: 'done' };
 

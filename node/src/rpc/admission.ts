@@ -76,7 +76,7 @@ const unnamed = (remoteAddress: string, isSecure: boolean): PeerInfo => ({
   isSecure,
 });
 
-/** Reads the name in the certificate when it is first asked for, which hardly anybody does. */
+/** Reads the name in the certificate when it is first asked for, which few calls do. */
 class VerifiedPeer implements PeerInfo {
   readonly remoteAddress: string;
   readonly isSecure = true;

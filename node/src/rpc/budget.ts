@@ -74,7 +74,7 @@ export class ProcessBudget {
     for (const hold of this.holds) {
       if (biggest === undefined || hold.heldBytes > biggest.heldBytes) biggest = hold;
     }
-    assert(biggest !== undefined, 'somebody asks');
+    assert(biggest !== undefined, 'a connection asks');
     return biggest;
   }
 

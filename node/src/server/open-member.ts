@@ -32,7 +32,7 @@ export interface OpenParts {
   readonly logger: Logger;
   readonly end: MemberEnd;
   readonly calls: PeerCalls;
-  /** Who the members are, where that is known already. */
+  /** The members, where they are known already. */
   readonly founding?: Founding | undefined;
   /** Members that run, and that a disk from before they joined does not know. */
   readonly neighbours?: readonly ClusterMember[] | undefined;

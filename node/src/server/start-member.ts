@@ -63,7 +63,7 @@ export interface ProcessEnd extends MemberEnd {
 export interface StartExtras {
   /** The TLS of the ports, which stays the caller's; by default it is opened here. */
   readonly certificates?: Certificates | undefined;
-  /** Who the members are, for a member without a log: in place of --initial-cluster. */
+  /** The members, for a member without a log: in place of --initial-cluster. */
   readonly founding?: Founding | undefined;
   /** Members that run, and that a disk from before they joined does not know. */
   readonly neighbours?: readonly ClusterMember[] | undefined;

@@ -1,5 +1,5 @@
 // Events of one large revision, encoded together ahead of its end: to put hundreds of thousands of them into a response one by one
-// would hold up everybody else.
+// would hold up all other clients.
 import { concatBytes } from '../base/bytes.ts';
 import { present } from '../base/assert.ts';
 import type { SharedEvent } from './shared-event.ts';

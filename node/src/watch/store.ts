@@ -8,7 +8,7 @@ export interface EventLimits {
   readonly maxEvents: number;
   /** Encoded bytes of the events. */
   readonly maxBytes: number;
-  /** Whether anybody wants the events of this key (latin1). */
+  /** Whether any watcher wants the events of this key (latin1). */
   readonly wants: (key: string) => boolean;
 }
 

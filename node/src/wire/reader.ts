@@ -191,7 +191,7 @@ export class Reader {
     }
   }
 
-  /** Nobody has written groups for twenty years, but unknown fields may still be some. */
+  /** Groups are long out of use, but unknown fields may still be some. */
   private skipGroup(start: number): void {
     if (++this.nesting > MAX_NESTING) this.fail(`nested deeper than ${MAX_NESTING}`);
     for (;;) {

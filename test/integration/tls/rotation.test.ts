@@ -157,7 +157,7 @@ test('what is torn or missing in a folder is not taken over', async () => {
     [{ server: { pair: torn, trust: next.pem } }, 'ends within a certificate'],
     [{ server: { pair: half, trust: next.pem } }, 'does not belong to the certificate'],
     [{ policy: '{"accept":"pl' }, 'is not valid JSON'],
-    [{ policy: '{"accept":"plain","advertise":"https"}' }, 'nobody could connect'],
+    [{ policy: '{"accept":"plain","advertise":"https"}' }, 'no client could connect'],
     [{ policy: undefined, server: undefined, peer: undefined }, 'no such file'],
   ] as const) {
     const seen = readFileSync(first.logFile).length;

@@ -10,9 +10,9 @@ export interface Command {
   readonly parameters?: string;
   readonly summary: string;
   readonly flags?: readonly FlagSpec[];
-  /** It goes on when nobody reads its output any more. */
+  /** It goes on when its output is closed. */
   readonly outlivesReaders?: boolean;
-  /** Its line is read by somebody else: it gets all that stands behind its name, and no flags. */
+  /** The command reads its line itself: it gets all that stands behind its name, and no flags. */
   readonly isPassedOn?: boolean;
   /**
    * @param behind those of the arguments that stand behind `--`; undefined without one
@@ -45,7 +45,7 @@ export async function runProgram(program: Program, argv: readonly string[]): Pro
   let outlivesReaders = false;
   process.stdout.on('error', (error: NodeJS.ErrnoException) => {
     if (outlivesReaders) return;
-    // `… | head` ends quietly when nobody reads on.
+    // `… | head` ends quietly when the pipe is closed.
     if (error.code !== 'EPIPE') reportFailure(error);
     process.exit();
   });

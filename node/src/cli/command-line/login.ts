@@ -1,4 +1,4 @@
-// Who a command is, where authentication is on and no certificate tells.
+// The user that a command logs in as, where authentication is on and no certificate tells.
 import type { Login } from '../../client/index.ts';
 import { UsageError } from './errors.ts';
 import { textFlag, type FlagSpec, type Flags } from './flags.ts';

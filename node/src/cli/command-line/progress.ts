@@ -9,14 +9,14 @@ const ERASE_LINE = '\r\x1b[K';
 export interface CopyOptions {
   /** `saving snapshot.db` */
   readonly title: string;
-  /** Undefined or 0 where nobody knows. */
+  /** Undefined or 0 where it is not known. */
   readonly totalBytes?: number | undefined;
   /** What an earlier attempt has copied. */
   readonly fromBytes?: number;
   readonly terminal?: Pick<WriteStream, 'isTTY' | 'write'>;
 }
 
-/** Passes the content on, and shows how much has passed; nothing where nobody looks, or where it is over in a moment. */
+/** Passes the content on, and shows how much has passed; nothing without a terminal, or where it is over in a moment. */
 export async function* shown<Bytes extends Uint8Array>(
   content: AsyncIterable<Bytes>,
   { title, totalBytes = 0, fromBytes = 0, terminal = process.stderr }: CopyOptions,

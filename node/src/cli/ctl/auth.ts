@@ -19,7 +19,7 @@ export const AUTH_COMMANDS: readonly Command[] = [
   },
   {
     name: 'auth disable',
-    summary: 'Lets everybody do everything',
+    summary: 'Lets every client do everything',
     run: async (args, flags) => {
       exactly(args, 'auth disable');
       await ask(flags, AuthService.authDisable, {});

@@ -15,7 +15,7 @@ export interface PodAccess {
   readonly endpoint: string;
   /** With the certificate of the kit's clients, which is root's; undefined where nothing speaks TLS. */
   readonly tls: TlsOptions | undefined;
-  /** For where nobody is asked for a certificate. */
+  /** For members that ask for no certificate. */
   readonly login: Login | undefined;
 }
 

@@ -9,7 +9,7 @@ const RETRY_MS = 500;
 
 /** @throws EtcdError LeaseNotFound, DeadlineExceeded; what else goes wrong on the way */
 export async function renew(transport: Transport, id: bigint): Promise<LeaseKeepAliveResponse> {
-  // It knows why nobody can be reached.
+  // It knows why no member can be reached.
   await transport.pool.ready(Date.now() + transport.timeoutMs);
   const limit = new AbortController();
   const { call } = await transport.openStream(LeaseService.leaseKeepAlive, limit.signal);
@@ -46,7 +46,7 @@ export async function* renewals(
       yield response;
     } catch (error) {
       if (isEtcdError(error, 'LeaseNotFound')) return;
-      // Before the first answer nobody knows how long there is to try.
+      // Before the first answer the command does not know how long there is to try.
       if (endsMs === Infinity) throw error;
     }
     await setTimeout(pauseMs, undefined, { signal }).catch(() => undefined);

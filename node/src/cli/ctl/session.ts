@@ -15,7 +15,7 @@ import { podAccess, type PodAccess } from './pod-access.ts';
 import { whileReachable } from './reachable.ts';
 
 const DEFAULT_ENDPOINT = '127.0.0.1:2379';
-/** With the start of the program, who cannot be reached is named within five seconds. */
+/** With the start of the program, a member that cannot be reached is named within five seconds. */
 const REACHABLE_MS = 3_000;
 
 export const GLOBAL_FLAGS: readonly FlagSpec[] = [
@@ -75,7 +75,7 @@ export async function withClient<T>(
   }
 }
 
-/** Whoever sets how long a command may take also waits so long for a member that is being started. */
+/** A user who sets how long a command may take also waits so long for a member that is being started. */
 function reachableWithinMs(flags: Flags): number {
   return flags.isGiven('command-timeout') ? flags.durationMs('command-timeout') : REACHABLE_MS;
 }
@@ -137,7 +137,7 @@ export function limitsOf(flags: Flags): Omit<ClientOptions, 'endpoints'> {
 
 const logins = new WeakMap<Flags, Promise<Login>>();
 
-/** Who the command is. A password is asked for once, however many endpoints are spoken with. */
+/** The user that the command logs in as. A password is asked for once, however many endpoints are spoken with. */
 export function loginOnce(flags: Flags): Promise<Login> {
   const login = logins.get(flags) ?? callerOf(flags);
   logins.set(flags, login);

@@ -43,7 +43,7 @@ async function txn(args: readonly string[], flags: Flags): Promise<void> {
 }
 
 /**
- * Who types it need not end the input: the third empty line does.
+ * A user who types it need not end the input: the third empty line does.
  * @throws InputError when the input ends before, for half a transaction must not be committed
  */
 async function readTransaction(withTitles: boolean): Promise<TxnRequest> {

@@ -1,4 +1,4 @@
-// The members as notes of a diagnosis, for its JSON: who looks at a cluster by a script sees them also when all is well.
+// The members as notes of a diagnosis, for its JSON: a script sees them also when all is well.
 import { formatId, sizeText } from '../../base/index.ts';
 import type { StatusResult } from '../../client/index.ts';
 import type { Finding } from './diagnose.ts';

@@ -145,7 +145,7 @@ function certificateOf(endpoint: string): Promise<CertificateObservation | undef
   });
 }
 
-/** Undefined when there is no such file: then nobody makes backups, or not where this can see it. */
+/** Undefined when there is no such file: then no job makes backups, or not where this can see it. */
 function backupOf(file: string): BackupObservation | undefined {
   if (file === '') return undefined;
   try {

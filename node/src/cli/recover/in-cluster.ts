@@ -25,7 +25,7 @@ import { TLS_DIR_VARIABLE, policyIn } from '../ctl/pod-access.ts';
 import { planRecovery, type RecoveryPlan } from './plan.ts';
 
 const ALIVE_TIMEOUT_MS = 2_000;
-/** Who did not answer is asked again for so long: without the newest disk, an older one would be gone on from. */
+/** A pod that did not answer is asked again for so long: without the newest disk, an older one would be gone on from. */
 const PATIENCE_MS = 6_000;
 const PAUSE_MS = 500;
 /** The pod reads its log and its database for it. */
@@ -187,7 +187,7 @@ function isAboutToBegin(record: ClusterRecord | undefined, disks: readonly PodDi
   return disks.some((disk) => record !== undefined && isSurvivor(record, disk.dataDir, disk));
 }
 
-/** Data from which nobody was ever served is better than none, but not while better may come back. @throws Error */
+/** Data from which no client was ever served is better than none, but not while better may come back. @throws Error */
 function countingIn(
   disks: readonly PodDisk[],
   record: ClusterRecord | undefined,
@@ -208,7 +208,7 @@ function countingIn(
   );
 }
 
-/** The members follow it within half a minute. @throws KubernetesError; Error when somebody else was faster */
+/** The members follow it within half a minute. @throws KubernetesError; Error when another operator was faster */
 export async function orderRecovery(
   api: KubernetesApi,
   place: PodPlace,

@@ -1,4 +1,4 @@
-// The plan of a restore in place, for the eyes of whoever has to confirm it.
+// The plan of a restore in place, for the operator who has to confirm it.
 import { ownerText, type Manifest, type RestorePlan } from '../../backup/index.ts';
 
 const WIDTH = 12;

@@ -86,7 +86,7 @@ export class Members {
       .map((member) => ({ name: nameOf(member), endpoints: member.clientUrls }));
   }
 
-  /** Nobody waits again for one that was silent the last time: what it says in the end is told then. */
+  /** The command does not wait again for a member that was silent the last time: what it says in the end is told then. */
   private askAll(members: readonly Asked[]): Promise<Answer[]> {
     return Promise.all(
       members.map((member) => {

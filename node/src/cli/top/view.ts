@@ -1,4 +1,4 @@
-// What the user looks at: one of the two tables, sorted by a column that he chose.
+// What the user looks at: one of the two tables, sorted by a column of their choice.
 import { nearest } from '../../base/index.ts';
 import { UsageError } from '../command-line/errors.ts';
 import type { MemberReport } from './members.ts';

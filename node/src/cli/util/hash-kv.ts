@@ -35,7 +35,7 @@ export async function hashKvOfFile(tool: Tool, path: string, revision: number): 
   }
 }
 
-/** The store over a file that nobody may change: a compaction that was cut off is done in the index only. */
+/** The store over a file that must not change: a compaction that was cut off is done in the index only. */
 function openStore(file: ReadOnlyBackend, clock: Clock): Promise<MvccStore> {
   const backend: KeyValueBackend = {
     bucket: (name) => readOnlyBucket(file, name),

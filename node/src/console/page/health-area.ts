@@ -53,7 +53,7 @@ export class HealthArea implements Area {
     }
     compare.disabled = false;
     fill(this.#state, compare, make('span', {}, `As of ${new Date().toLocaleTimeString()}`));
-    // Who has just compared wants to read what came of it.
+    // A user who has just compared wants to read what came of it.
     if (!comparesContents)
       this.#timer = window.setTimeout(() => void this.#look(false), LOOK_AGAIN_MS);
   }

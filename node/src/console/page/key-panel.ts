@@ -70,7 +70,7 @@ export class KeyPanel {
     this.#leaving = new AbortController();
     if (key !== this.#key) {
       this.#tab = 'value';
-      // Who looked at the bytes of one key wants to read the next.
+      // A user who looked at the bytes of one key wants to read the next.
       if (this.#form === 'hex') this.#form = undefined;
     }
     this.#key = key;
@@ -176,7 +176,7 @@ export class KeyPanel {
     return [button('Edit', () => void this.#edit(form)), remove];
   }
 
-  /** Who looks at the bytes changes them as bytes. */
+  /** A user who looks at the bytes changes them as bytes. */
   async #edit(form: Form): Promise<void> {
     const { signal } = this.#leaving;
     let answer: EditAnswer;

@@ -1,5 +1,5 @@
 // The tree of keys: opened folders, flattened into the rows of one list. What is below a folder is asked for when it is opened, and
-// what comes later in it when somebody scrolls there.
+// what comes later in it when the user scrolls there.
 import type { Entry, KeyText, TreeLine } from '../messages.ts';
 import { lines } from './calls.ts';
 import { make, settled } from './dom.ts';
@@ -202,7 +202,7 @@ export class KeyTree {
     if (parent !== undefined && !parent.isOpen) return; // closed meanwhile
     const at = parent === undefined ? this.#rows.length : this.#endOf(this.#rows.indexOf(parent));
     this.#rows.splice(at, 0, ...rows);
-    // Who has moved on stays where they are.
+    // Users who have moved on stay where they are.
     if (at <= this.#list.active && at > 0) this.#list.active += rows.length;
     this.#list.count = this.#rows.length;
   }

@@ -165,7 +165,7 @@ export class KeysArea implements Area {
     );
   }
 
-  /** Who may not read everything is shown where to begin. */
+  /** A user who may not read everything is shown where to begin. */
   async #explain(error: unknown): Promise<void> {
     const box = problemBox(error);
     fill(this.#notice, box);

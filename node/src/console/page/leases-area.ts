@@ -98,7 +98,7 @@ export class LeasesArea implements Area {
     if (signal.aborted) return;
     found.sort((a, b) => b.count - a.count || (a.name < b.name ? -1 : 1));
     if (found.length === 0)
-      fill(this.#locks, make('p', { className: 'empty' }, 'Nobody holds a lock or leads.'));
+      fill(this.#locks, make('p', { className: 'empty' }, 'No client holds a lock or leads.'));
     else fill(this.#locks, ...found.map((lock) => this.#lock(lock)));
   }
 
@@ -153,7 +153,7 @@ export class LeasesArea implements Area {
         make(
           'p',
           {},
-          `It ends now, and ${counted(count, 'key')} with it. Whoever holds it learns that it is lost.`,
+          `It ends now, and ${counted(count, 'key')} with it. The client that holds it learns that it is lost.`,
         ),
       ],
       action: 'Revoke',

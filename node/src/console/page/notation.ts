@@ -1,4 +1,4 @@
-// Bytes as somebody can write them into a text area, and back without a change.
+// Bytes as the user can write them into a text area, and back without a change.
 
 export type Notation = 'text' | 'hex' | 'base64';
 

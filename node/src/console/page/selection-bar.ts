@@ -94,7 +94,7 @@ export class SelectionBar {
         if (kept > 0)
           throw new CallError({
             kind: 'changed',
-            message: `${counted(kept, 'key')} stayed: somebody has written there meanwhile.`,
+            message: `${counted(kept, 'key')} stayed: another client has written there meanwhile.`,
           });
       },
     });
@@ -145,7 +145,7 @@ export class SelectionBar {
         if (kept > 0)
           throw new CallError({
             kind: 'changed',
-            message: `${counted(kept, 'key')} stayed: somebody has written there meanwhile.`,
+            message: `${counted(kept, 'key')} stayed: another client has written there meanwhile.`,
           });
       },
     });

@@ -107,7 +107,7 @@ export function sharedBeginning(names: readonly string[]): string {
   return shared;
 }
 
-/** How much is written: a second, or where nobody knows that, to each key since it was created. */
+/** How much is written: a second, or where members do not count that, to each key since it was created. */
 function heatOf({ writes, keys }: Figures, { hasRates = false }: Usage): number {
   return hasRates ? writes : Math.max(0, writes / Math.max(1, keys) - 1);
 }

@@ -4,7 +4,7 @@ import { GrpcStatus, StatusError } from '../../base/errors.ts';
 import { EMPTY_BYTES } from '../../base/text.ts';
 import { tooManyRequests } from '../http/exchange.ts';
 
-/** Of one request. Parsing millions of them would hold everybody up for seconds. */
+/** Of one request. Parsing millions of them would hold all clients up for seconds. */
 const MAX_ELEMENTS = 50_000;
 /** A transaction that is nested as deep as wire/reader.ts allows has less. */
 const MAX_DEPTH = 2000;

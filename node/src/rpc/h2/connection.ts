@@ -31,7 +31,7 @@ const CLOSE_GRACE_MS = 1000;
 /** A client that reads slowly makes room in the system's buffer, and is given more, at times only. */
 const SILENCE_MS = 5000;
 
-/** Who is at the other end. */
+/** The client at the other end. */
 export interface PeerInfo {
   readonly remoteAddress: string;
   /** Of a certificate that was verified. */

@@ -1,5 +1,5 @@
 // What plain HTTP is answered by: the JSON gateway under /v3/, the server's own handler elsewhere, and before both the
-// question of who may come in.
+// question of which clients may come in.
 import type { GatewayParts, JsonGateway } from '../gateway/gateway.ts';
 import type { RpcServerOptions } from '../options.ts';
 import { guarded, isHostAllowed } from './access.ts';

@@ -283,7 +283,7 @@ class Exchange1 extends Head1 implements HttpRequest, HttpResponder {
 
   drained(): Promise<void> {
     const { response, incoming } = this;
-    // The handler hears of a connection that was cut off when it is closed: until then he must not try again and again.
+    // The handler hears of a connection that was cut off when it is closed: until then it must not try again and again.
     const waits = incoming.socket.destroyed ? !response.closed : response.writableNeedDrain;
     if (!waits) return Promise.resolve();
     return new Promise((resolve) => {

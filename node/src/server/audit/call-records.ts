@@ -1,4 +1,4 @@
-// One request as the audit log tells it: a record with its outcome. Where nobody is answered before that is written, a request that
+// One request as the audit log tells it: a record with its outcome. Where no client is answered before that is written, a request that
 // changes something, or opens a stream, is on record before anything is done as well.
 import { type CallContext, concatBytes, GrpcStatus, messageOf } from '../../base/index.ts';
 import type { CallFollower, Registration } from '../../api/index.ts';
@@ -193,7 +193,7 @@ export class RequestRecord implements CallFollower, WrittenLater {
     return this.written(this.end(code, `,"error":${quoted(messageOf(error))}`), code);
   }
 
-  /** What became of a part of a stream. Nobody waits for this one. */
+  /** What became of a part of a stream. No client waits for this one. */
   endPart(
     code: string,
     fields: Readonly<Record<string, string | number | boolean | undefined>>,

@@ -1,10 +1,10 @@
-// Who makes a call, as records tell it: the same for all calls of a connection, so that it is put into words once.
+// The client that makes a call, as records tell it: the same for all calls of a connection, so that it is put into words once.
 import type { CallContext } from '../../base/index.ts';
 import { Piece } from './bytes.ts';
 import { quoted } from './texts.ts';
 
 export class Caller {
-  /** '' while nobody has to log in, and for somebody who did not. */
+  /** '' while authentication is off, and for a client that did not log in. */
   readonly user: string;
   readonly certificate: string;
   readonly agent: string | undefined;

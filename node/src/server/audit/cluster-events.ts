@@ -1,4 +1,4 @@
-// Changes of the cluster that no request names: who the members are, whoever wanted that, and the keys that go with a lease. The member
+// Changes of the cluster that no request names: its members, whichever client or pod changed them, and the keys that go with a lease. The member
 // that carries them out has them on record.
 import { formatId, GrpcStatus, messageOf } from '../../base/index.ts';
 import { memberChangeFromBytes, memberFromJson } from '../../apply/index.ts';
@@ -14,7 +14,7 @@ import { quoted, textOfKey } from './texts.ts';
 const SHOWN_KEYS = 100;
 /** What rules may call the end of a lease. */
 const LEASE_VERBS = ['lease-revoke', 'delete', 'write'];
-const NOBODY = '';
+const NO_USER = '';
 const EXPIRED = 'expired';
 
 export interface ClusterEventsParts {
@@ -53,7 +53,7 @@ export class ClusterEvents implements LeaseJournal {
     }
   };
 
-  /** Leases are not kept alive by a log that can't be written: whoever waits for a lock would wait for the disk. */
+  /** Leases are not kept alive by a log that can't be written: a client that waits for a lock would wait for the disk. */
   expire(leases: readonly Lease[]): Promise<void> | undefined {
     const { records } = this.parts;
     if (!records.isBlocking) return undefined;
@@ -90,10 +90,10 @@ export class ClusterEvents implements LeaseJournal {
     if (first === undefined) return undefined;
     const policy = this.parts.policy();
     const all = { key: first, end: `${keys.at(-1)}\0` };
-    if (policy.levelOf(NOBODY, LEASE_VERBS, all) === Level.none) return undefined;
+    if (policy.levelOf(NO_USER, LEASE_VERBS, all) === Level.none) return undefined;
     const shown = keys
       .slice(0, SHOWN_KEYS)
-      .filter((key) => policy.levelOf(NOBODY, LEASE_VERBS, { key, end: '' }) !== Level.none)
+      .filter((key) => policy.levelOf(NO_USER, LEASE_VERBS, { key, end: '' }) !== Level.none)
       .map((key) => `{"key":${textOfKey(key)}}`);
     const why = reason === undefined ? '' : `,"reason":"${reason}"`;
     const named = shown.length === 0 ? '' : `,"keys":[${shown.join()}]`;

@@ -1,4 +1,4 @@
-// The file of the audit log: goes on behind its last whole record, is moved aside when it is full, and is nobody else's meanwhile.
+// The file of the audit log: goes on behind its last whole record, is moved aside when it is full, and is locked against other processes meanwhile.
 import { dirname } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import type { Disk, DiskFile, Logger } from '../../base/index.ts';
@@ -25,7 +25,7 @@ export interface LogFileOptions {
 export interface OpenedLog {
   readonly file: LogFile;
   readonly place: ChainPlace;
-  /** What a process that was killed had begun to write; its answer was given to nobody in blocking mode. */
+  /** What a process that was killed had begun to write; its answer was given to no client in blocking mode. */
   readonly torn: string;
 }
 
@@ -95,7 +95,7 @@ export class LogFile implements AuditOutput {
     try {
       await disk.rename(path, aside);
     } catch (error) {
-      // Somebody else may have taken it away.
+      // Another program may have taken it away.
       if (await disk.exists(path)) return this.complain(error);
     }
     try {

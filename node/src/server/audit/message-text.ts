@@ -8,7 +8,7 @@ import { quoted, textOfBytes, textOfKey } from './texts.ts';
 /** Whether the value of a key may be shown; '' where a message names none. */
 export type ShowsValue = (key: string) => boolean;
 
-/** Longer ones are told by their size: to write them out would hold up everybody. */
+/** Longer ones are told by their size: to write them out would hold up all clients. */
 const MAX_MESSAGE_BYTES = 1024 * 1024;
 
 /** Text and bytes under such a name never leave the member. */

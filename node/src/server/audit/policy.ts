@@ -21,7 +21,7 @@ interface Rule {
   readonly prefixes: readonly Prefix[] | undefined;
 }
 
-/** Whoever logs in makes a name up, or tries many. */
+/** A client that logs in may make a name up, or try many. */
 const MAX_REMEMBERED_USERS = 1_000;
 
 export class Policy {
@@ -34,8 +34,8 @@ export class Policy {
   }
 
   /**
-   * A range may touch several prefixes: the highest of their levels counts, so that nobody hides a key among others.
-   * @param user '' for nobody
+   * A range may touch several prefixes: the highest of their levels counts, so that no client hides a key among others.
+   * @param user '' for none
    * @param verbs that the request goes by, or this part of a transaction
    * @param range undefined where the request is about no keys, which rules with prefixes do not fit
    */

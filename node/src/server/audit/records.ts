@@ -1,4 +1,4 @@
-// What all records have: when, and which member; and whether somebody waits until they are written.
+// What all records have: when, and which member; and whether a client waits until they are written.
 import { type Clock, GrpcStatus, messageOf, StatusError } from '../../base/index.ts';
 import { Piece } from './bytes.ts';
 import { quoted } from './texts.ts';
@@ -72,14 +72,14 @@ export class Records {
     return this.writer?.add(record) === true ? this.writer.lastSeq : 0;
   }
 
-  /** What the member does by itself, or somebody has it do beside the API. */
+  /** What the member does by itself, or an operator or a pod has it do beside the API. */
   event(name: string, fields: Readonly<Record<string, unknown>> = {}): void {
     const more = JSON.stringify(fields).slice(1, -1);
     this.add(`"event":${quoted(name)}${more === '' ? '' : `,${more}`}`);
   }
 
   /**
-   * Resolves when what was added is written; undefined where nobody waits for that.
+   * Resolves when what was added is written; undefined where no client waits for that.
    * @param seq of the record that is waited for
    * @param consequence for the client, when it can't be written
    */

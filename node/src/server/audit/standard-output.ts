@@ -1,11 +1,11 @@
-// The audit log on standard output: each start begins a chain of its own, for nobody knows here what was written before.
+// The audit log on standard output: each start begins a chain of its own, for the member cannot read what was written before.
 import { write } from 'node:fs';
 import type { Clock } from '../../base/index.ts';
 import { headLine, type Batch, type ChainPlace } from './chain.ts';
 import type { AuditOutput } from './log-file.ts';
 
 const DESCRIPTOR = 1;
-/** A pipe that is full says so, where somebody made it not wait. */
+/** A pipe that is full says so, where its reader made it not wait. */
 const FULL_PIPE_MS = 10;
 
 export class StandardOutput implements AuditOutput {

@@ -12,7 +12,7 @@ import type { RequestRecord } from './call-records.ts';
 /** Undefined where the policy wants no record of a request. */
 type Begin = (request: unknown) => RequestRecord | undefined;
 
-/** Undefined for a stream whose requests nobody has put a name to. */
+/** Undefined for a stream whose requests have no name in policies. */
 export function streamRecords(path: string, begin: Begin): CallFollower | undefined {
   if (path === WatchService.watch.path) return new WatchRecords(begin);
   if (path === LeaseService.leaseKeepAlive.path) return new RenewalRecords(begin);

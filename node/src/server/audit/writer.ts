@@ -5,7 +5,7 @@ import { OpenBatch, roomFor, type ChainPlace } from './chain.ts';
 import type { AuditOutput } from './log-file.ts';
 
 const BATCH_BYTES = 64 * 1024;
-/** How long a few records wait for others, where nobody waits for them. */
+/** How long a few records wait for others, where no client waits for them. */
 const GATHER_MS = 100;
 /** Beyond, records are dropped and counted. */
 const MAX_WAITING_BYTES = 16 * 1024 * 1024;

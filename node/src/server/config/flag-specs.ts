@@ -295,7 +295,7 @@ export const FLAG_SPECS: readonly FlagSpec[] = [
       'audit-log-mode',
       'string',
       'batch',
-      "'batch', or 'blocking': nobody is answered before the record is on the disk.",
+      "'batch', or 'blocking': no client is answered before the record is on the disk.",
     ],
     ['audit-log-maxsize', 'number', '100', 'Megabytes at which the file is moved aside.'],
     ['audit-log-maxage', 'number', '0', 'Days to keep old files (0: all).'],

@@ -22,7 +22,7 @@ export interface BootstrapParts {
   readonly config: ServerConfig;
   readonly world: World;
   readonly logger: Logger;
-  /** Who the members are, where that is known already. */
+  /** The members, where they are known already. */
   readonly founding?: Founding | undefined;
   /** Members that run, and that a disk from before they joined does not know. */
   readonly neighbours?: readonly ClusterMember[] | undefined;

@@ -68,7 +68,7 @@ interface Ids {
   readonly localId: MemberId;
 }
 
-/** Who the members are, as the database at `path` knows them: nobody where there is none. @throws BackendCorruptError */
+/** The members, as the database at `path` knows them: none without a database. @throws BackendCorruptError */
 export async function surveyMembership(
   { world, logger }: Tools,
   path: string,

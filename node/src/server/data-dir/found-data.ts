@@ -12,7 +12,7 @@ import type { DataPaths } from '../config/paths.ts';
 
 /**
  * - `none`: nothing, or only what a first start made before its log
- * - `unbegun`: a log, but its first start ended before the member told anything to anybody: it may begin again. Going on
+ * - `unbegun`: a log, but its first start ended before the member told anything to another: it may begin again. Going on
  *   with it would be no use: nothing in it says who the members are.
  * - `database`: a database that holds something, and no log
  * - `data`: a log to go on with

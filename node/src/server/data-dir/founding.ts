@@ -1,4 +1,4 @@
-// Who the members are when this member has no log yet: the first of a new cluster, or one that joins
+// Finds the members when this member has no log yet: the first of a new cluster, or one that joins
 // (etcd: server/etcdserver/bootstrap.go, cluster_util.go).
 import {
   formatId,

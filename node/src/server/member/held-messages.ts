@@ -1,6 +1,5 @@
-// When followers hear what need not be said at once: entries that a quorum has without them, that something is committed, and
-// questions that others answer as well. The next message says so anyway; one of its own wakes a process for nothing where
-// nobody waits, and with one writing client such messages are a good part of what a write costs a cluster.
+// The timer behind raft/patience.ts. Raft holds back what no client waits for: entries that a quorum has without this follower, a
+// new commit index, a question that other followers answer. The next message takes that along; where none follows, this sends it.
 import type { Clock } from '../../base/index.ts';
 import type { RawNode } from '../../raft/index.ts';
 import type { WatchHub } from '../../watch/index.ts';
@@ -32,7 +31,7 @@ export class HeldMessages {
     return waiters.size > 0 || hub.streamCount > 0;
   }
 
-  /** To be called before messages are given to raft: its answers say whether anybody watches here. */
+  /** To be called before messages are given to raft: its answers say whether a client watches here. */
   beforeStep(): void {
     this.parts.node.isQuiet = this.parts.hub.streamCount === 0;
   }

@@ -1,4 +1,4 @@
-// Who leads, and how long nobody has: streams that require a leader end when there was none for three election timeouts
+// Which member leads, and how long none has: streams that require a leader end when there was none for three election timeouts
 // (etcd: monitorLeader in server/etcdserver/api/v3rpc/interceptor.go).
 import { NO_MEMBER, type Clock, type MemberId, type Timer } from '../../base/index.ts';
 

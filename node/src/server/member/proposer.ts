@@ -222,7 +222,7 @@ export class Proposer {
 
   /**
    * A leader's raft takes the next one only when the one before is applied, and drops without a word what comes earlier. A change whose
-   * client was told that its time is over must not come about behind his back.
+   * client was told that its time is over must not come about behind its back.
    */
   private proposeChanges(): void {
     while (this.parts.canConfigure()) {

@@ -147,7 +147,7 @@ export class RaftLoop {
     }
     for (const state of ready.readStates) this.parts.onReadState(state.context, state.index);
 
-    // A leader replicates while it writes; everybody else answers only for what is on the disk (Raft thesis §10.2.1).
+    // A leader replicates while it writes; a follower answers only for what is on the disk (Raft thesis §10.2.1).
     const sentAsLeader = this.isLeader;
     if (sentAsLeader) transport?.send(this.outgoing(ready));
 

@@ -43,7 +43,7 @@ export function newRaftNode(parts: MemberParts): RawNode {
   return node;
 }
 
-/** A single member need not wait for anybody; others leave time to hear of a leader (etcd: advanceTicks). */
+/** A single member need not wait for a leader; others leave time to hear of a leader (etcd: advanceTicks). */
 export function advanceFirstElection(node: RawNode, config: ServerConfig): void {
   const { initialElectionTickAdvance, electionTimeoutMs, heartbeatIntervalMs } = config;
   if (!initialElectionTickAdvance) return;

@@ -54,7 +54,7 @@ export interface ReconfigurationParts {
 
 /**
  * Keeps a record of each change of the members that this one carries out.
- * @param reason why it does so by itself; undefined where somebody asked for it
+ * @param reason why it does so by itself; undefined where a client asked for it
  * @param carryOut resolves when the change is applied
  */
 export type MemberJournal = (

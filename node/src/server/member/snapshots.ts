@@ -23,7 +23,7 @@ const MAX_LOG_BYTES = 64 * 1024 * 1024;
 const MAX_LOG_BYTES_ALONE = 8 * 1024 * 1024;
 /**
  * While a snapshot is on its way, its receiver will need what comes meanwhile. Beyond this it needs another one: that is worse for it
- * than for a leader to run out of memory, but better for everybody else.
+ * than for a leader to run out of memory, but better for the other members.
  */
 const MAX_LOG_BYTES_SENDING = 8 * MAX_LOG_BYTES;
 /** Nothing is applied while a snapshot is installed, so that nothing can be forgotten: what comes behind it takes at most this. */

@@ -184,7 +184,7 @@ export class StateMachine {
   }
 
   /**
-   * Applies an entry that takes long, with pauses in which everybody reads what was before it, and then those behind it. The backend
+   * Applies an entry that takes long, with pauses in which clients read what was before it, and then those behind it. The backend
    * commits it with its index, as any other: after a crash it is applied from its beginning.
    */
   private async applyLarge(

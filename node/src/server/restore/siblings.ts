@@ -45,7 +45,7 @@ export function writeGeneration(dataDir: string, generation: number): Promise<vo
   return writeWhole(siblingPaths(dataDir).generation, `${generation}\n`);
 }
 
-/** Data directories that are staged; who keeps other folders beside the data keeps them. */
+/** Data directories that are staged; the operator's own folders beside the data stay. */
 export function stagedFolders(dataDir: string): Promise<string[]> {
   return siblingsWith(siblingPaths(dataDir).stagedPrefix, /^\d+$/);
 }

@@ -27,7 +27,7 @@ const WAIT_LOG_INTERVAL_MS = 10_000;
 export interface LiveTlsOptions {
   readonly folder: string;
   readonly settings?: TlsSettings | undefined;
-  /** Who makes the policy and the certificates: for those who wait for them. */
+  /** What makes the policy and the certificates: for the log of a member that waits for them. */
   readonly madeBy?: string | undefined;
   /** For tests. */
   readonly pollIntervalMs?: number | undefined;
@@ -60,7 +60,7 @@ export class LiveTls {
     const { folder, settings, pollIntervalMs } = options;
     this.pollIntervalMs = pollIntervalMs ?? POLL_INTERVAL_MS;
     this.path = join(folder, POLICY_FILE);
-    this.madeBy = options.madeBy ?? `whoever fills ${folder}`;
+    this.madeBy = options.madeBy ?? `the program that fills ${folder}`;
     this.logger = logger;
     this.server = new TlsFolder(join(folder, 'server'), { settings, pollIntervalMs }, logger);
     this.peer = new TlsFolder(join(folder, 'peer'), { settings, pollIntervalMs }, logger);

@@ -15,7 +15,7 @@ export interface TlsReport {
   /** The certificates for clients, and those for peers. */
   readonly server: TlsSummary | null;
   readonly peer: TlsSummary | null;
-  /** By which URLs this member knows everybody, itself included: member id → peer URLs. */
+  /** By which URLs this member knows all members, itself included: member id → peer URLs. */
   readonly knownAdvertise: { readonly peer: Readonly<Record<string, readonly string[]>> };
   /** By which URL the streams of each other member come here now; null while they are not up. Member id → peer URL. */
   readonly dialed: { readonly peer: Readonly<Record<string, string | null>> };

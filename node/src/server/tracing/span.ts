@@ -3,7 +3,7 @@ import type { SpanContext } from './trace-context.ts';
 
 export type Attributes = Readonly<Record<string, string | number | bigint | boolean>>;
 
-/** Who speaks: the RPC server, or etcd itself. Each has its own place in what is sent. */
+/** The source of a span: the RPC server, or etcd itself. Each has its own place in what is sent. */
 export type Scope = 'rpc' | 'etcd';
 
 export interface SpanEvent {

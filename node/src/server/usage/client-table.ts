@@ -1,4 +1,4 @@
-// Who the clients are. Those that show the same user and certificate from the same address are one; the busiest are kept apart.
+// The table of clients. Those that show the same user and certificate from the same address are one; the busiest are kept apart.
 import {
   ClientCosts,
   WorkTimes,

@@ -1,4 +1,4 @@
-// Who the members are by what a member has on its disk: the database, and behind it what the log knows to be committed.
+// The members, by what a member has on its disk: the database, and behind it what the log knows to be committed.
 import { memberChangeFromBytes, type ClusterMember } from '../../apply/index.ts';
 import { decode } from '../../wire/index.ts';
 import {

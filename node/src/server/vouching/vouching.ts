@@ -146,7 +146,7 @@ export class Vouching {
     const { timeoutMs } = this.parts;
     if (this.isStrict || witnesses.hasForgotten) return this.complain();
     if (this.unheard().length === 0 && this.cannotTell.size > 0) {
-      return this.lift('info', 'taking part: who has not told is not able to');
+      return this.lift('info', 'taking part: members that have not told are not able to');
     }
     if (this.waitedMs < timeoutMs) return;
     this.lift(
@@ -198,7 +198,7 @@ export class Vouching {
     const { node, logger, localId, electionTimeoutMs } = this.parts;
     if (!node.isBelowFloor) return;
     if (this.witnesses.isComplete) {
-      node.reviseFloor(present(this.witnesses.verdict(), 'somebody has testified'));
+      node.reviseFloor(present(this.witnesses.verdict(), 'a member has testified'));
     }
     const now = this.nowMs;
     const isRecent = (id: MemberId): boolean =>

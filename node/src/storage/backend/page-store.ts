@@ -7,7 +7,7 @@ import { ReadAhead } from './read-ahead.ts';
 
 /**
  * Whether pages that are read may be wanted again soon, or belong to a walk over all of a tree, or to lookups of many keys, of
- * which nobody knows: then those that follow each other are taken for a walk's.
+ * which that is not known: then those that follow each other are taken for a walk's.
  */
 export type PageUse = 'keep' | 'once' | 'runs';
 
@@ -87,7 +87,7 @@ export class PageStore {
     this.remember(page);
   }
 
-  /** The same for a page whose memory is used again after `written`: who wants to keep it gets a copy. */
+  /** The same for a page whose memory is used again after `written`: a reader that wants to keep it gets a copy. */
   putDirtyUncached(page: Page): void {
     this.writing.set(page.id, page);
     this.forget(page.id);

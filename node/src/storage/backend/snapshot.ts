@@ -52,7 +52,7 @@ export class BackendSnapshot {
         at += chunk.length;
         // It is read while the reader has this one.
         next = this.chunkAt(at, chunkBytes);
-        next.catch(() => undefined); // seen by whoever waits for it
+        next.catch(() => undefined); // seen by the caller that waits for it
         yield chunk;
       }
     } finally {

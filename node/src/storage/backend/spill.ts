@@ -192,7 +192,7 @@ export class Spill {
     left.shrunk = true;
     this.free(right);
     node.removeAt(leftIndex + 1);
-    // It had nobody to merge with, and has now. bbolt panics where it finds a small page alone below a branch.
+    // It had no sibling to merge with, and has now. bbolt panics where it finds a small page alone below a branch.
     if (hadOnlyChild) this.rebalanceBelow(tree, left, depth + 1);
     return leftIndex;
   }

@@ -16,7 +16,7 @@ export interface EventLimits {
   readonly maxBytes?: number | undefined;
   /** Changes looked at, wanted or not: bounds the time. Default 5,000. */
   readonly maxScanned?: number | undefined;
-  /** Whether anybody wants the events of this key (latin1). Default: all are wanted. */
+  /** Whether any watcher wants the events of this key (latin1). Default: all are wanted. */
   readonly wants?: ((key: string) => boolean) | undefined;
 }
 

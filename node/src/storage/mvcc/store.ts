@@ -176,7 +176,7 @@ export class MvccStore {
   }
 
   /**
-   * One write transaction at a time. It may go on over several turns of the event loop: until its end, everybody else reads the
+   * One write transaction at a time. It may go on over several turns of the event loop: until its end, readers see the
    * revisions before it.
    */
   beginWrite(): WriteTxn {

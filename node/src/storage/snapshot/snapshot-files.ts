@@ -88,7 +88,7 @@ export class SnapshotFiles {
         for await (const parts of gathered(chunks)) {
           await written;
           written = file.writevAt(parts, position).then(() => parts.forEach(freeBytes));
-          written.catch(() => undefined); // seen by whoever waits for it
+          written.catch(() => undefined); // seen by the caller that waits for it
           for (const part of parts) position += part.length;
         }
       } finally {
