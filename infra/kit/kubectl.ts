@@ -1,5 +1,6 @@
 // kubectl as a child process: the cluster of one context and namespace.
 import { spawn, spawnSync } from 'node:child_process';
+import { codeOf } from '../../node/src/base/index.ts';
 import type { KubernetesObject } from '../objects/index.ts';
 import { Problem } from '../local/problem.ts';
 
@@ -12,7 +13,7 @@ export interface Finished {
 /** Whether a program is on PATH. */
 export function isInstalled(program: string): boolean {
   const { error } = spawnSync(program, ['version'], { stdio: 'ignore', timeout: 20_000 });
-  return !(error !== undefined && 'code' in error && error.code === 'ENOENT');
+  return codeOf(error) !== 'ENOENT';
 }
 
 /** Runs a program to its end. @throws Problem when it cannot be started */

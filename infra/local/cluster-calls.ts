@@ -1,10 +1,8 @@
 // The few calls that keeping a cluster takes, over grpc-js and the generated methods.
-import * as fs from 'node:fs';
-import { Agent, get as httpsGet } from 'node:https';
-import { get as httpGet } from 'node:http';
-import { isIP } from 'node:net';
-import { checkServerIdentity } from 'node:tls';
+import { Agent } from 'node:https';
 import * as grpc from '@grpc/grpc-js';
+import { TlsContext } from '../../node/src/client/tls-credentials.ts';
+import { getText } from '../../node/src/platform/http.ts';
 import { decode, encode, type Method } from '../../node/src/wire/index.ts';
 import {
   ClusterService,
@@ -26,34 +24,22 @@ const CALL_TIMEOUT_MS = 5000;
 export class MemberConnection {
   private readonly url: URL;
   private readonly client: grpc.Client;
-  private readonly tls: { ca: Buffer; cert: Buffer; key: Buffer } | undefined;
   private readonly agent: Agent | undefined;
 
   constructor(url: string, access: Access) {
     this.url = new URL(url);
     const host = this.url.hostname.replace(/^\[|\]$/g, '');
     const { caFile, certFile, keyFile } = access;
+    let credentials = grpc.credentials.createInsecure();
     if (caFile !== undefined && certFile !== undefined && keyFile !== undefined) {
-      const [ca, cert, key] = [caFile, certFile, keyFile].map((path) => fs.readFileSync(path)) as [
-        Buffer,
-        Buffer,
-        Buffer,
-      ]; // three in, three out
-      this.tls = { ca, cert, key };
-      this.agent = new Agent({ keepAlive: true, maxSockets: 1, ...this.tls });
+      const tls = new TlsContext({ caFile, certFile, keyFile });
+      credentials = tls.credentialsFor(host);
+      this.agent = new Agent({ keepAlive: true, maxSockets: 1, secureContext: tls.current() });
     }
-    const credentials =
-      this.tls === undefined
-        ? grpc.credentials.createInsecure()
-        : grpc.credentials.createSsl(this.tls.ca, this.tls.key, this.tls.cert, {
-            checkServerIdentity: (_name, certificate) => checkServerIdentity(host, certificate),
-          });
     this.client = new grpc.Client(this.url.host, credentials, {
       'grpc.initial_reconnect_backoff_ms': 200,
       'grpc.max_reconnect_backoff_ms': 1000,
       'grpc.use_local_subchannel_pool': 1,
-      // grpc-js would send the address as the TLS server name, which Node 26 refuses; the real one is checked above.
-      ...(isIP(host) !== 0 && { 'grpc.ssl_target_name_override': 'localhost' }),
     });
   }
 
@@ -88,19 +74,7 @@ export class MemberConnection {
 
   /** The text of /metrics. */
   metrics(timeoutMs: number): Promise<string> {
-    const url = new URL('/metrics', this.url);
-    const options = { ...this.tls, ...(this.agent && { agent: this.agent }), timeout: timeoutMs };
-    return new Promise((resolve, reject) => {
-      const get = this.tls === undefined ? httpGet : httpsGet;
-      const request = get(url, options, (response) => {
-        const chunks: Buffer[] = [];
-        response.on('data', (chunk: Buffer) => chunks.push(chunk));
-        response.once('end', () => resolve(Buffer.concat(chunks).toString()));
-        response.once('error', reject);
-      });
-      request.once('timeout', () => request.destroy(new Error('no answer in time')));
-      request.once('error', reject);
-    });
+    return getText(new URL('/metrics', this.url), { agent: this.agent, timeout: timeoutMs });
   }
 
   close(): void {

@@ -1,6 +1,7 @@
 // Small files that are whole or not there, whatever happens while they are written.
 import * as fs from 'node:fs';
 import { dirname } from 'node:path';
+import { codeOf } from '../../node/src/base/index.ts';
 
 /** For private keys and everything that only the owner should read. */
 export const PRIVATE_MODE = 0o600;
@@ -41,7 +42,7 @@ export function readIfThere(path: string): string | undefined {
   try {
     return fs.readFileSync(path, 'utf8');
   } catch (error) {
-    if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return undefined;
+    if (codeOf(error) === 'ENOENT') return undefined;
     throw error;
   }
 }

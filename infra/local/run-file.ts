@@ -3,6 +3,7 @@ import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { z } from 'zod';
+import { codeOf } from '../../node/src/base/index.ts';
 import { LockedError, realWorld } from '../../node/src/platform/index.ts';
 import { PRIVATE_MODE, readIfThere, writeAtomically } from './files.ts';
 import type { Paths } from './paths.ts';
@@ -44,7 +45,7 @@ export function isAlive(pid: number): boolean {
   try {
     process.kill(pid, 0);
   } catch (error) {
-    if (!(error instanceof Error && 'code' in error && error.code === 'EPERM')) return false;
+    if (codeOf(error) !== 'EPERM') return false;
   }
   return !isZombie(pid);
 }

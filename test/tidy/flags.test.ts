@@ -1,13 +1,11 @@
 // A flag that is read and then forgotten tells its user that something is set which is not.
 import { expect, test } from 'vitest';
+import { buildConfig } from '../../node/src/server/config/config.ts';
+import { FLAG_SPECS } from '../../node/src/server/config/flag-specs.ts';
 import { isTest, sources, textOf } from './tree.ts';
 
 test('what the configuration holds is used somewhere', () => {
-  const [, fields = ''] =
-    /export interface ServerConfig \{\n(.*?)\n\}/s.exec(
-      textOf('node/src/server/config/config.ts'),
-    ) ?? [];
-  const names = [...fields.matchAll(/^ {2}readonly (\w+):/gm)].map(([, name]) => name!);
+  const names = Object.keys(buildConfig(new Map()));
   expect(names.length).toBeGreaterThan(50);
   const readers = sources.filter(
     (path) =>
@@ -15,4 +13,17 @@ test('what the configuration holds is used somewhere', () => {
   );
   const text = readers.map(textOf).join('\n');
   expect(names.filter((name) => !new RegExp(`\\b${name}\\b`).test(text))).toEqual([]);
+});
+
+test('a flag that no code names says that it has no effect', () => {
+  const isReader = (path: string) =>
+    /^node\/src\/(server|cli)\//.test(path) &&
+    !isTest(path) &&
+    !/\/(flag-specs|config-file)\.ts$/.test(path);
+  const code = sources.filter(isReader).map(textOf).join();
+  // Flags of TLS are read with and without their prefix.
+  const isNamed = (name: string) =>
+    code.includes(`'${name}'`) || code.includes(`}${name.replace(/^peer-/, '')}\``);
+  const unread = FLAG_SPECS.filter(({ name, inert }) => !inert && !isNamed(name));
+  expect(unread.map(({ name }) => name)).toEqual([]);
 });

@@ -10,6 +10,7 @@ import {
   type LeaseId,
   type Steps,
 } from '../base/index.ts';
+import type { LeaseStore } from '../lease/index.ts';
 import type { InternalRaftRequest } from '../wire/gen/raft-internal.ts';
 import {
   AlarmAction,
@@ -39,7 +40,7 @@ import { LARGE_KEYS, isLarge } from './large.ts';
 import { checkDelete, checkKeys, checkLeaseKeys, checkPut, checkTxn } from './permission-checks.ts';
 import { LEASE_COST_BYTES, putCostBytes, txnCostBytes, type Quota } from './quota.ts';
 import { executeRange } from './range.ts';
-import type { LeaseStore, Store } from './store-view.ts';
+import type { Store } from './store-view.ts';
 import { executeDeleteRange, executePut, executeTxn } from './txn.ts';
 
 export type AppliedResponse =

@@ -9,4 +9,5 @@ export * from './permission-checks.ts';
 export * from './quota.ts';
 export * from './range.ts';
 export * from './store-view.ts';
+export { oldStoreIn } from './stored-members.ts';
 export * from './txn.ts';

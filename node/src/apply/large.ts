@@ -1,7 +1,8 @@
 // Which requests delete or read so many keys that other clients have their turn while they are applied.
+import type { LeaseStore } from '../lease/index.ts';
 import type { InternalRaftRequest } from '../wire/gen/raft-internal.ts';
 import type { RequestOp, TxnRequest } from '../wire/gen/rpc.ts';
-import type { LeaseStore, Store } from './store-view.ts';
+import type { Store } from './store-view.ts';
 
 /** Fewer are dealt with in some milliseconds. */
 export const LARGE_KEYS = 5000;

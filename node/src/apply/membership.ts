@@ -1,11 +1,9 @@
 // The cluster's members, as the applied log has made them (etcd: server/etcdserver/api/membership, storage/schema).
 // They are kept in the backend's buckets `members` and `members_removed`, the cluster version in `cluster`.
 import {
-  EMPTY_BYTES,
   EtcdError,
   assert,
   formatId,
-  parseId,
   present,
   textFromUtf8,
   utf8FromText,
@@ -23,9 +21,9 @@ import {
 } from './member-json.ts';
 import { oldStoreOf } from './old-store.ts';
 import type { RecordBucket } from '../storage/index.ts';
-import type { BackendCopy, BackendView } from './store-view.ts';
+import type { BackendView } from './store-view.ts';
+import { CLUSTER_VERSION_KEY, storedIn, byId } from './stored-members.ts';
 
-const CLUSTER_VERSION_KEY = utf8FromText('clusterVersion');
 const DOWNGRADE_KEY = utf8FromText('downgrade');
 const REMOVED = utf8FromText('removed');
 
@@ -266,35 +264,6 @@ export class Membership {
   }
 }
 
-/** What a copy of the backend says of the members, for etcd 3.6: see old-store.ts. */
-export function oldStoreIn(copy: BackendCopy): Uint8Array {
-  const { members, removed, clusterVersion } = storedIn(copy);
-  return oldStoreOf(byId(members.values()), removed, clusterVersion);
-}
-
-function storedIn(backend: BackendCopy) {
-  const members = new Map<MemberId, ClusterMember>();
-  backend.bucket('members').forEach(EMPTY_BYTES, undefined, (key, value) => {
-    const id = idFromKey(key);
-    // The key is the id's authority, as in etcd.
-    members.set(id, { ...memberFromJson(textFromUtf8(value) ?? ''), id });
-  });
-  const removed = new Set<MemberId>();
-  backend.bucket('members_removed').forEach(EMPTY_BYTES, undefined, (key) => {
-    removed.add(idFromKey(key));
-  });
-  const version = backend.bucket('cluster').get(CLUSTER_VERSION_KEY);
-  return {
-    members,
-    removed,
-    clusterVersion: version === undefined ? undefined : textFromUtf8(version),
-  };
-}
-
-function byId(members: Iterable<ClusterMember>): ClusterMember[] {
-  return [...members].sort((a, b) => (a.id < b.id ? -1 : 1));
-}
-
 export function quorumOf(members: number): number {
   return Math.floor(members / 2) + 1;
 }
@@ -302,10 +271,6 @@ export function quorumOf(members: number): number {
 /** `3.7.0` → `3.7` */
 export function majorMinor(version: string): string {
   return version.split('.').slice(0, 2).join('.');
-}
-
-function idFromKey(key: Uint8Array): MemberId {
-  return present(parseId(textFromUtf8(key) ?? ''), 'a member is stored under its id');
 }
 
 function downgradeFrom(value: Uint8Array | undefined): DowngradeInfo {

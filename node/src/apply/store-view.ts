@@ -1,5 +1,5 @@
 // What apply needs of the store, the backend and the lessor. mvcc, backend and lease provide it.
-import type { LeaseId, Steps } from '../base/index.ts';
+import type { LeaseId } from '../base/index.ts';
 import type { RangeOptions, RangeResult, RecordBucket } from '../storage/index.ts';
 
 /** A view of the store. `rangeEnd` empty or absent is the key alone, a zero byte is "from the key on". */
@@ -43,16 +43,6 @@ export interface Store extends ReadView {
 export interface LeaseView {
   /** A lease with the keys that are attached to it, as latin1. */
   lookup(id: LeaseId): { readonly keys: Iterable<string>; readonly keyCount: number } | undefined;
-}
-
-export interface LeaseStore extends LeaseView {
-  grant(id: LeaseId, ttlSeconds: number): { readonly id: LeaseId; readonly ttl: number };
-  revoke(id: LeaseId): void;
-  /** The keys of a lease in byte order, for `revokeInSteps`. @throws EtcdError LeaseNotFound */
-  sortedKeysInSteps(id: LeaseId): Steps<string[]>;
-  /** @param keys all that the lease has */
-  revokeInSteps(id: LeaseId, keys: readonly string[]): Steps<void>;
-  checkpoint(id: LeaseId, remainingTtlSeconds: number): void;
 }
 
 /** The backend as it was at one moment. */

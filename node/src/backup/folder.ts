@@ -12,6 +12,8 @@ import {
   stat,
 } from 'node:fs/promises';
 import { join } from 'node:path';
+import { codeOf } from '../base/index.ts';
+import { syncFolder } from '../platform/real-disk.ts';
 import type { Destination, StoredObject } from './destination.ts';
 import { BackupError } from './errors.ts';
 import { backupOf } from './manifest.ts';
@@ -131,7 +133,7 @@ export class FolderDestination implements Destination {
   }
 
   private explained(what: string, error: unknown, name?: string): BackupError {
-    const code = (error as NodeJS.ErrnoException).code; // errors of node:fs have one
+    const code = codeOf(error);
     const cause = { cause: error };
     if (code === 'ENOENT' && name !== undefined && what === 'read') {
       return new BackupError('NotFound', `${join(this.folder, name)} does not exist`, cause);
@@ -166,15 +168,6 @@ async function writeAll(file: Awaited<ReturnType<typeof open>>, bytes: Uint8Arra
   for (let at = 0; at < bytes.length;) {
     const { bytesWritten } = await file.write(bytes, at, bytes.length - at);
     at += bytesWritten;
-  }
-}
-
-async function syncFolder(path: string): Promise<void> {
-  const folder = await open(path, 'r');
-  try {
-    await folder.sync();
-  } finally {
-    await folder.close();
   }
 }
 

@@ -1,11 +1,11 @@
 // What a restore in place says to the members, on their peer ports.
-import { createReadStream, readFileSync } from 'node:fs';
-import type { IncomingMessage } from 'node:http';
-import https from 'node:https';
+import { createReadStream } from 'node:fs';
+import type { RequestOptions } from 'node:https';
 import type { PeerCertificate } from 'node:tls';
 import { pipeline } from 'node:stream/promises';
 import { messageOf } from '../base/index.ts';
-import { http } from '../platform/http.ts';
+import { readPem } from '../client/tls-credentials.ts';
+import { readText, requestTo, responseTo } from '../platform/http.ts';
 import type { ClusterAccess } from './access.ts';
 import { BackupError } from './errors.ts';
 
@@ -195,52 +195,32 @@ export class PeerPort {
 
   private async attempt({ method, path, headers, file, timeoutMs }: Exchange): Promise<unknown> {
     const target = new URL(path, this.url);
-    const isSecure = target.protocol === 'https:';
-    const request = (isSecure ? https : http).request(target, {
-      method,
-      agent: false,
-      // Given here it counts from the first packet: the address of a pod that is gone may answer nothing at all.
-      timeout: timeoutMs ?? ASK_TIMEOUT_MS,
-      ...(headers === undefined ? {} : { headers }),
-      ...(isSecure ? tlsOf(this.access) : {}),
+    const request = requestTo(target, {
+      ...{ method, headers, timeout: timeoutMs ?? ASK_TIMEOUT_MS },
+      ...(target.protocol === 'https:' && tlsOf(this.access)),
     });
-    request.once('timeout', () => {
-      request.destroy(new Error('it does not answer in time'));
-    });
-    const answered = new Promise<IncomingMessage>((resolve, reject) => {
-      request.once('response', resolve);
-      request.once('error', reject);
-    });
+    const answered = responseTo(request);
     if (file === undefined) request.end();
     else {
       // A member that refuses answers before it has read everything: its answer says more than the broken pipe.
       pipeline(createReadStream(file, { highWaterMark: 1 << 20 }), request).catch(() => {});
     }
     const response = await answered;
-    const body = await bodyOf(response);
+    const body = await readText(response, LARGEST_ANSWER_BYTES);
     if (response.statusCode === 200) return JSON.parse(body);
     throw new RefusedError(`${this.name} refuses: ${errorIn(body)}`, response.statusCode ?? 0);
   }
 }
 
-function tlsOf({ tls, peerName }: ClusterAccess): https.RequestOptions {
+function tlsOf({ tls, peerName }: ClusterAccess): RequestOptions {
   const files = tls?.peer;
   if (files === undefined) {
     throw new Error(
       'its peer port wants a certificate: give --peer-cert, --peer-key, --peer-cacert',
     );
   }
-  const read = (bytes: Uint8Array | undefined, path: string | undefined) =>
-    bytes !== undefined ? Buffer.from(bytes) : path === undefined ? undefined : readFileSync(path);
-  const [ca, cert, key] = [
-    read(files.ca, files.caFile),
-    read(files.cert, files.certFile),
-    read(files.key, files.keyFile),
-  ];
   return {
-    ...(ca === undefined ? {} : { ca }),
-    ...(cert === undefined ? {} : { cert }),
-    ...(key === undefined ? {} : { key }),
+    ...readPem(files),
     ...(peerName === undefined ? {} : { checkServerIdentity: nameCheck(peerName) }),
   };
 }
@@ -251,16 +231,6 @@ function nameCheck(expected: string) {
     subject.CN === expected
       ? undefined
       : new Error(`its certificate is of ${String(subject.CN)}, not of ${expected}`);
-}
-
-async function bodyOf(response: IncomingMessage): Promise<string> {
-  let text = '';
-  // Without an encoding set, node:http delivers bytes.
-  for await (const piece of response as AsyncIterable<Buffer>) {
-    text += piece.toString('utf8');
-    if (text.length > LARGEST_ANSWER_BYTES) throw new Error('its answer is too long');
-  }
-  return text;
 }
 
 function errorIn(body: string): string {

@@ -5,7 +5,6 @@ export * from './call.ts';
 export * from './client-costs.ts';
 export * from './command-line.ts';
 export * from './crc.ts';
-export * from './disk-full.ts';
 export * from './disk-room.ts';
 export * from './distribution.ts';
 export * from './errors.ts';

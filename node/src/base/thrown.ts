@@ -14,3 +14,15 @@ export const stackOf = (thrown: unknown): string =>
 
 export const asError = (thrown: unknown): Error =>
   thrown instanceof Error ? thrown : new Error(String(thrown));
+
+/** `ENOENT` and its like, of an error of the system. */
+export const codeOf = (thrown: unknown): string | undefined =>
+  thrown instanceof Error && 'code' in thrown && typeof thrown.code === 'string'
+    ? thrown.code
+    : undefined;
+
+/** Whether an error, or what caused it, is that a disk has no more room. */
+export function isDiskFull(thrown: unknown): boolean {
+  if (!(thrown instanceof Error)) return false;
+  return codeOf(thrown) === 'ENOSPC' || codeOf(thrown) === 'EDQUOT' || isDiskFull(thrown.cause);
+}

@@ -35,11 +35,10 @@ export class TlsContext {
   }
 
   #fromFiles(): Made {
-    const { ca, caFile, cert, certFile, key, keyFile } = this.#options;
+    const { caFile, certFile, keyFile } = this.#options;
     const stamp = [caFile, certFile, keyFile].map(changeStamp).join();
     if (this.#made?.stamp === stamp) return this.#made;
-    const found = { ca: pem(ca, caFile), cert: pem(cert, certFile), key: pem(key, keyFile) };
-    return { ...made(found), stamp };
+    return { ...made(readPem(this.#options)), stamp };
   }
 
   #loaded(): Made {
@@ -123,9 +122,13 @@ function isEqual(a: Uint8Array | undefined, b: Uint8Array | undefined): boolean 
   return a === undefined || b === undefined ? a === b : Buffer.compare(a, b) === 0;
 }
 
-function pem(bytes: Uint8Array | undefined, file: string | undefined): Uint8Array | undefined {
-  if (bytes !== undefined) return bytes;
-  return file === undefined ? undefined : readFileSync(file);
+/** Certificates and key, whether they are given as bytes or as files. */
+export function readPem({ ca, caFile, cert, certFile, key, keyFile }: TlsOptions) {
+  const read = (bytes: Uint8Array | undefined, file: string | undefined): Buffer | undefined => {
+    if (bytes !== undefined) return Buffer.from(bytes);
+    return file === undefined ? undefined : readFileSync(file);
+  };
+  return { ca: read(ca, caFile), cert: read(cert, certFile), key: read(key, keyFile) };
 }
 
 function changeStamp(file: string | undefined): string {

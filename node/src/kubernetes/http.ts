@@ -1,8 +1,8 @@
 // One request to the API server over node:https: the connection is kept, the whole exchange has one deadline.
-import type { Agent as PlainAgent, IncomingMessage } from 'node:http';
-import { Agent, request } from 'node:https';
+import type { Agent as PlainAgent } from 'node:http';
+import { Agent } from 'node:https';
 import { messageOf } from '../base/index.ts';
-import { http } from '../platform/http.ts';
+import { BodyTooLargeError, http, readText, requestTo, responseTo } from '../platform/http.ts';
 import type { Access, Credentials } from './access.ts';
 import { KubernetesError } from './errors.ts';
 import { retryAfterMs } from './patience.ts';
@@ -54,22 +54,19 @@ export class ApiConnection {
     const signal = AbortSignal.timeout(ask.timeoutMs);
     const options = { method: ask.method, headers, signal, agent: this.agentOf(credentials) };
     try {
-      const response = await new Promise<IncomingMessage>((resolve, reject) => {
-        const send = this.isPlain ? http.request : request;
-        send(new URL(ask.path, this.access.server), options, resolve)
-          .on('error', reject)
-          .end(ask.body);
-      });
+      const request = requestTo(new URL(ask.path, this.access.server), options);
+      const response = await responseTo(request.end(ask.body));
       const { statusCode: status = 0, headers: told } = response;
       const atMs = Date.parse(told.date ?? '');
       return {
         status,
         atMs,
         retryAfterMs: retryAfterMs(told['retry-after'], atMs),
-        body: await textOf(response, ask),
+        body: await readText(response, MAX_ANSWER_BYTES),
       };
     } catch (error) {
-      if (error instanceof KubernetesError) throw error;
+      if (error instanceof BodyTooLargeError)
+        throw new KubernetesError(0, 'BadAnswer', `more than ${MAX_ANSWER_BYTES} bytes`, ask.asked);
       throw signal.aborted
         ? new KubernetesError(0, 'Timeout', `no answer in ${ask.timeoutMs} ms`, ask.asked)
         : new KubernetesError(0, 'Unreachable', messageOf(error), ask.asked, { cause: error });
@@ -97,18 +94,4 @@ export class ApiConnection {
       : new Agent({ ...keep, ca, cert: clientCert, key: clientKey });
     return this.agent;
   }
-}
-
-async function textOf(response: IncomingMessage, ask: Ask): Promise<string> {
-  const chunks: Buffer[] = [];
-  let bytes = 0;
-  for await (const chunk of response as AsyncIterable<Buffer>) {
-    bytes += chunk.length;
-    if (bytes > MAX_ANSWER_BYTES) {
-      response.destroy();
-      throw new KubernetesError(0, 'BadAnswer', `more than ${MAX_ANSWER_BYTES} bytes`, ask.asked);
-    }
-    chunks.push(chunk);
-  }
-  return Buffer.concat(chunks).toString('utf8');
 }

@@ -1,6 +1,7 @@
 // When a request to the API server is made again. A busy one sends requests away before it looks at them (429, API Priority and
 // Fairness), and says for how long; one that restarts breaks connections off.
 import { setTimeout as sleep } from 'node:timers/promises';
+import { codeOf } from '../base/index.ts';
 import { isKubernetesError } from './errors.ts';
 import type { Answer, Ask } from './http.ts';
 
@@ -46,7 +47,7 @@ function isToAskAgain({ status }: Answer, isRead: boolean): boolean {
 function isPassing(error: unknown): boolean {
   if (!isKubernetesError(error)) return false;
   if (error.reason === 'Timeout') return true;
-  const code = (error.cause as NodeJS.ErrnoException | undefined)?.code; // errors of node:http have one
+  const code = codeOf(error.cause);
   return error.reason === 'Unreachable' && PASSING.includes(code ?? '');
 }
 

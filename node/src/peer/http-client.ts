@@ -1,13 +1,8 @@
 // Requests to other members' peer ports: the pipeline's, the prober's, and those the server makes at bootstrap.
-import type {
-  Agent,
-  ClientRequest,
-  ClientRequestArgs,
-  IncomingHttpHeaders,
-  IncomingMessage,
-} from 'node:http';
+import type { Agent, ClientRequest, ClientRequestArgs, IncomingHttpHeaders } from 'node:http';
 import https from 'node:https';
-import { http } from '../platform/http.ts';
+import { codeOf } from '../base/index.ts';
+import { http, readBody, responseTo } from '../platform/http.ts';
 import {
   ANSWER_LIMIT_BYTES,
   DIAL_TIMEOUT_MS,
@@ -16,7 +11,6 @@ import {
 } from './limits.ts';
 import { connectTo } from './connect.ts';
 import { destinationOf } from './destination.ts';
-import { readBody } from './http-body.ts';
 import type { PeerTls } from './options.ts';
 
 /** Keeps connections to other members open between requests. */
@@ -108,34 +102,19 @@ async function exchange(
 ): Promise<PeerAnswer> {
   const agent = options.agent ?? createPeerAgent(options.tls, options.timeoutMs);
   try {
-    return await attempt(method, url, path, body, { ...options, agent });
+    for (let again = 0; ; again++) {
+      const request = openRequest(method, url, path, options.headers ?? {}, agent, options.isOnce);
+      try {
+        return await finish(request, body, options);
+      } catch (error) {
+        // Once more on a fresh connection when the other side had closed a kept one.
+        const isClosed = codeOf(error) === 'ECONNRESET' || codeOf(error) === 'EPIPE';
+        if (!request.reusedSocket || again >= 2 || !isClosed) throw error;
+      }
+    }
   } finally {
     if (options.agent === undefined) agent.close();
   }
-}
-
-/** Once more on a fresh connection when a kept one turned out to be closed by the other side. */
-async function attempt(
-  method: string,
-  url: string,
-  path: string,
-  body: Uint8Array | undefined,
-  options: PeerRequestOptions & { agent: PeerAgent },
-): Promise<PeerAnswer> {
-  for (let again = 0; ; again++) {
-    const { headers = {}, agent, isOnce } = options;
-    const request = openRequest(method, url, path, headers, agent, isOnce);
-    try {
-      return await finish(request, body, options);
-    } catch (error) {
-      if (!request.reusedSocket || again >= 2 || !isClosedConnection(error)) throw error;
-    }
-  }
-}
-
-function isClosedConnection(error: unknown): boolean {
-  const code = (error as NodeJS.ErrnoException).code; // every error object may be asked for it
-  return code === 'ECONNRESET' || code === 'EPIPE';
 }
 
 /** Begins a request; the caller writes the body and ends it. `isOnce`: on a connection of its own. */
@@ -180,14 +159,4 @@ async function finish(
     clearTimeout(timer);
     options.signal?.removeEventListener('abort', onAbort);
   }
-}
-
-/** The answer's head; rejects with whatever ends the request before it. */
-export function responseTo(request: ClientRequest): Promise<IncomingMessage> {
-  return new Promise((resolve, reject) => {
-    request.once('response', resolve);
-    // Stays after the answer began: a late error on the socket must not be an unhandled event.
-    request.on('error', reject);
-    request.once('close', () => reject(new Error('connection closed')));
-  });
 }

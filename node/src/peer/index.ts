@@ -1,6 +1,6 @@
 // The peer room: etcd's rafthttp, the wire between members.
 export { PeerTransport } from './transport.ts';
-export { allowMethod, answerJson, answerText, BodyTooLargeError, readBody } from './http-body.ts';
+export { allowMethod, answerJson, answerText } from './http-answers.ts';
 export {
   createPeerAgent,
   peerGet,

@@ -2,11 +2,12 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { messageOf } from '../base/index.ts';
 import { formatId, parseId, type MemberId } from '../base/ids.ts';
+import { readBody } from '../platform/http.ts';
 import { Message } from '../wire/gen/raft.ts';
 import { decode } from '../wire/index.ts';
 import { escalate, type TransportContext } from './context.ts';
 import { findIncompatibility, headerOf } from './headers.ts';
-import { allowMethod, answerJson, answerText, readBody } from './http-body.ts';
+import { allowMethod, answerJson, answerText } from './http-answers.ts';
 import { ENVELOPE_LIMIT_BYTES, LINK_TIMEOUT_MS } from './limits.ts';
 import type { PeerRoute } from './options.ts';
 import type { Peer } from './peer.ts';

@@ -9,7 +9,7 @@ import { Message, MessageType } from '../wire/gen/raft.ts';
 import { decode } from '../wire/index.ts';
 import { escalate, type TransportContext } from './context.ts';
 import { readUint64 } from './codec/frames.ts';
-import { answerJson, answerText } from './http-body.ts';
+import { answerJson, answerText } from './http-answers.ts';
 import {
   ENVELOPE_LIMIT_BYTES,
   MAX_INCOMING_SNAPSHOTS,

@@ -3,11 +3,11 @@
 import type { ClientRequest } from 'node:http';
 import { messageOf } from '../base/index.ts';
 import { freeBytes } from '../base/bytes.ts';
+import { readBody, responseTo } from '../platform/http.ts';
 import { linkFields, type PeerLink } from './context.ts';
 import { encodeMessageFrame } from './codec/message.ts';
 import { identityHeaders } from './headers.ts';
-import { readBody } from './http-body.ts';
-import { openRequest, responseTo, type PeerAnswer } from './http-client.ts';
+import { openRequest, type PeerAnswer } from './http-client.ts';
 import {
   ANSWER_LIMIT_BYTES,
   SNAPSHOT_ANSWER_TIMEOUT_MS,

@@ -1,7 +1,7 @@
 // Certificate authorities: made, made again under a new date, and read back.
 import { createPrivateKey, X509Certificate, type webcrypto } from 'node:crypto';
 import { messageOf } from '../base/index.ts';
-import { type Pair } from './pem.ts';
+import type { Pair } from './pem.ts';
 import {
   BACKDATE_MS,
   MS_PER_DAY,
@@ -11,7 +11,7 @@ import {
   newKeys,
   sign,
   subjectKeyId,
-} from './signing.ts';
+} from '../platform/signing.ts';
 
 export interface AuthorityTerms {
   readonly lifetimeDays: number;

@@ -3,8 +3,8 @@ import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
 import { messageOf } from '../base/index.ts';
 import type { LeafUsage, WantedLeaf } from './leaf.ts';
-import { type Pair } from './pem.ts';
-import { BACKDATE_MS } from './signing.ts';
+import type { Pair } from './pem.ts';
+import { BACKDATE_MS } from '../platform/signing.ts';
 
 /** Object ids of extended key usages (RFC 5280, 4.2.1.12). */
 const USAGE_IDS: Readonly<Record<LeafUsage, string>> = {

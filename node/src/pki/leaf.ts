@@ -11,7 +11,7 @@ import {
   loadX509,
   newKeys,
   sign,
-} from './signing.ts';
+} from '../platform/signing.ts';
 
 /** What the certificate may be shown as (extended key usage). Members are each other's clients: both. */
 export type LeafUsage = 'server' | 'client';

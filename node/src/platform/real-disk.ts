@@ -1,6 +1,7 @@
 // The disk of the machine.
 import * as fs from 'node:fs';
 import { dirname, resolve } from 'node:path';
+import { codeOf } from '../base/thrown.ts';
 import type { Disk, DiskFile, OpenMode, World } from '../base/world.ts';
 import { lockDatabase } from './database-lock.ts';
 import { lockFile } from './file-lock.ts';
@@ -21,6 +22,10 @@ const FOLDER_MODE = 0o700;
 const FOREIGN: ReadonlySet<string> = new Set(['EACCES', 'EPERM', 'EROFS', 'EINVAL']);
 
 export class RealDisk implements Disk {
+  syncFolder(path: string): Promise<void> {
+    return syncFolder(path);
+  }
+
   async open(path: string, mode: OpenMode): Promise<DiskFile> {
     const descriptor = await new Promise<number>((resolve, reject) => {
       fs.open(path, OPEN_FLAGS[mode], FILE_MODE, (error, opened) => {
@@ -43,7 +48,7 @@ export class RealDisk implements Disk {
       await fs.promises.stat(path);
       return true;
     } catch (error) {
-      if (errorCode(error) === 'ENOENT' || errorCode(error) === 'ENOTDIR') return false;
+      if (codeOf(error) === 'ENOENT' || codeOf(error) === 'ENOTDIR') return false;
       throw error;
     }
   }
@@ -64,7 +69,7 @@ export class RealDisk implements Disk {
       try {
         await this.syncFolder(dirname(folder));
       } catch (error) {
-        if (isOurs || !FOREIGN.has(errorCode(error) ?? '')) throw error;
+        if (isOurs || !FOREIGN.has(codeOf(error) ?? '')) throw error;
         return;
       }
       if (first !== undefined && folder === resolve(first)) isOurs = false;
@@ -88,15 +93,6 @@ export class RealDisk implements Disk {
     return blocks === 0 ? Infinity : bavail * bsize; // some file systems do not tell
   }
 
-  async syncFolder(path: string): Promise<void> {
-    const folder = await fs.promises.open(path, 'r');
-    try {
-      await folder.sync();
-    } finally {
-      await folder.close();
-    }
-  }
-
   async lock(path: string, database?: string): Promise<{ release(): Promise<void> }> {
     const lock = await lockFile(path);
     try {
@@ -110,11 +106,17 @@ export class RealDisk implements Disk {
   }
 }
 
-function errorCode(error: unknown): string | undefined {
-  return error instanceof Error && 'code' in error ? String(error.code) : undefined;
-}
-
 /** The machine's own time, randomness and disk. */
 export function realWorld(): World {
   return { clock: realClock, random: realRandom, disk: new RealDisk() };
+}
+
+/** Makes the entries of a folder durable. */
+export async function syncFolder(path: string): Promise<void> {
+  const folder = await fs.promises.open(path, 'r');
+  try {
+    await folder.sync();
+  } finally {
+    await folder.close();
+  }
 }

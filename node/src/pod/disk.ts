@@ -10,7 +10,7 @@ import {
   type World,
 } from '../base/index.ts';
 import type { ClusterMember, Membership } from '../apply/index.ts';
-import { Wal } from '../storage/index.ts';
+import { Wal, readMetadata } from '../storage/index.ts';
 import { decode } from '../wire/index.ts';
 import { Metadata } from '../wire/gen/etcdserver.ts';
 import {
@@ -189,7 +189,7 @@ export class Volume {
   /** Whose log it is. */
   private async identity(): Promise<Metadata> {
     const { walDir } = dataPaths(this.config);
-    return decode(Metadata, await Wal.metadata(this.world.disk, walDir, this.logger));
+    return decode(Metadata, await readMetadata(this.world.disk, walDir, this.logger));
   }
 
   /** Deletes what was moved aside, but for the newest. */

@@ -1,12 +1,12 @@
 // One life of the member in a pod: from its start to its stop, with what goes on beside it.
 import { pause } from '../base/index.ts';
-import { Gauge } from 'prom-client';
 import {
+  showGauge,
+  startMember,
   type Certificates,
   type Member,
   type ProcessEnd,
   type RunningMember,
-  startMember,
 } from '../server/index.ts';
 import type { DiscoveryParts } from './discovery.ts';
 import { recordFounded, type Entry } from './entering.ts';
@@ -156,27 +156,24 @@ export class Life {
   private showMembers(): void {
     const { member, metrics } = this.running;
     const { wantedMembers, pods } = this.parts;
-    new Gauge({
-      name: 'binnacle_wanted_members',
-      help: 'Members that there are to be: the replicas of the StatefulSet.',
-      labelNames: ['statefulset'],
-      registers: [metrics.registry],
-      collect() {
+    showGauge(
+      metrics.registry,
+      'binnacle_wanted_members',
+      'Members that there are to be: the replicas of the StatefulSet.',
+      () => {
         const wanted = wantedMembers();
-        if (wanted !== undefined) this.set({ statefulset: pods.statefulSet }, wanted);
+        return wanted === undefined ? [] : [[{ statefulset: pods.statefulSet }, wanted]];
       },
-    });
-    new Gauge({
-      name: 'binnacle_cluster_members',
-      help: 'Members of the cluster as this member knows them, by their role.',
-      labelNames: ['role'],
-      registers: [metrics.registry],
-      collect() {
-        const learners = member.membership.list().filter(({ isLearner }) => isLearner).length;
-        this.set({ role: 'voter' }, member.membership.voters().length);
-        this.set({ role: 'learner' }, learners);
-      },
-    });
+    );
+    showGauge(
+      metrics.registry,
+      'binnacle_cluster_members',
+      'Members of the cluster as this member knows them, by their role.',
+      () => [
+        [{ role: 'voter' }, member.membership.voters().length],
+        [{ role: 'learner' }, member.membership.list().filter(({ isLearner }) => isLearner).length],
+      ],
+    );
   }
 }
 

@@ -10,7 +10,8 @@ import {
   parseId,
   textFromUtf8,
 } from '../base/index.ts';
-import { answerJson, answerText, readBody, type PeerRoute } from '../peer/index.ts';
+import { answerJson, answerText, type PeerRoute } from '../peer/index.ts';
+import { readBody } from '../platform/http.ts';
 import type { Member } from '../server/index.ts';
 import { DEFRAGMENT_PATH, SPACE_PATH, beginDefragmentation, spaceOf } from './space/routes.ts';
 import {

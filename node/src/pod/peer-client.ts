@@ -1,12 +1,13 @@
 // Asks other pods: members that run on their peer port, pods that have not decided yet on the port of their probes.
 import {
-  errorCodeFromText,
   EtcdError,
+  codeOf,
+  errorCodeFromText,
   formatId,
-  type MemberId,
   messageOf,
   textFromUtf8,
   utf8FromText,
+  type MemberId,
 } from '../base/index.ts';
 import {
   createPeerAgent,
@@ -171,7 +172,4 @@ function bodyOf(answer: PeerAnswer): string {
   throw code === undefined ? new Error(`status ${answer.status}: ${message}`) : new EtcdError(code);
 }
 
-function reasonOf(error: unknown): string {
-  const code = (error as NodeJS.ErrnoException | undefined)?.code; // anything may be thrown
-  return code ?? messageOf(error);
-}
+const reasonOf = (error: unknown): string => codeOf(error) ?? messageOf(error);

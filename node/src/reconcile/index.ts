@@ -2,7 +2,7 @@
  * The reconcile room: the job `binnacle reconcile`, which brings the certificates, the TLS policy and the volumes of a
  * release to what kit.json asks for. Its state is in Secrets and ConfigMaps alone, so that it may die anywhere.
  *
- * What it asks of the API, all in the namespace of the release R (rights.ts has it as data, and a test holds the job to it):
+ * What it asks of the API, all in the namespace of the release R (testing/rights.ts has it as data, and a test holds the job to it):
  *
  *   get                  configmaps              R-config, R-tls, R-cluster
  *   create               configmaps              (R-tls; create can't be limited to names)

@@ -11,7 +11,7 @@ import {
 } from '../kubernetes/index.ts';
 import { FakeApi } from '../kubernetes/testing/fake-api.ts';
 import { reconcile } from './reconcile.ts';
-import { rightsOf } from './rights.ts';
+import { rightsOf } from './testing/rights.ts';
 import { TlsJob } from './run.ts';
 import { START_MS, testKit } from './testing/kit.ts';
 import { SimulatedCluster } from './testing/simulated-cluster.ts';

@@ -36,8 +36,6 @@ export interface ListenOptions {
   readonly host?: string;
   readonly port?: number;
   readonly socketPath?: string;
-  /** Others may listen on the same address, and the kernel spreads connections over all of them (Linux, BSD). */
-  readonly reusePort?: boolean;
   readonly tls?: TlsOptions;
   /** Asked for each new connection, in place of `tls`. */
   readonly acceptance?: () => Acceptance;
@@ -173,7 +171,7 @@ export class RpcServer {
     const server = createServer(SOCKET_OPTIONS, (socket) => this.accepted(socket, options));
     const target =
       options.socketPath === undefined
-        ? { host: options.host, port: options.port ?? 0, reusePort: options.reusePort ?? false }
+        ? { host: options.host, port: options.port ?? 0 }
         : { path: options.socketPath };
     return new Promise((resolve, reject) => {
       server.once('error', reject);

@@ -4,7 +4,7 @@ import { SILENT_LOGGER } from '../../../node/src/base/logger.ts';
 import { RealDisk } from '../../../node/src/platform/real-disk.ts';
 import { Model, type LoggedRequest } from '../../simulation/checks/model/model.ts';
 import { RecordType } from '../../../node/src/storage/wal/format.ts';
-import { listSegments } from '../../../node/src/storage/wal/replay.ts';
+import { listSegments } from '../../../node/src/storage/wal/segments.ts';
 import { SegmentReader } from '../../../node/src/storage/wal/segment-reader.ts';
 import { decode } from '../../../node/src/wire/index.ts';
 import { Snapshot } from '../../../node/src/wire/gen/record.ts';

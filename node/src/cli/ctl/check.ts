@@ -3,12 +3,12 @@ import { Client } from '../../client/index.ts';
 import { exactly, type Command } from '../command-line/commands.ts';
 import { EXIT_ERROR, ExitError, InputError, UnsupportedError } from '../command-line/errors.ts';
 import { boolFlag, textFlag, type FlagSpec, type Flags } from '../command-line/flags.ts';
+import { readMetric } from '../command-line/metric.ts';
 import { print } from './format.ts';
 import { interruption } from './interruption.ts';
 import { runLoad, type Load, type LoadResult } from './load.ts';
 import { quoted } from './quoted.ts';
-import { residentBytes } from './resident-memory.ts';
-import { clientOptions, endpointsOf } from './session.ts';
+import { clientOptions, endpointsOf, tlsOf } from './session.ts';
 
 /** etcdctl's; by the letters that --load takes. */
 const PERF = {
@@ -178,4 +178,9 @@ async function cleanUp(flags: Flags, client: Client, prefix: string): Promise<vo
     await client.maintenance.defragment(endpoint);
     print(`Defragmented ${quoted(endpoint)}\n`);
   }
+}
+
+function residentBytes(flags: Flags, endpoint: string): Promise<number> {
+  const timeoutMs = flags.durationMs('command-timeout');
+  return readMetric('process_resident_memory_bytes', endpoint, tlsOf(flags), timeoutMs);
 }

@@ -1,7 +1,7 @@
 // `binnacle util check`: what is wrong with a database file or a member's whole data directory.
 import { stat } from 'node:fs/promises';
 import { messageOf } from '../../base/index.ts';
-import { Wal, checkFile } from '../../storage/index.ts';
+import { Wal, checkFile, readValidSnapshots } from '../../storage/index.ts';
 import { assertFilesFit, type DataPaths } from '../../server/index.ts';
 import { pathsOf, requireFile, type Tool } from './world.ts';
 
@@ -41,7 +41,7 @@ async function checkDataDir(tool: Tool, paths: DataPaths): Promise<CheckReport> 
 async function checkLog(tool: Tool, paths: DataPaths, isDatabaseSound: boolean): Promise<string[]> {
   const { disk } = tool.world;
   try {
-    const snapshots = await Wal.validSnapshots(disk, paths.walDir, tool.logger);
+    const snapshots = await readValidSnapshots(disk, paths.walDir, tool.logger);
     const { index = 0, term = 0 } = snapshots.at(-1) ?? {};
     const log = await Wal.read(disk, paths.walDir, { index, term }, tool.logger);
     if (isDatabaseSound) await assertFilesFit(tool, paths, log, index);

@@ -6,7 +6,8 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { EMPTY_BYTES, textFromUtf8, utf8FromText } from '../../base/index.ts';
 import { ConsistentIndex } from '../../server/index.ts';
-import { Backend, MvccStore, ReadOnlyBackend, SnapshotFiles, Wal } from '../../storage/index.ts';
+import { Backend, MvccStore, ReadOnlyBackend, Wal } from '../../storage/index.ts';
+import { loadSnapshot } from '../../storage/snapshot/testing/load.ts';
 import { runProgram } from '../command-line/commands.ts';
 import { UTIL } from '../util.ts';
 import { check } from './check.ts';
@@ -143,9 +144,9 @@ test('a restored member belongs to the new cluster and holds the same keys', asy
 
 test('etcd 3.6, which reads the members from the snapshot of raft, finds them there', async () => {
   await restoreSnapshot(utility, options());
-  const { world, logger } = utility;
-  const files = new SnapshotFiles(world.disk, join(folder, 'data/member/snap'), logger);
-  const found = await files.load([{ index: 3, term: 1 }]);
+  const found = await loadSnapshot(utility.world.disk, join(folder, 'data/member/snap'), [
+    { index: 3, term: 1 },
+  ]);
   const content = textFromUtf8(found?.data ?? EMPTY_BYTES);
   for (const url of ['http://a:1', 'http://b:1', 'http://c:1']) expect(content).toContain(url);
 });

@@ -1,6 +1,6 @@
 // `binnacle util wal dump`: the write-ahead log as JSON, a line an entry.
 import { formatId, textFromUtf8 } from '../../base/index.ts';
-import { Wal, type WalState } from '../../storage/index.ts';
+import { Wal, readValidSnapshots, type WalState } from '../../storage/index.ts';
 import { DecodeError, decode } from '../../wire/index.ts';
 import { Metadata } from '../../wire/gen/etcdserver.ts';
 import { ConfChange, EntryType, type Entry } from '../../wire/gen/raft.ts';
@@ -19,7 +19,7 @@ export async function* walLines(
   const folder = pathsOf(dataDir, walDir).walDir;
   if (!(await Wal.exists(world.disk, folder)))
     throw new Error(`${folder}: there is no write-ahead log`);
-  const snapshots = await Wal.validSnapshots(world.disk, folder, logger);
+  const snapshots = await readValidSnapshots(world.disk, folder, logger);
   const log = await readLongest({ world, logger }, folder, snapshots);
   const { nodeId, clusterId } = decode(Metadata, log.metadata);
   const { term, vote, commit } = log.hardState;

@@ -4,7 +4,7 @@ import { ask } from './calls.ts';
 import { button, fill, make } from './dom.ts';
 import type { Notation } from './notation.ts';
 import { problemBox } from './problem-box.ts';
-import { ValueField } from './value-field.ts';
+import { ValueField, messageIn } from './value-field.ts';
 
 export interface Edited {
   /** '' where the user names it. */
@@ -78,6 +78,6 @@ function jsonFault(text: string): string | undefined {
     JSON.parse(text);
     return undefined;
   } catch (error) {
-    return error instanceof Error ? error.message : String(error);
+    return messageIn(error);
   }
 }

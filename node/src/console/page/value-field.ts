@@ -57,5 +57,5 @@ export class ValueField {
   }
 }
 
-const messageIn = (error: unknown): string =>
+export const messageIn = (error: unknown): string =>
   error instanceof Error ? error.message : String(error);

@@ -3,7 +3,7 @@
 import { Cost, type AbuseMeter } from './abuse.ts';
 import { ClosedBy } from './closed-streams.ts';
 import type { Connection } from './connection.ts';
-import { readUint31, readUint32 } from './frame-reader.ts';
+import { readUint31, readUint32, type Frame } from './frame-reader.ts';
 import { SETTINGS_ACK, pingFrame, resetFrame } from './frames.ts';
 import { PingPolicy } from './ping-policy.ts';
 import {
@@ -44,26 +44,20 @@ export class ControlFrames {
     this.pings.sentSomething();
   }
 
-  frame(
-    type: number,
-    flags: number,
-    streamId: number,
-    bytes: Uint8Array,
-    start: number,
-    end: number,
-  ): void {
+  frame(frame: Frame): void {
+    const { type, streamId, start, end } = frame;
     switch (type) {
       case FrameType.Priority:
-        this.priority(streamId, bytes, start, end);
+        this.priority(frame);
         return;
       case FrameType.RstStream:
         this.rstStream(streamId, end - start);
         return;
       case FrameType.Settings:
-        this.settings(flags, streamId, bytes, start, end);
+        this.settings(frame);
         return;
       case FrameType.Ping:
-        this.ping(flags, streamId, bytes, start, end);
+        this.ping(frame);
         return;
       case FrameType.GoAway:
         expectStreamZero(streamId, 'GOAWAY');
@@ -71,7 +65,7 @@ export class ControlFrames {
         this.charge(Cost.Small, 'GOAWAY');
         return;
       case FrameType.WindowUpdate:
-        this.windowUpdate(streamId, bytes, start, end);
+        this.windowUpdate(frame);
         return;
       default:
         // Section 4.1: unknown types are ignored.
@@ -79,7 +73,7 @@ export class ControlFrames {
     }
   }
 
-  private priority(streamId: number, bytes: Uint8Array, start: number, end: number): void {
+  private priority({ streamId, bytes, start, end }: Frame): void {
     if (streamId === 0) throw new ConnectionError(ErrorCode.ProtocolError, 'PRIORITY on stream 0');
     this.charge(Cost.Small, 'PRIORITY');
     let code: ErrorCode = ErrorCode.NoError;
@@ -113,13 +107,7 @@ export class ControlFrames {
     stream.sink?.aborted();
   }
 
-  private settings(
-    flags: number,
-    streamId: number,
-    bytes: Uint8Array,
-    start: number,
-    end: number,
-  ): void {
+  private settings({ flags, streamId, bytes, start, end }: Frame): void {
     expectStreamZero(streamId, 'SETTINGS');
     if ((flags & Flag.Ack) !== 0) {
       if (end > start) throw sizeError('SETTINGS');
@@ -147,13 +135,7 @@ export class ControlFrames {
     this.connection.sender.list(stream);
   }
 
-  private ping(
-    flags: number,
-    streamId: number,
-    bytes: Uint8Array,
-    start: number,
-    end: number,
-  ): void {
+  private ping({ flags, streamId, bytes, start, end }: Frame): void {
     expectStreamZero(streamId, 'PING');
     if (end - start !== 8) throw sizeError('PING');
     const data = bytes.subarray(start, end);
@@ -171,7 +153,7 @@ export class ControlFrames {
     if (!this.connection.peer.isSecure) this.pings.pinged(nowMs, this.connection.streams.size);
   }
 
-  private windowUpdate(streamId: number, bytes: Uint8Array, start: number, end: number): void {
+  private windowUpdate({ streamId, bytes, start, end }: Frame): void {
     if (end - start !== 4) throw sizeError('WINDOW_UPDATE');
     this.charge(Cost.Small, 'WINDOW_UPDATE');
     const increment = readUint32(bytes, start) & 0x7fff_ffff;

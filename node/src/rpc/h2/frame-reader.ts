@@ -9,6 +9,16 @@ import {
   MAX_FRAME_BYTES,
 } from './protocol.ts';
 
+/** `bytes` [start, end) is its payload. */
+export interface Frame {
+  readonly type: number;
+  readonly flags: number;
+  readonly streamId: number;
+  readonly bytes: Uint8Array;
+  readonly start: number;
+  readonly end: number;
+}
+
 /** What a connection does with frames. Calls come in wire order; any may throw ConnectionError. */
 export interface FrameSink {
   /** A DATA frame begins; `length` counts padding too, as flow control does. */
@@ -16,15 +26,8 @@ export interface FrameSink {
   /** Payload without padding: `bytes` [start, end). May come in pieces, or not at all. */
   dataPiece(bytes: Uint8Array, start: number, end: number): void;
   dataEnds(endStream: boolean): void;
-  /** Any other frame, whole: `bytes` [start, end) is its payload and only valid during the call. */
-  frame(
-    type: number,
-    flags: number,
-    streamId: number,
-    bytes: Uint8Array,
-    start: number,
-    end: number,
-  ): void;
+  /** Any other frame, whole. It is only valid during the call. */
+  frame(frame: Frame): void;
 }
 
 /** More than a chunk can hold. */
@@ -104,10 +107,15 @@ export class FrameReader {
     if (this.type === FrameType.Data) {
       this.beginData();
     } else if (this.length === 0) {
-      this.sink.frame(this.type, this.flags, this.streamId, bytes, 0, 0);
+      this.handOn(bytes, 0, 0);
     } else {
       this.state = State.Other;
     }
+  }
+
+  private handOn(bytes: Uint8Array, start: number, end: number): void {
+    const { type, flags, streamId } = this;
+    this.sink.frame({ type, flags, streamId, bytes, start, end });
   }
 
   private beginData(): void {
@@ -156,7 +164,7 @@ export class FrameReader {
     const partial = this.partial;
     if (partial === undefined && end - at >= this.length) {
       this.state = State.Header;
-      this.sink.frame(this.type, this.flags, this.streamId, chunk, at, at + this.length);
+      this.handOn(chunk, at, at + this.length);
       return at + this.length;
     }
     const target = partial ?? (this.partial = new Uint8Array(this.length));
@@ -167,7 +175,7 @@ export class FrameReader {
       this.partial = undefined;
       this.partialBytes = 0;
       this.state = State.Header;
-      this.sink.frame(this.type, this.flags, this.streamId, target, 0, this.length);
+      this.handOn(target, 0, this.length);
     }
     return at + take;
   }

@@ -1,7 +1,7 @@
 // What cutting a chunk of 32 calls into frames costs.
 import type { Benchmarks } from '../../base/testing/benchmark.ts';
 import { frame } from '../testing/raw-client.ts';
-import { FrameReader, type FrameSink } from './frame-reader.ts';
+import { FrameReader, type Frame, type FrameSink } from './frame-reader.ts';
 import { Flag, FrameType } from './protocol.ts';
 
 const CALLS = 32;
@@ -22,7 +22,7 @@ class Counting implements FrameSink {
     this.bytes++;
   }
 
-  frame(type: number): void {
+  frame({ type }: Frame): void {
     this.bytes += type;
   }
 }

@@ -1,6 +1,7 @@
 // Joins HEADERS with the CONTINUATION frames behind it (RFC 9113 section 6.10), within limits: a block that does not end,
 // or is cut into crumbs, ends the connection (CVE-2024-27983 and its kin).
 import { copyBytes } from '../../base/bytes.ts';
+import type { Frame } from './frame-reader.ts';
 import { ConnectionError, ErrorCode, Flag } from './protocol.ts';
 
 const MAX_CONTINUATIONS = 64;
@@ -34,13 +35,10 @@ export class HeaderBlock {
 }
 
 /** Where the block fragment lies in a HEADERS payload: behind pad length and priority, before the padding. */
-export function headersFragment(
-  flags: number,
-  streamId: number,
-  bytes: Uint8Array,
-  start: number,
-  end: number,
-): { start: number; end: number } {
+export function headersFragment({ flags, streamId, bytes, start, end }: Frame): {
+  start: number;
+  end: number;
+} {
   let from = start;
   let to = end;
   if ((flags & Flag.Padded) !== 0) {

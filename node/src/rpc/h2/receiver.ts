@@ -5,7 +5,7 @@ import { AbuseMeter, Cost } from './abuse.ts';
 import { ClosedBy } from './closed-streams.ts';
 import type { Connection } from './connection.ts';
 import { ControlFrames, isIdle } from './control-frames.ts';
-import { ALL_FRAMES, FrameReader, type FrameSink } from './frame-reader.ts';
+import { ALL_FRAMES, FrameReader, type Frame, type FrameSink } from './frame-reader.ts';
 import { resetFrame, windowUpdateFrame } from './frames.ts';
 import { HeaderBlock, headersFragment } from './header-block.ts';
 import { ConnectionError, ErrorCode, Flag, FrameType, HEADER_TABLE_BYTES } from './protocol.ts';
@@ -143,16 +143,10 @@ export class Receiver implements FrameSink {
 
   // Frames: all others
 
-  frame(
-    type: number,
-    flags: number,
-    streamId: number,
-    bytes: Uint8Array,
-    start: number,
-    end: number,
-  ): void {
+  frame(frame: Frame): void {
+    const { type, flags } = frame;
     if (type === FrameType.Continuation) {
-      this.continuation(flags, streamId, bytes, start, end);
+      this.continuation(frame);
       return;
     }
     this.expectNoContinuation();
@@ -161,12 +155,12 @@ export class Receiver implements FrameSink {
     }
     switch (type) {
       case FrameType.Headers:
-        this.headers(flags, streamId, bytes, start, end);
+        this.headers(frame);
         return;
       case FrameType.PushPromise:
         throw new ConnectionError(ErrorCode.ProtocolError, 'PUSH_PROMISE from a client');
       default:
-        this.control.frame(type, flags, streamId, bytes, start, end);
+        this.control.frame(frame);
     }
   }
 
@@ -176,17 +170,12 @@ export class Receiver implements FrameSink {
     }
   }
 
-  private headers(
-    flags: number,
-    streamId: number,
-    bytes: Uint8Array,
-    start: number,
-    end: number,
-  ): void {
+  private headers(frame: Frame): void {
+    const { flags, streamId, bytes } = frame;
     if (streamId === 0 || (streamId & 1) === 0) {
       throw new ConnectionError(ErrorCode.ProtocolError, `HEADERS on stream ${streamId}`);
     }
-    const fragment = headersFragment(flags, streamId, bytes, start, end);
+    const fragment = headersFragment(frame);
     const endStream = (flags & Flag.EndStream) !== 0;
     if ((flags & Flag.EndHeaders) !== 0) {
       this.headerBlockEnds(streamId, endStream, bytes, fragment.start, fragment.end);
@@ -201,13 +190,7 @@ export class Receiver implements FrameSink {
     this.connection.hold.add(fragment.end - fragment.start);
   }
 
-  private continuation(
-    flags: number,
-    streamId: number,
-    bytes: Uint8Array,
-    start: number,
-    end: number,
-  ): void {
+  private continuation({ flags, streamId, bytes, start, end }: Frame): void {
     const block = this.headerBlock;
     if (block === undefined || block.streamId !== streamId) {
       throw new ConnectionError(ErrorCode.ProtocolError, 'unexpected CONTINUATION');

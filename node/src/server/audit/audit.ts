@@ -1,6 +1,6 @@
 // --audit-log-path: a record of each request that the policy asks for. Loaded only where it is on.
 import { createHash } from 'node:crypto';
-import { Counter, type Registry } from 'prom-client';
+import type { Registry } from 'prom-client';
 import { formatId, messageOf } from '../../base/index.ts';
 import { aroundMethod, type Around, type Registration } from '../../api/index.ts';
 import type { PeerRoute } from '../../peer/index.ts';
@@ -8,6 +8,7 @@ import { DEFAULT_AUDIT_POLICY } from '../../platform/audit-policy.ts';
 import type { AuditConfig } from '../config/audit-config.ts';
 import { BINNACLE_VERSION } from '../config/version.ts';
 import type { Member } from '../member/member.ts';
+import { showCounter } from '../metrics/show.ts';
 import { MethodRecords } from './call-records.ts';
 import { Callers } from './caller.ts';
 import { newChain, type ChainPlace } from './chain.ts';
@@ -159,13 +160,7 @@ function showCounters(registry: Registry, writer: AuditWriter): void {
     ['write_failures_total', 'Writes of the audit log that failed.', () => writer.failures],
   ];
   for (const [name, help, read] of counters)
-    new Counter({
-      ...{ name: `binnacle_audit_${name}`, help, registers: [registry] },
-      collect() {
-        this.reset();
-        this.inc(read());
-      },
-    });
+    showCounter(registry, `binnacle_audit_${name}`, help, read);
 }
 
 const sha256 = (text: string): string => createHash('sha256').update(text).digest('hex');

@@ -103,7 +103,7 @@ discovery-config:
     user: 'joe',
     password: '007',
   });
-  expect(config.inertFlags).toEqual(['socket-reuse-address']);
+  expect(config.inertFlags).toEqual(['socket-reuse-port', 'socket-reuse-address']);
 });
 
 describe('values are those of YAML 1.1, as Go reads it', () => {

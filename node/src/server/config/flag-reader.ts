@@ -33,14 +33,14 @@ export class FlagReader {
     return this.values.get(name) ?? spec.fallback;
   }
 
-  list(name: string): string[] {
+  list(name: string): readonly string[] {
     return this.text(name)
       .split(',')
       .map((one) => one.trim())
       .filter((one) => one !== '');
   }
 
-  urls(name: string): string[] {
+  urls(name: string): readonly string[] {
     const urls = [...new Set(this.list(name).map((url) => url.replace(/\/$/, '')))];
     for (const url of urls) checkUrl(name, url);
     return urls;

@@ -105,7 +105,7 @@ export const FLAG_SPECS: readonly FlagSpec[] = [
     ['grpc-keepalive-min-time', 'duration', '5s', 'Shortest interval at which a client may ping.'],
     ['grpc-keepalive-interval', 'duration', '2h0m0s', 'Interval of pings to clients (0: none).'],
     ['grpc-keepalive-timeout', 'duration', '20s', 'Wait for the answer to a ping before closing.'],
-    ['socket-reuse-port', 'bool', 'false', 'Set SO_REUSEPORT on listeners.'],
+    ['socket-reuse-port', 'bool', 'false', 'Set SO_REUSEPORT on listeners.', 'inert'],
     ['socket-reuse-address', 'bool', 'false', 'Set SO_REUSEADDR on listeners.', 'inert'],
     ['raft-read-timeout', 'duration', '5s', 'Read timeout of peer connections.'],
     ['raft-write-timeout', 'duration', '5s', 'Write timeout of peer connections.'],

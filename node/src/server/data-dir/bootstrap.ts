@@ -3,7 +3,13 @@
 import { formatId, utf8FromText, type Logger, type World } from '../../base/index.ts';
 import { Membership, jsonFromMember, type ClusterMember } from '../../apply/index.ts';
 import { MemoryStorage } from '../../raft/index.ts';
-import { Backend, BackendTimes, SnapshotFiles, Wal } from '../../storage/index.ts';
+import {
+  Backend,
+  BackendTimes,
+  SnapshotFiles,
+  Wal,
+  readNewestSnapshot,
+} from '../../storage/index.ts';
 import { decode, encode } from '../../wire/index.ts';
 import { Metadata } from '../../wire/gen/etcdserver.ts';
 import { Snapshot, type Entry, type HardState } from '../../wire/gen/raft.ts';
@@ -100,7 +106,7 @@ async function begin(parts: BootstrapParts, paths: DataPaths): Promise<Bootstrap
 /** A member with a log goes on where it was. */
 async function restart(parts: BootstrapParts, paths: DataPaths): Promise<Bootstrapped> {
   const { world, logger, config } = parts;
-  const newest = await Wal.newestSnapshot(world.disk, paths.walDir, logger);
+  const newest = await readNewestSnapshot(world.disk, paths.walDir, logger);
   const snapshotIndex = newest.snapshot?.index ?? 0;
   const snapshotTerm = newest.snapshot?.term ?? 0;
   const { wal, state, confirmed } = await Wal.openEarly(

@@ -7,7 +7,7 @@ import {
   type World,
 } from '../../base/index.ts';
 import { Membership, type ClusterMember } from '../../apply/index.ts';
-import { ReadOnlyBackend, Wal } from '../../storage/index.ts';
+import { ReadOnlyBackend, Wal, readValidSnapshots } from '../../storage/index.ts';
 import { decode } from '../../wire/index.ts';
 import { Metadata } from '../../wire/gen/etcdserver.ts';
 import { positionIn } from '../member/consistent-index.ts';
@@ -45,7 +45,7 @@ export async function surveyDisk(tools: Tools, dataDir: string): Promise<DiskSur
     throw new Error(
       `${dataDir}: is not the data directory of a member: ${paths.walDir} has no log`,
     );
-  const snapshots = await Wal.validSnapshots(world.disk, paths.walDir, logger);
+  const snapshots = await readValidSnapshots(world.disk, paths.walDir, logger);
   const newest = snapshots.at(-1) ?? { index: 0, term: 0 };
   const log = await Wal.read(world.disk, paths.walDir, newest, logger);
   const { nodeId, clusterId } = decode(Metadata, log.metadata);

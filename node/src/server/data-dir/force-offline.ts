@@ -2,7 +2,7 @@
 // a start, for `binnacle recover`.
 import type { Logger, World } from '../../base/index.ts';
 import { Membership } from '../../apply/index.ts';
-import { Backend, Wal } from '../../storage/index.ts';
+import { Backend, Wal, readValidSnapshots } from '../../storage/index.ts';
 import { decode } from '../../wire/index.ts';
 import { Metadata } from '../../wire/gen/etcdserver.ts';
 import { positionIn } from '../member/consistent-index.ts';
@@ -15,7 +15,7 @@ export async function forceNewClusterOffline(
   logger: Logger,
   paths: DataPaths,
 ): Promise<void> {
-  const snapshots = await Wal.validSnapshots(world.disk, paths.walDir, logger);
+  const snapshots = await readValidSnapshots(world.disk, paths.walDir, logger);
   const newest = snapshots.at(-1) ?? { index: 0, term: 0 };
   const { wal, state } = await Wal.open(world.disk, paths.walDir, newest, { logger });
   const backend = await Backend.open(world, paths.database, { logger });

@@ -7,7 +7,7 @@ import {
   type Logger,
   type World,
 } from '../../base/index.ts';
-import { ReadOnlyBackend, Wal } from '../../storage/index.ts';
+import { ReadOnlyBackend, Wal, readHasBegun } from '../../storage/index.ts';
 import type { DataPaths } from '../config/paths.ts';
 
 /**
@@ -27,7 +27,7 @@ export async function findData(
 ): Promise<FoundData> {
   const { disk } = world;
   const hasLog = await Wal.exists(disk, paths.walDir);
-  if (hasLog && (await Wal.hasBegun(disk, paths.walDir, logger))) return 'data';
+  if (hasLog && (await readHasBegun(disk, paths.walDir, logger))) return 'data';
   if (await holdsAnything(world, paths.database)) return hasLog ? 'data' : 'database';
   return hasLog ? 'unbegun' : 'none';
 }

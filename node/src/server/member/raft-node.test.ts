@@ -3,7 +3,7 @@ import { SILENT_LOGGER } from '../../base/index.ts';
 import { FakeClock } from '../../base/testing/fake-clock.ts';
 import { MemoryDisk } from '../../base/testing/memory-disk.ts';
 import { MemoryStorage, RawNode } from '../../raft/index.ts';
-import { Wal } from '../../storage/index.ts';
+import { Wal, readNewestSnapshot, readValidSnapshots } from '../../storage/index.ts';
 import { ConfState, Snapshot, type Entry } from '../../wire/gen/raft.ts';
 import type { Bootstrapped } from './member-parts.ts';
 import { DurableLog, RaftClock, tick } from './raft-node.ts';
@@ -51,7 +51,7 @@ describe('the durable log', () => {
   test('writes the commit index that a snapshot needs before its record', async () => {
     await log.save(committed(2), [], false);
     await log.saveRecord({ index: 2, term: 1, confState: ConfState.create({ voters: [1n] }) });
-    const valid = await Wal.validSnapshots(disk, '/wal', SILENT_LOGGER);
+    const valid = await readValidSnapshots(disk, '/wal', SILENT_LOGGER);
     expect(valid.map((one) => one.index)).toEqual([0, 2]);
   });
 
@@ -59,9 +59,9 @@ describe('the durable log', () => {
     const record = { term: 1, confState: ConfState.create({ voters: [1n] }) };
     await log.save(committed(2), [], false);
     for (const index of [2, 1]) await log.saveRecord({ ...record, index });
-    const { snapshot } = await Wal.newestSnapshot(disk, '/wal', SILENT_LOGGER);
+    const { snapshot } = await readNewestSnapshot(disk, '/wal', SILENT_LOGGER);
     expect(snapshot?.index).toBe(2);
-    const valid = await Wal.validSnapshots(disk, '/wal', SILENT_LOGGER);
+    const valid = await readValidSnapshots(disk, '/wal', SILENT_LOGGER);
     expect(valid.map((one) => one.index)).toEqual([0, 2]);
   });
 

@@ -5,6 +5,7 @@ import { FakeClock } from '../../base/testing/fake-clock.ts';
 import { MemoryDisk } from '../../base/testing/memory-disk.ts';
 import { MemoryStorage } from '../../raft/index.ts';
 import { Backend, SnapshotFiles, type Wal } from '../../storage/index.ts';
+import { loadSnapshot } from '../../storage/snapshot/testing/load.ts';
 import { ConfState, Message, MessageType, Snapshot } from '../../wire/gen/raft.ts';
 import { buildConfig } from '../config/config.ts';
 import { ConsistentIndex } from './consistent-index.ts';
@@ -158,12 +159,12 @@ describe('the log in memory', () => {
 
 describe('a snapshot of this member', () => {
   test('is taken when more than the snapshot count was applied since the last', async () => {
-    const { apply, files } = await setUp();
+    const { apply } = await setUp();
     await apply(SNAPSHOT_COUNT);
     expect(happened).toEqual([]);
     await apply(SNAPSHOT_COUNT + 1);
     expect(happened).toEqual(['record 1001 of term 3', 'released 1001']);
-    const file = await files.load([{ index: 1001, term: 3 }]);
+    const file = await loadSnapshot(disk, paths.snapDir, [{ index: 1001, term: 3 }]);
     expect(file?.metadata).toEqual({ confState: VOTERS, index: 1001, term: 3 });
     await apply(2 * SNAPSHOT_COUNT + 1);
     expect(happened).toHaveLength(2);
@@ -186,13 +187,13 @@ describe('a snapshot of this member', () => {
 
   test('names for etcd 3.6 the members as of its index, whoever joins while the database is written', async () => {
     const commits: (() => void)[] = [];
-    const { apply, state, files } = await setUp();
+    const { apply, state } = await setUp();
     state.backend.commitNow = () => new Promise((resolve) => void commits.push(resolve));
     await apply(1100);
     state.membership.add(newMember(3n));
     commits[0]!();
     await settle();
-    const file = await files.load([{ index: 1100, term: 3 }]);
+    const file = await loadSnapshot(disk, paths.snapDir, [{ index: 1100, term: 3 }]);
     expect(namedIn(file)).toEqual(['http://m1', 'http://m2']);
   });
 
@@ -349,7 +350,7 @@ test('a snapshot of the leader takes the place of the database', async () => {
   await expect(mine.defragment()).rejects.toMatchObject({ code: 'Stopped' });
   expect(state.backend.bucket('key').get(KEY)).toEqual(utf8FromText('theirs'));
   expect(await disk.exists(files.databasePath(4000))).toBe(false);
-  expect((await files.load([metadata]))?.data).toEqual(data);
+  expect((await loadSnapshot(disk, paths.snapDir, [metadata]))?.data).toEqual(data);
   expect(backup.get('key', KEY)).toEqual(utf8FromText('mine'));
   backup.close();
   // The next one of its own counts from there.

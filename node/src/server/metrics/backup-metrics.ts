@@ -1,7 +1,8 @@
 // What the backup job last told (--backup-status-file), among the metrics: an alert on a backup that grows old needs nothing
 // but the members. Without the file, or while it can't be understood, there are no such metrics.
 import { readFile } from 'node:fs/promises';
-import { Gauge, type Registry } from 'prom-client';
+import type { Registry } from 'prom-client';
+import { showGauge } from './show.ts';
 
 interface Status {
   /** Unix seconds of the moment that the newest verified backup shows. */
@@ -37,16 +38,10 @@ const GAUGES: readonly (readonly [name: string, help: string, of: (status: Statu
 /** Reads the file whenever Prometheus asks for the metrics. */
 export function showBackups(registry: Registry, path: string): void {
   for (const [name, help, of] of GAUGES) {
-    new Gauge({
-      name,
-      help,
-      registers: [registry],
-      async collect() {
-        const status = await readStatus(path);
-        // A gauge without a value is not shown; one that is 0 would be a backup of 1970.
-        if (status === undefined) this.remove();
-        else this.set(of(status));
-      },
+    showGauge(registry, name, help, async () => {
+      const status = await readStatus(path);
+      // A 0 would be a backup of 1970.
+      return status === undefined ? [] : of(status);
     });
   }
 }

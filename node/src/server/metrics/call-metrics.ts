@@ -1,5 +1,5 @@
 // What /metrics tells of gRPC calls, under the names of go-grpc-prometheus and of etcd (server/etcdserver/api/v3rpc/metrics.go).
-import { Counter, type Registry } from 'prom-client';
+import type { Registry } from 'prom-client';
 import { GrpcStatus, doubling, placeWithin } from '../../base/index.ts';
 import { clientVersionText, type CallObserver } from '../../rpc/index.ts';
 import type { MethodKind } from '../../wire/index.ts';
@@ -9,7 +9,7 @@ import {
   MethodNumbers,
   type CallDurations,
 } from './call-numbers.ts';
-import { happened, showHistogram, type HistogramSeries } from './histograms.ts';
+import { happened, showCounter, showHistogram, type HistogramSeries, type Labels } from './show.ts';
 
 /** go-grpc-prometheus' names of the kinds of methods. */
 const GRPC_TYPES: Readonly<Record<MethodKind, string>> = {
@@ -18,11 +18,33 @@ const GRPC_TYPES: Readonly<Record<MethodKind, string>> = {
   clientStream: 'client_stream',
   bidiStream: 'bidi_stream',
 };
-const METHOD_LABELS = ['grpc_type', 'grpc_service', 'grpc_method'];
 const CODES = Object.keys(GrpcStatus);
 
-type Labels = Readonly<Record<string, string>>;
-type Add = (value: number, labels?: Labels) => void;
+const BY_METHOD = [
+  ['grpc_server_started_total', 'Total number of RPCs started on the server.', 'startedCalls'],
+  [
+    'grpc_server_msg_received_total',
+    'Total number of RPC stream messages received on the server.',
+    'receivedMessages',
+  ],
+  [
+    'grpc_server_msg_sent_total',
+    'Total number of gRPC stream messages sent by the server.',
+    'sentMessages',
+  ],
+] as const;
+const BYTES = [
+  [
+    'etcd_network_client_grpc_received_bytes_total',
+    'The total number of bytes received from grpc clients.',
+    'receivedBytes',
+  ],
+  [
+    'etcd_network_client_grpc_sent_bytes_total',
+    'The total number of bytes sent to grpc clients.',
+    'sentBytes',
+  ],
+] as const;
 
 /** Prometheus' DefBuckets, as go-grpc-prometheus has them. */
 const HANDLING_BOUNDS = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10];
@@ -55,47 +77,21 @@ export class CallMetrics {
   /** @param showsDurations --metrics=extensive */
   constructor(registry: Registry, showsDurations: boolean) {
     this.registry = registry;
-    this.counter(
-      'grpc_server_started_total',
-      'Total number of RPCs started on the server.',
-      METHOD_LABELS,
-      (method, add) => add(method.startedCalls, labelsOf(method)),
-    );
-    this.counter(
-      'grpc_server_msg_received_total',
-      'Total number of RPC stream messages received on the server.',
-      METHOD_LABELS,
-      (method, add) => add(method.receivedMessages, labelsOf(method)),
-    );
-    this.counter(
-      'grpc_server_msg_sent_total',
-      'Total number of gRPC stream messages sent by the server.',
-      METHOD_LABELS,
-      (method, add) => add(method.sentMessages, labelsOf(method)),
-    );
-    this.counter(
+    const all = (): MethodNumbers[] => [...this.methods.values()];
+    for (const [name, help, field] of BY_METHOD)
+      showCounter(registry, name, help, () =>
+        all().map((method) => [labelsOf(method), method[field]]),
+      );
+    showCounter(
+      registry,
       'grpc_server_handled_total',
       'Total number of RPCs completed on the server, regardless of success or failure.',
-      [...METHOD_LABELS, 'grpc_code'],
-      (method, add) => {
-        method.byStatus.forEach((count, status) => {
-          // All are there from the beginning, as etcd's are: rate() misses the first failure of a series that begins with it.
-          add(count, { grpc_code: CODES[status] ?? 'Unknown', ...labelsOf(method) });
-        });
-      },
+      () => all().flatMap(handledOf),
     );
-    this.counter(
-      'etcd_network_client_grpc_received_bytes_total',
-      'The total number of bytes received from grpc clients.',
-      [],
-      ({ receivedBytes }, add) => add(receivedBytes),
-    );
-    this.counter(
-      'etcd_network_client_grpc_sent_bytes_total',
-      'The total number of bytes sent to grpc clients.',
-      [],
-      ({ sentBytes }, add) => add(sentBytes),
-    );
+    for (const [name, help, field] of BYTES)
+      showCounter(registry, name, help, () =>
+        all().reduce((sum, method) => sum + method[field], 0),
+      );
     this.showClients();
     this.showRequests();
     if (showsDurations) this.showHandling();
@@ -115,39 +111,21 @@ export class CallMetrics {
     return method;
   }
 
-  private counter(
-    name: string,
-    help: string,
-    labelNames: string[],
-    read: (method: MethodNumbers, add: Add) => void,
-  ): void {
-    const { methods } = this;
-    new Counter({
-      ...{ name, help, labelNames, registers: [this.registry] },
-      collect() {
-        this.reset();
-        for (const method of methods.values())
-          read(method, (value, labels = {}) => this.inc(labels, value));
-      },
-    });
-  }
-
   private showClients(): void {
-    const { clients } = this;
-    new Counter({
-      name: 'etcd_server_client_requests_total',
-      help: 'The total number of client requests per client version.',
-      labelNames: ['type', 'client_api_version'],
-      registers: [this.registry],
-      collect() {
-        this.reset();
-        for (const { version, unary, streams } of clients.calls()) {
-          const labels = { client_api_version: clientVersionText(version) };
-          if (unary > 0) this.inc({ type: 'unary', ...labels }, unary);
-          if (streams > 0) this.inc({ type: 'stream', ...labels }, streams);
-        }
-      },
-    });
+    showCounter(
+      this.registry,
+      'etcd_server_client_requests_total',
+      'The total number of client requests per client version.',
+      () =>
+        [...this.clients.calls()].flatMap(({ version, unary, streams }) =>
+          Object.entries({ unary, stream: streams })
+            .filter(([, count]) => count > 0)
+            .map(
+              ([type, count]) =>
+                [{ type, client_api_version: clientVersionText(version) }, count] as const,
+            ),
+        ),
+    );
   }
 
   /** As clients waited for them, with what HTTP/2 took; etcd measures a little further inside. */
@@ -183,6 +161,13 @@ export class CallMetrics {
     );
   }
 }
+
+/** All codes are there from the beginning, as etcd's are: rate() misses the first failure of a series that begins with it. */
+const handledOf = (method: MethodNumbers): [Labels, number][] =>
+  CODES.map((code, status) => [
+    { grpc_code: code, ...labelsOf(method) },
+    method.byStatus[status] ?? 0,
+  ]);
 
 function requestSeries(durations: CallDurations): HistogramSeries {
   const counts = countsWithin(REQUEST_BOUNDS, durations);

@@ -1,15 +1,15 @@
-// What /metrics tells of a member in labels: who it is, whom it knows, what is on (etcd: server/etcdserver/metrics.go,
+// What /metrics tells of a member in labels: its id, whom it knows, what is on (etcd: server/etcdserver/metrics.go,
 // server/etcdserver/api/membership/metrics.go, server/etcdserver/apply/metrics.go).
-import { Counter, Gauge, type Registry } from 'prom-client';
+import { Gauge, type Registry } from 'prom-client';
 import { alarmName } from '../../api/index.ts';
 import { formatId } from '../../base/index.ts';
-import type { FeatureGates } from '../config/config.ts';
+import type { FeatureGates } from '../config/feature-gates.ts';
 import type { Member } from '../member/member.ts';
 import { BINNACLE_VERSION, ETCD_VERSION } from '../config/version.ts';
+import { showCounter, showGauge, type Labels } from './show.ts';
 
-type Labels = Readonly<Record<string, string>>;
 /** All labels that are true now, each shown with a 1. */
-type MemberFact = readonly [name: string, help: string, labels: string[], read: () => Labels[]];
+type MemberFact = readonly [name: string, help: string, read: () => Labels[]];
 
 /** etcd's names of the gates that have an effect here. */
 const GATES: Readonly<Record<keyof FeatureGates, string>> = {
@@ -21,14 +21,8 @@ const GATES: Readonly<Record<keyof FeatureGates, string>> = {
 };
 
 export function showFacts(registry: Registry, member: Member): void {
-  for (const [name, help, labelNames, read] of [...versions(member), ...cluster(member)]) {
-    new Gauge({
-      ...{ name, help, labelNames, registers: [registry] },
-      collect() {
-        this.reset();
-        for (const labels of read()) this.set(labels, 1);
-      },
-    });
+  for (const [name, help, read] of [...versions(member), ...cluster(member)]) {
+    showGauge(registry, name, help, () => read().map((labels) => [labels, 1]));
   }
   showGates(registry, member.config.featureGates);
   showFailedPromotions(registry, member);
@@ -39,19 +33,16 @@ function versions({ membership }: Member): MemberFact[] {
     [
       'etcd_server_version',
       "Which version is running. 1 for 'server_version' label with current version.",
-      ['server_version'],
       () => [{ server_version: ETCD_VERSION }],
     ],
     [
       'binnacle_version',
       'Which version of Binnacle is running.',
-      ['version'],
       () => [{ version: BINNACLE_VERSION }],
     ],
     [
       'etcd_cluster_version',
       "Which version is running. 1 for 'cluster_version' label with current cluster version",
-      ['cluster_version'],
       () => {
         const version = membership.clusterVersion;
         if (version === undefined) return [];
@@ -67,19 +58,16 @@ function cluster({ localId, membership, state }: Member): MemberFact[] {
     [
       'etcd_server_id',
       "Server or member ID in hexadecimal format. 1 for 'server_id' label with current ID.",
-      ['server_id'],
       () => [{ server_id: local }],
     ],
     [
       'etcd_network_known_peers',
       'The current number of known peers.',
-      ['Local', 'Remote'],
       () => membership.list().map(({ id }) => ({ Local: local, Remote: formatId(id) })),
     ],
     [
       'etcd_debugging_server_alarms',
       "Alarms for every member in cluster. 1 for 'server_id' label with current ID. 2 for 'alarm_type' label with type of this alarm",
-      ['server_id', 'alarm_type'],
       () =>
         state.alarms.list().map(({ memberId, alarm }) => ({
           server_id: formatId(memberId),
@@ -101,15 +89,10 @@ function showGates(registry: Registry, gates: FeatureGates): void {
 }
 
 function showFailedPromotions(registry: Registry, { reconfiguration }: Member): void {
-  new Counter({
-    name: 'etcd_server_learner_promote_failures',
-    help: 'The total number of failed learner promotions (likely learner not ready) while this member is leader.',
-    labelNames: ['Reason'],
-    registers: [registry],
-    collect() {
-      this.reset();
-      for (const [reason, count] of reconfiguration.failedPromotions)
-        this.inc({ Reason: reason }, count);
-    },
-  });
+  showCounter(
+    registry,
+    'etcd_server_learner_promote_failures',
+    'The total number of failed learner promotions (likely learner not ready) while this member is leader.',
+    () => [...reconfiguration.failedPromotions].map(([Reason, count]) => [{ Reason }, count]),
+  );
 }

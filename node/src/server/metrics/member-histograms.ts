@@ -2,7 +2,7 @@
 import type { Registry } from 'prom-client';
 import type { Distribution } from '../../base/index.ts';
 import type { Bootstrapped } from '../member/member-parts.ts';
-import { happened, showHistogram } from './histograms.ts';
+import { happened, showHistogram } from './show.ts';
 import type { Member } from '../member/member.ts';
 
 type MemberHistogram = readonly [name: string, help: string, read: () => Distribution];

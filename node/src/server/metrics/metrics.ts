@@ -1,6 +1,6 @@
 // What /metrics shows, under etcd's names, types and texts (server/etcdserver/metrics.go, storage/…/metrics.go). Numbers are counted
 // plainly where things happen, and read when Prometheus asks. What etcd has and this store has not is left out.
-import { Counter, Gauge, Registry } from 'prom-client';
+import { Registry } from 'prom-client';
 import type { HealthObserver } from '../../api/index.ts';
 import { Distribution, doubling, formatId } from '../../base/index.ts';
 import type { PeerMetrics } from '../../peer/index.ts';
@@ -8,7 +8,7 @@ import type { Bootstrapped } from '../member/member-parts.ts';
 import { CallMetrics } from './call-metrics.ts';
 import type { ServerConfig } from '../config/config.ts';
 import { healthMetrics } from './health-metrics.ts';
-import { showHistogram } from './histograms.ts';
+import { showCounter, showGauge, showHistogram } from './show.ts';
 import { showFacts } from './member-facts.ts';
 import {
   databaseGauges,
@@ -71,26 +71,8 @@ export class Metrics {
       ...storeGauges(member),
       ...diskGauges(boot),
     ];
-    for (const [name, help, read] of gauges) {
-      new Gauge({
-        name,
-        help,
-        registers: [this.registry],
-        collect() {
-          this.set(read());
-        },
-      });
-    }
-    for (const [name, help, read] of [...raftCounters(member), ...storeCounters(member)]) {
-      new Counter({
-        name,
-        help,
-        registers: [this.registry],
-        collect() {
-          this.reset();
-          this.inc(read());
-        },
-      });
-    }
+    for (const [name, help, read] of gauges) showGauge(this.registry, name, help, read);
+    for (const [name, help, read] of [...raftCounters(member), ...storeCounters(member)])
+      showCounter(this.registry, name, help, read);
   }
 }

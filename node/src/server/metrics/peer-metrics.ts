@@ -2,7 +2,7 @@
 import { Counter, Gauge, Histogram, type Registry } from 'prom-client';
 import { Distribution, doubling, formatId, type MemberId } from '../../base/index.ts';
 import type { PeerMetrics, SnapshotOutcome } from '../../peer/index.ts';
-import { showHistogram } from './histograms.ts';
+import { showCounter, showHistogram } from './show.ts';
 
 /** @param local this member, once it is known who that is */
 export function peerMetrics(registry: Registry, local: () => string): PeerMetrics {
@@ -72,16 +72,9 @@ function bytesByMember(
   label: string,
 ): (id: MemberId, bytes: number) => void {
   const totals = new Map<MemberId, number>();
-  new Counter({
-    name,
-    help,
-    labelNames: [label],
-    registers: [registry],
-    collect() {
-      this.reset();
-      for (const [id, bytes] of totals) this.inc({ [label]: formatId(id) }, bytes);
-    },
-  });
+  showCounter(registry, name, help, () =>
+    [...totals].map(([id, bytes]) => [{ [label]: formatId(id) }, bytes]),
+  );
   return (id, bytes) => void totals.set(id, (totals.get(id) ?? 0) + bytes);
 }
 

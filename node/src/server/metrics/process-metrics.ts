@@ -1,6 +1,7 @@
 // Metrics of the process itself, under prom-client's names; open files under etcd's, too.
 import { monitorEventLoopDelay } from 'node:perf_hooks';
-import { Gauge, collectDefaultMetrics, type Registry } from 'prom-client';
+import { collectDefaultMetrics, type Registry } from 'prom-client';
+import { showGauge } from './show.ts';
 
 /** How often the event loop is asked how late it is. Each time wakes an idle member. */
 const LAG_INTERVAL_MS = 250;
@@ -18,15 +19,7 @@ function showFiles(registry: Registry): void {
   for (const [name, help, source] of FILES) {
     const same = registry.getSingleMetric(source);
     if (same === undefined) continue;
-    new Gauge({
-      name,
-      help,
-      registers: [registry],
-      async collect() {
-        const { values } = await same.get();
-        this.set(values[0]?.value ?? 0);
-      },
-    });
+    showGauge(registry, name, help, async () => (await same.get()).values[0]?.value ?? 0);
   }
 }
 
@@ -37,13 +30,14 @@ export function collectProcessMetrics(registry: Registry): void {
   showFiles(registry);
   const delays = monitorEventLoopDelay({ resolution: LAG_INTERVAL_MS });
   delays.enable();
-  new Gauge({
-    name: 'nodejs_eventloop_lag_max_seconds',
-    help: 'The longest that a timer was late since the metrics were read last.',
-    registers: [registry],
-    collect() {
-      this.set(Math.max(0, delays.max / 1e6 - LAG_INTERVAL_MS) / 1e3);
+  showGauge(
+    registry,
+    'nodejs_eventloop_lag_max_seconds',
+    'The longest that a timer was late since the metrics were read last.',
+    () => {
+      const lateMs = Math.max(0, delays.max / 1e6 - LAG_INTERVAL_MS);
       delays.reset();
+      return lateMs / 1e3;
     },
-  });
+  );
 }

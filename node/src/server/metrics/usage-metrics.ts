@@ -1,7 +1,8 @@
 // What the largest prefixes hold, and how busy they are: for alerts and graphs. `binnacle top` shows more of them.
-import { Counter, Gauge, type Registry } from 'prom-client';
+import type { Registry } from 'prom-client';
 import { textFromUtf8 } from '../../base/index.ts';
 import type { PrefixUse } from '../../wire/gen/usage.ts';
+import { showCounter, showGauge } from './show.ts';
 
 /** Each has eight series, and keys may bring new prefixes without end. */
 const MAX_PREFIXES = 20;
@@ -47,25 +48,10 @@ export function showUsage(
   // All metrics are collected at once, and show the same moment.
   const uses = (): Promise<readonly PrefixUse[]> =>
     (asked ??= largest(MAX_PREFIXES).finally(() => (asked = undefined)));
-  const labelNames = ['prefix'];
-  for (const [name, help, read] of GAUGES)
-    new Gauge({
-      ...{ name, help, labelNames, registers: [registry] },
-      async collect() {
-        const all = await uses();
-        this.reset();
-        for (const use of all) this.set({ prefix: labelOf(use) }, read(use));
-      },
-    });
-  for (const [name, help, read] of COUNTERS)
-    new Counter({
-      ...{ name, help, labelNames, registers: [registry] },
-      async collect() {
-        const all = await uses();
-        this.reset();
-        for (const use of all) this.inc({ prefix: labelOf(use) }, read(use));
-      },
-    });
+  const byPrefix = (read: Value[2]) => async () =>
+    (await uses()).map((use) => [{ prefix: labelOf(use) }, read(use)] as const);
+  for (const [name, help, read] of GAUGES) showGauge(registry, name, help, byPrefix(read));
+  for (const [name, help, read] of COUNTERS) showCounter(registry, name, help, byPrefix(read));
 }
 
 /** Labels are text. */

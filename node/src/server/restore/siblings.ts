@@ -4,6 +4,8 @@
 //   .binnacle/members/m1            →  m1.generation   m1.staged-7   m1.staged.json   m1.old-2026…
 import { open, readFile, readdir, rename, rm } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
+import { codeOf } from '../../base/index.ts';
+import { syncFolder } from '../../platform/real-disk.ts';
 
 export interface SiblingPaths {
   /** The folder in which they all lie. */
@@ -74,7 +76,7 @@ export async function readIfThere(path: string): Promise<string | undefined> {
   try {
     return await readFile(path, 'utf8');
   } catch (error) {
-    if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return undefined;
+    if (codeOf(error) === 'ENOENT') return undefined;
     throw error;
   }
 }
@@ -91,13 +93,4 @@ export async function writeWhole(path: string, content: string): Promise<void> {
   }
   await rename(temporary, path);
   await syncFolder(dirname(path));
-}
-
-export async function syncFolder(path: string): Promise<void> {
-  const folder = await open(path, 'r');
-  try {
-    await folder.sync();
-  } finally {
-    await folder.close();
-  }
 }

@@ -3,6 +3,7 @@
 import { rename, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { formatId, roomBesides } from '../../base/index.ts';
+import { syncFolder } from '../../platform/real-disk.ts';
 import { plannedCluster } from '../data-dir/founding.ts';
 import { dataPaths } from '../config/paths.ts';
 import { assertMovable } from './movable.ts';
@@ -13,7 +14,6 @@ import {
   removeOldData,
   siblingPaths,
   stagedFolders,
-  syncFolder,
   writeGeneration,
   writeWhole,
 } from './siblings.ts';

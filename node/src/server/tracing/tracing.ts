@@ -1,10 +1,11 @@
 // --enable-distributed-tracing: spans of calls, as etcd makes them, on their way to an OpenTelemetry collector. Loaded only
 // where it is on (etcd: server/embed/config_tracing.go).
-import { Counter, type Registry } from 'prom-client';
+import type { Registry } from 'prom-client';
 import type { Registration } from '../../api/index.ts';
 import type { Logger, World } from '../../base/index.ts';
 import type { Member } from '../member/member.ts';
 import type { TracingConfig } from '../config/tracing-config.ts';
+import { showCounter } from '../metrics/show.ts';
 import { Collector } from './collector.ts';
 import { withProposalSpans } from './proposal-spans.ts';
 import { SpanQueue } from './span-queue.ts';
@@ -33,15 +34,12 @@ export class Tracing {
     this.queue = queue;
     const ended = queue.add.bind(queue);
     this.tracer = new Tracer({ clock, random, samplesPerMillion, ended });
-    new Counter({
-      name: 'binnacle_tracing_dropped_spans_total',
-      help: 'Spans that the collector of traces never got.',
-      registers: [registry],
-      collect() {
-        this.reset();
-        this.inc(queue.dropped);
-      },
-    });
+    showCounter(
+      registry,
+      'binnacle_tracing_dropped_spans_total',
+      'Spans that the collector of traces never got.',
+      () => queue.dropped,
+    );
     logger.info('distributed tracing setup enabled', {
       address,
       'service-name': serviceName,

@@ -6,8 +6,9 @@ import { DiskError, MemoryDisk } from '../../base/testing/memory-disk.ts';
 import type { Clock } from '../../base/world.ts';
 import { ConfState, Snapshot, SnapshotMetadata } from '../../wire/gen/raft.ts';
 import { Purger, purgeFiles } from './purge.ts';
-import { decodeSnapshotFile, encodeSnapshotFile } from './snapshot-file.ts';
+import { encodeSnapshotFile } from './snapshot-file.ts';
 import { SnapshotFiles } from './snapshot-files.ts';
+import { decodeSnapshotFile, loadSnapshot } from './testing/load.ts';
 
 const FOLDER = 'member/snap';
 let disk = new MemoryDisk();
@@ -33,7 +34,7 @@ async function* chunks(...parts: number[][]): AsyncIterable<Uint8Array> {
   for (const part of parts) yield await Promise.resolve(new Uint8Array(part));
 }
 
-test('the newest snapshot that the log knows is loaded', async () => {
+test('snapshots lie under etcd’s names, by which it finds the newest that the log knows', async () => {
   await files.save(snapshot(1, 10));
   await files.save(snapshot(2, 0x20));
   await files.save(snapshot(2, 0x30));
@@ -48,8 +49,8 @@ test('the newest snapshot that the log knows is loaded', async () => {
     { index: 0x20, term: 2 },
     { index: 0x30, term: 1 },
   ];
-  expect(await files.load(known)).toEqual(snapshot(2, 0x20));
-  expect(await files.load([])).toBeUndefined();
+  expect(await loadSnapshot(disk, FOLDER, known)).toEqual(snapshot(2, 0x20));
+  expect(await loadSnapshot(disk, FOLDER, [])).toBeUndefined();
 });
 
 test('a file of etcd 3.7.3 is read, and written again byte for byte', () => {
@@ -58,38 +59,6 @@ test('a file of etcd 3.7.3 is read, and written again byte for byte', () => {
   expect(decoded.metadata).toMatchObject({ index: 21, term: 2 });
   expect(decoded.metadata?.confState?.voters).toHaveLength(1);
   expect(Buffer.from(encodeSnapshotFile(decoded)).equals(content)).toBe(true);
-});
-
-test('a damaged file is renamed and an older one is used', async () => {
-  await files.save(snapshot(1, 10));
-  await files.save(snapshot(1, 20));
-  const name = '0000000000000001-0000000000000014.snap';
-  const content = disk.contentOf(`${FOLDER}/${name}`).slice();
-  const known = [
-    { index: 10, term: 1 },
-    { index: 20, term: 1 },
-  ];
-  let refused = 0;
-  for (let position = 0; position < content.length; position++) {
-    const damaged = disk.clone();
-    damaged.contentOf(`${FOLDER}/${name}`)[position]! ^= 1 << (position % 8);
-    const loaded = await new SnapshotFiles(damaged, FOLDER, SILENT_LOGGER).load(known);
-    // Bits beyond the 32 of the checksum mean nothing.
-    if (loaded?.metadata?.index === 20) expect(loaded).toEqual(snapshot(1, 20));
-    else {
-      expect(loaded?.metadata?.index, `byte ${position}`).toBe(10);
-      expect(await damaged.list(FOLDER)).toContain(`${name}.broken`);
-      refused++;
-    }
-  }
-  expect(refused).toBeGreaterThan(content.length - 2);
-  for (let length = 0; length < content.length; length++) {
-    const cut = disk.clone();
-    cut.setContent(`${FOLDER}/${name}`, content.slice(0, length));
-    expect((await new SnapshotFiles(cut, FOLDER, SILENT_LOGGER).load(known))?.metadata?.index).toBe(
-      10,
-    );
-  }
 });
 
 test('a snapshot is there after a power failure once it was saved, and never in part', async () => {
@@ -110,10 +79,8 @@ test('a snapshot is there after a power failure once it was saved, and never in 
       fresh.options = {};
       const after = fresh.clone().crash(() => chance);
       const crashed = saved ? fresh.crash(() => 0) : after;
-      const reader = new SnapshotFiles(crashed, FOLDER, SILENT_LOGGER);
-      const loaded = await reader.load([{ index: 10, term: 1 }]);
+      const loaded = await loadSnapshot(crashed, FOLDER, [{ index: 10, term: 1 }]);
       if (saved || loaded !== undefined) expect(loaded).toEqual(snapshot(1, 10));
-      expect((await crashed.list(FOLDER)).filter((name) => name.endsWith('.broken'))).toEqual([]);
     }
     if (saved) return;
   }

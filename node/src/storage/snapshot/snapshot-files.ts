@@ -9,7 +9,6 @@ import type { Snapshot } from '../../wire/gen/raft.ts';
 import {
   databaseFileName,
   databaseIndexOf,
-  decodeSnapshotFile,
   encodeSnapshotFile,
   isSnapshotFileName,
   snapshotFileName,
@@ -18,12 +17,6 @@ import { SnapshotTimes } from './snapshot-times.ts';
 
 /** Of a database that arrives, so much is written at a time: each write is a wait for the thread pool. */
 const WRITE_BYTES = 1024 * 1024;
-
-/** What the log knows of a snapshot. */
-export interface SnapshotPoint {
-  readonly index: number;
-  readonly term: number;
-}
 
 export class SnapshotFiles {
   readonly times = new SnapshotTimes();
@@ -54,22 +47,6 @@ export class SnapshotFiles {
     await this.disk.rename(temporary, path);
     await this.disk.syncFolder(this.folder);
     this.observe(this.times.save, beganMs);
-  }
-
-  /**
-   * The newest readable snapshot among those that the log knows. Damaged files are renamed to `.broken` and passed over.
-   * @returns undefined when there is none
-   */
-  async load(known: readonly SnapshotPoint[]): Promise<Snapshot | undefined> {
-    const names = (await this.disk.list(this.folder)).filter(isSnapshotFileName).sort().reverse();
-    for (const name of names) {
-      const snapshot = await this.read(name);
-      const metadata = snapshot?.metadata;
-      if (metadata === undefined) continue;
-      if (known.some((k) => k.index === metadata.index && k.term === metadata.term))
-        return snapshot;
-    }
-    return undefined;
   }
 
   /**
@@ -170,30 +147,6 @@ export class SnapshotFiles {
       await file.close().catch(() => {}); // the first failure is the one to report
       await this.disk.remove(path).catch(() => {});
       throw error;
-    }
-  }
-
-  private async read(name: string): Promise<Snapshot | undefined> {
-    const path = this.pathOf(name);
-    try {
-      return decodeSnapshotFile(await this.readWhole(path));
-    } catch (error) {
-      this.logger.warn('failed to read a snap file', { path, error });
-    }
-    const brokenPath = `${path}.broken`;
-    await this.disk.rename(path, brokenPath);
-    this.logger.warn('renamed to a broken snap file', { path, 'broken-path': brokenPath });
-    return undefined;
-  }
-
-  private async readWhole(path: string): Promise<Uint8Array> {
-    const file = await this.disk.open(path, 'read');
-    try {
-      const content = new Uint8Array(file.size());
-      await file.readAtAsync(content, 0);
-      return content;
-    } finally {
-      await file.close();
     }
   }
 }

@@ -12,6 +12,7 @@ import { Snapshot } from '../../wire/gen/record.ts';
 import { RecordType } from './format.ts';
 import { RecordEncoder } from './record-encoder.ts';
 import { SegmentReader } from './segment-reader.ts';
+import { readValidSnapshots } from './survey.ts';
 import { Wal } from './wal.ts';
 
 const FOLDER = 'member/wal';
@@ -28,7 +29,7 @@ function diskOf(sizeBytes: number): MemoryDisk {
 
 test('its entries, hard state and snapshots are read', async () => {
   const disk = diskOf(64_000);
-  const valid = await Wal.validSnapshots(disk, FOLDER, SILENT_LOGGER);
+  const valid = await readValidSnapshots(disk, FOLDER, SILENT_LOGGER);
   expect(valid.map(({ index, term }) => [index, term])).toEqual([
     [0, 0],
     [21, 2],

@@ -1,5 +1,6 @@
 // The write-ahead log.
 export { WalCorruptError, WalMismatchError } from './errors.ts';
 export type { WalState } from './replay.ts';
+export { readHasBegun, readMetadata, readNewestSnapshot, readValidSnapshots } from './survey.ts';
 export { Wal } from './wal.ts';
 export type { WalOptions } from './wal.ts';

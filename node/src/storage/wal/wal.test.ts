@@ -3,6 +3,7 @@ import { DiskError, MemoryDisk } from '../../base/testing/memory-disk.ts';
 import { SILENT_LOGGER } from '../../base/logger.ts';
 import { ConfState, Entry, HardState } from '../../wire/gen/raft.ts';
 import { WalCorruptError, WalMismatchError } from './errors.ts';
+import { readMetadata, readValidSnapshots, readNewestSnapshot } from './survey.ts';
 import { Wal } from './wal.ts';
 
 const START = { index: 0, term: 0 };
@@ -37,7 +38,7 @@ test('what was saved is there after opening, with metadata and the last hard sta
   expect(await Wal.exists(disk, FOLDER)).toBe(true);
   const opened = await Wal.open(disk, FOLDER, START, options);
   expect(opened.state.metadata).toEqual(METADATA);
-  expect(await Wal.metadata(disk, FOLDER, SILENT_LOGGER)).toEqual(METADATA);
+  expect(await readMetadata(disk, FOLDER, SILENT_LOGGER)).toEqual(METADATA);
   expect(opened.state.hardState).toEqual(state(2));
   expect(opened.state.entries).toEqual([entry(1), entry(2, 0), entry(3, 700)]);
   await opened.wal.save(state(3), [entry(4)], true);
@@ -161,7 +162,7 @@ test('opening at a snapshot reads only what follows it, and knows which snapshot
   const opened = await Wal.open(disk, FOLDER, { index: 20, term: 1 }, options);
   expect(indexes(opened.state.entries)).toEqual([21, 22, 23, 24, 25, 26, 27, 28, 29, 30]);
   await opened.wal.close();
-  const valid = await Wal.validSnapshots(disk, FOLDER, SILENT_LOGGER);
+  const valid = await readValidSnapshots(disk, FOLDER, SILENT_LOGGER);
   expect(valid.map((snapshot) => snapshot.index).filter((index) => index > 12)).toEqual([20]);
   await expect(Wal.open(disk, FOLDER, { index: 20, term: 2 }, options)).rejects.toThrow(
     'has term 1, not 2',
@@ -186,9 +187,9 @@ test.each([0, 9])(
     for (let i = 0; i < size; i++) await wal.save(state(10 + i), [entry(10 + i, 5000)], true);
     await wal.saveSnapshot({ ...record, index: 5 });
     await wal.close();
-    const { snapshot } = await Wal.newestSnapshot(disk, FOLDER, SILENT_LOGGER);
+    const { snapshot } = await readNewestSnapshot(disk, FOLDER, SILENT_LOGGER);
     expect(snapshot?.index).toBe(8);
-    const valid = await Wal.validSnapshots(disk, FOLDER, SILENT_LOGGER);
+    const valid = await readValidSnapshots(disk, FOLDER, SILENT_LOGGER);
     expect(valid.at(-1)?.index).toBe(8);
   },
 );

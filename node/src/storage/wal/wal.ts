@@ -13,17 +13,9 @@ import { type Batch, BatchQueue, type SaveRequest } from './group-commit.ts';
 import { NextSegment } from './next-segment.ts';
 import { RecordEncoder } from './record-encoder.ts';
 import { cutTornTail, rewrite, zeroTail } from './repair.ts';
-import {
-  type SoundSegments,
-  type WalEnd,
-  type WalState,
-  readHasBegun,
-  readMetadata,
-  readNewestSnapshot,
-  readValidSnapshots,
-  replay,
-} from './replay.ts';
+import { replay, type WalState } from './replay.ts';
 import { SegmentPipeline, createZeroFile } from './segment-pipeline.ts';
+import type { WalEnd, SoundSegments } from './segments.ts';
 
 export interface WalOptions {
   readonly logger: Logger;
@@ -150,7 +142,7 @@ export class Wal {
   /**
    * The same before all that was read is surely on the disk: no client or member may be told of anything in it until `confirmed`
    * resolves. What is saved meanwhile is written after that.
-   * @param sound what `newestSnapshot` has read
+   * @param sound what `readNewestSnapshot` has read
    */
   static async openEarly(
     disk: Disk,
@@ -192,30 +184,6 @@ export class Wal {
   static async exists(disk: Disk, folder: string): Promise<boolean> {
     if (!(await disk.exists(folder))) return false;
     return (await disk.list(folder)).some((name) => name.endsWith('.wal'));
-  }
-
-  /** The metadata that the log was made with, without reading the log. Changes nothing. */
-  static metadata(disk: Disk, folder: string, logger: Logger): Promise<Uint8Array> {
-    return readMetadata(disk, folder, logger);
-  }
-
-  /** Whether its member has taken part in anything yet. Changes nothing. */
-  static hasBegun(disk: Disk, folder: string, logger: Logger): Promise<boolean> {
-    return readHasBegun(disk, folder, logger);
-  }
-
-  /** Snapshots that the log knows and that are committed, oldest first. Changes nothing. */
-  static validSnapshots(disk: Disk, folder: string, logger: Logger): Promise<Snapshot[]> {
-    return readValidSnapshots(disk, folder, logger);
-  }
-
-  /** The last of these, and for `openEarly` what was read for it. Reads no more than it needs. Changes nothing. */
-  static newestSnapshot(
-    disk: Disk,
-    folder: string,
-    logger: Logger,
-  ): Promise<{ snapshot: Snapshot | undefined; sound: SoundSegments }> {
-    return readNewestSnapshot(disk, folder, logger);
   }
 
   /** Reads a log without opening it for writing: for tools. */

@@ -1,7 +1,13 @@
 // A log with everything that can happen in its life: group commits, unsynced saves, overwritten entries, cuts, snapshots,
 // the purge, closing and opening.
 import { SILENT_LOGGER, assert, type World } from '../../../../node/src/base/index.ts';
-import { SnapshotFiles, Wal, purgeFiles } from '../../../../node/src/storage/index.ts';
+import {
+  SnapshotFiles,
+  Wal,
+  purgeFiles,
+  readValidSnapshots,
+} from '../../../../node/src/storage/index.ts';
+import { loadSnapshot } from '../../../../node/src/storage/snapshot/testing/load.ts';
 import { ConfState, Entry, Snapshot, type HardState } from '../../../../node/src/wire/gen/raft.ts';
 import type { SimRandom } from '../../world/random.ts';
 import type { Workload } from './crash-everywhere.ts';
@@ -110,13 +116,12 @@ export class LogLife implements Workload {
       this.wal = await Wal.create(disk, WAL_FOLDER, new Uint8Array([8, 1]), OPTIONS);
       return stateOf([]);
     }
-    const snapshots = await Wal.validSnapshots(disk, WAL_FOLDER, SILENT_LOGGER);
+    const snapshots = await readValidSnapshots(disk, WAL_FOLDER, SILENT_LOGGER);
     const newest = snapshots.at(-1) ?? { index: 0, term: 0 };
     const { wal, state } = await Wal.open(disk, WAL_FOLDER, newest, OPTIONS);
     this.wal = wal;
     if (newest.index > 0) {
-      const files = new SnapshotFiles(disk, SNAP_FOLDER, SILENT_LOGGER);
-      const loaded = (await files.load(snapshots))?.metadata?.index;
+      const loaded = (await loadSnapshot(disk, SNAP_FOLDER, snapshots))?.metadata?.index;
       assert(
         loaded === newest.index,
         `the snapshot file is of ${loaded}, the record of ${newest.index}`,
@@ -126,7 +131,7 @@ export class LogLife implements Workload {
   }
 
   private async read(world: World): Promise<string> {
-    const snapshots = await Wal.validSnapshots(world.disk, WAL_FOLDER, SILENT_LOGGER);
+    const snapshots = await readValidSnapshots(world.disk, WAL_FOLDER, SILENT_LOGGER);
     const newest = snapshots.at(-1) ?? { index: 0, term: 0 };
     const state = await Wal.read(world.disk, WAL_FOLDER, newest, SILENT_LOGGER);
     return describeState(newest, state.hardState, state.entries.map(sized));

@@ -1,5 +1,5 @@
 // What the job asks of the API, as rules for a Role. The deployment code's Role gives exactly these; a test holds the job to them.
-import type { KitFile } from '../kubernetes/index.ts';
+import type { KitFile } from '../../kubernetes/index.ts';
 import {
   authoritySecret,
   claimName,
@@ -8,8 +8,8 @@ import {
   policyConfigMap,
   recordConfigMap,
   secretNames,
-} from './names.ts';
-import { MAX_MEMBERS } from '../kubernetes/index.ts';
+} from '../names.ts';
+import { MAX_MEMBERS } from '../../kubernetes/index.ts';
 
 /** A rule of rbac.authorization.k8s.io/v1. */
 export interface Rule {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { isDiskFull } from './disk-full.ts';
+import { isDiskFull } from './thrown.ts';
 
 test('a full disk is known also where another error tells of it', () => {
   const full = Object.assign(new Error('ENOSPC: no space left on device, write'), {

@@ -1,6 +1,6 @@
-// What authorities and leaves have in common: keys, serial numbers, the extensions that link them, the signature.
+// What all certificates that are issued here have in common: keys, serial numbers, the extensions that link them, the signature.
 import { createPrivateKey, randomBytes, webcrypto } from 'node:crypto';
-import '../platform/reflect-metadata.ts';
+import './reflect-metadata.ts';
 import type { Extension, X509CertificateGenerator } from '@peculiar/x509';
 
 /** The library, loaded when the first certificate is issued: the rest of a program starts without it. */

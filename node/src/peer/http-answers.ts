@@ -1,29 +1,6 @@
-// Reads bodies with a bound, and answers as etcd's handlers do.
+// Answers as etcd's handlers do.
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { concatBytes } from '../base/bytes.ts';
 import { utf8FromText } from '../base/text.ts';
-
-/** The body is longer than its reader accepts: 413 on the server's side. */
-export class BodyTooLargeError extends Error {
-  constructor() {
-    super('body too large');
-    this.name = 'BodyTooLargeError';
-  }
-}
-
-/** The whole body. Rejects with BodyTooLargeError over `limitBytes`, or when the connection ends before it. */
-export async function readBody(message: IncomingMessage, limitBytes: number): Promise<Uint8Array> {
-  const parts: Uint8Array[] = [];
-  let length = 0;
-  // Without an encoding set, node:http delivers bytes.
-  for await (const part of message as AsyncIterable<Uint8Array>) {
-    length += part.length;
-    if (length > limitBytes) throw new BodyTooLargeError();
-    parts.push(part);
-  }
-  if (!message.complete) throw new Error('unexpected EOF');
-  return concatBytes(parts);
-}
 
 /** As Go's http.Error: a line of text. */
 export function answerText(response: ServerResponse, status: number, text: string): void {

@@ -1,17 +1,45 @@
-// Histograms of what is counted plainly as it happens, and put into words when Prometheus asks. prom-client's own one looks up labels and
-// makes strings with each value, which was 8 of the 340 µs that a lone client's write takes.
+// Metrics that are counted plainly as things happen, and put into words when Prometheus asks. prom-client's own look up labels and
+// make strings with each value.
 import type { Histogram, Registry } from 'prom-client';
 import type { Distribution } from '../../base/index.ts';
 
+export type Labels = Readonly<Record<string, string>>;
+/** One number without labels, or one for each series. An empty list shows none. */
+type Reading = number | readonly (readonly [Labels, number])[];
+
+const showing =
+  (type: 'gauge' | 'counter') =>
+  (registry: Registry, name: string, help: string, read: () => Reading | Promise<Reading>): void =>
+    register(registry, type, name, help, async () => {
+      const reading = await read();
+      if (typeof reading === 'number') return [{ labels: {}, value: reading }];
+      return reading.map(([labels, value]) => ({ labels, value }));
+    });
+
+export const showGauge = showing('gauge');
+export const showCounter = showing('counter');
+
+function register(
+  registry: Registry,
+  type: string,
+  name: string,
+  help: string,
+  samples: () => Promise<readonly object[]>,
+): void {
+  const get = async () => ({ name, help, type, aggregator: 'sum', values: await samples() });
+  // A registry asks a metric for nothing else.
+  registry.registerMetric({ name, get } as unknown as Histogram);
+}
+
 /** One line of buckets. */
 export interface HistogramSeries extends Pick<Distribution, 'bounds' | 'sum'> {
-  readonly labels?: Readonly<Record<string, string>>;
+  readonly labels?: Labels;
   readonly counts: ArrayLike<number>;
 }
 
 /** None for what has never happened, as in etcd. */
 export function happened(
-  labels: Readonly<Record<string, string>>,
+  labels: Labels,
   { bounds, counts, sum }: HistogramSeries,
 ): HistogramSeries[] {
   return Array.from(counts).some((count) => count > 0) ? [{ labels, bounds, counts, sum }] : [];
@@ -24,12 +52,9 @@ export function showHistogram(
   help: string,
   read: () => Iterable<HistogramSeries>,
 ): void {
-  const get = () => {
-    const values = [...read()].flatMap((series) => samplesOf(name, series));
-    return Promise.resolve({ name, help, type: 'histogram', aggregator: 'sum', values });
-  };
-  // A registry asks a metric for nothing else.
-  registry.registerMetric({ name, get } as unknown as Histogram);
+  register(registry, 'histogram', name, help, async () =>
+    [...read()].flatMap((series) => samplesOf(name, series)),
+  );
 }
 
 /** Each bucket counts those before it as well. */

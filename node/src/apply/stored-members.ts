@@ -1,0 +1,47 @@
+// Reads the members from the backend's buckets `members`, `members_removed` and `cluster`.
+import {
+  EMPTY_BYTES,
+  parseId,
+  present,
+  textFromUtf8,
+  utf8FromText,
+  type MemberId,
+} from '../base/index.ts';
+import { memberFromJson, type ClusterMember } from './member-json.ts';
+import { oldStoreOf } from './old-store.ts';
+import type { BackendCopy } from './store-view.ts';
+
+export const CLUSTER_VERSION_KEY = utf8FromText('clusterVersion');
+
+/** What a copy of the backend says of the members, for etcd 3.6: see old-store.ts. */
+export function oldStoreIn(copy: BackendCopy): Uint8Array {
+  const { members, removed, clusterVersion } = storedIn(copy);
+  return oldStoreOf(byId(members.values()), removed, clusterVersion);
+}
+
+export function storedIn(backend: BackendCopy) {
+  const members = new Map<MemberId, ClusterMember>();
+  backend.bucket('members').forEach(EMPTY_BYTES, undefined, (key, value) => {
+    const id = idFromKey(key);
+    // The key is the id's authority, as in etcd.
+    members.set(id, { ...memberFromJson(textFromUtf8(value) ?? ''), id });
+  });
+  const removed = new Set<MemberId>();
+  backend.bucket('members_removed').forEach(EMPTY_BYTES, undefined, (key) => {
+    removed.add(idFromKey(key));
+  });
+  const version = backend.bucket('cluster').get(CLUSTER_VERSION_KEY);
+  return {
+    members,
+    removed,
+    clusterVersion: version === undefined ? undefined : textFromUtf8(version),
+  };
+}
+
+export function byId(members: Iterable<ClusterMember>): ClusterMember[] {
+  return [...members].sort((a, b) => (a.id < b.id ? -1 : 1));
+}
+
+function idFromKey(key: Uint8Array): MemberId {
+  return present(parseId(textFromUtf8(key) ?? ''), 'a member is stored under its id');
+}

@@ -1,0 +1,34 @@
+// Reads .snap files as etcd does when it takes a data directory over. A member writes them, and never reads them.
+import { crc32c, type Disk } from '../../../base/index.ts';
+import { Snapshot } from '../../../wire/gen/raft.ts';
+import { ChecksummedSnapshot } from '../../../wire/gen/snap.ts';
+import { decode } from '../../../wire/index.ts';
+import { isSnapshotFileName } from '../snapshot-file.ts';
+
+/** The newest snapshot among those that the log knows. @throws Error when a file on the way to it is damaged */
+export async function loadSnapshot(
+  disk: Disk,
+  folder: string,
+  known: readonly { readonly index: number; readonly term: number }[],
+): Promise<Snapshot | undefined> {
+  for (const name of (await disk.list(folder)).filter(isSnapshotFileName).sort().reverse()) {
+    const file = await disk.open(`${folder}/${name}`, 'read');
+    const content = new Uint8Array(file.size());
+    await file.readAtAsync(content, 0);
+    await file.close();
+    const snapshot = decodeSnapshotFile(content);
+    const { metadata } = snapshot;
+    if (known.some(({ index, term }) => index === metadata?.index && term === metadata.term))
+      return snapshot;
+  }
+  return undefined;
+}
+
+/** @throws Error that says what is wrong with the content */
+export function decodeSnapshotFile(content: Uint8Array): Snapshot {
+  if (content.length === 0) throw new Error('snap: empty snapshot');
+  const { crc, data } = decode(ChecksummedSnapshot, content);
+  if (data.length === 0 || crc === 0) throw new Error('snap: empty snapshot');
+  if (crc32c(0, data) !== crc) throw new Error('snap: crc mismatch');
+  return decode(Snapshot, data);
+}

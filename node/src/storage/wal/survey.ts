@@ -1,0 +1,113 @@
+// What a start or a tool asks of a log before it reads the entries. Nothing here changes the disk.
+import type { Logger } from '../../base/logger.ts';
+import type { Disk } from '../../base/world.ts';
+import { HardState } from '../../wire/gen/raft.ts';
+import { Snapshot } from '../../wire/gen/record.ts';
+import { WalMismatchError } from './errors.ts';
+import { RecordType } from './format.ts';
+import { SegmentReader } from './segment-reader.ts';
+import {
+  type SoundSegments,
+  listSegments,
+  checkSequence,
+  readSegments,
+  readOne,
+  decodeData,
+} from './segments.ts';
+
+/** Which member wrote the log: the metadata at the head of its first segment. Reads no further. @throws WalCorruptError, WalMismatchError */
+export async function readMetadata(
+  disk: Disk,
+  folder: string,
+  logger: Logger,
+): Promise<Uint8Array> {
+  const [first] = await listSegments(disk, folder, logger);
+  if (first === undefined) throw new WalMismatchError(folder, 'it has no segment');
+  const path = `${folder}/${first.name}`;
+  const file = await disk.open(path, 'read');
+  try {
+    const reader = new SegmentReader(path, file, undefined, false);
+    for (;;) {
+      const step = reader.next();
+      if (step === 'fill') await reader.fill();
+      else if (step !== 'record') return reader.fail('the segment has no metadata');
+      else if (reader.type === RecordType.Metadata) return reader.data.slice();
+    }
+  } finally {
+    await file.close();
+  }
+}
+
+/**
+ * Whether the log holds anything that its member may have told others of: a hard state, which is behind the entries that
+ * it belongs to in the same sync, or a snapshot. Reads no further than that. @throws WalCorruptError
+ */
+export async function readHasBegun(disk: Disk, folder: string, logger: Logger): Promise<boolean> {
+  let hasBegun = false;
+  const [first] = await listSegments(disk, folder, logger);
+  if (first === undefined) return false;
+  await readSegments(disk, folder, [first], (reader) => {
+    if (reader.type === RecordType.State) hasBegun ||= decodeData(reader, HardState).term > 0;
+    else if (reader.type === RecordType.Snapshot)
+      hasBegun ||= decodeData(reader, Snapshot).index > 0;
+    return !hasBegun;
+  });
+  return hasBegun;
+}
+
+/** Snapshots that the log knows and that are committed (ValidSnapshotEntries in etcd's wal.go), oldest first. */
+export async function readValidSnapshots(
+  disk: Disk,
+  folder: string,
+  logger: Logger,
+): Promise<Snapshot[]> {
+  const segments = await listSegments(disk, folder, logger);
+  checkSequence(folder, segments);
+  const snapshots: Snapshot[] = [];
+  let commitIndex = 0;
+  await readSegments(disk, folder, segments, (reader) => {
+    if (reader.type === RecordType.Snapshot) snapshots.push(decodeData(reader, Snapshot));
+    else if (reader.type === RecordType.State) commitIndex = decodeData(reader, HardState).commit;
+  });
+  return validOf(snapshots, commitIndex);
+}
+
+/** By their index: etcd may record a snapshot of its own behind a newer one that it received. */
+function validOf(snapshots: readonly Snapshot[], commitIndex: number): Snapshot[] {
+  return snapshots.filter(({ index }) => index <= commitIndex).sort((a, b) => a.index - b.index);
+}
+
+/**
+ * The last of the valid snapshots. Reads from the newest segment backwards, no further than to where the log behind it begins: what
+ * lies before is not needed any more. Reading the same segments again need not check them again.
+ * @throws WalCorruptError, WalMismatchError
+ */
+export async function readNewestSnapshot(
+  disk: Disk,
+  folder: string,
+  logger: Logger,
+): Promise<{ snapshot: Snapshot | undefined; sound: SoundSegments }> {
+  const segments = await listSegments(disk, folder, logger);
+  checkSequence(folder, segments);
+  const sound = new Map<string, number>();
+  let commitIndex: number | undefined;
+  let newest: Snapshot | undefined;
+  for (let i = segments.length - 1; i >= 0; i--) {
+    const name = segments[i]!.name;
+    const snapshots: Snapshot[] = [];
+    let lastCommit: number | undefined;
+    const visit = (reader: SegmentReader): void => {
+      if (reader.type === RecordType.Snapshot) snapshots.push(decodeData(reader, Snapshot));
+      else if (reader.type === RecordType.State) lastCommit = decodeData(reader, HardState).commit;
+    };
+    const isLast = i === segments.length - 1;
+    const { position } = await readOne(disk, `${folder}/${name}`, visit, { isLast });
+    sound.set(name, position);
+    // Each segment begins with the hard state of the one before it, where there is any.
+    commitIndex ??= lastCommit;
+    const best = validOf(snapshots, commitIndex ?? 0).at(-1);
+    if (best !== undefined && best.index >= (newest?.index ?? 0)) newest = best;
+    if (newest !== undefined && segments[i]!.index <= newest.index) break;
+  }
+  return { snapshot: newest, sound };
+}
