@@ -5,23 +5,32 @@ import { CompareResult, CompareTarget, type Compare } from '../wire/gen/rpc.ts';
 import { eachKeyValue } from './range.ts';
 import type { ReadView } from './store-view.ts';
 
+const INDEXED = { keysOnly: true };
+const WHOLE = { keysOnly: false };
+
+/** The index knows revisions and versions, which is what nearly all transactions compare. */
+const optionsOf = ({ target }: Compare) =>
+  target === CompareTarget.VALUE || target === CompareTarget.LEASE ? WHOLE : INDEXED;
+
+/** For a compare without an end. */
+export function holdsForKey(view: ReadView, compare: Compare): boolean {
+  const kv = view.range(compare.key, undefined, optionsOf(compare)).kvs[0];
+  return kv === undefined ? holdsForMissing(compare) : satisfies(compare, kv);
+}
+
 /** Whether the compare holds for all keys of its range, some hundred a step. */
-export function* holds(view: ReadView, compare: Compare): Steps<boolean> {
-  const { key, rangeEnd, target } = compare;
-  // The index knows revisions and versions, which is what nearly all transactions compare.
-  const keysOnly = target !== CompareTarget.VALUE && target !== CompareTarget.LEASE;
-  let holdsForAll = true;
-  const { count } = yield* eachKeyValue(
-    view,
-    { key, rangeEnd, revision: 0 },
-    { keysOnly },
-    (kv) => {
-      holdsForAll &&= satisfies(compare, kv);
-    },
-  );
-  if (count > 0) return holdsForAll;
-  // A missing key has no value to compare; every other field of it counts as zero.
-  return target !== CompareTarget.VALUE && satisfies(compare, KeyValue.create());
+export function* holdsForRange(view: ReadView, compare: Compare): Steps<boolean> {
+  const range = { key: compare.key, rangeEnd: compare.rangeEnd, revision: 0 };
+  let holds = true;
+  const { count } = yield* eachKeyValue(view, range, optionsOf(compare), (kv) => {
+    holds &&= satisfies(compare, kv);
+  });
+  return count === 0 ? holdsForMissing(compare) : holds;
+}
+
+/** A missing key has no value to compare; every other field of it counts as zero. */
+function holdsForMissing(compare: Compare): boolean {
+  return compare.target !== CompareTarget.VALUE && satisfies(compare, KeyValue.create());
 }
 
 function satisfies(compare: Compare, kv: KeyValue): boolean {

@@ -26,14 +26,13 @@ export function executeRange(view: ReadView, request: RangeRequest): RangeRespon
 
 /** The same in steps, all at the revision of the first. */
 export function* rangeInSteps(view: ReadView, request: RangeRequest): Steps<RangeResponse> {
-  const { countOnly, keysOnly, sortTarget } = request;
-  const isOfIndex = isChosenByIndex(request) || (keysOnly && sortTarget !== SortTarget.VALUE);
+  const { countOnly, keysOnly } = request;
+  const isOfIndex = !needsAllValues(request);
   const options = { limit: pushedDownLimit(request), countOnly, keysOnly: isOfIndex };
   const found: KeyValue[] = [];
   const { count, revision } = yield* eachKeyValue(view, request, options, (kv) => found.push(kv));
   const { kvs, more } = arrange(found, request);
-  if (keysOnly) for (const kv of kvs) kv.value = EMPTY_BYTES;
-  else if (isOfIndex) {
+  if (isOfIndex && !keysOnly) {
     const pinned = { revision: request.revision > 0 ? request.revision : revision, isPart: true };
     for (const [at, { key }] of kvs.entries()) {
       kvs[at] = present(view.range(key, undefined, pinned).kvs[0], 'the index knows the key');
@@ -76,21 +75,22 @@ export function* eachKeyValue(
 }
 
 /** Filters, sorts and limits what the store has found. */
-function arrange(
+export function arrange(
   found: KeyValue[],
   request: RangeRequest,
 ): { readonly kvs: KeyValue[]; readonly more: boolean } {
   const kvs = hasRevisionFilters(request) ? found.filter((kv) => passes(kv, request)) : found;
   sortKeyValues(kvs, request);
+  if (request.keysOnly) for (const kv of kvs) kv.value = EMPTY_BYTES;
   const more = request.limit > 0 && kvs.length > request.limit;
   return { kvs: more ? kvs.slice(0, request.limit) : kvs, more };
 }
 
-/** Whether the index alone tells which few of many are wanted, such as the newest, which elections ask for. */
-function isChosenByIndex(request: RangeRequest): boolean {
-  return (
-    request.limit > 0 && pushedDownLimit(request) === 0 && request.sortTarget !== SortTarget.VALUE
-  );
+/** False where the index alone is the answer, or tells which few of many are wanted, such as the newest, which elections ask for. */
+export function needsAllValues(request: RangeRequest): boolean {
+  if (request.countOnly) return false;
+  if (request.sortTarget === SortTarget.VALUE) return true;
+  return !request.keysOnly && (request.limit <= 0 || pushedDownLimit(request) > 0);
 }
 
 /** Keys come in ascending order from the store, so that a limit can be left to it unless something reorders or filters. */

@@ -16,7 +16,7 @@ import {
   type TxnRequest,
   type TxnResponse,
 } from '../wire/gen/rpc.ts';
-import { holds } from './compare.ts';
+import { holdsForKey, holdsForRange } from './compare.ts';
 import { headerAt } from './header.ts';
 import { checkRange, executeRange, rangeInSteps } from './range.ts';
 import type { LeaseView, ReadView, Store, WriteView } from './store-view.ts';
@@ -33,13 +33,16 @@ export function executePut(store: Store, leases: LeaseView, request: PutRequest)
 }
 
 /** @param mayPause whether other clients have their turn between the steps */
-export function executeDeleteRange(
+export function* executeDeleteRange(
   store: Store,
   request: DeleteRangeRequest,
   mayPause: boolean,
 ): Steps<DeleteRangeResponse> {
   const txn = store.beginWrite();
-  return written(txn, deleteRange(txn, request), mayPause);
+  const work = deleteRange(txn, request);
+  const response = mayPause ? yield* withPauses(txn, work) : atOnce(work);
+  txn.end();
+  return response;
 }
 
 /**
@@ -55,20 +58,20 @@ export function* executeTxn(
   const decided = yield* decide(store, request);
   check(store, leases, decided);
   const txn = store.beginWrite();
-  const responses = yield* written(txn, run(txn, decided), mayPause);
+  const work = run(txn, decided);
+  const responses = mayPause ? yield* withPauses(txn, work) : atOnce(work);
+  txn.end();
   return { header: headerAt(store.revision), succeeded: decided.succeeded, responses };
 }
 
-/** Does `work`, and ends the write transaction: until then no reader sees anything of it. */
-function* written<T>(txn: WriteView, work: Steps<T>, mayPause: boolean): Steps<T> {
-  let step = work.next();
-  for (; step.done !== true; step = work.next()) {
-    if (!mayPause) continue;
+/** Readers that have their turn meanwhile see nothing of the write transaction. */
+function* withPauses<T>(txn: WriteView, work: Steps<T>): Steps<T> {
+  for (;;) {
+    const step = work.next();
     txn.pause();
     yield;
+    if (step.done === true) return step.value;
   }
-  txn.end();
-  return step.value;
 }
 
 /** Executes a transaction without writes. @throws EtcdError */
@@ -119,11 +122,18 @@ interface Decided {
 
 function* decide(view: ReadView, request: TxnRequest): Steps<Decided> {
   let succeeded = true;
-  for (const compare of request.compare) succeeded &&= yield* holds(view, compare);
+  for (let at = 0; succeeded && at < request.compare.length; at++) {
+    const compare = request.compare[at]!;
+    if (compare.rangeEnd.length === 0) succeeded = holdsForKey(view, compare);
+    else succeeded = yield* holdsForRange(view, compare);
+    if (at > 0) yield;
+  }
   const operations = succeeded ? request.success : request.failure;
   const nested: (Decided | undefined)[] = [];
-  for (const { requestTxn } of operations)
-    nested.push(requestTxn && (yield* decide(view, requestTxn)));
+  for (let at = 0; at < operations.length; at++) {
+    const { requestTxn } = operations[at]!;
+    if (requestTxn !== undefined) nested[at] = yield* decide(view, requestTxn);
+  }
   return { succeeded, operations, nested };
 }
 
@@ -142,11 +152,12 @@ function check(view: ReadView, leases: LeaseView, decided: Decided): void {
 }
 
 function* run(txn: WriteView, decided: Decided): Steps<ResponseOp[]> {
-  const responses: ResponseOp[] = [];
+  const responses = decided.operations.map(() => ResponseOp.create());
   for (let at = 0; at < decided.operations.length; at++) {
+    if (at > 0) yield;
     const op = decided.operations[at]!;
     const nested = decided.nested[at];
-    const response = ResponseOp.create();
+    const response = responses[at]!;
     if (op.requestRange !== undefined)
       response.responseRange = yield* rangeInSteps(txn, op.requestRange);
     else if (op.requestPut !== undefined)
@@ -157,8 +168,6 @@ function* run(txn: WriteView, decided: Decided): Steps<ResponseOp[]> {
       const { succeeded } = nested;
       response.responseTxn = { header: headerAt(0), succeeded, responses: yield* run(txn, nested) };
     }
-    responses.push(response);
-    yield;
   }
   return responses;
 }

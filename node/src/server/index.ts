@@ -56,8 +56,7 @@ export {
   type SiblingPaths,
 } from './restore/siblings.ts';
 export { writeRestoredMember, type RestoreWorld } from './restore/restored-member.ts';
-export type { ProcessEnd } from './open-parts.ts';
-export { startMember, type RunningMember } from './start-member.ts';
+export { startMember, type ProcessEnd, type RunningMember } from './start-member.ts';
 export { openCertificates, peerTlsOf, type Certificates } from './tls/certificates.ts';
 export { LiveTls, type LiveTlsOptions } from './tls/tls-policy.ts';
 export { tlsReport, type TlsReport } from './tls/tls-report.ts';

@@ -1,21 +1,24 @@
 // How a range is read: down to the store, which hands each key to the answer, and up with that answer. It is the same way for one key
 // and for a million; the caller chooses whether to pause between the steps.
 import {
+  arrange,
   eachKeyValue,
   hasRevisionFilters,
+  needsAllValues,
   pushedDownLimit,
   rangeInSteps,
 } from '../../apply/index.ts';
-import type { MemoryPool, Steps } from '../../base/index.ts';
+import { copyBytes, type MemoryPool, type Steps } from '../../base/index.ts';
 import type { EncodedSink } from '../../storage/index.ts';
 import { KeyValue } from '../../wire/gen/kv.ts';
 import {
   SortOrder,
   SortTarget,
   type RangeRequest,
+  type RangeResponse,
   type ResponseHeader,
 } from '../../wire/gen/rpc.ts';
-import { encode, type EncodedMessage } from '../../wire/index.ts';
+import { decode, encode, type EncodedMessage } from '../../wire/index.ts';
 import type { MemberApi } from '../member-api.ts';
 import { RangeAnswer } from './answer.ts';
 
@@ -37,7 +40,7 @@ export function* readRange(
       const count = yield* readPlain(store, request, answer, memory);
       return answer.finish(request.limit > 0 && count > request.limit, count);
     }
-    const { kvs, more, count } = yield* rangeInSteps(store, request);
+    const { kvs, more, count } = yield* readArranged(store, request);
     for (const [at, kv] of kvs.entries()) {
       answer.add(encode(KeyValue, kv), kvs.length - at - 1);
       if (at % STEP_KEYS === STEP_KEYS - 1) yield;
@@ -65,6 +68,17 @@ export function* readPlain(
   const cursor = store.openRange(request.key, request.rangeEnd, request);
   yield* cursor.read(sink, memory);
   return cursor.count;
+}
+
+/** Sorted, filtered, or only counted. */
+function* readArranged(store: Store, request: RangeRequest): Steps<Omit<RangeResponse, 'header'>> {
+  if (!needsAllValues(request)) return yield* rangeInSteps(store, request);
+  // A cursor reads many values past the cache, which keeps the pages that other requests need.
+  const found: KeyValue[] = [];
+  const add = (encoded: Uint8Array): void => void found.push(decode(KeyValue, copyBytes(encoded)));
+  const all = { ...request, keysOnly: false, limit: pushedDownLimit(request) };
+  const count = yield* readPlain(store, all, { add });
+  return { ...arrange(found, request), count };
 }
 
 /** Whether the answer is the keys of the range in their order, none left out before the limit. */

@@ -2,8 +2,7 @@
 // nothing for what has its default value.
 import { ResponseHeader } from '../../wire/gen/rpc.ts';
 import { Reader, encode, type Codec } from '../../wire/index.ts';
-import { readMessage, type Notation, type Values } from '../../wire/json/fields.ts';
-import type { Shape } from '../../wire/json/shape.ts';
+import { shapeOf, type JsonField } from '../../wire/json/shape.ts';
 
 /** For `jsonText`: integers are bigint, bytes are bytes. */
 type JsonObject = Record<string, unknown>;
@@ -11,22 +10,62 @@ type JsonObject = Record<string, unknown>;
 /** @param codec of a message that a service takes or gives */
 export function messageJson<T>(codec: Codec<T>, message: T): JsonObject {
   const bytes = encode(codec, message);
-  const notation: Notation<unknown> = { scalar: (value) => value, message: objectOf };
-  return readMessage(notation, codec.name, new Reader(bytes), bytes.length) as JsonObject; // of objectOf
+  return objectFrom(codec.name, new Reader(bytes), bytes.length);
 }
 
 export function headerJson(header: ResponseHeader | undefined): JsonObject {
   return header === undefined ? {} : messageJson(ResponseHeader, header);
 }
 
-function objectOf(values: Values<unknown>, { fields }: Shape): JsonObject {
+function objectFrom(type: string, reader: Reader, end: number): JsonObject {
+  const { fields, byNumber } = shapeOf(type);
+  const values: unknown[] = [];
+  while (reader.position < end) {
+    const tag = reader.tag();
+    const place = byNumber.get(tag >>> 3);
+    const field = place === undefined ? undefined : fields[place];
+    if (place === undefined || field === undefined) {
+      reader.skip(tag);
+      continue;
+    }
+    const value = valueFrom(field, reader);
+    const before = values[place];
+    if (field.repeated !== true) values[place] = value;
+    else if (Array.isArray(before)) before.push(value);
+    else values[place] = [value];
+  }
   const object: JsonObject = {};
-  for (const [place, { name, oneof, repeated }] of fields.entries()) {
-    const value = repeated === true ? values[place] : values[place]?.[0];
+  for (const [place, { name, oneof }] of fields.entries()) {
+    const value = values[place];
     if (value === undefined) continue;
     // Go keeps the one that is there in a struct of its own: {"Response":{"response_put":{}}}.
     if (oneof === undefined) object[name] = value;
     else object[`${oneof.charAt(0).toUpperCase()}${oneof.slice(1)}`] = { [name]: value };
   }
   return object;
+}
+
+function valueFrom({ kind, type = '' }: JsonField, reader: Reader): unknown {
+  switch (kind) {
+    case 'int32':
+    case 'enum':
+      return reader.int32();
+    case 'uint32':
+      return reader.uint32();
+    case 'int64':
+      return reader.int64Big();
+    case 'uint64':
+      return reader.uint64Big();
+    case 'bool':
+      return reader.bool();
+    case 'string':
+      return reader.string();
+    case 'bytes':
+      return reader.view();
+    case 'message': {
+      const object = objectFrom(type, reader, reader.enter());
+      reader.leave();
+      return object;
+    }
+  }
 }

@@ -1,4 +1,5 @@
-// Memory that a handler lends for its answer. It goes back as a whole, once the socket has written all that it got of it.
+// Counts an answer that lies in a MemoryPool against its connection's budget. The pieces go back together, once the socket has
+// written all that it got of them.
 import type { Hold } from '../budget.ts';
 
 export class LentMemory {

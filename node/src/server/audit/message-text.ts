@@ -2,9 +2,7 @@
 // they are that. Passwords and tokens are left out always, values where the policy does not ask for them.
 import { formatId, latin1FromBytes } from '../../base/index.ts';
 import { Reader } from '../../wire/index.ts';
-import { readMessage, type Notation, type Scalar, type Values } from '../../wire/json/fields.ts';
-import { enumName, type JsonField, type Shape } from '../../wire/json/shape.ts';
-import { objectText } from '../../wire/json/to-json.ts';
+import { enumName, shapeOf, type JsonField } from '../../wire/json/shape.ts';
 import { quoted, textOfBytes, textOfKey } from './texts.ts';
 
 /** Whether the value of a key may be shown; '' where a message names none. */
@@ -20,23 +18,37 @@ const ID = /^(ID|id|lease)$|I[Dd]$|_id$/;
 /** @param type full name of a message that a service takes or gives */
 export function messageText(type: string, bytes: Uint8Array, showsValue: ShowsValue): string {
   if (bytes.length > MAX_MESSAGE_BYTES) return `{"omittedBytes":${bytes.length}}`;
-  const notation: Notation<Scalar> = {
-    scalar: (value) => value,
-    message: (values, shape) => fieldsText(values, shape, showsValue),
-  };
-  return String(readMessage(notation, type, new Reader(bytes), bytes.length));
+  return fieldsText(type, new Reader(bytes), bytes.length, showsValue);
 }
 
-function fieldsText(values: Values<Scalar>, shape: Shape, showsValue: ShowsValue): string {
-  const [key] = values[shape.byName.get('key') ?? -1] ?? [];
-  const isValueShown = (): boolean =>
-    showsValue(key instanceof Uint8Array ? latin1FromBytes(key) : '');
-  const texts = shape.fields.map((field, place) =>
-    isHidden(field, isValueShown)
-      ? undefined
-      : values[place]?.map((value) => valueText(value, field)),
-  );
-  return objectText(texts, shape);
+function fieldsText(type: string, reader: Reader, end: number, showsValue: ShowsValue): string {
+  const { fields, byNumber } = shapeOf(type);
+  const texts = new Map<string, string[]>();
+  let key = '';
+  while (reader.position < end) {
+    const tag = reader.tag();
+    const field = fields[byNumber.get(tag >>> 3) ?? -1];
+    if (field === undefined || isHidden(field, () => showsValue(key))) {
+      reader.skip(tag);
+      continue;
+    }
+    const isPacked = field.repeated === true && (tag & 7) === 2 && !isDelimited(field);
+    const list = field.repeated === true ? (texts.get(field.name) ?? []) : [];
+    if (field.name === 'key' && field.kind === 'bytes') {
+      key = latin1FromBytes(reader.view());
+      list.push(textOfKey(key));
+    } else if (isPacked) {
+      for (const last = reader.end(); reader.position < last;)
+        list.push(valueText(field, reader, showsValue));
+    } else list.push(valueText(field, reader, showsValue));
+    texts.set(field.name, list);
+  }
+  const parts = fields.flatMap(({ name, repeated }) => {
+    const list = texts.get(name);
+    if (list === undefined) return [];
+    return `"${name}":${repeated === true ? `[${list.join()}]` : list.join()}`;
+  });
+  return `{${parts.join()}}`;
 }
 
 function isHidden({ name, kind }: JsonField, showsValue: () => boolean): boolean {
@@ -44,11 +56,36 @@ function isHidden({ name, kind }: JsonField, showsValue: () => boolean): boolean
   return SECRET.test(name) || (name === 'value' && !showsValue());
 }
 
-/** A message is its text already. */
-function valueText(value: Scalar, { name, kind, type = '' }: JsonField): string {
-  if (value instanceof Uint8Array)
-    return name === 'key' ? textOfKey(latin1FromBytes(value)) : textOfBytes(value);
-  if (typeof value === 'bigint' && ID.test(name)) return `"${formatId(value)}"`;
-  if (kind === 'enum') return quoted(enumName(type, Number(value)) ?? String(value));
-  return kind === 'string' ? quoted(String(value)) : String(value);
+const isDelimited = ({ kind }: JsonField): boolean =>
+  kind === 'string' || kind === 'bytes' || kind === 'message';
+
+function valueText(field: JsonField, reader: Reader, showsValue: ShowsValue): string {
+  const { name, kind, type = '' } = field;
+  switch (kind) {
+    case 'int32':
+      return String(reader.int32());
+    case 'uint32':
+      return String(reader.uint32());
+    case 'int64':
+    case 'uint64': {
+      const value = kind === 'int64' ? reader.int64Big() : reader.uint64Big();
+      return ID.test(name) ? `"${formatId(value)}"` : String(value);
+    }
+    case 'bool':
+      return String(reader.bool());
+    case 'string':
+      return quoted(reader.string());
+    case 'bytes':
+      return textOfBytes(reader.view());
+    case 'enum': {
+      const value = reader.int32();
+      return quoted(enumName(type, value) ?? String(value));
+    }
+    case 'message': {
+      const end = reader.enter();
+      const text = fieldsText(type, reader, end, showsValue);
+      reader.leave();
+      return text;
+    }
+  }
 }

@@ -2,20 +2,19 @@
 // in the .proto files, 64-bit numbers as text, and nothing for what is not set.
 import { base64FromBytes } from '../../base/bytes.ts';
 import { Reader } from '../reader.ts';
-import { readField, readMessage, type Notation, type Scalar, type Values } from './fields.ts';
 import { enumName, shapeOf, type JsonField, type Shape } from './shape.ts';
 
 /** About a millisecond's work. */
 const STEP_BYTES = 64 * 1024;
 
-const GATEWAY: Notation<string> = { scalar: scalarText, message: objectText };
+type Values = (string | undefined)[];
 
 /**
  * @param type full name of the message
  * @throws DecodeError when `bytes` are not such a message
  */
 export function jsonFromMessage(type: string, bytes: Uint8Array): string {
-  return readMessage(GATEWAY, type, new Reader(bytes), bytes.length);
+  return messageText(type, new Reader(bytes), bytes.length);
 }
 
 /** The same in steps, which take a millisecond or so: `pause` is awaited in between, and may throw to end it. */
@@ -26,29 +25,89 @@ export async function jsonFromLongMessage(
 ): Promise<string> {
   const reader = new Reader(bytes);
   const shape = shapeOf(type);
-  const values: Values<string> = [];
+  const values = valuesFor(shape);
   for (let pausedAt = 0; reader.position < bytes.length;) {
-    readField(GATEWAY, shape, values, reader);
+    takeField(shape, values, reader);
     if (reader.position - pausedAt < STEP_BYTES) continue;
     pausedAt = reader.position;
     await pause();
   }
-  return objectText(values, shape);
+  return objectText(shape, values);
 }
 
-function scalarText(value: Scalar, { kind, type = '' }: JsonField): string {
-  if (value instanceof Uint8Array) return `"${base64FromBytes(value)}"`;
-  if (typeof value === 'bigint') return `"${value}"`;
-  return JSON.stringify(kind === 'enum' ? (enumName(type, Number(value)) ?? value) : value);
+function messageText(type: string, reader: Reader, end: number): string {
+  const shape = shapeOf(type);
+  const values = valuesFor(shape);
+  while (reader.position < end) takeField(shape, values, reader);
+  return objectText(shape, values);
 }
 
-/** An object of the fields that are set, of their values as JSON. */
-export function objectText(values: Values<string>, { fields }: Shape): string {
+/** One for each field. */
+const valuesFor = ({ fields }: Shape): Values =>
+  new Array<string | undefined>(fields.length).fill(undefined);
+
+function takeField({ fields, byNumber }: Shape, values: Values, reader: Reader): void {
+  const tag = reader.tag();
+  const place = byNumber.get(tag >>> 3);
+  const field = place === undefined ? undefined : fields[place];
+  if (place === undefined || field === undefined) {
+    reader.skip(tag);
+    return;
+  }
+  const before = field.repeated === true ? values[place] : undefined;
+  const value = isPacked(field, tag) ? packedText(field, reader) : valueText(field, reader);
+  values[place] = before === undefined ? value : `${before},${value}`;
+}
+
+function objectText({ fields }: Shape, values: Values): string {
   let text = '';
   for (const [place, { name, repeated }] of fields.entries()) {
-    const list = values[place];
-    if (list === undefined) continue;
-    text += `${text === '' ? '' : ','}"${name}":${repeated === true ? `[${list.join()}]` : list[0]}`;
+    const value = values[place];
+    if (value === undefined) continue;
+    text += `${text === '' ? '' : ','}"${name}":${repeated === true ? `[${value}]` : value}`;
   }
   return `{${text}}`;
+}
+
+/** Repeated numbers lie in one field, one behind the other. */
+function isPacked({ kind, repeated }: JsonField, tag: number): boolean {
+  const isDelimited = kind === 'string' || kind === 'bytes' || kind === 'message';
+  return repeated === true && !isDelimited && (tag & 7) === 2;
+}
+
+function packedText(field: JsonField, reader: Reader): string {
+  const end = reader.end();
+  const values: string[] = [];
+  while (reader.position < end) values.push(valueText(field, reader));
+  return values.join();
+}
+
+function valueText({ kind, type = '' }: JsonField, reader: Reader): string {
+  switch (kind) {
+    case 'int32':
+      return String(reader.int32());
+    case 'uint32':
+      return String(reader.uint32());
+    case 'int64':
+      return `"${reader.int64Big()}"`;
+    case 'uint64':
+      return `"${reader.uint64Big()}"`;
+    case 'bool':
+      return String(reader.bool());
+    case 'string':
+      return JSON.stringify(reader.string());
+    case 'bytes':
+      return `"${base64FromBytes(reader.view())}"`;
+    case 'enum': {
+      const value = reader.int32();
+      const name = enumName(type, value);
+      return name === undefined ? String(value) : `"${name}"`;
+    }
+    case 'message': {
+      const end = reader.enter();
+      const text = messageText(type, reader, end);
+      reader.leave();
+      return text;
+    }
+  }
 }
