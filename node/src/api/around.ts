@@ -21,7 +21,7 @@ export interface CallFollower {
   within?(handler: Handler, request: unknown): Answer<unknown>;
   /** One request of a stream of them, before the handler has it. @throws what the call is to end with */
   requested?(request: unknown): Wait;
-  /** One message of a stream of responses, but for those that are encoded already, as events of watchers. */
+  /** One message of a stream of responses, which may be encoded already; not the events of watchers. */
   responded?(response: unknown): void;
   /** @param response undefined for streams */
   answered(response: unknown): Wait;
@@ -105,7 +105,12 @@ function aroundServerStream(
   return async (request, call, responses) => {
     const follower = await around(call, request);
     await followedStream(
-      () => handler(request, call, followedResponses(responses, follower)),
+      () =>
+        handler(
+          request,
+          call,
+          followedResponses(responses, follower, () => true),
+        ),
       follower,
     );
   };
@@ -119,7 +124,7 @@ function aroundBidiStream(
     const follower = await around(call, undefined);
     const followed = follower?.requested ? followedRequests(requests, follower) : requests;
     await followedStream(
-      () => handler(followed, call, followedResponses(responses, follower)),
+      () => handler(followed, call, followedResponses(responses, follower, isNoEvent)),
       follower,
     );
   };
@@ -136,15 +141,19 @@ async function* followedRequests(
   }
 }
 
+/** Where requests are a stream, only events of watchers are sent encoded. */
+const isNoEvent = (message: unknown): boolean =>
+  !(message instanceof EncodedMessage || message instanceof MessageBlock);
+
 function followedResponses(
   responses: ResponseStream<unknown>,
   follower: CallFollower | undefined,
+  isFollowed: (message: unknown) => boolean,
 ): ResponseStream<unknown> {
   if (follower?.responded === undefined) return responses;
   return {
     send(message) {
-      const isEncoded = message instanceof EncodedMessage || message instanceof MessageBlock;
-      if (!isEncoded) follower.responded?.(message);
+      if (isFollowed(message)) follower.responded?.(message);
       return responses.send(message);
     },
     drained: () => responses.drained(),

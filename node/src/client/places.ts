@@ -34,7 +34,7 @@ interface Claim {
 /**
  * The places of one session. Each `take` that succeeds is followed by `keep` or `giveUp`. When the answer to a `take` is
  * lost, the key may exist all the same, under a lease that is kept alive: it is deleted, or all behind it would wait for
- * no caller.
+ * a holder that is not there.
  */
 export class Places {
   readonly #client: Client;

@@ -1,4 +1,4 @@
-// What the record's order to restore or recover asks of a pod (record.ts). It may have come too late, or from an operator who did not
+// What the record's order to restore or recover asks of a pod (kubernetes/cluster-record.ts). It may have come too late, or from an operator who did not
 // see the members that live.
 import type { DiskState } from './disk.ts';
 import { type ClusterRecord, type DataMark, isSameData, isSurvivor } from '../kubernetes/index.ts';

@@ -1,4 +1,4 @@
-// Keeps the record (record.ts) and the members' data together, while a member runs: the record is written again when it was
+// Keeps the record (kubernetes/cluster-record.ts) and the members' data together, while a member runs: the record is written again when it was
 // deleted, brought up to date when a restore died before it did so, and followed or taken back when it is newer than the data.
 import { formatId } from '../base/index.ts';
 import type { Logger } from '../base/index.ts';

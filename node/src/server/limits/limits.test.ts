@@ -1,7 +1,14 @@
 import { beforeEach, expect, test } from 'vitest';
 import { SILENT_LOGGER, utf8FromText } from '../../base/index.ts';
 import { kvService, watchService, type Registration } from '../../api/index.ts';
-import { FakeCall, callBidi, callUnary, settle, statusOf } from '../../api/testing/fake-call.ts';
+import {
+  FakeCall,
+  callBidi,
+  callServerStream,
+  callUnary,
+  settle,
+  statusOf,
+} from '../../api/testing/fake-call.ts';
 import { FakeMember } from '../../api/testing/fake-member.ts';
 import { PermissionType } from '../../wire/gen/auth.ts';
 import {
@@ -95,6 +102,15 @@ test('bytes of answers count, and what was answered beyond the limit is waited f
   expect(await get('big')).toContain('try again in');
   member.clock.advance(2500);
   expect(await get('big')).toBe('OK');
+});
+
+test('bytes of a range count also where it is streamed', async () => {
+  await limit('prefix/big', { bytesPerSecond: 1000 });
+  await member.put('big', 'x'.repeat(3000));
+  const request = RangeRequest.create({ key: utf8FromText('big') });
+  const stream = () => callServerStream(kv, 'RangeStream', request).ended;
+  expect(await stream()).toBe('OK');
+  expect(await stream()).toContain('bytes-per-second=1000');
 });
 
 test('a full prefix takes no more, and others do', async () => {
