@@ -175,7 +175,9 @@ test('a member works without its collector, says so once, and sends when there i
 
   collector = await TraceCollector.start(collector.port);
   await eventually('what there was room for', () => collector.spans.length === 2048);
-  expect(collector.spans[0]).toMatchObject({ name: 'etcdserverpb.KV/Put', parentId: '' });
+  // Puts that are applied together end before their calls do.
+  const roots = collector.spans.filter(({ parentId }) => parentId === '');
+  expect(new Set(roots.map(({ name }) => name))).toEqual(new Set(['etcdserverpb.KV/Put']));
   await put(1);
   await member.stop();
   expect(collector.spans).toHaveLength(2050);
