@@ -1,22 +1,22 @@
 // A database that is full of history: the members make room, one behind the other, and writes go on without a hand.
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterEach, expect, test } from 'vitest';
 import { Client } from '../../../node/src/client/index.ts';
 import { TestStatefulSet } from '../support/pods.ts';
 import { eventually } from '../support/waiting.ts';
 
 const QUOTA_BYTES = 16 * 1024 * 1024;
-const VALUE = 'x'.repeat(1_000_000);
 
 let set: TestStatefulSet;
 let client: Client;
 
-beforeAll(async () => {
-  set = new TestStatefulSet('127.0.79', [`--quota-backend-bytes=${QUOTA_BYTES}`]);
+async function begin(...flags: string[]): Promise<void> {
+  set = new TestStatefulSet('127.0.79', [`--quota-backend-bytes=${QUOTA_BYTES}`, ...flags]);
   client = new Client({ endpoints: set.members(3).map((pod) => pod.clientUrl) });
   await set.begin(3);
   await set.untilReady(3);
-});
-afterAll(async () => {
+}
+
+afterEach(async () => {
   client.close();
   await set.end();
 });
@@ -29,26 +29,46 @@ const metric = async (name: string): Promise<number> => {
   return values.reduce((sum, value) => sum + Number(value ?? 0), 0);
 };
 
-test('leads out of NOSPACE by itself', async () => {
-  const fill = async () => {
-    for (let i = 0; i < 30; i++) await client.put('big', VALUE);
-  };
-  await expect(fill()).rejects.toThrow('database space exceeded');
-  await eventually(
-    'a write that is taken',
-    () =>
-      client.put('small', 'y').then(
-        () => true,
-        () => undefined,
-      ),
-    90_000,
+/** Of the quota, for each member. */
+const fileShares = (): Promise<number[]> =>
+  Promise.all(
+    set
+      .members(3)
+      .map(async (pod) => (await client.maintenance.status(pod.clientUrl)).dbSize / QUOTA_BYTES),
   );
-  expect(await client.maintenance.alarms()).toEqual([]);
-  expect((await client.get('big'))?.text()).toBe(VALUE);
-  for (const pod of set.members(3)) {
-    const { dbSize } = await client.maintenance.status(pod.clientUrl);
-    expect(dbSize).toBeLessThan(QUOTA_BYTES / 2);
+
+const untilRecovered = (times: number): Promise<boolean> =>
+  eventually(
+    `recovery ${times}`,
+    async () => (await metric('binnacle_space_recoveries_total')) === times,
+  );
+
+test('leads out of NOSPACE by itself, also when the database is full again soon', async () => {
+  await begin();
+  const value = 'x'.repeat(1_000_000);
+  const fill = async () => {
+    for (let i = 0; i < 30; i++) await client.put('big', value);
+  };
+  for (const times of [1, 2]) {
+    await expect(fill()).rejects.toThrow('database space exceeded');
+    await untilRecovered(times);
+    // Members commit at moments of their own, so their files differ: writes do not wait for one that has room to shrink.
+    expect(Math.max(...(await fileShares()))).toBeLessThanOrEqual(0.9);
+    expect((await client.get('big'))?.text() === value).toBe(true);
+    await client.put('big', value);
+    expect(await client.maintenance.alarms()).toEqual([]);
   }
-  expect(await metric('binnacle_space_recoveries_total')).toBe(1);
+  expect(set.events.map(({ reason }) => reason)).not.toContain('DatabaseFull');
+}, 180_000);
+
+test('makes room for a write that is refused far from the quota, because it is large', async () => {
+  await begin(`--max-request-bytes=${QUOTA_BYTES / 2}`);
+  while (Math.min(...(await fileShares())) < 0.6) await client.put('history', 'x'.repeat(20_000));
+  const large = 'x'.repeat(7_000_000);
+  await expect(client.put('large', large)).rejects.toThrow('database space exceeded');
+  await untilRecovered(1);
+  expect(Math.max(...(await fileShares()))).toBeLessThan(0.1);
   expect(await metric('binnacle_auto_defragmentations_total')).toBe(3);
+  await client.put('large', large);
+  expect((await client.get('large'))?.text() === large).toBe(true);
 }, 180_000);

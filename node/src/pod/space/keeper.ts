@@ -49,8 +49,8 @@ export class SpaceKeeper {
   private readonly recoveries: Counter;
   private timer: Timer | undefined;
   private stopped = false;
-  /** When a member was last told to defragment. */
-  private readonly triedMs = new Map<MemberId, number>();
+  /** When a member was last told to defragment, and up to which revision history was gone then. */
+  private readonly tried = new Map<MemberId, { atMs: number; compactRevision: number }>();
   private compactedTo = 0;
   private inUseBytes = 0;
 
@@ -116,6 +116,7 @@ export class SpaceKeeper {
     return {
       members: all.map((one) => one && { ...one, isTried: this.isTried(one.id, isFull) }),
       quotaBytes: quota.limitBytes,
+      maxRequestBytes: member.config.maxRequestBytes,
       isFull,
       compactTo: this.compactTo(),
       isSettling,
@@ -123,9 +124,13 @@ export class SpaceKeeper {
   }
 
   private isTried(id: MemberId, isFull: boolean): boolean {
-    const nowMs = this.parts.member.world.clock.monotonicMs();
-    const triedMs = this.triedMs.get(id) ?? -Infinity;
-    return nowMs - triedMs < (isFull ? REPEAT_FULL_MS : REPEAT_MS);
+    const { world, store } = this.parts.member;
+    const tried = this.tried.get(id);
+    if (tried === undefined) return false;
+    const agoMs = world.clock.monotonicMs() - tried.atMs;
+    if (!isFull) return agoMs < REPEAT_MS;
+    // What a later compaction has freed, that defragmentation could not give back.
+    return agoMs < REPEAT_FULL_MS && tried.compactRevision === store.compactRevision;
   }
 
   /** What users want kept stays: with a time, the compactor by time is the one who knows what is older. */
@@ -160,17 +165,19 @@ export class SpaceKeeper {
   }
 
   private async compact(revision: number): Promise<void> {
-    const { error } = await this.parts.member.propose({
-      compaction: CompactionRequest.create({ revision }),
-    });
+    const { member } = this.parts;
+    const { error } = await member.propose({ compaction: CompactionRequest.create({ revision }) });
     if (error !== undefined && !(error instanceof EtcdError && error.code === 'Compacted'))
       throw error;
     this.compactedTo = revision;
+    // On a slow disk, sizes that have not begun to fall would look as if they had settled.
+    await member.store.compactionEnd;
   }
 
   private async defragment(id: MemberId): Promise<void> {
     const { member, pods, client, announcer } = this.parts;
-    this.triedMs.set(id, member.world.clock.monotonicMs());
+    const { compactRevision } = member.store;
+    this.tried.set(id, { atMs: member.world.clock.monotonicMs(), compactRevision });
     const ordinal = id === member.localId ? pods.ordinal : this.ordinalOf(id);
     if (id === member.localId) beginDefragmentation(member);
     else await client.defragment(ordinal);

@@ -17,7 +17,8 @@ const member = (
 
 /** The leader comes last. */
 const view = (members: SpaceView['members'], more: Partial<SpaceView> = {}): SpaceView => ({
-  ...{ members, quotaBytes: 2048 * MB, isFull: false, compactTo: undefined, isSettling: false },
+  ...{ members, quotaBytes: 2048 * MB, maxRequestBytes: 1.5 * MB },
+  ...{ isFull: false, compactTo: undefined, isSettling: false },
   ...more,
 });
 
@@ -52,6 +53,20 @@ test('out of a full database: history goes, then free space, then the alarm', ()
   expect(planSpace(view(half, { isFull }))).toEqual({ kind: 'defragment', id: 2n });
   const done = [member(1, 900, 900), member(2, 900, 900)];
   expect(planSpace(view(done, { isFull, compactTo: 9 })).kind).toBe('disarm');
+});
+
+test('writes do not wait for a member that has room: it is defragmented while they go on', () => {
+  const members = [member(1, 100, 100), member(2, 1835, 100)];
+  expect(planSpace(view(members, { isFull: true })).kind).toBe('disarm');
+  expect(planSpace(view(members))).toEqual({ kind: 'defragment', id: 2n });
+});
+
+test('room is made for the largest write; where there can be none, smaller ones go on', () => {
+  const small = { quotaBytes: 64 * MB, maxRequestBytes: 20 * MB, isFull: true };
+  expect(planSpace(view([member(1, 50, 50)], { ...small, compactTo: 7 })).kind).toBe('compact');
+  expect(planSpace(view([member(1, 50, 10)], small))).toEqual({ kind: 'defragment', id: 1n });
+  expect(planSpace(view([member(1, 40, 10)], { ...small, compactTo: 7 })).kind).toBe('disarm');
+  expect(planSpace(view([member(1, 50, 50)], small)).kind).toBe('disarm');
 });
 
 test('what is full of data that counts stays read-only, and says so', () => {

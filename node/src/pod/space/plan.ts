@@ -10,7 +10,7 @@ export interface MemberSpace {
   /** Of it, what holds data; the rest is free, and only a defragmentation gives it back. */
   readonly inUseBytes: number;
   readonly isDefragmenting: boolean;
-  /** A defragmentation was tried not long ago. */
+  /** A defragmentation was tried not long ago, and another is not worth it yet. */
   readonly isTried: boolean;
 }
 
@@ -18,6 +18,8 @@ export interface SpaceView {
   /** Followers first, the leader last; undefined for one that does not answer. */
   readonly members: readonly (MemberSpace | undefined)[];
   readonly quotaBytes: number;
+  /** The largest write that a client may send. */
+  readonly maxRequestBytes: number;
   /** The alarm NOSPACE: the cluster takes no writes. */
   readonly isFull: boolean;
   /** Up to which revision history may go; undefined where none may, or all of that is gone. */
@@ -57,17 +59,21 @@ function whileServing({ quotaBytes }: SpaceView, members: readonly MemberSpace[]
 }
 
 function whileFull(view: SpaceView, members: readonly MemberSpace[]): SpaceStep {
-  const { quotaBytes, compactTo, isSettling } = view;
+  const { quotaBytes, maxRequestBytes, compactTo, isSettling } = view;
   // Writes have to have some room, or the alarm is back at once.
   const isTight = ({ sizeBytes }: MemberSpace): boolean => sizeBytes > 0.9 * quotaBytes;
-  const tight = members.filter(isTight);
-  if (tight.length === 0) return { kind: 'disarm' };
+  // A large write raises the alarm farther from the quota, and its client sends it again.
+  const crowded = members.filter(
+    (member) => isTight(member) || member.sizeBytes + maxRequestBytes >= quotaBytes,
+  );
+  if (crowded.length === 0) return { kind: 'disarm' };
   if (compactTo !== undefined) return { kind: 'compact', revision: compactTo };
   if (isSettling) return NOTHING;
-  const next = tight.find(
+  const next = crowded.find(
     ({ sizeBytes, inUseBytes, isTried }) => !isTried && inUseBytes <= 0.9 * sizeBytes,
   );
-  return next === undefined
-    ? { kind: 'give-up', id: tight[0]!.id }
-    : { kind: 'defragment', id: next.id };
+  if (next !== undefined) return { kind: 'defragment', id: next.id };
+  // Where only the largest writes do not fit, the others go on.
+  const tight = crowded.find(isTight);
+  return tight === undefined ? { kind: 'disarm' } : { kind: 'give-up', id: tight.id };
 }
