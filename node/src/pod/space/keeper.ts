@@ -129,7 +129,7 @@ export class SpaceKeeper {
     if (tried === undefined) return false;
     const agoMs = world.clock.monotonicMs() - tried.atMs;
     if (!isFull) return agoMs < REPEAT_MS;
-    // What a later compaction has freed, that defragmentation could not give back.
+    // A compaction since then has freed more, so the member may defragment again at once.
     return agoMs < REPEAT_FULL_MS && tried.compactRevision === store.compactRevision;
   }
 
