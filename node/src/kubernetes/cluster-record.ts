@@ -150,12 +150,12 @@ export function awaitsRestore({ generation, placeholderGeneration }: ClusterReco
 }
 
 /**
- * A state in which the pod `founder` bootstraps a placeholder. Its generation exceeds all earlier
+ * A state in which the pod `firstPod` bootstraps a placeholder. Its generation exceeds all earlier
  * ones, so old data never resumes automatically.
  */
 export function placeholderRecord(
   before: ClusterRecord | undefined,
-  founder: string,
+  firstPod: string,
   now: Date,
 ): ClusterRecord {
   const generation = before === undefined ? 1 : newestGeneration(before) + 1;
@@ -165,7 +165,7 @@ export function placeholderRecord(
     // The first member replaces this with the ID derived from the token.
     clusterId: 1n,
     token: randomBytes(16).toString('hex'),
-    founder,
+    founder: firstPod,
     generation,
     foundedAt: now.toISOString(),
     order: null,

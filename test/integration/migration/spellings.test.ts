@@ -23,7 +23,7 @@ beforeAll(async () => {
   const member = cluster.member(0);
   socket = join(cluster.directory, 'client.sock');
   mkdirSync(join(cluster.directory, 'disk/backups'), { recursive: true });
-  writeFileSync(join(cluster.directory, 'disk/backups/monday.db'), 'precious');
+  writeFileSync(join(cluster.directory, 'disk/backups/monday.db'), 'user data');
   member.start([
     `--data-dir=${cluster.directory}/./data/`,
     `--wal-dir=${cluster.directory}/disk/`,

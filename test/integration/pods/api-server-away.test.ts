@@ -35,7 +35,7 @@ test('a bootstrapping member that cannot record its data never serves, even duri
   const pod = set.pod(0);
   set.api.fail({ ...AWAY, method: 'PUT' });
   await set.begin(1);
-  await eventually('a founder that waits', () =>
+  await eventually('the first member to wait', () =>
     pod.log.includes('failed to update the cluster state ConfigMap'),
   );
   set.api.fail(AWAY);

@@ -41,7 +41,7 @@ export function planText(
 
 /** @param bump the amount added to the backup's revision */
 export function lostPlanText(
-  { founder, unreachable }: LostCluster,
+  { firstPod, unreachable }: LostCluster,
   subject: PlanSubject,
   { cluster, bump }: { cluster: string; bump: number },
 ): string {
@@ -51,7 +51,7 @@ export function lostPlanText(
     ...stateRows(subject),
     ['lost', notArchivedText(subject)],
     ['afterwards', `revision ${revision + bump}; clients are served only after the restore`],
-    ['members', `${founder} starts on the restored data, then the others join it`],
+    ['members', `${firstPod} starts on the restored data, then the others join it`],
     ...unreachable.map((name): Row => [
       'absent',
       `${name}: any data on its volume is discarded when it rejoins`,

@@ -18,7 +18,7 @@ test('a cluster with a running member, or with no reachable pod, is not lost', (
 
 test('the first reachable empty pod bootstraps the placeholder', () => {
   expect(lost(serving, 'unreachable', 'empty', 'empty')).toMatchObject({
-    founder: 'b-1',
+    firstPod: 'b-1',
     needsBootstrap: true,
     unreachable: ['b-0'],
   });

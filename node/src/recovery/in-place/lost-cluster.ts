@@ -38,8 +38,8 @@ export interface PodState {
 export interface LostCluster {
   readonly record: ClusterRecord;
   /** The pod that the backup is restored on. */
-  readonly founder: string;
-  /** False when the founder already runs a placeholder. */
+  readonly firstPod: string;
+  /** False when that pod already runs a placeholder. */
   readonly needsBootstrap: boolean;
   /** Pods whose volumes could not be checked. */
   readonly unreachable: readonly string[];
@@ -58,14 +58,14 @@ export function lostClusterOf(
     pods.filter(({ state }) => state === wanted).map(({ name }) => name);
   const hasPlaceholder = awaitsRestore(record) && named('decided').includes(record.founder);
   if (!hasPlaceholder && named('decided').length > 0) return undefined;
-  const founder = hasPlaceholder ? record.founder : named('empty')[0];
-  if (founder === undefined) return undefined;
+  const firstPod = hasPlaceholder ? record.founder : named('empty')[0];
+  if (firstPod === undefined) return undefined;
   const holding = named('holding').join(', ');
   if (holding !== '')
     throw new Error(
       `nothing was restored: no member serves, but there is still data on ${holding}, which may be newer than the backup. Continue from it with \`kubectl binnacle recover\`, or delete the PersistentVolumeClaim and the pod and restore again`,
     );
-  return { record, founder, needsBootstrap: !hasPlaceholder, unreachable: named('unreachable') };
+  return { record, firstPod, needsBootstrap: !hasPlaceholder, unreachable: named('unreachable') };
 }
 
 /**
@@ -113,26 +113,26 @@ export class LostClusterRestore {
 
   /** Starts the placeholder, and plans the restore over it. @throws Error */
   async prepare(
-    { record: seen, founder, needsBootstrap }: LostCluster,
+    { record: seen, firstPod, needsBootstrap }: LostCluster,
     { access, backup, bump }: { access: ClusterAccess; backup: Manifest; bump: number },
   ): Promise<RestorePlan> {
-    const record = needsBootstrap ? placeholderRecord(seen, founder, new Date()) : seen;
+    const record = needsBootstrap ? placeholderRecord(seen, firstPod, new Date()) : seen;
     if (needsBootstrap)
       await this.records.update((newest) => {
         if (newestGeneration(newest) === newestGeneration(seen)) return record;
         throw new Error('nothing was restored: another restore or recovery has started meanwhile');
       });
-    const ordinal = founder.slice(this.kit.name.length + 1);
+    const ordinal = firstPod.slice(this.kit.name.length + 1);
     const scheme = access.tls === undefined ? 'http' : 'https';
     const url = `${scheme}://${podHost(this.kit, ordinal)}:${PEER_PORT}`;
-    const port = new PeerPort(url, founder, access);
+    const port = new PeerPort(url, firstPod, access);
     const survey = await this.waitForPlaceholder(port, record);
     return {
       cluster: access.name,
       clusterId: survey.clusterId,
       backup,
       isOwnBackup: isOwnedBy(backup, access),
-      participants: [{ name: founder, peerUrls: [url], port, survey }],
+      participants: [{ name: firstPod, peerUrls: [url], port, survey }],
       absent: [],
       now: { revision: survey.revision, keys: 0 },
       revisionAfter: backup.content.revision + bump,
@@ -141,21 +141,21 @@ export class LostClusterRestore {
     };
   }
 
-  private async waitForPlaceholder(port: PeerPort, { founder, generation }: ClusterRecord) {
+  private async waitForPlaceholder(port: PeerPort, record: ClusterRecord) {
     const deadlineMs = performance.now() + BOOTSTRAP_WAIT_MS;
     let problem = 'it has not finished bootstrapping';
     while (performance.now() < deadlineMs) {
       try {
         const survey = await port.survey();
         const isRecorded = (await this.records.read())?.state === 'founded';
-        if (survey.generation === generation && isRecorded) return survey;
+        if (survey.generation === record.generation && isRecorded) return survey;
       } catch (error) {
         problem = messageOf(error);
       }
       await sleep(RETRY_MS);
     }
     throw new Error(
-      `nothing was restored: ${founder} did not start (${problem}). Check its log, and restore again`,
+      `nothing was restored: ${record.founder} did not start (${problem}). Check its log, and restore again`,
     );
   }
 

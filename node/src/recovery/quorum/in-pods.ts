@@ -277,14 +277,13 @@ export async function requestRecovery(
     `${records.title} changed in the meantime: another recovery or restore is in progress`,
   );
   if (seen === undefined) {
-    const founder = `${place.statefulSet}-0`;
     const lost: ClusterRecord = {
       version: 1,
       state: 'founded',
       token: '',
       generation: from,
       clusterId,
-      founder,
+      founder: `${place.statefulSet}-0`,
       foundedAt: at,
       order: null,
       givenUp: [],

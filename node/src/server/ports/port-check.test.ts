@@ -89,9 +89,9 @@ describe('a unix socket', () => {
 
   test('does not replace another file, and needs its directory', async () => {
     const path = join(directory, 'file');
-    writeFileSync(path, 'precious');
+    writeFileSync(path, 'user data');
     await expect(assertPortsFree([`unix://${path}`])).rejects.toThrow('is not a socket');
-    expect(readFileSync(path, 'utf8')).toBe('precious');
+    expect(readFileSync(path, 'utf8')).toBe('user data');
     await expect(assertPortsFree([`unix://${directory}/none/socket`])).rejects.toThrow(
       `no such file or directory, stat '${directory}/none'`,
     );
