@@ -6,7 +6,7 @@ import { removeScratchDirectories } from '../conformance/lib/paths.ts';
 import { growthCells } from './growth/check.ts';
 import { buildGenerators } from './lib/generator.ts';
 import { chosen, parseOptions, type Options } from './lib/options.ts';
-import { currentProvenance, startingResults } from './lib/provenance.ts';
+import { currentProvenance, startingResults, withMeasured } from './lib/provenance.ts';
 import { describeSuspicion, recordOf, suspicious, unrecorded } from './lib/regression.ts';
 import { readRecorded, readResults, writeRecorded, writeResults } from './lib/results.ts';
 import { Session, type SessionOptions } from './lib/session.ts';
@@ -36,6 +36,7 @@ async function measure(
 ): Promise<Row[]> {
   const { rounds, longRounds, minutes, scale, isShort } = options;
   for (const dataset of new Set(workloads.map((each) => each.dataset))) dataset?.checkSpace(scale);
+  for (const setup of new Set(workloads.map((each) => each.setup))) setup?.check();
   const session = new Session({
     rounds,
     longRounds,
@@ -55,9 +56,10 @@ async function measure(
 
 async function publish(options: Options): Promise<void> {
   const start = startingResults(currentProvenance(options.scale), readResults(), options);
-  const rows = await measure(publishedWorkloads(allWorkloads()), options, {
-    earlier: start.rows,
-    save: (all) => writeResults({ ...start, rows: all }),
+  const workloads = publishedWorkloads(allWorkloads(), options.isMainOnly);
+  const rows = await measure(workloads, options, {
+    earlier: start.rows.filter(({ origin }) => origin === undefined),
+    save: (all) => writeResults(withMeasured(start, all)),
   });
   console.log(`\n${asText(targetCells(rows))}\n`);
   log('wrote test/bench/results and README.md. --resume repeats what failed or was skipped');

@@ -5,7 +5,7 @@
  * because a process's own write_bytes counts a whole folio (up to 16 KiB here) for one changed
  * byte.
  */
-import { readFileSync, statSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import type { Cluster } from '../../conformance/lib/cluster.ts';
 
 const TICK_US = 10_000;
@@ -65,6 +65,36 @@ export function memoryOf(cluster: Cluster): { residentBytes: number; anonymousBy
   const sum = (name: string): number =>
     processIds(cluster).reduce((total, pid) => total + field(`/proc/${pid}/status`, name), 0);
   return { residentBytes: sum('VmRSS') * 1024, anonymousBytes: sum('RssAnon') * 1024 };
+}
+
+/**
+ * Returns a function that reports the members' CPU time since now, precisely enough for an idle
+ * member. Only the process's clock ticks include threads that have exited, so they are a lower bound.
+ */
+export function startCpuMeter(cluster: Cluster): () => number {
+  const [threadsBefore, before] = [threadCpuUs(cluster), snapshot(cluster)];
+  return () => {
+    let sumUs = 0;
+    for (const [id, us] of threadCpuUs(cluster)) sumUs += us - (threadsBefore.get(id) ?? 0);
+    // The user time and the system time of each member are rounded separately.
+    const roundingUs = 2 * TICK_US * cluster.members.length;
+    return Math.max(sumUs, used(before, snapshot(cluster)).cpuUs - roundingUs);
+  };
+}
+
+function threadCpuUs(cluster: Cluster): Map<string, number> {
+  const threads = new Map<string, number>();
+  for (const pid of processIds(cluster)) {
+    for (const id of readdirSync(`/proc/${pid}/task`)) {
+      try {
+        const runNs = parseInt(readFileSync(`/proc/${pid}/task/${id}/schedstat`, 'utf8'), 10);
+        threads.set(id, runNs / 1000);
+      } catch {
+        // The thread has just exited.
+      }
+    }
+  }
+  return threads;
 }
 
 /** CPU time of all descendants that have exited. */

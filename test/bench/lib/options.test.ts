@@ -40,7 +40,8 @@ test('workloads are chosen by the beginning of the name, by group, members, TLS 
 });
 
 test('only a run without a selection is published, and has a time limit', () => {
-  expect(parseOptions(['--rounds', '5'])).toMatchObject({ isSelection: false, minutes: 40 });
+  expect(parseOptions(['--rounds', '5'])).toMatchObject({ isSelection: false, minutes: 60 });
+  expect(parseOptions(['--main'])).toMatchObject({ isSelection: false, minutes: 20, rounds: 2 });
   for (const args of [['--short'], ['--only', 'put'], ['--members', '1'], ['--tls', 'on']]) {
     expect(parseOptions(args)).toMatchObject({ isSelection: true, minutes: Infinity });
   }
@@ -59,6 +60,7 @@ test.each([
   [['--short=1'], /'--short' does not take an argument/],
   [['--resume', '--only', 'put'], /--resume cannot be combined with a selection/],
   [['--resume', '--restart'], /cannot be combined/],
+  [['--main', '--short'], /--main cannot be combined with a selection/],
   [['--record'], /--record requires --short/],
 ])('%j is an error that names the options', (args, message) => {
   expect(() => parseOptions(args)).toThrow(message);

@@ -5,12 +5,14 @@ import type { Workload } from './workload.ts';
 export const USAGE = `npm run bench -- [OPTION...]
 
 Without a selection, measures the published workloads, and writes test/bench/results and the
-figures in README.md.
+figures in README.md. The apiserver workloads run $KUBE_APISERVER, or kube-apiserver from PATH.
 
+  --main             measure only the main workloads, in two rounds and at most 20 minutes. The
+                     other results are kept, with the commit that they were measured on
   --resume           measure only what the results of this commit lack, or what failed
   --restart          discard the results of this commit
   --allow-dirty      accept uncommitted changes, and list them in the results
-  --minutes N        skip rounds that would end after N minutes (40; no limit for a selection).
+  --minutes N        skip rounds that would end after N minutes (60; no limit for a selection).
                      The last 40% of that time are reserved for the large database
   --rounds N         how often both servers are measured (3)
   --long-rounds N    the same for defragmentation and new members on the large database (1)
@@ -34,6 +36,7 @@ Other modes:
 const text = { type: 'string' } as const;
 const flag = { type: 'boolean', default: false } as const;
 const FLAGS = {
+  main: flag,
   resume: flag,
   restart: flag,
   'allow-dirty': flag,
@@ -52,7 +55,8 @@ const FLAGS = {
   list: flag,
 } as const;
 
-const FULL_RUN_MINUTES = 40;
+const FULL_RUN_MINUTES = 60;
+const MAIN_RUN_MINUTES = 20;
 
 export type Options = ReturnType<typeof optionsOf>;
 
@@ -67,14 +71,16 @@ export function parseOptions(args: readonly string[]): Options {
 
 function optionsOf(args: readonly string[]) {
   const { values } = parseArgs({ args: [...args], options: FLAGS });
-  const { only, members, tls, clients, short, record, resume, restart, minutes } = values;
+  const { only, members, tls, clients, short, record, resume, restart, minutes, main } = values;
   const isSelection = short || [only, members, tls, clients].some((each) => each !== undefined);
   if (resume && restart) throw new Error('--resume and --restart cannot be combined');
   if (resume && isSelection) throw new Error('--resume cannot be combined with a selection');
+  if (main && isSelection) throw new Error('--main cannot be combined with a selection');
   if (record && !short) throw new Error('--record requires --short');
-  const defaultMinutes = isSelection ? Infinity : FULL_RUN_MINUTES;
+  const defaultMinutes = isSelection ? Infinity : main ? MAIN_RUN_MINUTES : FULL_RUN_MINUTES;
   return {
     isSelection,
+    isMainOnly: main,
     isShort: short,
     shouldRecord: record,
     shouldResume: resume,
@@ -84,7 +90,7 @@ function optionsOf(args: readonly string[]) {
     isReport: values.report,
     isList: values.list,
     minutes: minutes === undefined ? defaultMinutes : positive('--minutes', minutes),
-    rounds: wholeNumber('--rounds', values.rounds ?? (short && !record ? '1' : '3')),
+    rounds: wholeNumber('--rounds', values.rounds ?? (short && !record ? '1' : main ? '2' : '3')),
     longRounds: wholeNumber('--long-rounds', values['long-rounds'] ?? '1'),
     scale: positive('--scale', values.scale ?? '1'),
     only: only?.split(',') ?? [],

@@ -1,9 +1,11 @@
 /** What a run measured and where, and whether it may replace or continue the stored results. */
 import { execFileSync } from 'node:child_process';
 import { cpus, release, totalmem } from 'node:os';
+import { apiServerVersion } from '../apiserver/api-server.ts';
 import { oracle, repositoryDirectory, serverBinary } from '../../conformance/lib/paths.ts';
 import type { Options } from './options.ts';
 import type { Results } from './results.ts';
+import type { Row } from './table.ts';
 
 export interface Provenance {
   readonly commit: string;
@@ -11,7 +13,9 @@ export interface Provenance {
   readonly uncommitted: readonly string[];
   readonly date: string;
   readonly machine: string;
-  readonly versions: Readonly<Record<'binnacle' | 'node' | 'etcd', string>>;
+  readonly versions: Readonly<
+    Record<'binnacle' | 'node' | 'etcd', string> & { kubernetes?: string }
+  >;
   readonly scale: number;
 }
 
@@ -37,6 +41,7 @@ export function currentProvenance(scale: number): Provenance {
       binnacle: version(serverBinary, 'Binnacle'),
       node: version(serverBinary, 'Node'),
       etcd: version(oracle('etcd'), 'etcd'),
+      kubernetes: apiServerVersion(),
     },
     scale,
   };
@@ -49,7 +54,7 @@ export function currentProvenance(scale: number): Provenance {
 export function startingResults(
   now: Provenance,
   stored: Results,
-  options: Pick<Options, 'allowsDirty' | 'shouldResume' | 'shouldRestart'>,
+  options: Pick<Options, 'allowsDirty' | 'shouldResume' | 'shouldRestart' | 'isMainOnly'>,
 ): Results {
   if (now.uncommitted.length > 0 && !options.allowsDirty) {
     const files = now.uncommitted.join(', ');
@@ -59,7 +64,9 @@ export function startingResults(
     (name) => now[name] !== stored[name],
   );
   if (!options.shouldResume) {
-    if (difference !== undefined || options.shouldRestart) return { ...now, rows: [] };
+    const { rows, ...origin } = stored;
+    const kept = options.isMainOnly ? rows.map((row) => ({ origin, ...row })) : [];
+    if (difference !== undefined || options.shouldRestart) return { ...now, rows: kept };
     throw new Error('this commit already has results. Use --resume, or --restart to discard them');
   }
   if (difference !== undefined) {
@@ -67,4 +74,10 @@ export function startingResults(
     throw new Error(`cannot resume: the ${difference} of the stored results is ${values}`);
   }
   return { ...stored, uncommitted: [...new Set([...stored.uncommitted, ...now.uncommitted])] };
+}
+
+/** A workload keeps the rounds of an earlier run until this run has measured it. */
+export function withMeasured(start: Results, measured: readonly Row[]): Results {
+  const names = new Set(measured.map(({ name }) => name));
+  return { ...start, rows: [...measured, ...start.rows.filter(({ name }) => !names.has(name))] };
 }

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { page } from '../report/page.ts';
 import { withFigures } from '../report/readme.ts';
-import { startingResults } from './provenance.ts';
+import { startingResults, withMeasured } from './provenance.ts';
 import { jsonOf, pageFile, readmeFile, readResults, type Results } from './results.ts';
 
 const HINT = 'run `npm run bench -- --report`';
@@ -18,7 +18,9 @@ test('a ratio in README.md is the quotient of the figures in its row', () => {
   const numberOf = (cell = ''): number => Number(cell.replaceAll(',', ''));
   expect(rows.length).toBeGreaterThan(5);
   for (const [text, ours, , etcd, ratio] of rows)
-    expect(numberOf(ratio), text).toBeCloseTo(numberOf(ours) / numberOf(etcd), 1);
+    expect(Math.abs(numberOf(ratio) - numberOf(ours) / numberOf(etcd)), text).toBeLessThan(
+      0.501 * 10 ** -(ratio?.split('.')[1]?.length ?? 0),
+    );
 });
 
 test('latest.md is generated from the results', () => {
@@ -44,6 +46,7 @@ test('a stored figure has six digits, and is omitted if it is not a number', () 
 
 const start = (now: Partial<Results>, ...flags: string[]): Results =>
   startingResults({ ...stored, ...now }, stored, {
+    isMainOnly: flags.includes('main'),
     allowsDirty: flags.includes('dirty'),
     shouldResume: flags.includes('resume'),
     shouldRestart: flags.includes('restart'),
@@ -54,6 +57,25 @@ test('results of the same commit are only discarded on request', () => {
   expect(() => start({})).toThrow('already has results');
   expect(start({}, 'restart').rows).toEqual([]);
   expect(start({ date: '2026-01-02' }, 'resume')).toEqual(stored);
+});
+
+test('a run of the main workloads keeps the others, with the run that measured them', () => {
+  const { rows, ...origin } = stored;
+  const second = withMeasured(start({ commit: 'def' }, 'main'), [{ name: 'b', rounds: [] }]);
+  expect(second.rows).toEqual([
+    { name: 'b', rounds: [] },
+    { ...rows[0], origin },
+  ]);
+  const options = { allowsDirty: false, shouldResume: false, shouldRestart: false };
+  const third = startingResults({ ...origin, commit: 'ghi' }, second, {
+    ...options,
+    isMainOnly: true,
+  });
+  expect(third.rows.map((row) => row.origin?.commit)).toEqual(['def', 'abc']);
+  expect(withMeasured(third, rows).rows.map((row) => row.origin?.commit)).toEqual([
+    undefined,
+    'def',
+  ]);
 });
 
 test.each([{ commit: 'def' }, { scale: 0.1 }, { machine: 'other' }])(

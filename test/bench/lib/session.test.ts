@@ -85,6 +85,19 @@ test('a cluster that does not start fails its workloads, and the other server ru
   );
 });
 
+test('simultaneous servers start in alternating order, and a failure repeats both', async () => {
+  const setup = { title: 'both', flags: [], isSimultaneous: true, check: () => 0, start: unused };
+  const workloads = [workload('a', { setup }), workload('b', { setup })];
+  const { steps, opened } = await simulate(workloads, { rounds: 2 });
+  expect(steps).toEqual([
+    ...['ours a', 'etcd a', 'ours b', 'etcd b'],
+    ...['etcd a', 'ours a', 'etcd b', 'ours b'],
+  ]);
+  expect(opened).toBe(4);
+  const { rows } = await simulate(workloads, {}, ['etcd a']);
+  expect((await simulate(workloads, { earlier: rows })).steps).toEqual(['ours a', 'etcd a']);
+});
+
 test('a run that is interrupted after any step resumes with the next one', async () => {
   const workloads = [workload('a'), workload('b'), workload('big', { dataset })];
   const whole = await simulate(workloads, { rounds: 3 });

@@ -58,14 +58,19 @@ export class Session {
   async #runRound(stage: Stage, round: number, limitMs: number): Promise<void> {
     const { rounds, elapsedMs, log } = this.#options;
     const order: readonly Server[] = round % 2 === 0 ? ['ours', 'etcd'] : ['etcd', 'ours'];
-    const turns = order.map((server) => ({
-      server,
-      workloads: stage.workloads.filter((each) => this.#isPending(each, round, server)),
+    const groups = stage.setup?.isSimultaneous === true ? [order] : order.map((each) => [each]);
+    const turns = groups.map((servers) => ({
+      servers,
+      workloads: stage.workloads.filter((each) =>
+        servers.some((server) => this.#isPending(each, round, server)),
+      ),
     }));
     if (turns.every(({ workloads }) => workloads.length === 0)) return;
     const title = `round ${round + 1} of ${rounds}: ${stage.title}`;
     const expectedMs = turns
-      .flatMap(({ server, workloads }) => workloads.map((each) => this.#tookMs[server].get(each)))
+      .flatMap(({ servers, workloads }) =>
+        servers.flatMap((server) => workloads.map((each) => this.#tookMs[server].get(each))),
+      )
       .reduce<number>((sum, ms) => sum + (ms ?? 0), 2 * (this.#openMs.get(stage) ?? 0));
     if (elapsedMs() + expectedMs > limitMs) {
       this.skipped.push(title);
@@ -73,7 +78,8 @@ export class Session {
       return;
     }
     log(title);
-    for (const { server, workloads } of turns) await this.#runTurn(stage, server, workloads, round);
+    for (const { servers, workloads } of turns)
+      await this.#runTurns(stage, servers, workloads, round);
   }
 
   #isPending(workload: Workload, round: number, server: Server): boolean {
@@ -81,44 +87,69 @@ export class Session {
     return !isMeasured(this.#rounds.get(workload.name)?.[round]?.[server]);
   }
 
-  /** After a failure the cluster may be broken, so the next workload gets a new one. */
-  async #runTurn(
+  /**
+   * Starts the servers in the given order, and measures them at the same time. After a failure a
+   * cluster may be broken, so the next workload gets new ones.
+   */
+  async #runTurns(
     stage: Stage,
-    server: Server,
+    servers: readonly Server[],
     workloads: readonly Workload[],
     round: number,
   ): Promise<void> {
-    const { open, elapsedMs, log } = this.#options;
-    let turn: Turn | undefined;
-    let figures: Figures;
+    let turns: Turn[] = [];
     for (const [index, workload] of workloads.entries()) {
-      let beganMs = elapsedMs();
       try {
-        if (turn === undefined) {
-          turn = await open(stage, server);
-          this.#openMs.set(stage, elapsedMs() - beganMs);
-          beganMs = elapsedMs();
-        }
-        figures = await turn.measure(workload);
-        log(`  ${NAMES[server].padEnd(9)}${workload.name.padEnd(36)}${summaryOf(figures)}`);
+        if (turns.length === 0) await this.#open(stage, servers, turns);
       } catch (error) {
-        figures = FAILED;
-        const what = `${workload.name} on ${NAMES[server]}, round ${round + 1}`;
-        this.failures.push(what);
-        log(`  FAILED ${what}: ${error instanceof Error ? error.message : String(error)}`);
-        if (turn === undefined) {
-          // A cluster that does not start would make each of the others wait just as long.
-          for (const each of workloads.slice(index)) this.#add(each, round, server, FAILED);
-          return;
-        }
-        log(turn.logTails());
-        await this.#close(turn);
-        turn = undefined;
+        // A cluster that does not start would make each of the others wait just as long.
+        const server = servers[turns.length]!;
+        this.#fail(workload, server, round, error);
+        for (const each of workloads.slice(index)) this.#add(each, round, server, FAILED);
+        break;
       }
-      this.#tookMs[server].set(workload, elapsedMs() - beganMs);
-      this.#add(workload, round, server, figures);
+      const beganMs = this.#options.elapsedMs();
+      const results = await Promise.all(
+        turns.map((turn, n) => this.#measure(turn, workload, servers[n]!, round)),
+      );
+      for (const [n, server] of servers.entries()) {
+        this.#tookMs[server].set(workload, (this.#options.elapsedMs() - beganMs) / servers.length);
+        this.#add(workload, round, server, results[n]!);
+      }
+      if (!results.includes(FAILED)) continue;
+      for (const turn of turns) await this.#close(turn);
+      turns = [];
     }
-    if (turn !== undefined) await this.#close(turn);
+    for (const turn of turns) await this.#close(turn);
+  }
+
+  async #open(stage: Stage, servers: readonly Server[], turns: Turn[]): Promise<void> {
+    const { open, elapsedMs } = this.#options;
+    for (const server of servers) {
+      const beganMs = elapsedMs();
+      turns.push(await open(stage, server));
+      this.#openMs.set(stage, elapsedMs() - beganMs);
+    }
+  }
+
+  async #measure(turn: Turn, workload: Workload, server: Server, round: number): Promise<Figures> {
+    const { log } = this.#options;
+    try {
+      const figures = await turn.measure(workload);
+      log(`  ${NAMES[server].padEnd(9)}${workload.name.padEnd(36)}${summaryOf(figures)}`);
+      return figures;
+    } catch (error) {
+      this.#fail(workload, server, round, error);
+      log(turn.logTails());
+      return FAILED;
+    }
+  }
+
+  #fail({ name }: Workload, server: Server, round: number, error: unknown): void {
+    const what = `${name} on ${NAMES[server]}, round ${round + 1}`;
+    this.failures.push(what);
+    const reason = error instanceof Error ? error.message : String(error);
+    this.#options.log(`  FAILED ${what}: ${reason}`);
   }
 
   async #close(turn: Turn): Promise<void> {
@@ -140,7 +171,16 @@ export class Session {
   }
 }
 
-const SUMMARY = ['nodes', 'startMs', 'actionMs', 'perSecond', 'p99Ms', 'cpuUs'];
+const SUMMARY = [
+  'nodes',
+  'startMs',
+  'actionMs',
+  'gapMs',
+  'perSecond',
+  'p99Ms',
+  'cpuUs',
+  'cpuMillicores',
+];
 
 function summaryOf(figures: Figures): string {
   return SUMMARY.filter((name) => figures[name] !== undefined)

@@ -7,7 +7,7 @@ import { breakIn } from '../workloads/kv.ts';
 import { binaryOf } from './generator.ts';
 import { memoryOf, resetPeak, snapshot, used, type Usage } from './measure.ts';
 import type { Figures } from './statistics.ts';
-import type { Dataset, Sample, Server, Workload } from './workload.ts';
+import type { Dataset, Sample, Server, Setup, Workload } from './workload.ts';
 
 /** Deferred work, such as a database commit up to 500 ms later, counts toward the load. */
 const SETTLE_MS = 600;
@@ -23,6 +23,7 @@ export interface Stage {
   readonly flags: readonly string[];
   readonly isShared: boolean;
   readonly dataset: Dataset | undefined;
+  readonly setup: Setup | undefined;
   readonly workloads: Workload[];
 }
 
@@ -41,13 +42,13 @@ export function stagesOf(workloads: readonly Workload[]): Stage[] {
   const stages = new Map<string, Stage>();
   const coldFirst = workloads.toSorted((a, b) => Number(!a.isCold) - Number(!b.isCold));
   for (const workload of coldFirst) {
-    const { name, members, tls, ownCluster, dataset } = workload;
-    const isShared = ownCluster === undefined && dataset === undefined;
+    const { name, members, tls, ownCluster, dataset, setup } = workload;
+    const isShared = (ownCluster ?? dataset ?? setup) === undefined;
     const shared = `${members === 1 ? 'one member' : 'three members'}, ${tls ? 'mTLS' : 'plain'}`;
-    const title = isShared ? shared : (dataset?.title ?? name);
-    const flags = ownCluster?.flags ?? [];
+    const title = isShared ? shared : ((dataset ?? setup)?.title ?? name);
+    const flags = (ownCluster ?? setup)?.flags ?? [];
     if (!stages.has(title))
-      stages.set(title, { title, members, tls, flags, isShared, dataset, workloads: [] });
+      stages.set(title, { title, members, tls, flags, isShared, dataset, setup, workloads: [] });
     stages.get(title)?.workloads.push(workload);
   }
   return [...stages.values()];
@@ -65,6 +66,10 @@ export async function openTurn(
   const directory = scratchDirectory('bench');
   const cluster = await (dataset?.open(binary, scale) ??
     Cluster.start({ binary, members, tls, flags, directory }));
+  await stage.setup?.start(cluster, scale).catch((error: unknown) => {
+    killChildren();
+    throw error;
+  });
   let isBrokenIn = false;
   return {
     measure: async (workload) => {

@@ -15,6 +15,18 @@ export interface Dataset {
   open(binary: string, scale: number): Promise<Cluster>;
 }
 
+/** A cluster that several workloads share, and what runs on it before the first of them. */
+export interface Setup {
+  readonly title: string;
+  readonly flags: readonly string[];
+  /** Whether both servers are measured at the same time, so that a disturbance affects both. */
+  readonly isSimultaneous: boolean;
+  /** @throws Error if a required program is missing */
+  check(): void;
+  /** The processes that this starts are killed with the cluster. */
+  start(cluster: Cluster, scale: number): Promise<void>;
+}
+
 export interface Sample {
   /** The divisor for CPU and bytes: requests, delivered events or listed keys. */
   readonly operations: number;
@@ -53,6 +65,7 @@ export interface Workload {
    */
   readonly ownCluster?: { readonly flags: readonly string[] };
   readonly dataset?: Dataset;
+  readonly setup?: Setup;
   /** Runs first on its shared cluster, before the members are warmed up. */
   readonly isCold?: boolean;
   /** Takes minutes, so `--long-rounds` limits its rounds. */

@@ -25,6 +25,7 @@ func fill(args []string) (result, error) {
 	revisions := flags.Int("revisions", 1, "how often each key is put")
 	perTxn := flags.Int("per-txn", 100, "puts in one transaction")
 	writers := flags.Int("writers", 8, "transactions under way at once")
+	configMaps := flags.Bool("config-maps", false, "store Kubernetes ConfigMaps, instead of keys under the prefix")
 	if err := flags.Parse(args); err != nil {
 		return result{}, err
 	}
@@ -34,6 +35,10 @@ func fill(args []string) (result, error) {
 	}
 	defer client.Close()
 
+	entry := func(number int, data string) (string, string) { return numberedKey(*prefix, number), data }
+	if *configMaps {
+		entry = configMap
+	}
 	began := time.Now()
 	for revision := 0; revision < *revisions; revision++ {
 		var next atomic.Int64
@@ -49,7 +54,7 @@ func fill(args []string) (result, error) {
 					if first >= *keys {
 						return
 					}
-					if err := putMany(client, *prefix, first, min(first+*perTxn, *keys), *valueSize, random); err != nil {
+					if err := putMany(client, entry, first, min(first+*perTxn, *keys), *valueSize, random); err != nil {
 						failed.Store(err)
 					}
 				}
@@ -63,13 +68,17 @@ func fill(args []string) (result, error) {
 	return result{Operations: *keys * *revisions, Seconds: time.Since(began).Seconds()}, nil
 }
 
+// entryOf returns the key and the value that store the data under this number.
+type entryOf func(number int, data string) (key, value string)
+
 // putMany puts the keys [first, end) in one transaction, or with a put where there is one alone.
-func putMany(client *clientv3.Client, prefix string, first, end, valueSize int, random *rand.Rand) error {
+func putMany(client *clientv3.Client, entry entryOf, first, end, valueSize int, random *rand.Rand) error {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
 	puts := make([]clientv3.Op, 0, end-first)
 	for key := first; key < end; key++ {
-		puts = append(puts, clientv3.OpPut(numberedKey(prefix, key), randomValue(random, valueSize)))
+		name, value := entry(key, randomValue(random, valueSize))
+		puts = append(puts, clientv3.OpPut(name, value))
 	}
 	if len(puts) == 1 {
 		_, err := client.Do(ctx, puts[0])

@@ -6,6 +6,8 @@ import { ENTRIES, type Entry, type Measure } from './published.ts';
 
 export interface Finding {
   readonly entry: Entry;
+  /** The entry's title, followed by the commit if an earlier run measured it. */
+  readonly title: string;
   readonly measure: Measure;
   /** The rounds in which both servers have the figure. */
   readonly rounds: readonly Round[];
@@ -22,7 +24,7 @@ export function findingOf(rows: readonly Row[], name: string, figure: string): F
   const measure = entry?.measures.find((each) => each.figure === figure);
   if (entry === undefined || measure === undefined)
     throw new Error(`${figure} of ${name} is not published`);
-  const all = rows.find((row) => row.name === name)?.rounds ?? [];
+  const { rounds: all = [], origin } = rows.find((row) => row.name === name) ?? {};
   const comparison = compare(all, figure);
   const medianOf = (server: Server): number =>
     comparison?.[server] ?? median(all.flatMap((round) => round[server][figure] ?? []));
@@ -30,6 +32,7 @@ export function findingOf(rows: readonly Row[], name: string, figure: string): F
     figure === 'actionMs' && all.some((round) => round[server]['timedOut'] === 1);
   return {
     entry,
+    title: origin === undefined ? entry.title : `${entry.title} (${origin.commit.slice(0, 8)})`,
     measure,
     rounds: all.filter(({ ours, etcd }) => figure in ours && figure in etcd),
     comparison,
@@ -64,13 +67,24 @@ const UNITS: Readonly<Record<string, Readonly<Record<string, number>>>> = {
   Ms: { ' ms': 1, ' s': 1e3 },
   Bytes: { ' MiB': 2 ** 20, ' GiB': 2 ** 30 },
   Percent: { '%': 1 },
+  Millicores: { ' millicores': 1 },
   Cores: { ' cores': 1 },
 };
 
 export function withUnit(figure: string, value: number): string {
   if (!Number.isFinite(value)) return '–';
+  const [unit, size] = unitOf(figure, value);
+  return `${number(value / size)}${unit}`;
+}
+
+/** Rounds a value as `withUnit` does. */
+export function asShown(figure: string, value: number): number {
+  const [, size] = unitOf(figure, value);
+  return Number(number(value / size).replaceAll(',', '')) * size;
+}
+
+function unitOf(figure: string, value: number): [unit: string, size: number] {
   const suffix = Object.keys(UNITS).find((each) => figure.endsWith(each)) ?? '';
   const units = Object.entries(UNITS[suffix] ?? {});
-  const [unit, size] = units.findLast(([, each]) => value >= each) ?? units[0] ?? ['', 1];
-  return `${number(value / size)}${unit}`;
+  return units.findLast(([, each]) => value >= each) ?? units[0] ?? ['', 1];
 }

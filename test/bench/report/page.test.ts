@@ -81,6 +81,19 @@ test('the page and the README warn about a scaled or uncommitted run', () => {
     expect(text).toMatch(/0\.1 times the stated sizes.*uncommitted changes to a\.ts/s);
 });
 
+test('a workload from an earlier run names its commit', () => {
+  const { rows: _, ...origin } = { ...resultsOf(), commit: '0123456789ab', date: '2025-05-05' };
+  const results = resultsOf(
+    { ...row('large-compaction', { actionMs: 1 }, { actionMs: 2 }), origin },
+    row('large-restart-sigkill', { startMs: 1 }, { startMs: 2 }),
+  );
+  for (const text of [page(results), withFigures(readFileSync(readmeFile, 'utf8'), results)]) {
+    expect(text).toContain('| Compaction of 200,000 revisions, 10 GB (01234567) | Duration |');
+    expect(text).toContain('| Restart after `kill -9`, 10 GB | Time');
+    expect(text).toContain('Workloads marked 01234567 are from a run on 2025-05-05');
+  }
+});
+
 test('the README follows the results, and needs its markers', () => {
   const readme = readFileSync(readmeFile, 'utf8');
   const results = resultsOf(row('large-compaction', { actionMs: 123 }, { actionMs: 246 }));

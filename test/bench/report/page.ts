@@ -1,4 +1,5 @@
 /** Generates results/latest.md. */
+import type { Provenance } from '../lib/provenance.ts';
 import type { Results } from '../lib/results.ts';
 import { compare, hasFailed, isMeasured } from '../lib/statistics.ts';
 import { asMarkdown, type Row } from '../lib/table.ts';
@@ -32,13 +33,25 @@ export function page(results: Results): string {
 }
 
 /** Says why the figures are not those of a full run on one commit. */
-export function warningsOf({ scale, uncommitted }: Results): string[] {
+export function warningsOf({ scale, uncommitted }: Provenance): string[] {
   return [
     ...(scale === 1 ? [] : [`**This run used ${scale} times the stated sizes and durations.**`]),
     ...(uncommitted.length === 0
       ? []
       : [`**This run included uncommitted changes to ${uncommitted.join(', ')}.**`]),
   ];
+}
+
+/** Describes the earlier runs that measured some of these rows. */
+export function originsOf(rows: readonly Row[]): string[] {
+  const notes = rows.flatMap(({ origin }) => {
+    if (origin === undefined) return [];
+    const { commit, date, machine, versions } = origin;
+    const run = `Binnacle ${versions.binnacle} at that commit and etcd ${versions.etcd}, on ${machine}`;
+    const note = `Workloads marked ${commit.slice(0, 8)} are from a run on ${date}:\n${run}.`;
+    return [[note, ...warningsOf(origin)].join('\n')];
+  });
+  return [...new Set(notes)];
 }
 
 function introduction({ commit, date, machine, versions, rows }: Results): string[] {
@@ -54,12 +67,15 @@ function introduction({ commit, date, machine, versions, rows }: Results): strin
   const failures = ENTRIES.flatMap((entry) => failuresOf(rows, entry));
   return [
     [
-      'Both servers ran the same workloads on the same machine, taking turns: requests, a Kubernetes control plane, overload, and the maintenance of a large',
+      'Both servers ran the same workloads on the same machine: a Kubernetes control plane, requests, overload, and the maintenance of a large',
       'database. The members and the load generator shared the cores and the disk, so the ratios say more than the absolute figures. See the',
       '[method](../../../docs/design/performance.md).',
     ].join('\n'),
     [
       `- **Binnacle:** ${versions.binnacle}, commit ${commit}, on Node.js ${versions.node}`,
+      ...(versions.kubernetes === undefined
+        ? []
+        : [`- **kube-apiserver:** ${versions.kubernetes}`]),
       `- **Machine:** ${machine}`,
       `- **Date:** ${date}`,
       `- **Workloads:** ${rounds.join(', ') || 'none'}`,
@@ -68,6 +84,7 @@ function introduction({ commit, date, machine, versions, rows }: Results): strin
         ? []
         : [`- **Not compared:** ${missing.map(({ title }) => title).join('; ')}`]),
     ].join('\n'),
+    ...originsOf(rows),
     [
       'Each figure is the median of the rounds. The ratio is Binnacle’s figure divided by etcd’s in the same round, so it can differ from the ratio of the two',
       'medians. The range is the lowest and the highest ratio.',
@@ -112,7 +129,7 @@ function etcdWins(findings: readonly Finding[]): string[] {
 }
 
 export function findingCells(finding: Finding): string[] {
-  return [finding.entry.title, finding.measure.label, ...valueCells(finding)];
+  return [finding.title, finding.measure.label, ...valueCells(finding)];
 }
 
 function detailCells(finding: Finding): string[] {
@@ -121,7 +138,7 @@ function detailCells(finding: Finding): string[] {
   const hasRange = ratios.length > 1 && measure.better !== undefined;
   const range = [Math.min(...ratios), Math.max(...ratios)].map(shortRatio).join(' to ');
   return [
-    measure === entry.measures[0] ? entry.title : '',
+    measure === entry.measures[0] ? finding.title : '',
     measure.label,
     ...valueCells(finding),
     hasRange ? range : '–',

@@ -44,7 +44,52 @@ const FLOOD = [
   higher('floodPerSecond', 'Flood requests per second'),
 ];
 
+const STORE = [lower('cpuMillicores', 'CPU'), lower('residentBytes', 'Resident memory')];
+const WRITES = [
+  ...STORE,
+  lower('p50Ms', 'Median write latency'),
+  lower('p99Ms', 'p99 write latency'),
+];
+const LOADING = [
+  lower('storeCpuUs', 'CPU'),
+  peak,
+  lower('peakAnonymousBytes', 'Peak anonymous memory'),
+  lower('startMs', 'Time until the watch cache is full'),
+];
+
 export const SECTIONS: readonly Section[] = [
+  {
+    title: 'Behind kube-apiserver',
+    text: [
+      'Each store serves a real kube-apiserver over mutual TLS, and both run at the same time. Each node renews its lease every 10 s. For every 250 nodes, one pod',
+      'per second is created, updated four times and deleted. CPU and memory are the sum of the store’s members, which have just started. Latencies are those of',
+      'the API server’s clients. The leader is killed three times at 500 nodes, and the gap is the median of the three.',
+      '',
+      'For the start of an API server, the stores take turns. One member has 100,000 ConfigMaps of 5 kB, and has just restarted. Peak memory includes the',
+      'pages of the database file that etcd maps, and anonymous memory does not.',
+    ].join('\n'),
+    entries: [
+      entry('apiserver-idle-3m', 'Idle API server, three members', ...STORE),
+      entry('apiserver-100-nodes-3m', '100 nodes, three members', ...WRITES),
+      entry('apiserver-500-nodes-3m', '500 nodes, three members', ...WRITES),
+      entry(
+        'apiserver-failover-3m',
+        '500 nodes, leader killed',
+        lower('gapMs', 'Longest gap in writes'),
+        lower('maxMs', 'Slowest write'),
+        { figure: 'failedWrites', label: 'Failed writes' },
+      ),
+      entry('apiserver-idle-1m', 'Idle API server, one member', ...STORE),
+      entry('apiserver-100-nodes-1m', '100 nodes, one member', ...WRITES),
+      entry('apiserver-500-nodes-1m', '500 nodes, one member', ...WRITES),
+      entry('apiserver-start-range-1m', 'API server start, 100,000 objects, Range', ...LOADING),
+      entry(
+        'apiserver-start-stream-1m',
+        'API server start, 100,000 objects, RangeStream',
+        ...LOADING,
+      ),
+    ],
+  },
   {
     title: 'One member',
     text: 'Without TLS. Values have 256 bytes, and each client sends its next request as soon as it has a response.',
@@ -101,7 +146,14 @@ export const SECTIONS: readonly Section[] = [
       'mark is 130,000 nodes, or 13,000 lease updates per second.',
     ].join('\n'),
     entries: [
-      entry('kubernetes-profile-3m-mtls', 'Kubernetes profile, 5,000 nodes', p99, cpu, peak),
+      entry(
+        'kubernetes-profile-3m-mtls',
+        'Kubernetes profile, 5,000 nodes',
+        lower('p50Ms', 'Median latency'),
+        p99,
+        cpu,
+        peak,
+      ),
       entry(
         'kubernetes-capacity-3m-mtls',
         'Largest sustained Kubernetes profile',
@@ -131,6 +183,11 @@ export const SECTIONS: readonly Section[] = [
         anonymous,
       ),
       entry('ctl-get-1m-plain', '`binnacle ctl get` or `etcdctl get`', lower('clientCpuUs', 'CPU')),
+      entry(
+        'ctl-health-1m-mtls',
+        '`endpoint health` probe with mutual TLS',
+        lower('clientCpuUs', 'CPU'),
+      ),
       entry('first-puts-3m-mtls-1000c', 'First 60,000 puts, three members', ...REQUESTS),
     ],
   },
@@ -188,8 +245,20 @@ export const SECTIONS: readonly Section[] = [
 
 export const ENTRIES: readonly Entry[] = SECTIONS.flatMap(({ entries }) => entries);
 
-export function publishedWorkloads(all: readonly Workload[]): Workload[] {
-  return ENTRIES.map(({ name }) => {
+/** The name prefixes of the workloads that `--main` measures. */
+const MAIN = [
+  'apiserver-',
+  'kubernetes-profile-',
+  'kubernetes-capacity-',
+  'idle-',
+  'ctl-',
+  'put-256b-3m-mtls-100c',
+  'range-linearizable-3m-mtls-100c',
+];
+
+export function publishedWorkloads(all: readonly Workload[], isMainOnly = false): Workload[] {
+  const isMain = ({ name }: Entry): boolean => MAIN.some((prefix) => name.startsWith(prefix));
+  return (isMainOnly ? ENTRIES.filter(isMain) : ENTRIES).map(({ name }) => {
     const workload = all.find((each) => each.name === name);
     if (workload === undefined) throw new Error(`there is no workload ${name}`);
     return workload;

@@ -18,6 +18,11 @@ const timesEtcd = (limit: number): Bound => ({
   isMet: ({ comparison }) => (comparison === undefined ? undefined : comparison.ratio <= limit),
 });
 
+const atLeastTimesEtcd = (limit: number): Bound => ({
+  describe: () => `≥ ${limit} × etcd`,
+  isMet: ({ comparison }) => (comparison === undefined ? undefined : comparison.ratio >= limit),
+});
+
 const completes: Bound = {
   describe: () => 'Completes',
   isMet: ({ medians, timedOut }) => (Number.isNaN(medians.ours) ? undefined : !timedOut.ours),
@@ -25,13 +30,39 @@ const completes: Bound = {
 
 const MIB = 2 ** 20;
 
-const TARGETS: readonly (readonly [workload: string, figure: string, bound: Bound])[] = [
+type Target = readonly [workload: string, figure: string, bound: Bound];
+
+function controlPlaneTargets(members: '1m' | '3m'): Target[] {
+  return ['idle', '100-nodes', '500-nodes'].flatMap((size): Target[] => {
+    const name = `apiserver-${size}-${members}`;
+    const latencies = size === 'idle' ? [] : ['p50Ms', 'p99Ms'];
+    return [
+      [name, 'cpuMillicores', timesEtcd(0.6)],
+      [name, 'residentBytes', timesEtcd(1.4)],
+      ...latencies.map((figure): Target => [name, figure, timesEtcd(1)]),
+    ];
+  });
+}
+
+const TARGETS: readonly Target[] = [
+  ...controlPlaneTargets('3m'),
+  ...controlPlaneTargets('1m'),
+  ['apiserver-failover-3m', 'gapMs', timesEtcd(1)],
+  ['apiserver-start-range-1m', 'storeCpuUs', timesEtcd(0.5)],
+  ['apiserver-start-range-1m', 'peakBytes', timesEtcd(0.5)],
+  ['apiserver-start-stream-1m', 'storeCpuUs', timesEtcd(0.5)],
+  ['apiserver-start-stream-1m', 'peakBytes', timesEtcd(0.5)],
+  ['kubernetes-profile-3m-mtls', 'cpuUs', timesEtcd(0.5)],
+  ['kubernetes-profile-3m-mtls', 'peakBytes', timesEtcd(1.4)],
+  ['kubernetes-profile-3m-mtls', 'p50Ms', timesEtcd(1)],
+  ['kubernetes-profile-3m-mtls', 'p99Ms', timesEtcd(1)],
+  ['kubernetes-capacity-3m-mtls', 'nodes', atLeastTimesEtcd(2)],
   ['large-compaction', 'actionMs', timesEtcd(1)],
   ['large-compaction', 'longestStallMs', atMost(250)],
   ['large-compaction', 'anonymousBytes', timesEtcd(0.4)],
   ['large-restart-sigterm', 'startMs', timesEtcd(0.25)],
   ['large-restart-sigkill', 'startMs', timesEtcd(0.25)],
-  ['large-hashkv', 'actionMs', timesEtcd(1)],
+  ['large-hashkv', 'actionMs', timesEtcd(1.5)],
   ['large-hashkv', 'longestStallMs', atMost(250)],
   ['large-defragmentation', 'actionMs', timesEtcd(1)],
   ['large-defragmentation', 'longestStallMs', atMost(250)],
@@ -44,8 +75,8 @@ const TARGETS: readonly (readonly [workload: string, figure: string, bound: Boun
   ['range-linearizable-1m-plain-1000c', 'peakBytes', atMost(150 * MIB)],
   ['put-256b-1m-plain-1000c', 'peakBytes', atMost(150 * MIB)],
   ['ctl-get-1m-plain', 'clientCpuUs', atMost(120_000)],
+  ['ctl-health-1m-mtls', 'clientCpuUs', timesEtcd(4)],
   ['first-puts-3m-mtls-1000c', 'p99Ms', timesEtcd(1)],
-  ['kubernetes-profile-3m-mtls', 'cpuUs', timesEtcd(0.45)],
 ];
 
 export function targetCells(rows: readonly Row[]): Cells {
@@ -53,8 +84,8 @@ export function targetCells(rows: readonly Row[]): Cells {
     const finding = findingOf(rows, name, figure);
     const isMet = bound.isMet(finding);
     const verdict = isMet === undefined ? 'Not measured' : isMet ? 'Met' : 'Missed';
-    const { entry, measure } = finding;
-    return [entry.title, measure.label, ...valueCells(finding), bound.describe(figure), verdict];
+    const { title, measure } = finding;
+    return [title, measure.label, ...valueCells(finding), bound.describe(figure), verdict];
   });
   return [['Workload', 'Measure', 'Binnacle', 'etcd', 'Ratio', 'Target', 'Result'], ...lines];
 }

@@ -3,7 +3,8 @@
  * the system calls, because a preloaded library has no effect on a Go program.
  */
 import { Background, sleep } from '../../conformance/lib/process.ts';
-import type { Cluster, Workload } from '../lib/workload.ts';
+import { leaderOf } from '../lib/leader.ts';
+import type { Workload } from '../lib/workload.ts';
 import { SteadyLoad } from './run-load.ts';
 
 const SYNC_DELAY_MS = 800;
@@ -22,13 +23,12 @@ export function slowDiskWorkload(): Workload {
     short: false,
     ownCluster: { flags: [] },
     run: async (cluster) => {
-      const leaderUrl = await leaderOf(cluster);
-      const leader = cluster.members.find(({ clientUrl }) => clientUrl === leaderUrl);
-      const followers = cluster.endpoints.filter((url) => url !== leaderUrl);
+      const leader = await leaderOf(cluster);
+      const followers = cluster.endpoints.filter((url) => url !== leader.clientUrl);
       load = await SteadyLoad.connect(cluster, [...PUTS, '--endpoints', followers.join(',')]);
       const sample = await load.around(async () => {
         strace = new Background('strace', [
-          ...['-f', '-o', '/dev/null', '-p', String(leader?.process?.pid)],
+          ...['-f', '-o', '/dev/null', '-p', String(leader.process?.pid)],
           ...['-e', 'trace=fsync,fdatasync'],
           ...['-e', `inject=fsync,fdatasync:delay_enter=${SYNC_DELAY_MS}ms`],
         ]);
@@ -44,15 +44,4 @@ export function slowDiskWorkload(): Workload {
       load = strace = undefined;
     },
   };
-}
-
-async function leaderOf(cluster: Cluster): Promise<string> {
-  // The member IDs lose precision as numbers, but stay distinct.
-  const members = JSON.parse(await cluster.ctl('endpoint', 'status', '-w', 'json')) as {
-    Endpoint: string;
-    Status: { header: { member_id: number }; leader: number };
-  }[];
-  const leader = members.find(({ Status }) => Status.header.member_id === Status.leader);
-  if (leader === undefined) throw new Error('the cluster has no leader');
-  return leader.Endpoint;
 }

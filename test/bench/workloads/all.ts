@@ -1,4 +1,6 @@
 import type { Workload } from '../lib/workload.ts';
+import { controlPlaneWorkloads } from '../apiserver/control-plane.ts';
+import { apiServerStartWorkloads } from '../apiserver/start.ts';
 import { growthWorkloads } from '../growth/all.ts';
 import { largeWorkloads } from '../large/all.ts';
 import { specialWorkloads } from '../special/all.ts';
@@ -16,6 +18,8 @@ export function allWorkloads(): Workload[] {
     ...kvWorkloads(),
     ...watchWorkloads(),
     ...leaseWorkloads(),
+    ...controlPlaneWorkloads(),
+    ...apiServerStartWorkloads(),
     ...specialWorkloads(),
     ...growthWorkloads(),
     ...largeWorkloads(),

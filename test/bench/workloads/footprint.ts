@@ -10,7 +10,7 @@ import { loadWorkload } from './kv.ts';
 /** V8 shrinks its heap about 30 s after the start. */
 const IDLE_SECONDS = 45;
 const IDLE_MEMBERS = 3;
-const COMMANDS = 10;
+const COMMANDS = 20;
 
 const common = { group: 'footprint', members: 1, tls: false, short: false, isCold: true } as const;
 
@@ -22,7 +22,14 @@ export function footprintWorkloads(): Workload[] {
       name: 'ctl-get-1m-plain',
       warmUp: 1 / COMMANDS,
       prepare: fillKeys,
-      run: getWithCtl,
+      run: runCtl(['get', 'fill/000000000']),
+    },
+    {
+      ...common,
+      name: 'ctl-health-1m-mtls',
+      tls: true,
+      warmUp: 1 / COMMANDS,
+      run: runCtl(['endpoint', 'health']),
     },
     {
       ...common,
@@ -82,15 +89,17 @@ async function measureIdle(seconds: number): Promise<Record<Server, Sample[]>> {
 }
 
 /** Compares `binnacle ctl` with etcdctl, each on its own server. */
-async function getWithCtl(cluster: Cluster, scale: number, server: Server): Promise<Sample> {
-  const [program, ...first] = server === 'ours' ? [serverBinary, 'ctl'] : [oracle('etcdctl')];
-  const args = [...first, ...cluster.etcdctlArgs(['get', 'fill/000000000'])];
-  const operations = Math.ceil(COMMANDS * scale);
-  const [beganMs, cpuBeforeUs] = [performance.now(), endedChildrenCpuUs()];
-  for (let n = 0; n < operations; n++) {
-    const { code, stderr } = await run(program, args);
-    if (code !== 0) throw new Error(stderr);
-  }
-  const clientCpuUs = (endedChildrenCpuUs() - cpuBeforeUs) / operations;
-  return { operations, seconds: (performance.now() - beganMs) / 1000, figures: { clientCpuUs } };
+function runCtl(words: readonly string[]): Workload['run'] {
+  return async (cluster, scale, server) => {
+    const [program, ...first] = server === 'ours' ? [serverBinary, 'ctl'] : [oracle('etcdctl')];
+    const args = [...first, ...cluster.etcdctlArgs(words)];
+    const operations = Math.ceil(COMMANDS * scale);
+    const [beganMs, cpuBeforeUs] = [performance.now(), endedChildrenCpuUs()];
+    for (let n = 0; n < operations; n++) {
+      const { code, stderr } = await run(program, args);
+      if (code !== 0) throw new Error(stderr);
+    }
+    const clientCpuUs = (endedChildrenCpuUs() - cpuBeforeUs) / operations;
+    return { operations, seconds: (performance.now() - beganMs) / 1000, figures: { clientCpuUs } };
+  };
 }

@@ -1,0 +1,15 @@
+/** Finds the leader of a cluster. */
+import type { Member } from '../../conformance/lib/cluster.ts';
+import type { Cluster } from './workload.ts';
+
+export async function leaderOf(cluster: Cluster): Promise<Member> {
+  // The member IDs lose precision as numbers, but stay distinct.
+  const statuses = JSON.parse(await cluster.ctl('endpoint', 'status', '-w', 'json')) as {
+    Endpoint: string;
+    Status: { header: { member_id: number }; leader: number };
+  }[];
+  const found = statuses.find(({ Status }) => Status.header.member_id === Status.leader);
+  const leader = cluster.members.find(({ clientUrl }) => clientUrl === found?.Endpoint);
+  if (leader === undefined) throw new Error('the cluster has no leader');
+  return leader;
+}
