@@ -3,6 +3,7 @@ import {
   EtcdError,
   GrpcStatus,
   StatusError,
+  afterOnGrid,
   isEtcdError,
   latin1FromBytes,
   type CallContext,
@@ -232,9 +233,9 @@ class WatchSession implements WatchSink {
     const periodMs = intervalMs + Math.floor((random.uint32() / 2 ** 32) * (intervalMs / 10));
     const tick = (): void => {
       this.reportProgress();
-      this.progressTimer = clock.after(periodMs, tick);
+      this.progressTimer = afterOnGrid(clock, periodMs, tick);
     };
-    this.progressTimer = clock.after(periodMs, tick);
+    this.progressTimer = afterOnGrid(clock, periodMs, tick);
   }
 
   /** Skips watchers that have received an event since the last notification. */

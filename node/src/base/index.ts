@@ -30,3 +30,4 @@ export * from './thrown.ts';
 export * from './fair-queue.ts';
 export * from './world.ts';
 export * from './pause.ts';
+export * from './period.ts';

@@ -20,6 +20,11 @@ export interface Clock {
   yieldNow(): Promise<void>;
   /** Calls `callback` once, after the events that are already queued have been handled. */
   soon(callback: () => void): void;
+  /**
+   * Like `soon`, but a lightly loaded process may call it right after the current event, so it does
+   * not let other events run. Callers use `soon` if it is absent.
+   */
+  afterBatch?(callback: () => void): void;
 }
 
 export interface Random {

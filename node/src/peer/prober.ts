@@ -1,6 +1,6 @@
 // Probes a peer periodically to measure round-trip time and clock drift (etcd:
 // rafthttp/probing_status.go). The response is {"OK":true,"Now":"<RFC 3339>"}.
-import { messageOf } from '../base/index.ts';
+import { atNextPeriod, messageOf } from '../base/index.ts';
 import { formatId } from '../base/ids.ts';
 import { textFromUtf8 } from '../base/text.ts';
 import type { Timer } from '../base/world.ts';
@@ -47,7 +47,7 @@ export class Prober {
 
   private scheduleProbe(): void {
     const { clock, probeIntervalMs } = this.link.context;
-    this.probeTimer = clock.after(probeIntervalMs, () => void this.probe());
+    this.probeTimer = atNextPeriod(clock, probeIntervalMs, () => void this.probe());
   }
 
   private async probe(): Promise<void> {

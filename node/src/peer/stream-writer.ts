@@ -8,6 +8,7 @@ import { Writer } from '../wire/index.ts';
 import { assert } from '../base/assert.ts';
 import { freeBytes } from '../base/bytes.ts';
 import { empty } from '../base/lists.ts';
+import { atNextPeriod } from '../base/period.ts';
 import { formatId } from '../base/ids.ts';
 import { linkFields, type PeerContext } from './context.ts';
 import { MessageEncoder, type StreamEncoder } from './codec/message.ts';
@@ -23,6 +24,8 @@ const CHUNK_TAIL_BYTES = 2;
  * which is too costly for small writes.
  */
 const LONG_BYTES = 16 * 1024;
+/** Three link heartbeats fit in the peer's timeout, and their period is a round number. */
+const HEARTBEAT_SHARE = 0.3;
 const LAST_CHUNK = '0\r\n\r\n';
 const CR = 13;
 const LF = 10;
@@ -158,7 +161,7 @@ export class StreamWriter {
   /** Periodically sends a link heartbeat, and closes the connection if its writes have stalled. */
   private beat(): void {
     const { clock, writeTimeoutMs } = this.link.context;
-    this.timer = clock.after(writeTimeoutMs / 3, () => {
+    this.timer = atNextPeriod(clock, writeTimeoutMs * HEARTBEAT_SHARE, () => {
       const socket = this.socket;
       if (socket === undefined) return;
       if (this.stuckMs(socket) >= writeTimeoutMs) {

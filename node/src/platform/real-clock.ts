@@ -1,6 +1,7 @@
 // The system clock and random number generator.
 import { randomBytes, randomFillSync } from 'node:crypto';
 import type { Clock, Random, Timer } from '../base/world.ts';
+import { afterBatch, eventLoopLoad } from './load.ts';
 
 /** setTimeout fires immediately for delays above 2^31 − 1 ms. */
 const MAX_TIMEOUT_MS = 2 ** 31 - 1;
@@ -30,6 +31,16 @@ export const realClock: Clock = {
   after: (delayMs, callback) => new RealTimer(delayMs, callback),
   yieldNow: () => new Promise((resolve) => setImmediate(resolve)),
   soon: (callback) => void setImmediate(callback),
+  afterBatch: (callback) => afterBatch(callback, eventLoopLoad),
+};
+
+/** Its timers do not keep the process running. For short delays only. */
+export const backgroundClock: Clock = {
+  ...realClock,
+  after(delayMs, callback) {
+    const handle = setTimeout(callback, delayMs).unref();
+    return { cancel: () => clearTimeout(handle) };
+  },
 };
 
 // Requesting four bytes from the kernel takes a microsecond. A pool reduces that to a nanosecond.

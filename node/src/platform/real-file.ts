@@ -2,6 +2,7 @@
 import * as fs from 'node:fs';
 import { asError } from '../base/index.ts';
 import type { DiskFile } from '../base/world.ts';
+import { eventLoopLoad } from './load.ts';
 
 /** Promisifies one callback-style node:fs call. */
 function settled(start: (done: (error: Error | null) => void) => void): Promise<void> {
@@ -97,12 +98,15 @@ class QuickSyncs {
   }
 
   private took(durationMs: number): void {
-    this.quickInARow = durationMs <= QUICK_SYNC_MS ? this.quickInARow + 1 : 0;
+    const limitMs = eventLoopLoad.isLight ? LIGHT_LOAD_SYNC_MS : QUICK_SYNC_MS;
+    this.quickInARow = durationMs <= limitMs ? this.quickInARow + 1 : 0;
   }
 }
 
 const QUICK_SYNCS = 8;
 const QUICK_SYNC_MS = 1;
+/** With few requests, one rarely arrives during a sync. Time spent in syncs counts as load. */
+const LIGHT_LOAD_SYNC_MS = 10;
 const SYNCED = Promise.resolve();
 const quickSyncs = new QuickSyncs();
 

@@ -3,6 +3,9 @@
 import type { X509Certificate } from 'node:crypto';
 import type { SecureContext } from 'node:tls';
 import type { Logger } from '../base/logger.ts';
+import { atNextPeriod } from '../base/period.ts';
+import type { Timer } from '../base/world.ts';
+import { backgroundClock } from './real-clock.ts';
 import {
   contextsFrom,
   pathsOf,
@@ -17,7 +20,9 @@ import { parseTlsSettings, type TlsSettings } from './tls-settings.ts';
 import { readPemFileSync, type FileKind } from './user-files.ts';
 
 /** A change is applied once two consecutive polls agree. */
-const POLL_INTERVAL_MS = 500;
+const POLL_INTERVAL_MS = 2_000;
+/** A change is loaded when a second poll, this much later, finds the same files. */
+const CONFIRM_INTERVAL_MS = 500;
 
 export interface TlsFilesOptions extends TlsPaths {
   readonly settings?: TlsSettings | undefined;
@@ -30,14 +35,13 @@ export class TlsFiles {
   private readonly logger: Logger;
   private readonly settings: TlsSettings;
   private readonly paths: readonly string[];
-  private readonly timer: ReturnType<typeof setInterval>;
+  private timer: Timer | undefined;
   private readonly listeners = new Set<() => void>();
   private contexts: TlsContexts;
   /** The file signature that was last loaded or rejected. */
   private settled = '';
   private lastSeen = '';
   private contents: TlsContents;
-  private polling = false;
   /** Consecutive polls that found a file missing. */
   private missing = 0;
   private closed = false;
@@ -53,8 +57,7 @@ export class TlsFiles {
     this.paths = pathsOf(options);
     this.contents = this.read();
     this.contexts = contextsFrom(options, this.contents, this.settings);
-    this.timer = setInterval(() => void this.poll(), options.pollIntervalMs ?? POLL_INTERVAL_MS);
-    this.timer.unref();
+    this.schedulePoll();
   }
 
   /**
@@ -99,13 +102,20 @@ export class TlsFiles {
 
   close(): void {
     this.closed = true;
-    clearInterval(this.timer);
+    this.timer?.cancel();
     this.listeners.clear();
   }
 
+  private schedulePoll(): void {
+    const { pollIntervalMs } = this.options;
+    const poll = (): void => void this.poll();
+    this.timer =
+      this.lastSeen === this.settled && this.settled !== ''
+        ? atNextPeriod(backgroundClock, pollIntervalMs ?? POLL_INTERVAL_MS, poll)
+        : backgroundClock.after(pollIntervalMs ?? CONFIRM_INTERVAL_MS, poll);
+  }
+
   private async poll(): Promise<void> {
-    if (this.polling) return;
-    this.polling = true;
     try {
       await this.reloadIfChanged();
       this.missing = 0;
@@ -113,7 +123,7 @@ export class TlsFiles {
       // A file can be briefly missing while it is replaced, so warn only the second time.
       if (++this.missing === 2) this.warn(error);
     } finally {
-      this.polling = false;
+      if (!this.closed) this.schedulePoll();
     }
   }
 

@@ -55,12 +55,8 @@ export function pathsOf(paths: TlsPaths): string[] {
 
 /** Changes when a file is written or replaced, or its symlink is swapped (Kubernetes Secrets). */
 export async function signatureOf(paths: readonly string[]): Promise<string> {
-  const parts: string[] = [];
-  for (const path of paths) {
-    const found = await fs.promises.stat(path);
-    parts.push(`${found.dev}:${found.ino}:${found.size}:${found.mtimeMs}`);
-  }
-  return parts.join(' ');
+  const found = await Promise.all(paths.map((path) => fs.promises.stat(path)));
+  return found.map(({ dev, ino, size, mtimeMs }) => `${dev}:${ino}:${size}:${mtimeMs}`).join(' ');
 }
 
 /**

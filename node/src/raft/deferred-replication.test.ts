@@ -243,11 +243,17 @@ test('a follower defers acknowledging entries that are already committed', () =>
   expect(appended(0, 0)).toEqual([1]);
   expect(appended(1, 2)).toEqual([]);
   expect(appended(2, 3)).toEqual([]);
-  node.raw.sendDeferred(0, 0);
-  expect(node.sent()).toMatchObject([{ type: MsgAppResp, to: 2n, index: 3 }]);
+  node.receive(MsgHeartbeat, 2n, { term: 1, commit: 1 });
+  expect(node.sent()).toMatchObject([
+    { type: MsgHeartbeatResp },
+    { type: MsgAppResp, to: 2n, index: 3 },
+  ]);
   expect(appended(3, 4)).toEqual([]);
   expect(appended(4, 4)).toEqual([5]);
-  expect(node.raw.hasDeferredAck).toBe(false);
+  node.receive(MsgHeartbeat, 2n, { term: 1, commit: 4 });
+  expect(node.sent()).toMatchObject([{ type: MsgHeartbeatResp }]);
+  const responses = Array.from({ length: 130 }, (_, i) => appended(5 + i, 6 + i));
+  expect(responses.flat()).toEqual([70, 135]);
 });
 
 test('a follower that has also lost the leader campaigns immediately after rejecting a candidate with a shorter log', () => {
@@ -283,24 +289,48 @@ test('a follower reports in MsgAppResp whether it has watchers', () => {
 });
 
 describe('a deferred acknowledgement', () => {
-  const deferredAckOf = (node: TestNode): Message[] => {
+  const entryAt = (index: number, term: number) => [Entry.create({ term, index })];
+  const deferredAckOf = (node: TestNode, leader: bigint, term: number): Message[] => {
     expect(node.sent()).toEqual([]);
-    node.raw.sendDeferred(0, 0);
-    return node.sent();
+    node.receive(MsgHeartbeat, leader, { term });
+    return node.sent().filter(({ type }) => type === MsgAppResp);
   };
 
   test('covers only the received entries, not the leader’s commit index', () => {
     const node = new TestNode([1n, 2n, 3n], { deferReplication: true });
-    node.receive(MsgApp, 2n, { term: 1, entries: entriesOf([1]), commit: 5 });
-    expect(deferredAckOf(node)).toMatchObject([{ type: MsgAppResp, to: 2n, index: 1 }]);
+    node.receive(MsgApp, 2n, { term: 1, entries: entriesOf([1]) });
+    node.drain();
+    node.receive(MsgApp, 2n, { term: 1, index: 1, logTerm: 1, entries: entryAt(2, 1), commit: 5 });
+    expect(deferredAckOf(node, 2n, 1)).toMatchObject([{ to: 2n, index: 2 }]);
   });
 
   test('excludes entries that only the previous leader verified', () => {
     const node = new TestNode([1n, 2n, 3n], { deferReplication: true });
     node.receive(MsgApp, 2n, { term: 1, entries: entriesOf([1, 1, 1]) });
+    node.receive(MsgApp, 3n, { term: 2, entries: entriesOf([1]) });
     node.drain();
-    node.receive(MsgApp, 3n, { term: 2, entries: entriesOf([1]), commit: 1 });
-    expect(deferredAckOf(node)).toMatchObject([{ type: MsgAppResp, to: 3n, term: 2, index: 1 }]);
+    node.receive(MsgApp, 3n, { term: 2, index: 1, logTerm: 1, entries: entryAt(2, 1), commit: 2 });
+    expect(deferredAckOf(node, 3n, 2)).toMatchObject([{ to: 3n, term: 2, index: 2 }]);
+  });
+
+  test('is not used for a probe, because the leader waits for its response', () => {
+    const node = new TestNode([1n, 2n, 3n], { deferReplication: true });
+    node.receive(MsgApp, 2n, { term: 1, entries: entriesOf([1]), commit: 5 });
+    expect(node.sent()).toMatchObject([{ type: MsgAppResp, index: 1 }]);
+    node.receive(MsgApp, 2n, { term: 1, index: 4, logTerm: 1, commit: 5 });
+    expect(node.sent()).toMatchObject([{ type: MsgAppResp, reject: true }]);
+    node.receive(MsgApp, 2n, { term: 1, index: 1, logTerm: 1, entries: entryAt(2, 1), commit: 5 });
+    expect(node.sent()).toMatchObject([{ type: MsgAppResp, index: 2 }]);
+  });
+
+  test('does not delay a leadership transfer: an empty append requests it', () => {
+    const node = leaderOf({ 2: true, 3: true }, { deferReplication: true });
+    commitOne(node, 2n, true);
+    node.raw.transferLeader(3n);
+    expect(node.sent().map(({ to, entries }) => [to, entries.length])).toEqual([
+      [3n, 1],
+      [3n, 0],
+    ]);
   });
 });
 

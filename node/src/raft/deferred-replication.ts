@@ -3,7 +3,7 @@
 // saved avoids a wakeup, a response and often an fsync. On three members this saves 25% of the CPU
 // with one writing client and 5% with 100. Deferred data goes out with the next message to that
 // follower, or through `sendDeferred` a few milliseconds later.
-import { type MemberId, NO_MEMBER } from '../base/index.ts';
+import type { MemberId } from '../base/index.ts';
 import { Message, MessageType } from '../wire/gen/raft.ts';
 import { NO_WATCHERS } from './messages.ts';
 import type { Raft } from './raft.ts';
@@ -12,6 +12,8 @@ import type { Progress } from './tracker/progress.ts';
 
 /** A follower with this many unsent entries gets them immediately. */
 const MAX_DEFERRED_ENTRIES = 256;
+/** Well below the leader's window of appends in flight. */
+const MAX_DEFERRED_ACKS = 64;
 
 /** Sends new entries to the followers needed for a quorum and defers them for the rest. */
 export function replicate(raft: Raft): void {
@@ -67,16 +69,33 @@ export function sendUpTo(raft: Raft, id: MemberId, index: number): void {
 /**
  * Acknowledges that this follower's log matches the leader's up to `index`. The leader is not
  * waiting for entries that are already committed, so their acknowledgement is left to the next
- * response or to `sendDeferred`.
+ * response, at the latest that to the next heartbeat. A learner's position decides whether it can
+ * be promoted, and a leader that is probing sends nothing more until it has a response.
  */
-export function acknowledgeOrDefer(raft: Raft, { from, entries }: Message, index: number): void {
-  const canWait = entries.length > 0 && index <= raft.log.committed;
-  if (raft.config.deferReplication && canWait) raft.hasDeferredAck = true;
+export function acknowledgeOrDefer(
+  raft: Raft,
+  { from, entries }: Message,
+  index: number,
+  isProbe: boolean,
+): void {
+  const canWait =
+    raft.config.deferReplication &&
+    entries.length > 0 &&
+    index <= raft.log.committed &&
+    raft.deferredAcks < MAX_DEFERRED_ACKS &&
+    !raft.isLearner &&
+    !isProbe;
+  if (canWait) raft.deferredAcks++;
   else acknowledge(raft, from, index);
 }
 
+/** The acknowledgement shares a write with the response to a heartbeat. */
+export function sendDeferredAck(raft: Raft, to: MemberId): void {
+  if (raft.deferredAcks > 0) acknowledge(raft, to, raft.verifiedIndex);
+}
+
 function acknowledge(raft: Raft, to: MemberId, index: number): void {
-  raft.hasDeferredAck = false;
+  raft.deferredAcks = 0;
   const commit = raft.hasNoWatchers ? NO_WATCHERS : 0;
   raft.send(Message.create({ to, type: MessageType.MsgAppResp, index, commit }));
 }
@@ -88,9 +107,6 @@ function acknowledge(raft: Raft, to: MemberId, index: number): void {
 export function sendDeferred(raft: Raft, index: number, read: number): void {
   raft.deferredIndex = 0;
   raft.deferredRead = 0;
-  if (raft.hasDeferredAck && raft.leader !== NO_MEMBER)
-    acknowledge(raft, raft.leader, raft.verifiedIndex);
-  raft.hasDeferredAck = false;
   if (raft.role !== 'leader') return;
   for (const progress of raft.tracker.members) {
     if (progress.id === raft.id) continue;

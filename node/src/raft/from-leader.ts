@@ -4,7 +4,7 @@ import { Message, MessageType, Snapshot } from '../wire/gen/raft.ts';
 import { acknowledgedBelowCommit, rejectsForRecheck } from './committed-history.ts';
 import { restoreSnapshot } from './membership.ts';
 import { metadataOf } from './memory-storage.ts';
-import { acknowledgeOrDefer } from './deferred-replication.ts';
+import { acknowledgeOrDefer, sendDeferredAck } from './deferred-replication.ts';
 import { commitByHeartbeat } from './stale-disk-check.ts';
 import type { Raft } from './raft.ts';
 
@@ -20,10 +20,11 @@ export function handleAppend(raft: Raft, message: Message): void {
   const previous = { index, term: logTerm };
   const last = log.maybeAppend(previous, message.entries, message.commit);
   if (last !== undefined) {
+    const isProbe = raft.hasRejected || raft.verifiedIndex === 0;
     raft.verifiedIndex = Math.max(raft.verifiedIndex, last);
     raft.rejectionTicks = 0;
     raft.hasRejected = false;
-    acknowledgeOrDefer(raft, message, last);
+    acknowledgeOrDefer(raft, message, last, isProbe);
     return;
   }
   raft.logger.debug(
@@ -48,6 +49,7 @@ export function handleHeartbeat(raft: Raft, message: Message): void {
   // This leader already has an acknowledgement, and does not resend entries below it.
   if (message.commit > 0) raft.recheckIndex = 0;
   if (!commitByHeartbeat(raft, message.commit)) return;
+  sendDeferredAck(raft, message.from);
   raft.send(
     Message.create({
       to: message.from,

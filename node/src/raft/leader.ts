@@ -202,6 +202,9 @@ function startTransfer(raft: Raft, progress: Progress): void {
       `${name} sends MsgTimeoutNow to ${to} immediately as ${to} already has up-to-date log`,
     );
   } else {
+    const isCommitted = progress.next <= raft.log.committed;
     sendAppend(raft, progress);
+    // A follower defers acknowledging committed entries, but responds to an empty append.
+    if (raft.config.deferReplication && isCommitted) sendAppend(raft, progress);
   }
 }

@@ -78,8 +78,8 @@ export class Raft {
   deferredIndex = 0;
   /** Leader: the number of a read whose heartbeat is deferred for some voter; 0 for none. */
   deferredRead = 0;
-  /** Follower: an acknowledgement of already committed entries is deferred. */
-  hasDeferredAck = false;
+  /** Follower: the number of appends, all committed, whose acknowledgement is deferred. */
+  deferredAcks = 0;
   compactedLog: CompactedLog | undefined;
   readonly readOnly = new ReadOnly();
   /** Leader: reads received before the first commit in this term. */
@@ -146,7 +146,7 @@ export class Raft {
     this.uncommittedSize = 0;
     this.deferredIndex = 0;
     this.deferredRead = 0;
-    this.hasDeferredAck = false;
+    this.deferredAcks = 0;
     this.readOnly.reset();
   }
 

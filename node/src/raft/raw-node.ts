@@ -184,11 +184,6 @@ export class RawNode {
     return this.raft.deferredRead;
   }
 
-  /** Follower: an acknowledgement that the leader does not need yet is deferred. */
-  get hasDeferredAck(): boolean {
-    return this.raft.hasDeferredAck;
-  }
-
   /**
    * Sends deferred messages. Call it a few milliseconds after reading `deferredIndex` and
    * `deferredRead`, with those values.

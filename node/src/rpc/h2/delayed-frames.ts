@@ -4,8 +4,6 @@ import type { Clock } from '../../base/world.ts';
 
 /** A frame is held for up to this long, then waits as long again for a response to piggyback on. */
 const DELAY_MS = 25;
-/** The delay for acknowledging a BDP ping that cannot change the client's estimate. */
-const LONG_DELAY_MS = 1_000;
 /** After receiving this much, a client may enlarge its window once its BDP ping is acknowledged. */
 const WORTH_MEASURING_BYTES = 16 * 1024;
 
@@ -19,29 +17,18 @@ export interface DelayedFrameSender {
   sendAppended(): void;
 }
 
-/** Timers shared by all connections of a server. */
-export class DelayTimers {
-  readonly short: DelayTimer;
-  readonly long: DelayTimer;
-
-  constructor(clock: Clock) {
-    this.short = new DelayTimer(clock, DELAY_MS);
-    this.long = new DelayTimer(clock, LONG_DELAY_MS);
-  }
-}
-
 /** The delayed frames of one connection. */
 export class DelayedFrames {
   private readonly sender: DelayedFrameSender;
   private readonly frames: HeldFrame;
-  private readonly measurements: HeldFrame;
+  /** The acknowledgement of a BDP ping that cannot change the client's estimate yet. */
+  private measurement: Uint8Array | undefined = undefined;
   /** The value of `sentBytes` at the client's last BDP ping. */
   private measuredBytes = 0;
 
-  constructor(sender: DelayedFrameSender, timers: DelayTimers) {
+  constructor(sender: DelayedFrameSender, timer: DelayTimer) {
     this.sender = sender;
-    this.frames = new HeldFrame(sender, timers.short);
-    this.measurements = new HeldFrame(sender, timers.long);
+    this.frames = new HeldFrame(sender, timer);
   }
 
   push(frame: Uint8Array): void {
@@ -49,19 +36,24 @@ export class DelayedFrames {
   }
 
   /**
-   * Queues the acknowledgement of a BDP ping. The client sends the next ping only after receiving
-   * it.
+   * Queues the acknowledgement of a BDP ping. grpc-go sends such a ping whenever it receives data
+   * and has none outstanding, and has no timeout for it. On a quiet connection, holding the
+   * acknowledgement therefore saves a read and a write for each response.
    */
   pushBdpAck(frame: Uint8Array): void {
     const isWorthIt = this.isWorthMeasuring();
     this.measuredBytes = this.sender.sentBytes;
+    // Well-behaved clients have only one ping outstanding.
+    if (this.measurement !== undefined) this.frames.push(this.measurement);
+    this.measurement = isWorthIt ? undefined : frame;
     if (isWorthIt) this.frames.push(frame);
-    else this.measurements.push(frame);
   }
 
   /** Call before each write. */
   sending(): void {
-    if (this.measurements.isHeld && this.isWorthMeasuring()) this.measurements.release();
+    if (this.measurement === undefined || !this.isWorthMeasuring()) return;
+    this.sender.append(this.measurement);
+    this.measurement = undefined;
   }
 
   private isWorthMeasuring(): boolean {
@@ -114,9 +106,8 @@ class HeldFrame {
 }
 
 /** One timer for any number of connections. A frame added later waits less than the full delay. */
-class DelayTimer {
+export class DelayTimer {
   private readonly clock: Clock;
-  private readonly lengthMs: number;
   private waiting: HeldFrame[] = [];
   private readonly wake = (): void => {
     const { waiting } = this;
@@ -124,12 +115,11 @@ class DelayTimer {
     for (const frame of waiting) frame.onTimer();
   };
 
-  constructor(clock: Clock, lengthMs: number) {
+  constructor(clock: Clock) {
     this.clock = clock;
-    this.lengthMs = lengthMs;
   }
 
   add(frame: HeldFrame): void {
-    if (this.waiting.push(frame) === 1) this.clock.after(this.lengthMs, this.wake);
+    if (this.waiting.push(frame) === 1) this.clock.after(DELAY_MS, this.wake);
   }
 }

@@ -70,19 +70,23 @@ test('at most one delayed frame is held, and all are sent in order', async () =>
   expect(socket.writes).toEqual(['12 answer', '3']);
 });
 
-test('an uninformative BDP ping is acknowledged with the first write after one second', async () => {
+test('an uninformative BDP ping causes no timer and no write', async () => {
   const { clock, socket, sender } = setUp();
+  const timers = clock.pendingTimers;
   sender.delayed.pushBdpAck(Buffer.from('ack '));
-  clock.advance(900);
-  sender.push(Buffer.from('early'));
+  expect(clock.pendingTimers).toBe(timers);
+  clock.advance(60_000);
+  sender.push(Buffer.from('response'));
   await turn();
-  clock.advance(100);
-  sender.push(Buffer.from('answer'));
+  expect(socket.writes).toEqual(['response']);
+});
+
+test('a second BDP ping releases the acknowledgement of the first', async () => {
+  const { clock, socket, sender } = setUp();
+  for (const text of ['1', '2']) sender.delayed.pushBdpAck(Buffer.from(text));
+  clock.advance(60);
   await turn();
-  sender.delayed.pushBdpAck(Buffer.from('alone'));
-  clock.advance(2_000);
-  await turn();
-  expect(socket.writes).toEqual(['early', 'ack answer', 'alone']);
+  expect(socket.writes).toEqual(['1']);
 });
 
 test('a BDP ping is acknowledged promptly under load, so that the client enlarges its windows', async () => {

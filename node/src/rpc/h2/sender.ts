@@ -16,7 +16,7 @@ import {
 } from './frames.ts';
 import type { PeerInfo } from './connection.ts';
 import { Output, SLAB_BYTES, outputMemory, type OutputMemory } from './output.ts';
-import { DelayTimers, DelayedFrames, type DelayedFrameSender } from './delayed-frames.ts';
+import { DelayTimer, DelayedFrames, type DelayedFrameSender } from './delayed-frames.ts';
 import { DEFAULT_WINDOW_BYTES, ErrorCode, MAX_FRAME_BYTES } from './protocol.ts';
 import { newStreamMap, type Stream } from './stream.ts';
 
@@ -26,10 +26,11 @@ const BACKLOG_BYTES = 256 * 1024;
 /** Up to this many parts, shift() is used instead of splice(). */
 const FEW_PARTS = 8;
 
-/** Flushes all connections with pending output at the end of the event-loop iteration. */
+/** Flushes all connections with pending output after the current batch of events. */
 export class FlushQueue {
   readonly memory: OutputMemory;
-  readonly delayTimers: DelayTimers;
+  readonly delayTimer: DelayTimer;
+  private readonly clock: Clock;
   private senders: Sender[] = [];
   private readonly run = (): void => {
     const senders = this.senders;
@@ -38,12 +39,15 @@ export class FlushQueue {
   };
 
   constructor(clock: Clock) {
+    this.clock = clock;
     this.memory = outputMemory(clock);
-    this.delayTimers = new DelayTimers(clock);
+    this.delayTimer = new DelayTimer(clock);
   }
 
   add(sender: Sender): void {
-    if (this.senders.push(sender) === 1) setImmediate(this.run);
+    if (this.senders.push(sender) > 1) return;
+    if (this.clock.afterBatch === undefined) setImmediate(this.run);
+    else this.clock.afterBatch(this.run);
   }
 }
 
@@ -84,7 +88,7 @@ export class Sender implements DelayedFrameSender {
     this.queue = queue;
     this.closeStream = closeStream;
     this.onResponseSent = onResponseSent;
-    this.delayed = new DelayedFrames(this, queue.delayTimers);
+    this.delayed = new DelayedFrames(this, queue.delayTimer);
     socket.on('drain', () => this.schedule());
     socket.on('close', () => this.output.closed());
   }

@@ -1,7 +1,7 @@
 // Periodic tasks of the leader: revoking expired leases, and raising the cluster version once all
 // members support a newer one (etcd: revokeExpiredLeases, monitorClusterVersions in
 // server/etcdserver/server.go).
-import { formatId, type Logger, type Timer } from '../../base/index.ts';
+import { atNextPeriod, formatId, type Logger, type Timer } from '../../base/index.ts';
 import { LEASE_POLL_INTERVAL_MS } from '../../lease/index.ts';
 import { ClusterVersionSetRequest } from '../../wire/gen/membership.ts';
 import { LeaseCheckpointRequest, LeaseRevokeRequest } from '../../wire/gen/rpc.ts';
@@ -66,7 +66,7 @@ export class LeaderTasks {
     };
     const set = (): void => {
       this.timers = this.timers.filter((one) => one !== timer);
-      timer = this.member.world.clock.after(intervalMs, again);
+      timer = atNextPeriod(this.member.world.clock, intervalMs, again);
       this.timers.push(timer);
     };
     set();

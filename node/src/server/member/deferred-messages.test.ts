@@ -10,7 +10,6 @@ function setUp() {
     hasNoWatchers: false,
     deferredIndex: 0,
     deferredRead: 0,
-    hasDeferredAck: false,
     sendDeferred(index: number, read: number) {
       if (index >= this.deferredIndex) this.deferredIndex = 0;
       if (read >= this.deferredRead) this.deferredRead = 0;
@@ -45,9 +44,6 @@ test('deferred messages are sent within 10 ms, and newer ones wait for the next 
     [9, 1],
   ]);
   expect(clock.pendingTimers).toBe(0);
-  node.hasDeferredAck = true;
-  held.afterReady();
-  expect(clock.pendingTimers).toBe(1);
 });
 
 test('a member reports whether it has watchers, and knows whether any client is waiting', () => {

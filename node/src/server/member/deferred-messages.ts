@@ -12,10 +12,7 @@ const DEFER_MS = 5;
 
 export interface DeferredMessagesDeps {
   readonly clock: Clock;
-  readonly node: Pick<
-    RawNode,
-    'hasNoWatchers' | 'deferredIndex' | 'deferredRead' | 'hasDeferredAck' | 'sendDeferred'
-  >;
+  readonly node: Pick<RawNode, 'hasNoWatchers' | 'deferredIndex' | 'deferredRead' | 'sendDeferred'>;
   readonly waiters: Pick<Waiters, 'size'>;
   readonly hub: Pick<WatchHub, 'streamCount'>;
   /** Schedules the raft loop to check for a Ready. */
@@ -48,14 +45,13 @@ export class DeferredMessages {
   afterReady(): void {
     const { clock, node } = this.deps;
     const { deferredIndex, deferredRead } = node;
-    if (this.isArmed || (deferredIndex === 0 && deferredRead === 0 && !node.hasDeferredAck)) return;
+    if (this.isArmed || (deferredIndex === 0 && deferredRead === 0)) return;
     this.isArmed = true;
     clock.after(DEFER_MS, () => this.send(deferredIndex, deferredRead));
   }
 
   private send(index: number, read: number): void {
     this.isArmed = false;
-    this.beforeStep();
     this.deps.node.sendDeferred(index, read);
     this.deps.wake();
     this.afterReady();

@@ -121,7 +121,7 @@ export class Member extends MemberServices implements MemberApi, StateEvents {
       node: this.node,
       waiters: this.waiters,
       hub: this.hub,
-      wake: () => this.loop.wake(),
+      wake: () => this.loop.wakeIfReady(),
     });
     this.catchUp = this.newCatchUp();
     this.snapshots = this.newSnapshots();
@@ -141,7 +141,7 @@ export class Member extends MemberServices implements MemberApi, StateEvents {
       tick(this.node);
       this.disk.checkForStall();
       this.proposer.retry();
-      this.loop.wake();
+      this.loop.wakeIfReady();
     });
     this.staleDiskCheck = newStaleDiskCheck(deps, this.node, () => this.loop.wake());
     this.history = new HistoryCheck(deps, this.node, (held) => this.receive(held));
@@ -352,7 +352,7 @@ export class Member extends MemberServices implements MemberApi, StateEvents {
         this.proposer.flush();
         this.reads.gather();
       },
-      defer: (callback) => this.world.clock.soon(callback),
+      clock: this.world.clock,
       onFatal,
     });
   }

@@ -75,7 +75,7 @@ function setUpLoop(readies: Ready[], isBootstrapping: boolean, clients = MANY_CL
     onLeader: (leader, role) => note(`${role} of ${leader}`),
     onAdvanced: () => {},
     gather: () => {},
-    defer: (callback) => deferred.push(callback),
+    clock: { soon: (callback) => deferred.push(callback) },
     onFatal: (error) => note(`fatal ${String(error)}`),
   });
   const turn = async () => {
@@ -182,7 +182,19 @@ describe('the ready loop', () => {
     expect(happened.slice(12)).toEqual(['installed', 'idle']);
   });
 
-  test('sends only the last append response, every rejection, and snapshots separately', async () => {
+  test('a timer schedules the loop only if raft has work', async () => {
+    const readies: Ready[] = [];
+    const { loop, happened, turn } = setUpLoop(readies, false);
+    loop.wakeIfReady();
+    readies.push(ready({}));
+    await turn();
+    expect(happened).toEqual([]);
+    loop.wakeIfReady();
+    await turn();
+    expect(happened).toEqual(['appended', 'advance']);
+  });
+
+  test('sends only the last append response and sends it first, every rejection, and snapshots separately', async () => {
     const respond = (index: number, reject = false) =>
       message(index, { type: MessageType.MsgAppResp, reject });
     const messages = [
@@ -195,7 +207,7 @@ describe('the ready loop', () => {
     const { loop, happened, turn } = setUp(ready({ messages }));
     loop.wake();
     await turn();
-    expect(happened).toEqual(['appended', 'sent snapshot to 5', 'sent 2,4,5', 'advance']);
+    expect(happened).toEqual(['appended', 'sent snapshot to 5', 'sent 5,2,4', 'advance']);
   });
 
   test('skips a redundant response to a commit index update, and responds to the next probe', async () => {

@@ -3,7 +3,7 @@
 //
 // One Ready is handled at a time. Messages and proposals that arrive during its WAL write are
 // batched into the next Ready, so they share one write and one sync.
-import { NO_MEMBER, assert, type MemberId } from '../../base/index.ts';
+import { NO_MEMBER, assert, type Clock, type MemberId } from '../../base/index.ts';
 import {
   MessageType,
   type Entry,
@@ -50,8 +50,7 @@ export interface RaftLoopDeps {
   readonly onAdvanced: () => void;
   /** Passes queued proposals and reads to raft. Called before checking for a Ready. */
   readonly gather: () => void;
-  /** Runs `callback` after the events that are already queued. */
-  readonly defer: (callback: () => void) => void;
+  readonly clock: Pick<Clock, 'soon' | 'afterBatch'>;
   readonly onFatal: (error: unknown) => void;
 }
 
@@ -100,17 +99,26 @@ export class RaftLoop {
   }
 
   /**
-   * Call after passing anything to raft. The loop runs once for all calls in the same event-loop
-   * iteration.
+   * Call after passing anything to raft. Under load, the loop runs once for all calls in the same
+   * event-loop iteration.
    */
-  wake(): void {
+  wake(mustYield = false): void {
     if (this.scheduled || this.running || this.stopped) return;
     this.scheduled = true;
-    this.deps.defer(() => {
-      this.scheduled = false;
-      this.run().catch((error: unknown) => this.deps.onFatal(error));
-    });
+    const { clock } = this.deps;
+    if (mustYield || clock.afterBatch === undefined) clock.soon(this.start);
+    else clock.afterBatch(this.start);
   }
+
+  /** For timers, which usually leave nothing to do. */
+  wakeIfReady(): void {
+    if (!this.scheduled && !this.running && !this.stopped && this.hasReady()) this.wake();
+  }
+
+  private readonly start = (): void => {
+    this.scheduled = false;
+    this.run().catch((error: unknown) => this.deps.onFatal(error));
+  };
 
   stop(): void {
     this.stopped = true;
@@ -132,7 +140,7 @@ export class RaftLoop {
     } finally {
       this.running = false;
     }
-    if (!this.stopped && this.hasReady()) this.wake();
+    if (!this.stopped && this.hasReady()) this.wake(true);
   }
 
   private hasReady(): boolean {
@@ -203,7 +211,7 @@ export class RaftLoop {
     this.applying = undefined;
     this.deps.node.applied();
     this.deps.onAdvanced();
-    this.wake();
+    this.wake(true);
   }
 
   /**
@@ -235,12 +243,13 @@ export class RaftLoop {
 
   /**
    * Selects the messages to send. Snapshots are sent separately, and only the last successful
-   * append response is needed.
+   * append response is needed. It goes first: a leader that gets a heartbeat response without it
+   * sends another append.
    */
   private outgoing(ready: Ready): Message[] {
     const { messages } = ready;
     const kept: Message[] = [];
-    let hasAppendResponse = false;
+    let appendResponse: Message | undefined;
     let heartbeats = 0;
     for (let i = messages.length - 1; i >= 0; i--) {
       const message = messages[i];
@@ -250,12 +259,14 @@ export class RaftLoop {
         continue;
       }
       if (message.type === MessageType.MsgAppResp && !message.reject) {
-        if (hasAppendResponse || !this.appendResponses.shouldSend(message, ready)) continue;
-        hasAppendResponse = true;
+        if (appendResponse === undefined && this.appendResponses.shouldSend(message, ready))
+          appendResponse = message;
+        continue;
       }
       if (message.type === MessageType.MsgHeartbeat) heartbeats++;
       kept.push(message);
     }
+    if (appendResponse !== undefined) kept.push(appendResponse);
     if (heartbeats > 0) this.deps.onHeartbeats(heartbeats);
     return kept.reverse();
   }

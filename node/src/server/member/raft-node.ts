@@ -1,6 +1,6 @@
 // Raft's configuration, log storage and ticker for a member (etcd: raftConfig in
 // server/etcdserver/bootstrap.go, adjustTicks in server.go).
-import { present, type Clock } from '../../base/index.ts';
+import { atNextPeriod, present, type Clock } from '../../base/index.ts';
 import { RawNode, canReadLocally, type MemoryStorage } from '../../raft/index.ts';
 import type { Wal } from '../../storage/index.ts';
 import type { Entry, HardState, Snapshot } from '../../wire/gen/raft.ts';
@@ -196,6 +196,6 @@ export class RaftClock {
     if (this.wasPaused) this.paused = true;
     this.lastMs = this.clock.monotonicMs();
     this.onTick();
-    this.clock.after(this.intervalMs, () => this.tick());
+    atNextPeriod(this.clock, this.intervalMs, () => this.tick());
   }
 }

@@ -96,9 +96,11 @@ beforeEach(() => {
     onLeader: () => {},
     onAdvanced: () => {},
     gather: () => {},
-    defer: (callback) => {
-      turns++;
-      void Promise.resolve().then(callback);
+    clock: {
+      soon: (callback) => {
+        turns++;
+        void Promise.resolve().then(callback);
+      },
     },
     onFatal: (error) => state.push(`fatal ${String(error)}`),
   });

@@ -1,5 +1,5 @@
 // Logs when a member starts and stops rejecting writes for lack of memory, and protects it from writes that other members accept.
-import type { Timer } from '../../base/index.ts';
+import { atNextPeriod, type Timer } from '../../base/index.ts';
 import type { Member } from '../member/member.ts';
 import { raiseNoSpace } from '../member/no-space.ts';
 
@@ -42,7 +42,7 @@ export class MemoryMonitor {
   private check(): void {
     this.report();
     this.stopGrowth();
-    this.timer = this.member.world.clock.after(INTERVAL_MS, () => this.check());
+    this.timer = atNextPeriod(this.member.world.clock, INTERVAL_MS, () => this.check());
   }
 
   private report(): void {
