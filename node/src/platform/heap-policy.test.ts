@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { expect, test } from 'vitest';
-import { growingPercent } from './heap-policy.ts';
+import { growingPercent, nextGarbageBytes } from './heap-policy.ts';
 
 const MIB = 1024 * 1024;
 
@@ -18,11 +18,22 @@ test('a large heap grows by half of the free memory when memory is low', () => {
   expect(growingPercent(1000 * MIB, -5 * MIB)).toBe(10);
 });
 
+test('the garbage allowance is small while collections are rare, and grows when they are frequent', () => {
+  expect(nextGarbageBytes(48 * MIB, Infinity)).toBe(8 * MIB);
+  expect(nextGarbageBytes(48 * MIB, 8_000)).toBe(24 * MIB);
+  expect(nextGarbageBytes(8 * MIB, 2_000)).toBe(16 * MIB);
+  expect(nextGarbageBytes(8 * MIB, 0)).toBe(48 * MIB);
+  expect(growingPercent(32 * MIB, Infinity, 8 * MIB)).toBe(25);
+});
+
 /** Collects a small heap, adds 20 MB to it, and collects again. */
 const GROW = `
 import { setImmediate } from 'node:timers/promises';
 import { tuneHeapGrowth } from ${JSON.stringify(new URL('heap-policy.ts', import.meta.url).href)};
 tuneHeapGrowth();
+gc();
+gc();
+for (let i = 0; i < 10; i++) await setImmediate();
 gc();
 globalThis.kept = Array.from({ length: 25000 }, () => new Array(100).fill(1));
 gc();

@@ -6,7 +6,7 @@ import { performance } from 'node:perf_hooks';
 
 const INTERVAL_MS = 2000;
 /** A busier process would fault the same pages in again. */
-const IDLE_UTILIZATION = 0.05;
+const IDLE_UTILIZATION = 0.3;
 /** Trimming visits every free chunk, so it is skipped while memory usage is stable. */
 const CHANGE_BYTES = 1024 * 1024;
 
