@@ -41,10 +41,16 @@ export const eventLoopLoad = new LoadMeter({
 });
 
 const RESOLVED = Promise.resolve();
+/** Longer than the chain from an applied write to its response, which shares a write with events. */
+const PROMISE_DEPTH = 8;
 
 /** See `Clock.afterBatch`. */
 export function afterBatch(callback: () => void, load: Pick<LoadMeter, 'isLight'>): void {
-  // A tick that is queued by a microtask runs once all microtasks have.
-  if (load.isLight) void RESOLVED.then(() => process.nextTick(callback));
+  if (load.isLight) afterPromises(callback, PROMISE_DEPTH);
   else setImmediate(callback);
+}
+
+/** process.nextTick would wait for chains of any length, but costs 3% of a write's CPU time. */
+function afterPromises(callback: () => void, depth: number): void {
+  void RESOLVED.then(depth === 1 ? callback : () => afterPromises(callback, depth - 1));
 }
