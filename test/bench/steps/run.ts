@@ -1,0 +1,67 @@
+/**
+ * npm run bench:steps [-- --record]
+ *
+ * Counts the wake-ups and the read and write system calls of three members with mutual TLS, when
+ * idle and in the Kubernetes profile at 1,000 nodes, and compares them with budgets.json.
+ */
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { parseArgs } from 'node:util';
+import { Cluster } from '../../conformance/lib/cluster.ts';
+import { scratchDirectory, serverBinary } from '../../conformance/lib/paths.ts';
+import { killChildren, sleep } from '../../conformance/lib/process.ts';
+import { buildGenerators, startLoad } from '../lib/generator.ts';
+import { STEPS, stepsDuring, type Steps } from './counters.ts';
+
+const BUDGETS_FILE = join(import.meta.dirname, 'budgets.json');
+const TOLERANCE = 1.15;
+/** For counts near zero. */
+const SLACK = 0.5;
+/** 124 writes per second. */
+const PROFILE = ['--nodes', '1000', '--pods-per-second', '4', '--warm-up', '5000'];
+const WRITES = 2_480;
+const CONNECTIONS = 30;
+/** Startup work and the first garbage collections have ended by then. */
+const SETTLE_MS = 15_000;
+const IDLE_SECONDS = 10;
+
+type Counts = Record<string, Steps>;
+
+async function measure(cluster: Cluster): Promise<Counts> {
+  const pids = cluster.members.flatMap((member) => member.process?.pid ?? []);
+  await sleep(SETTLE_MS);
+  const idle = await stepsDuring(pids, () => sleep(IDLE_SECONDS * 1000).then(() => IDLE_SECONDS));
+  const load = await startLoad(cluster, 'kubernetes-profile', CONNECTIONS, WRITES, PROFILE);
+  const write = await stepsDuring(pids, async () => (await load.work()).operations);
+  await load.end();
+  return { 'idle second': idle, write };
+}
+
+/** Prints each count, and returns the number that exceed their budgets. */
+function report(counts: Counts, budgets: Counts): number {
+  let failed = 0;
+  for (const [unit, steps] of Object.entries(counts)) {
+    for (const step of STEPS) {
+      const budget = budgets[unit]?.[step] ?? 0;
+      const isOver = steps[step] > budget * TOLERANCE + SLACK;
+      if (isOver) failed++;
+      const verdict = isOver ? 'FAIL' : 'ok  ';
+      console.log(`${verdict} ${step} per member and ${unit}: ${steps[step]} (budget ${budget})`);
+    }
+  }
+  console.log(`${Object.keys(counts).length * STEPS.length - failed} passed, ${failed} failed`);
+  return failed;
+}
+
+const { values } = parseArgs({ options: { record: { type: 'boolean' } } });
+await buildGenerators();
+const directory = scratchDirectory('steps');
+try {
+  const counts = await measure(await Cluster.start({ binary: serverBinary, members: 3, directory }));
+  if (values.record) writeFileSync(BUDGETS_FILE, `${JSON.stringify(counts, undefined, 2)}\n`);
+  const budgets = JSON.parse(readFileSync(BUDGETS_FILE, 'utf8')) as Counts; // written above
+  if (report(counts, budgets) > 0) process.exitCode = 1;
+} finally {
+  killChildren();
+  rmSync(directory, { recursive: true, force: true });
+}
