@@ -2,6 +2,7 @@
 import { join } from 'node:path';
 import { textFromUtf8, utf8FromText, type World } from '../../base/index.ts';
 import { dataPaths, type DataPaths, type ServerConfig } from '../../config/index.ts';
+import { readSmallFile, writeSmallFile } from '../history/small-file.ts';
 
 /**
  * - `requested`: the member does not start until it is rebuilt. The file may name the peer to copy.
@@ -42,31 +43,14 @@ export class Quarantine {
   }
 
   /** Makes the next start replace the database with that of `peer`, a name or a peer URL. */
-  async request(peer: string): Promise<void> {
-    const { disk } = this.world;
-    const path = markerPath(this.paths, 'requested');
-    const file = await disk.open(`${path}.tmp`, 'create');
-    try {
-      await file.truncate(0);
-      await file.writeAt(utf8FromText(peer), 0);
-      await file.datasync();
-    } finally {
-      await file.close();
-    }
-    await disk.rename(`${path}.tmp`, path);
-    await disk.syncDirectory(this.paths.memberDir);
+  request(peer: string): Promise<void> {
+    return writeSmallFile(this.world.disk, markerPath(this.paths, 'requested'), utf8FromText(peer));
   }
 
   /** The peer that `request` named. Empty if any may be used. */
   async chosenPeer(): Promise<string> {
-    const file = await this.world.disk.open(markerPath(this.paths, 'requested'), 'read');
-    try {
-      const bytes = new Uint8Array(file.size());
-      file.readAt(bytes, 0);
-      return textFromUtf8(bytes)?.trim() ?? '';
-    } finally {
-      await file.close();
-    }
+    const bytes = await readSmallFile(this.world.disk, markerPath(this.paths, 'requested'));
+    return (bytes && textFromUtf8(bytes)?.trim()) ?? '';
   }
 
   async current(): Promise<Mark | undefined> {
