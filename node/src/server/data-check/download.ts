@@ -18,8 +18,12 @@ import type { PeerCalls } from '../peer-api/peer-calls.ts';
 import { CHUNK_BYTES, CHUNK_PATH, COPY_PATH, fieldsIn, isInteger } from './parts.ts';
 import { Quarantine } from './quarantine.ts';
 
-/** A peer with pages that have no checksum compares its whole database before it responds. */
-const OPEN_TIMEOUT_MS = 10 * 60_000;
+/**
+ * A peer with pages that have no checksum compares its whole database before it responds, which
+ * looks like a lost response. So the timeout starts short and doubles; the comparison continues.
+ */
+const FIRST_OPEN_TIMEOUT_MS = 20_000;
+const MAX_OPEN_TIMEOUT_MS = 10 * 60_000;
 const CHUNK_TIMEOUT_MS = 30_000;
 const PROBE_TIMEOUT_MS = 5_000;
 
@@ -45,6 +49,7 @@ export class Download {
   private readonly deps: DownloadDeps;
   /** Why each peer provided no copy. */
   private readonly failures = new Map<string, string>();
+  private readonly openTimeoutsMs = new Map<string, number>();
 
   constructor(deps: DownloadDeps) {
     this.deps = deps;
@@ -75,9 +80,7 @@ export class Download {
     // A peer that hangs must not use up the long timeout.
     const probe = { clusterId, body: new Uint8Array(0), timeoutMs: PROBE_TIMEOUT_MS };
     await calls.dataCheck([url], COPY_PATH, probe);
-    const { index, sizeBytes } = fieldsIn(
-      await this.post(url, COPY_PATH, request, OPEN_TIMEOUT_MS),
-    );
+    const { index, sizeBytes } = fieldsIn(await this.open(url, request));
     if (!isInteger(index) || !isInteger(sizeBytes) || index < request.minIndex)
       throw new Error('the response is invalid');
     await this.requireSameHistory(url);
@@ -88,6 +91,18 @@ export class Download {
     await files.saveDatabaseAs(quarantine.copyName, this.chunks(url, index, sizeBytes), (path) =>
       verifyFile(world, path),
     );
+  }
+
+  private async open(url: string, request: CopyRequest): Promise<Uint8Array> {
+    const { clock } = this.deps.world;
+    const timeoutMs = this.openTimeoutsMs.get(url) ?? FIRST_OPEN_TIMEOUT_MS;
+    const startedMs = clock.monotonicMs();
+    try {
+      return await this.post(url, COPY_PATH, request, timeoutMs);
+    } finally {
+      if (clock.monotonicMs() - startedMs > timeoutMs / 2)
+        this.openTimeoutsMs.set(url, Math.min(2 * timeoutMs, MAX_OPEN_TIMEOUT_MS));
+    }
   }
 
   /** After a rolled-back disk, this member's log may hold writes that the peer's history lacks. */
