@@ -1,5 +1,5 @@
 // Copies a snapshot into an empty file in key order, then replays the writes made in the meantime.
-import type { FreeSpaceCheck, Clock } from '../../base/index.ts';
+import { EtcdError, type FreeSpaceCheck, type Clock } from '../../base/index.ts';
 import type { Database, Write } from './database.ts';
 import { bucketsOf } from './scan.ts';
 import { forEachInSlices } from './slices.ts';
@@ -29,7 +29,7 @@ export async function defragmentInto(
   let pairs = 0;
   let bytes = 0;
   const between = async (): Promise<void> => {
-    if (isCanceled()) throw new Error('defragmentation canceled: the backend is closing');
+    if (isCanceled()) throw new EtcdError('Stopped');
     if (pairs >= COMMIT_PAIRS || bytes >= COMMIT_BYTES) {
       await checkFreeSpace(bytes);
       pairs = bytes = 0;
