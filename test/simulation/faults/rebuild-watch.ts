@@ -13,6 +13,8 @@ export class RebuildWatch {
   private process: SimProcess | undefined;
   /** What the member had persisted when it stopped to install a copy. */
   private before: DurableState | undefined;
+  /** A snapshot from the leader replaced the damaged database while the member was stopping. */
+  private isReplaced = false;
 
   /** @param crashAt the disk operation of the rebuild at which the member first crashes */
   constructor(host: Host, nemesis: Nemesis, crashAt: number | undefined) {
@@ -24,6 +26,8 @@ export class RebuildWatch {
       if (!host.disk.paths().some((path) => path.endsWith('/rebuilt.db')))
         this.violated('uselessStop', 'stops for a rebuild without having a copy');
       this.before = this.process?.durable && { ...this.process.durable };
+      const scrubber = this.process?.integrity?.scrubber;
+      this.isReplaced = scrubber !== undefined && scrubber.damage === undefined;
       if (crashAt !== undefined) this.crash(crashAt, MAX_CRASHES);
     };
     if (crashAt !== undefined && host.process === undefined) this.crash(crashAt, MAX_CRASHES);
@@ -53,7 +57,8 @@ export class RebuildWatch {
     if (leftover !== undefined) this.violated('quarantine', `leaves ${leftover} behind`);
     if (before === undefined) return;
     const kept = paths.filter((path) => path.includes('/corrupt-'));
-    if (kept.length !== 1 || !host.disk.has(DATABASE))
+    const isKept = kept.length === 1 || (kept.length === 0 && this.isReplaced);
+    if (!isKept || !host.disk.has(DATABASE))
       this.violated('quarantine', `keeps ${kept.length} damaged databases`);
     const { term, vote, lastIndex, lastTerm } = process.durable ?? before;
     if (term < before.term || (term === before.term && before.vote !== 0n && vote !== before.vote))
