@@ -57,7 +57,9 @@ const { values } = parseArgs({ options: { record: { type: 'boolean' } } });
 await buildGenerators();
 const directory = scratchDirectory('steps');
 try {
-  const counts = await measure(await Cluster.start({ binary: serverBinary, members: 3, directory }));
+  const counts = await measure(
+    await Cluster.start({ binary: serverBinary, members: 3, directory }),
+  );
   if (values.record) writeFileSync(BUDGETS_FILE, `${JSON.stringify(counts, undefined, 2)}\n`);
   const budgets = JSON.parse(readFileSync(BUDGETS_FILE, 'utf8')) as Counts; // written above
   if (report(counts, budgets) > 0) process.exitCode = 1;
