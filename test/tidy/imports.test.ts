@@ -141,6 +141,7 @@ const ENTRIES = new Map([
   ['test/bench/run.ts', 'npm run bench'],
   ['test/bench/audit.ts', 'docs/tasks/audit-logging.md'],
   ['test/bench/micro/run.ts', 'npm run bench:micro'],
+  ['test/bench/steps/run.ts', 'npm run bench:steps'],
   ['test/bench/usage/run.ts', 'npm run bench:usage'],
   ['test/bench/micro/child.ts', 'test/bench/micro/child-process.ts, by path'],
   ['test/bench/micro/testing/known.ts', 'test/bench/micro/micro.test.ts, by path'],
