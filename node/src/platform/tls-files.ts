@@ -19,7 +19,6 @@ import {
 import { parseTlsSettings, type TlsSettings } from './tls-settings.ts';
 import { readPemFileSync, type FileKind } from './user-files.ts';
 
-/** A change is applied once two consecutive polls agree. */
 const POLL_INTERVAL_MS = 2_000;
 /** A change is loaded when a second poll, this much later, finds the same files. */
 const CONFIRM_INTERVAL_MS = 500;

@@ -145,7 +145,7 @@ function statFields(pid: number | 'self'): string[] {
   return stat.slice(stat.lastIndexOf(')') + 2).split(' ');
 }
 
-function field(path: string, name: string): number {
+export function field(path: string, name: string): number {
   const value = new RegExp(`^${name}:\\s*(\\d+)`, 'm').exec(readFileSync(path, 'utf8'))?.[1];
   if (value === undefined) throw new Error(`${path} has no ${name}`);
   return Number(value);

@@ -1,5 +1,6 @@
 /** Reads how often a process has slept, read and written, from /proc. */
-import { readFileSync, readdirSync } from 'node:fs';
+import { readdirSync } from 'node:fs';
+import { field } from '../lib/measure.ts';
 
 export const STEPS = ['mainWakeups', 'otherWakeups', 'reads', 'writes'] as const;
 
@@ -36,10 +37,4 @@ export async function stepsDuring(
     reads: mean('reads'),
     writes: mean('writes'),
   };
-}
-
-function field(path: string, name: string): number {
-  const found = new RegExp(`^${name}:\\s+(\\d+)`, 'm').exec(readFileSync(path, 'utf8'));
-  if (found === null) throw new Error(`${path} has no field ${name}`);
-  return Number(found[1]);
 }

@@ -102,17 +102,28 @@ export class RaftLoop {
    * Call after passing anything to raft. Under load, the loop runs once for all calls in the same
    * event-loop iteration.
    */
-  wake(mustYield = false): void {
-    if (this.scheduled || this.running || this.stopped) return;
+  wake(): void {
+    if (!this.isAsleep) return;
     this.scheduled = true;
     const { clock } = this.deps;
-    if (mustYield || clock.afterBatch === undefined) clock.soon(this.start);
+    if (clock.afterBatch === undefined) clock.soon(this.start);
     else clock.afterBatch(this.start);
   }
 
   /** For timers, which usually leave nothing to do. */
   wakeIfReady(): void {
-    if (!this.scheduled && !this.running && !this.stopped && this.hasReady()) this.wake();
+    if (this.isAsleep && this.hasReady()) this.wake();
+  }
+
+  /** Continues a backlog after the queued events, so that it cannot starve them. */
+  private resumeSoon(): void {
+    if (!this.isAsleep) return;
+    this.scheduled = true;
+    this.deps.clock.soon(this.start);
+  }
+
+  private get isAsleep(): boolean {
+    return !this.scheduled && !this.running && !this.stopped;
   }
 
   private readonly start = (): void => {
@@ -140,7 +151,7 @@ export class RaftLoop {
     } finally {
       this.running = false;
     }
-    if (!this.stopped && this.hasReady()) this.wake(true);
+    if (!this.stopped && this.hasReady()) this.resumeSoon();
   }
 
   private hasReady(): boolean {
@@ -211,7 +222,7 @@ export class RaftLoop {
     this.applying = undefined;
     this.deps.node.applied();
     this.deps.onAdvanced();
-    this.wake(true);
+    this.resumeSoon();
   }
 
   /**
