@@ -3,7 +3,6 @@
 import { once } from 'node:events';
 import { createServer, request, type IncomingMessage } from 'node:http';
 import { connect, type AddressInfo, type Socket } from 'node:net';
-import { pipeline } from 'node:stream';
 
 export interface ForwardProxy extends Disposable {
   /** `127.0.0.1:PORT` */
@@ -38,7 +37,10 @@ export async function startForwardProxy(credentials?: string): Promise<ForwardPr
     const port = Number(incoming.url?.split(':').at(-1));
     ports.add(port);
     socket.write('HTTP/1.1 200 OK\r\n\r\n');
-    pipeline(socket, connect(port, '127.0.0.1'), socket, () => socket.destroy());
+    // Not a pipeline, which discards what a slow client has yet to receive when the server closes.
+    const upstream = connect(port, '127.0.0.1').on('error', () => socket.destroy());
+    socket.on('close', () => upstream.destroy());
+    socket.pipe(upstream).pipe(socket);
   });
   server.on('connection', (socket) => sockets.push(socket.on('error', () => undefined)));
   await once(server.listen(0, '127.0.0.1'), 'listening');
