@@ -46,7 +46,10 @@ const SLOW_TESTS = [
   'test/simulation/clients/workload/workload.test.ts',
 ];
 
-/** Further cases of a kind that another test already covers. `.ci/run --all` runs them. */
+/**
+ * Only `.ci/run --all` runs these. Some repeat a kind of scenario that the default run covers, and
+ * others are left out only to save time. docs/design/testing.md lists what is omitted.
+ */
 const REPETITIONS = [
   'test/chaos/{kill,pause}.test.ts',
   'test/console/{etcd,large}.test.ts',

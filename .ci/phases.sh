@@ -1,18 +1,41 @@
 # shellcheck shell=bash disable=SC2034,SC2154
 # The phases of .ci/run. Each is a function phase_NAME that runs under `set -e`.
+#
+# An optional function prepare_NAME downloads and builds what the phase needs, or skips the phase. It runs at idle priority
+# during earlier phases, so it must not write to the checkout.
 
-DEFAULT_PHASES=(unit processes conformance robustness compat kind kubeadm simulation fuzz)
+DEFAULT_PHASES=(unit processes conformance robustness kind kubeadm compat simulation fuzz)
 SLOW_PHASES=(bench kubernetes image package helm kit pulumi)
 # These are deterministic, so they can run at idle priority while other phases wait for their members.
-BACKGROUND_PHASES=(simulation fuzz)
+IDLE_PHASES=(simulation fuzz)
+
+# Prints the phase that runs at the same time as this one. kubeadm mostly waits for the kubelet, and compat ends before
+# kubeadm's last scenario, the only one that measures time. With the repetitions it would not.
+companion_of() { if [ "$1" = kubeadm ] && ! repeats; then echo compat; fi; }
 
 # Optional scripts that build Docker, kind, Kubernetes and Pulumi for a machine without an image registry.
 shared=${BINNACLE_SHARED:-../shared}
 node=node_modules/.bin/node
 
+# Ends the current phase without failing it.
+skip() {
+  echo "SKIPPED: $*"
+  exit 0
+}
+
+# Runs a command and prints its duration.
+step() {
+  local began=$SECONDS status
+  "$@"
+  status=$?
+  echo "== $*: $((SECONDS - began)) s"
+  return "$status"
+}
+
 has() { command -v "$1" >/dev/null; }
 repeats() { [ -n "$REPETITIONS" ]; }
 is_root() { [ "$(id -u)" = 0 ]; }
+oracles() { step test/conformance/build-oracles.sh "$@"; }
 require_go() { has go || skip "Go 1.26 or later is required to build etcd's tools"; }
 
 require_history() {
@@ -49,45 +72,67 @@ install_kubernetes() {
   "$shared/kubernetes/base-image.sh"
 }
 
+install_node_modules() {
+  step install_packages
+  [ node_modules/.package-lock.json -nt package-lock.json ] || step npm ci
+}
+
 phase_setup() {
-  install_packages
+  local status=0
+  install_node_modules &
   if has go; then
-    test/conformance/build-oracles.sh etcd etcd-last-release etcd-3.5 etcdctl etcdutl bbolt helm versitygw
     # The raft transcript tests read this module, which a cached build of etcd does not download.
-    (cd test/conformance && go mod download go.etcd.io/raft/v3)
+    oracles etcd etcdctl etcdutl bbolt helm && go -C test/conformance mod download go.etcd.io/raft/v3 || status=1
   else
     echo "not building etcd's tools, which requires Go; tests that need them are skipped"
   fi
-  [ "${selected[0]}" = unit ] || [ node_modules/.package-lock.json -nt package-lock.json ] || npm ci
+  wait $!
+  return "$status"
 }
 
-phase_unit() { npm cit; }
+phase_unit() { npm test; }
+
+prepare_processes() { ! has go || oracles etcd-last-release etcd-3.5 versitygw; }
 
 phase_processes() {
   if repeats; then npm run test:all -- --project repetitions; else npm run test:all; fi
 }
 
-phase_conformance() {
+prepare_conformance() {
   require_go
+  oracles etcd-last-release behaviour.test e2e.test
+}
+
+phase_conformance() {
   # etcd's suites repeat each test for up to a dozen cluster configurations.
   repeats || export BEHAVIOUR_SAMPLE='^Test(KV|Txn|Watch$|Lease|Compact$|Alarm$|Status|MemberList|AuthTxn|CurlV3Watch|ReleaseUpgrade|V3Metrics)'
   npm run conformance
 }
 
-phase_robustness() {
+prepare_robustness() {
   require_go
-  test/conformance/robustness/build.sh
+  step test/conformance/robustness/build.sh
+}
+
+phase_robustness() {
   local each_fault='^(Kill/EtcdHighTraffic/.*1|(KillUntilSnapshot|MemberReplace)/KubernetesHigh|Pause/EtcdTrafficDelete|d.*Network/KubernetesLow)'
   npm run --silent test:robustness -- --only "$(repeats || echo "$each_fault")"
 }
 
-phase_compat() {
+releases() { if repeats; then echo 3ec202ad 948a9b0c bc6f25cb; else echo 3ec202ad; fi; }
+
+prepare_compat() {
   require_go
   require_history
+  local release
+  for release in $(releases); do step test/compat/install.sh "$release"; done
+}
+
+phase_compat() {
   local status=0 release
-  for release in 3ec202ad $(! repeats || echo 948a9b0c bc6f25cb); do
-    OLD=$release test/compat/surface.sh || status=1
+  for release in $(releases); do
     OLD=$release test/compat/data.sh || status=1
+    OLD=$release test/compat/surface.sh || status=1
   done
   return "$status"
 }
@@ -96,10 +141,10 @@ phase_compat() {
 install_kind() {
   require_go
   require_shared kind
-  "$shared/kind/install.sh"
+  step "$shared/kind/install.sh"
 }
 
-require_kind() {
+prepare_kind() {
   if [ -d "$shared/kind" ]; then
     install_kind
   else
@@ -110,32 +155,34 @@ require_kind() {
 }
 
 phase_kind() {
-  require_kind
   local flags=()
   ! repeats || flags=(--all)
   "$node" test/kubernetes/kind/run.ts "${flags[@]}"
 }
 
-phase_helm() {
+prepare_helm() {
   require_go
   require_history
-  require_kind
-  "$node" test/kubernetes/kind/run.ts --chart
+  prepare_kind
 }
 
-phase_kubeadm() {
+phase_helm() { "$node" test/kubernetes/kind/run.ts --chart; }
+
+prepare_kubeadm() {
   install_kind
-  "$node" test/kubernetes/kubeadm/run.ts
+  oracles etcd-last-release
 }
+
+phase_kubeadm() { "$node" test/kubernetes/kubeadm/run.ts; }
 
 phase_simulation() {
   local times=1 profile mutants=(--sample)
   ! repeats || times=5 mutants=()
-  npm run --silent sim -- --seed 1 --seeds $((40 * times)) --quiet
+  step npm run --silent sim -- --seed 1 --seeds $((40 * times)) --quiet
   for profile in archive rot history; do
-    npm run --silent sim -- --profile "$profile" --seed 1 --seeds $((10 * times)) --quiet
+    step npm run --silent sim -- --profile "$profile" --seed 1 --seeds $((10 * times)) --quiet
   done
-  npm run --silent sim:mutants -- --recorded --quiet "${mutants[@]}"
+  step npm run --silent sim:mutants -- --recorded --quiet "${mutants[@]}"
 }
 
 # A bound on executions makes the default run repeatable: a faster machine tries no inputs that a slower one did not reach.
@@ -158,7 +205,7 @@ phase_kubernetes() {
 
 phase_image() {
   install_kubernetes
-  test/conformance/build-oracles.sh cosign registry
+  oracles cosign registry
   "$node" test/image/run.ts
 }
 

@@ -15,19 +15,7 @@ fatal() {
 }
 
 "$MAIN/test/conformance/build-oracles.sh" etcdctl helm || fatal "cannot build etcdctl and helm"
-commit=$(git -C "$MAIN" rev-parse --verify -q "$OLD^{commit}") ||
-  fatal "release $OLD is not in this clone's history; run: git fetch --unshallow"
-old=$CACHE/released/$commit
-mkdir -p "$CACHE/released" "$CACHE/log"
-exec 9>"$CACHE/released/lock"
-flock 9
-if [ ! -e "$old/.ready" ]; then
-  echo "installing release $OLD"
-  rm -rf "$old"
-  (git clone -q --no-checkout "$MAIN" "$old" && cd "$old" && git checkout -q "$commit" && npm ci && touch .ready) \
-    >"$CACHE/log/released.log" 2>&1 || fatal "cannot install release $OLD; see $CACHE/log/released.log"
-fi
-exec 9>&-
+old=$("$here/install.sh" "$OLD") || exit 1
 (cd "$MAIN" && npm run --silent prepare) >"$CACHE/log/main.log" 2>&1 ||
   fatal "npm run prepare failed; see $CACHE/log/main.log"
 
@@ -78,13 +66,15 @@ trap 'exit 130' INT TERM
 
 # run_parts DEFAULT-PARTS [PART...]: runs the named functions, prints the summary and exits.
 run_parts() {
-  local known=$1 part
+  local known=$1 part began
   shift
   # shellcheck disable=SC2086
   [ $# -gt 0 ] || set -- $known
   for part in "$@"; do
     [[ " $known " == *" $part "* ]] || fatal "unknown part $part; choose from: $known"
+    began=$SECONDS
     "$part"
+    echo "== $part: $((SECONDS - began)) s"
   done
   trap - EXIT
   clean

@@ -18,6 +18,8 @@ import { run } from './lib/process.ts';
 import type { Report } from './lib/report.ts';
 
 const sources = join(conformanceDirectory, 'clients');
+/** Without cgo, as in build-oracles.sh, so that gRPC comes from Go's build cache. */
+const GO = ['env', 'CGO_ENABLED=0', 'go'];
 
 interface Client {
   readonly name: string;
@@ -34,7 +36,7 @@ const clients: readonly Client[] = [
     name: 'go',
     pins: ['go.mod', 'go.sum', 'main.go'],
     install: (directory) => [
-      ['go', '-C', join(sources, 'go'), 'build', '-trimpath', '-buildvcs=false', '-o', directory],
+      [...GO, '-C', join(sources, 'go'), 'build', '-trimpath', '-buildvcs=false', '-o', directory],
     ],
     test: (directory) => [join(directory, 'client')],
   },
@@ -74,6 +76,8 @@ function inPython(name: string): Client {
 }
 
 export async function clientTests(report: Report): Promise<void> {
+  // Installing mostly waits for downloads. A failed installation is retried and reported below.
+  await Promise.allSettled(clients.map(install));
   const directory = scratchDirectory('clients');
   const cluster = await Cluster.start({ binary: serverBinary, members: 3, directory });
   try {
