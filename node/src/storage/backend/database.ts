@@ -198,8 +198,8 @@ export class Database {
   /** Creates the bucket if it does not exist. */
   treeForWrite(name: string): Tree {
     this.isDirty = true;
-    const present = this.tree(name);
-    if (present !== undefined) return present;
+    const existing = this.tree(name);
+    if (existing !== undefined) return existing;
     const tree = new Tree(this.store, NO_PAGE, undefined, false);
     tree.rootNode();
     this.trees.set(name, tree);

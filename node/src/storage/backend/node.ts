@@ -1,5 +1,5 @@
 // A mutable, decoded page in the open batch. It may outgrow a page; the commit splits it.
-import { assert, copyBytes } from '../../base/index.ts';
+import { assert, copyBytes, present } from '../../base/index.ts';
 import { CHECKSUM_BYTES, MARKER_BYTES, NO_CHECKSUM } from './checksum.ts';
 import {
   BRANCH_PAGE,
@@ -69,19 +69,19 @@ export class Node {
   }
 
   key(index: number): Uint8Array {
-    return this.keys[index]!;
+    return present(this.keys[index], 'the index is that of a key in the node');
   }
 
   value(index: number): Uint8Array {
-    return this.values[index]!;
+    return present(this.values[index], 'a leaf has a value for each key');
   }
 
   childId(index: number): number {
-    return this.childIds[index]!;
+    return present(this.childIds[index], 'a branch has a child for each key');
   }
 
   childChecksum(index: number): number {
-    return this.childChecksums[index]!;
+    return present(this.childChecksums[index], 'a branch has a checksum for each child');
   }
 
   /** Replaces all children of a branch by pages. */
@@ -128,7 +128,7 @@ export class Node {
   /** Moves the first `count` elements out of the last child, after they were written to `pages`. */
   splitLast(count: number, pages: Pieces): void {
     const at = this.count - 1;
-    const last = this.children[at]!;
+    const last = present(this.children[at], 'the child that is split was modified');
     last.keys = last.keys.slice(count);
     last.values = last.values.slice(count);
     const lastId = this.childId(at);
@@ -158,8 +158,8 @@ export class Node {
     for (let i = 0, next = 0; i < this.count; i++) {
       if (i === indexes[next]) next++;
       else {
-        this.keys[kept] = this.keys[i]!;
-        this.values[kept++] = this.values[i]!;
+        this.keys[kept] = this.key(i);
+        this.values[kept++] = this.value(i);
       }
     }
     this.keys.length = this.values.length = kept;
@@ -177,10 +177,10 @@ export class Node {
     assert(this.isLeaf === right.isLeaf, 'merged nodes are on the same level');
     this.upper = right.upper;
     for (let i = 0; i < right.count; i++) {
-      this.keys.push(right.keys[i]!);
-      if (this.isLeaf) this.values.push(right.values[i]!);
+      this.keys.push(right.key(i));
+      if (this.isLeaf) this.values.push(right.value(i));
       else {
-        this.childIds.push(right.childIds[i]!);
+        this.childIds.push(right.childId(i));
         this.childChecksums.push(right.childChecksum(i));
         this.children.push(right.children[i]);
       }

@@ -219,9 +219,10 @@ export class Tree {
    * @param copy the leaf's page, valid until the next commit. It keeps the page out of the cache.
    */
   leafNodeAt(path: readonly number[], copy?: Page): Node {
-    if (copy === undefined || path.length === 0) return this.nodeAt(path);
+    const index = path.at(-1);
+    if (copy === undefined || index === undefined) return this.nodeAt(path);
     const parent = this.nodeAt(path.slice(0, -1));
-    return (parent.children[path.at(-1)!] = this.nodeOf(copy));
+    return (parent.children[index] = this.nodeOf(copy));
   }
 
   private nodeAt(path: readonly number[]): Node {
@@ -237,9 +238,9 @@ export class Tree {
     }
     this.unlinked.push({ id: leaf.id, pages: leaf.bytes.length / this.store.pageBytes });
     const branches = this.nodesAt(path.slice(0, -1));
-    for (let depth = branches.length - 1; depth >= 0; depth--) {
-      const branch = branches[depth]!;
-      branch.removeAt(path[depth]!);
+    for (let depth = path.length - 1; depth >= 0; depth--) {
+      const branch = present(branches[depth], 'a path has a branch on each level');
+      branch.removeAt(present(path[depth], 'a path has an index on each level'));
       if (branch.count > 0) return;
       if (depth === 0) branch.becomeLeaf();
       else if (branch.id !== 0) this.unlinked.push({ id: branch.id, pages: branch.pages });
@@ -248,8 +249,12 @@ export class Tree {
 
   /** The nodes along a path, starting with the root. */
   private nodesAt(path: readonly number[]): Node[] {
-    const nodes = [this.rootNode()];
-    for (const [i, index] of path.entries()) nodes.push(this.childNode(nodes[i]!, index, i + 1));
+    let node = this.rootNode();
+    const nodes = [node];
+    for (const index of path) {
+      node = this.childNode(node, index, nodes.length);
+      nodes.push(node);
+    }
     return nodes;
   }
 
@@ -259,8 +264,8 @@ export class Tree {
   }
 
   childNode(parent: Node, index: number, depth: number): Node {
-    const present = parent.children[index];
-    if (present !== undefined) return present;
+    const existing = parent.children[index];
+    if (existing !== undefined) return existing;
     const node = this.nodeOf(this.child(parent, index, depth));
     parent.children[index] = node;
     return node;

@@ -172,8 +172,8 @@ export class Checkpointer {
         const newest = newestOf(slot);
         if (newest === NO_RECORD) continue;
         for (let at = pool.olderOf(newest); at !== NO_RECORD; at = pool.olderOf(at)) older.push(at);
-        while (older.length > 0) {
-          writer.add(key, pool, older.pop()!, NO_LEASE);
+        for (let record = older.pop(); record !== undefined; record = older.pop()) {
+          writer.add(key, pool, record, NO_LEASE);
           if (writer.hasFullPiece) yield* writer.takeFull();
         }
         // A put during a pause moves the slot's revision to another record. It may also change the

@@ -37,7 +37,7 @@ export class Garbage {
       this.main = Infinity;
       return;
     }
-    const packed = this.current[this.at++]!;
+    const packed = present(this.current[this.at++], 'an open group has a revision left');
     this.sub = packed % SUBS;
     this.main = this.first + (packed - this.sub) / SUBS;
   }

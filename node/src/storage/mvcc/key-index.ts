@@ -2,7 +2,7 @@
 // records, and finds a key's version at a given main revision (etcd: index.go and key_index.go in
 // server/storage/mvcc). An etcd generation corresponds to a run of records that ends in a
 // tombstone.
-import { assert, present } from '../../base/index.ts';
+import { assert } from '../../base/index.ts';
 import { newSize, type StoredSize, type Leaf } from './leaf-sums.ts';
 import { lowerBound, MAX_KEYS, OrderedKeys } from './ordered-keys.ts';
 import { NO_RECORD, RevisionPool } from './revision-pool.ts';
@@ -50,12 +50,12 @@ export class KeyIndex {
    * The index's own string for the last key put or loaded. Retaining this one avoids a duplicate.
    */
   get soughtKey(): string {
-    return present(this.ordered.leaf.keys[this.ordered.at], 'the last seek found a key');
+    return this.ordered.key;
   }
 
   /** Seeks to the key and returns its newest record, or NO_RECORD. */
   newest(key: string): number {
-    return this.ordered.seek(key) ? this.ordered.leaf.slots[this.ordered.at]! : NO_RECORD;
+    return this.ordered.seek(key) ? this.ordered.slot : NO_RECORD;
   }
 
   /** The key's record as of `main`, or NO_RECORD if the key did not exist then. */
@@ -88,7 +88,7 @@ export class KeyIndex {
   tombstone(key: string, main: number, sub: number): boolean {
     const { ordered, pool } = this;
     if (!ordered.seekNear(key)) return false;
-    const slot = ordered.leaf.slots[ordered.at]!;
+    const { slot } = ordered;
     if (pool.isTombstone(slot)) return false;
     this.push(slot, main, sub, pool.createdOf(slot), -(pool.versionOf(slot) + 1));
     return true;
@@ -97,7 +97,7 @@ export class KeyIndex {
   /** Records the stored size of the put or tombstone that was just added. */
   recordSize(bytes: number): void {
     const { ordered, pool } = this;
-    const slot = present(ordered.leaf.slots[ordered.at], 'the last seek found a key');
+    const { slot } = ordered;
     pool.setBytes(slot, pool.bytesOf(slot) + bytes);
     if (pool.isTombstone(slot)) ordered.grow(0, 0, bytes);
     else ordered.grow(0, bytes, 0);
@@ -111,11 +111,12 @@ export class KeyIndex {
   load(key: string, records: Uint32Array, lo: number, hi: number): number {
     const { ordered, pool } = this;
     const isKnown = ordered.seekNear(key);
-    const before = isKnown ? ordered.leaf.slots[ordered.at]! : NO_RECORD;
+    const before = isKnown ? ordered.slot : NO_RECORD;
     let newest = before;
     let left = 0;
     for (let i = lo; i < hi; i++) {
-      if (this.chain(records[i]!, newest)) newest = records[i]!;
+      const record = records[i]!;
+      if (this.chain(record, newest)) newest = record;
       else left++;
     }
     if (newest === before) return left;
@@ -134,7 +135,7 @@ export class KeyIndex {
     this.ordered.seek(from);
     let { position, at } = this.ordered;
     for (; position < leaves.length; position++, at = 0) {
-      const { keys, slots } = leaves[position]!;
+      const { keys, slots } = this.ordered.leafAt(position);
       for (; at < keys.length; at++) {
         const key = keys[at]!;
         if (to !== NO_BOUND && key >= to) return;
@@ -163,7 +164,7 @@ export class KeyIndex {
     this.ordered.seek(from);
     let { position, at } = this.ordered;
     for (; position < leaves.length; position++, at = 0) {
-      const { keys, slots } = leaves[position]!;
+      const { keys, slots } = this.ordered.leafAt(position);
       const last = keys[keys.length - 1];
       const isLast = to !== NO_BOUND && last !== undefined && last >= to;
       const end = isLast ? lowerBound(keys, to) : keys.length;
@@ -190,7 +191,7 @@ export class KeyIndex {
     const last = to === NO_BOUND ? leaves.length - 1 : this.ordered.leafFor(to);
     let total = 0;
     for (let position = first; position <= last; position++) {
-      const leaf = leaves[position]!;
+      const leaf = this.ordered.leafAt(position);
       const lo = position === first ? lowerBound(leaf.keys, from) : 0;
       const hi =
         position === last && to !== NO_BOUND ? lowerBound(leaf.keys, to) : leaf.keys.length;
@@ -224,14 +225,17 @@ export class KeyIndex {
     if (to !== NO_BOUND && to <= from) return size;
     const first = ordered.leafFor(from);
     const last = to === NO_BOUND ? leaves.length : ordered.leafFor(to);
-    const lo = lowerBound(leaves[first]!.keys, from);
+    const firstLeaf = ordered.leafAt(first);
+    const lo = lowerBound(firstLeaf.keys, from);
     if (first === last) {
-      this.addSizes(leaves[first]!, lo, lowerBound(leaves[first]!.keys, to), size);
+      this.addSizes(firstLeaf, lo, lowerBound(firstLeaf.keys, to), size);
       return size;
     }
-    this.addSizes(leaves[first]!, lo, Infinity, size);
+    this.addSizes(firstLeaf, lo, Infinity, size);
     ordered.sums.addTo(size, first + 1, last);
-    if (to !== NO_BOUND) this.addSizes(leaves[last]!, 0, lowerBound(leaves[last]!.keys, to), size);
+    if (to === NO_BOUND) return size;
+    const lastLeaf = ordered.leafAt(last);
+    this.addSizes(lastLeaf, 0, lowerBound(lastLeaf.keys, to), size);
     return size;
   }
 

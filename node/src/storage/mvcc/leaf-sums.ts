@@ -1,5 +1,6 @@
 // Cached size totals for runs of 32 leaves. Adding or removing a leaf shifts all later ones, so
 // their runs are recomputed on demand.
+import { present } from '../../base/index.ts';
 
 const RUN_SHIFT = 5;
 const RUN_LEAVES = 1 << RUN_SHIFT;
@@ -30,7 +31,7 @@ export class LeafSums {
   grow(position: number, keys: number, liveBytes: number, historyBytes: number): void {
     const run = position >>> RUN_SHIFT;
     if (run >= this.known) return;
-    const sum = this.runs[run]!;
+    const sum = this.runAt(run);
     sum.keys += keys;
     sum.liveBytes += liveBytes;
     sum.historyBytes += historyBytes;
@@ -48,7 +49,7 @@ export class LeafSums {
       if (position % RUN_LEAVES === 0 && end <= to) {
         add(size, this.runAt(position >>> RUN_SHIFT));
         position = end;
-      } else addLeaf(size, this.leaves[position++]!);
+      } else addLeaf(size, this.leafAt(position++));
     }
   }
 
@@ -56,10 +57,14 @@ export class LeafSums {
     for (; this.known <= run; this.known++) {
       const sum = newSize();
       const first = this.known << RUN_SHIFT;
-      for (let i = first; i < first + RUN_LEAVES; i++) addLeaf(sum, this.leaves[i]!);
+      for (let i = first; i < first + RUN_LEAVES; i++) addLeaf(sum, this.leafAt(i));
       this.runs[this.known] = sum;
     }
-    return this.runs[run]!;
+    return present(this.runs[run], 'every known run has totals');
+  }
+
+  private leafAt(position: number): Leaf {
+    return present(this.leaves[position], 'a summed range ends at a leaf');
   }
 }
 

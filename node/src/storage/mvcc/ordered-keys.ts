@@ -5,7 +5,7 @@
 //
 // Each leaf also tracks its live key count, its sizes and its latest revision, so counting a prefix
 // takes one step per leaf instead of one per key.
-import { assert } from '../../base/index.ts';
+import { assert, present } from '../../base/index.ts';
 import { LeafSums, type Leaf } from './leaf-sums.ts';
 
 /**
@@ -27,10 +27,10 @@ export interface SlotSizes {
 }
 
 export class OrderedKeys {
-  /** In key order. A leaf can be empty only if it is the only one. */
-  readonly leaves: Leaf[] = [newLeaf()];
   /** The leaf found by the last `seek`. */
-  leaf: Leaf = this.leaves[0]!;
+  leaf: Leaf = newLeaf();
+  /** In key order. A leaf can be empty only if it is the only one. */
+  readonly leaves: Leaf[] = [this.leaf];
   /** The index of that leaf. */
   position = 0;
   /** The index in that leaf of the first key greater than or equal to the sought key. */
@@ -50,10 +50,26 @@ export class OrderedKeys {
     return this.count;
   }
 
+  /** The key at the seek position. */
+  get key(): string {
+    return present(this.leaf.keys[this.at], 'the last seek found a key');
+  }
+
+  /** The slot of that key. */
+  get slot(): number {
+    // A leaf keeps stale slots after its last key, so their presence proves nothing.
+    assert(this.at < this.leaf.keys.length, 'the last seek found a key');
+    return this.leaf.slots[this.at]!;
+  }
+
+  leafAt(position: number): Leaf {
+    return present(this.leaves[position], 'every first key has a leaf');
+  }
+
   /** Seeks to `key` and returns whether it is present. */
   seek(key: string): boolean {
     this.position = this.leafFor(key);
-    this.leaf = this.leaves[this.position]!;
+    this.leaf = this.leafAt(this.position);
     this.at = lowerBound(this.leaf.keys, key);
     return this.leaf.keys[this.at] === key;
   }
@@ -117,8 +133,9 @@ export class OrderedKeys {
   /** Removes the key at the seek position, which must be deleted already. */
   remove(): void {
     const { keys, slots } = this.leaf;
+    assert(!this.sizes.isLive(this.slot), 'only a deleted key leaves the index');
     slots.copyWithin(this.at, this.at + 1, keys.length);
-    this.keyBytes -= keys[this.at]!.length;
+    this.keyBytes -= this.key.length;
     keys.splice(this.at, 1);
     this.count--;
     if (keys.length === 0) {
@@ -129,7 +146,7 @@ export class OrderedKeys {
       if (this.leaves.length > 1) this.dropLeaf(this.position);
       return;
     }
-    if (this.at === 0) this.firsts[this.position] = keys[0]!;
+    if (this.at === 0) this.firsts[this.position] = this.key;
     if (keys.length < SPARSE) this.join();
   }
 
@@ -170,7 +187,7 @@ export class OrderedKeys {
   /** Merges the sparse leaf with a sibling if together they fill at most half a leaf. */
   private join(): void {
     const left = this.position > 0 ? this.position - 1 : 0;
-    const lower = this.leaves[left]!;
+    const lower = this.leafAt(left);
     const upper = this.leaves[left + 1];
     if (upper === undefined || lower.keys.length + upper.keys.length > HALF) return;
     lower.slots.set(upper.slots.subarray(0, upper.keys.length), lower.keys.length);

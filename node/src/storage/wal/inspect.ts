@@ -103,22 +103,22 @@ export async function readNewestSnapshot(
   const sound = new Map<string, number>();
   let commitIndex: number | undefined;
   let newest: Snapshot | undefined;
-  for (let i = segments.length - 1; i >= 0; i--) {
-    const name = segments[i]!.name;
+  for (const segment of segments.toReversed()) {
+    const { name, index } = segment;
     const snapshots: Snapshot[] = [];
     let lastCommit: number | undefined;
     const visit = (reader: SegmentReader): void => {
       if (reader.type === RecordType.Snapshot) snapshots.push(decodeData(reader, Snapshot));
       else if (reader.type === RecordType.State) lastCommit = decodeData(reader, HardState).commit;
     };
-    const isLast = i === segments.length - 1;
+    const isLast = segment === segments.at(-1);
     const { position } = await readOne(disk, `${directory}/${name}`, visit, { isLast });
     sound.set(name, position);
     // Each segment starts with the previous segment's hard state, if there is one.
     commitIndex ??= lastCommit;
     const best = validOf(snapshots, commitIndex ?? 0).at(-1);
     if (best !== undefined && best.index >= (newest?.index ?? 0)) newest = best;
-    if (newest !== undefined && segments[i]!.index <= newest.index) break;
+    if (newest !== undefined && index <= newest.index) break;
   }
   return { snapshot: newest, sound };
 }
