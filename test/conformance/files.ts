@@ -141,7 +141,7 @@ async function testTakeOver(
   options: { binary: string; members: number; directory: string },
 ): Promise<void> {
   let last: HashKv | undefined;
-  await report.test('etcd starts on the server’s data folder', async () => {
+  await report.test('etcd starts on the server’s data directory', async () => {
     const etcd = await Cluster.start({ ...options, binary: oracle('etcd'), inPlaceOf: former });
     try {
       assert.deepEqual(await allKeys(etcd), observed.keys);

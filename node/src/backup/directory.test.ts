@@ -16,7 +16,7 @@ import { DirectoryDestination } from './directory.ts';
 
 let directory = '';
 beforeEach(() => {
-  directory = mkdtempSync(join(tmpdir(), 'binnacle-folder-'));
+  directory = mkdtempSync(join(tmpdir(), 'binnacle-directory-'));
 });
 afterEach(() => rmSync(directory, { recursive: true, force: true }));
 

@@ -116,12 +116,12 @@ class Import {
   async #plan(items: readonly Item[]): Promise<Change[]> {
     const { revision } = this.#options;
     const gets = items.map(({ key }) => op.get(key));
-    const present = await this.#client
+    const current = await this.#client
       .txn()
       .thenDo(...gets)
       .commit(this.#call);
-    this.#revision ||= present.revision;
-    const found = present.results.map((result) => ('kvs' in result ? result.kvs[0] : undefined));
+    this.#revision ||= current.revision;
+    const found = current.results.map((result) => ('kvs' in result ? result.kvs[0] : undefined));
     const live = await this.#liveLeases(items.filter((_, i) => found[i] === undefined));
     const outcomeOf = ({ value, lease }: Item, before: KeyValue | undefined): Change['outcome'] => {
       if (before === undefined)

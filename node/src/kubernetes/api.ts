@@ -243,7 +243,7 @@ export class KubernetesApi {
     } catch {
       throw new KubernetesError(
         response.status,
-        'BadAnswer',
+        'BadResponse',
         'the response is not JSON',
         operation,
       );

@@ -6,7 +6,7 @@ export class KubernetesError extends Error {
   readonly status: number;
   /**
    * The API's reason (NotFound, AlreadyExists, Conflict, Forbidden, …), or Unreachable, Timeout or
-   * BadAnswer.
+   * BadResponse.
    */
   readonly reason: string;
   /** The operation, such as `get configmaps default/binnacle-cluster`. */
@@ -49,7 +49,7 @@ export function errorFromResponse(
   body: string,
   operation: string,
 ): KubernetesError {
-  const fallback = REASON_BY_STATUS[status] ?? 'BadAnswer';
+  const fallback = REASON_BY_STATUS[status] ?? 'BadResponse';
   try {
     const { reason, message } = JSON.parse(body) as { reason?: unknown; message?: unknown }; // checked below
     return new KubernetesError(

@@ -22,7 +22,7 @@ export class ApiConnection {
     this.isPlain = access.server.startsWith('http:');
   }
 
-  /** @throws KubernetesError (Unreachable, Timeout, BadAnswer) */
+  /** @throws KubernetesError (Unreachable, Timeout, BadResponse) */
   async exchange(apiRequest: ApiRequest): Promise<ApiResponse> {
     const credentials = await this.access.credentials();
     const headers: Record<string, string> = {
@@ -55,7 +55,7 @@ export class ApiConnection {
       if (error instanceof BodyTooLargeError)
         throw new KubernetesError(
           0,
-          'BadAnswer',
+          'BadResponse',
           `more than ${MAX_RESPONSE_BYTES} bytes`,
           apiRequest.operation,
         );

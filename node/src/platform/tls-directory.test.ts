@@ -9,7 +9,7 @@ import { TlsDirectory } from './tls-directory.ts';
 
 let root = '';
 let directory: TlsDirectory | undefined;
-beforeEach(() => void (root = fs.mkdtempSync(join(tmpdir(), 'binnacle-tls-folder-'))));
+beforeEach(() => void (root = fs.mkdtempSync(join(tmpdir(), 'binnacle-tls-directory-'))));
 afterEach(() => {
   directory?.close();
   fs.rmSync(root, { recursive: true, force: true });

@@ -17,13 +17,13 @@ export function requestedStep(
   peers: readonly PeerReport[],
 ): 'restore' | 'recover' | undefined {
   const { order } = record;
-  const present = membersOn(record, peers);
-  if (order === null || present.some(({ response }) => response.isConfirmed)) return undefined;
+  const running = membersOn(record, peers);
+  if (order === null || running.some(({ response }) => response.isConfirmed)) return undefined;
   if (data.staged !== undefined && isSameData(order, data.staged)) return 'restore';
   if (!isSurvivor(record, name, data)) return undefined;
-  const names = present.map((member) => member.name);
+  const names = running.map((member) => member.name);
   if (isSameData(record, data)) names.push(name);
-  return order.force === true || !canElectLeader(names, present) ? 'recover' : undefined;
+  return order.force === true || !canElectLeader(names, running) ? 'recover' : undefined;
 }
 
 interface RunningPeer {
@@ -31,8 +31,8 @@ interface RunningPeer {
   readonly response: MembershipResponse;
 }
 
-function canElectLeader(names: readonly string[], present: readonly RunningPeer[]): boolean {
-  const newest = present.toSorted((a, b) => b.response.appliedIndex - a.response.appliedIndex)[0];
+function canElectLeader(names: readonly string[], running: readonly RunningPeer[]): boolean {
+  const newest = running.toSorted((a, b) => b.response.appliedIndex - a.response.appliedIndex)[0];
   const voters = newest?.response.members.filter(({ isLearner }) => !isLearner) ?? [];
   return 2 * voters.filter((voter) => names.includes(voter.name)).length > voters.length;
 }

@@ -132,8 +132,8 @@ export class MemoryStorage {
    */
   applySnapshot(snapshot: Snapshot): boolean {
     const { index, term } = metadataOf(snapshot);
-    const present = metadataOf(this.lastSnapshot).index;
-    if (present !== 0 && present >= index) return false;
+    const current = metadataOf(this.lastSnapshot).index;
+    if (current !== 0 && current >= index) return false;
     this.lastSnapshot = snapshot;
     this.stored = [];
     this.payloadBytes = 0;

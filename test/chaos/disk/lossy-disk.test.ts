@@ -64,22 +64,22 @@ describe.skipIf(reason !== undefined)(`a lossy disk (${reason ?? 'gcc is there'}
   test('removed or overwritten files come back with their old content', async () => {
     const disk = newDisk();
     await perform(disk, [
-      { do: 'makeDirectory', name: 'folder/inner' },
-      { do: 'create', name: 'folder/inner/removed' },
+      { do: 'makeDirectory', name: 'directory/inner' },
+      { do: 'create', name: 'directory/inner/removed' },
       { do: 'create', name: 'target' },
       { do: 'create', name: 'source' },
-      ...['folder/inner', 'folder', '.'].map((name): Step => ({ do: 'syncDirectory', name })),
-      ...['folder/inner/removed', 'target', 'source'].flatMap((name): Step[] => [
+      ...['directory/inner', 'directory', '.'].map((name): Step => ({ do: 'syncDirectory', name })),
+      ...['directory/inner/removed', 'target', 'source'].flatMap((name): Step[] => [
         write(name, name),
         { do: 'sync', name },
       ]),
       { do: 'rename', name: 'source', to: 'target' },
-      { do: 'removeDirectory', name: 'folder' },
+      { do: 'removeDirectory', name: 'directory' },
     ]);
     expect(contentsOf(disk.root)).toEqual({ target: Buffer.from('source') });
     disk.losePower(NOTHING_SURVIVES);
     expect(contentsOf(disk.root)).toEqual({
-      'folder/inner/removed': Buffer.from('folder/inner/removed'),
+      'directory/inner/removed': Buffer.from('directory/inner/removed'),
       source: Buffer.from('source'),
       target: Buffer.from('target'),
     });

@@ -203,7 +203,7 @@ class NameUndo {
   undo(record: UndoRecord): void {
     const { kind, directory, inode, first, second, name, other } = record;
     const at = this.#pathOf(directory);
-    if (at === undefined) throw new Error(`the folder of ${name} is gone`);
+    if (at === undefined) throw new Error(`the directory of ${name} is gone`);
     const path = join(at, name);
     switch (kind) {
       case RecordKind.Create:

@@ -64,15 +64,15 @@ void lock(void) { pthread_mutex_lock(&mutex); }
 void unlock(void) { pthread_mutex_unlock(&mutex); }
 
 /** Absolute, without a look at symbolic links; false when it lies elsewhere. */
-bool tracked_path(int folder, const char *path, char out[PATH_MAX]) {
+bool tracked_path(int directory, const char *path, char out[PATH_MAX]) {
   ready();
   if (root == NULL || path == NULL) return false;
   if (path[0] == '/') {
     snprintf(out, PATH_MAX, "%s", path);
   } else {
     char link[64], base[PATH_MAX];
-    if (folder == AT_FDCWD) snprintf(link, sizeof link, "/proc/self/cwd");
-    else snprintf(link, sizeof link, "/proc/self/fd/%d", folder);
+    if (directory == AT_FDCWD) snprintf(link, sizeof link, "/proc/self/cwd");
+    else snprintf(link, sizeof link, "/proc/self/fd/%d", directory);
     ssize_t length = RAW(SYS_readlinkat, AT_FDCWD, link, base, sizeof base - 1);
     if (length < 0) return false;
     base[length] = 0;
@@ -83,14 +83,14 @@ bool tracked_path(int folder, const char *path, char out[PATH_MAX]) {
   return strncmp(out, root, root_length) == 0 && (out[root_length] == '/' || out[root_length] == 0);
 }
 
-/** The inode of the folder that holds `path`; `*name` is set to the last part of it. */
-uint64_t folder_of(const char *path, const char **name) {
-  char folder[PATH_MAX];
+/** The inode of the directory that holds `path`; `*name` is set to the last part of it. */
+uint64_t directory_of(const char *path, const char **name) {
+  char directory[PATH_MAX];
   const char *slash = strrchr(path, '/');
-  snprintf(folder, sizeof folder, "%.*s", (int)(slash - path), path);
+  snprintf(directory, sizeof directory, "%.*s", (int)(slash - path), path);
   *name = slash + 1;
   struct stat info;
-  return stat(folder, &info) == 0 ? info.st_ino : 0;
+  return stat(directory, &info) == 0 ? info.st_ino : 0;
 }
 
 /** Appends one record. Its number says where it stands among all changes; see struct record. */

@@ -34,13 +34,13 @@ enum kind {
   RECORD_WRITE = 1,    // inode; first: offset; second: length; third: size before; data: what was there, none for zeros
   RECORD_CUT = 2,      // like RECORD_WRITE: bytes that the RECORD_TRUNCATE behind it takes away
   RECORD_TRUNCATE = 3, // inode; first: size after; third: size before
-  RECORD_SYNC = 4,     // inode of a file or folder; first: the latest record that is safe
+  RECORD_SYNC = 4,     // inode of a file or directory; first: the latest record that is safe
   RECORD_FAILED_SYNC = 5,
-  RECORD_CREATE = 6,   // folder, name, inode
-  RECORD_MAKE = 7,     // a folder: folder, name, inode
-  RECORD_UNLINK = 8,   // folder, name, inode; first: its number in the grave
-  RECORD_RMDIR = 9,    // folder, name, inode
-  RECORD_RENAME = 10,  // folder, name, inode; second: folder and `other`: name it got; first: what was overwritten, in the grave
+  RECORD_CREATE = 6,   // directory, name, inode
+  RECORD_MAKE = 7,     // a directory: directory, name, inode
+  RECORD_UNLINK = 8,   // directory, name, inode; first: its number in the grave
+  RECORD_RMDIR = 9,    // directory, name, inode
+  RECORD_RENAME = 10,  // directory, name, inode; second: directory and `other`: name it got; first: what was overwritten, in the grave
 };
 
 struct record {
@@ -51,7 +51,7 @@ struct record {
   uint16_t reserved;
   uint32_t data_length;
   uint64_t number;
-  uint64_t folder;
+  uint64_t directory;
   uint64_t inode;
   uint64_t first;
   uint64_t second;
@@ -67,15 +67,15 @@ void ready(void);
 void lock(void);
 void unlock(void);
 void give_up(const char *what) __attribute__((noreturn));
-bool tracked_path(int folder, const char *path, char out[PATH_MAX]);
-uint64_t folder_of(const char *path, const char **name);
+bool tracked_path(int directory, const char *path, char out[PATH_MAX]);
+uint64_t directory_of(const char *path, const char **name);
 void append(struct record record, const char *name, const char *other, const void *data);
 uint64_t bury(const char *path);
 enum crash begin_change(void);
 void end_change(enum crash crash);
 int sync_tracked(uint64_t inode);
 
-/** lossy-files.c: remembers that `fd` is a file or folder of the disk. */
+/** lossy-files.c: remembers that `fd` is a file or directory of the disk. */
 void track(int fd);
 int truncate_tracked(int fd, off_t size);
 #endif

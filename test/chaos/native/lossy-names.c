@@ -1,4 +1,4 @@
-// The lossy disk's names: what is created, renamed and removed in folders.
+// The lossy disk's names: what is created, renamed and removed in directories.
 #define _GNU_SOURCE
 #include "lossy-disk.h"
 
@@ -33,7 +33,7 @@ static int open_tracked(const char *path, int flags, mode_t mode) {
       fstat(fd, &info);
       const char *name;
       struct record record = {.kind = RECORD_CREATE, .inode = info.st_ino};
-      record.folder = folder_of(path, &name);
+      record.directory = directory_of(path, &name);
       append(record, name, NULL, NULL);
     } else if (cuts) {
       truncate_tracked(fd, 0);
@@ -45,7 +45,7 @@ static int open_tracked(const char *path, int flags, mode_t mode) {
   return fd;
 }
 
-int openat(int folder, const char *path, int flags, ...) {
+int openat(int directory, const char *path, int flags, ...) {
   mode_t mode = 0;
   if (flags & (O_CREAT | O_TMPFILE)) {
     va_list list;
@@ -54,8 +54,8 @@ int openat(int folder, const char *path, int flags, ...) {
     va_end(list);
   }
   char full[PATH_MAX];
-  if (tracked_path(folder, path, full)) return open_tracked(full, flags, mode);
-  return RAW(SYS_openat, folder, path, flags, mode);
+  if (tracked_path(directory, path, full)) return open_tracked(full, flags, mode);
+  return RAW(SYS_openat, directory, path, flags, mode);
 }
 #define MODE_OF(flags)                      \
   mode_t mode = 0;                          \
@@ -65,9 +65,9 @@ int openat(int folder, const char *path, int flags, ...) {
     mode = va_arg(list, mode_t);            \
     va_end(list);                           \
   }
-int openat64(int folder, const char *path, int flags, ...) {
+int openat64(int directory, const char *path, int flags, ...) {
   MODE_OF(flags)
-  return openat(folder, path, flags, mode);
+  return openat(directory, path, flags, mode);
 }
 int open(const char *path, int flags, ...) {
   MODE_OF(flags)
@@ -81,9 +81,9 @@ int creat(const char *path, mode_t mode) {
   return openat(AT_FDCWD, path, O_CREAT | O_WRONLY | O_TRUNC, mode);
 }
 
-int mkdirat(int folder, const char *path, mode_t mode) {
+int mkdirat(int directory, const char *path, mode_t mode) {
   char full[PATH_MAX];
-  if (!tracked_path(folder, path, full)) return RAW(SYS_mkdirat, folder, path, mode);
+  if (!tracked_path(directory, path, full)) return RAW(SYS_mkdirat, directory, path, mode);
   lock();
   enum crash crash = begin_change();
   int result = RAW(SYS_mkdirat, AT_FDCWD, full, mode);
@@ -92,7 +92,7 @@ int mkdirat(int folder, const char *path, mode_t mode) {
   if (result == 0 && inode_at(full, &info)) {
     const char *name;
     struct record record = {.kind = RECORD_MAKE, .inode = info.st_ino};
-    record.folder = folder_of(full, &name);
+    record.directory = directory_of(full, &name);
     append(record, name, NULL, NULL);
   }
   end_change(crash);
@@ -102,18 +102,18 @@ int mkdirat(int folder, const char *path, mode_t mode) {
 }
 int mkdir(const char *path, mode_t mode) { return mkdirat(AT_FDCWD, path, mode); }
 
-int unlinkat(int folder, const char *path, int flags) {
+int unlinkat(int directory, const char *path, int flags) {
   char full[PATH_MAX];
-  if (!tracked_path(folder, path, full)) return RAW(SYS_unlinkat, folder, path, flags);
+  if (!tracked_path(directory, path, full)) return RAW(SYS_unlinkat, directory, path, flags);
   lock();
   enum crash crash = begin_change();
   struct stat info;
   if (inode_at(full, &info)) {
     const char *name;
-    bool is_folder = (flags & AT_REMOVEDIR) != 0;
-    struct record record = {.kind = is_folder ? RECORD_RMDIR : RECORD_UNLINK, .inode = info.st_ino};
-    record.folder = folder_of(full, &name);
-    if (!is_folder && (record.first = bury(full)) == 0) give_up("an unlinked file can't be kept");
+    bool is_directory = (flags & AT_REMOVEDIR) != 0;
+    struct record record = {.kind = is_directory ? RECORD_RMDIR : RECORD_UNLINK, .inode = info.st_ino};
+    record.directory = directory_of(full, &name);
+    if (!is_directory && (record.first = bury(full)) == 0) give_up("an unlinked file can't be kept");
     append(record, name, NULL, NULL);
   }
   int result = RAW(SYS_unlinkat, AT_FDCWD, full, flags);
@@ -127,15 +127,15 @@ int unlink(const char *path) { return unlinkat(AT_FDCWD, path, 0); }
 int rmdir(const char *path) { return unlinkat(AT_FDCWD, path, AT_REMOVEDIR); }
 int remove(const char *path) {
   struct stat info;
-  bool is_folder = inode_at(path, &info) && S_ISDIR(info.st_mode);
-  return unlinkat(AT_FDCWD, path, is_folder ? AT_REMOVEDIR : 0);
+  bool is_directory = inode_at(path, &info) && S_ISDIR(info.st_mode);
+  return unlinkat(AT_FDCWD, path, is_directory ? AT_REMOVEDIR : 0);
 }
 
-int renameat2(int from_folder, const char *from, int to_folder, const char *to, unsigned flags) {
+int renameat2(int from_directory, const char *from, int to_directory, const char *to, unsigned flags) {
   char source[PATH_MAX], target[PATH_MAX];
-  bool leaves = tracked_path(from_folder, from, source);
-  bool arrives = tracked_path(to_folder, to, target);
-  if (!leaves && !arrives) return RAW(SYS_renameat2, from_folder, from, to_folder, to, flags);
+  bool leaves = tracked_path(from_directory, from, source);
+  bool arrives = tracked_path(to_directory, to, target);
+  if (!leaves && !arrives) return RAW(SYS_renameat2, from_directory, from, to_directory, to, flags);
   if (leaves != arrives || flags != 0) give_up("a rename into or out of the disk");
   lock();
   enum crash crash = begin_change();
@@ -143,8 +143,8 @@ int renameat2(int from_folder, const char *from, int to_folder, const char *to, 
   if (inode_at(source, &info)) {
     const char *name, *other;
     struct record record = {.kind = RECORD_RENAME, .inode = info.st_ino};
-    record.folder = folder_of(source, &name);
-    record.second = folder_of(target, &other);
+    record.directory = directory_of(source, &name);
+    record.second = directory_of(target, &other);
     if (inode_at(target, &overwritten) && S_ISREG(overwritten.st_mode)) record.first = bury(target);
     append(record, name, other, NULL);
   }
@@ -155,17 +155,17 @@ int renameat2(int from_folder, const char *from, int to_folder, const char *to, 
   errno = error;
   return result;
 }
-int renameat(int from_folder, const char *from, int to_folder, const char *to) {
-  return renameat2(from_folder, from, to_folder, to, 0);
+int renameat(int from_directory, const char *from, int to_directory, const char *to) {
+  return renameat2(from_directory, from, to_directory, to, 0);
 }
 int rename(const char *from, const char *to) {
   return renameat2(AT_FDCWD, from, AT_FDCWD, to, 0);
 }
 
-int linkat(int from_folder, const char *from, int to_folder, const char *to, int flags) {
+int linkat(int from_directory, const char *from, int to_directory, const char *to, int flags) {
   char full[PATH_MAX];
-  if (tracked_path(to_folder, to, full)) give_up("a hard link");
-  return RAW(SYS_linkat, from_folder, from, to_folder, to, flags);
+  if (tracked_path(to_directory, to, full)) give_up("a hard link");
+  return RAW(SYS_linkat, from_directory, from, to_directory, to, flags);
 }
 int link(const char *from, const char *to) { return linkat(AT_FDCWD, from, AT_FDCWD, to, 0); }
 

@@ -69,7 +69,7 @@ test('a failure to write the output is an error', () => {
 });
 
 test('a log file that cannot be opened is named in the error', async () => {
-  const path = join(import.meta.dirname, 'no-such-folder', 'm1.log');
+  const path = join(import.meta.dirname, 'no-such-directory', 'm1.log');
   const { code, stderr } = await runBinnacle(['--log-outputs', path]);
   expect(code).toBe(1);
   expect(stderr).toMatch(/^binnacle: --log-outputs: ENOENT.*m1\.log'\n$/);

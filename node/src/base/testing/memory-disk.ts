@@ -77,9 +77,9 @@ export class MemoryDisk implements Disk {
 
   async open(path: string, mode: OpenMode): Promise<DiskFile> {
     await this.enter('open', path);
-    const present = this.tree.openable(path);
-    if (present === undefined && mode !== 'create') throw new DiskError('ENOENT', path);
-    return new MemoryFile(this, path, present ?? this.tree.create(path), mode !== 'read');
+    const existing = this.tree.openable(path);
+    if (existing === undefined && mode !== 'create') throw new DiskError('ENOENT', path);
+    return new MemoryFile(this, path, existing ?? this.tree.create(path), mode !== 'read');
   }
 
   exists(path: string): Promise<boolean> {

@@ -31,18 +31,18 @@ export function planRecovery(disks: readonly DiskSurvey[], force: boolean): Reco
         `${voters.map(({ name, id }) => name || formatId(id)).join(', ')}, or restore a backup`,
     );
   }
-  const present = disks.filter(isVoter).length;
+  const remaining = disks.filter(isVoter).length;
   const needed = Math.floor(voters.length / 2) + 1;
-  if (present >= needed && !force) {
+  if (remaining >= needed && !force) {
     throw new Error(
-      `these disks belong to ${present} of ${voters.length} voters, which is a quorum: start the members normally, and no data is lost. If that is not possible, use --force to recover anyway`,
+      `these disks belong to ${remaining} of ${voters.length} voters, which is a quorum: start the members normally, and no data is lost. If that is not possible, use --force to recover anyway`,
     );
   }
   const others = newest.filter((disk) => disk !== survivor);
   return {
     survivor,
     others,
-    losses: lossesOf(survivor, newest, voters.length, present),
+    losses: lossesOf(survivor, newest, voters.length, remaining),
     unsureEntries: survivor.lastIndex - survivor.commitIndex,
   };
 }
@@ -80,11 +80,11 @@ function lossesOf(
   survivor: DiskSurvey,
   newest: readonly DiskSurvey[],
   voters: number,
-  present: number,
+  remaining: number,
 ): string[] {
   const losses: string[] = [];
   const needed = Math.floor(voters / 2) + 1;
-  const absent = voters - present;
+  const absent = voters - remaining;
   if (absent >= needed) {
     losses.push(
       `writes after index ${survivor.lastIndex} that exist only on the ${absent} missing disks; the remaining disks cannot show whether any were acknowledged`,
