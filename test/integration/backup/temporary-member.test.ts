@@ -1,8 +1,11 @@
 // The temporary member that verifies a backup has all the data and no authentication, so only its
 // parent process may connect.
+import { createHash } from 'node:crypto';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { Readable } from 'node:stream';
+import { buffer } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import { get as getPlain } from 'node:http';
 import { get as getSecure } from 'node:https';
@@ -46,6 +49,18 @@ test('a temporary member rejects all other local clients', async () => {
     const urls = [endpoint, ...members.flatMap(({ peerUrls }) => peerUrls)];
     expect(urls).toHaveLength(2);
     for (const url of urls) await expect(responseOf(url), url).rejects.toThrow(/certificate/);
+  });
+});
+
+test('a damaged page is rejected although the SHA-256 matches', async () => {
+  using source = new Client({ endpoints: cluster.endpoints });
+  await source.put('account', 'balance=1000');
+  const database = (await buffer(source.maintenance.snapshot())).subarray(0, -32);
+  database.write('balance=9000', database.indexOf('balance=1000'));
+  const snapshot = Readable.from([database, createHash('sha256').update(database).digest()]);
+  await expect(withTemporaryMember(snapshot, () => Promise.resolve())).rejects.toMatchObject({
+    code: 'Damaged',
+    message: expect.stringContaining('checksum mismatch') as string,
   });
 });
 
