@@ -6,9 +6,7 @@ import { join } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
 import { repositoryDirectory } from './paths.ts';
 
-export const MANUAL_PAGES = ['backup-and-restore.md', 'disaster-recovery.md'].map((name) =>
-  join(repositoryDirectory, 'docs/tasks', name),
-);
+export const MANUAL_PAGES = ['backup-and-restore.md', 'disaster-recovery.md'];
 /** The time in the pages' examples. */
 export const EXAMPLE_TIME = '2026-12-26T06:48:49Z';
 
@@ -22,11 +20,14 @@ export interface Block {
   readonly needsKubernetes: boolean;
 }
 
-export function manualBlocks(): Block[] {
+export const textOf = (page: string): string =>
+  readFileSync(join(repositoryDirectory, 'docs/tasks', page), 'utf8');
+
+export function manualBlocks(pages: readonly string[] = MANUAL_PAGES): Block[] {
   const blocks: Block[] = [];
   let heading = '';
-  for (const page of MANUAL_PAGES) {
-    for (const { groups = {} } of readFileSync(page, 'utf8').matchAll(HEADING_OR_BLOCK)) {
+  for (const page of pages) {
+    for (const { groups = {} } of textOf(page).matchAll(HEADING_OR_BLOCK)) {
       heading = groups['heading'] ?? heading;
       const { language, text = '' } = groups;
       if (language !== 'sh' && language !== 'console') continue;

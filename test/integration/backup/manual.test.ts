@@ -1,8 +1,6 @@
 // Follows the backup and recovery pages on a cluster of three members. Only example addresses, paths and times are replaced.
-// test/kubernetes/kit/steps/manual.ts runs the commands that need Kubernetes.
-import { spawn, type ChildProcess, type SpawnOptions, type StdioOptions } from 'node:child_process';
-import { once } from 'node:events';
-import { mkdirSync, readFileSync, readdirSync, rmSync, symlinkSync } from 'node:fs';
+// test/kubernetes/kit/steps/manual.ts runs commands that need Kubernetes, and manual-chart.test.ts those of Helm.
+import { readFileSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { formatId } from '../../../node/src/base/index.ts';
@@ -15,8 +13,8 @@ import {
   withValues,
 } from '../../conformance/lib/manual.ts';
 import { freePorts } from '../../conformance/lib/ports.ts';
-import { BINARY } from '../support/binary.ts';
 import { startCluster, type TestCluster } from '../support/cluster.ts';
+import { Running, shellFor, type Shell } from '../support/shell.ts';
 import { eventually } from '../support/waiting.ts';
 import { BUCKET, CREDENTIALS, startVersitygw, versitygw } from './versitygw.ts';
 
@@ -29,52 +27,17 @@ const canRun = versitygw !== undefined && hasTerminal();
 if (!canRun)
   console.warn('skipped: following the manual requires versitygw, and script from util-linux');
 
-class Running implements AsyncDisposable {
-  log = '';
-  private readonly shell: ChildProcess;
-  private readonly closed: Promise<unknown>;
-
-  constructor(commands: string, options: SpawnOptions) {
-    const stdio: StdioOptions = ['ignore', 'ignore', 'pipe'];
-    this.shell = spawn('bash', ['-ec', commands], { ...options, detached: true, stdio });
-    this.shell.stderr?.on('data', (chunk: Buffer) => (this.log += chunk.toString()));
-    this.closed = once(this.shell, 'close');
-  }
-
-  get hasExited(): boolean {
-    return this.shell.exitCode !== null || this.shell.signalCode !== null;
-  }
-
-  async stop(signal: NodeJS.Signals): Promise<void> {
-    if (!this.hasExited) process.kill(-this.shell.pid!, signal);
-    await this.closed;
-  }
-
-  [Symbol.asyncDispose](): Promise<void> {
-    return this.stop('SIGKILL');
-  }
-}
-
 class Reader {
   readonly remaining = manualBlocks().filter(({ needsKubernetes }) => !needsKubernetes);
   readonly values: Record<string, string> = {};
   readonly cluster: TestCluster;
   readonly isArchiving: boolean;
-  readonly shell: { cwd: string; env: NodeJS.ProcessEnv };
+  readonly shell: Shell;
 
   constructor(cluster: TestCluster, isArchiving: boolean) {
     this.cluster = cluster;
     this.isArchiving = isArchiving;
-    const bin = join(cluster.directory, 'bin');
-    mkdirSync(bin);
-    symlinkSync(BINARY, join(bin, 'binnacle'));
-    const env = {
-      ...process.env,
-      ...CREDENTIALS,
-      PATH: `${bin}:${process.env['PATH']}`,
-      ETCDCTL_ENDPOINTS: cluster.member(0).clientUrl,
-    };
-    this.shell = { cwd: cluster.directory, env };
+    this.shell = shellFor(cluster, CREDENTIALS);
   }
 
   /** The next block under this heading. */
@@ -88,7 +51,6 @@ class Reader {
     return runInTerminal(this.take(heading), this.shell);
   }
 
-  /** For a block whose last command keeps running. */
   start(heading: string): Running {
     return new Running(this.take(heading), this.shell);
   }

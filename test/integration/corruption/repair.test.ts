@@ -3,9 +3,11 @@ import { cpSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } fro
 import { join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
 import { Client } from '../../../node/src/client/index.ts';
+import { manualBlocks, withValues } from '../../conformance/lib/manual.ts';
 import type { ClusterOptions } from '../support/cluster.ts';
 import { breakPage, databaseHas, keptDatabases, replaceText } from '../support/damage.ts';
 import { runBinnacle } from '../support/run-binnacle.ts';
+import { runInShell, shellFor } from '../support/shell.ts';
 import { mountSmallDisk, unmount } from '../support/small-disk.ts';
 import { eventually } from '../support/waiting.ts';
 import { Writer } from '../support/writer.ts';
@@ -43,6 +45,8 @@ test('a follower is rebuilt three times in a row, each in one start', TIMEOUT, a
   await it.untilRebuilt(follower, 2);
   await follower.stop();
   rmSync(databaseFile(follower.dataDir));
+  const snapDirectory = join(follower.dataDir, 'member/snap');
+  writeFileSync(join(snapDirectory, 'tmp-7-rebuilt.db'), 'an interrupted download');
   follower.start();
   await it.untilRebuilt(follower, 3);
 
@@ -53,7 +57,7 @@ test('a follower is rebuilt three times in a row, each in one start', TIMEOUT, a
   expect(written).toBeGreaterThanOrEqual(writer.acknowledged.length);
   expect(await ids()).toEqual(idsBefore);
   expect(logOf(follower)).not.toContain('"fatal"');
-  expect(readdirSync(join(follower.dataDir, 'member/snap'))).not.toContain('rebuilt.db');
+  expect(readdirSync(snapDirectory).filter((name) => name.includes('rebuilt'))).toEqual([]);
   expect(await it.doctor()).toContain(`${follower.name} had a corrupt database`);
 });
 
@@ -136,11 +140,17 @@ test(
     expect((await client.get('filler/12'))?.text()).toHaveLength(1_000);
     await client.put('still', 'writable');
     expect(logOf(member)).toMatch(/newest backup or archive point.*binnacle util salvage/);
-    expect(await it.doctor()).toMatch(/m1 has a damaged database[^]*binnacle util salvage/);
+    const blocks = manualBlocks(['data-corruption.md']);
+    expect(blocks).toHaveLength(2);
+    const values = { '/var/lib/binnacle': member.dataDir };
+    const [doctor = '', salvage = ''] = blocks.map(({ commands }) => withValues(commands, values));
+    const shell = shellFor(cluster);
+    const findings = await runInShell(doctor, shell);
+    expect(findings.stdout).toMatch(/m1 has a damaged database[^]*binnacle util salvage/);
 
     await member.kill();
     const output = join(cluster.directory, 'salvaged.db');
-    const { stdout } = await runBinnacle(['util', 'salvage', member.dataDir, '--output', output]);
+    const { stdout } = await runInShell(salvage, shell);
     expect(stdout).toContain('lost: account (revision 2, missing)');
     const restored = join(cluster.directory, 'restored');
     const identity = ['--name', 'm1', '--initial-cluster', `m1=${member.peerUrl}`];
