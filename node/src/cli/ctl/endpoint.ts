@@ -77,8 +77,8 @@ async function queryAll<Request, Response>(
   const responses: EndpointResponse<Response>[] = [];
   for (const endpoint of await chosenEndpoints(flags)) {
     try {
-      const response = await queryOne(flags, endpoint, method, request);
-      responses.push({ endpoint, response });
+      const call = (transport: Transport) => query(transport, method, request);
+      responses.push({ endpoint, response: await withTransport(flags, call, [endpoint]) });
     } catch (error) {
       process.stderr.write(
         `${printable(`Failed to ${what} of endpoint ${endpoint} (${messageOf(error)})`)}\n`,
@@ -89,15 +89,12 @@ async function queryAll<Request, Response>(
   return responses;
 }
 
-function queryOne<Request, Response>(
-  flags: Flags,
-  endpoint: string,
+function query<Request, Response>(
+  transport: Transport,
   method: Method<Request, Response>,
   request: Partial<Request>,
 ): Promise<Response> {
-  const call = (transport: Transport) =>
-    transport.unary(method, method.request.create(request), { retry: 'repeatable' });
-  return withTransport(flags, call, [endpoint]);
+  return transport.unary(method, method.request.create(request), { retry: 'repeatable' });
 }
 
 async function status(args: readonly string[], flags: Flags): Promise<void> {
@@ -210,17 +207,20 @@ function printHealth({ endpoint, took, error }: Health): void {
 async function healthOf(flags: Flags, endpoint: string): Promise<Health> {
   const startedMs = performance.now();
   let took = '';
-  try {
+  const probe = async (transport: Transport): Promise<Health> => {
     const key = Buffer.from('health');
-    await queryOne(flags, endpoint, KVService.range, { key }).catch((error: unknown) => {
+    await query(transport, KVService.range, { key }).catch((error: unknown) => {
       // A permission error shows that the member is working.
       if (!isEtcdError(error, 'PermissionDenied')) throw error;
     });
     took = durationText(performance.now() - startedMs);
-    const { alarms } = await queryOne(flags, endpoint, MaintenanceService.alarm, {});
+    const { alarms } = await query(transport, MaintenanceService.alarm, {});
     const kinds = alarms.map(({ alarm }) => alarmName(alarm));
     const error = kinds.length === 0 ? '' : `Active Alarm(s): ${kinds.join(' ')}`;
     return { endpoint, took, error };
+  };
+  try {
+    return await withTransport(flags, probe, [endpoint]);
   } catch (error) {
     took ||= durationText(performance.now() - startedMs);
     return { endpoint, took, error: messageOf(error) };
