@@ -20,8 +20,8 @@ test('a large heap grows by half of the free memory when memory is low', () => {
 
 test('the garbage allowance is small while collections are rare, and grows when they are frequent', () => {
   expect(nextGarbageBytes(48 * MIB, Infinity)).toBe(8 * MIB);
-  expect(nextGarbageBytes(48 * MIB, 8_000)).toBe(24 * MIB);
-  expect(nextGarbageBytes(8 * MIB, 2_000)).toBe(16 * MIB);
+  expect(nextGarbageBytes(48 * MIB, 20_000)).toBe(24 * MIB);
+  expect(nextGarbageBytes(8 * MIB, 5_000)).toBe(16 * MIB);
   expect(nextGarbageBytes(8 * MIB, 0)).toBe(48 * MIB);
   expect(growingPercent(32 * MIB, Infinity, 8 * MIB)).toBe(25);
 });

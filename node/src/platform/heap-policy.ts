@@ -3,7 +3,7 @@
 // V8 runs a full collection once the heap, including buffers, has grown by a few tens of percent.
 // With 25 MB of mostly static objects, the buffers of 1,500 to 4,000 writes were enough to trigger
 // one, and a third of each write's CPU time went to collections that freed almost nothing.
-import { PerformanceObserver, constants } from 'node:perf_hooks';
+import { PerformanceObserver, constants, performance } from 'node:perf_hooks';
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { memoryLimits } from './memory-limits.ts';
 
@@ -11,8 +11,9 @@ import { memoryLimits } from './memory-limits.ts';
 const GARBAGE_BYTES = 48 * 1024 * 1024;
 /** While collections are rare anyway, a few more cost almost nothing. */
 const LIGHT_GARBAGE_BYTES = 8 * 1024 * 1024;
-/** A collection takes about 20 ms, which is 0.5% of this. */
-const RARE_INTERVAL_MS = 4_000;
+/** A collection takes about 80 ms of CPU time on all threads, which is 0.8% of this. */
+const RARE_INTERVAL_MS = 10_000;
+const BUSY_UTILIZATION = 0.5;
 /** V8's own maximum, used for heaps that are slow to collect. */
 const MAX_PERCENT = 400;
 /** Above this, V8 decides, because it rarely lets a large heap grow more. */
@@ -45,28 +46,37 @@ export function nextGarbageBytes(garbageBytes: number, intervalMs: number): numb
   return Math.min(Math.max(wantedBytes, LIGHT_GARBAGE_BYTES), GARBAGE_BYTES);
 }
 
-/** Adjusts the percentage after each full collection. V8 applies it after the following one. */
+/**
+ * V8 applies the percentage at the end of the next full collection. Waiting for collections to
+ * become frequent would therefore cost a burst of requests two more of them, so the young
+ * generation's collections also check whether the event loop is busy.
+ */
 export function tuneHeapGrowth(): void {
   const { totalBytes } = memoryLimits();
   let appliedPercent = -1;
   let garbageBytes = LIGHT_GARBAGE_BYTES;
   let collectedMs = -Infinity;
-  const adjust = (): void => {
-    const { used_heap_size: liveBytes, external_memory: bufferBytes } = getHeapStatistics();
+  let heap = getHeapStatistics();
+  let loop = performance.eventLoopUtilization();
+  const adjust = (isBusy: boolean): void => {
+    const { used_heap_size: liveBytes, external_memory: bufferBytes } = heap;
     const freeBytes = totalBytes - liveBytes - bufferBytes - OTHER_BYTES;
-    const percent = growingPercent(liveBytes, freeBytes, garbageBytes);
+    const percent = growingPercent(liveBytes, freeBytes, isBusy ? GARBAGE_BYTES : garbageBytes);
     if (percent === appliedPercent) return;
     appliedPercent = percent;
     setFlagsFromString(`--heap-growing-percent=${percent}`);
   };
-  adjust();
+  adjust(false);
   new PerformanceObserver((list) => {
     for (const entry of list.getEntries()) {
       const { detail } = entry as GcEntry; // only gc entries are observed
       if (detail.kind !== constants.NODE_PERFORMANCE_GC_MAJOR) continue;
       garbageBytes = nextGarbageBytes(garbageBytes, entry.startTime - collectedMs);
       collectedMs = entry.startTime;
-      adjust();
+      heap = getHeapStatistics();
     }
+    const before = loop;
+    loop = performance.eventLoopUtilization();
+    adjust(performance.eventLoopUtilization(loop, before).utilization > BUSY_UTILIZATION);
   }).observe({ type: 'gc' });
 }

@@ -36,11 +36,12 @@ export function withEntries(
 ): readonly Landmark[] {
   let list = landmarks;
   let newest = list.at(-1);
+  const isSettled = (term?: number): boolean => term === newest?.term && newest?.checksum !== 0;
+  if (entries.length === 0 || isSettled(entries.at(-1)?.term)) return list;
   for (let at = 0; at < entries.length; at++) {
     const entry = entries[at]!;
     const { index, term } = entry;
-    const isSettled = term === newest?.term && newest.checksum !== 0;
-    if (isSettled || term < FIRST_ELECTED_TERM || index <= (newest?.index ?? 0)) continue;
+    if (isSettled(term) || term < FIRST_ELECTED_TERM || index <= (newest?.index ?? 0)) continue;
     const before = entries[at - 1]?.term ?? log.term(index - 1) ?? term;
     const isEnd = before < term && index - 1 > (newest?.index ?? 0);
     newest = landmarkOf(entry);
