@@ -125,7 +125,8 @@ func (s capacitySearch) trial(nodes int) (result, error) {
 	overloaded, abort := context.WithCancelCause(ctx)
 	defer abort(nil)
 	var pending atomic.Int64
-	cpuBefore := s.membersCPUSeconds()
+	generator := []string{"self"}
+	cpuBefore, ownBefore := cpuSeconds(s.pids), cpuSeconds(generator)
 	loop := startOpenLoop(requests.rate(), func(n int) (string, error) {
 		defer pending.Add(-1)
 		if pending.Add(1) > int64(requests.rate()) {
@@ -137,8 +138,10 @@ func (s capacitySearch) trial(nodes int) (result, error) {
 		return s.send(requests, n)
 	})
 	err := s.compactTwice(overloaded)
-	cores := (s.membersCPUSeconds() - cpuBefore) / loop.elapsed().Seconds() / float64(len(s.pids))
+	cores := (cpuSeconds(s.pids) - cpuBefore) / loop.elapsed().Seconds() / float64(len(s.pids))
+	ownCores := (cpuSeconds(generator) - ownBefore) / loop.elapsed().Seconds()
 	loop.stop()
+	fmt.Printf("trial: %d nodes take %.2f cores per member, and %.2f in the load generator\n", nodes, cores, ownCores)
 	if err != nil {
 		return result{}, err
 	}
@@ -158,6 +161,7 @@ func (s capacitySearch) trial(nodes int) (result, error) {
 	}
 	outcome.Extra = map[string]float64{
 		"nodes": float64(nodes), "leaseUpdatesPerSecond": float64(nodes / renewalSeconds), "memberCores": cores,
+		"generatorCores": ownCores,
 	}
 	return outcome, nil
 }
@@ -192,11 +196,11 @@ func (s capacitySearch) compactTwice(ctx context.Context) error {
 	}
 }
 
-// membersCPUSeconds sums utime and stime, which follow the command name in /proc/PID/stat; see proc(5).
-func (s capacitySearch) membersCPUSeconds() float64 {
+// cpuSeconds sums utime and stime, which follow the command name in /proc/PID/stat; see proc(5).
+func cpuSeconds(pids []string) float64 {
 	const ticksPerSecond = 100
 	ticks := 0
-	for _, pid := range s.pids {
+	for _, pid := range pids {
 		stat, err := os.ReadFile("/proc/" + pid + "/stat")
 		if err != nil {
 			continue // The member has exited, so the trial fails.

@@ -160,6 +160,7 @@ export const SECTIONS: readonly Section[] = [
         higher('nodes', 'Nodes'),
         { figure: 'leaseUpdatesPerSecond', label: 'Lease updates per second' },
         { figure: 'memberCores', label: 'CPU per member' },
+        { figure: 'generatorCores', label: 'CPU of the load generator' },
       ),
     ],
   },
