@@ -193,6 +193,7 @@ phase_fuzz() {
 phase_bench() {
   npm run --silent bench:micro
   require_go
+  require_history
   npm run --silent bench -- --short
 }
 

@@ -7,19 +7,16 @@ import { growthCells } from './growth/check.ts';
 import { buildGenerators } from './lib/generator.ts';
 import { chosen, parseOptions, type Options } from './lib/options.ts';
 import { currentProvenance, startingResults, withMeasured } from './lib/provenance.ts';
-import { describeSuspicion, recordOf, suspicious, unrecorded } from './lib/regression.ts';
-import { readRecorded, readResults, writeRecorded, writeResults } from './lib/results.ts';
+import { readResults, writeResults } from './lib/results.ts';
 import { Session, type SessionOptions } from './lib/session.ts';
 import { openTurn } from './lib/stage.ts';
 import { asText, ownFigureCells, resultCells, type Row } from './lib/table.ts';
 import type { Workload } from './lib/workload.ts';
 import { RECOVERY_BENCHMARKS } from './recovery/all.ts';
+import { checkRegressions } from './regression/check.ts';
 import { publishedWorkloads } from './report/published.ts';
 import { targetCells } from './report/targets.ts';
 import { allWorkloads } from './workloads/all.ts';
-
-/** How many times a workload must exceed its recorded ratio to fail. */
-const REPEATS = 3;
 
 const failures: string[] = [];
 
@@ -34,7 +31,7 @@ async function measure(
   options: Options,
   overrides: Partial<SessionOptions> = {},
 ): Promise<Row[]> {
-  const { rounds, longRounds, minutes, scale, isShort } = options;
+  const { rounds, longRounds, minutes, scale } = options;
   for (const dataset of new Set(workloads.map((each) => each.dataset))) dataset?.checkSpace(scale);
   for (const setup of new Set(workloads.map((each) => each.setup))) setup?.check();
   const session = new Session({
@@ -43,7 +40,7 @@ async function measure(
     limitMs: minutes * 60_000,
     earlier: [],
     elapsedMs: () => performance.now(),
-    open: (stage, server) => openTurn(stage, server, scale, !isShort),
+    open: (stage, server) => openTurn(stage, server, { scale, breaksIn: true }),
     save: () => undefined,
     log,
     ...overrides,
@@ -74,32 +71,6 @@ async function measureSelection(workloads: readonly Workload[], options: Options
   console.log('\nmedians of the rounds; a ratio is Binnacle’s figure divided by etcd’s');
   const tables = [resultCells(rows), ownFigureCells(rows), growthCells(points)];
   for (const cells of tables) if (cells.length > 0) console.log(`\n${asText(cells)}`);
-  if (options.shouldRecord) writeRecorded(recordOf(rows));
-  if (!options.isShort) return;
-  const wrong = await againstRecord(rows, workloads, options);
-  failures.push(...wrong);
-  console.log(`\n${rows.length - wrong.length} passed, ${failures.length} failed`);
-}
-
-/**
- * Returns the workloads that have no record or exceed it in every repeat. Only suspicious ones are
- * repeated.
- */
-async function againstRecord(
-  rows: readonly Row[],
-  workloads: readonly Workload[],
-  options: Options,
-): Promise<string[]> {
-  const recorded = readRecorded() ?? {};
-  let found = suspicious(rows, recorded);
-  for (let repeat = 2; repeat <= REPEATS && found.length > 0; repeat++) {
-    console.log(`\nin doubt, so measured again (${repeat} of ${REPEATS}):`);
-    for (const each of found) console.log(`  ${describeSuspicion(each)}`);
-    const names = new Set(found.map(({ name }) => name));
-    const again = workloads.filter(({ name }) => names.has(name));
-    found = suspicious(await measure(again, options, { rounds: 1 }), recorded);
-  }
-  return [...found.map(describeSuspicion), ...unrecorded(rows, recorded)];
 }
 
 async function main(options: Options): Promise<void> {
@@ -115,7 +86,8 @@ async function main(options: Options): Promise<void> {
       console.log(`\n${asText(await benchmark(options.scale))}`);
   } else {
     await buildGenerators();
-    await (options.isSelection ? measureSelection(workloads, options) : publish(options));
+    if (options.isShort) failures.push(...(await checkRegressions(options, log)));
+    else await (options.isSelection ? measureSelection(workloads, options) : publish(options));
   }
 }
 

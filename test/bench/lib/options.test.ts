@@ -26,9 +26,7 @@ const namesFor = (...args: string[]): string[] =>
 test('all are chosen, in three rounds, unless options say otherwise', () => {
   expect(namesFor()).toHaveLength(all.length);
   expect(parseOptions([]).rounds).toBe(3);
-  expect(parseOptions(['--short']).rounds).toBe(1);
-  expect(parseOptions(['--short', '--record']).rounds).toBe(3);
-  expect(parseOptions(['--short', '--rounds=2']).rounds).toBe(2);
+  expect(parseOptions(['--only=put', '--rounds=2']).rounds).toBe(2);
 });
 
 test('workloads are chosen by the beginning of the name, by group, members, TLS and clients', () => {
@@ -61,7 +59,7 @@ test.each([
   [['--resume', '--only', 'put'], /--resume cannot be combined with a selection/],
   [['--resume', '--restart'], /cannot be combined/],
   [['--main', '--short'], /--main cannot be combined with a selection/],
-  [['--record'], /--record requires --short/],
+  [['--against=HEAD'], /--against requires --short/],
 ])('%j is an error that names the options', (args, message) => {
   expect(() => parseOptions(args)).toThrow(message);
   expect(() => parseOptions(args)).toThrow(/--rounds N .*--list/s);

@@ -24,8 +24,8 @@ A selection from all workloads is only printed:
   --members 1,3      clusters of this size
   --tls off,on       without TLS, with mutual TLS
   --clients 1,100    workloads with this many clients
-  --short            the selection that CI runs, compared with results/recorded.json; one round
-  --record           with --short: run three rounds, and write results/recorded.json
+  --short            the regression check: fails if CPU per request is higher than in a release
+  --against COMMIT   with --short: compare with this commit instead
 
 Other modes:
 
@@ -49,7 +49,7 @@ const FLAGS = {
   tls: text,
   clients: text,
   short: flag,
-  record: flag,
+  against: text,
   recovery: flag,
   report: flag,
   list: flag,
@@ -71,18 +71,18 @@ export function parseOptions(args: readonly string[]): Options {
 
 function optionsOf(args: readonly string[]) {
   const { values } = parseArgs({ args: [...args], options: FLAGS });
-  const { only, members, tls, clients, short, record, resume, restart, minutes, main } = values;
+  const { only, members, tls, clients, short, against, resume, restart, minutes, main } = values;
   const isSelection = short || [only, members, tls, clients].some((each) => each !== undefined);
   if (resume && restart) throw new Error('--resume and --restart cannot be combined');
   if (resume && isSelection) throw new Error('--resume cannot be combined with a selection');
   if (main && isSelection) throw new Error('--main cannot be combined with a selection');
-  if (record && !short) throw new Error('--record requires --short');
+  if (against !== undefined && !short) throw new Error('--against requires --short');
   const defaultMinutes = isSelection ? Infinity : main ? MAIN_RUN_MINUTES : FULL_RUN_MINUTES;
   return {
     isSelection,
     isMainOnly: main,
     isShort: short,
-    shouldRecord: record,
+    against,
     shouldResume: resume,
     shouldRestart: restart,
     allowsDirty: values['allow-dirty'],
@@ -90,7 +90,7 @@ function optionsOf(args: readonly string[]) {
     isReport: values.report,
     isList: values.list,
     minutes: minutes === undefined ? defaultMinutes : positive('--minutes', minutes),
-    rounds: wholeNumber('--rounds', values.rounds ?? (short && !record ? '1' : main ? '2' : '3')),
+    rounds: wholeNumber('--rounds', values.rounds ?? (main ? '2' : '3')),
     longRounds: wholeNumber('--long-rounds', values['long-rounds'] ?? '1'),
     scale: positive('--scale', values.scale ?? '1'),
     only: only?.split(',') ?? [],

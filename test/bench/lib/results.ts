@@ -1,16 +1,14 @@
 /** Reads and writes test/bench/results, and the figures in README.md. */
-import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { repositoryDirectory } from '../../conformance/lib/paths.ts';
 import { page } from '../report/page.ts';
 import { withFigures } from '../report/readme.ts';
 import type { Provenance } from './provenance.ts';
-import type { Recorded } from './regression.ts';
 import type { Row } from './table.ts';
 
 const directory = join(import.meta.dirname, '../results');
 const latestFile = join(directory, 'latest.json');
-const recordedFile = join(directory, 'recorded.json');
 export const pageFile = join(directory, 'latest.md');
 export const readmeFile = join(repositoryDirectory, 'README.md');
 
@@ -48,16 +46,4 @@ export function jsonOf({ rows, ...provenance }: Results): string {
 function replaceFile(path: string, text: string): void {
   writeFileSync(`${path}.new`, text);
   renameSync(`${path}.new`, path);
-}
-
-/** Undefined when nothing has been recorded yet. */
-export function readRecorded(): Recorded | undefined {
-  if (!existsSync(recordedFile)) return undefined;
-  return JSON.parse(readFileSync(recordedFile, 'utf8')) as Recorded; // as writeRecorded wrote it
-}
-
-/** Keeps the records of other workloads. */
-export function writeRecorded(recorded: Recorded): void {
-  const all = { ...readRecorded(), ...recorded };
-  writeFileSync(recordedFile, `${JSON.stringify(all, undefined, 2)}\n`);
 }

@@ -54,15 +54,19 @@ export function stagesOf(workloads: readonly Workload[]): Stage[] {
   return [...stages.values()];
 }
 
-/** @param breaksIn whether a shared cluster is warmed up until its cost per request is stable */
+interface TurnOptions {
+  readonly scale: number;
+  /** Whether a shared cluster is warmed up until its cost per request is stable. */
+  readonly breaksIn: boolean;
+  readonly binary?: string;
+}
+
 export async function openTurn(
   stage: Stage,
   server: Server,
-  scale: number,
-  breaksIn: boolean,
+  { scale, breaksIn, binary = binaryOf(server) }: TurnOptions,
 ): Promise<Turn> {
   const { members, tls, flags, dataset } = stage;
-  const binary = binaryOf(server);
   const directory = scratchDirectory('bench');
   const cluster = await (dataset?.open(binary, scale) ??
     Cluster.start({ binary, members, tls, flags, directory }));

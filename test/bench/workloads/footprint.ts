@@ -2,7 +2,7 @@
 import { Cluster } from '../../conformance/lib/cluster.ts';
 import { oracle, scratchDirectory, serverBinary } from '../../conformance/lib/paths.ts';
 import { run, sleep } from '../../conformance/lib/process.ts';
-import { binaryOf, fill } from '../lib/generator.ts';
+import { binaryOf, etcdBenchmark, fill } from '../lib/generator.ts';
 import { endedChildrenCpuUs, memoryOf } from '../lib/measure.ts';
 import type { Sample, Server, Workload } from '../lib/workload.ts';
 import { loadWorkload } from './kv.ts';
@@ -11,6 +11,7 @@ import { loadWorkload } from './kv.ts';
 const IDLE_SECONDS = 45;
 const IDLE_MEMBERS = 3;
 const COMMANDS = 20;
+const FIRST_REQUESTS = 30_000;
 
 const common = { group: 'footprint', members: 1, tls: false, short: false, isCold: true } as const;
 
@@ -38,7 +39,25 @@ export function footprintWorkloads(): Workload[] {
       tls: true,
       ...loadWorkload('put', 1000, (scale) => Math.ceil(60_000 * scale), []),
     },
+    firstRequests('puts', ['put', '--val-size', '256', '--key-space-size', '100000']),
+    firstRequests('ranges', ['range', 'key', '--consistency', 'l']),
   ];
+}
+
+/** Includes the connections and V8's compilation, which the other workloads of `--short` omit. */
+function firstRequests(kind: string, args: readonly string[]): Workload {
+  return {
+    ...common,
+    name: `first-${kind}-3m-plain-1000c`,
+    members: 3,
+    short: true,
+    run: async (cluster, scale) => {
+      const total = Math.ceil(FIRST_REQUESTS * scale);
+      const words = [...args, '--total', String(total)];
+      const { steady: _, ...sample } = await etcdBenchmark(cluster, 1000, total, words);
+      return sample;
+    },
+  };
 }
 
 function fillKeys(cluster: Cluster): Promise<void> {
