@@ -31,7 +31,7 @@ const STEP_BYTES = 4 * VECTOR_BYTES;
 /** Small enough to stay in the L1 cache. */
 const CHUNK_BYTES = 16 * 1024;
 /** Memory layout: zeros, the chunk, zero padding, then the chunk's last bytes. */
-const CHUNK_AT = 320;
+export const CHUNK_AT = 320;
 export const REST_AT = CHUNK_AT + CHUNK_BYTES + 320;
 /** Whole steps that cover the remainder, which is at most LONGEST + STEP_BYTES - 1 bytes. */
 const REST_BYTES = Math.ceil((LONGEST + STEP_BYTES) / STEP_BYTES) * STEP_BYTES;
@@ -139,16 +139,20 @@ export class CrcAccumulator {
    * the result, starting from 0, equals the CRC of the input starting from `register`.
    */
   fold(register: number, bytes: Uint8Array, start: number, end: number): number {
+    this.memory.set(bytes.subarray(start, end), CHUNK_AT);
+    return this.foldChunk(register, end - start);
+  }
+
+  /** Like `fold`, for input that is already at CHUNK_AT. */
+  foldChunk(register: number, length: number): number {
     const { memory } = this;
-    const foldedBytes = (end - start - LONGEST) & -STEP_BYTES;
-    const restFrom = start + foldedBytes;
+    const foldedBytes = (length - LONGEST) & -STEP_BYTES;
     const chunkEnd = CHUNK_AT + foldedBytes;
-    memory.set(bytes.subarray(start, restFrom), CHUNK_AT);
     for (let i = 0; i < 4; i++) memory[CHUNK_AT + i]! ^= register >>> (8 * i); // within the chunk
     this.run(CHUNK_AT - LONGEST, chunkEnd - LONGEST, 0);
+    memory.copyWithin(REST_AT, chunkEnd, CHUNK_AT + length);
     memory.fill(0, chunkEnd, chunkEnd + REST_BYTES - DISTANCES[0]);
-    memory.set(bytes.subarray(restFrom, end), REST_AT);
     this.run(chunkEnd - LONGEST, chunkEnd - LONGEST + REST_BYTES, REST_AT - chunkEnd);
-    return end - restFrom;
+    return length - foldedBytes;
   }
 }

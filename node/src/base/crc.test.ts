@@ -1,5 +1,5 @@
 import { expect, test, vi } from 'vitest';
-import { crc32c } from './crc.ts';
+import { Crc32cStream, crc32c } from './crc.ts';
 import { utf8FromText } from './text.ts';
 
 test('matches the check value of the Castagnoli polynomial and the vectors of RFC 3720 B.4', () => {
@@ -52,11 +52,28 @@ test('can be computed incrementally over long chunks', () => {
   }
 });
 
+/** Adds 3 MB in pieces of many lengths, and checks the value after each. */
+function checkStream(stream: Crc32cStream): void {
+  const lengths = [0, 1, 3, 17, 290, 700, 4096, 10_000, 16_384, 16_385, 39_000];
+  let expected = 0;
+  for (let i = 0; i < 400; i++) {
+    const [start, end] = [i, i + lengths[(i * 7) % lengths.length]!];
+    stream.add(noise, start, end);
+    expected = crc32c(expected, noise, start, end);
+    expect(stream.value).toBe(expected);
+  }
+}
+
+test('a stream has the CRC of its pieces', () => {
+  checkStream(new Crc32cStream());
+});
+
 test('gives the same result without WebAssembly', async () => {
   vi.stubGlobal('WebAssembly', undefined);
   vi.resetModules();
-  const { crc32c: byTables } = await import('./crc.ts');
+  const { crc32c: byTables, Crc32cStream: StreamByTables } = await import('./crc.ts');
   const crc = byTables(0, noise);
+  checkStream(new StreamByTables());
   vi.unstubAllGlobals();
   expect(crc).toBe(bitwise(noise));
 });

@@ -1,11 +1,11 @@
 // CRC-32 with the Castagnoli polynomial (RFC 3720 §12.1), as used by etcd's WAL and HashKV. Uses
 // slicing-by-8; long inputs are folded first.
-import { CrcAccumulator, REST_AT } from './crc-fold.ts';
+import { CHUNK_AT, CrcAccumulator, REST_AT } from './crc-fold.ts';
 
 const POLYNOMIAL = 0x82f63b78;
 const TABLE = buildTable();
 /** Created on first use; null if unsupported. */
-let directory: CrcAccumulator | null | undefined;
+let accumulator: CrcAccumulator | null | undefined;
 
 /**
  * The eight tables share one array, because separate base addresses are 20% slower. The array is
@@ -28,14 +28,57 @@ export function crc32c(crc: number, bytes: Uint8Array, start = 0, end = bytes.le
   let register = ~crc;
   let from = start;
   while (end - from >= CrcAccumulator.MIN_BYTES) {
-    if (directory === undefined) directory = CrcAccumulator.create();
-    if (directory === null) break;
+    if (accumulator === undefined) accumulator = CrcAccumulator.create();
+    if (accumulator === null) break;
     const to = Math.min(end, from + CrcAccumulator.MAX_BYTES);
-    const left = directory.fold(register, bytes, from, to);
-    register = overBytes(0, directory.memory, REST_AT, REST_AT + left);
+    const left = accumulator.fold(register, bytes, from, to);
+    register = overBytes(0, accumulator.memory, REST_AT, REST_AT + left);
     from = to;
   }
   return ~overBytes(register, bytes, from, end) >>> 0;
+}
+
+/** Below this, a stream does not repay its WebAssembly instance. */
+const STREAM_MIN_BYTES = 1 << 20;
+
+/**
+ * The CRC of many pieces. Unlike repeated calls of `crc32c`, it folds short pieces too, and needs
+ * table lookups only once.
+ */
+export class Crc32cStream {
+  /** Of everything before the accumulator's chunk. */
+  private crc = 0;
+  private unfoldedBytes = 0;
+  private accumulator: CrcAccumulator | null | undefined;
+  private chunkBytes = 0;
+
+  add(bytes: Uint8Array, start = 0, end = bytes.length): void {
+    const { accumulator } = this;
+    if (!accumulator) {
+      this.crc = crc32c(this.crc, bytes, start, end);
+      this.unfoldedBytes += end - start;
+      if (accumulator === undefined && this.unfoldedBytes >= STREAM_MIN_BYTES)
+        this.accumulator = CrcAccumulator.create();
+      return;
+    }
+    const { memory } = accumulator;
+    for (let from = start; from < end;) {
+      const to = Math.min(end, from + CrcAccumulator.MAX_BYTES - this.chunkBytes);
+      memory.set(bytes.subarray(from, to), CHUNK_AT + this.chunkBytes);
+      this.chunkBytes += to - from;
+      from = to;
+      if (this.chunkBytes < CrcAccumulator.MAX_BYTES) return;
+      // The result starts the next chunk. It includes the register, which is then 0.
+      this.chunkBytes = accumulator.foldChunk(~this.crc, this.chunkBytes);
+      memory.copyWithin(CHUNK_AT, REST_AT, REST_AT + this.chunkBytes);
+      this.crc = ~0;
+    }
+  }
+
+  get value(): number {
+    const { accumulator, crc, chunkBytes } = this;
+    return accumulator ? crc32c(crc, accumulator.memory, CHUNK_AT, CHUNK_AT + chunkBytes) : crc;
+  }
 }
 
 /**

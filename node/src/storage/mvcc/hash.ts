@@ -1,7 +1,7 @@
 // HashKV: CRC-32C over the bucket name and the raw pairs up to a revision. It does not depend on
 // how far physical compaction has progressed, so members can compare their data (etcd:
 // server/storage/mvcc/hash.go).
-import { crc32c, EtcdError, keyAfter, utf8FromText } from '../../base/index.ts';
+import { Crc32cStream, EtcdError, keyAfter, utf8FromText } from '../../base/index.ts';
 import type { Clock, Logger } from '../../base/index.ts';
 import { keyOfEncoded } from './encoded.ts';
 import { isTombstoneAt, mainAt, subAt } from './revision.ts';
@@ -25,11 +25,12 @@ const SLICE_PAIRS = 2000;
 export class KeyValueHasher {
   private readonly compactRevision: number;
   private readonly revision: number;
-  private crc = crc32c(0, BUCKET_NAME);
+  private readonly crc = new Crc32cStream();
 
   constructor(compactRevision: number, revision: number) {
     this.compactRevision = compactRevision;
     this.revision = revision;
+    this.crc.add(BUCKET_NAME);
   }
 
   /**
@@ -45,7 +46,7 @@ export class KeyValueHasher {
   ): void {
     const main = mainAt(bytes, start, valueStart);
     if (this.counts(main, kept, isTombstoneAt(bytes, start, valueStart)))
-      this.crc = crc32c(this.crc, bytes, start, end);
+      this.crc.add(bytes, start, end);
   }
 
   private counts(main: number, kept: boolean, isDeletion: boolean): boolean {
@@ -56,7 +57,7 @@ export class KeyValueHasher {
   }
 
   result(): KeyValueHash {
-    return { hash: this.crc, compactRevision: this.compactRevision, revision: this.revision };
+    return { hash: this.crc.value, compactRevision: this.compactRevision, revision: this.revision };
   }
 }
 
