@@ -23,7 +23,7 @@ import { UsageError } from './command-line/errors.ts';
 import { boolFlag, listFlag, textFlag, type FlagSpec, type Flags } from './command-line/flags.ts';
 import { drawTable } from './command-line/table.ts';
 import { podContext } from './recover/pod-context.ts';
-import { tool } from './util/world.ts';
+import { tool } from '../recovery/offline/world.ts';
 
 const FLAGS: readonly FlagSpec[] = [
   listFlag('data-dirs', '', 'Comma-separated data directories of the surviving members.'),

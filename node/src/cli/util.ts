@@ -5,17 +5,18 @@ import { exactly, type Command, type Program } from './command-line/commands.ts'
 import { UsageError } from './command-line/errors.ts';
 import { boolFlag, durationFlag, intFlag, textFlag, type Flags } from './command-line/flags.ts';
 import { printRows, type Rows } from './command-line/output.ts';
+import { withProgress } from './command-line/progress.ts';
 import { WRITE_OUT_ALL, formatOf, printLines } from './ctl/format.ts';
 import { versionCommand } from './ctl/version.ts';
 import { nextText } from './util/after-restore.ts';
 import { check } from './util/check.ts';
 import { hashKvOfFile } from './util/hash-kv.ts';
 import { REBUILD } from './util/rebuild.ts';
-import { restoreSnapshot, type RestoreOptions } from './util/restore.ts';
+import { restoreSnapshot, type RestoreOptions } from '../recovery/offline/restore-snapshot.ts';
 import { SALVAGE } from './util/salvage.ts';
 import { snapshotStatus } from './util/snapshot-status.ts';
 import { walLines } from './util/wal-dump.ts';
-import { pathsOf, requireFile, tool } from './util/world.ts';
+import { pathsOf, requireFile, tool } from '../recovery/offline/world.ts';
 import { whileLocked } from '../server/index.ts';
 
 const DEFAULT_PEER_URL = 'http://localhost:2380';
@@ -190,6 +191,7 @@ async function runRestore(snapshot: string, flags: Flags): Promise<void> {
     advertisePeerUrls: flags.list('initial-advertise-peer-urls'),
     skipHashCheck: flags.bool('skip-hash-check'),
     bumpRevision,
+    progress: withProgress,
   };
   await restoreSnapshot(tool(), options);
   // Like etcdutl, print nothing to standard output.

@@ -1,6 +1,6 @@
 // The next steps that `binnacle util snapshot restore` prints.
 import { commandLineFor } from '../../platform/called-as.ts';
-import type { RestoreOptions } from './restore.ts';
+import type { RestoreOptions } from '../../recovery/offline/restore-snapshot.ts';
 
 const DEFAULT_PEER_URL = 'http://localhost:2380';
 

@@ -3,8 +3,8 @@ import { stat } from 'node:fs/promises';
 import { messageOf, pushAll } from '../../base/index.ts';
 import { Wal, checkFile, readValidSnapshots } from '../../storage/index.ts';
 import { assertFilesConsistent, type DataPaths } from '../../server/index.ts';
-import { withDecompressed } from './compressed-snapshot.ts';
-import { pathsOf, requireFile, type Tool } from './world.ts';
+import { withDecompressed } from '../../recovery/offline/compressed-snapshot.ts';
+import { pathsOf, requireFile, type Tool } from '../../recovery/offline/world.ts';
 
 export interface CheckReport {
   /** The paths that were checked. */

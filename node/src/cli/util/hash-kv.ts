@@ -9,8 +9,8 @@ import {
   type KeyValueBackend,
   type LeaseAttacher,
 } from '../../storage/index.ts';
-import { withDecompressed } from './compressed-snapshot.ts';
-import { requireFile, type Tool } from './world.ts';
+import { withDecompressed } from '../../recovery/offline/compressed-snapshot.ts';
+import { requireFile, type Tool } from '../../recovery/offline/world.ts';
 
 export interface FileHash {
   readonly hash: number;

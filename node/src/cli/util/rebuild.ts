@@ -3,7 +3,7 @@ import { Quarantine } from '../../server/index.ts';
 import { exactly, type Command } from '../command-line/commands.ts';
 import { UsageError } from '../command-line/errors.ts';
 import { textFlag } from '../command-line/flags.ts';
-import { pathsOf, requireMember, tool } from './world.ts';
+import { pathsOf, requireMember, tool } from '../../recovery/offline/world.ts';
 
 export const REBUILD: Command = {
   name: 'rebuild',

@@ -13,11 +13,11 @@ import { runProgram } from '../command-line/commands.ts';
 import { UTIL } from '../util.ts';
 import { check } from './check.ts';
 import { hashKvOfFile } from './hash-kv.ts';
-import { restoreSnapshot, type RestoreOptions } from './restore.ts';
+import { restoreSnapshot, type RestoreOptions } from '../../recovery/offline/restore-snapshot.ts';
 import { snapshotStatus } from './snapshot-status.ts';
-import { zipOf } from './testing/zip-writer.ts';
+import { zipOf } from '../../recovery/testing/zip-writer.ts';
 import { walLines } from './wal-dump.ts';
-import { tool } from './world.ts';
+import { tool } from '../../recovery/offline/world.ts';
 
 const utility = tool();
 let directory = '';

@@ -7,7 +7,7 @@ import { salvage, type Salvage } from '../../recovery/salvage/salvage.ts';
 import type { Command } from '../command-line/commands.ts';
 import { UsageError } from '../command-line/errors.ts';
 import { textFlag } from '../command-line/flags.ts';
-import { pathsOf, requireMember, requireFile, tool } from './world.ts';
+import { pathsOf, requireMember, requireFile, tool } from '../../recovery/offline/world.ts';
 
 export const SALVAGE: Command = {
   name: 'salvage',

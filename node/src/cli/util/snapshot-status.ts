@@ -12,8 +12,8 @@ import {
 import { ReadOnlyBackend, checkFile } from '../../storage/index.ts';
 import { decode } from '../../wire/index.ts';
 import { KeyValue } from '../../wire/gen/kv.ts';
-import { withDecompressed } from './compressed-snapshot.ts';
-import { requireFile, type Tool } from './world.ts';
+import { withDecompressed } from '../../recovery/offline/compressed-snapshot.ts';
+import { requireFile, type Tool } from '../../recovery/offline/world.ts';
 
 export interface SnapshotStatus {
   /** CRC-32C of all bucket names, keys and values. */

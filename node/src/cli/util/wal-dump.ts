@@ -5,7 +5,7 @@ import { DecodeError, decode } from '../../wire/index.ts';
 import { Metadata } from '../../wire/gen/etcdserver.ts';
 import { ConfChange, EntryType, type Entry } from '../../wire/gen/raft.ts';
 import { InternalRaftRequest } from '../../wire/gen/raft-internal.ts';
-import { pathsOf, type Tool } from './world.ts';
+import { pathsOf, type Tool } from '../../recovery/offline/world.ts';
 
 /**
  * Yields the log's metadata, then its entries from the oldest usable snapshot.

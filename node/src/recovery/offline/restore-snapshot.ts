@@ -9,7 +9,7 @@ import {
 } from '../../server/index.ts';
 import { checkFile } from '../../storage/index.ts';
 import { withDecompressed } from './compressed-snapshot.ts';
-import { copyDatabase, readSnapshotFile } from './snapshot-file.ts';
+import { copyDatabase, readSnapshotFile, type Progress } from './snapshot-file.ts';
 import { pathsOf, requireFile, type Tool } from './world.ts';
 
 export interface RestoreOptions {
@@ -24,6 +24,7 @@ export interface RestoreOptions {
   readonly skipHashCheck: boolean;
   /** Added to the latest revision, which is then marked as compacted. 0 disables this. */
   readonly bumpRevision: number;
+  readonly progress?: Progress;
 }
 
 /** @throws ConfigError, Error */
@@ -51,7 +52,7 @@ async function writeDataDir(
   const isNew = !(await disk.exists(paths.dataDir));
   try {
     await disk.makeDirectory(paths.snapDir);
-    await copyDatabase(options.snapshot, source.databaseBytes, paths.database);
+    await copyDatabase(options.snapshot, source.databaseBytes, paths.database, options.progress);
     await disk.syncDirectory(paths.snapDir);
     await writeRestoredMember(tool, paths, cluster, options.bumpRevision);
   } catch (error) {

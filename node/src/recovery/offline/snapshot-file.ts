@@ -1,7 +1,6 @@
 // Reads the format that `snapshot save` writes: the database followed by its SHA-256.
 import { createHash } from 'node:crypto';
 import { open, type FileHandle } from 'node:fs/promises';
-import { withProgress } from '../command-line/progress.ts';
 
 const DIGEST_BYTES = 32;
 /** Page sizes are multiples of this, so the file size reveals whether a digest is present. */
@@ -39,8 +38,19 @@ export async function readSnapshotFile(
   }
 }
 
+/** Passes the content through, and may show how much of it has been copied. */
+export type Progress = (
+  content: AsyncIterable<Buffer>,
+  copy: { readonly title: string; readonly totalBytes: number },
+) => AsyncIterable<Buffer>;
+
 /** Copies the first `databaseBytes` of a file to a new file and syncs it. */
-export async function copyDatabase(from: string, databaseBytes: number, to: string): Promise<void> {
+export async function copyDatabase(
+  from: string,
+  databaseBytes: number,
+  to: string,
+  withProgress: Progress = (content) => content,
+): Promise<void> {
   const source = await open(from, 'r');
   try {
     const target = await open(to, 'wx', 0o600);

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { expect, onTestFinished, test } from 'vitest';
-import { zipOf } from './testing/zip-writer.ts';
+import { zipOf } from '../testing/zip-writer.ts';
 import { zipContent, zipEntries } from './zip.ts';
 
 async function firstFileIn(path: string): Promise<string> {
