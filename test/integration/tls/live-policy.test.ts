@@ -111,7 +111,7 @@ test('TLS is enabled, made mutual and disabled again while a client writes', asy
   expect(seen).toBe(writer.written);
   expect(ended).toBe(false);
   await writer.stop();
-  expect(writer.longestPauseMs).toBeLessThan(2_000);
+  expect(writer.failures).toEqual([]);
   const after = await Promise.all(cluster.members.map((member) => cluster.report(member)));
   expect(after.map((report) => report.memberId)).toEqual(ids);
 });

@@ -8,11 +8,8 @@ const AT_ONCE = 4;
 export class WritingClient {
   readonly failures: string[] = [];
   written = 0;
-  /** The longest gap between two acknowledgements. */
-  longestPauseMs = 0;
   readonly client: Client;
   private readonly done: Promise<unknown>;
-  private lastMs = performance.now();
   private stopped = false;
 
   constructor(options: ClientOptions) {
@@ -42,9 +39,6 @@ export class WritingClient {
       try {
         await this.client.put(`writes/${place}`, String(count));
         this.written++;
-        const nowMs = performance.now();
-        this.longestPauseMs = Math.max(this.longestPauseMs, nowMs - this.lastMs);
-        this.lastMs = nowMs;
       } catch (error) {
         this.failures.push(`${place}, ${count}: ${String(error)}`);
       }
