@@ -127,6 +127,7 @@ func (s capacitySearch) trial(nodes int) (result, error) {
 	var pending atomic.Int64
 	generator := []string{"self"}
 	cpuBefore, ownBefore := cpuSeconds(s.pids), cpuSeconds(generator)
+	mainBefore := s.mainThreadSeconds()
 	loop := startOpenLoop(requests.rate(), func(n int) (string, error) {
 		defer pending.Add(-1)
 		if pending.Add(1) > int64(requests.rate()) {
@@ -140,6 +141,10 @@ func (s capacitySearch) trial(nodes int) (result, error) {
 	err := s.compactTwice(overloaded)
 	cores := (cpuSeconds(s.pids) - cpuBefore) / loop.elapsed().Seconds() / float64(len(s.pids))
 	ownCores := (cpuSeconds(generator) - ownBefore) / loop.elapsed().Seconds()
+	busiest := 0.0
+	for n, seconds := range s.mainThreadSeconds() {
+		busiest = max(busiest, (seconds-mainBefore[n])/loop.elapsed().Seconds())
+	}
 	loop.stop()
 	fmt.Printf("trial: %d nodes take %.2f cores per member, and %.2f in the load generator\n", nodes, cores, ownCores)
 	if err != nil {
@@ -161,7 +166,7 @@ func (s capacitySearch) trial(nodes int) (result, error) {
 	}
 	outcome.Extra = map[string]float64{
 		"nodes": float64(nodes), "leaseUpdatesPerSecond": float64(nodes / renewalSeconds), "memberCores": cores,
-		"generatorCores": ownCores,
+		"generatorCores": ownCores, "mainThreadCores": busiest,
 	}
 	return outcome, nil
 }
@@ -194,6 +199,15 @@ func (s capacitySearch) compactTwice(ctx context.Context) error {
 		case <-ctx.Done():
 		}
 	}
+}
+
+// mainThreadSeconds has the CPU time of each member's first thread, which limits a Binnacle cluster.
+func (s capacitySearch) mainThreadSeconds() []float64 {
+	seconds := make([]float64, len(s.pids))
+	for n, pid := range s.pids {
+		seconds[n] = cpuSeconds([]string{pid + "/task/" + pid})
+	}
+	return seconds
 }
 
 // cpuSeconds sums utime and stime, which follow the command name in /proc/PID/stat; see proc(5).
