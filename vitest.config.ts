@@ -42,6 +42,10 @@ const SLOW_TESTS = [
   'test/bench/micro/micro.test.ts',
   'test/fuzz/{engine/engine,replay}.test.ts',
   'test/raft/storms/simulation.test.ts',
+];
+
+/** Slow tests that only use simulated time, so CI can run them at idle priority. */
+const SIMULATED_TESTS = [
   'test/simulation/{archive,cluster,disk,regressions}/*.test.ts',
   'test/simulation/clients/workload/workload.test.ts',
 ];
@@ -80,6 +84,7 @@ export default defineConfig({
             WALK,
             ...ALONE,
             ...SLOW_TESTS,
+            ...SIMULATED_TESTS,
             ...PROCESS_TESTS,
             ...REPETITIONS,
           ],
@@ -131,6 +136,19 @@ export default defineConfig({
           name: 'integration-slow',
           include: SLOW_TESTS,
           exclude: REPETITIONS,
+          isolate: false,
+          maxWorkers: 2,
+          sequence: { groupOrder: 3 },
+        },
+      },
+      {
+        extends: true,
+        test: {
+          name: 'simulated',
+          include: SIMULATED_TESTS,
+          exclude: REPETITIONS,
+          testTimeout: 3_600_000,
+          hookTimeout: 3_600_000,
           isolate: false,
           maxWorkers: 2,
           sequence: { groupOrder: 3 },

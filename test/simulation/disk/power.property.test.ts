@@ -24,14 +24,13 @@ test.each(LIVES)(
       expect(totals.recoveries).toBeGreaterThan(8 * totals.operations);
     }
   },
-  180_000,
 );
 
 test('a single-member cluster starts after a crash at any operation, including during its first start', async () => {
   const plan = { seed: 1, moments: MOMENTS, inTurn: true, fates: 1, secondCrashes: 1 };
   const totals = await crashEverywhere(() => new MemberLife(new SimRandom(1)), plan);
   expect(totals.operations).toBeGreaterThan(60);
-}, 180_000);
+});
 
 test.each<(typeof LIVES)[number]>([
   ...LIVES,

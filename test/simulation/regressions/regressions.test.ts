@@ -5,7 +5,6 @@ import { runScenario } from '../run.ts';
 import { regressionFileName, regressionSchema } from '../shrink/regression.ts';
 
 const DIRECTORY = new URL('./', import.meta.url);
-const LIMIT_MS = 60_000;
 
 const files = readdirSync(DIRECTORY).filter((name) => name.endsWith('.json'));
 const regressions = files.map((file) => {
@@ -18,7 +17,7 @@ test('each file is named after its check and its seed', () => {
 });
 
 for (const { file, title, scenario } of regressions)
-  test(`${title}: ${file}`, { timeout: LIMIT_MS }, async () => {
+  test(`${title}: ${file}`, async () => {
     const { violations } = await runScenario(scenario, {});
     expect(violations).toEqual([]);
   });
