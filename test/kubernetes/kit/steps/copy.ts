@@ -11,6 +11,7 @@ import type { Pod } from '../kubectl.ts';
 import { PodLogs } from '../pod-logs.ts';
 import { whileFrozen } from '../processes.ts';
 import type { Step } from '../step.ts';
+import { followSection } from './manual.ts';
 
 interface Stored {
   readonly metadata: {
@@ -89,8 +90,8 @@ async function expectRefusal(copy: Kit, origin: string): Promise<void> {
 
 async function adopt(original: Kit, copy: Kit, writes: number): Promise<void> {
   const clusterId = await original.clusterId();
-  const command = ['binnacle', 'recover', '--adopt', '--yes', clusterId.toString(16)];
-  await copy.kubectl.run('exec', copy.podName(0), '--', ...command);
+  const values = { 'binnacle-0': copy.podName(0), staging: copy.namespace };
+  await followSection(copy, 'Adopt copied volumes', values);
   await copy.untilJobs();
   await copy.access.start();
   await copy.settled(copy.members);

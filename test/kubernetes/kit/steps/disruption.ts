@@ -4,6 +4,7 @@ import { eventually, sleep } from '../../../conformance/lib/process.ts';
 import { RELEASE, type Kit } from '../kit.ts';
 import { killMember } from '../processes.ts';
 import type { Step } from '../step.ts';
+import { followSection } from './manual.ts';
 
 /** How long a node stays drained, so that the cluster works without it for a while. */
 const DRAINED_MS = 2_000;
@@ -49,8 +50,7 @@ const lostVolume: Step = {
     const claim = `data-${kit.podName(0)}`;
     const lost = await volumeOf(kit, claim);
     const memberId = await memberIdOf(kit, kit.podName(0));
-    await kit.kubectl.run('delete', 'pvc', claim, '--wait=false');
-    await kit.kubectl.run('delete', 'pod', kit.podName(0));
+    await followSection(kit, 'Replace a member', { 'binnacle-1': kit.podName(0) });
     await eventually(
       `another volume for ${claim}`,
       async () => {

@@ -13,6 +13,18 @@ import { eventually } from '../../../conformance/lib/process.ts';
 import { RELEASE, type Kit } from '../kit.ts';
 import { RESTORE_TIMEOUT_MS, untilArchived } from './point-in-time.ts';
 
+/** Runs the commands for Kubernetes under this heading, and confirms their prompts. */
+export async function followSection(
+  kit: Kit,
+  title: string,
+  values: Readonly<Record<string, string>> = {},
+): Promise<string> {
+  const block = manualBlocks().find((one) => one.heading === title && one.needsKubernetes);
+  assert.ok(block, `the manual has commands for Kubernetes under "${title}"`);
+  const shell = { cwd: kit.directory, env: await environmentOf(kit) };
+  return runInTerminal(withValues(block.commands, values), shell);
+}
+
 export async function followManual(kit: Kit): Promise<void> {
   const shell = { cwd: kit.directory, env: await environmentOf(kit) };
   const values: Record<string, string> = {

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { eventually } from '../../../conformance/lib/process.ts';
 import type { Kit } from '../kit.ts';
 import type { Step } from '../step.ts';
+import { followSection } from './manual.ts';
 
 const recover: Step = {
   title: 'two of three volumes lost, binnacle recover',
@@ -14,18 +15,14 @@ const recover: Step = {
     const lost = [0, 1, 2].map((i) => kit.podName(i)).filter((name) => name !== survivor);
     await kit.kubectl.run('delete', 'pvc', ...lost.map((name) => `data-${name}`), '--wait=false');
     await kit.kubectl.run('delete', 'pod', ...lost, '--force', '--grace-period=0');
-    const clusterId = await eventually(
-      'the loss of the quorum',
-      () => askedFor(kit, survivor),
-      30_000,
-    );
+    await eventually('the loss of the quorum', () => askedFor(kit, survivor), 30_000);
     const doctor = await kit.kubectl.try(['exec', survivor, '--', 'binnacle', 'doctor']);
     // Of two, when the first that was lost was being replaced before the second had ended.
     assert.match(
       doctor.stdout,
       /CRITICAL {2}quorum is lost: 1 of [23] voting members are reachable/,
     );
-    await kit.kubectl.run('exec', survivor, '--', 'binnacle', 'recover', '--yes', clusterId);
+    assert.match(await followSection(kit, 'Recover from quorum loss'), /Recovery requested/);
     await kit.settled(kit.members);
   },
 };
