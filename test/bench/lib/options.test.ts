@@ -59,6 +59,7 @@ test.each([
   [['--resume', '--only', 'put'], /--resume cannot be combined with a selection/],
   [['--resume', '--restart'], /cannot be combined/],
   [['--main', '--short'], /--main cannot be combined with a selection/],
+  [['--short', '--rounds=2'], /--short chooses its own rounds/],
   [['--against=HEAD'], /--against requires --short/],
 ])('%j is an error that names the options', (args, message) => {
   expect(() => parseOptions(args)).toThrow(message);

@@ -77,6 +77,8 @@ function optionsOf(args: readonly string[]) {
   if (resume && isSelection) throw new Error('--resume cannot be combined with a selection');
   if (main && isSelection) throw new Error('--main cannot be combined with a selection');
   if (against !== undefined && !short) throw new Error('--against requires --short');
+  if (short && (values.rounds ?? minutes) !== undefined)
+    throw new Error('--short chooses its own rounds: omit --rounds and --minutes');
   const defaultMinutes = isSelection ? Infinity : main ? MAIN_RUN_MINUTES : FULL_RUN_MINUTES;
   return {
     isSelection,

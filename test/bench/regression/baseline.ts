@@ -8,7 +8,8 @@ import { run } from '../../conformance/lib/process.ts';
 export const BASELINE = '948a9b0c';
 
 /** The bundle is temporary while as-installed.ts runs this. */
-const KEEP_BUNDLE = 'cp -a "${BINNACLE_BIN%/node/bin/*}" "$0.new" && mv "$0.new" "$0"';
+const KEEP_BUNDLE =
+  'rm -rf "$0.new" && cp -a "${BINNACLE_BIN%/node/bin/*}" "$0.new" && mv "$0.new" "$0"';
 
 /** @returns the executable's path */
 export async function baselineBinary(commit: string): Promise<string> {
