@@ -28,6 +28,11 @@ export interface PeerHandlers {
    * iteration.
    */
   reportUnreachable(id: MemberId): void;
+  /**
+   * The peer's process seems to be gone: its stream closed, and the next dial was refused, reset or
+   * closed before any response. This is only a hint, because a proxy can do the same.
+   */
+  peerDown?(id: MemberId): void;
   /** A forwarded proposal (MsgProp) was definitely not sent, so it is safe to propose it again. */
   proposalUnsent?(message: Message): void;
   /** The outcome of one sendSnapshot (raft's MsgSnapStatus). */

@@ -1,7 +1,7 @@
 // Keeps one inbound stream open: dials the peer, reads raft messages and redials (etcd:
 // rafthttp/stream.go). When the peer's URL changes, the new stream is opened before the old one is
 // closed, so no messages are lost.
-import { messageOf } from '../base/index.ts';
+import { codeOf, messageOf } from '../base/index.ts';
 import { formatId } from '../base/ids.ts';
 import type { Timer } from '../base/world.ts';
 import type { Message } from '../wire/gen/raft.ts';
@@ -42,6 +42,7 @@ export class StreamReader {
   private readonly retired = new Set<Attempt>();
   private timer: Timer | undefined;
   private lastDialMs = -Infinity;
+  private wasEstablished = false;
   private stopped = false;
 
   constructor(link: PeerContext, kind: StreamKind) {
@@ -225,7 +226,12 @@ export class StreamReader {
     } else {
       picker.unreachable(attempt.url);
       status.deactivate(STREAM_NAMES[this.kind], 'dial', error);
+      const isGone =
+        error === 'unexpected EOF' || /^E(CONNREFUSED|CONNRESET|PIPE)$/.test(codeOf(reason) ?? '');
+      if (isGone && this.wasEstablished && this.kind === 'message')
+        context.handlers.peerDown?.(this.link.peerId);
     }
+    this.wasEstablished = attempt.established;
     this.current = this.next;
     this.next = undefined;
     if (this.current !== undefined) return;

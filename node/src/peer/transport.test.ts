@@ -70,6 +70,18 @@ test('streams reconnect after a member restarts', async () => {
   expect(a.transport.activeSince(2n)).toBeGreaterThan(0);
 });
 
+test('a peer whose port has closed is reported as down', async () => {
+  const down: bigint[] = [];
+  members = [new TestMember(1n, {}, { peerDown: (id) => void down.push(id) }), new TestMember(2n)];
+  const [a, b] = members as Pair;
+  for (const member of members) await member.listen();
+  for (const member of members) introduce(member, members);
+  await until(() => a.transport.dialedUrls().get(2n) === b.url, 'streams are up');
+  expect(down).toEqual([]);
+  await b.transport.stop(0);
+  await until(() => down.includes(2n), 'b is reported');
+});
+
 test('a failure from before a member reconnected does not mark it inactive', async () => {
   // Its old address: streams close immediately and posts hang.
   const former = net.createServer((socket) => {
