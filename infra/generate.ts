@@ -6,7 +6,6 @@ import { fileURLToPath } from 'node:url';
 import { generatedFiles } from './chart/generated.ts';
 import { ARGS, argsText } from './components/args-text.ts';
 import { VERSION } from './config.ts';
-import { referencePages } from './reference/command-pages.ts';
 import { EVENTS_PAGE, eventsPage } from './reference/events-page.ts';
 
 const chart = fileURLToPath(new URL('../helm/binnacle/', import.meta.url));
@@ -15,8 +14,6 @@ for (const [path, text] of Object.entries(generatedFiles(readme)))
   writeFileSync(join(chart, path), text);
 writeFileSync(ARGS, await argsText());
 writeFileSync(EVENTS_PAGE, eventsPage());
-for (const [path, text] of Object.entries(await referencePages()))
-  writeFileSync(new URL(`../${path}`, import.meta.url), text);
 
 // `pulumi package add` reads the version from this manifest.
 const manifest = new URL('package.json', import.meta.url);

@@ -1,6 +1,6 @@
 // The local cluster commands of the image, which only explain that they are not supported.
-import type { Program } from '../../node/src/cli/command-line/commands.ts';
-import { boolFlag } from '../../node/src/cli/command-line/flags.ts';
+import type { Program } from '../../node/src/command-line/commands.ts';
+import { boolFlag } from '../../node/src/command-line/flags.ts';
 
 const NAMES = ['up', 'status', 'stop', 'env', 'kubectl', 'static-pods'];
 const FLAGS = ['detach', 'status', 'json', 'stop'].map((name) => boolFlag(name, ''));

@@ -1,15 +1,15 @@
 // Command-line parsing for `npm run kit`.
 import { basename, extname } from 'node:path';
-import { backupSelector, rejectFlags } from '../../node/src/cli/command-line/arguments.ts';
-import { UsageError } from '../../node/src/cli/command-line/errors.ts';
+import { backupSelector, rejectFlags } from '../../node/src/command-line/arguments.ts';
+import { UsageError } from '../../node/src/command-line/errors.ts';
 import {
   boolFlag,
   textFlag,
   type FlagSpec,
   type Flags,
-} from '../../node/src/cli/command-line/flags.ts';
+} from '../../node/src/command-line/flags.ts';
 import { KEY_FLAGS, TIMELINE, backupCommandsOf, givenFlags } from './backup-commands.ts';
-import type { Command, Program } from '../../node/src/cli/command-line/program.ts';
+import type { Command, Program } from '../../node/src/command-line/program.ts';
 import type { Task } from './task.ts';
 
 const TARGETS = ['local', 'kind', 'kubernetes'] as const;

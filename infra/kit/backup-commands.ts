@@ -1,15 +1,15 @@
 // The commands that read a backup destination, which `kubectl binnacle` and `npm run kit` pass on to `binnacle backup`.
-import { backupSelector } from '../../node/src/cli/command-line/arguments.ts';
-import { UsageError } from '../../node/src/cli/command-line/errors.ts';
+import { backupSelector } from '../../node/src/command-line/arguments.ts';
+import { UsageError } from '../../node/src/command-line/errors.ts';
 import {
   boolFlag,
   repeatableFlag,
   textFlag,
   type FlagSpec,
   type Flags,
-} from '../../node/src/cli/command-line/flags.ts';
-import { WRITE_OUT } from '../../node/src/cli/command-line/output.ts';
-import type { Command } from '../../node/src/cli/command-line/program.ts';
+} from '../../node/src/command-line/flags.ts';
+import { WRITE_OUT } from '../../node/src/command-line/output.ts';
+import type { Command } from '../../node/src/command-line/program.ts';
 import type { Task } from './task.ts';
 
 interface BackupCommand extends Omit<Command, 'run'> {

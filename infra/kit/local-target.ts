@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { isS3Url } from '../../node/src/backup/s3-url.ts';
-import type { BackupLocation } from '../../node/src/cli/bootstrap/source.ts';
+import type { BackupLocation } from '../../node/src/recovery/bootstrap-from/source.ts';
 import { clusterSchema, type ClusterConfig } from '../config.ts';
 import { keyFlags, ownLocation } from '../local/backup-location.ts';
 import { CONFIG_NAME, parseLocalConfig } from '../local/config-watch.ts';

@@ -1,13 +1,13 @@
 // `kubectl binnacle doctor`: runs `binnacle doctor` in a member pod and adds the problems that are
 // visible only through the API server.
-import { NO_PROBLEMS, findingLines } from '../../node/src/cli/doctor/report.ts';
+import { NO_PROBLEMS, findingLines } from '../../node/src/status/report.ts';
 import { gatherArchiveState } from './archive-state.ts';
 import type { Target } from './cluster-operations.ts';
 import { kubernetesProblems } from './kubernetes-problems.ts';
 import { reachablePod, selectorOf } from './member-pod.ts';
 import { execIn } from './plugin-exec.ts';
 import type { Screen } from './screen.ts';
-import type { Finding } from '../../node/src/cli/doctor/finding.ts';
+import type { Finding } from '../../node/src/status/finding.ts';
 
 /** @returns the exit code */
 export async function runDoctor(

@@ -1,13 +1,13 @@
 // The `kubectl binnacle` commands that run as Jobs, because they need the backup destination or the
 // reconcile job's permissions.
-import { exactly } from '../../node/src/cli/command-line/commands.ts';
-import { UsageError } from '../../node/src/cli/command-line/errors.ts';
-import { textFlag, type FlagSpec, type Flags } from '../../node/src/cli/command-line/flags.ts';
+import { exactly } from '../../node/src/command-line/commands.ts';
+import { UsageError } from '../../node/src/command-line/errors.ts';
+import { textFlag, type FlagSpec, type Flags } from '../../node/src/command-line/flags.ts';
 import { LEAF_ONLY, RESTORE_FLAGS, restoreArguments } from './arguments.ts';
 import { backupCommandsOf, givenFlags } from './backup-commands.ts';
 import { makeBackupOf, restoreOf, runTask, type Target } from './cluster-operations.ts';
 import type { Screen } from './screen.ts';
-import type { Command } from '../../node/src/cli/command-line/program.ts';
+import type { Command } from '../../node/src/command-line/program.ts';
 import type { Task } from './task.ts';
 
 const SOURCE_NAME = textFlag('source-name', 'imported', 'Name of the source in `backup list`.');

@@ -1,14 +1,9 @@
 // `kubectl binnacle`: operates on the cluster in the current context and namespace. It needs no
 // local configuration.
 import { FlagError, parseCommandLine } from '../../node/src/base/index.ts';
-import { runProgram } from '../../node/src/cli/command-line/commands.ts';
-import { UsageError, reportFailure } from '../../node/src/cli/command-line/errors.ts';
-import {
-  boolFlag,
-  intFlag,
-  textFlag,
-  type FlagSpec,
-} from '../../node/src/cli/command-line/flags.ts';
+import { runProgram } from '../../node/src/command-line/commands.ts';
+import { UsageError, reportFailure } from '../../node/src/command-line/errors.ts';
+import { boolFlag, intFlag, textFlag, type FlagSpec } from '../../node/src/command-line/flags.ts';
 import { Problem } from '../local/problem.ts';
 import { showStatusOf, type Target } from './cluster-operations.ts';
 import { openConsole } from './console.ts';
@@ -17,7 +12,7 @@ import { runDoctor } from './plugin-doctor.ts';
 import { execIn, memberPod } from './plugin-exec.ts';
 import { jobCommands } from './plugin-jobs.ts';
 import { terminal } from './screen.ts';
-import type { Command, Program } from '../../node/src/cli/command-line/program.ts';
+import type { Command, Program } from '../../node/src/command-line/program.ts';
 
 /** Accepted anywhere on the command line, as in kubectl. */
 const PLACE: readonly FlagSpec[] = [

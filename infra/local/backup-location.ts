@@ -1,7 +1,7 @@
 // Where a local cluster's backups are stored, from the same keys that the chart has.
 import { dirname, join, resolve } from 'node:path';
 import { s3UrlOf } from '../../node/src/backup/s3-url.ts';
-import type { BackupLocation } from '../../node/src/cli/bootstrap/source.ts';
+import type { BackupLocation } from '../../node/src/recovery/bootstrap-from/source.ts';
 import type { ClusterConfig } from '../config.ts';
 import { destinationOf, type DestinationConfig } from '../objects/kit-json.ts';
 import type { Paths } from './paths.ts';

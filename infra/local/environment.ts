@@ -2,7 +2,7 @@
 // cluster.
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Flags } from '../../node/src/cli/command-line/flags.ts';
+import type { Flags } from '../../node/src/command-line/flags.ts';
 import { commandLineFor } from '../../node/src/platform/index.ts';
 import { readIfThere } from './files.ts';
 import { accessTo, type ClientConnection } from './member-flags.ts';

@@ -1,8 +1,8 @@
 // `binnacle up`, `status`, `stop` and `env`, which manage the cluster in the current directory.
 import { messageOf, printableLines } from '../../node/src/base/index.ts';
-import { rejectFlags } from '../../node/src/cli/command-line/arguments.ts';
-import { exactly, type Command, type Program } from '../../node/src/cli/command-line/commands.ts';
-import { boolFlag, textFlag, type Flags } from '../../node/src/cli/command-line/flags.ts';
+import { rejectFlags } from '../../node/src/command-line/arguments.ts';
+import { exactly, type Command, type Program } from '../../node/src/command-line/commands.ts';
+import { boolFlag, textFlag, type Flags } from '../../node/src/command-line/flags.ts';
 import { ConfigFileError } from '../config-file.ts';
 import { STATIC_PODS } from '../static-pods/command.ts';
 import { startDetached, supervise } from './detach.ts';

@@ -3,7 +3,7 @@ import { auditFailureIn } from '../../node/src/platform/metrics-text.ts';
 import type { StatusResponse } from '../../node/src/wire/gen/rpc.ts';
 import { MemberConnection } from './cluster-calls.ts';
 import { accessTo, clientUrl, peerUrl } from './member-flags.ts';
-import { statusFromMetrics } from './metrics-status.ts';
+import { statusFromMetrics } from '../../node/src/status/metrics-status.ts';
 import type { Paths } from './paths.ts';
 import type { ClusterState } from './state.ts';
 

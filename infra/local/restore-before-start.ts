@@ -2,7 +2,7 @@
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { messageOf } from '../../node/src/base/index.ts';
-import { runRestore } from '../../node/src/cli/bootstrap/run-restore.ts';
+import { runRestore } from '../../node/src/recovery/bootstrap-from/run-restore.ts';
 import type { ClusterConfig } from '../config.ts';
 import { ownLocation, sourceLocation } from './backup-location.ts';
 import { peerUrl } from './member-flags.ts';
@@ -77,7 +77,7 @@ async function sourceFlags(
   notices: Notices,
 ): Promise<readonly string[]> {
   // It loads the backup code, which other starts do not need.
-  const { bootstrapSource } = await import('../../node/src/cli/bootstrap/source.ts');
+  const { bootstrapSource } = await import('../../node/src/recovery/bootstrap-from/source.ts');
   const { from } = config.bootstrap;
   const { flags, override } = await bootstrapSource({
     from: {

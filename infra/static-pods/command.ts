@@ -1,6 +1,6 @@
 // `binnacle static-pods`.
-import { exactly, type Command } from '../../node/src/cli/command-line/commands.ts';
-import { textFlag } from '../../node/src/cli/command-line/flags.ts';
+import { exactly, type Command } from '../../node/src/command-line/commands.ts';
+import { textFlag } from '../../node/src/command-line/flags.ts';
 import { generate } from './generate.ts';
 
 export const STATIC_PODS: Command = {

@@ -1,9 +1,9 @@
 // Every command has complete help, and the reference pages generated from it are current.
 import { afterEach, describe, expect, test, vi } from 'vitest';
-import { commandGroups, referencePages } from '../../infra/reference/command-pages.ts';
+import { commandGroups, referencePages } from '../../node/reference/command-pages.ts';
 import { runHelp } from '../../node/src/cli/about.ts';
-import { findCommand } from '../../node/src/cli/command-line/commands.ts';
-import { commandHelp, wrap } from '../../node/src/cli/command-line/help.ts';
+import { findCommand } from '../../node/src/command-line/commands.ts';
+import { commandHelp, wrap } from '../../node/src/command-line/help.ts';
 import { SERVER, serverHelp } from '../../node/src/cli/server-help.ts';
 import { FLAG_SPECS } from '../../node/src/config/flag-specs.ts';
 import { checkRunnable } from './runnable.ts';

@@ -36,6 +36,8 @@ const MODULES: Record<string, readonly string[]> = {
   recovery: [...DATA, 'platform', 'client', 'kubernetes', 'server', 'pod', 'backup', 'testing'],
   reconcile: ['base', 'platform', 'pki', 'kubernetes', 'client'],
   console: ['base', 'wire', 'platform', 'client', 'backup', 'testing'],
+  'command-line': ['base', 'config', 'client'],
+  status: ['base', 'wire', 'platform', 'client', 'kubernetes', 'backup'],
   cli: [
     ...SERVER,
     ...[
@@ -50,17 +52,19 @@ const MODULES: Record<string, readonly string[]> = {
       'recovery',
       'reconcile',
       'console',
+      'command-line',
+      'status',
     ],
   ],
 };
 
 /** What each directory outside node/src may import, besides its own files. */
 const DIRECTORIES: Record<string, readonly string[]> = {
-  images: ['cli', 'config'],
+  images: ['cli', 'command-line', 'config'],
   'images/npm': ['images', 'infra', 'cli'],
   infra: [
     ...['base', 'wire', 'platform', 'client', 'pki', 'kubernetes', 'backup', 'reconcile'],
-    ...['cli', 'images'],
+    ...['recovery', 'status', 'command-line', 'images'],
   ],
   'test/bench': [
     'test/conformance',
@@ -92,6 +96,7 @@ const DIRECTORIES: Record<string, readonly string[]> = {
   'test/image': ['test/conformance', 'test/kubernetes', 'images'],
   'test/integration': [
     ...['test/conformance', 'client', 'base', 'wire', 'rpc', 'platform', 'kubernetes', 'backup'],
+    ...['command-line', 'status'],
     ...['cli', 'pki', 'reconcile', 'testing', 'config', 'server', 'apply', 'storage'],
   ],
   'test/kubernetes': [
@@ -107,17 +112,38 @@ const DIRECTORIES: Record<string, readonly string[]> = {
   'test/package': ['test/conformance'],
   'test/raft': ['base', 'wire', 'raft'],
   'test/simulation': [...SERVER, 'server', 'backup', 'recovery', 'client', 'testing'],
-  'test/tidy': ['node/reference', 'base', 'config', 'server', 'cli', 'images', 'infra'],
+  'test/tidy': [
+    'node/reference',
+    'node/main',
+    'command-line',
+    'backup',
+    'base',
+    'config',
+    'server',
+    'cli',
+    'images',
+    'infra',
+  ],
   'test/walk': ['client'],
   'test/transcripts': ['base', 'wire', 'storage'],
   'node/proto': ['console'],
-  'node/reference': ['base', 'policy', 'server', 'pod'],
+  'node/main': ['cli', 'infra'],
+  'node/reference': [
+    'node/main',
+    'cli',
+    'command-line',
+    'infra',
+    'base',
+    'policy',
+    'server',
+    'pod',
+  ],
   '.': [],
 };
 
 /** Entry points, which no file imports statically. */
 const ENTRIES = new Map([
-  ['infra/binnacle.ts', 'node/bin/binnacle'],
+  ['node/main/binnacle.ts', 'node/bin/binnacle'],
   ['node/proto/generate.ts', 'npm run generate'],
   ['node/reference/generate.ts', 'npm run generate'],
   [
@@ -173,7 +199,8 @@ function placeOf(path: string): string {
   const module = /^node\/src\/([^/]+)\//.exec(path)?.[1];
   if (module !== undefined) return module;
   return (
-    /^(test\/[^/]+|node\/(?:proto|reference)|infra|images\/npm|images)\//.exec(path)?.[1] ?? '.'
+    /^(test\/[^/]+|node\/(?:main|proto|reference)|infra|images\/npm|images)\//.exec(path)?.[1] ??
+    '.'
   );
 }
 
@@ -207,7 +234,7 @@ function diagram(): string {
     .map(([module, imports]) => {
       const direct = imports.filter((one) => !imports.some((other) => reach(other).has(one)));
       if (direct.length === 0) return module;
-      return `${module.padEnd(12)}──► ${direct.sort(topDown).join('  ')}`;
+      return `${module.padEnd(13)}──► ${direct.sort(topDown).join('  ')}`;
     });
   return `${lines.join('\n')}\n`;
 }

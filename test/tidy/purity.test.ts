@@ -45,6 +45,16 @@ const EXCEPTIONS: { path: string; may: readonly Impurity[]; because: string }[] 
     because: 'it is the process that a person starts',
   },
   {
+    path: 'node/src/command-line/',
+    may: ['clock', 'timer', 'environment', 'output', 'exit'],
+    because: 'it reads the flags of a process and writes its output',
+  },
+  {
+    path: 'node/src/status/',
+    may: ['clock', 'environment'],
+    because: 'it times real members, and finds the pod that it runs in',
+  },
+  {
     path: 'node/src/client/',
     may: ['clock', 'random', 'timer'],
     because:

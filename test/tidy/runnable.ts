@@ -1,10 +1,10 @@
 // Checks that a documented command is valid: its program accepts the subcommand and flags, and its
 // files exist.
 import { ABOUT } from '../../node/src/cli/about.ts';
-import { findCommand, type Program } from '../../node/src/cli/command-line/commands.ts';
-import { boolFlag, parseLine } from '../../node/src/cli/command-line/flags.ts';
+import { findCommand, type Program } from '../../node/src/command-line/commands.ts';
+import { boolFlag, parseLine } from '../../node/src/command-line/flags.ts';
 import { ENTRIES } from '../../node/src/cli/programs.ts';
-import '../../infra/local/provide.ts';
+import '../../node/main/local-commands.ts';
 import { parseCommandLine } from '../../node/src/base/index.ts';
 import { FLAG_SPECS } from '../../node/src/config/flag-specs.ts';
 import { IMAGE } from '../../images/options.ts';

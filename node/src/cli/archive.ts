@@ -24,11 +24,11 @@ import {
   keyOf,
   kitFile,
 } from './backup/settings.ts';
-import type { Program } from './command-line/commands.ts';
-import { UsageError } from './command-line/errors.ts';
-import { boolFlag, durationFlag, intFlag, type Flags } from './command-line/flags.ts';
-import { loginOf } from './command-line/login.ts';
-import { WRITE_OUT, formatOf, jsonText } from './command-line/output.ts';
+import type { Program } from '../command-line/commands.ts';
+import { UsageError } from '../command-line/errors.ts';
+import { boolFlag, durationFlag, intFlag, type Flags } from '../command-line/flags.ts';
+import { loginOf } from '../command-line/login.ts';
+import { WRITE_OUT, formatOf, jsonText } from '../command-line/output.ts';
 import { podAccess } from './ctl/pod-access.ts';
 
 const DAY_MS = 24 * 3_600_000;

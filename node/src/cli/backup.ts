@@ -43,11 +43,11 @@ import {
 import { checkZone } from './backup/time.ts';
 import { concurrentBases, verifyArchive } from './backup/verify-archive.ts';
 import { watchedDestination } from './backup/watched-destination.ts';
-import { backupSelector, rejectFlags } from './command-line/arguments.ts';
-import type { Command, Program } from './command-line/commands.ts';
-import { boolFlag, intFlag, textFlag, type Flags } from './command-line/flags.ts';
-import { WRITE_OUT } from './command-line/output.ts';
-import { note } from './command-line/progress.ts';
+import { backupSelector, rejectFlags } from '../command-line/arguments.ts';
+import type { Command, Program } from '../command-line/commands.ts';
+import { boolFlag, intFlag, textFlag, type Flags } from '../command-line/flags.ts';
+import { WRITE_OUT } from '../command-line/output.ts';
+import { note } from '../command-line/progress.ts';
 
 const DESTINATION = '[destination]';
 

@@ -11,10 +11,10 @@ import {
   type KitFile,
 } from '../kubernetes/index.ts';
 import { kitFile } from './backup/settings.ts';
-import { runRestore } from './bootstrap/run-restore.ts';
-import { bootstrapSource } from './bootstrap/source.ts';
-import { exactly, type Program } from './command-line/commands.ts';
-import { UsageError } from './command-line/errors.ts';
+import { runRestore } from '../recovery/bootstrap-from/run-restore.ts';
+import { bootstrapSource } from '../recovery/bootstrap-from/source.ts';
+import { exactly, type Program } from '../command-line/commands.ts';
+import { UsageError } from '../command-line/errors.ts';
 
 const POLL_MS = 1_000;
 const LONGEST_RETRY_MS = 30_000;

@@ -5,13 +5,13 @@ import { Client, type ClientOptions } from '../client/index.ts';
 import { keyText, startConsole, type CountedUsage, type Health } from '../console/index.ts';
 import { readPemFileSync } from '../platform/index.ts';
 import { BINNACLE_VERSION } from '../config/version.ts';
-import { exactly, type Program } from './command-line/commands.ts';
-import { boolFlag, intFlag, type FlagSpec, type Flags } from './command-line/flags.ts';
-import { localDefaults } from './command-line/local-cluster.ts';
+import { exactly, type Program } from '../command-line/commands.ts';
+import { boolFlag, intFlag, type FlagSpec, type Flags } from '../command-line/flags.ts';
+import { localDefaults } from './local-cluster.ts';
 import { GLOBAL_FLAGS, clientOptions } from './ctl/session.ts';
-import { BACKUP_STATUS_FILE } from './doctor.ts';
+import { BACKUP_STATUS_FILE, connectionOf } from './doctor.ts';
 import { healthOf } from './doctor/health.ts';
-import { observe } from './doctor/observe.ts';
+import { observe } from '../status/observe.ts';
 import { Members, type MemberReport } from './top/members.ts';
 import { prefixRows } from './top/rows.ts';
 
@@ -105,7 +105,10 @@ function usageOf(members: Members): () => Promise<CountedUsage | undefined> {
 
 async function examine(flags: Flags, options: ClientOptions, withHash: boolean): Promise<Health> {
   const backupStatusFile = flags.text('backup-status-file');
-  return healthOf(await observe(flags, { withHash, backupStatusFile }), options.tls);
+  return healthOf(
+    await observe(await connectionOf(flags), { withHash, backupStatusFile }),
+    options.tls,
+  );
 }
 
 /** The effective user: the login name, or the certificate's common name. */

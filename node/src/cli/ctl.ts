@@ -1,7 +1,7 @@
 // `binnacle ctl`: etcdctl's commands, with the same names and output.
 import './ctl/grpc-trace.ts';
-import type { Program } from './command-line/commands.ts';
-import { localDefaults } from './command-line/local-cluster.ts';
+import type { Program } from '../command-line/commands.ts';
+import { localDefaults } from './local-cluster.ts';
 import { AUTH_COMMANDS } from './ctl/auth.ts';
 import { CHECK_COMMANDS } from './ctl/check.ts';
 import { DOWNGRADE_COMMANDS } from './ctl/downgrade.ts';

@@ -1,17 +1,17 @@
 // `binnacle doctor`: diagnoses a cluster and suggests fixes. It is read-only.
 import { printableLines } from '../base/index.ts';
-import { exactly } from './command-line/commands.ts';
-import { boolFlag, textFlag, type FlagSpec, type Flags } from './command-line/flags.ts';
-import { localDefaults } from './command-line/local-cluster.ts';
-import { formatOf } from './command-line/output.ts';
-import { GLOBAL_FLAGS } from './ctl/session.ts';
-import { diagnose } from './doctor/diagnose.ts';
-import { memberNotes } from './doctor/member-notes.ts';
+import { exactly } from '../command-line/commands.ts';
+import { boolFlag, textFlag, type FlagSpec, type Flags } from '../command-line/flags.ts';
+import { localDefaults } from './local-cluster.ts';
+import { formatOf } from '../command-line/output.ts';
+import { GLOBAL_FLAGS, endpointsOf, tlsOf, withClient } from './ctl/session.ts';
+import { diagnose } from '../status/diagnose.ts';
+import { memberNotes } from '../status/member-notes.ts';
 import { migrationLine, migrationNotes, observeMigration } from './doctor/migration.ts';
-import { observe } from './doctor/observe.ts';
+import { observe, type Connection } from '../status/observe.ts';
 import { podStartFinding } from './doctor/pod-start.ts';
-import { report } from './doctor/report.ts';
-import type { Program } from './command-line/program.ts';
+import { report } from '../status/report.ts';
+import type { Program } from '../command-line/program.ts';
 
 export const BACKUP_STATUS_FILE = textFlag(
   'backup-status-file',
@@ -52,9 +52,17 @@ export const DOCTOR: Program = {
   ],
 };
 
+export async function connectionOf(flags: Flags): Promise<Connection> {
+  return {
+    endpoints: await endpointsOf(flags),
+    tls: tlsOf(flags),
+    withClient: (work, endpoints) => withClient(flags, work, endpoints),
+  };
+}
+
 async function examine(flags: Flags): Promise<void> {
   const format = formatOf(flags);
-  const seen = await observe(flags, {
+  const seen = await observe(await connectionOf(flags), {
     withHash: !flags.bool('skip-hash'),
     backupStatusFile: flags.text('backup-status-file'),
   });

@@ -1,6 +1,6 @@
 // `binnacle up`, `status`, `stop` and `env` share their configuration with the deployment code in
 // infra, which imports this package. The entry point therefore provides them.
-import type { Program } from './command-line/commands.ts';
+import type { Program } from '../command-line/commands.ts';
 
 let load: (() => Promise<Program>) | undefined;
 

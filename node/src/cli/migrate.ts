@@ -2,11 +2,11 @@
 import { majorMinor } from '../apply/index.ts';
 import { formatId, printable } from '../base/index.ts';
 import type { MigrationResponse } from '../wire/gen/migration.ts';
-import { exactly, type Program } from './command-line/commands.ts';
-import type { Flags } from './command-line/flags.ts';
-import { localDefaults } from './command-line/local-cluster.ts';
-import { formatOf, jsonText } from './command-line/output.ts';
-import { drawTable } from './command-line/table.ts';
+import { exactly, type Program } from '../command-line/commands.ts';
+import type { Flags } from '../command-line/flags.ts';
+import { localDefaults } from './local-cluster.ts';
+import { formatOf, jsonText } from '../command-line/output.ts';
+import { drawTable } from '../command-line/table.ts';
 import { GLOBAL_FLAGS, endpointsOf } from './ctl/session.ts';
 import { callMigration } from './migrate/call.ts';
 import { migrationState, migrationSummary } from './migrate/state.ts';

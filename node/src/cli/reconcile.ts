@@ -1,9 +1,9 @@
 // `binnacle reconcile`: the Kubernetes job that manages certificates, the TLS policy and volumes.
 import { KubernetesApi, readKitFile } from '../kubernetes/index.ts';
 import { reconcile, reconcileClients } from '../reconcile/index.ts';
-import { rejectFlags } from './command-line/arguments.ts';
-import { exactly, type Program } from './command-line/commands.ts';
-import { boolFlag, durationFlag, type Flags } from './command-line/flags.ts';
+import { rejectFlags } from '../command-line/arguments.ts';
+import { exactly, type Program } from '../command-line/commands.ts';
+import { boolFlag, durationFlag, type Flags } from '../command-line/flags.ts';
 
 const DEFAULT_KIT_FILE = '/etc/binnacle/kit/kit.json';
 

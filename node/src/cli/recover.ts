@@ -18,10 +18,10 @@ import {
   type RecoveryPlan,
 } from '../recovery/index.ts';
 import type { DiskSurvey } from '../server/index.ts';
-import type { Program } from './command-line/commands.ts';
-import { UsageError } from './command-line/errors.ts';
-import { boolFlag, listFlag, textFlag, type FlagSpec, type Flags } from './command-line/flags.ts';
-import { drawTable } from './command-line/table.ts';
+import type { Program } from '../command-line/commands.ts';
+import { UsageError } from '../command-line/errors.ts';
+import { boolFlag, listFlag, textFlag, type FlagSpec, type Flags } from '../command-line/flags.ts';
+import { drawTable } from '../command-line/table.ts';
 import { podContext } from './recover/pod-context.ts';
 import { tool } from '../recovery/offline/world.ts';
 

@@ -13,8 +13,8 @@ import {
 } from '../../backup/index.ts';
 import { nodeBackup, nodeDestination } from '../../backup/control-plane/settings.ts';
 import { readKitFile, type KitFile } from '../../kubernetes/index.ts';
-import { backupSelector } from '../command-line/arguments.ts';
-import { UsageError } from '../command-line/errors.ts';
+import { backupSelector } from '../../command-line/arguments.ts';
+import { UsageError } from '../../command-line/errors.ts';
 import {
   boolFlag,
   intFlag,
@@ -23,8 +23,8 @@ import {
   textFlag,
   type FlagSpec,
   type Flags,
-} from '../command-line/flags.ts';
-import { LOGIN_FLAGS, loginOf } from '../command-line/login.ts';
+} from '../../command-line/flags.ts';
+import { LOGIN_FLAGS, loginOf } from '../../command-line/login.ts';
 import { nodeCluster } from '../control-plane/defaults.ts';
 import { timeOf } from './time.ts';
 

@@ -1,7 +1,7 @@
 // Builds the completion tables from the command tables that also generate the help.
 import { FLAG_SPECS } from '../../config/flag-specs.ts';
-import type { Program } from '../command-line/commands.ts';
-import type { FlagSpec } from '../command-line/flags.ts';
+import type { Program } from '../../command-line/commands.ts';
+import type { FlagSpec } from '../../command-line/flags.ts';
 import { ENTRIES } from '../programs.ts';
 
 export interface Item {

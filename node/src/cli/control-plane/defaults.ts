@@ -7,8 +7,8 @@ import {
   type KubeadmMember,
 } from '../../backup/control-plane/member.ts';
 import { nodeBackup } from '../../backup/control-plane/settings.ts';
-import type { Flags } from '../command-line/flags.ts';
-import { note } from '../command-line/progress.ts';
+import type { Flags } from '../../command-line/flags.ts';
+import { note } from '../../command-line/progress.ts';
 
 type Defaults = Readonly<Record<string, string>>;
 

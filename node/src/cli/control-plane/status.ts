@@ -5,10 +5,10 @@ import { formatId, printableLines, sizeText } from '../../base/index.ts';
 import { archiveSummary } from '../../client/archive-summary.ts';
 import type { Client } from '../../client/index.ts';
 import { accessOf, CLUSTER_FLAGS } from '../backup/settings.ts';
-import type { Program } from '../command-line/commands.ts';
-import { boolFlag } from '../command-line/flags.ts';
-import { jsonText } from '../command-line/output.ts';
-import { drawTable } from '../command-line/table.ts';
+import type { Program } from '../../command-line/commands.ts';
+import { boolFlag } from '../../command-line/flags.ts';
+import { jsonText } from '../../command-line/output.ts';
+import { drawTable } from '../../command-line/table.ts';
 
 const CALL = { timeoutMs: 3_000 };
 

@@ -1,9 +1,9 @@
 // check perf and check datascale: measure a cluster's throughput and memory use.
 import { Client } from '../../client/index.ts';
-import { exactly, type Command } from '../command-line/commands.ts';
-import { EXIT_ERROR, ExitError, InputError, UnsupportedError } from '../command-line/errors.ts';
-import { boolFlag, textFlag, type FlagSpec, type Flags } from '../command-line/flags.ts';
-import { readMetric } from '../command-line/metric.ts';
+import { exactly, type Command } from '../../command-line/commands.ts';
+import { EXIT_ERROR, ExitError, InputError, UnsupportedError } from '../../command-line/errors.ts';
+import { boolFlag, textFlag, type FlagSpec, type Flags } from '../../command-line/flags.ts';
+import { readMetric } from '../../status/metric.ts';
 import { print } from './format.ts';
 import { interruption } from './interruption.ts';
 import { runLoad, type Load, type LoadResult } from './load.ts';

@@ -1,9 +1,9 @@
 // elect: campaigns in or observes a leader election.
 import { Election, type Client } from '../../client/index.ts';
 import { RangeResponse } from '../../wire/gen/rpc.ts';
-import type { Command } from '../command-line/commands.ts';
-import { UsageError } from '../command-line/errors.ts';
-import { boolFlag, type Flags } from '../command-line/flags.ts';
+import type { Command } from '../../command-line/commands.ts';
+import { UsageError } from '../../command-line/errors.ts';
+import { boolFlag, type Flags } from '../../command-line/flags.ts';
 import { inFormats } from './format.ts';
 import { aborted, interruption } from './interruption.ts';
 import { getKey, showRange } from './kv.ts';

@@ -15,9 +15,9 @@ import {
   type StatusResponse,
 } from '../../wire/gen/rpc.ts';
 import type { Method } from '../../wire/index.ts';
-import { exactly, type Command } from '../command-line/commands.ts';
-import { boolFlag, intFlag, type Flags } from '../command-line/flags.ts';
-import { simpleRow } from '../command-line/table.ts';
+import { exactly, type Command } from '../../command-line/commands.ts';
+import { boolFlag, intFlag, type Flags } from '../../command-line/flags.ts';
+import { simpleRow } from '../../command-line/table.ts';
 import { alarmName, hashFields, healthFields, statusFields } from './fields.ts';
 import { inFormats, printResponse, print } from './format.ts';
 import { messageJson } from './message-json.ts';

@@ -1,10 +1,10 @@
 // make-mirror: copies keys to another cluster, then replicates their changes until interrupted.
 import { Client, type ClientOptions, type Login } from '../../client/index.ts';
-import { exactly, type Command } from '../command-line/commands.ts';
-import { UsageError } from '../command-line/errors.ts';
-import { boolFlag, intFlag, textFlag, type Flags } from '../command-line/flags.ts';
-import { splitOnce } from '../command-line/login.ts';
-import { promptPassword } from '../command-line/password.ts';
+import { exactly, type Command } from '../../command-line/commands.ts';
+import { UsageError } from '../../command-line/errors.ts';
+import { boolFlag, intFlag, textFlag, type Flags } from '../../command-line/flags.ts';
+import { splitOnce } from '../../command-line/login.ts';
+import { promptPassword } from '../../command-line/password.ts';
 import { print } from './format.ts';
 import { interruption } from './interruption.ts';
 import { Mirror, type Rename } from './mirror-copy.ts';

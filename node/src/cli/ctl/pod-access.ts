@@ -7,7 +7,7 @@ import type { Login, TlsOptions } from '../../client/index.ts';
 import { readLogin } from '../../platform/login-secret.ts';
 import { POLICY_FILE, parseTlsPolicy, type TlsPolicy } from '../../platform/tls-policy.ts';
 import { readTextFileSync } from '../../platform/user-files.ts';
-import { UsageError } from '../command-line/errors.ts';
+import { UsageError } from '../../command-line/errors.ts';
 
 /** Points to the member's --tls-dir. */
 export const TLS_DIR_VARIABLE = 'BINNACLE_TLS_DIR';

@@ -1,9 +1,15 @@
 // watch: prints events until interrupted or cancelled, and optionally runs a command for each one.
 import { messageOf, printable } from '../../base/index.ts';
 import type { Client, WatchOptions } from '../../client/index.ts';
-import { EXIT_INTERRUPTED, ExitError, InputError, UsageError } from '../command-line/errors.ts';
-import { exactly, type Command } from '../command-line/commands.ts';
-import { parseLine, boolFlag, intFlag, type FlagSpec, type Flags } from '../command-line/flags.ts';
+import { EXIT_INTERRUPTED, ExitError, InputError, UsageError } from '../../command-line/errors.ts';
+import { exactly, type Command } from '../../command-line/commands.ts';
+import {
+  parseLine,
+  boolFlag,
+  intFlag,
+  type FlagSpec,
+  type Flags,
+} from '../../command-line/flags.ts';
 import { runChild } from './child.ts';
 import { inFormats } from './format.ts';
 import { interruption } from './interruption.ts';

@@ -1,5 +1,5 @@
 // Splits interactive input into words as a shell would (etcdctl: Argify).
-import { InputError } from '../command-line/errors.ts';
+import { InputError } from '../../command-line/errors.ts';
 import { unquoted } from './unquoted.ts';
 
 /**

@@ -3,11 +3,11 @@ import { formatId } from '../../base/index.ts';
 import { archiveSummary } from '../../client/archive-summary.ts';
 import type { Member, TlsOptions } from '../../client/index.ts';
 import type { Health, MemberHealth } from '../../console/index.ts';
-import { readMetric } from '../command-line/metric.ts';
-import { diagnose } from './diagnose.ts';
-import { roleOf } from './member-notes.ts';
-import type { EndpointObservation, Observation } from './observation.ts';
-import { responds } from './rejections.ts';
+import { readMetric } from '../../status/metric.ts';
+import { diagnose } from '../../status/diagnose.ts';
+import { roleOf } from '../../status/member-notes.ts';
+import type { EndpointObservation, Observation } from '../../status/observation.ts';
+import { responds } from '../../status/rejections.ts';
 
 const LEADER_CHANGES = 'etcd_server_leader_changes_seen_total';
 const METRICS_TIMEOUT_MS = 2_000;

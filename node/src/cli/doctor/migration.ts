@@ -1,10 +1,10 @@
 // What `binnacle doctor` reports about a migration from etcd.
 import { printable } from '../../base/index.ts';
-import type { Flags } from '../command-line/flags.ts';
+import type { Flags } from '../../command-line/flags.ts';
 import { callMigration } from '../migrate/call.ts';
 import { migrationState, migrationSummary, type MigrationStatus } from '../migrate/state.ts';
-import type { Observation } from './observation.ts';
-import type { Finding } from './finding.ts';
+import type { Observation } from '../../status/observation.ts';
+import type { Finding } from '../../status/finding.ts';
 
 /** Undefined if the cluster has the current version and no member is set to keep an older one. */
 export async function observeMigration(

@@ -2,7 +2,7 @@
 // comes from the probe port.
 import { PROBE_PORT } from '../../kubernetes/index.ts';
 import { podContext } from '../recover/pod-context.ts';
-import type { Finding } from './finding.ts';
+import type { Finding } from '../../status/finding.ts';
 
 const TIMEOUT_MS = 10_000;
 

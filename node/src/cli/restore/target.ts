@@ -10,9 +10,9 @@ import {
 } from '../../recovery/index.ts';
 import { selectionOf } from '../backup/archive-flags.ts';
 import { accessOf } from '../backup/settings.ts';
-import { rejectFlags } from '../command-line/arguments.ts';
-import { UsageError } from '../command-line/errors.ts';
-import { textFlag, type FlagSpec, type Flags } from '../command-line/flags.ts';
+import { rejectFlags } from '../../command-line/arguments.ts';
+import { UsageError } from '../../command-line/errors.ts';
+import { textFlag, type FlagSpec, type Flags } from '../../command-line/flags.ts';
 
 type Target = RestoreRequest['target'];
 

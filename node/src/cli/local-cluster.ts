@@ -1,0 +1,32 @@
+// In the directory of a local cluster, commands without --endpoints connect to that cluster.
+// Elsewhere, they connect to the member of a control plane node, if there is one.
+import { localCluster } from '../backup/local-cluster.ts';
+import { nodeDefaults } from './control-plane/defaults.ts';
+import type { Flags } from '../command-line/flags.ts';
+
+/**
+ * Defaults for the endpoint, certificate and login flags. The cluster's credentials are presented only to
+ * its own members.
+ * @throws BackupError if the state file is corrupt
+ */
+export async function localDefaults(
+  flags: Flags,
+  directory = process.cwd(),
+): Promise<Readonly<Record<string, string>>> {
+  const cluster = await localCluster(directory);
+  if (cluster === undefined) return nodeDefaults(flags);
+  const given = flags.isGiven('endpoints') ? flags.list('endpoints') : [];
+  const own = new Set(cluster.endpoints.flatMap((url) => [url, url.replace(/^\w+:\/\//, '')]));
+  if (!given.every((endpoint) => own.has(endpoint))) return {};
+  const { caFile, certFile, keyFile } = cluster.tls?.client ?? {};
+  const hasOwn = flags.isGiven('cert') || flags.isGiven('key');
+  const hasLogin = ['user', 'password', 'auth-jwt-token'].some((name) => flags.isGiven(name));
+  return {
+    ...(hasLogin ? {} : cluster.login),
+    ...(given.length > 0 ? {} : { endpoints: cluster.endpoints.join(',') }),
+    ...(caFile === undefined || flags.isGiven('cacert') ? {} : { cacert: caFile }),
+    ...(certFile === undefined || keyFile === undefined || hasOwn
+      ? {}
+      : { cert: certFile, key: keyFile }),
+  };
+}

@@ -1,0 +1,59 @@
+// Command errors and their exit codes (etcd: pkg/cobrautl/error.go).
+import { messageOf, printableLines } from '../base/index.ts';
+
+export const EXIT_ERROR = 1;
+/** A lease lookup or renewal failed. */
+export const EXIT_BAD_CONNECTION = 2;
+const EXIT_INVALID_INPUT = 3;
+const EXIT_UNSUPPORTED = 4;
+/** A watch or download ended prematurely. */
+export const EXIT_INTERRUPTED = 5;
+const EXIT_BAD_ARGUMENTS = 128;
+
+/** The command line is invalid. */
+export class UsageError extends Error {
+  constructor(message: string) {
+    super(message);
+    this.name = 'UsageError';
+  }
+}
+
+/** Standard input is invalid or incomplete. */
+export class InputError extends Error {
+  constructor(message: string) {
+    super(message);
+    this.name = 'InputError';
+  }
+}
+
+/** A failure with a specific exit code. */
+export class ExitError extends Error {
+  readonly exitCode: number;
+
+  constructor(exitCode: number, message: string) {
+    super(message);
+    this.name = 'ExitError';
+    this.exitCode = exitCode;
+  }
+}
+
+/** The command does not support a flag's value. */
+export class UnsupportedError extends ExitError {
+  constructor(message: string) {
+    super(EXIT_UNSUPPORTED, message);
+    this.name = 'UnsupportedError';
+  }
+}
+
+/** Prints `Error: …` and sets the exit code. */
+export function reportFailure(error: unknown, usageExitCode = EXIT_BAD_ARGUMENTS): void {
+  const message = printableLines(messageOf(error));
+  process.stderr.write(`Error: ${message}\n`);
+  process.exitCode = exitCodeOf(error, usageExitCode);
+}
+
+function exitCodeOf(error: unknown, usageExitCode: number): number {
+  if (error instanceof UsageError) return usageExitCode;
+  if (error instanceof ExitError) return error.exitCode;
+  return error instanceof InputError ? EXIT_INVALID_INPUT : EXIT_ERROR;
+}

@@ -1,0 +1,43 @@
+// Credentials for clusters with authentication enabled, when no certificate identifies the user.
+import type { Login } from '../client/index.ts';
+import { UsageError } from './errors.ts';
+import { textFlag, type FlagSpec, type Flags } from './flags.ts';
+import { promptPassword } from './password.ts';
+
+export const LOGIN_FLAGS: readonly FlagSpec[] = [
+  textFlag(
+    'user',
+    '',
+    'User name for authentication, as NAME or NAME:PASSWORD. Prompts for the password if none is supplied.',
+  ),
+  textFlag(
+    'password',
+    '',
+    'Password for authentication. If set, --user must contain only the name.',
+  ),
+  textFlag(
+    'auth-jwt-token',
+    '',
+    'JWT to use for authentication instead of a user name and password.',
+  ),
+];
+
+/**
+ * Returns a token, or a user name and password. Prompts for a missing password. @throws UsageError
+ */
+export async function loginOf(flags: Flags): Promise<Login> {
+  const [given, password] = [flags.text('user'), flags.text('password')];
+  const token = flags.text('auth-jwt-token');
+  if (given !== '' && token !== '')
+    throw new UsageError('--user and --auth-jwt-token are mutually exclusive');
+  if (token !== '') return { token };
+  if (given === '') return {};
+  if (password !== '') return { user: given, password };
+  const [user = '', inline] = splitOnce(given, ':');
+  return { user, password: inline ?? (await promptPassword('Password: ')) };
+}
+
+export function splitOnce(text: string, separator: string): string[] {
+  const at = text.indexOf(separator);
+  return at < 0 ? [text] : [text.slice(0, at), text.slice(at + 1)];
+}

@@ -1,0 +1,20 @@
+// What `binnacle doctor` reports about continuous archiving.
+import { ARCHIVER_SILENCE_MS, archiveSummary } from '../client/archive-summary.ts';
+import type { Observation } from './observation.ts';
+import type { Finding } from './finding.ts';
+
+const LAG_WARNING_MS = 60_000;
+
+export function archiveFindings({ archive }: Pick<Observation, 'archive'>): Finding[] {
+  if (archive === undefined) return [];
+  const what = `the archive is ${archiveSummary(archive)}`;
+  if (archive.isExpired || archive.sinceReportMs > ARCHIVER_SILENCE_MS) {
+    const advice =
+      'start `binnacle archive` again; if archiving is no longer wanted, run `binnacle archive --disable`';
+    return [{ severity: 'warning', what, advice }];
+  }
+  if (archive.lagMs < LAG_WARNING_MS && archive.error === '' && archive.archivedMs > 0) return [];
+  const advice =
+    'check that the archiver is running and can write to its destination; its log has the details';
+  return [{ severity: 'warning', what, advice }];
+}

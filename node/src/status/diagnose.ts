@@ -1,0 +1,263 @@
+// Derives findings and advice from an observation, as a pure function.
+import { formatId, sizeText } from '../base/index.ts';
+import type { Member } from '../client/index.ts';
+import { sharedNodeWarning } from '../kubernetes/index.ts';
+import { archiveFindings } from './archive.ts';
+import { dataCheckFindings } from './data-check.ts';
+import { diskFindings } from './disks.ts';
+import { MAX_UNAPPLIED_ENTRIES, stateFindings, stopOf } from './member-states.ts';
+import { isMembers, nameOf, titleOf } from './names.ts';
+import type { EndpointObservation, Observation } from './observation.ts';
+import { auditFindings, loginFindings, responds } from './rejections.ts';
+import type { Finding } from './finding.ts';
+import type { Severity } from './states.ts';
+
+const DAY_MS = 24 * 3600 * 1000;
+const QUOTA_WARNING = 0.8;
+/** The amount of unused space that justifies defragmentation. */
+const FRAGMENTED_BYTES = 100 * 2 ** 20;
+const BEHIND_ENTRIES = 1_000;
+const SLOW_MS = 500;
+const BACKUP_DUE_MS = 2 * DAY_MS;
+const SEE_MEMBERS = 'follow the advice for the individual members';
+const ORDER: readonly Severity[] = ['critical', 'warning', 'note'];
+
+/** Returns the most severe findings first; empty for a healthy cluster. */
+export function diagnose(seen: Observation): Finding[] {
+  const responded = seen.endpoints.filter((one) => one.status !== undefined);
+  if (!seen.endpoints.some(responds)) return [allUnreachable(seen)];
+  const rejections = [...auditFindings(seen.endpoints), ...loginFindings(seen.endpoints)];
+  // A failed or rejected member list request says nothing about quorum.
+  const isListRejected =
+    !seen.hasQuorum &&
+    (seen.members.length === 0 ||
+      seen.endpoints.some((one) => one.needsLogin || one.audit?.isBlocking));
+  const findings = [
+    ...stateFindings(seen),
+    ...rejections,
+    ...(isListRejected ? unreachable(seen) : [...quorum(seen), ...membership(seen)]),
+    ...contents(responded),
+    ...responded.flatMap((one) =>
+      dataCheckFindings(
+        nameOf(one, seen.members),
+        one.dataCheck,
+        seen.nowMs,
+        seen.members.length === 1,
+      ),
+    ),
+    ...seen.endpoints.flatMap((one) => diskFindings(nameOf(one, seen.members), one.disk)),
+    ...responded.flatMap((one) => member(one, nameOf(one, seen.members))),
+    ...seen.endpoints.flatMap((one) => certificate(one, seen.nowMs)),
+    ...backup(seen),
+    ...archiveFindings(seen),
+    ...placement(seen),
+  ];
+  return findings.sort((a, b) => ORDER.indexOf(a.severity) - ORDER.indexOf(b.severity));
+}
+
+function allUnreachable({ endpoints }: Observation): Finding {
+  const reasons = endpoints.map(({ endpoint, error }) => `${endpoint}: ${error ?? 'no response'}`);
+  const isTls = reasons.some((reason) => /certificate|tls|ssl|wrong version number/i.test(reason));
+  return {
+    severity: 'critical',
+    what: `no member is reachable. ${reasons.join('; ')}`,
+    advice: isTls
+      ? 'use certificates that the cluster trusts (--cacert, --cert, --key) and the correct scheme in --endpoints'
+      : 'check that the members are running and that --endpoints lists their client URLs. A member that has exited logs the reason; if their disks are lost, use `binnacle recover` or `binnacle restore`',
+  };
+}
+
+function unreachable({ endpoints }: Observation): Finding[] {
+  return endpoints
+    .filter((one) => !responds(one))
+    .map(({ endpoint, error }) => ({
+      severity: 'warning',
+      what: `${endpoint} is unreachable: ${error ?? 'no response'}`,
+      advice: 'check that the member is running',
+    }));
+}
+
+function placement({ nodes = [] }: Observation): Finding[] {
+  const warning = sharedNodeWarning(nodes);
+  return warning === undefined ? [] : [{ severity: 'warning', ...warning }];
+}
+
+function quorum(seen: Observation): Finding[] {
+  const voters = seen.members.filter((one) => !one.isLearner);
+  const silent = voters.filter((voter) => !isReachable(seen, voter));
+  const needed = Math.floor(voters.length / 2) + 1;
+  const alive = voters.length - silent.length;
+  const names = silent.map(titleOf).sort().join(', ');
+  // A restart does not help a member that has exited with a reason.
+  const haveReasons = silent.every((voter) => stopOf(voter, seen) !== undefined);
+  if (!seen.hasQuorum && alive < needed) {
+    const [its, those] =
+      silent.length === 1 ? ['its disk', 'that disk is'] : ['their disks', 'those disks are'];
+    return [
+      {
+        severity: 'critical',
+        what: `quorum is lost: ${alive} of ${voters.length} voting members are reachable, but ${needed} are required. Unreachable: ${names}`,
+        advice: haveReasons
+          ? SEE_MEMBERS
+          : `restart ${names} with ${its}, which loses no data. Only if ${those} permanently lost, run \`binnacle recover\` to continue from the newest remaining disk`,
+      },
+    ];
+  }
+  if (!seen.hasQuorum) {
+    return [
+      {
+        severity: 'critical',
+        what: `${alive} of ${voters.length} voting members are reachable, but they have no leader`,
+        advice: seen.endpoints.some(({ report }) => report?.states.length)
+          ? SEE_MEMBERS
+          : 'the members cannot reach each other: search their logs for "rejected", "timeout" and certificate errors, and check that the peer port (2380) is open between them',
+      },
+    ];
+  }
+  if (silent.length === 0) return [];
+  const spare = alive - needed;
+  return [
+    {
+      severity: 'warning',
+      what: `${names} ${silent.length === 1 ? 'is' : 'are'} unreachable; ${spare === 0 ? 'one more failure will make the cluster unavailable' : `the cluster can tolerate ${spare} more ${spare === 1 ? 'failure' : 'failures'}`}`,
+      advice: haveReasons
+        ? SEE_MEMBERS
+        : 'restart the member; if its disk is lost, remove it and add it again with an empty disk (automatic on Kubernetes)',
+    },
+  ];
+}
+
+function membership(seen: Observation): Finding[] {
+  const findings: Finding[] = [];
+  const voters = seen.members.filter((one) => !one.isLearner);
+  if (voters.length === 1) {
+    findings.push({
+      severity: 'note',
+      what: 'there is only one voting member: the cluster is unavailable whenever it is down, and its disk is the only copy of the data',
+      advice: 'run 3 members',
+    });
+  } else if (voters.length % 2 === 0) {
+    findings.push({
+      severity: 'warning',
+      what: `${voters.length} voting members tolerate no more failures than ${voters.length - 1}, and add one more member that can fail`,
+      advice: `run ${voters.length - 1} or ${voters.length + 1} members`,
+    });
+  }
+  for (const absent of seen.members.filter((one) => one.name === '')) {
+    if (isReachable(seen, absent)) continue;
+    findings.push({
+      severity: 'warning',
+      what: `member ${formatId(absent.id)} (${absent.peerUrls.join(',')}) was added but never started${absent.isLearner ? '' : '; it counts towards quorum'}`,
+      advice: `start it with --initial-cluster-state existing, or run \`binnacle ctl member remove ${formatId(absent.id)}\``,
+    });
+  }
+  return [...findings, ...leaders(seen)];
+}
+
+function leaders({ endpoints }: Observation): Finding[] {
+  const named = new Set<bigint>();
+  for (const { status } of endpoints) {
+    if (status !== undefined && status.leader !== 0n) named.add(status.leader);
+  }
+  if (named.size < 2) return [];
+  return [
+    {
+      severity: 'warning',
+      what: `the members report different leaders: ${[...named].map(formatId).join(', ')}`,
+      advice:
+        'check again in a few seconds; if this persists, some members cannot reach the others, or the endpoints belong to different clusters',
+    },
+  ];
+}
+
+/** All members must have the same hash at the same revision. */
+function contents(responded: readonly EndpointObservation[]): Finding[] {
+  const hashed = responded.filter((one) => one.hash !== undefined);
+  const groups = Map.groupBy(
+    hashed,
+    ({ hash }) => `${hash?.hashRevision} ${hash?.compactRevision} ${hash?.hash}`,
+  );
+  const compacted = new Set(hashed.map(({ hash }) => hash?.compactRevision));
+  // Identical data hashes differently while a compaction has reached only some members.
+  if (groups.size < 2 || compacted.size > 1) return [];
+  const parts = [...groups.values()].map((group) => group.map((one) => one.endpoint).join(', '));
+  return [
+    {
+      severity: 'critical',
+      what: `the members' data differs at revision ${hashed[0]?.hash?.hashRevision}: ${parts.join(' | ')}`,
+      advice:
+        'back up each version of the data, then remove the member in the minority and add it again with an empty disk',
+    },
+  ];
+}
+
+function member(one: EndpointObservation, name: string): Finding[] {
+  const { status, tookMs } = one;
+  if (status === undefined) return [];
+  const findings: Finding[] = [];
+  const warn = (what: string, advice: string): void =>
+    void findings.push({ severity: 'warning', what: `${name}: ${what}`, advice });
+  const { dbSize, dbSizeInUse, dbSizeQuota } = status;
+  if (dbSizeQuota > 0 && dbSize > dbSizeQuota * QUOTA_WARNING) {
+    const percent = Math.round((dbSize / dbSizeQuota) * 100);
+    warn(
+      `the database size is ${sizeText(dbSize)}, ${percent}% of its quota; at 100% the cluster rejects writes`,
+      dbSizeInUse < dbSize / 2
+        ? `more than half of it is unused: run \`binnacle ctl defrag --endpoints ${one.endpoint}\``
+        : 'compact the history (or enable auto-compaction) and defragment, or raise the quota',
+    );
+  } else if (dbSize - dbSizeInUse > FRAGMENTED_BYTES && dbSizeInUse < dbSize / 2) {
+    findings.push({
+      severity: 'note',
+      what: `${name}: ${sizeText(dbSize - dbSizeInUse)} of the ${sizeText(dbSize)} database is unused`,
+      advice: `run \`binnacle ctl defrag --endpoints ${one.endpoint}\`; defragment the leader last`,
+    });
+  }
+  const behind = status.raftIndex - status.raftAppliedIndex;
+  if (behind > BEHIND_ENTRIES && behind <= MAX_UNAPPLIED_ENTRIES)
+    warn(
+      `${behind} committed entries have not been applied yet`,
+      'check its disk and CPU, which are not keeping up',
+    );
+  if (tookMs > SLOW_MS)
+    warn(`it took ${Math.round(tookMs)} ms to respond`, 'check its load, disk and network');
+  return findings;
+}
+
+function certificate(one: EndpointObservation, nowMs: number): Finding[] {
+  const { certificate: shown, endpoint } = one;
+  if (shown === undefined) return [];
+  const leftDays = Math.floor((shown.notAfterMs - nowMs) / DAY_MS);
+  const lifetimeMs = shown.notAfterMs - shown.notBeforeMs;
+  // Certificates are renewed in the last third of their validity, so reaching the last sixth means
+  // that renewal failed.
+  if (shown.notAfterMs - nowMs > lifetimeMs / 6) return [];
+  const isOver = shown.notAfterMs <= nowMs;
+  return [
+    {
+      severity: isOver || leftDays < 7 ? 'critical' : 'warning',
+      what: `${endpoint}: the certificate (${shown.subject}) ${isOver ? 'has expired' : `expires in ${leftDays} days`}`,
+      advice:
+        'renewal has failed: check the log of the last job (`kubectl get jobs`), or replace the certificate (with kubeadm: `kubeadm certs renew all`); members reload it automatically',
+    },
+  ];
+}
+
+function backup({ backup: status, nowMs }: Observation): Finding[] {
+  if (status === undefined) return [];
+  const advice = `check the log of the last backup job (${status.file})`;
+  if (status.lastVerifiedMs === undefined) {
+    const reason = status.lastError === undefined ? '' : `: ${status.lastError}`;
+    return [{ severity: 'warning', what: `no backup has been verified yet${reason}`, advice }];
+  }
+  if (nowMs - status.lastVerifiedMs < BACKUP_DUE_MS) return [];
+  const days = Math.floor((nowMs - status.lastVerifiedMs) / DAY_MS);
+  const reason = status.lastError === undefined ? '' : `: ${status.lastError}`;
+  return [
+    { severity: 'warning', what: `the last verified backup is ${days} days old${reason}`, advice },
+  ];
+}
+
+function isReachable(seen: Observation, member: Member): boolean {
+  return seen.endpoints.some((one) => responds(one) && isMembers(one, member));
+}

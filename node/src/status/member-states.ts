@@ -1,0 +1,96 @@
+// Detects the states of states.ts in what the members have reported.
+import { formatId, sizeText } from '../base/index.ts';
+import type { Alarm, Member } from '../client/index.ts';
+import type { StoppedPeer } from '../platform/member-states.ts';
+import { isMembers, nameOf, titleOf } from './names.ts';
+import type { EndpointObservation, Observation } from './observation.ts';
+import { responds } from './rejections.ts';
+import { stateFinding, type Finding } from './finding.ts';
+
+/** Rejections start slightly below 1, because the request itself counts too. */
+const MEMORY_FULL = 0.98;
+const MEMORY_WARNING = 0.8;
+const QUOTA_FULL = 0.8;
+/** As in etcd. */
+export const MAX_UNAPPLIED_ENTRIES = 5_000;
+
+export function stateFindings(seen: Observation): Finding[] {
+  return [
+    ...seen.endpoints.flatMap((one) => endpointFindings(one, seen)),
+    ...seen.members.flatMap((member) => {
+      const stopped = stopOf(member, seen);
+      return stopped ? stateFinding(titleOf(member), stopped.code, stopped.detail) : [];
+    }),
+    ...seen.members.filter(({ isLearner, name }) => isLearner && name !== '').map(learnerFinding),
+    ...seen.alarms.map((alarm) => alarmFinding(alarm, seen)),
+  ];
+}
+
+/** Why an unreachable member has exited, if it has told a peer. */
+export function stopOf(member: Member, { endpoints }: Observation): StoppedPeer | undefined {
+  if (endpoints.some((one) => responds(one) && isMembers(one, member))) return undefined;
+  return endpoints
+    .flatMap(({ report }) => report?.stoppedPeers ?? [])
+    .find(({ memberId }) => memberId === formatId(member.id));
+}
+
+function endpointFindings(one: EndpointObservation, seen: Observation): Finding[] {
+  const { status, report, audit, disk, rejections } = one;
+  const name = nameOf(one, seen.members);
+  const reported = report?.states ?? [];
+  const findings = reported.map(({ code, detail }) => stateFinding(name, code, detail));
+  const add = (...state: [Parameters<typeof stateFinding>[1], string?]): void =>
+    void findings.push(stateFinding(name, ...state));
+  if (status?.leader === 0n && seen.hasQuorum && reported.length === 0) add('no-leader');
+  const unapplied = status === undefined ? 0 : status.raftIndex - status.raftAppliedIndex;
+  if (unapplied > MAX_UNAPPLIED_ENTRIES) add('apply-backlog', `${unapplied} committed entries`);
+  if (disk === 'stalled') add('disk-stalled');
+  if (audit?.isBlocking === true) add('audit-blocking', audit.reason);
+  if (rejections === undefined) return findings;
+  const { memoryUsage, forMemory, forLimits } = rejections;
+  const usage = `${Math.round(100 * memoryUsage)}% of the memory for keys is used`;
+  if (memoryUsage >= MEMORY_FULL) add('memory-full', usage);
+  else if (forMemory > 0) add('memory-rejections', String(forMemory));
+  if (forLimits > 0) add('limit-rejections', String(forLimits));
+  if (memoryUsage >= MEMORY_WARNING && memoryUsage < MEMORY_FULL)
+    findings.push({
+      severity: 'warning',
+      what: `${name}: ${usage}; at 100% it rejects writes that add keys or leases`,
+      advice: 'see docs/alerts/memory-near-limit.md',
+    });
+  return findings;
+}
+
+function learnerFinding(learner: Member): Finding {
+  const finding = stateFinding(titleOf(learner), 'learner');
+  return { ...finding, advice: finding.advice.replace('ID', formatId(learner.id)) };
+}
+
+function alarmFinding({ memberId, alarm }: Alarm, seen: Observation): Finding {
+  const member = seen.members.find((one) => one.id === memberId);
+  const name = member === undefined ? formatId(memberId) : titleOf(member);
+  if (alarm === 'nospace') {
+    const own = seen.endpoints.find(({ status }) => status?.header.memberId === memberId);
+    return noSpaceFinding(name, own);
+  }
+  if (memberId !== 0n) return stateFinding(name, 'corrupt');
+  return {
+    severity: 'critical',
+    what: "CORRUPT is raised for the whole cluster: the members' data differs, and no majority agrees",
+    advice:
+      'before removing any member, back up each version of the data (`binnacle ctl endpoint hashkv --cluster` shows which members agree); or restore the last verified backup',
+    state: 'corrupt',
+  };
+}
+
+/** The alarm does not record its cause. Without a memory metric, as from etcd, it is the quota. */
+function noSpaceFinding(name: string, own: EndpointObservation | undefined): Finding {
+  const { status, rejections } = own ?? {};
+  if (status === undefined || rejections === undefined) return stateFinding(name, 'nospace-quota');
+  const { dbSize, dbSizeQuota } = status;
+  const size = `its database is ${sizeText(dbSize)}, and the quota ${sizeText(dbSizeQuota)}`;
+  if (dbSizeQuota > 0 && dbSize >= QUOTA_FULL * dbSizeQuota)
+    return stateFinding(name, 'nospace-quota', size);
+  if (rejections.memoryUsage >= MEMORY_FULL) return stateFinding(name, 'nospace-memory');
+  return stateFinding(name, 'nospace-resolved', size);
+}

@@ -1,0 +1,69 @@
+// The state that `binnacle doctor` collects. It is plain data, so diagnosis needs no cluster.
+import type { Alarm, ArchiveStatus, HashResult, Member, StatusResult } from '../client/index.ts';
+import type { StateReport } from '../platform/member-states.ts';
+import type {
+  Rejections,
+  AuditFailure,
+  DataCheckState,
+  DiskProblem,
+} from '../platform/metrics-text.ts';
+
+/** The result of querying one client URL. */
+export interface EndpointObservation {
+  readonly endpoint: string;
+  /** Undefined if the request failed; `error` has the reason. */
+  readonly status: StatusResult | undefined;
+  readonly error: string | undefined;
+  /** The request was rejected because credentials were missing or invalid. */
+  readonly needsLogin?: boolean;
+  /** Set while the member cannot write its audit log. */
+  readonly audit?: AuditFailure | undefined;
+  readonly disk?: DiskProblem | undefined;
+  readonly dataCheck?: DataCheckState;
+  readonly rejections?: Rejections | undefined;
+  /** Also available from a member that is starting. Undefined for etcd and older versions. */
+  readonly report?: StateReport | undefined;
+  /** Latency of the status request. */
+  readonly tookMs: number;
+  /** The hash at a revision common to all members. */
+  readonly hash: HashResult | undefined;
+  readonly certificate: CertificateObservation | undefined;
+}
+
+export interface CertificateObservation {
+  readonly subject: string;
+  readonly notBeforeMs: number;
+  readonly notAfterMs: number;
+}
+
+/** The newest verified backup, as recorded by the backup job. */
+export interface BackupObservation {
+  readonly file: string;
+  /** Undefined if no backup has ever been verified. */
+  readonly lastVerifiedMs: number | undefined;
+  readonly lastError: string | undefined;
+}
+
+/** A voting member and its Kubernetes node; '' if its pod is not scheduled. */
+export interface MemberNode {
+  readonly name: string;
+  readonly node: string;
+}
+
+export interface Observation {
+  /** Only known inside a member's pod. */
+  readonly nodes?: readonly MemberNode[];
+  readonly nowMs: number;
+  readonly endpoints: readonly EndpointObservation[];
+  /** Empty if no member responded. */
+  readonly members: readonly Member[];
+  /**
+   * True if the member list came from a linearizable read, false if from one member's local state.
+   */
+  readonly hasQuorum: boolean;
+  readonly alarms: readonly Alarm[];
+  /** Undefined if no backup job writes a status file. */
+  readonly backup: BackupObservation | undefined;
+  /** Undefined while continuous archiving is off. */
+  readonly archive?: Omit<ArchiveStatus, 'header'> | undefined;
+}

@@ -1,0 +1,148 @@
+// Every state in which a member rejects requests or does not serve. member-states.ts detects them,
+// and docs/tasks/troubleshooting.md lists them for operators.
+import type { ReportedCode } from '../platform/member-states.ts';
+
+/**
+ * `critical`: requests are failing or data is at risk. `warning`: one more fault, or time, will
+ * make it critical. `note`: informational.
+ */
+export type Severity = 'critical' | 'warning' | 'note';
+
+interface State {
+  readonly severity: Severity;
+  /** Follows the member's name. */
+  readonly what: string;
+  readonly advice: string;
+}
+
+const critical = (what: string, advice: string): State => ({ severity: 'critical', what, advice });
+const warning = (what: string, advice: string): State => ({ severity: 'warning', what, advice });
+const note = (what: string, advice: string): State => ({ severity: 'note', what, advice });
+
+const DIVERGED = 'see docs/tasks/diverged-member.md';
+const FREE_MEMORY =
+  'delete unneeded keys and run `binnacle ctl compaction REVISION`, or give the members more memory';
+
+/** States that members report themselves. */
+const REPORTED: Readonly<Record<ReportedCode, State>> = {
+  loading: warning(
+    'is not serving yet: it is loading its data, or looking for its cluster',
+    'wait; its log shows the progress',
+  ),
+  rebuilding: critical(
+    'is not serving: its database is being verified or rebuilt from a peer',
+    'wait, and start any member that is down; its log shows the progress. See docs/alerts/data-corrupt.md',
+  ),
+  'stale-disk-check': warning(
+    'is not serving yet: its stale-disk check needs a response from every peer',
+    'start those members, or remove them if they are permanently lost. --vouch-timeout limits the wait',
+  ),
+  'stale-disk': critical(
+    'is not serving: its disk lacks entries that it acknowledged, so it needs a response from every peer',
+    'start those members, or remove them if they are permanently lost; or replace this member',
+  ),
+  'missing-entries': critical(
+    'does not campaign or vote for shorter logs, because its log lacks entries that may be committed',
+    `start the members that are down, which have those entries; otherwise ${DIVERGED}`,
+  ),
+  'history-conflict': critical(
+    'ignores a peer whose history contradicts its own committed data',
+    `do not delete or replace any data directory; start the members that are down, and ${DIVERGED}`,
+  ),
+  'waiting-for-quorum': critical(
+    'is not serving yet: it is waiting for a leader, which requires a quorum',
+    'start the other members, and check that the peer port is open between them. If their disks are permanently lost, run `binnacle recover`',
+  ),
+  'catching-up': warning(
+    'is not serving yet: it is catching up with the leader',
+    'wait; if it makes no progress, check its log, disk and network',
+  ),
+  'installing-snapshot': warning(
+    "is installing the leader's snapshot, and its clients wait meanwhile",
+    'wait; if this repeats, check its disk and network',
+  ),
+  'not-admitted': warning(
+    'is not serving yet: its data is new, and waits for a restore or for the cluster state ConfigMap',
+    'check `kubectl get events`, and that the pod can reach the Kubernetes API server',
+  ),
+  'writes-suspended': warning(
+    'holds all writes while an in-place restore takes its safety backup',
+    'wait for the restore; writes resume automatically if it is interrupted',
+  ),
+  diverged: critical(
+    "has stopped because its data contradicts the cluster's history, and may hold the only copy of some writes",
+    `copy its data directory before you replace it; ${DIVERGED}`,
+  ),
+  'start-failed': critical('failed to start', 'fix that cause, and start the member again'),
+};
+
+export const STATES = {
+  ...REPORTED,
+  'no-leader': critical(
+    'has no leader although the cluster has one, so it serves only serializable reads',
+    'check the network and the peer certificates between it and the other members',
+  ),
+  'memory-full': critical(
+    'is low on memory, and rejects writes that add keys or leases',
+    `${FREE_MEMORY}; see docs/alerts/memory-exhausted.md`,
+  ),
+  'memory-rejections': note(
+    'has rejected requests for lack of memory since it started',
+    'read fewer keys at a time, or give the members more memory',
+  ),
+  'nospace-quota': critical(
+    'has raised NOSPACE: the cluster rejects all writes except deletes',
+    'delete unneeded keys, then run `binnacle ctl compaction REVISION`, `binnacle ctl defrag --cluster` and `binnacle ctl alarm disarm`; or raise the quota',
+  ),
+  'nospace-memory': critical(
+    'has raised NOSPACE because it is out of memory: the cluster rejects all writes except deletes',
+    `${FREE_MEMORY}; then run \`binnacle ctl alarm disarm\``,
+  ),
+  'nospace-resolved': critical(
+    'has raised NOSPACE: the cluster rejects all writes except deletes, although neither its database nor its memory is full now',
+    'run `binnacle ctl alarm disarm`',
+  ),
+  corrupt: critical(
+    'has raised CORRUPT: its data differs from that of the other members',
+    'find the member that disagrees with the majority (`binnacle ctl endpoint hashkv --cluster`), remove it, and add it again with an empty disk',
+  ),
+  damaged: critical(
+    'has a damaged database, so it rejects reads of the damaged pages and provides no snapshot or backup',
+    'with --data-check it is rebuilt as soon as an intact member is reachable, so start any member that is down. If the others run etcd, replace it; see docs/tasks/data-corruption.md',
+  ),
+  'damaged-alone': critical(
+    'has a damaged database, so it rejects reads of the damaged pages, and no other member can rebuild it',
+    "restore the newest backup or archive point (binnacle backup list), or save the readable keys with 'binnacle util salvage'; see docs/tasks/data-corruption.md",
+  ),
+  'no-majority': critical(
+    'has data that no majority confirms, so it provides no snapshot or backup',
+    'nothing is overwritten until you compare the members and choose; see docs/alerts/data-no-majority.md',
+  ),
+  'apply-backlog': critical(
+    'rejects writes with "too many requests" until it has applied its backlog',
+    'check its disk and CPU, which are not keeping up',
+  ),
+  'disk-stalled': warning(
+    'has a stalled disk: a sync has not finished, so it is not ready and does not count toward the quorum',
+    'check the disk and what else writes to it, or replace the member; see docs/tasks/slow-disks.md',
+  ),
+  'audit-blocking': critical(
+    'rejects audited requests in blocking mode',
+    'free up or repair the disk of --audit-log-path (archive rotated audit logs, and limit them with --audit-log-maxbackup). The member resumes automatically, and the stored data is not affected',
+  ),
+  'limit-rejections': note(
+    'has rejected requests that exceeded a rate limit or quota since it started',
+    'run `binnacle limits list`',
+  ),
+  learner: note(
+    'is a learner: it does not vote and serves only serializable reads',
+    'wait for it to catch up, or run `binnacle ctl member promote ID`',
+  ),
+} as const satisfies Readonly<Record<string, State>>;
+
+export type StateCode = keyof typeof STATES;
+
+export const UNKNOWN = warning(
+  'reports a state that this version does not know',
+  'run the `binnacle doctor` of its version',
+);
