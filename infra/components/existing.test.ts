@@ -2,7 +2,7 @@
 import * as pulumi from '@pulumi/pulumi';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { clusterSchema, type ClusterConfigInput } from '../config.ts';
-import { kitObjects } from '../objects/index.ts';
+import { kitObjects, type KubernetesObject } from '../objects/index.ts';
 import { BinnacleCluster, type BinnacleClusterArgs } from './index.ts';
 import { capture, type CaptureOptions } from './testing/capture.ts';
 
@@ -107,9 +107,9 @@ function fixedOf(input: ClusterConfigInput): Record<string, unknown> {
   return Object.fromEntries(
     kitObjects(kit.config, kit)
       .filter(({ kind }) => kind in FIXED)
-      .map(({ kind, metadata, spec }) => [
+      .map(({ kind, metadata, spec }: KubernetesObject) => [
         `${kind} ${metadata.name}`,
-        FIXED[kind]!.map((field) => (spec as unknown as Record<string, unknown>)[field]),
+        FIXED[kind]!.map((field) => (spec as Record<string, unknown>)[field]),
       ]),
   );
 }

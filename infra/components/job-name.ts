@@ -3,7 +3,7 @@
 // first: in stacks from 0.2.0, Pulumi would also delete everything that uses clientSecretName.
 import type kubernetes from '@pulumi/kubernetes';
 import * as pulumi from '@pulumi/pulumi';
-import type { JsonObject } from '../objects/index.ts';
+import type { JsonObject, Manifest } from '../objects/index.ts';
 import { withJobName } from '../objects/jobs.ts';
 import { jobHash } from '../objects/kit-json.ts';
 import { knownValue } from './known-value.ts';
@@ -31,7 +31,7 @@ export function withUniqueName(job: PendingObject, cronJob: pulumi.CustomResourc
     const name = known.metadata.name.replace(/[0-9a-f]{8}$/, (hash) =>
       jobHash({ hash, generation }),
     );
-    return withJobName(known, name);
+    return withJobName(known as unknown as Manifest<'Job'>, name);
   });
   return { ...job, object };
 }

@@ -5,7 +5,8 @@ import { issuedSecretName } from '../../node/src/kubernetes/kit-clients.ts';
 import { clientEntries, hasClients } from '../config/clients.ts';
 import { metadataOf, namesOf, type Component } from './names.ts';
 import { rolloutGateName } from './stateful-set.ts';
-import type { JsonObject, Kit, KubernetesObject } from './types.ts';
+import type { Manifest, PolicyRule } from './manifest.ts';
+import type { Kit } from './types.ts';
 
 export const RBAC = 'rbac.authorization.k8s.io';
 
@@ -14,7 +15,7 @@ export function rule(
   resource: string,
   verbs: readonly string[],
   resourceNames: readonly string[] = [],
-): JsonObject {
+): PolicyRule {
   return {
     apiGroups: [apiGroup],
     resources: [resource],
@@ -31,7 +32,7 @@ const ordinals = Array.from({ length: MAX_MEMBERS }, (_, ordinal) => ordinal);
 /**
  * Members drive rollouts, look up their peers' addresses and maintain the cluster state ConfigMap.
  */
-function memberRules(kit: Kit): JsonObject[] {
+function memberRules(kit: Kit): PolicyRule[] {
   const { statefulSet, record } = namesOf(kit);
   const pods = ordinals.map((ordinal) => `${statefulSet}-${ordinal}`);
   return [
@@ -48,7 +49,7 @@ function memberRules(kit: Kit): JsonObject[] {
  * The job reads the configuration, issues certificates, writes the TLS policy, triggers mount
  * refreshes and expands volumes.
  */
-function reconcileRules(kit: Kit): JsonObject[] {
+function reconcileRules(kit: Kit): PolicyRule[] {
   const { statefulSet, config, record, policy, ca, serverTls, peerTls, clientTls } = namesOf(kit);
   const pods = ordinals.map((ordinal) => `${statefulSet}-${ordinal}`);
   const claims = pods.map((pod) => `data-${pod}`);
@@ -73,7 +74,7 @@ function reconcileRules(kit: Kit): JsonObject[] {
 }
 
 /** The job reads the login, the seed of generated passwords, and what cert-manager issues for clients. */
-function clientRules(kit: Kit): JsonObject[] {
+function clientRules(kit: Kit): PolicyRule[] {
   const { name, tls } = kit.config;
   const { login, clients } = namesOf(kit);
   // Without mutual TLS, the job needs the login to remove the last client.
@@ -95,7 +96,7 @@ function clientRules(kit: Kit): JsonObject[] {
  * The job records the latest backup, its verification and the backup that the cluster was restored
  * from.
  */
-function backupRules(kit: Kit): JsonObject[] {
+function backupRules(kit: Kit): PolicyRule[] {
   const { statefulSet, record, backupStatus } = namesOf(kit);
   return [
     rule('apps', 'statefulsets', ['get'], [statefulSet]),
@@ -107,22 +108,22 @@ function backupRules(kit: Kit): JsonObject[] {
 }
 
 /** Members start the bootstrap Deployment, and it stops itself. */
-function bootstrapRules(kit: Kit, hasBootstrap: boolean): JsonObject[] {
+function bootstrapRules(kit: Kit, hasBootstrap: boolean): PolicyRule[] {
   return hasBootstrap
     ? [rule('apps', 'deployments/scale', ['patch'], [namesOf(kit).bootstrap])]
     : [];
 }
 
-export function memberAccess(kit: Kit, hasBootstrap: boolean): KubernetesObject[] {
+export function memberAccess(kit: Kit, hasBootstrap: boolean): Manifest[] {
   const rules = [...memberRules(kit), ...bootstrapRules(kit, hasBootstrap)];
   return account(kit, namesOf(kit).members, 'member', rules);
 }
 
-export function reconcileAccess(kit: Kit): KubernetesObject[] {
+export function reconcileAccess(kit: Kit): Manifest[] {
   return account(kit, namesOf(kit).reconcile, 'reconcile', reconcileRules(kit));
 }
 
-export function backupAccess(kit: Kit, hasBootstrap: boolean): KubernetesObject[] {
+export function backupAccess(kit: Kit, hasBootstrap: boolean): Manifest[] {
   const rules = [...backupRules(kit), ...bootstrapRules(kit, hasBootstrap)];
   return account(kit, namesOf(kit).backup, 'backup', rules);
 }
@@ -132,8 +133,8 @@ function account(
   kit: Kit,
   name: string,
   component: Component,
-  rules: readonly JsonObject[],
-): KubernetesObject[] {
+  rules: readonly PolicyRule[],
+): Manifest[] {
   const metadata = metadataOf(kit, name, component);
   const { annotations } = kit.config.serviceAccount;
   return [

@@ -47,8 +47,8 @@ describe('alerts', () => {
   it('link to their runbooks, also with the first release’s default', () => {
     const { runbookBase } = kit.config.monitoring.prometheusRule;
     for (const alert of alerts) {
-      const { annotations } = ruleOf(alert, runbookBase) as { annotations: { runbook: string } };
-      expect(fs.existsSync(at(`../../${annotations.runbook}`)), annotations.runbook).toBe(true);
+      const { runbook } = ruleOf(alert, runbookBase).annotations;
+      expect(fs.existsSync(at(`../../${runbook}`)), runbook).toBe(true);
     }
   });
 

@@ -1,6 +1,7 @@
 // Prometheus alerts. Each has a runbook in docs/alerts. Metric names and labels follow etcd.
 import type { ClusterConfig } from '../config.ts';
-import type { JsonObject, Kit } from './types.ts';
+import type { AlertRule } from './manifest.ts';
+import type { Kit } from './types.ts';
 
 type Tls = ClusterConfig['tls'];
 
@@ -264,7 +265,7 @@ export function alertsOf({ config, namespace }: Kit): Alert[] {
  * Converts an alert to a PrometheusRule entry. Uses runbook_url only for real URLs, because
  * Alertmanager renders it as a link.
  */
-export function ruleOf(alert: Alert, runbookBase: string): JsonObject {
+export function ruleOf(alert: Alert, runbookBase: string): AlertRule {
   // The default is the first release's directory. It appears in users' files, so it stays and maps
   // to the current location.
   const base = runbookBase === 'infra/runbooks/' ? 'docs/alerts/' : runbookBase;

@@ -18,24 +18,25 @@ import {
   TLS_DIR,
   withDisk,
 } from './pods.ts';
-import type { JsonObject, Kit } from './types.ts';
+import type { EnvVar, PodSpec, Volume, VolumeMount } from './manifest.ts';
+import type { Kit } from './types.ts';
 
 const CLIENT_TLS_DIR = '/etc/binnacle/client';
 
 /** A volume and where it is mounted. */
-export type Mounted = readonly [volume: JsonObject, mount: JsonObject];
+export type Mounted = readonly [volume: Volume, mount: VolumeMount];
 
 interface BackupPodOptions {
   readonly name: 'backup' | 'archive' | 'bootstrap';
   readonly args: readonly string[];
-  readonly variables?: readonly JsonObject[];
+  readonly variables?: readonly EnvVar[];
   readonly mounted?: readonly Mounted[];
 }
 
 export function backupPodSpec(
   kit: Kit,
   { name, args, variables = [], mounted = [] }: BackupPodOptions,
-): JsonObject {
+): PodSpec {
   const names = namesOf(kit);
   const { enabled, destination, encryption } = kit.config.backup;
   const claimName = destination.volume.existingClaim || names.backup;
@@ -91,7 +92,7 @@ export function claimAt(
 }
 
 /** S3 credentials as environment variables; none when the Secret is not named. */
-export function credentials(secret: string, prefix = ''): JsonObject[] {
+export function credentials(secret: string, prefix = ''): EnvVar[] {
   if (secret === '') return [];
   return ['AWS_ACCESS_KEY_ID', 'AWS_SECRET_ACCESS_KEY'].map((key) => ({
     name: `${prefix}${key}`,

@@ -4,19 +4,20 @@ import { peerNames, serverNames } from '../../node/src/kubernetes/addresses.ts';
 import { clientUser, issuedSecretName } from '../../node/src/kubernetes/kit-clients.ts';
 import { clientEntries } from '../config/clients.ts';
 import { metadataOf, namesOf, releaseOf } from './names.ts';
-import type { JsonObject, Kit, KubernetesObject } from './types.ts';
+import type { CertificateSpec, IssuerSpec, Manifest } from './manifest.ts';
+import type { Kit } from './types.ts';
 import { isIP } from 'node:net';
 
 const API_VERSION = 'cert-manager.io/v1';
 const HOURS_PER_DAY = 24;
 
-export function certManagerObjects(kit: Kit): KubernetesObject[] {
+export function certManagerObjects(kit: Kit): Manifest[] {
   const { name, tls } = kit.config;
   const { ca, serverTls, peerTls, clientTls } = namesOf(kit);
   const { issuerName, issuerKind, issuerGroup } = tls.certManager;
   const release = releaseOf(kit);
   const isOwn = issuerName === '';
-  const issuerRef: JsonObject = isOwn
+  const issuerRef = isOwn
     ? { name: ca, kind: 'Issuer', group: 'cert-manager.io' }
     : { name: issuerName, kind: issuerKind, group: issuerGroup };
   const leaf = (secret: string, commonName: string, names: string[], usages: string[]) =>
@@ -42,7 +43,7 @@ export function certManagerObjects(kit: Kit): KubernetesObject[] {
 }
 
 /** A self-signed CA and an Issuer that signs with it. */
-function ownIssuer(kit: Kit): KubernetesObject[] {
+function ownIssuer(kit: Kit): Manifest[] {
   const { ca } = namesOf(kit);
   const selfSigned = `${ca}-selfsigned`;
   return [
@@ -60,17 +61,17 @@ function ownIssuer(kit: Kit): KubernetesObject[] {
   ];
 }
 
-function issuer(kit: Kit, name: string, spec: JsonObject): KubernetesObject {
+function issuer(kit: Kit, name: string, spec: IssuerSpec): Manifest<'Issuer'> {
   return { apiVersion: API_VERSION, kind: 'Issuer', metadata: metadataOf(kit, name), spec };
 }
 
 /** Renews when a third of the lifetime remains, like the built-in CA. */
-function lifetime(days: number): JsonObject {
+function lifetime(days: number): Pick<CertificateSpec, 'duration' | 'renewBefore'> {
   const hours = days * HOURS_PER_DAY;
   return { duration: `${hours}h`, renewBefore: `${Math.floor(hours / 3)}h` };
 }
 
-function subjectNames(names: readonly string[]): JsonObject {
+function subjectNames(names: readonly string[]): Pick<CertificateSpec, 'dnsNames' | 'ipAddresses'> {
   if (names.length === 0) return {};
   const ipAddresses = names.filter((name) => isIP(name) !== 0);
   return {
@@ -83,8 +84,8 @@ function certificate(
   kit: Kit,
   secretName: string,
   rotationPolicy: 'Always' | 'Never',
-  spec: JsonObject,
-): KubernetesObject {
+  spec: Omit<CertificateSpec, 'secretName' | 'privateKey'>,
+): Manifest<'Certificate'> {
   return {
     apiVersion: API_VERSION,
     kind: 'Certificate',

@@ -6,14 +6,15 @@ import { RBAC, rule } from './access.ts';
 import { reconcilePodSpec } from './jobs.ts';
 import { metadataOf, namesOf, releaseOf, selectorOf } from './names.ts';
 import { podTemplate } from './pods.ts';
-import type { JsonObject, Kit, KubernetesObject } from './types.ts';
+import type { Manifest, NetworkPeer } from './manifest.ts';
+import type { Kit } from './types.ts';
 
 /** In each client's namespace, a Role for its Secret and nothing else. */
-export function clientAccess(kit: Kit): KubernetesObject[] {
+export function clientAccess(kit: Kit): Manifest[] {
   return kitClientsOf(kit.config).flatMap((client) => accessTo(kit, client));
 }
 
-function accessTo(kit: Kit, client: KitClient): KubernetesObject[] {
+function accessTo(kit: Kit, client: KitClient): Manifest[] {
   const name = clientRoleName(releaseOf(kit), client);
   const namespace = client.namespace || kit.namespace;
   const metadata = { ...metadataOf(kit, name, 'clients'), namespace };
@@ -37,7 +38,7 @@ function accessTo(kit: Kit, client: KitClient): KubernetesObject[] {
 }
 
 /** Corrects drift within seconds. After a restore, the daily job would be too late. */
-export function clientsDeployment(kit: Kit): KubernetesObject {
+export function clientsDeployment(kit: Kit): Manifest<'Deployment'> {
   const pod = reconcilePodSpec(kit, ['reconcile', '--watch-clients']);
   return {
     apiVersion: 'apps/v1',
@@ -52,7 +53,7 @@ export function clientsDeployment(kit: Kit): KubernetesObject {
 }
 
 /** NetworkPolicy peers that select the clients' pods. */
-export function clientPeers({ config, namespace }: Kit): JsonObject[] {
+export function clientPeers({ config, namespace }: Kit): NetworkPeer[] {
   return clientEntries(config).map(([, { namespace: own, podLabels }]) => ({
     namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': own || namespace } },
     ...(Object.keys(podLabels).length > 0 && { podSelector: { matchLabels: podLabels } }),

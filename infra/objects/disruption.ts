@@ -1,9 +1,10 @@
 // A PodDisruptionBudget that preserves quorum during node drains.
 import { metadataOf, namesOf, selectorOf } from './names.ts';
 import { withoutEmpty } from './pods.ts';
-import type { Kit, KubernetesObject } from './types.ts';
+import type { Manifest } from './manifest.ts';
+import type { Kit } from './types.ts';
 
-export function disruptionBudget(kit: Kit): KubernetesObject {
+export function disruptionBudget(kit: Kit): Manifest<'PodDisruptionBudget'> {
   const { maxUnavailable, unhealthyPodEvictionPolicy } = kit.config.disruptionBudget;
   return {
     apiVersion: 'policy/v1',

@@ -14,6 +14,7 @@ import {
   reconcileJob,
 } from './jobs.ts';
 import { hasBootstrap, kitConfigMap } from './kit-json.ts';
+import type { Manifest } from './manifest.ts';
 import { dashboardConfigMap, prometheusRule, serviceMonitor } from './monitoring.ts';
 import { networkPolicy } from './network-policy.ts';
 import { archiveDeployment, bootstrapDeployment, bootstrappedStatefulSet } from './recovery.ts';
@@ -22,10 +23,11 @@ import { clientService, headlessService, memberServices } from './services.ts';
 import { statefulSet } from './stateful-set.ts';
 import type { Deployment, Kit, KubernetesObject } from './types.ts';
 
-export type { Deployment, Json, JsonObject, Kit, KubernetesObject } from './types.ts';
+export type { Manifest } from './manifest.ts';
+export type { Deployment, JsonObject, Kit, KubernetesObject } from './types.ts';
 
 /** Builds a set of related objects. */
-export type Maker = (kit: Kit) => readonly KubernetesObject[];
+export type Maker = (kit: Kit) => readonly Manifest[];
 
 /** One group per Pulumi component. */
 export interface Groups<Member> {
@@ -36,7 +38,7 @@ export interface Groups<Member> {
 }
 
 const one =
-  (make: (kit: Kit) => KubernetesObject): Maker =>
+  (make: (kit: Kit) => Manifest): Maker =>
   (kit) => [make(kit)];
 
 /** Selects the objects to create. Reads only structural keys, which are never Pulumi Outputs. */
@@ -83,7 +85,7 @@ export function makersOf(config: ClusterConfig): Groups<Maker> {
 }
 
 /** A pure function of the configuration. The chart renders the same objects. */
-export function kitObjects(config: ClusterConfig, deployment: Deployment): KubernetesObject[] {
+export function kitObjects(config: ClusterConfig, deployment: Deployment): Manifest[] {
   const { cluster, certificates, backup, monitoring } = makersOf(config);
   const makers = [...cluster, ...certificates, ...backup, ...monitoring];
   return makers.flatMap((make) => make({ config, ...deployment }));

@@ -18,16 +18,17 @@ import {
 } from './pods.ts';
 import { quotaSteps } from '../config/sizing.ts';
 import { memberTemplate } from './stateful-set.ts';
-import type { JsonObject, Kit, KubernetesObject } from './types.ts';
+import type { JobSpec, Manifest, Metadata, PodSpec, PodTemplate } from './manifest.ts';
+import type { Kit } from './types.ts';
 
 const FAILED_BACKUPS_KEPT = 3;
 /** A backup that runs longer than this for each step of the quota is considered stuck. */
 const BACKUP_DEADLINE_SECONDS = 6 * 3600;
 const BACKUP_STEP_GIB = 16;
 
-const reconcileJobSpec = (template: JsonObject): JsonObject => ({ backoffLimit: 20, template });
+const reconcileJobSpec = (template: PodTemplate): JobSpec => ({ backoffLimit: 20, template });
 
-export function reconcilePodSpec(kit: Kit, args: readonly string[]): JsonObject {
+export function reconcilePodSpec(kit: Kit, args: readonly string[]): PodSpec {
   const options = { args, variables: [KIT_ENV], mounts: [mount('kit', KIT_DIR)] };
   const resources = resourcesOf(kit.config.reconcile.resources);
   return {
@@ -36,7 +37,7 @@ export function reconcilePodSpec(kit: Kit, args: readonly string[]): JsonObject 
   };
 }
 
-const reconcilePod = (kit: Kit): JsonObject =>
+const reconcilePod = (kit: Kit): PodTemplate =>
   podTemplate(kit, 'reconcile', {
     ...reconcilePodSpec(kit, ['reconcile']),
     restartPolicy: 'OnFailure',
@@ -47,21 +48,17 @@ const reconcilePod = (kit: Kit): JsonObject =>
  * one, which is immutable.
  * @param inputs what the name's hash covers besides the spec
  */
-function job(
-  metadata: KubernetesObject['metadata'],
-  settings: JsonObject,
-  ...inputs: readonly object[]
-): KubernetesObject {
+function job(metadata: Metadata, settings: JobSpec, ...inputs: readonly object[]): Manifest<'Job'> {
   const spec = { ...settings, manualSelector: true };
-  const unnamed = { apiVersion: 'batch/v1', kind: 'Job', metadata, spec };
+  const unnamed: Manifest<'Job'> = { apiVersion: 'batch/v1', kind: 'Job', metadata, spec };
   return withJobName(unnamed, `${metadata.name}-${jobHash(spec, ...inputs)}`);
 }
 
-export function withJobName(unnamed: KubernetesObject, name: string): KubernetesObject {
-  const spec = unnamed['spec'] as { template: { metadata: { labels: object } } }; // a Job's spec
+export function withJobName(unnamed: Manifest<'Job'>, name: string): Manifest<'Job'> {
+  const { spec } = unnamed;
   const own = { 'batch.kubernetes.io/job-name': name, 'job-name': name };
   const { metadata } = spec.template;
-  const labels = { ...metadata.labels, ...own };
+  const labels = { ...metadata?.labels, ...own };
   const template = { ...spec.template, metadata: { ...metadata, labels } };
   return {
     ...unnamed,
@@ -75,7 +72,7 @@ export function withJobName(unnamed: KubernetesObject, name: string): Kubernetes
  * template, so a change creates a new Job. The hash also covers the member template, because only
  * the job can start a rollout when no member is running.
  */
-export function reconcileJob(kit: Kit): KubernetesObject {
+export function reconcileJob(kit: Kit): Manifest<'Job'> {
   const metadata = metadataOf(kit, namesOf(kit).reconcile, 'reconcile');
   return job(metadata, reconcileJobSpec(reconcilePod(kit)), kitFileOf(kit), memberTemplate(kit));
 }
@@ -84,7 +81,7 @@ export function reconcileJob(kit: Kit): KubernetesObject {
  * Renews certificates and corrects drift. It is safe to interrupt, so `Replace` keeps a stuck run
  * from blocking later ones.
  */
-export function reconcileCronJob(kit: Kit): KubernetesObject {
+export function reconcileCronJob(kit: Kit): Manifest<'CronJob'> {
   return {
     apiVersion: 'batch/v1',
     kind: 'CronJob',
@@ -98,7 +95,7 @@ export function reconcileCronJob(kit: Kit): KubernetesObject {
   };
 }
 
-export function backupCronJob(kit: Kit): KubernetesObject {
+export function backupCronJob(kit: Kit): Manifest<'CronJob'> {
   const { backup } = kit.config;
   return {
     apiVersion: 'batch/v1',
@@ -116,7 +113,7 @@ export function backupCronJob(kit: Kit): KubernetesObject {
 }
 
 /** The backup volume, unless existingClaim is set. It is retained when the cluster is deleted. */
-export function backupClaim(kit: Kit): KubernetesObject {
+export function backupClaim(kit: Kit): Manifest<'PersistentVolumeClaim'> {
   const { size, class: storageClassName } = kit.config.backup.destination.volume;
   return {
     apiVersion: 'v1',
@@ -138,7 +135,7 @@ export function backupClaim(kit: Kit): KubernetesObject {
  * which would otherwise be the first backup, hours later. `helm --wait`, Flux and Argo CD would
  * time out waiting for it.
  */
-export function backupBindingJob(kit: Kit): KubernetesObject {
+export function backupBindingJob(kit: Kit): Manifest<'Job'> {
   const { backup } = namesOf(kit);
   const volume = { name: 'backup', persistentVolumeClaim: { claimName: backup } };
   const template = podTemplate(kit, 'backup', {

@@ -4,7 +4,8 @@ import type { KitBackup, KitBootstrap, KitFile, KitTls } from '../../node/src/ku
 import type { ClusterConfig } from '../config.ts';
 import { hasClients, kitClientsOf } from '../config/clients.ts';
 import { metadataOf, namesOf } from './names.ts';
-import type { Kit, KubernetesObject } from './types.ts';
+import type { Manifest } from './manifest.ts';
+import type { Kit } from './types.ts';
 
 export const BACKUP_VOLUME_PATH = '/backup';
 export const BACKUP_KEY_DIR = '/etc/binnacle/backup-key';
@@ -129,7 +130,7 @@ export function jobHash(...parts: readonly object[]): string {
   return createHash('sha256').update(text).digest('hex').slice(0, 8);
 }
 
-export function kitConfigMap(kit: Kit): KubernetesObject {
+export function kitConfigMap(kit: Kit): Manifest<'ConfigMap'> {
   return {
     apiVersion: 'v1',
     kind: 'ConfigMap',

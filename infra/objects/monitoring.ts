@@ -4,15 +4,12 @@ import { alertsOf, ruleOf } from './alerts.ts';
 import { dashboard } from './dashboard.ts';
 import { canonicalJson } from './kit-json.ts';
 import { metadataOf, namesOf } from './names.ts';
-import type { JsonObject, Kit, KubernetesObject } from './types.ts';
+import type { Manifest, Metadata, Relabeling } from './manifest.ts';
+import type { Kit } from './types.ts';
 
 const API_VERSION = 'monitoring.coreos.com/v1';
 
-function labelled(
-  kit: Kit,
-  name: string,
-  labels: Readonly<Record<string, string>>,
-): KubernetesObject['metadata'] {
+function labelled(kit: Kit, name: string, labels: Readonly<Record<string, string>>): Metadata {
   const metadata = metadataOf(kit, name);
   return { ...metadata, labels: { ...metadata.labels, ...labels } };
 }
@@ -21,10 +18,10 @@ function labelled(
  * Scrapes through the headless Service, which includes members that are not ready. The Service is
  * matched by name, because Argo CD can overwrite the `instance` label with the Application name.
  */
-export function serviceMonitor(kit: Kit): KubernetesObject {
+export function serviceMonitor(kit: Kit): Manifest<'ServiceMonitor'> {
   const { interval, labels } = kit.config.monitoring.serviceMonitor;
   const names = namesOf(kit);
-  const relabelings: JsonObject[] = [
+  const relabelings: Relabeling[] = [
     { action: 'keep', sourceLabels: ['__meta_kubernetes_service_name'], regex: names.headless },
     { targetLabel: 'job', replacement: kit.config.name },
   ];
@@ -39,7 +36,7 @@ export function serviceMonitor(kit: Kit): KubernetesObject {
   };
 }
 
-export function prometheusRule(kit: Kit): KubernetesObject {
+export function prometheusRule(kit: Kit): Manifest<'PrometheusRule'> {
   const { labels, runbookBase } = kit.config.monitoring.prometheusRule;
   return {
     apiVersion: API_VERSION,
@@ -59,7 +56,7 @@ export function prometheusRule(kit: Kit): KubernetesObject {
 /** The label that the Grafana sidecar selects by default. */
 const SIDECAR_LABEL = { grafana_dashboard: '1' };
 
-export function dashboardConfigMap(kit: Kit): KubernetesObject {
+export function dashboardConfigMap(kit: Kit): Manifest<'ConfigMap'> {
   const { labels } = kit.config.monitoring.dashboard;
   const { namespace } = kit;
   const { name } = kit.config;

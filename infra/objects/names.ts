@@ -2,7 +2,8 @@
 import { VERSION } from '../config.ts';
 import { bootstrapName } from '../../node/src/kubernetes/bootstrap-deployment.ts';
 import type { Release } from '../../node/src/kubernetes/index.ts';
-import type { Kit, KubernetesObject } from './types.ts';
+import type { Metadata } from './manifest.ts';
+import type { Kit } from './types.ts';
 
 /** `member` also covers objects that serve the whole cluster. */
 export type Component =
@@ -57,11 +58,7 @@ export function podLabels(kit: Kit, component: Component): Record<string, string
   return { ...selectorOf(kit, component), 'app.kubernetes.io/part-of': 'binnacle' };
 }
 
-export function metadataOf(
-  kit: Kit,
-  name: string,
-  component: Component = 'member',
-): KubernetesObject['metadata'] {
+export function metadataOf(kit: Kit, name: string, component: Component = 'member'): Metadata {
   return {
     name,
     namespace: kit.namespace,

@@ -2,16 +2,16 @@
 import { CLIENT_PORT, PEER_PORT, PROBE_PORT } from '../../node/src/kubernetes/addresses.ts';
 import { clientPeers } from './clients.ts';
 import { metadataOf, namesOf, selectorOf } from './names.ts';
-import { verbatim } from './pods.ts';
-import type { JsonObject, Kit, KubernetesObject } from './types.ts';
+import type { Manifest, NetworkPeer, NetworkPort } from './manifest.ts';
+import type { Kit } from './types.ts';
 
-const on = (port: number): JsonObject[] => [{ port, protocol: 'TCP' }];
+const on = (port: number): NetworkPort[] => [{ port, protocol: 'TCP' }];
 
 /** DNS and the API server, which no pod selector can match. */
-const NEEDED: JsonObject[] = [{ port: 53, protocol: 'UDP' }, ...on(53), ...on(443), ...on(6443)];
+const NEEDED: NetworkPort[] = [{ port: 53, protocol: 'UDP' }, ...on(53), ...on(443), ...on(6443)];
 
-export function networkPolicy(kit: Kit): KubernetesObject {
-  const ownPods: JsonObject = {
+export function networkPolicy(kit: Kit): Manifest<'NetworkPolicy'> {
+  const ownPods: NetworkPeer = {
     podSelector: {
       matchLabels: {
         'app.kubernetes.io/name': 'binnacle',
@@ -35,7 +35,7 @@ export function networkPolicy(kit: Kit): KubernetesObject {
           : { from: [ownPods, ...clients, ...clientPeers(kit)], ports: on(CLIENT_PORT) },
         { ports: on(PROBE_PORT) },
       ],
-      ...(isClosed && { egress: [{ to: [ownPods] }, { ports: NEEDED }, ...verbatim(egress)] }),
+      ...(isClosed && { egress: [{ to: [ownPods] }, { ports: NEEDED }, ...egress] }),
     },
   };
 }

@@ -2,7 +2,20 @@
 import { quantityValue, quotaBytes, type ClusterConfig } from '../config.ts';
 import { imageOf, namesOf, podLabels, type Component } from './names.ts';
 import { memberResources } from '../config/sizing.ts';
-import type { Json, JsonObject, Kit } from './types.ts';
+import type {
+  Container,
+  CronJobSpec,
+  EnvVar,
+  JobSpec,
+  PodSecurityContext,
+  PodSpec,
+  PodTemplate,
+  SecurityContext,
+  Volume,
+  VolumeMount,
+  VolumeProjection,
+} from './manifest.ts';
+import type { Kit } from './types.ts';
 
 /** The image's user. */
 const USER_ID = 65_532;
@@ -13,45 +26,54 @@ export const KIT_DIR = '/etc/binnacle/kit';
 export const TLS_DIR = '/etc/binnacle/tls';
 export const POLICY_FILE = 'policy.json';
 
+type Present<T> = { [Key in keyof T]?: Exclude<T[Key], undefined> };
+
 /**
  * Omits undefined values and empty strings, lists and objects, which the API server would also
  * drop.
  */
-export function withoutEmpty(value: Readonly<Record<string, unknown>>): JsonObject {
+export function withoutEmpty<T extends object>(value: T): Present<T> {
   const entries = Object.entries(value).filter(([, each]) => {
     if (each === undefined || each === '') return false;
     if (typeof each !== 'object' || each === null) return true;
     return Object.keys(each).length > 0;
   });
-  return Object.fromEntries(entries) as JsonObject; // the remaining values are JSON
+  return Object.fromEntries(entries) as Present<T>;
 }
 
-/** Casts user-supplied objects, which were parsed from JSON or YAML. */
-export const verbatim = (objects: readonly object[]) => objects as readonly JsonObject[];
+/** Casts user-supplied objects, which the API server validates. */
+export const verbatim = <T>(objects: readonly object[]) => objects as readonly T[];
 
-export const CONTAINER_SECURITY: JsonObject = {
+export const CONTAINER_SECURITY: SecurityContext = {
   allowPrivilegeEscalation: false,
   capabilities: { drop: ['ALL'] },
   readOnlyRootFilesystem: true,
 };
 
-const FIXED_USER: JsonObject = { fsGroup: USER_ID, runAsGroup: USER_ID, runAsUser: USER_ID };
+const FIXED_USER: PodSecurityContext = {
+  fsGroup: USER_ID,
+  runAsGroup: USER_ID,
+  runAsUser: USER_ID,
+};
 
-const POD_SECURITY: JsonObject = {
+const POD_SECURITY: PodSecurityContext = {
   fsGroupChangePolicy: 'OnRootMismatch',
   runAsNonRoot: true,
   seccompProfile: { type: 'RuntimeDefault' },
 };
 
-export function podSecurity({ config }: Kit): JsonObject {
+export function podSecurity({ config }: Kit): PodSecurityContext {
   return { ...POD_SECURITY, ...(config.podSecurityContext.fixedUser ? FIXED_USER : {}) };
 }
 
 /** A container's `resources` field, omitted if all quantities are empty. */
-export function resourcesOf({ requests, limits }: ClusterConfig['resources']): JsonObject {
+export function resourcesOf({
+  requests,
+  limits,
+}: ClusterConfig['resources']): Pick<Container, 'resources'> {
   const amounts = (of: typeof requests) =>
-    withoutEmpty(
-      Object.fromEntries(Object.entries(of).map(([key, amount]) => [key, String(amount)])),
+    Object.fromEntries(
+      Object.entries(of).flatMap(([key, amount]) => (amount === '' ? [] : [[key, String(amount)]])),
     );
   return withoutEmpty({
     resources: withoutEmpty({ requests: amounts(requests), limits: amounts(limits) }),
@@ -82,22 +104,22 @@ export function withDisk(config: ClusterConfig, limitFloor = ''): ClusterConfig[
   };
 }
 
-export function env(name: string, value: string): JsonObject {
+export function env(name: string, value: string): EnvVar {
   return { name, value };
 }
 
 export const KIT_ENV = env('BINNACLE_KIT_FILE', `${KIT_DIR}/kit.json`);
 
-export const kitVolume = (kit: Kit): JsonObject => ({
+export const kitVolume = (kit: Kit): Volume => ({
   name: 'kit',
   configMap: { name: namesOf(kit).config },
 });
 
-function fieldEnv(name: string, fieldPath: string): JsonObject {
+function fieldEnv(name: string, fieldPath: string): EnvVar {
   return { name, valueFrom: { fieldRef: { fieldPath } } };
 }
 
-const POD_ENV: readonly JsonObject[] = [
+const POD_ENV: readonly EnvVar[] = [
   fieldEnv('POD_NAME', 'metadata.name'),
   fieldEnv('POD_NAMESPACE', 'metadata.namespace'),
 ];
@@ -105,9 +127,9 @@ const POD_ENV: readonly JsonObject[] = [
 /**
  * Keeps the last variable of each name, as Kubernetes does. Server-side apply rejects duplicates.
  */
-function withoutRepeats(variables: readonly JsonObject[]): JsonObject[] {
+function withoutRepeats(variables: readonly EnvVar[]): EnvVar[] {
   return variables.filter(
-    ({ name }, index) => variables.findLastIndex((other) => other['name'] === name) === index,
+    ({ name }, index) => variables.findLastIndex((other) => other.name === name) === index,
   );
 }
 
@@ -115,8 +137,8 @@ function withoutRepeats(variables: readonly JsonObject[]): JsonObject[] {
 export function podSpec(
   kit: Kit,
   serviceAccountName: string,
-  volumes: readonly JsonObject[],
-): JsonObject {
+  volumes: readonly Volume[],
+): Omit<PodSpec, 'containers'> {
   const { image, placement, extraVolumes } = kit.config;
   return {
     serviceAccountName,
@@ -131,29 +153,33 @@ export function podSpec(
       nodeSelector: placement.nodeSelector,
       tolerations: placement.tolerations.map(withoutEmpty),
     }),
-    volumes: [...volumes, { name: 'tmp', emptyDir: {} }, ...verbatim(extraVolumes)],
+    volumes: [...volumes, { name: 'tmp', emptyDir: {} }, ...verbatim<Volume>(extraVolumes)],
   };
 }
 
 interface ContainerOptions {
   readonly args: readonly string[];
-  readonly variables: readonly JsonObject[];
-  readonly mounts: readonly JsonObject[];
+  readonly variables: readonly EnvVar[];
+  readonly mounts: readonly VolumeMount[];
 }
 
 export function container(
   kit: Kit,
   name: string,
   { args, variables, mounts }: ContainerOptions,
-): JsonObject {
+): Container {
   const { image, extraEnv, extraVolumeMounts } = kit.config;
   return {
     name,
     image: imageOf(kit),
     imagePullPolicy: image.pullPolicy,
     args,
-    env: withoutRepeats([...verbatim(extraEnv), ...POD_ENV, ...variables]),
-    volumeMounts: [...mounts, mount('tmp', '/tmp', false), ...verbatim(extraVolumeMounts)],
+    env: withoutRepeats([...verbatim<EnvVar>(extraEnv), ...POD_ENV, ...variables]),
+    volumeMounts: [
+      ...mounts,
+      mount('tmp', '/tmp', false),
+      ...verbatim<VolumeMount>(extraVolumeMounts),
+    ],
     securityContext: CONTAINER_SECURITY,
     terminationMessagePolicy: 'FallbackToLogsOnError',
   };
@@ -162,7 +188,7 @@ export function container(
 /**
  * A source for the projected volume at TLS_DIR that puts a Secret's certificate in a subdirectory.
  */
-export function certificateSource(secret: string, directory: string): JsonObject {
+export function certificateSource(secret: string, directory: string): VolumeProjection {
   const items = ['tls.crt', 'tls.key', 'ca.crt'].map((key) => ({
     key,
     path: `${directory}/${key}`,
@@ -171,24 +197,24 @@ export function certificateSource(secret: string, directory: string): JsonObject
 }
 
 /** Username and password for the kit's tools, for when no client certificate identifies them. */
-export function loginSource(secret: string): JsonObject {
+export function loginSource(secret: string): VolumeProjection {
   const items = ['username', 'password'].map((key) => ({ key, path: `login/${key}` }));
   return { secret: { name: secret, optional: true, items } };
 }
 
-export function policySource(configMap: string, isOptional = true): JsonObject {
+export function policySource(configMap: string, isOptional = true): VolumeProjection {
   const items = [{ key: POLICY_FILE, path: POLICY_FILE }];
   return { configMap: { name: configMap, optional: isOptional, items } };
 }
 
-export function projected(name: string, sources: readonly JsonObject[]): JsonObject {
+export function projected(name: string, sources: readonly VolumeProjection[]): Volume {
   return { name, projected: { defaultMode: SECRET_MODE, sources } };
 }
 
-export const mount = (name: string, mountPath: string, isReadOnly = true): JsonObject =>
+export const mount = (name: string, mountPath: string, isReadOnly = true): VolumeMount =>
   isReadOnly ? { name, mountPath, readOnly: true } : { name, mountPath };
 
-export function podTemplate(kit: Kit, component: Component, spec: JsonObject): JsonObject {
+export function podTemplate(kit: Kit, component: Component, spec: PodSpec): PodTemplate {
   const annotations = kit.config.podAnnotations;
   return {
     metadata: { labels: podLabels(kit, component), ...withoutEmpty({ annotations }) },
@@ -205,8 +231,8 @@ export function cronSpec(
   schedule: string,
   failedJobs: number,
   ifStillRunning: 'Forbid' | 'Replace',
-  job: Json,
-): JsonObject {
+  job: JobSpec,
+): CronJobSpec {
   return {
     schedule,
     timeZone: 'Etc/UTC',

@@ -10,9 +10,9 @@ import {
   kitFileOf,
 } from './kit-json.ts';
 import { metadataOf, namesOf, podLabels, selectorOf } from './names.ts';
-import { withoutEmpty, verbatim } from './pods.ts';
 import { statefulSet } from './stateful-set.ts';
-import type { JsonObject, Kit, KubernetesObject } from './types.ts';
+import type { DeploymentSpec, Manifest, PodSpec } from './manifest.ts';
+import type { Kit } from './types.ts';
 
 /** Restarts the pod when the settings that it reads from kit.json change. */
 const SETTINGS_CHECKSUM = 'binnacle.dev/settings-checksum';
@@ -24,11 +24,11 @@ const NODE_FAILURE_TOLERATIONS = ['not-ready', 'unreachable'].map((taint) => ({
   tolerationSeconds: 10,
 }));
 
-export function archiveDeployment(kit: Kit): KubernetesObject {
+export function archiveDeployment(kit: Kit): Manifest<'Deployment'> {
   const { interval, recoveryWindow } = kit.config.backup.archive;
   const args = ['archive', `--interval=${interval}`, `--window=${recoveryWindow}`];
   const pod = backupPodSpec(kit, { name: 'archive', args });
-  const own = verbatim(kit.config.placement.tolerations.map(withoutEmpty));
+  const own = pod.tolerations ?? [];
   return deployment(kit, 'archive', {
     pod: { ...pod, tolerations: [...NODE_FAILURE_TOLERATIONS, ...own] },
     // Two archivers may overlap, so a rolling update leaves no pause.
@@ -37,7 +37,7 @@ export function archiveDeployment(kit: Kit): KubernetesObject {
   });
 }
 
-export function bootstrapDeployment(kit: Kit): KubernetesObject {
+export function bootstrapDeployment(kit: Kit): Manifest<'Deployment'> {
   const { destination, encryption } = kit.config.bootstrap.from;
   const { backup, bootstrap } = kitFileOf(kit);
   const pod = backupPodSpec(kit, {
@@ -58,7 +58,7 @@ export function bootstrapDeployment(kit: Kit): KubernetesObject {
 }
 
 /** Members read the annotation, which is not part of their pod template. */
-export function bootstrappedStatefulSet(kit: Kit): KubernetesObject {
+export function bootstrappedStatefulSet(kit: Kit): Manifest<'StatefulSet'> {
   const set = statefulSet(kit);
   const annotations = { ...set.metadata.annotations, [BOOTSTRAP_MEMBERS]: `${kit.config.members}` };
   return { ...set, metadata: { ...set.metadata, annotations } };
@@ -67,8 +67,8 @@ export function bootstrappedStatefulSet(kit: Kit): KubernetesObject {
 function deployment(
   kit: Kit,
   component: 'archive' | 'bootstrap',
-  { pod, spec, settings }: { pod: JsonObject; spec: JsonObject; settings: object },
-): KubernetesObject {
+  { pod, spec, settings }: { pod: PodSpec; spec: Partial<DeploymentSpec>; settings: object },
+): Manifest<'Deployment'> {
   const annotations = { ...kit.config.podAnnotations, [SETTINGS_CHECKSUM]: jobHash(settings) };
   return {
     apiVersion: 'apps/v1',

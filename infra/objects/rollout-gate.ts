@@ -3,7 +3,8 @@
 import { imageOf, metadataOf, podLabels, selectorOf } from './names.ts';
 import { CONTAINER_SECURITY, podSecurity } from './pods.ts';
 import { rolloutGateName } from './stateful-set.ts';
-import type { Kit, KubernetesObject } from './types.ts';
+import type { Container, Manifest } from './manifest.ts';
+import type { Kit } from './types.ts';
 import { ROLLOUT_GATE } from '../../node/src/kubernetes/rollout-fields.ts';
 
 /** After this time kstatus and Argo CD report the rollout as failed. */
@@ -11,10 +12,10 @@ const DEADLINE_SECONDS = 2_400;
 /** Set in case a ResourceQuota requires requests and limits. */
 const AMOUNTS = { cpu: '10m', memory: '16Mi' };
 
-export function rolloutGate(kit: Kit): KubernetesObject {
+export function rolloutGate(kit: Kit): Manifest<'Deployment'> {
   const name = rolloutGateName(kit);
   const own = { [ROLLOUT_GATE]: name };
-  const container = {
+  const container: Container = {
     name: 'gate',
     image: imageOf(kit),
     imagePullPolicy: kit.config.image.pullPolicy,

@@ -2,9 +2,10 @@
 import { CLIENT_PORT, PEER_PORT, PROBE_PORT } from '../../node/src/kubernetes/addresses.ts';
 import { metadataOf, namesOf, selectorOf } from './names.ts';
 import { withoutEmpty } from './pods.ts';
-import type { JsonObject, Kit, KubernetesObject } from './types.ts';
+import type { Manifest, ServicePort } from './manifest.ts';
+import type { Kit } from './types.ts';
 
-const servicePort = (name: string, port: number, more: JsonObject = {}): JsonObject => ({
+const servicePort = (name: string, port: number, more: Partial<ServicePort> = {}): ServicePort => ({
   name,
   port,
   protocol: 'TCP',
@@ -13,7 +14,7 @@ const servicePort = (name: string, port: number, more: JsonObject = {}): JsonObj
 });
 
 /** DNS names for members, including unready ones, which need them to become ready. */
-export function headlessService(kit: Kit): KubernetesObject {
+export function headlessService(kit: Kit): Manifest<'Service'> {
   return {
     apiVersion: 'v1',
     kind: 'Service',
@@ -36,7 +37,7 @@ export function headlessService(kit: Kit): KubernetesObject {
 }
 
 /** A single client address that routes to ready members. */
-export function clientService(kit: Kit): KubernetesObject {
+export function clientService(kit: Kit): Manifest<'Service'> {
   const { type, annotations, nodePort, appProtocol, ...others } = kit.config.service;
   const metadata = metadataOf(kit, namesOf(kit).client);
   const more = withoutEmpty({ nodePort, appProtocol });
@@ -54,11 +55,11 @@ export function clientService(kit: Kit): KubernetesObject {
 }
 
 /** One address per member, so that clients outside Kubernetes can fail over between members. */
-export function memberServices(kit: Kit): KubernetesObject[] {
+export function memberServices(kit: Kit): Manifest[] {
   const { type, annotations } = kit.config.memberServices;
   return Array.from({ length: kit.config.members }, (_, index) => {
     const pod = `${namesOf(kit).statefulSet}-${index}`;
-    const named = Object.entries(annotations).map(([key, value]) => [
+    const named = Object.entries(annotations).map(([key, value]): [string, string] => [
       key,
       value.replaceAll('%POD%', pod),
     ]);
@@ -67,7 +68,7 @@ export function memberServices(kit: Kit): KubernetesObject[] {
       kind: 'Service',
       metadata: {
         ...metadataOf(kit, pod),
-        ...withoutEmpty({ annotations: Object.fromEntries(named) as JsonObject }),
+        ...withoutEmpty({ annotations: Object.fromEntries(named) }),
       },
       spec: {
         type,

@@ -23,7 +23,17 @@ import {
   withDisk,
 } from './pods.ts';
 import { memberResources, quotaSteps } from '../config/sizing.ts';
-import type { JsonObject, Kit, KubernetesObject } from './types.ts';
+import type {
+  ClaimTemplate,
+  Container,
+  Manifest,
+  PodSpec,
+  PodTemplate,
+  Probe,
+  SpreadConstraint,
+  Volume,
+} from './manifest.ts';
+import type { Kit } from './types.ts';
 
 const DATA_DIR = '/var/lib/binnacle';
 const AUDIT_DIR = '/etc/binnacle/audit';
@@ -31,7 +41,7 @@ const BACKUP_STATUS_DIR = '/etc/binnacle/backup';
 /** Time for a member to leave the cluster or transfer leadership before it exits. */
 const GRACE_SECONDS = 60;
 
-export function statefulSet(kit: Kit): KubernetesObject {
+export function statefulSet(kit: Kit): Manifest<'StatefulSet'> {
   const { config } = kit;
   const names = namesOf(kit);
   return {
@@ -61,13 +71,14 @@ export function statefulSet(kit: Kit): KubernetesObject {
   };
 }
 
-export const memberTemplate = (kit: Kit): JsonObject => podTemplate(kit, 'member', memberSpec(kit));
+export const memberTemplate = (kit: Kit): PodTemplate =>
+  podTemplate(kit, 'member', memberSpec(kit));
 
 /** Each pod template has its own gate, which is created unready. */
 export const rolloutGateName = (kit: Kit): string =>
   `${kit.config.name}-rollout-${jobHash(memberTemplate(kit))}`;
 
-function memberSpec(kit: Kit): JsonObject {
+function memberSpec(kit: Kit): PodSpec {
   const { audit, placement, storage, sidecars, initContainers } = kit.config;
   const names = namesOf(kit);
   const volumes = [
@@ -90,25 +101,28 @@ function memberSpec(kit: Kit): JsonObject {
       priorityClassName: placement.priorityClassName,
     }),
     topologySpreadConstraints: spreadOf(kit),
-    ...withoutEmpty({ initContainers }),
-    containers: [memberContainer(kit), ...verbatim(sidecars)],
+    ...withoutEmpty({ initContainers: verbatim<Container>(initContainers) }),
+    containers: [memberContainer(kit), ...verbatim<Container>(sidecars)],
   };
 }
 
 /** Exposes only the audit policy from the ConfigMap. */
-function auditPolicyVolume(name: string): JsonObject {
+function auditPolicyVolume(name: string): Volume {
   return { name: 'audit', configMap: { name, items: [{ key: AUDIT_POLICY, path: AUDIT_POLICY }] } };
 }
 
-function spreadOf(kit: Kit): JsonObject[] {
+function spreadOf(kit: Kit): SpreadConstraint[] {
   const { topologyKey, whenUnsatisfiable, topologySpreadConstraints } = kit.config.placement;
   const labelSelector = { matchLabels: selectorOf(kit, 'member') };
   if (topologySpreadConstraints.length === 0)
     return [{ maxSkew: 1, topologyKey, whenUnsatisfiable, labelSelector }];
-  return verbatim(topologySpreadConstraints).map((each) => ({ labelSelector, ...each }));
+  return verbatim<SpreadConstraint>(topologySpreadConstraints).map((each) => ({
+    labelSelector,
+    ...each,
+  }));
 }
 
-function memberContainer(kit: Kit): JsonObject {
+function memberContainer(kit: Kit): Container {
   const port = (name: string, containerPort: number) => ({ name, containerPort, protocol: 'TCP' });
   return {
     ...container(kit, 'binnacle', {
@@ -138,7 +152,7 @@ function memberContainer(kit: Kit): JsonObject {
   };
 }
 
-function probe(path: string, timing: Readonly<Record<string, number>>): JsonObject {
+function probe(path: string, timing: Probe): Probe {
   return { httpGet: { path: `/probe/${path}`, port: 'metrics' }, ...timing };
 }
 
@@ -165,7 +179,7 @@ function memberArgs(kit: Kit): string[] {
 }
 
 /** The template is immutable, so the reconcile job expands existing volumes. */
-function claimTemplate(kit: Kit): JsonObject {
+function claimTemplate(kit: Kit): ClaimTemplate {
   const { size, templateSize, class: storageClassName, labels, annotations } = kit.config.storage;
   return {
     apiVersion: 'v1',

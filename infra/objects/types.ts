@@ -1,21 +1,18 @@
 // Kubernetes objects as plain data. The Pulumi program registers them, and tests compare the chart
 // with them.
 import type { ClusterConfig } from '../config.ts';
+import type { Metadata } from './manifest.ts';
 
-export type Json = string | number | boolean | null | readonly Json[] | JsonObject;
+type Json = string | number | boolean | null | readonly Json[] | JsonObject;
 export interface JsonObject {
   readonly [key: string]: Json;
 }
 
+/** An object of any kind, as kubectl or Helm prints it. Those that the kit builds are a `Manifest`. */
 export interface KubernetesObject {
   readonly apiVersion: string;
   readonly kind: string;
-  readonly metadata: {
-    readonly name: string;
-    readonly namespace: string;
-    readonly labels: Readonly<Record<string, string>>;
-    readonly annotations?: Readonly<Record<string, string>>;
-  };
+  readonly metadata: Metadata;
   /** spec, data, rules, … */
   readonly [section: string]: unknown;
 }
