@@ -28,7 +28,8 @@ const MODULES: Record<string, readonly string[]> = {
   tls: ['base', 'platform', 'rpc', 'peer', 'config'],
   diagnostics: ['base', 'wire', 'apply', 'api', 'rpc', 'peer', 'platform', 'config'],
   policy: [...DATA, 'api', 'rpc', 'peer', 'platform', 'config', 'diagnostics'],
-  server: [...SERVER, 'kubernetes', 'config', 'tls', 'diagnostics', 'policy'],
+  integrity: [...DATA, 'raft', 'peer', 'config', 'diagnostics'],
+  server: [...SERVER, 'kubernetes', 'config', 'tls', 'diagnostics', 'policy', 'integrity'],
   pod: [...SERVER, 'server', 'kubernetes'],
   client: ['base', 'wire', 'platform'],
   testing: ['base', 'api', 'rpc', 'platform', 'server', 'client'],
@@ -91,7 +92,7 @@ const DIRECTORIES: Record<string, readonly string[]> = {
   'test/console': ['test/integration', 'client', 'testing', 'console'],
   'test/fuzz': [
     ...['base', 'wire', 'storage', 'apply', 'api', 'rpc', 'peer', 'platform', 'server'],
-    ...['config', 'kubernetes', 'pod', 'backup', 'reconcile', 'infra'],
+    ...['config', 'integrity', 'kubernetes', 'pod', 'backup', 'reconcile', 'infra'],
   ],
   'test/image': ['test/conformance', 'test/kubernetes', 'images'],
   'test/integration': [
@@ -111,7 +112,7 @@ const DIRECTORIES: Record<string, readonly string[]> = {
   ],
   'test/package': ['test/conformance'],
   'test/raft': ['base', 'wire', 'raft'],
-  'test/simulation': [...SERVER, 'server', 'backup', 'recovery', 'client', 'testing'],
+  'test/simulation': [...SERVER, 'integrity', 'server', 'backup', 'recovery', 'client', 'testing'],
   'test/tidy': [
     'node/reference',
     'node/main',

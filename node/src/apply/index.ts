@@ -17,3 +17,11 @@ export { peerUrlsInV2Store } from './v2-store.ts';
 export * from './txn.ts';
 export * from './v2-content.ts';
 export * from './timestamp-entry.ts';
+export {
+  ConsistentIndex,
+  confStateOf,
+  positionIn,
+  readStorageVersion,
+  writeStorageVersion,
+  type BackendPosition,
+} from './consistent-index.ts';

@@ -21,3 +21,4 @@ export type {
   PeerTransportOptions,
   SnapshotOutcome,
 } from './options.ts';
+export { plain, type Endpoint, type EndpointRequest, type EndpointResponse } from './endpoint.ts';

@@ -5,9 +5,19 @@ export {
   type KubernetesConfig,
   type ServerConfig,
 } from '../config/index.ts';
-export { ConsistentIndex, positionIn } from './member/consistent-index.ts';
+export { ConsistentIndex, positionIn } from '../apply/index.ts';
 export type { Discover, DiscoveryConfig } from '../config/index.ts';
-export { surveyDisk, surveyMembership, type DiskSurvey } from './data-dir/disk-survey.ts';
+export {
+  surveyDisk,
+  surveyMembership,
+  type DiskSurvey,
+  assertFilesConsistent,
+  divergenceIn,
+  NotRebuiltError,
+  Quarantine,
+  markerPath,
+  type DataCheckHooks,
+} from '../integrity/index.ts';
 export { clientServices, type ServiceDeps } from './ports/client-services.ts';
 export { BackgroundTasks } from './background/background-tasks.ts';
 export { durationMs } from '../config/index.ts';
@@ -16,8 +26,6 @@ export { collectFlags, unknownVariables } from '../config/index.ts';
 export { ConfigError } from '../config/index.ts';
 export { forceNewClusterOffline } from './data-dir/force-offline.ts';
 export { applyLogOffline } from './data-dir/apply-offline.ts';
-export { assertFilesConsistent } from './data-dir/consistency-check.ts';
-export { divergenceIn } from './history/diverged.ts';
 export { stateReport } from './states/report.ts';
 export { findData } from './data-dir/found-data.ts';
 export {
@@ -70,9 +78,6 @@ export { registerGaugeVec } from '../diagnostics/index.ts';
 export { archiveService } from './archive/service.ts';
 export type { FlagSource } from '../config/index.ts';
 export type { OnFormerFlag } from '../config/index.ts';
-export { NotRebuiltError } from './data-check/rebuild.ts';
-export { Quarantine, markerPath } from './data-check/quarantine.ts';
-export type { DataCheckHooks } from './data-check/integrity.ts';
 export { whileLocked } from './data-dir/while-locked.ts';
 export { claimRestoredData, markRestoredAs } from './data-dir/misplaced-data.ts';
 export { SPACE_PATH } from './space/messages.ts';

@@ -2,9 +2,7 @@
 import { join } from 'node:path';
 import { formatId, pause, type Logger, type World } from '../base/index.ts';
 import type { ClusterMember } from '../apply/index.ts';
-import { openOrRebuild } from './data-check/rebuild.ts';
-import { assertNotDiverged } from './history/diverged.ts';
-import { LandmarkFile } from './history/landmark-file.ts';
+import { openOrRebuild, assertNotDiverged, LandmarkFile } from '../integrity/index.ts';
 import { signedTokensOf } from './member/client-identity.ts';
 import { bootstrap } from './data-dir/open-data-dir.ts';
 import type { Bootstrapped } from './member/member-deps.ts';

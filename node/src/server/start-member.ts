@@ -25,7 +25,7 @@ import {
   type ServerConfig,
 } from '../config/index.ts';
 import type { BootstrapPlan } from './data-dir/bootstrap-plan.ts';
-import { registerDataCheckMetrics } from './data-check/metrics.ts';
+import { registerDataCheckMetrics } from '../integrity/index.ts';
 import { LeaseForwarder } from './peer-api/lease-forwarder.ts';
 import { BackgroundTasks } from './background/background-tasks.ts';
 import type { Member } from './member/member.ts';

@@ -21,7 +21,7 @@ import { parseRecord } from '../../../node/src/kubernetes/cluster-record.ts';
 import {
   jsonFromPeerReport,
   peerReportFromJson,
-} from '../../../node/src/server/stale-disk-check/peer-report-json.ts';
+} from '../../../node/src/integrity/stale-disk-check/peer-report-json.ts';
 import { messageFromJson, parseJson } from '../../../node/src/wire/json/from-json.ts';
 import { jsonFromMessage } from '../../../node/src/wire/json/to-json.ts';
 import type { Target } from '../engine/target.ts';

@@ -4,7 +4,7 @@ import { Purger } from '../../storage/index.ts';
 import { Archiving } from '../archive/archiving.ts';
 import { AutoCompactor } from './auto-compactor.ts';
 import type { Bootstrapped } from '../member/member-deps.ts';
-import { CorruptionCheck } from './corruption-check.ts';
+import { CorruptionCheck, Integrity, type DataCheckHooks } from '../../integrity/index.ts';
 import { LeaderTasks } from './leader-tasks.ts';
 import { LogRetention } from './log-retention.ts';
 import type { Member } from '../member/member.ts';
@@ -12,7 +12,6 @@ import { MemoryMonitor } from '../memory/monitor.ts';
 import { dataPaths } from '../../config/index.ts';
 import type { PeerCalls } from '../peer-api/peer-calls.ts';
 import type { Endpoint } from '../peer-api/peer-endpoints.ts';
-import { Integrity, type DataCheckHooks } from '../data-check/integrity.ts';
 
 export class BackgroundTasks {
   readonly archiving: Archiving;

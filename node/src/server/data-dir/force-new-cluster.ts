@@ -19,8 +19,7 @@ import {
   type Entry,
 } from '../../wire/gen/raft.ts';
 import { ConfigError, type DataPaths } from '../../config/index.ts';
-import { forgetHistory } from '../history/diverged.ts';
-import { startLogAtDatabase, type StoredLog } from './database-position.ts';
+import { forgetHistory, startLogAtDatabase, type StoredLog } from '../../integrity/index.ts';
 
 const RESTORE_DATABASE =
   'run binnacle util snapshot restore member/snap/db --skip-hash-check with a different data directory';

@@ -1,11 +1,10 @@
 // The offline equivalent of `--force-new-cluster`, used by `binnacle recover`.
 import type { Logger, World } from '../../base/index.ts';
-import { Membership } from '../../apply/index.ts';
+import { Membership, positionIn } from '../../apply/index.ts';
 import { Backend, Wal, readValidSnapshots } from '../../storage/index.ts';
 import { decode } from '../../wire/index.ts';
 import { Metadata } from '../../wire/gen/etcdserver.ts';
-import { positionIn } from '../member/consistent-index.ts';
-import { withTerm } from './database-position.ts';
+import { withTerm } from '../../integrity/index.ts';
 import { forcedNewCluster } from './force-new-cluster.ts';
 import type { DataPaths } from '../../config/index.ts';
 

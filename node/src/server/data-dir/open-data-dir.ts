@@ -2,7 +2,13 @@
 // server/etcdserver/bootstrap.go).
 import { resolve } from 'node:path';
 import { formatId, utf8FromText, type Logger, type World } from '../../base/index.ts';
-import { Membership, jsonFromMember, type ClusterMember } from '../../apply/index.ts';
+import {
+  Membership,
+  jsonFromMember,
+  type ClusterMember,
+  ConsistentIndex,
+  confStateOf,
+} from '../../apply/index.ts';
 import { MemoryStorage } from '../../raft/index.ts';
 import {
   Backend,
@@ -23,17 +29,22 @@ import {
   type DataPaths,
   type ServerConfig,
 } from '../../config/index.ts';
-import { ConsistentIndex, confStateOf } from '../member/consistent-index.ts';
 import type { Bootstrapped } from '../member/member-deps.ts';
-import { assertConsistent, assertKnownVersion } from './consistency-check.ts';
-import { commitIndexOf, entryUpTo, withTerm, type StoredLog } from './database-position.ts';
+import {
+  assertConsistent,
+  assertKnownVersion,
+  commitIndexOf,
+  entryUpTo,
+  withTerm,
+  type StoredLog,
+  membersOnDisk,
+} from '../../integrity/index.ts';
 import { findData } from './found-data.ts';
 import { forcedNewCluster } from './force-new-cluster.ts';
 import { planNewCluster, planJoin, type BootstrapPlan, type PeerGet } from './bootstrap-plan.ts';
 import { rejectMisplacedData } from './misplaced-data.ts';
 import { saveMissingSnapshotFile } from '../migration/snapshot-file.ts';
 import { adoptV2Store } from '../migration/v2-store.ts';
-import { membersOnDisk } from '../stale-disk-check/known-members.ts';
 
 /** A smaller database is read in about a second, even from a slow volume. */
 const CHECKPOINT_FROM_BYTES = 128 * 1024 * 1024;

@@ -1,13 +1,12 @@
 // The dependencies of a member.
 import type { ClusterId, Logger, MemberId, World } from '../../base/index.ts';
 import type { SignedTokens } from '../../api/index.ts';
-import type { ClusterMember, Membership } from '../../apply/index.ts';
+import type { ClusterMember, Membership, ConsistentIndex } from '../../apply/index.ts';
 import type { BootstrapPeer, EntryId, MemoryStorage } from '../../raft/index.ts';
 import type { Backend, SnapshotFiles, Wal } from '../../storage/index.ts';
 import type { DataPaths, ServerConfig } from '../../config/index.ts';
-import type { ConsistentIndex } from './consistent-index.ts';
 import type { StateMachine } from './state-machine.ts';
-import type { LandmarkFile } from '../history/landmark-file.ts';
+import type { LandmarkFile } from '../../integrity/index.ts';
 import type { PeerCalls } from '../peer-api/peer-calls.ts';
 
 /** What `data-dir/open-data-dir.ts` loaded from disk or created. */

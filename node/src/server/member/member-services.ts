@@ -1,12 +1,17 @@
 // The operations that the gRPC services call on a member. Each delegates to one of its components.
-import type { Applied, ClusterMember, Outcome, ResultSize } from '../../apply/index.ts';
+import {
+  type Applied,
+  type ClusterMember,
+  type Outcome,
+  type ResultSize,
+  readStorageVersion,
+} from '../../apply/index.ts';
 import type { StoredState } from '../../api/index.ts';
 import { ANONYMOUS, type Identity } from '../../auth/index.ts';
 import type { MemberId } from '../../base/index.ts';
 import type { BackendSnapshot } from '../../storage/index.ts';
 import type { InternalRaftRequest } from '../../wire/gen/raft-internal.ts';
 import type { MemoryGuard } from '../memory/guard.ts';
-import { readStorageVersion } from './consistent-index.ts';
 import type { Leadership } from './leadership.ts';
 import type { LinearizableReads } from './linearizable-read.ts';
 import type { Waiters } from './proposals.ts';

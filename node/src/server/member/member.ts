@@ -15,7 +15,7 @@ import { WatchHub } from '../../watch/index.ts';
 import type { MemberTransport } from './member-transport.ts';
 import { ConfChange, ConfState, MessageType, type Message } from '../../wire/gen/raft.ts';
 import { dataPaths, type ServerConfig } from '../../config/index.ts';
-import { HistoryCheck } from '../history/history-check.ts';
+import { HistoryCheck, type StaleDiskCheck } from '../../integrity/index.ts';
 import { MemoryGuard } from '../memory/guard.ts';
 import { StoppedPeers } from '../states/stopped-peers.ts';
 import { ApplyWait } from './apply-wait.ts';
@@ -41,7 +41,6 @@ import { Snapshots } from './snapshots.ts';
 import type { StateEvents } from './state-events.ts';
 import { StateMachine } from './state-machine.ts';
 import { newStaleDiskCheck } from './new-stale-disk-check.ts';
-import type { StaleDiskCheck } from '../stale-disk-check/stale-disk-check.ts';
 
 const APPLY_TIMEOUT_MS = 1_000;
 const LATE_PROPOSAL_MS = 300;

@@ -2,7 +2,7 @@
 import type { RawNode } from '../../raft/index.ts';
 import type { MemberDeps } from './member-deps.ts';
 import { advanceFirstElection } from './raft-node.ts';
-import { StaleDiskCheck } from '../stale-disk-check/stale-disk-check.ts';
+import { StaleDiskCheck } from '../../integrity/index.ts';
 
 /** @param wake schedules the raft loop */
 export function newStaleDiskCheck(

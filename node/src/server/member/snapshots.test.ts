@@ -1,13 +1,12 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import { SILENT_LOGGER, textFromUtf8, utf8FromText, type World } from '../../base/index.ts';
-import { Membership } from '../../apply/index.ts';
+import { Membership, ConsistentIndex } from '../../apply/index.ts';
 import { FakeClock } from '../../base/testing/fake-clock.ts';
 import { MemoryDisk } from '../../base/testing/memory-disk.ts';
 import { MemoryStorage } from '../../raft/index.ts';
 import { Backend, SnapshotFiles, type Wal } from '../../storage/index.ts';
 import { loadSnapshot } from '../../storage/snapshot/testing/load.ts';
 import { ConfState, Message, MessageType, Snapshot } from '../../wire/gen/raft.ts';
-import { ConsistentIndex } from './consistent-index.ts';
 import { dataPaths } from '../../config/paths.ts';
 import { Snapshots, type SnapshotsDeps } from './snapshots.ts';
 import type { StateMachine } from './state-machine.ts';

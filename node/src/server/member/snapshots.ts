@@ -1,7 +1,7 @@
 // Raft snapshots: taking them, sending them to lagging members, and installing those received from
 // the leader (etcd: snapshot, sendMergedSnap, applySnapshot in server/etcdserver/server.go).
 import { formatId, present, type Logger, type MemberId, type World } from '../../base/index.ts';
-import { v2StoreIn } from '../../apply/index.ts';
+import { v2StoreIn, positionIn } from '../../apply/index.ts';
 import type { MemoryStorage } from '../../raft/index.ts';
 import {
   verifyFile,
@@ -14,7 +14,6 @@ import { Message, Snapshot, type ConfState } from '../../wire/gen/raft.ts';
 import type { Snapshot as SnapshotRecord } from '../../wire/gen/record.ts';
 import type { DataPaths, ServerConfig } from '../../config/index.ts';
 import type { CatchUp } from './catch-up.ts';
-import { positionIn } from './consistent-index.ts';
 import type { StateMachine } from './state-machine.ts';
 
 /**

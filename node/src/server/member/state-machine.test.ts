@@ -8,13 +8,18 @@ import {
 } from '../../base/index.ts';
 import { FakeClock } from '../../base/testing/fake-clock.ts';
 import { MemoryDisk } from '../../base/testing/memory-disk.ts';
-import { Membership, type Applied } from '../../apply/index.ts';
+import {
+  Membership,
+  type Applied,
+  ConsistentIndex,
+  positionIn,
+  readStorageVersion,
+} from '../../apply/index.ts';
 import { Backend } from '../../storage/index.ts';
 import { ConfState, Entry } from '../../wire/gen/raft.ts';
 import { InternalRaftRequest } from '../../wire/gen/raft-internal.ts';
 import { DeleteRangeRequest, PutRequest, RequestOp, TxnRequest } from '../../wire/gen/rpc.ts';
 import { encode } from '../../wire/index.ts';
-import { ConsistentIndex, positionIn, readStorageVersion } from './consistent-index.ts';
 import type { StateEvents } from './state-events.ts';
 import { StateMachine } from './state-machine.ts';
 import { buildConfig } from '../../config/build-config.ts';

@@ -22,6 +22,8 @@ import {
   entryRequest,
   type Applied,
   type Membership,
+  confStateOf,
+  type ConsistentIndex,
 } from '../../apply/index.ts';
 import { AuthStore, SimpleTokens } from '../../auth/index.ts';
 import { LeaseClock, Lessor, leaseStoreOf } from '../../lease/index.ts';
@@ -33,7 +35,6 @@ import { AlarmType } from '../../wire/gen/rpc.ts';
 import { ApplyTimes, operationOf } from './apply-times.ts';
 import { compareVersions, type ServerConfig } from '../../config/index.ts';
 import { changeMembers } from './change-members.ts';
-import { confStateOf, type ConsistentIndex } from './consistent-index.ts';
 import { assertNoV2Keys } from '../migration/v2-keys.ts';
 import { adoptReceivedV2Store } from '../migration/v2-store.ts';
 import { prepareDatabase } from './new-database.ts';

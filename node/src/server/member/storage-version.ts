@@ -2,10 +2,9 @@
 // cluster version: upgrades apply immediately, and downgrades apply once no entry from the newer
 // release can be replayed.
 import type { Logger } from '../../base/index.ts';
-import type { Membership } from '../../apply/index.ts';
+import { type Membership, readStorageVersion, writeStorageVersion } from '../../apply/index.ts';
 import type { Bucket } from '../../storage/index.ts';
 import { ETCD_VERSION, clusterVersionOf, compareVersions } from '../../config/index.ts';
-import { readStorageVersion, writeStorageVersion } from './consistent-index.ts';
 
 /** Older versions of etcd have no storage version. */
 const FIRST_STORAGE_VERSION = '3.6.0';

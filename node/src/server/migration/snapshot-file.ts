@@ -1,9 +1,8 @@
 // etcd 3.6 and earlier do not start without the file of the newest snapshot. A member that exits
 // while it installs a snapshot can have the record in its log, but no file.
-import type { Membership } from '../../apply/index.ts';
+import { type Membership, confStateOf, type ConsistentIndex } from '../../apply/index.ts';
 import type { SnapshotFiles } from '../../storage/index.ts';
 import { Snapshot } from '../../wire/gen/raft.ts';
-import { confStateOf, type ConsistentIndex } from '../member/consistent-index.ts';
 
 interface Stores {
   readonly files: SnapshotFiles;

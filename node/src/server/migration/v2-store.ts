@@ -1,7 +1,13 @@
 // Takes over from the v2 store of etcd 3.5 and earlier. Those versions treat it as the source of
 // truth for the membership, and their database can be wrong: before 3.5.20 it kept promoted members
 // as learners, and a restore could leave the members of the previous cluster in it.
-import { entryRequest, v2ContentOf, type Membership, type V2Content } from '../../apply/index.ts';
+import {
+  entryRequest,
+  v2ContentOf,
+  type Membership,
+  type V2Content,
+  type ConsistentIndex,
+} from '../../apply/index.ts';
 import { EtcdError, messageOf } from '../../base/index.ts';
 import type { SnapshotFiles, WalState } from '../../storage/index.ts';
 import { decode } from '../../wire/index.ts';
@@ -13,7 +19,6 @@ import {
   type ServerConfig,
 } from '../../config/index.ts';
 import { changeMembers } from '../member/change-members.ts';
-import type { ConsistentIndex } from '../member/consistent-index.ts';
 import { assertNoV2Keys } from './v2-keys.ts';
 
 const ignore = (): void => {};

@@ -21,22 +21,21 @@ import {
   type LeaseTimeToLiveResponse,
 } from '../../wire/gen/rpc.ts';
 import { versionFromJson, type MemberVersion } from '../migration/member-version.ts';
-import { HISTORY_PATH, landmarksFromJson, type Landmark } from '../history/landmarks.ts';
+import {
+  HISTORY_PATH,
+  landmarksFromJson,
+  type Landmark,
+  PEER_REPORT_PATH,
+  peerReportFromJson,
+  type PeerHash,
+  type Reply,
+} from '../../integrity/index.ts';
 import { RENEWALS_PATH, bytesFromIds, ttlsFromBytes } from './renewal-body.ts';
-import { PEER_REPORT_PATH, peerReportFromJson } from '../stale-disk-check/peer-report-json.ts';
-import type { Reply } from '../stale-disk-check/stale-disk-check.ts';
 import { DEFRAGMENT_PATH, SPACE_PATH, spaceFrom, type SpaceResponse } from '../space/messages.ts';
 
 const PROBE_TIMEOUT_MS = 1_500;
 /** The error from a peer that has lost leadership since the request was sent. */
 const NOT_LEADER = new EtcdError('NotLeader').message;
-
-export interface PeerHash {
-  readonly hash: number;
-  readonly compactRevision: number;
-  /** The peer's current revision. */
-  readonly revision: number;
-}
 
 export interface PeerCall {
   readonly method: 'GET' | 'POST';

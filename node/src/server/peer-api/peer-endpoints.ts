@@ -21,7 +21,12 @@ import {
   LeaseTimeToLiveResponse,
   ResponseHeader,
 } from '../../wire/gen/rpc.ts';
-import { HISTORY_PATH, jsonFromLandmarks } from '../history/landmarks.ts';
+import {
+  HISTORY_PATH,
+  jsonFromLandmarks,
+  PEER_REPORT_PATH,
+  jsonFromPeerReport,
+} from '../../integrity/index.ts';
 import type { Member } from '../member/member.ts';
 import {
   RENEW_INDIVIDUALLY,
@@ -33,27 +38,14 @@ import {
 import { ETCD_VERSION } from '../../config/index.ts';
 import { localVersion, versionFields } from '../migration/member-version.ts';
 import { STOPPED_PATH } from '../states/stopped-peers.ts';
-import { PEER_REPORT_PATH, jsonFromPeerReport } from '../stale-disk-check/peer-report-json.ts';
+import {
+  plain,
+  type Endpoint,
+  type EndpointRequest,
+  type EndpointResponse,
+} from '../../peer/index.ts';
 
-export interface EndpointRequest {
-  /** Excludes the query string. */
-  readonly path: string;
-  /** Returns the first value of a header. `name` must be lowercase. */
-  header(name: string): string | undefined;
-  /** @throws EtcdError RequestTooLarge */
-  body(): Promise<Uint8Array>;
-}
-
-export interface EndpointResponse {
-  readonly status: number;
-  readonly type: string;
-  readonly body: Uint8Array;
-}
-
-export interface Endpoint {
-  readonly method: 'GET' | 'POST';
-  handle(request: EndpointRequest): Promise<EndpointResponse>;
-}
+export { plain, type Endpoint, type EndpointRequest, type EndpointResponse };
 
 /** Endpoints by path. A path that ends in a slash matches everything under it. */
 export function peerEndpoints(
@@ -102,10 +94,6 @@ function orFailure(response: Promise<EndpointResponse>): Promise<EndpointRespons
 
 function json(text: string): EndpointResponse {
   return { status: 200, type: 'application/json', body: utf8FromText(text) };
-}
-
-export function plain(status: number, text: string): EndpointResponse {
-  return { status, type: 'text/plain; charset=utf-8', body: utf8FromText(text) };
 }
 
 function failure(error: unknown): EndpointResponse {

@@ -7,6 +7,7 @@ import {
   Quota,
   entryRequest,
   type ApplierDeps,
+  ConsistentIndex,
 } from '../../apply/index.ts';
 import { AuthStore, SimpleTokens } from '../../auth/index.ts';
 import { assert, type Clock, type Logger, type World } from '../../base/index.ts';
@@ -14,7 +15,6 @@ import { Lessor, leaseStoreOf } from '../../lease/index.ts';
 import { Backend, MvccStore } from '../../storage/index.ts';
 import { EntryType, type Entry } from '../../wire/gen/raft.ts';
 import type { InternalRaftRequest } from '../../wire/gen/raft-internal.ts';
-import { ConsistentIndex } from '../member/consistent-index.ts';
 import { prepareDatabase } from '../member/new-database.ts';
 import { StorageVersion } from '../member/storage-version.ts';
 import { NextRevision, withoutKeyWrites } from './same-revision.ts';

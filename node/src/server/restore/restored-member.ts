@@ -1,7 +1,12 @@
 // Turns a restored database file into a member of a new cluster (etcd: Restore in
 // etcdutl/snapshot/v3_snapshot.go).
 import { EMPTY_BYTES, assert, utf8FromText, type Logger, type World } from '../../base/index.ts';
-import { Membership, jsonFromMember, type ClusterMember } from '../../apply/index.ts';
+import {
+  Membership,
+  jsonFromMember,
+  type ClusterMember,
+  ConsistentIndex,
+} from '../../apply/index.ts';
 import { Backend, SnapshotFiles, Wal, type Bucket } from '../../storage/index.ts';
 import { encode } from '../../wire/index.ts';
 import { Metadata } from '../../wire/gen/etcdserver.ts';
@@ -14,7 +19,6 @@ import {
   Snapshot,
   type Entry,
 } from '../../wire/gen/raft.ts';
-import { ConsistentIndex } from '../member/consistent-index.ts';
 import type { plannedCluster } from '../data-dir/bootstrap-plan.ts';
 import type { DataPaths } from '../../config/index.ts';
 

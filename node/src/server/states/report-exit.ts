@@ -7,8 +7,7 @@ import { decode } from '../../wire/index.ts';
 import { Metadata } from '../../wire/gen/etcdserver.ts';
 import { parseInitialCluster, type ServerConfig } from '../../config/config.ts';
 import { dataPaths } from '../../config/paths.ts';
-import { surveyMembership } from '../data-dir/disk-survey.ts';
-import { DivergedError } from '../history/diverged.ts';
+import { surveyMembership, DivergedError } from '../../integrity/index.ts';
 import type { PeerCalls } from '../peer-api/peer-calls.ts';
 import { STOPPED_PATH } from './stopped-peers.ts';
 

@@ -2,8 +2,7 @@
 import type { Logger, World } from '../../base/index.ts';
 import type { StateReport } from '../../platform/member-states.ts';
 import type { ServerConfig } from '../../config/config.ts';
-import { Quarantine } from '../data-check/quarantine.ts';
-import { DivergedError } from '../history/diverged.ts';
+import { Quarantine, DivergedError } from '../../integrity/index.ts';
 import type { PeerCalls } from '../peer-api/peer-calls.ts';
 import { reportExit } from './report-exit.ts';
 import type { Member } from '../member/member.ts';

@@ -61,7 +61,7 @@ export const serverMutants: readonly Mutant[] = [
     bug: 'The stored applied index is ahead of the data, so a restart skips an entry.',
     like: 'etcd #13766',
     profiles: ['crash', 'single'],
-    file: 'server/member/consistent-index.ts',
+    file: 'apply/consistent-index.ts',
     find: 'meta.put(INDEX_KEY, bytesFrom(this.index));',
     replace: 'meta.put(INDEX_KEY, bytesFrom(this.index + 1));',
   },

@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { textFromUtf8, utf8FromText } from '../../base/index.ts';
-import { MemoryBackend } from '../../storage/mvcc/testing/memory-backend.ts';
-import { ConfState } from '../../wire/gen/raft.ts';
+import { textFromUtf8, utf8FromText } from '../base/index.ts';
+import { MemoryBackend } from '../storage/mvcc/testing/memory-backend.ts';
+import { ConfState } from '../wire/gen/raft.ts';
 import { ConsistentIndex, positionIn } from './consistent-index.ts';
 
 const id = fc.bigInt(1n, 2n ** 64n - 1n);

@@ -1,10 +1,9 @@
 // Relates the last entry in the database to the log. After a power failure the log can lack that
 // entry, because entries committed by other members are applied while they are still being written.
-import type { Membership } from '../../apply/index.ts';
+import { type Membership, confStateOf } from '../../apply/index.ts';
 import { excludeEachOther, type EntryId } from '../../raft/index.ts';
 import type { SnapshotFiles, Wal, WalState } from '../../storage/index.ts';
 import { Snapshot } from '../../wire/gen/raft.ts';
-import { confStateOf } from '../member/consistent-index.ts';
 
 /** The log after its newest snapshot, which is at `start`. */
 export interface StoredLog extends Pick<WalState, 'hardState' | 'entries'> {

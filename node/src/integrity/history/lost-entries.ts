@@ -3,7 +3,7 @@
 // the database's consistent index is damaged.
 import { equalBytes, type Timer } from '../../base/index.ts';
 import { mayContain, type RawNode } from '../../raft/index.ts';
-import type { MemberDeps } from '../member/member-deps.ts';
+import type { HistoryDeps } from '../deps.ts';
 import { entryText } from './landmarks.ts';
 
 /** A sole etcd voter responds with an outdated read index just after its start. */
@@ -11,7 +11,7 @@ const LOW_READ_INDEXES = 3;
 const ROUNDS_PER_WARNING = 5;
 
 export class LostEntries {
-  private readonly deps: MemberDeps;
+  private readonly deps: HistoryDeps;
   private readonly node: RawNode;
   private readonly onLost: (reason: string) => void;
   private context: Uint8Array | undefined;
@@ -19,7 +19,7 @@ export class LostEntries {
   private rounds = 0;
   private timer: Timer | undefined;
 
-  constructor(deps: MemberDeps, node: RawNode, onLost: (reason: string) => void) {
+  constructor(deps: HistoryDeps, node: RawNode, onLost: (reason: string) => void) {
     this.deps = deps;
     this.node = node;
     this.onLost = onLost;

@@ -1,10 +1,10 @@
 // The index and term of the last entry applied to the backend. They are written in the same
 // transaction as the entry's changes, so a restart neither skips an entry nor applies one twice
 // (etcd: server/etcdserver/cindex, storage/schema/cindex.go, confstate.go).
-import { textFromUtf8, utf8FromText } from '../../base/index.ts';
-import type { ClusterMember } from '../../apply/index.ts';
-import type { RecordBucket } from '../../storage/index.ts';
-import { ConfState } from '../../wire/gen/raft.ts';
+import { textFromUtf8, utf8FromText } from '../base/index.ts';
+import type { ClusterMember } from './member-json.ts';
+import type { RecordBucket } from '../storage/index.ts';
+import { ConfState } from '../wire/gen/raft.ts';
 
 const INDEX_KEY = utf8FromText('consistent_index');
 const TERM_KEY = utf8FromText('term');

@@ -1,7 +1,12 @@
 // Checks that a member's log and database belong together, that neither is truncated, and that this
 // version can read them.
 import { formatId, type Logger, type MemberId, type World } from '../../base/index.ts';
-import type { Membership } from '../../apply/index.ts';
+import {
+  type Membership,
+  positionIn,
+  readStorageVersion,
+  type ConsistentIndex,
+} from '../../apply/index.ts';
 import {
   ReadOnlyBackend,
   SnapshotFiles,
@@ -10,11 +15,6 @@ import {
 } from '../../storage/index.ts';
 import { decode } from '../../wire/index.ts';
 import { Metadata } from '../../wire/gen/etcdserver.ts';
-import {
-  positionIn,
-  readStorageVersion,
-  type ConsistentIndex,
-} from '../member/consistent-index.ts';
 import type { EntryId } from '../../raft/index.ts';
 import { entryText } from '../history/landmarks.ts';
 import { contradictionIn, entryUpTo, withTerm, type StoredLog } from './database-position.ts';

@@ -2,8 +2,7 @@
 // checksums cannot: damage to a page that has none, faulty memory and bugs. A member that differs
 // raises an alert and provides no copies, but only an operator can decide who is right.
 import { NO_MEMBER, durationText, messageOf, pause, type Timer } from '../../base/index.ts';
-import type { Member } from '../member/member.ts';
-import type { PeerCalls } from '../peer-api/peer-calls.ts';
+import type { CheckedMember, PeerQueries } from '../deps.ts';
 import { Comparer, type Comparison } from './comparer.ts';
 import { isDamage } from './damage.ts';
 import { Hasher } from './hasher.ts';
@@ -36,7 +35,7 @@ export class DataCheck {
   readonly hasher: Hasher;
   /** When a check last confirmed the whole database, in Unix milliseconds. */
   verifiedAtMs: number | undefined;
-  private readonly member: Member;
+  private readonly member: CheckedMember;
   private readonly hooks: ComparisonHooks;
   private readonly background: Comparer;
   private readonly urgent: Comparer;
@@ -49,7 +48,12 @@ export class DataCheck {
   private timer: Timer | undefined;
   private isStopped = false;
 
-  constructor(member: Member, calls: PeerCalls, scrubber: Scrubber, hooks: ComparisonHooks) {
+  constructor(
+    member: CheckedMember,
+    calls: PeerQueries,
+    scrubber: Scrubber,
+    hooks: ComparisonHooks,
+  ) {
     this.member = member;
     this.hooks = hooks;
     this.hasher = new Hasher(member, scrubber);

@@ -1,10 +1,9 @@
 import { expect, test } from 'vitest';
-import { EtcdError, SILENT_LOGGER, type MemberId } from '../../base/index.ts';
-import { FakeClock } from '../../base/testing/fake-clock.ts';
-import type { InternalRaftRequest } from '../../wire/gen/raft-internal.ts';
+import { EtcdError, SILENT_LOGGER, type MemberId } from '../base/index.ts';
+import { FakeClock } from '../base/testing/fake-clock.ts';
+import type { InternalRaftRequest } from '../wire/gen/raft-internal.ts';
 import { CorruptionCheck } from './corruption-check.ts';
-import type { Member } from '../member/member.ts';
-import type { PeerCalls } from '../peer-api/peer-calls.ts';
+import type { CheckedMember, PeerQueries } from './deps.ts';
 
 const MINUTE_MS = 60_000;
 const LEADER = 1n;
@@ -42,7 +41,10 @@ async function accused(hashes: readonly (number | undefined)[]): Promise<MemberI
     },
   };
   // Only these fields are used.
-  const check = new CorruptionCheck(member as unknown as Member, calls as unknown as PeerCalls);
+  const check = new CorruptionCheck(
+    member as unknown as CheckedMember,
+    calls as unknown as PeerQueries,
+  );
   check.start();
   await clock.run(MINUTE_MS);
   check.stop();

@@ -2,7 +2,7 @@
 // whatever their flags, their history and their progress with compaction.
 import { EMPTY_BYTES, crc32c, keyAfter } from '../../base/index.ts';
 import { mainOf, revisionBytes, type BackendSnapshot } from '../../storage/index.ts';
-import type { Member } from '../member/member.ts';
+import type { CheckedMember } from '../deps.ts';
 import { MAX_SLICE_MS } from './budget.ts';
 import { isDamage } from './damage.ts';
 import type { KeysPart, Part, StatePart } from './parts.ts';
@@ -28,10 +28,10 @@ export interface PartHash {
 }
 
 export class Hasher {
-  private readonly member: Member;
+  private readonly member: CheckedMember;
   private readonly scrubber: Scrubber;
 
-  constructor(member: Member, scrubber: Scrubber) {
+  constructor(member: CheckedMember, scrubber: Scrubber) {
     this.member = member;
     this.scrubber = scrubber;
   }
@@ -99,11 +99,11 @@ class Scan {
   /** Where a range of revisions ended. */
   to: number | undefined;
   private slices = 0;
-  private readonly member: Member;
+  private readonly member: CheckedMember;
   private readonly file: BackendSnapshot;
   private readonly spend: (durationMs: number) => void;
 
-  constructor(member: Member, file: BackendSnapshot, spend: (durationMs: number) => void) {
+  constructor(member: CheckedMember, file: BackendSnapshot, spend: (durationMs: number) => void) {
     this.member = member;
     this.file = file;
     this.spend = spend;

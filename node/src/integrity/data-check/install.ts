@@ -1,6 +1,6 @@
 // Replaces a stopped member's database with a downloaded copy. The log stays, so the member keeps
 // its ID, its vote and every entry that it has acknowledged. After a crash, all steps are repeated.
-import { v2StoreIn } from '../../apply/index.ts';
+import { v2StoreIn, positionIn, type BackendPosition } from '../../apply/index.ts';
 import { messageOf, present, type Logger, type World } from '../../base/index.ts';
 import {
   ReadOnlyBackend,
@@ -14,7 +14,6 @@ import { decode } from '../../wire/index.ts';
 import { Metadata } from '../../wire/gen/etcdserver.ts';
 import { Snapshot } from '../../wire/gen/raft.ts';
 import { dataPaths, type ServerConfig } from '../../config/index.ts';
-import { positionIn, type BackendPosition } from '../member/consistent-index.ts';
 import { isDamage } from './damage.ts';
 import { Quarantine } from './quarantine.ts';
 

@@ -7,7 +7,7 @@ import {
   type BackendSnapshot,
   type ScrubPosition,
 } from '../../storage/index.ts';
-import type { Member } from '../member/member.ts';
+import type { CheckedMember } from '../deps.ts';
 import { Budget, MAX_SLICE_MS } from './budget.ts';
 import { isDamage, remedy } from './damage.ts';
 import { Quarantine } from './quarantine.ts';
@@ -32,7 +32,7 @@ export class Scrubber {
   coverage: number | undefined;
   /** Called when the database turns out to be damaged. */
   onDamaged: ((reason: string) => void) | undefined;
-  private readonly member: Member;
+  private readonly member: CheckedMember;
   private found: { readonly backend: Backend; readonly cause: string } | undefined;
   /** The database that is known to have a checksum for every page. */
   private covered: Backend | undefined;
@@ -40,7 +40,7 @@ export class Scrubber {
   private timer: Timer | undefined;
   private isStopped = false;
 
-  constructor(member: Member) {
+  constructor(member: CheckedMember) {
     this.member = member;
     this.budget = new Budget(member.world.clock);
   }

@@ -1,13 +1,13 @@
 // Metrics of the page checksums and the data check.
 import type { Registry } from 'prom-client';
-import type { Member } from '../member/member.ts';
+import type { CheckedMember } from '../deps.ts';
 import { registerGauge } from '../../diagnostics/index.ts';
 import type { Integrity } from './integrity.ts';
 import { Quarantine } from './quarantine.ts';
 
 export function registerDataCheckMetrics(
   registry: Registry,
-  { world, config }: Member,
+  { world, config }: CheckedMember,
   { scrubber, check }: Pick<Integrity, 'scrubber' | 'check'>,
 ): void {
   registerGauge(

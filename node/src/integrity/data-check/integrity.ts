@@ -1,10 +1,8 @@
 // Connects the scrub, the comparison between members and the repair, and decides whether the
 // database may be copied. docs/design/data-check.md states the invariants.
 import { EtcdError, GrpcStatus, StatusError, pause } from '../../base/index.ts';
-import type { Member } from '../member/member.ts';
-import type { Bootstrapped } from '../member/member-deps.ts';
-import type { PeerCalls } from '../peer-api/peer-calls.ts';
-import type { Endpoint } from '../peer-api/peer-endpoints.ts';
+import type { CheckedMember, OpenedFiles, PeerQueries } from '../deps.ts';
+import type { Endpoint } from '../../peer/index.ts';
 import { DataCheck } from './data-check.ts';
 import { dataCheckEndpoints } from './endpoints.ts';
 import { Repair } from './repair.ts';
@@ -28,12 +26,12 @@ export class Integrity {
   /** Undefined without --data-check, like the repair and the endpoints. */
   readonly check: DataCheck | undefined;
   readonly endpoints: Record<string, Endpoint> = {};
-  private readonly member: Member;
+  private readonly member: CheckedMember;
   private readonly repair: Repair | undefined;
   private isStopped = false;
   private steppedDownMs = -Infinity;
 
-  constructor(member: Member, boot: Bootstrapped, calls: PeerCalls, hooks: DataCheckHooks) {
+  constructor(member: CheckedMember, boot: OpenedFiles, calls: PeerQueries, hooks: DataCheckHooks) {
     this.member = member;
     const scrubber = (this.scrubber = new Scrubber(member));
     boot.damage.report = (error) => scrubber.report(error);

@@ -6,11 +6,10 @@ import {
   type MemberId,
   type World,
 } from '../../base/index.ts';
-import { Membership, type ClusterMember } from '../../apply/index.ts';
+import { Membership, type ClusterMember, positionIn } from '../../apply/index.ts';
 import { ReadOnlyBackend, Wal, readValidSnapshots } from '../../storage/index.ts';
 import { decode } from '../../wire/index.ts';
 import { Metadata } from '../../wire/gen/etcdserver.ts';
-import { positionIn } from '../member/consistent-index.ts';
 import { dataPaths } from '../../config/index.ts';
 
 export interface DiskSurvey {

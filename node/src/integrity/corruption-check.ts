@@ -1,10 +1,9 @@
 // Compares KV hashes between members, at startup and periodically (etcd:
 // server/etcdserver/corrupt.go).
-import { NO_MEMBER, formatId, type Logger, type MemberId, type Timer } from '../../base/index.ts';
-import type { ClusterMember } from '../../apply/index.ts';
-import { AlarmAction, AlarmRequest, AlarmType } from '../../wire/gen/rpc.ts';
-import type { Member } from '../member/member.ts';
-import type { PeerCalls, PeerHash } from '../peer-api/peer-calls.ts';
+import { NO_MEMBER, formatId, type Logger, type MemberId, type Timer } from '../base/index.ts';
+import type { ClusterMember } from '../apply/index.ts';
+import { AlarmAction, AlarmRequest, AlarmType } from '../wire/gen/rpc.ts';
+import type { CheckedMember, PeerQueries, PeerHash } from './deps.ts';
 
 interface PeerResult {
   readonly peer: ClusterMember;
@@ -13,14 +12,14 @@ interface PeerResult {
 }
 
 export class CorruptionCheck {
-  private readonly member: Member;
-  private readonly calls: PeerCalls;
+  private readonly member: CheckedMember;
+  private readonly calls: PeerQueries;
   private readonly logger: Logger;
   private readonly timers: Timer[] = [];
   private checkedRevision = 0;
   private stopped = false;
 
-  constructor(member: Member, calls: PeerCalls) {
+  constructor(member: CheckedMember, calls: PeerQueries) {
     this.member = member;
     this.calls = calls;
     this.logger = member.logger;

@@ -3,12 +3,12 @@
 import { messageOf, type ClusterId } from '../../base/index.ts';
 import type { ClusterMember } from '../../apply/index.ts';
 import type { MvccStore } from '../../storage/index.ts';
-import type { PeerCalls } from '../peer-api/peer-calls.ts';
+import type { PeerQueries } from '../deps.ts';
 
 /** Returns the difference. Undefined if there is none, or if the hashes cannot be compared. */
 export async function keysConflict(
   store: Pick<MvccStore, 'revision' | 'compactRevision' | 'hashKv'>,
-  calls: Pick<PeerCalls, 'hashKv'>,
+  calls: Pick<PeerQueries, 'hashKv'>,
   leader: ClusterMember,
   clusterId: ClusterId,
 ): Promise<string | undefined> {

@@ -1,8 +1,8 @@
 // The peer endpoints of the data check: hashes, and a verified copy of the database for a rebuild.
 import { formatId, messageOf, parseId, utf8FromText, type Timer } from '../../base/index.ts';
-import { positionIn } from '../member/consistent-index.ts';
-import type { Member } from '../member/member.ts';
-import { plain, type Endpoint, type EndpointResponse } from '../peer-api/peer-endpoints.ts';
+import { positionIn } from '../../apply/index.ts';
+import type { CheckedMember } from '../deps.ts';
+import { plain, type Endpoint, type EndpointResponse } from '../../peer/index.ts';
 import { STATUS_CHANGED, reaches } from './comparer.ts';
 import type { DataCheck } from './data-check.ts';
 import {
@@ -24,7 +24,7 @@ const INVALID = 'error unmarshalling request\n';
 type Objection = (isChosen: boolean) => Promise<string | undefined> | string | undefined;
 
 export function dataCheckEndpoints(
-  member: Member,
+  member: CheckedMember,
   check: DataCheck,
   objection: Objection,
 ): Record<string, Endpoint> {
@@ -53,7 +53,7 @@ function json(value: object): EndpointResponse {
 }
 
 async function hashPart(
-  member: Member,
+  member: CheckedMember,
   check: DataCheck,
   body: Uint8Array,
 ): Promise<EndpointResponse> {
@@ -80,11 +80,11 @@ interface OpenCopy {
 
 /** At most one open copy for each member that is being rebuilt. */
 class Copies {
-  private readonly member: Member;
+  private readonly member: CheckedMember;
   private readonly objection: Objection;
   private readonly copies = new Map<string, OpenCopy>();
 
-  constructor(member: Member, objection: Objection) {
+  constructor(member: CheckedMember, objection: Objection) {
     this.member = member;
     this.objection = objection;
   }

@@ -5,7 +5,7 @@ import { formatId, messageOf, type MemberId } from '../../base/index.ts';
 import type { ClusterMember } from '../../apply/index.ts';
 import type { RawNode } from '../../raft/index.ts';
 import { MessageType, type Entry, type Message } from '../../wire/gen/raft.ts';
-import type { MemberDeps } from '../member/member-deps.ts';
+import type { HistoryDeps } from '../deps.ts';
 import { DivergedError, markDiverged } from './diverged.ts';
 import { conflictText, firstConflict, landmarkOf, type Landmark } from './landmarks.ts';
 import { LostEntries } from './lost-entries.ts';
@@ -30,7 +30,7 @@ interface Opponent {
 
 export class HistoryCheck {
   readonly lostEntries: LostEntries;
-  private readonly deps: MemberDeps;
+  private readonly deps: HistoryDeps;
   private readonly node: RawNode;
   private readonly receive: (messages: readonly Message[]) => void;
   /** When this member last heard from its leader or, as the leader, from a follower. */
@@ -43,7 +43,7 @@ export class HistoryCheck {
   private isStopped = false;
 
   /** @param receive takes the messages that were held back */
-  constructor(deps: MemberDeps, node: RawNode, receive: (messages: readonly Message[]) => void) {
+  constructor(deps: HistoryDeps, node: RawNode, receive: (messages: readonly Message[]) => void) {
     this.deps = deps;
     this.node = node;
     this.receive = receive;

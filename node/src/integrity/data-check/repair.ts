@@ -1,8 +1,7 @@
 // Repairs a running member. It keeps voting and serving its intact pages until a verified copy is on
 // its disk, so it never leaves the cluster for a rebuild that cannot succeed.
 import { pause } from '../../base/index.ts';
-import type { Member } from '../member/member.ts';
-import type { PeerCalls } from '../peer-api/peer-calls.ts';
+import type { CheckedMember, PeerQueries } from '../deps.ts';
 import { Download } from './download.ts';
 import { Quarantine } from './quarantine.ts';
 import type { Scrubber } from './scrubber.ts';
@@ -10,13 +9,13 @@ import type { Scrubber } from './scrubber.ts';
 const RETRY_MS = 2_000;
 
 export class Repair {
-  private readonly member: Member;
-  private readonly calls: PeerCalls;
+  private readonly member: CheckedMember;
+  private readonly calls: PeerQueries;
   private readonly scrubber: Scrubber;
   private isRunning = false;
   private isStopped = false;
 
-  constructor(member: Member, calls: PeerCalls, scrubber: Scrubber) {
+  constructor(member: CheckedMember, calls: PeerQueries, scrubber: Scrubber) {
     this.member = member;
     this.calls = calls;
     this.scrubber = scrubber;

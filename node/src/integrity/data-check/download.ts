@@ -14,7 +14,7 @@ import {
 import { SnapshotFiles, verifyFile } from '../../storage/index.ts';
 import { dataPaths, type ServerConfig } from '../../config/index.ts';
 import { conflictText, firstConflict, type Landmark } from '../history/landmarks.ts';
-import type { PeerCalls } from '../peer-api/peer-calls.ts';
+import type { PeerQueries } from '../deps.ts';
 import { CHUNK_BYTES, CHUNK_PATH, COPY_PATH, fieldsIn, isInteger } from './parts.ts';
 import { Quarantine } from './quarantine.ts';
 
@@ -31,7 +31,7 @@ export interface DownloadDeps {
   readonly config: ServerConfig;
   readonly world: World;
   readonly logger: Logger;
-  readonly calls: PeerCalls;
+  readonly calls: PeerQueries;
   readonly clusterId: ClusterId;
   readonly localId: MemberId;
   /** What this member knows to be committed. */

@@ -1,8 +1,7 @@
 // Compares one part of this member's database with the same part on the voting members.
 import { formatId, pause, utf8FromText, type MemberId } from '../../base/index.ts';
 import type { ClusterMember } from '../../apply/index.ts';
-import type { Member } from '../member/member.ts';
-import type { PeerCalls } from '../peer-api/peer-calls.ts';
+import type { CheckedMember, PeerQueries } from '../deps.ts';
 import type { Hasher, PartHash } from './hasher.ts';
 import { HASH_PATH, fieldsIn, isInteger, type HashRequest, type Part } from './parts.ts';
 import { voteOn, type Vote } from './vote.ts';
@@ -26,8 +25,8 @@ export interface Comparison {
 }
 
 export interface ComparerDeps {
-  readonly member: Member;
-  readonly calls: PeerCalls;
+  readonly member: CheckedMember;
+  readonly calls: PeerQueries;
   readonly hasher: Hasher;
 }
 
@@ -39,7 +38,7 @@ interface Responses {
 }
 
 /** Resolves with whether the member's data reached the index in time. */
-export async function reaches({ state, world }: Member, index: number): Promise<boolean> {
+export async function reaches({ state, world }: CheckedMember, index: number): Promise<boolean> {
   for (let waitedMs = 0; state.consistentIndex.index < index; waitedMs += APPLY_POLL_MS) {
     if (waitedMs >= APPLY_TIMEOUT_MS) return false;
     await pause(world.clock, APPLY_POLL_MS);

@@ -3,7 +3,7 @@ import { dataPaths, parseInitialCluster, type ServerConfig } from '../../config/
 import { peerUrlsInV2Store, type ClusterMember } from '../../apply/index.ts';
 import type { Logger, World } from '../../base/index.ts';
 import { SnapshotFiles } from '../../storage/index.ts';
-import { surveyMembership } from '../data-dir/disk-survey.ts';
+import { surveyMembership } from '../files/disk-survey.ts';
 import { membersOnDisk } from '../stale-disk-check/known-members.ts';
 import type { OwnLog } from './install.ts';
 

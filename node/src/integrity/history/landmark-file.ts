@@ -26,7 +26,7 @@ import { readSmallFile, writeSmallFile } from './small-file.ts';
 
 const NEWLINE = 10;
 
-/** The part of `Bootstrapped` that the file is opened from. */
+/** The part of `OpenedFiles` that the file is opened from. */
 interface Source {
   readonly paths: DataPaths;
   readonly clusterId: ClusterId;

@@ -6,7 +6,7 @@ import { SnapshotFiles, Wal, verifyFile } from '../../storage/index.ts';
 import { dataPaths } from '../../config/index.ts';
 import { readLandmarks } from '../history/landmark-file.ts';
 import { landmarkOf, withEntries, type Landmark } from '../history/landmarks.ts';
-import type { PeerCalls } from '../peer-api/peer-calls.ts';
+import type { PeerQueries } from '../deps.ts';
 import { isDamage, remedy } from './damage.ts';
 import { donorUrls } from './donors.ts';
 import { Download } from './download.ts';
@@ -18,7 +18,7 @@ const ROUNDS = 10;
 const RETRY_MS = 2_000;
 
 export interface RebuildOptions extends InstallDeps {
-  readonly calls: PeerCalls;
+  readonly calls: PeerQueries;
   readonly onDamaged?: ((reason: string) => void) | undefined;
   readonly knownPeers?: readonly ClusterMember[] | undefined;
 }

@@ -1,0 +1,41 @@
+// The checks that stop or repair a member whose disk, history or data is wrong.
+export type { PeerHash } from './deps.ts';
+export { CorruptionCheck } from './corruption-check.ts';
+export { Integrity, type DataCheckHooks } from './data-check/integrity.ts';
+export { registerDataCheckMetrics } from './data-check/metrics.ts';
+export { Quarantine, markerPath } from './data-check/quarantine.ts';
+export { NotRebuiltError, openOrRebuild } from './data-check/rebuild.ts';
+export {
+  assertConsistent,
+  assertFilesConsistent,
+  assertKnownVersion,
+} from './files/consistency-check.ts';
+export {
+  commitIndexOf,
+  entryUpTo,
+  startLogAtDatabase,
+  withTerm,
+  type StoredLog,
+} from './files/database-position.ts';
+export { surveyDisk, surveyMembership, type DiskSurvey } from './files/disk-survey.ts';
+export {
+  DivergedError,
+  assertNotDiverged,
+  divergenceIn,
+  forgetHistory,
+} from './history/diverged.ts';
+export { HistoryCheck } from './history/history-check.ts';
+export { LandmarkFile } from './history/landmark-file.ts';
+export {
+  HISTORY_PATH,
+  jsonFromLandmarks,
+  landmarksFromJson,
+  type Landmark,
+} from './history/landmarks.ts';
+export { membersOnDisk } from './stale-disk-check/known-members.ts';
+export {
+  PEER_REPORT_PATH,
+  jsonFromPeerReport,
+  peerReportFromJson,
+} from './stale-disk-check/peer-report-json.ts';
+export { StaleDiskCheck, type Reply } from './stale-disk-check/stale-disk-check.ts';
