@@ -45,12 +45,12 @@ beforeEach(async () => {
   api = { ...fake.api, defragment, stored: () => ({ alarms: { list: () => [] } }) as never };
   const { auth } = fake;
   for (const name of ['root', 'alice'])
-    auth.addUser({ name, password: '', hashedPassword: '', options: undefined });
-  auth.addRole('hers');
+    auth.apply({ authUserAdd: { name, password: '', hashedPassword: '', options: undefined } });
+  auth.apply({ authRoleAdd: { name: 'hers' } });
   const perm = { permType: PermissionType.READWRITE, key: mine, rangeEnd: text('') };
-  auth.grantPermission({ name: 'hers', perm });
-  auth.grantRole({ user: 'alice', role: 'hers' });
-  auth.grantRole({ user: 'root', role: 'root' });
+  auth.apply({ authRoleGrantPermission: { name: 'hers', perm } });
+  auth.apply({ authUserGrantRole: { user: 'alice', role: 'hers' } });
+  auth.apply({ authUserGrantRole: { user: 'root', role: 'root' } });
   await fake.api.propose({ leaseGrant: { id: 5n, ttl: 60 } });
   await fake.put('others', '1', 5n);
   auth.enable();
@@ -152,7 +152,7 @@ test('a large response is rejected if users changed while it was built', async (
     store: {
       ...api.store,
       openRange: (...range) => {
-        fake.auth.addRole('meanwhile');
+        fake.auth.apply({ authRoleAdd: { name: 'meanwhile' } });
         return fake.store.openRange(...range);
       },
     },

@@ -45,7 +45,7 @@ beforeEach(async () => {
   };
   service = authService(api, { passwords, random: fake.random, logger: SILENT_LOGGER });
   await addUser('root', 'secret');
-  fake.auth.grantRole({ user: 'root', role: 'root' });
+  fake.auth.apply({ authUserGrantRole: { user: 'root', role: 'root' } });
 });
 
 const addUser = (name: string, password: string): Promise<unknown> =>
@@ -73,7 +73,9 @@ test('a password that changes during the comparison is compared again', async ()
   fake.auth.enable();
   meanwhile = () => {
     meanwhile = () => {};
-    fake.auth.changePassword({ name: 'root', password: '', hashedPassword: 'bmV3' });
+    fake.auth.apply({
+      authUserChangePassword: { name: 'root', password: '', hashedPassword: 'bmV3' },
+    });
   };
   await expect(authenticate('secret')).rejects.toMatchObject({ code: 'AuthFailed' });
 });
@@ -106,7 +108,7 @@ test('passwords are hashed only for callers who may manage users', async () => {
       code: 'PermissionDenied',
     });
   expect(hashed).toEqual([]);
-  fake.auth.grantRole({ user: 'alice', role: 'root' });
+  fake.auth.apply({ authUserGrantRole: { user: 'alice', role: 'root' } });
   await callUnary(service, 'UserChangePassword', request, call);
   expect(hashed).toEqual(['new']);
 });

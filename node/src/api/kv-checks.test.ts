@@ -1,4 +1,4 @@
-// Requests that the KV service rejects before proposing, following etcd's key.go.
+// Requests that the KV service rejects before proposing.
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { EtcdError, StatusError, utf8FromText } from '../base/index.ts';
@@ -10,14 +10,7 @@ import {
   RequestOp,
   TxnRequest,
 } from '../wire/gen/rpc.ts';
-import { DeletedKeys } from './deleted-keys.ts';
-import {
-  checkDeleteRequest,
-  checkPutRequest,
-  checkRangeRequest,
-  checkRangeStreamRequest,
-  checkTxnRequest,
-} from './kv-checks.ts';
+import { checkFields, checkRangeStreamRequest, checkTxnRequest } from './kv-checks.ts';
 
 const bytes = utf8FromText;
 
@@ -50,14 +43,14 @@ describe('single requests', () => {
   const key = bytes('k');
 
   test('need a key', () => {
-    expect(codeOf(() => checkRangeRequest(RangeRequest.create()))).toBe('EmptyKey');
-    expect(codeOf(() => checkPutRequest(PutRequest.create()))).toBe('EmptyKey');
-    expect(codeOf(() => checkDeleteRequest(DeleteRangeRequest.create()))).toBe('EmptyKey');
+    expect(codeOf(() => checkFields(RangeRequest.create()))).toBe('EmptyKey');
+    expect(codeOf(() => checkFields(PutRequest.create()))).toBe('EmptyKey');
+    expect(codeOf(() => checkFields(DeleteRangeRequest.create()))).toBe('EmptyKey');
   });
 
   test('need a valid sort order', () => {
     const range = (fields: Partial<RangeRequest>) =>
-      codeOf(() => checkRangeRequest(RangeRequest.create({ key, ...fields })));
+      codeOf(() => checkFields(RangeRequest.create({ key, ...fields })));
     expect(range({ sortOrder: 2, sortTarget: 4 })).toBe('ok');
     expect(range({ sortOrder: 3 })).toBe('InvalidSortOption');
     expect(range({ sortTarget: 5 })).toBe('InvalidSortOption');
@@ -66,7 +59,7 @@ describe('single requests', () => {
 
   test('cannot set a value or lease that they also ignore', () => {
     const of = (fields: Partial<PutRequest>) =>
-      codeOf(() => checkPutRequest(PutRequest.create({ key, ...fields })));
+      codeOf(() => checkFields(PutRequest.create({ key, ...fields })));
     expect(of({ ignoreValue: true, value: bytes('v') })).toBe('ValueProvided');
     expect(of({ ignoreLease: true, lease: 1n })).toBe('LeaseProvided');
     expect(of({ ignoreValue: true, lease: 1n })).toBe('ok');
@@ -172,24 +165,4 @@ test('a transaction with very many writes is checked quickly, because raft share
   const puts = txn(many((i) => put(`p${i}`)));
   expect(check([deletes, puts], [], 1000)).toBe('ok');
   expect(check([deletes, txn([put('d159999')])], [], 1000)).toBe('DuplicateKey');
-});
-
-test('the deleted keys are the union of all deletes', () => {
-  const key = fc.stringMatching(/^[a-c]{1,3}$/);
-  const range = fc.tuple(key, fc.oneof(key, fc.constant('\0')));
-  fc.assert(
-    fc.property(fc.array(fc.array(range)), key, fc.boolean(), (groups, asked, keeps) => {
-      const all = new DeletedKeys();
-      for (const group of groups) {
-        const some = new DeletedKeys();
-        for (const [from, to] of group) some.add(from, to);
-        all.addAll(some);
-      }
-      const isCovered = groups
-        .flat()
-        .some(([from, to]) => from <= asked && (asked < to || (keeps && to === '\0')));
-      expect(all.covers(asked, keeps)).toBe(isCovered);
-    }),
-    { numRuns: 1000 },
-  );
 });

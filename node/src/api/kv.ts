@@ -23,13 +23,7 @@ import {
 } from '../wire/gen/rpc.ts';
 import { orEncoded, releaseUnsent, type EncodedMessage } from '../wire/index.ts';
 import { proposeFor, proposeAndRelease, rejectNoSpace } from './applied.ts';
-import {
-  checkDeleteRequest,
-  checkPutRequest,
-  checkRangeRequest,
-  checkRangeStreamRequest,
-  checkTxnRequest,
-} from './kv-checks.ts';
+import { checkFields, checkRangeStreamRequest, checkTxnRequest } from './kv-checks.ts';
 import { headerOf, type MemberApi } from './member-api.ts';
 import { Ranges } from './range/ranges.ts';
 import { streamRange } from './range/stream.ts';
@@ -46,7 +40,7 @@ export function kvService(member: MemberApi): Registration[] {
   return [
     unary({ ...KVService.range, response: orEncoded(RangeResponse) }, (request, call) => {
       if (!request.serializable) rejectOnLearner(member);
-      checkRangeRequest(request);
+      checkFields(request);
       if (request.serializable) return respond(request, call);
       return member.linearizableRead().then(() => respond(request, call));
     }),
@@ -68,13 +62,13 @@ export function kvService(member: MemberApi): Registration[] {
     ),
     unary(KVService.put, (request, call) => {
       if (!member.quota.allows(putCostBytes(request))) return rejectNoSpace(member);
-      checkPutRequest(request);
+      checkFields(request);
       return proposeAndRelease<PutResponse>(member, { put: request }, call);
     }),
     unary(
       { ...KVService.deleteRange, response: orEncoded(DeleteRangeResponse) },
       (request, call) => {
-        checkDeleteRequest(request);
+        checkFields(request);
         return proposeAndRelease(member, { deleteRange: request }, call, encodeLargeDeletion);
       },
     ),

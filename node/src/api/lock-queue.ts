@@ -31,7 +31,7 @@ import {
 } from '../wire/gen/rpc.ts';
 import { proposed, rejectNoSpace } from './applied.ts';
 import type { RecipeDependencies } from './deps.ts';
-import { checkDeleteRequest, checkTxnRequest } from './kv-checks.ts';
+import { checkFields, checkTxnRequest } from './kv-checks.ts';
 import { grantLease } from './lease.ts';
 import { headerOf, type MemberApi } from './member-api.ts';
 import { WatchFeed } from './watch-feed.ts';
@@ -81,7 +81,7 @@ export class LockQueue {
 
   async delete(key: string, call: CallContext): Promise<DeleteRangeResponse> {
     const request = DeleteRangeRequest.create({ key: bytesFromLatin1(key) });
-    checkDeleteRequest(request);
+    checkFields(request);
     return proposed<DeleteRangeResponse>(this.member, { deleteRange: request }, call);
   }
 

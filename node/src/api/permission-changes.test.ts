@@ -23,21 +23,22 @@ let fake: FakeMember;
 const rangeOf = (name: string) => ({ key: text(`${name}/`), rangeEnd: text(`${name}0`) });
 const byCertificate = () => new FakeCall({}, 'alice');
 const byToken = () => new FakeCall({ token: 'alice.1' });
-const revoke = (name: string) => fake.auth.revokePermission({ role: 'hers', ...rangeOf(name) });
+const revoke = (name: string) =>
+  fake.auth.apply({ authRoleRevokePermission: { role: 'hers', ...rangeOf(name) } });
 
 /** Alice can use a/ and b/, once authentication is enabled. */
 beforeEach(async () => {
   fake = await FakeMember.start();
   const { auth } = fake;
   for (const name of ['root', 'alice'])
-    auth.addUser({ name, password: '', hashedPassword: '', options: undefined });
-  auth.addRole('hers');
+    auth.apply({ authUserAdd: { name, password: '', hashedPassword: '', options: undefined } });
+  auth.apply({ authRoleAdd: { name: 'hers' } });
   for (const name of ['a', 'b']) {
     const perm = { permType: PermissionType.READWRITE, ...rangeOf(name) };
-    auth.grantPermission({ name: 'hers', perm });
+    auth.apply({ authRoleGrantPermission: { name: 'hers', perm } });
   }
-  auth.grantRole({ user: 'alice', role: 'hers' });
-  auth.grantRole({ user: 'root', role: 'root' });
+  auth.apply({ authUserGrantRole: { user: 'alice', role: 'hers' } });
+  auth.apply({ authUserGrantRole: { user: 'root', role: 'root' } });
   auth.tokens.assign('alice.1', 'alice');
 });
 
@@ -79,7 +80,7 @@ describe('a watch', () => {
   test.each([byCertificate, byToken])('ends when its user is deleted', async (callOf) => {
     fake.auth.enable();
     const received = await watchBoth(callOf());
-    fake.auth.deleteUser('alice');
+    fake.auth.apply({ authUserDelete: { name: 'alice' } });
     expect(await received()).toEqual(['0 permission denied', '1 permission denied']);
   });
 
@@ -87,7 +88,7 @@ describe('a watch', () => {
     fake.auth.enable();
     const received = await watchBoth(byToken());
     fake.auth.tokens.clear();
-    fake.auth.addRole('other');
+    fake.auth.apply({ authRoleAdd: { name: 'other' } });
     fake.auth.disable();
     expect(await received()).toEqual(['0 event', '1 event']);
   });
@@ -175,7 +176,7 @@ test('the compaction role allows compaction', async () => {
   const request = CompactionRequest.create({ revision: 2 });
   const compact = () => callUnary(kvService(fake.api), 'Compact', request, byCertificate());
   await expect(compact()).rejects.toMatchObject({ code: 'PermissionDenied' });
-  fake.auth.addRole(COMPACTION_ROLE);
-  fake.auth.grantRole({ user: 'alice', role: COMPACTION_ROLE });
+  fake.auth.apply({ authRoleAdd: { name: COMPACTION_ROLE } });
+  fake.auth.apply({ authUserGrantRole: { user: 'alice', role: COMPACTION_ROLE } });
   await expect(compact()).resolves.toHaveProperty('header');
 });

@@ -1,7 +1,7 @@
 // Applies requests that manage users, roles and authentication (etcd:
 // server/etcdserver/apply/{auth,backend}.go).
-import type { AuthStore, Identity } from '../auth/index.ts';
-import { assert } from '../base/index.ts';
+import { ROOT, type AuthStore, type Identity } from '../auth/index.ts';
+import { Permission, PermissionType } from '../wire/gen/auth.ts';
 import type { InternalRaftRequest } from '../wire/gen/raft-internal.ts';
 import type {
   AuthRoleGetResponse,
@@ -23,6 +23,11 @@ export type AuthResponse =
   /** All other responses contain only a header. */
   | { header: ResponseHeader | undefined };
 
+const EVERYTHING = Permission.create({
+  permType: PermissionType.READWRITE,
+  rangeEnd: Uint8Array.of(0),
+});
+
 /** @throws EtcdError, StatusError from the auth module */
 export function applyAuthRequest(
   auth: AuthStore,
@@ -41,35 +46,19 @@ export function applyAuthRequest(
   if (request.authUserGet !== undefined) {
     const { name } = request.authUserGet;
     if (name !== caller.username) auth.checkRoot(caller);
-    return { header, roles: auth.rolesOf(name) };
+    return { header, roles: auth.records.users.existing(name).roles };
   }
   if (request.authRoleGet !== undefined) {
     const { role } = request.authRoleGet;
     if (!auth.hasRole(caller.username, role)) auth.checkRoot(caller);
-    return { header, perm: auth.permissionsIn(role) };
+    const { keyPermission } = auth.records.roles.existing(role);
+    return { header, perm: role === ROOT ? [EVERYTHING] : keyPermission };
   }
   auth.checkRoot(caller);
   if (request.authUserList !== undefined) return { header, users: auth.usernames() };
   if (request.authRoleList !== undefined) return { header, roles: auth.roleNames() };
-  change(auth, request);
-  return { header };
-}
-
-function change(auth: AuthStore, request: InternalRaftRequest): void {
   if (request.authEnable !== undefined) auth.enable();
   else if (request.authDisable !== undefined) auth.disable();
-  else if (request.authUserAdd !== undefined) auth.addUser(request.authUserAdd);
-  else if (request.authUserDelete !== undefined) auth.deleteUser(request.authUserDelete.name);
-  else if (request.authUserChangePassword !== undefined)
-    auth.changePassword(request.authUserChangePassword);
-  else if (request.authUserGrantRole !== undefined) auth.grantRole(request.authUserGrantRole);
-  else if (request.authUserRevokeRole !== undefined) auth.revokeRole(request.authUserRevokeRole);
-  else if (request.authRoleAdd !== undefined) auth.addRole(request.authRoleAdd.name);
-  else if (request.authRoleDelete !== undefined) auth.deleteRole(request.authRoleDelete.role);
-  else if (request.authRoleGrantPermission !== undefined)
-    auth.grantPermission(request.authRoleGrantPermission);
-  else {
-    assert(request.authRoleRevokePermission !== undefined, 'a committed request has a known kind');
-    auth.revokePermission(request.authRoleRevokePermission);
-  }
+  else auth.apply(request);
+  return { header };
 }

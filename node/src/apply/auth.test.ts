@@ -24,17 +24,24 @@ beforeEach(async () => {
   applier = await ApplierUnderTest.start();
   const { auth } = applier;
   for (const name of ['root', 'alice'])
-    auth.addUser({ name, password: '', hashedPassword: '', options: { noPassword: true } });
-  auth.addRole('hers');
+    auth.apply({
+      authUserAdd: { name, password: '', hashedPassword: '', options: { noPassword: true } },
+    });
+  auth.apply({ authRoleAdd: { name: 'hers' } });
   const permissions = {
     a: PermissionType.READWRITE,
     r: PermissionType.READ,
     w: PermissionType.WRITE,
   };
   for (const [key, permType] of Object.entries(permissions))
-    auth.grantPermission({ name: 'hers', perm: { permType, key: text(key), rangeEnd: text('') } });
-  auth.grantRole({ user: 'alice', role: 'hers' });
-  auth.grantRole({ user: 'root', role: 'root' });
+    auth.apply({
+      authRoleGrantPermission: {
+        name: 'hers',
+        perm: { permType, key: text(key), rangeEnd: text('') },
+      },
+    });
+  auth.apply({ authUserGrantRole: { user: 'alice', role: 'hers' } });
+  auth.apply({ authUserGrantRole: { user: 'root', role: 'root' } });
   for (const id of [1n, 2n]) applier.apply({ leaseGrant: { id, ttl: 60 } });
   applier.apply(put('a', { lease: 1n }));
   applier.apply(put('x', { lease: 2n }));
@@ -121,7 +128,7 @@ test('a token contains the index of the previous entry', () => {
   const authenticate = { name: 'alice', password: '', simpleToken: 'letters' };
   expect(applier.outcome({ authenticate })).toBe('AuthFailed');
   const request = { name: 'carol', password: '', hashedPassword: 'eA==', options: undefined };
-  applier.auth.addUser(request);
+  applier.auth.apply({ authUserAdd: request });
   const { response } = applier.apply({ authenticate: { ...authenticate, name: 'carol' } });
   expect(response).toMatchObject({ token: 'letters.41' });
 });

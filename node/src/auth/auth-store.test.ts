@@ -24,8 +24,8 @@ const userNamed = (name: string) => ({
 beforeEach(() => {
   backend = new MemoryBackend();
   auth = open();
-  for (const name of ['root', 'alice']) auth.addUser(userNamed(name));
-  auth.grantRole({ user: 'root', role: 'root' });
+  for (const name of ['root', 'alice']) auth.apply({ authUserAdd: userNamed(name) });
+  auth.apply({ authUserGrantRole: { user: 'root', role: 'root' } });
 });
 
 const codeOf = (work: () => unknown): string => {
@@ -42,13 +42,13 @@ const mayRead = (username: string, key: string, authRevision = auth.revision): s
 
 function grant(role: string, key: string, permType: number = PermissionType.READ): void {
   const perm = { permType, key: utf8FromText(key), rangeEnd: EMPTY_BYTES };
-  auth.grantPermission({ name: role, perm });
+  auth.apply({ authRoleGrantPermission: { name: role, perm } });
 }
 
 test('everything is permitted until authentication is enabled; then roles apply, and root may do anything', () => {
-  auth.addRole('reader');
+  auth.apply({ authRoleAdd: { name: 'reader' } });
   grant('reader', 'a');
-  auth.grantRole({ user: 'alice', role: 'reader' });
+  auth.apply({ authUserGrantRole: { user: 'alice', role: 'reader' } });
   expect(mayRead('nobody', 'b', 0)).toBe('ok');
   auth.enable();
   expect(mayRead('alice', 'a')).toBe('ok');
@@ -59,36 +59,40 @@ test('everything is permitted until authentication is enabled; then roles apply,
 });
 
 test('a change to users or roles takes effect immediately and invalidates older auth revisions', () => {
-  auth.addRole('reader');
+  auth.apply({ authRoleAdd: { name: 'reader' } });
   grant('reader', 'a');
-  auth.grantRole({ user: 'alice', role: 'reader' });
+  auth.apply({ authUserGrantRole: { user: 'alice', role: 'reader' } });
   auth.enable();
   const before = auth.revision;
   expect(mayRead('alice', 'a')).toBe('ok');
-  auth.revokePermission({ role: 'reader', key: utf8FromText('a'), rangeEnd: EMPTY_BYTES });
+  auth.apply({
+    authRoleRevokePermission: { role: 'reader', key: utf8FromText('a'), rangeEnd: EMPTY_BYTES },
+  });
   expect(mayRead('alice', 'a', before)).toBe('AuthOldRevision');
   expect(mayRead('alice', 'a')).toBe('PermissionDenied');
 });
 
 test('deleting a role revokes it from its users', () => {
-  auth.addRole('reader');
-  auth.grantRole({ user: 'alice', role: 'reader' });
-  auth.deleteRole('reader');
-  expect(auth.rolesOf('alice')).toEqual([]);
+  auth.apply({ authRoleAdd: { name: 'reader' } });
+  auth.apply({ authUserGrantRole: { user: 'alice', role: 'reader' } });
+  auth.apply({ authRoleDelete: { role: 'reader' } });
+  expect(auth.records.users.existing('alice').roles).toEqual([]);
 });
 
 test('authentication requires a root user, who cannot be removed while it is enabled', () => {
-  auth.revokeRole({ name: 'root', role: 'root' });
+  auth.apply({ authUserRevokeRole: { name: 'root', role: 'root' } });
   expect(codeOf(() => auth.enable())).toBe('RootRoleNotExist');
-  auth.deleteUser('root');
+  auth.apply({ authUserDelete: { name: 'root' } });
   expect(codeOf(() => auth.enable())).toBe('RootUserNotExist');
-  auth.addUser(userNamed('root'));
-  auth.grantRole({ user: 'root', role: 'root' });
+  auth.apply({ authUserAdd: userNamed('root') });
+  auth.apply({ authUserGrantRole: { user: 'root', role: 'root' } });
   auth.enable();
-  expect(codeOf(() => auth.deleteUser('root'))).toBe('InvalidAuthMgmt');
-  expect(codeOf(() => auth.revokeRole({ name: 'root', role: 'root' }))).toBe('InvalidAuthMgmt');
+  expect(codeOf(() => auth.apply({ authUserDelete: { name: 'root' } }))).toBe('InvalidAuthMgmt');
+  expect(codeOf(() => auth.apply({ authUserRevokeRole: { name: 'root', role: 'root' } }))).toBe(
+    'InvalidAuthMgmt',
+  );
   auth.disable();
-  expect(codeOf(() => auth.deleteUser('root'))).toBe('ok');
+  expect(codeOf(() => auth.apply({ authUserDelete: { name: 'root' } }))).toBe('ok');
 });
 
 test('tokens are invalidated by a password change, user deletion or disabling authentication', () => {
@@ -97,12 +101,12 @@ test('tokens are invalidated by a password change, user deletion or disabling au
   let token = newToken();
   expect(token).toBe('prefix.7');
   expect(auth.tokens.use(token)).toBe('alice');
-  auth.changePassword({ name: 'alice', password: '', hashedPassword: 'bmV3' });
+  auth.apply({ authUserChangePassword: { name: 'alice', password: '', hashedPassword: 'bmV3' } });
   expect(auth.tokens.use(token)).toBeUndefined();
   token = newToken();
-  auth.deleteUser('alice');
+  auth.apply({ authUserDelete: { name: 'alice' } });
   expect(auth.tokens.use(token)).toBeUndefined();
-  auth.addUser(userNamed('alice'));
+  auth.apply({ authUserAdd: userNamed('alice') });
   token = newToken();
   auth.disable();
   expect(auth.tokens.use(token)).toBeUndefined();
@@ -124,6 +128,8 @@ test('the state survives a restart and is replaced by another backend’s', () =
 
 test('a client-supplied hash must be valid base64', () => {
   const request = { ...userNamed('bob'), hashedPassword: 'no base64' };
-  expect(codeOf(() => auth.addUser(request))).toContain('password was given for no password user');
+  expect(codeOf(() => auth.apply({ authUserAdd: request }))).toContain(
+    'password was given for no password user',
+  );
   expect(auth.usernames()).not.toContain('bob');
 });

@@ -1,36 +1,16 @@
-// The authentication state: whether it is enabled, and the users, roles and permissions (etcd:
-// server/auth/store.go). All of it is replicated through the log and stored in the backend. Only
-// token idle times are local to each member.
-import { EMPTY_BYTES, EtcdError, type Logger } from '../base/index.ts';
-import { PermissionType, type Permission, type User } from '../wire/gen/auth.ts';
-import type {
-  AuthRoleGrantPermissionRequest,
-  AuthRoleRevokePermissionRequest,
-  AuthUserAddRequest,
-  AuthUserChangePasswordRequest,
-  AuthUserGrantRoleRequest,
-  AuthUserRevokeRoleRequest,
-} from '../wire/gen/rpc.ts';
+// Decides what each user may do, from the replicated records. Users and roles change only through
+// `apply`, which keeps the auth revision, the cache and the tokens in step with them.
+import { EtcdError, type Logger } from '../base/index.ts';
+import type { User } from '../wire/gen/auth.ts';
+import { editsFor, noPasswordError, type AccountRequest } from './account-edits.ts';
 import { ANONYMOUS, ROOT, type Identity } from './identity.ts';
-import { Permissions, type AccessKind } from './permissions.ts';
+import { PermittedKeys, type AccessKind } from './permissions.ts';
 import { AuthRecords, type AuthBackend } from './records.ts';
-import * as roles from './roles.ts';
 import type { SimpleTokens } from './simple-tokens.ts';
-import * as users from './users.ts';
-
-/** The permission reported for the root role. */
-const EVERYTHING: Permission = {
-  permType: PermissionType.READWRITE,
-  key: EMPTY_BYTES,
-  rangeEnd: new Uint8Array(1),
-};
 
 const MAX_CACHED_USERS = 100_000;
 
-interface UserAccess {
-  readonly isRoot: boolean;
-  readonly permissions: Permissions;
-}
+type UserAccess = typeof ROOT | Readonly<Record<AccessKind, PermittedKeys>>;
 
 export class AuthStore {
   /** Cached, because every request checks it. */
@@ -40,7 +20,8 @@ export class AuthStore {
    * must be repeated.
    */
   revision = 0;
-  private records: AuthRecords;
+  /** For reading only. */
+  records: AuthRecords;
   readonly tokens: SimpleTokens;
   private readonly logger: Logger;
   /** Permissions by user, built on first use after a change. */
@@ -99,9 +80,7 @@ export class AuthStore {
    * @throws EtcdError AuthNotEnabled, AuthFailed
    */
   authenticate(name: string, prefix: string, index: number): string {
-    if (!this.isEnabled) throw new EtcdError('AuthNotEnabled');
-    const user = this.records.users.get(name);
-    if (user === undefined || user.options?.noPassword) throw new EtcdError('AuthFailed');
+    if (this.loginRecord(name).options?.noPassword) throw new EtcdError('AuthFailed');
     if (prefix === '') return '';
     const token = `${prefix}.${index}`;
     this.tokens.assign(token, name);
@@ -113,14 +92,16 @@ export class AuthStore {
    * @throws EtcdError AuthNotEnabled, AuthFailed; StatusError for a user without a password
    */
   passwordOf(name: string): { hash: Uint8Array; authRevision: number } {
-    if (!this.isEnabled) throw new EtcdError('AuthNotEnabled');
-    const user = this.records.users.get(name);
-    if (user === undefined) throw new EtcdError('AuthFailed');
-    if (user.options?.noPassword) throw users.noPasswordError();
-    return { hash: user.password, authRevision: this.revision };
+    const { options, password } = this.loginRecord(name);
+    if (options?.noPassword) throw noPasswordError();
+    return { hash: password, authRevision: this.revision };
   }
 
-  // Permission checks.
+  private loginRecord(name: string): User {
+    const user = this.records.users.get(name);
+    if (this.isEnabled && user !== undefined) return user;
+    throw new EtcdError(this.isEnabled ? 'AuthFailed' : 'AuthNotEnabled');
+  }
 
   /** @throws EtcdError UserEmpty, AuthOldRevision, PermissionDenied */
   checkRange(
@@ -132,25 +113,19 @@ export class AuthStore {
     if (!this.isEnabled) return;
     if (authRevision === 0) throw new EtcdError('UserEmpty');
     if (authRevision < this.revision) throw new EtcdError('AuthOldRevision');
-    const userAccess = this.accessOf(username);
-    if (userAccess === undefined) throw new EtcdError('PermissionDenied');
-    if (!userAccess.isRoot && !userAccess.permissions.allow(access, key, rangeEnd))
-      throw new EtcdError('PermissionDenied');
+    if (!this.may(username, access, key, rangeEnd)) throw new EtcdError('PermissionDenied');
   }
 
   mayRead(username: string, key: Uint8Array, rangeEnd: Uint8Array): boolean {
-    if (!this.isEnabled) return true;
-    const user = this.accessOf(username);
-    return user !== undefined && (user.isRoot || user.permissions.allow('read', key, rangeEnd));
+    return this.may(username, 'read', key, rangeEnd);
   }
 
   /** @throws EtcdError UserEmpty, UserNotFound, PermissionDenied */
-  checkRoot(identity: Identity): void {
-    if (!this.isEnabled) return;
-    if (identity.username === '') throw new EtcdError('UserEmpty');
-    const userAccess = this.accessOf(identity.username);
-    if (userAccess === undefined) throw new EtcdError('UserNotFound');
-    if (!userAccess.isRoot) throw new EtcdError('PermissionDenied');
+  checkRoot({ username }: Identity): void {
+    const access = this.accessOf(username);
+    if (access === ROOT) return;
+    if (access !== undefined) throw new EtcdError('PermissionDenied');
+    throw new EtcdError(username === '' ? 'UserEmpty' : 'UserNotFound');
   }
 
   /** The identity for requests that the member makes itself. */
@@ -163,106 +138,50 @@ export class AuthStore {
    * role.
    */
   isRoot({ username }: Identity): boolean {
-    return !this.isEnabled || this.accessOf(username)?.isRoot === true;
-  }
-
-  private accessOf(username: string): UserAccess | undefined {
-    const known = this.userAccess.get(username);
-    if (known !== undefined) return known;
-    const user = username === '' ? undefined : this.records.users.get(username);
-    if (user === undefined) return undefined;
-    const userAccess = { isRoot: user.roles.includes(ROOT), permissions: this.permissionsOf(user) };
-    if (this.userAccess.size >= MAX_CACHED_USERS) this.userAccess.clear();
-    this.userAccess.set(username, userAccess);
-    return userAccess;
-  }
-
-  private permissionsOf(user: User): Permissions {
-    const permissions = new Permissions();
-    for (const role of user.roles)
-      for (const one of this.records.roles.get(role)?.keyPermission ?? []) permissions.add(one);
-    return permissions;
-  }
-
-  // Users and roles. users.ts and roles.ts document the errors.
-
-  usernames(): string[] {
-    return this.records.users.names();
-  }
-
-  /** @throws EtcdError UserNotFound */
-  rolesOf(username: string): string[] {
-    return users.existingUser(this.records, username).roles;
+    return this.accessOf(username) === ROOT;
   }
 
   hasRole(username: string, role: string): boolean {
     return this.records.users.get(username)?.roles.includes(role) === true;
   }
 
-  addUser(request: AuthUserAddRequest): void {
-    users.addUser(this.records, request);
-    this.changed();
-  }
-
-  /** @throws EtcdError UserNotFound; InvalidAuthMgmt for root while authentication is enabled */
-  deleteUser(name: string): void {
-    if (this.isEnabled && name === ROOT) throw new EtcdError('InvalidAuthMgmt');
-    users.existingUser(this.records, name);
-    this.records.users.delete(name);
-    this.changed();
-    this.tokens.forgetUser(name);
-  }
-
-  changePassword(request: AuthUserChangePasswordRequest): void {
-    users.changePassword(this.records, request);
-    this.changed();
-    this.tokens.forgetUser(request.name);
-  }
-
-  grantRole(request: AuthUserGrantRoleRequest): void {
-    if (users.grantRole(this.records, request)) this.changed();
-  }
-
-  /**
-   * @throws EtcdError InvalidAuthMgmt for the root user's root role while authentication is enabled
-   */
-  revokeRole(request: AuthUserRevokeRoleRequest): void {
-    if (this.isEnabled && request.name === ROOT && request.role === ROOT)
-      throw new EtcdError('InvalidAuthMgmt');
-    users.revokeRole(this.records, request);
-    this.changed();
+  usernames(): string[] {
+    return this.records.users.names();
   }
 
   roleNames(): string[] {
     return this.records.roles.names();
   }
 
-  /** @throws EtcdError RoleNotFound */
-  permissionsIn(role: string): Permission[] {
-    const { keyPermission } = roles.existingRole(this.records, role);
-    return role === ROOT ? [EVERYTHING] : keyPermission;
+  /** Applies a request that changes a user or role. @throws EtcdError, StatusError */
+  apply(request: AccountRequest): void {
+    const edits = editsFor(this.records, request);
+    for (const edit of edits) {
+      if ('user' in edit) this.records.users.set(edit.user, edit.record);
+      else this.records.roles.set(edit.role, edit.record);
+    }
+    if (edits.length > 0) this.changed();
+    for (const edit of edits) if ('endsSessions' in edit) this.tokens.forgetUser(edit.user);
   }
 
-  addRole(name: string): void {
-    roles.addRole(this.records, name);
-    this.changed();
+  private may(username: string, kind: AccessKind, key: Uint8Array, rangeEnd: Uint8Array): boolean {
+    const access = this.accessOf(username);
+    return access === ROOT || access?.[kind].include(key, rangeEnd) === true;
   }
 
-  /** @throws EtcdError InvalidAuthMgmt for the root role while authentication is enabled */
-  deleteRole(name: string): void {
-    if (this.isEnabled && name === ROOT) throw new EtcdError('InvalidAuthMgmt');
-    roles.deleteRole(this.records, name);
-    this.changed();
-  }
-
-  grantPermission(request: AuthRoleGrantPermissionRequest): void {
-    roles.grantPermission(this.records, request);
-    this.changed();
-  }
-
-  revokePermission(request: AuthRoleRevokePermissionRequest): void {
-    roles.revokePermission(this.records, request);
-    this.changed();
+  /** Everyone is root while authentication is disabled. Undefined for an unknown user. */
+  private accessOf(username: string): UserAccess | undefined {
+    const known = this.isEnabled ? this.userAccess.get(username) : ROOT;
+    if (known !== undefined || username === '') return known;
+    const roles = this.records.users.get(username)?.roles;
+    if (roles === undefined) return undefined;
+    const granted = roles.flatMap((role) => this.records.roles.get(role)?.keyPermission ?? []);
+    const access = roles.includes(ROOT)
+      ? ROOT
+      : { read: new PermittedKeys(granted, 'read'), write: new PermittedKeys(granted, 'write') };
+    if (this.userAccess.size >= MAX_CACHED_USERS) this.userAccess.clear();
+    this.userAccess.set(username, access);
+    return access;
   }
 
   private changed(): void {

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { bytesFromLatin1, latin1FromBytes } from '../base/index.ts';
 import { PermissionType, type Permission } from '../wire/gen/auth.ts';
-import { Permissions, isPermissionRange } from './permissions.ts';
+import { PermittedKeys, isPermissionRange } from './permissions.ts';
 
 const key = fc.string({ unit: fc.constantFrom('a', 'b', 'c', 'd'), minLength: 1, maxLength: 3 });
 /** A single key, an open-ended range, or an end key. */
@@ -39,11 +39,9 @@ function allows(permissions: readonly Range[], wanted: Range): boolean {
 test('a range is permitted if every key in it is covered by some permission', () => {
   fc.assert(
     fc.property(fc.array(permission, { maxLength: 12 }), range, (all, wanted) => {
-      const permissions = new Permissions();
-      for (const one of all) permissions.add(one);
       const but = (type: number): Permission[] => all.filter(({ permType }) => permType !== type);
       const allow = (access: 'read' | 'write'): boolean =>
-        permissions.allow(access, wanted.key, wanted.rangeEnd);
+        new PermittedKeys(all, access).include(wanted.key, wanted.rangeEnd);
       expect(allow('read')).toBe(allows(but(PermissionType.WRITE), wanted));
       expect(allow('write')).toBe(allows(but(PermissionType.READ), wanted));
     }),

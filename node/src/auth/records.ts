@@ -1,7 +1,7 @@
 // Stores authentication data in exactly etcd's format (server/storage/schema/auth*.go): authpb
 // messages by name in `authUsers` and `authRoles`, and the enabled flag and auth revision in
 // `auth`.
-import { EMPTY_BYTES, copyBytes, textFromUtf8, utf8FromText } from '../base/index.ts';
+import { EMPTY_BYTES, EtcdError, copyBytes, textFromUtf8, utf8FromText } from '../base/index.ts';
 import type { RecordBucket } from '../storage/index.ts';
 import { decode, encode, type Codec } from '../wire/index.ts';
 import { Role, User } from '../wire/gen/auth.ts';
@@ -18,8 +18,10 @@ const REVISION_KEY = utf8FromText('authRevision');
 class Named<Message extends { name: Uint8Array }> {
   private readonly bucket: RecordBucket;
   private readonly codec: Codec<Message>;
+  private readonly kind: 'User' | 'Role';
 
-  constructor(bucket: RecordBucket, codec: Codec<Message>) {
+  constructor(bucket: RecordBucket, codec: Codec<Message>, kind: 'User' | 'Role') {
+    this.kind = kind;
     this.bucket = bucket;
     this.codec = codec;
   }
@@ -29,12 +31,23 @@ class Named<Message extends { name: Uint8Array }> {
     return bytes === undefined ? undefined : decode(this.codec, copyBytes(bytes));
   }
 
-  put(message: Message): void {
-    this.bucket.put(message.name, encode(this.codec, message));
+  /** @throws EtcdError UserNotFound, RoleNotFound */
+  existing(name: string): Message {
+    const message = this.get(name);
+    if (message === undefined) throw new EtcdError(`${this.kind}NotFound`);
+    return message;
   }
 
-  delete(name: string): void {
-    this.bucket.delete(utf8FromText(name));
+  /** A new record that is not stored yet. @throws EtcdError if the name is empty or in use */
+  blank(name: string): Message {
+    if (name === '') throw new EtcdError(`${this.kind}Empty`);
+    if (this.get(name) !== undefined) throw new EtcdError(`${this.kind}AlreadyExist`);
+    return { ...decode(this.codec, EMPTY_BYTES), name: utf8FromText(name) };
+  }
+
+  set(name: string, message: Message | undefined): void {
+    if (message === undefined) this.bucket.delete(utf8FromText(name));
+    else this.bucket.put(utf8FromText(name), encode(this.codec, message));
   }
 
   /** Sorted in byte order. */
@@ -54,8 +67,8 @@ export class AuthRecords {
 
   constructor(backend: AuthBackend) {
     this.bucket = backend.bucket('auth');
-    this.users = new Named(backend.bucket('authUsers'), User);
-    this.roles = new Named(backend.bucket('authRoles'), Role);
+    this.users = new Named(backend.bucket('authUsers'), User, 'User');
+    this.roles = new Named(backend.bucket('authRoles'), Role, 'Role');
   }
 
   get isEnabled(): boolean {

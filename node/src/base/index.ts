@@ -13,6 +13,7 @@ export * from './exact-json.ts';
 export * from './first-bytes.ts';
 export * from './humanize.ts';
 export * from './ids.ts';
+export * from './key-set.ts';
 export * from './large-collections.ts';
 export * from './listeners.ts';
 export * from './lists.ts';

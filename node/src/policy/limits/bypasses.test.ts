@@ -202,12 +202,14 @@ describe('with authentication enabled', () => {
   beforeEach(async () => {
     const { auth } = member;
     for (const name of ['root', 'batch', 'guest']) {
-      auth.addUser({ name, password: '', hashedPassword: '', options: { noPassword: true } });
-      auth.addRole(name);
-      auth.grantRole({ user: name, role: name });
+      auth.apply({
+        authUserAdd: { name, password: '', hashedPassword: '', options: { noPassword: true } },
+      });
+      auth.apply({ authRoleAdd: { name } });
+      auth.apply({ authUserGrantRole: { user: name, role: name } });
     }
     const perm = { permType: PermissionType.READWRITE, key: bytes('\0'), rangeEnd: bytes('\0') };
-    auth.grantPermission({ name: 'batch', perm });
+    auth.apply({ authRoleGrantPermission: { name: 'batch', perm } });
     await send('LeaseGrant', { id: 7n, ttl: 60 });
     await limit('user/batch', { watchers: 5 }, 7n);
     await put('hr/alice');

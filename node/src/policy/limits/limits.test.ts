@@ -209,16 +209,18 @@ test('an invalid limit has no effect', async () => {
 test('with authentication enabled, only root changes limits, and user limits apply', async () => {
   const login = { password: '', hashedPassword: '', options: { noPassword: true } };
   const { auth } = member;
-  auth.addUser({ name: 'root', ...login });
-  auth.addRole('root');
-  auth.grantRole({ user: 'root', role: 'root' });
-  auth.addUser({ name: 'zoe', ...login });
-  auth.addRole('all');
-  auth.grantPermission({
-    name: 'all',
-    perm: { permType: PermissionType.READWRITE, key: ALL, rangeEnd: ALL },
+  auth.apply({ authUserAdd: { name: 'root', ...login } });
+  auth.apply({ authRoleAdd: { name: 'root' } });
+  auth.apply({ authUserGrantRole: { user: 'root', role: 'root' } });
+  auth.apply({ authUserAdd: { name: 'zoe', ...login } });
+  auth.apply({ authRoleAdd: { name: 'all' } });
+  auth.apply({
+    authRoleGrantPermission: {
+      name: 'all',
+      perm: { permType: PermissionType.READWRITE, key: ALL, rangeEnd: ALL },
+    },
   });
-  auth.grantRole({ user: 'zoe', role: 'all' });
+  auth.apply({ authUserGrantRole: { user: 'zoe', role: 'all' } });
   auth.enable();
   const zoe = new FakeCall({}, 'zoe');
   const root = new FakeCall({}, 'root');

@@ -121,7 +121,7 @@ async function stateOf(state: State) {
     auth: [
       auth.isEnabled,
       auth.revision,
-      auth.usernames().map((name) => [name, auth.rolesOf(name)]),
+      auth.usernames().map((name) => [name, auth.records.users.existing(name).roles]),
     ],
     alarms: alarms.list().length,
   };

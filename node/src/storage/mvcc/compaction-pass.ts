@@ -1,9 +1,9 @@
 // One compaction, in slices. It compacts the index first, which yields the revisions to remove, and
 // then visits only the leaves of the bucket that hold them.
-import type { Clock } from '../../base/index.ts';
+import type { Clock, Crc32cStream } from '../../base/index.ts';
 import type { PruneFilter } from '../backend/prune.ts';
 import { Garbage } from './garbage.ts';
-import type { KeyValueHasher } from './hash.ts';
+import { isHashed } from './hash.ts';
 import { isTombstoneAt, mainAt, mainOf, revisionBytes, subAt, subOf } from './revision.ts';
 import type { StoreState } from './state.ts';
 
@@ -25,7 +25,8 @@ export class CompactionPass {
   private readonly state: StoreState;
   private readonly revision: number;
   private readonly clock: Clock;
-  private readonly hasher: KeyValueHasher | undefined;
+  private readonly previous: number;
+  private readonly hasher: Crc32cStream | undefined;
   private readonly garbage = new Garbage();
   private readonly end: Uint8Array;
   /** Where to continue in the index; undefined once it is compacted. */
@@ -37,12 +38,14 @@ export class CompactionPass {
   /** With a `hasher`, the pass reads every pair up to `revision`. */
   constructor(
     state: StoreState,
+    previous: number,
     revision: number,
     clock: Clock,
-    hasher: KeyValueHasher | undefined,
+    hasher: Crc32cStream | undefined,
   ) {
     this.state = state;
     this.revision = revision;
+    this.previous = previous;
     this.clock = clock;
     this.hasher = hasher;
     this.end = revisionBytes(revision + 1, 0);
@@ -80,7 +83,12 @@ export class CompactionPass {
       },
       keeps: (bytes, start, valueStart, end) => {
         const kept = !this.isGarbage(bytes, start, valueStart);
-        hasher?.writeInPlace(bytes, start, valueStart, end, kept || this.keepsNothing === true);
+        if (hasher !== undefined) {
+          const main = mainAt(bytes, start, valueStart);
+          const isCurrent = kept || this.keepsNothing === true;
+          if (isHashed(main, this.previous, isCurrent, isTombstoneAt(bytes, start, valueStart)))
+            hasher.add(bytes, start, end);
+        }
         if (!kept) this.removed++;
         if (!kept || hasher !== undefined) processed++;
         sinceClockCheck += 1 + (end - start) / BYTES_PER_PAIR;

@@ -85,7 +85,6 @@ test('logs its completion as etcd does', async () => {
         'current-db-size-in-use': '16 kB',
       },
     ],
-    ['storing new hash', { hash, revision: 4, 'compact-revision': -1 }],
   ]);
 });
 

@@ -4,8 +4,7 @@ import { DataLossError, durationText, EtcdError, sizeText } from '../../base/ind
 import type { Clock, Logger } from '../../base/index.ts';
 import { CompactionPass } from './compaction-pass.ts';
 import type { Exclusive } from './exclusive.ts';
-import { KeyValueHasher } from './hash.ts';
-import type { StoredHashes } from './hash.ts';
+import { startHash, type KeyValueHash } from './hash.ts';
 import type { StoreState } from './state.ts';
 import type { StoreTimes } from './store-times.ts';
 
@@ -31,6 +30,7 @@ const REVISIONS_PER_MS = 500;
 const TIMER_MS = 1;
 /** Modified leaves are held in memory and serialized without yielding, so commit them early. */
 const COMMIT_BYTES = 2 * 1024 * 1024;
+const RETAINED_HASHES = 10;
 
 /** Compacts up to `revision`. `previous` is the previous compaction's revision, or -1. */
 export interface CompactionJob {
@@ -46,18 +46,18 @@ export type StopReason = 'swap' | 'close';
 
 /** Runs compactions one at a time. */
 export class Compactor {
+  /** The hashes of the latest compactions, oldest first. */
+  hashes: readonly KeyValueHash[] = [];
   private readonly options: CompactionOptions;
   private readonly exclusive: Exclusive;
-  private readonly hashes: StoredHashes;
   private tail: Promise<void> = Promise.resolve();
   private readonly stopped = new WeakMap<StoreState, StopReason>();
   /** Interrupts the pause between slices. */
   private wake: () => void = () => {};
 
-  constructor(options: CompactionOptions, exclusive: Exclusive, hashes: StoredHashes) {
+  constructor(options: CompactionOptions, exclusive: Exclusive) {
     this.options = options;
     this.exclusive = exclusive;
-    this.hashes = hashes;
   }
 
   /**
@@ -111,15 +111,15 @@ export class Compactor {
     // The compaction request must be durable before any revision is removed.
     await state.backend.commitNow();
     const isHashed = storeHash && state.backend.sizeInUseBytes <= hashesUpToBytes;
-    const hasher = isHashed ? new KeyValueHasher(previous, revision) : undefined;
-    const pass = new CompactionPass(state, revision, clock, hasher);
+    const hasher = isHashed ? startHash() : undefined;
+    const pass = new CompactionPass(state, previous, revision, clock, hasher);
     await this.runSlices(state, pass);
     if (!pass.finished) return;
-    const hash = hasher?.result();
-    this.report(job, pass.removed, hash?.hash, clock.monotonicMs() - startedMs);
-    if (hash !== undefined) this.hashes.store(hash);
-    if (!storeHash)
-      logger.info('previous compaction was interrupted, skip storing compaction hash value');
+    const hash = hasher?.value;
+    this.report(job, pass.removed, hash, clock.monotonicMs() - startedMs);
+    if (hash === undefined) return;
+    const latest = { hash, compactRevision: previous, revision };
+    this.hashes = [...this.hashes, latest].slice(-RETAINED_HASHES);
   }
 
   /** Returns when the pass has finished or is superseded. */

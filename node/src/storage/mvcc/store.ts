@@ -10,14 +10,14 @@ import { keyOfEncoded } from './encoded.ts';
 import { eventsBetween } from './events.ts';
 import type { EventLimits, EventSlice } from './events.ts';
 import { Exclusive } from './exclusive.ts';
-import { checkHashRevision, hashBucket, StoredHashes } from './hash.ts';
+import { hashInSteps } from './hash.ts';
 import type { KeyValueHash } from './hash.ts';
 import type { KeyIndex } from './key-index.ts';
 import type { StoredSize } from './leaf-sums.ts';
 import { isTombstone, mainOf, subOf } from './revision.ts';
 import { NO_RECORD } from './revision-pool.ts';
 import type { KeyValueBackend, LeaseAttacher } from './key-value-backend.ts';
-import { readRange } from './read.ts';
+import { readRange, revisionToRead } from './read.ts';
 import type { RangeOptions, RangeResult } from './read.ts';
 import { keyRange } from './key-range.ts';
 import { RangeCursor } from './range-cursor.ts';
@@ -70,7 +70,6 @@ export class MvccStore {
   private writeContext: WriteContext;
   private readonly options: MvccOptions;
   private readonly exclusive = new Exclusive();
-  private readonly storedHashes: StoredHashes;
   private readonly compactor: Compactor;
   private checkpointer: Checkpointer;
   private writing = false;
@@ -95,7 +94,6 @@ export class MvccStore {
     this.state = state;
     this.options = options;
     this.writeContext = this.newWriteContext();
-    this.storedHashes = new StoredHashes(options.logger);
     this.compactor = new Compactor(
       {
         clock: options.clock,
@@ -106,7 +104,6 @@ export class MvccStore {
         times: this.times,
       },
       this.exclusive,
-      this.storedHashes,
     );
     this.checkpointer = this.newCheckpointer();
   }
@@ -263,17 +260,22 @@ export class MvccStore {
   async hashKv(revision: number): Promise<HashKvResult> {
     const { state } = this;
     const currentRevision = state.revision;
-    const stored = this.storedHashes.find(revision);
+    const stored = this.compactor.hashes.find((hash) => hash.revision === revision);
     if (stored !== undefined) return { ...stored, currentRevision };
-    checkHashRevision(state, revision);
+    if (revision > 0) revisionToRead(state, currentRevision, { revision, isPart: true });
     const { compactRevision } = state;
     const { clock } = this.options;
     const beganMs = clock.monotonicMs();
     const upTo = revision === 0 ? currentRevision : revision;
-    const isStopped = () => this.closed || this.state !== state;
-    const hash = await this.exclusive.run(() =>
-      hashBucket(state, compactRevision, upTo, clock, isStopped),
-    );
+    const steps = hashInSteps(state, compactRevision, upTo);
+    const hash = await this.exclusive.run(async () => {
+      while (!this.closed && this.state === state) {
+        const step = steps.next();
+        if (step.done === true) return step.value;
+        await clock.yieldNow();
+      }
+      throw new EtcdError('Stopped');
+    });
     this.times.hashByRevisionSeconds.observe((clock.monotonicMs() - beganMs) / 1000);
     return { ...hash, currentRevision };
   }
@@ -291,7 +293,7 @@ export class MvccStore {
 
   /** The hashes of the last ten compactions, sorted by revision. */
   hashes(): KeyValueHash[] {
-    return this.storedHashes.list();
+    return [...this.compactor.hashes];
   }
 
   /** Hashes all buckets, excluding keys that may differ between consistent members. */

@@ -1,7 +1,9 @@
 // Compares results for inverted ranges with those that testdata/generate.go recorded from etcd.
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { IntervalTree } from './interval-tree.ts';
+import { EMPTY_BYTES, bytesFromLatin1 as bytes } from '../base/index.ts';
+import { Permission } from '../wire/gen/auth.ts';
+import { PermittedKeys } from './permissions.ts';
 
 interface Recorded {
   readonly intervals: readonly [string, string][];
@@ -11,14 +13,16 @@ interface Recorded {
 
 const path = new URL('testdata/etcd-interval-tree.jsonl', import.meta.url);
 
-test('the tree gives the same results as etcd’s', () => {
+test('the same ranges are permitted as in etcd', () => {
   for (const line of readFileSync(path, 'utf8').trim().split('\n')) {
     const { intervals, queries, responses } = JSON.parse(line) as Recorded; // as generate.go writes it
-    const tree = new IntervalTree();
-    for (const [begin, end] of intervals) tree.insert({ begin, end });
+    const granted = intervals.map(([begin, end]) =>
+      Permission.create({ key: bytes(begin), rangeEnd: bytes(end || '\0') }),
+    );
+    const keys = new PermittedKeys(granted, 'read');
     const mine = queries.map(([begin, end]) => {
-      const contains = tree.contains({ begin, end }) ? 'contains' : '';
-      return tree.intersects({ begin, end: `${begin}\0` }) ? `${contains} begin` : contains;
+      const contains = keys.include(bytes(begin), bytes(end || '\0')) ? 'contains' : '';
+      return keys.include(bytes(begin), EMPTY_BYTES) ? `${contains} begin` : contains;
     });
     expect(mine, JSON.stringify(intervals)).toEqual(responses);
   }
