@@ -42,7 +42,7 @@ const redirect = (source: string, to: OnResolveResult): Plugin => ({
 
 /** The entry point. */
 export const PROGRAM = 'binnacle.mjs';
-/** The worker file that node/src/platform/passwords.ts loads. */
+/** The worker file that node/src/platform/crypto/passwords.ts loads. */
 export const PASSWORD_PROGRAM = 'binnacle-passwords.mjs';
 /** `binnacle ctl`, which shares no file with the other commands. */
 export const CTL_PROGRAM = 'binnacle-ctl.cjs';

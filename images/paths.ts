@@ -9,7 +9,7 @@ export const OUTPUT = at('../.binnacle/image');
 export const SOURCES = at('./binnacle');
 export const ETCD_SOURCES = at('./etcd');
 export const ENTRY = at('./binnacle/entry.ts');
-export const PASSWORD_THREAD = at('../node/src/platform/password-thread.ts');
+export const PASSWORD_THREAD = at('../node/src/platform/crypto/password-thread.ts');
 export const COMMAND_LINE = at('../node/main/binnacle.ts');
 export const CTL_COMMAND = at('../node/src/cli/ctl-command.ts');
 /** Sources of the `binnacle console` page. */

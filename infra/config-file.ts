@@ -2,7 +2,7 @@
 import { isMap, isScalar, LineCounter, parseDocument, type Document } from 'yaml';
 import type { z } from 'zod';
 import { messageOf, withLineFeeds } from '../node/src/base/index.ts';
-import { blamingSpaces } from '../node/src/platform/yaml-text.ts';
+import { blamingSpaces } from '../node/src/config/yaml-text.ts';
 import { checkConfig, type ClusterConfig } from './config.ts';
 import { problemsOf } from './config/problems.ts';
 

@@ -5,7 +5,7 @@ import {
   AUDIT_LEVELS,
   AUDIT_VERBS,
   DEFAULT_AUDIT_POLICY,
-} from '../../node/src/platform/audit-policy.ts';
+} from '../../node/src/config/audit-policy.ts';
 import { choice, section, text, wholeNumber } from './fields.ts';
 
 export const STANDARD_OUTPUT = 'stdout';

@@ -4,7 +4,7 @@ import { realpathSync, statSync } from 'node:fs';
 import { isScalar, LineCounter, parseDocument, type Document } from 'yaml';
 import { messageOf, withLineFeeds } from '../../node/src/base/index.ts';
 import { readTextFileSync } from '../../node/src/platform/user-files.ts';
-import { blamingSpaces } from '../../node/src/platform/yaml-text.ts';
+import { blamingSpaces } from '../../node/src/config/yaml-text.ts';
 import type { ClusterConfig } from '../config.ts';
 import { positionOf } from '../config-file.ts';
 import type { ConfigProblem } from '../config/problems.ts';

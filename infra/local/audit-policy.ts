@@ -1,5 +1,5 @@
 // The audit policy of a local cluster.
-import type { AuditPolicy } from '../../node/src/platform/audit-policy.ts';
+import type { AuditPolicy } from '../../node/src/config/audit-policy.ts';
 
 /**
  * The supervisor polls each member's status every second, so status requests are logged only if a

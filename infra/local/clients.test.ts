@@ -12,7 +12,7 @@ import { Agent } from 'node:https';
 import { accessTo } from './member-flags.ts';
 import { Paths, SERVER } from './paths.ts';
 import { readState } from './state.ts';
-import { findPorts } from './testing/free-port.ts';
+import { freePortRange } from '../../node/src/platform/testing/ports.ts';
 
 const DENIED = { code: 'PermissionDenied' };
 
@@ -42,7 +42,7 @@ const log = () => fs.readFileSync(paths.logFile('supervisor'), 'utf8');
 beforeEach(async () => {
   directory = fs.realpathSync(fs.mkdtempSync(join(tmpdir(), 'binnacle clients ')));
   paths = new Paths(directory);
-  port = await findPorts(26_000);
+  port = await freePortRange(42);
 });
 afterEach(async () => {
   await shell('"$BINNACLE" stop');

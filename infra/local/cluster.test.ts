@@ -11,7 +11,7 @@ import { Client } from '../../node/src/client/index.ts';
 import { Paths, SERVER } from './paths.ts';
 import { isAlive } from './run-file.ts';
 import { newMember, readState, writeState, type ClusterState } from './state.ts';
-import { findPorts } from './testing/free-port.ts';
+import { freePortRange } from '../../node/src/platform/testing/ports.ts';
 
 const statusSchema = z.object({
   endpoints: z.array(z.string()),
@@ -102,7 +102,7 @@ async function startFrom(change: (state: ClusterState) => void, desired: number)
 
 beforeAll(async () => {
   directory = fs.realpathSync(fs.mkdtempSync(join(tmpdir(), 'binnacle up ')));
-  clientPort = await findPorts(20_000);
+  clientPort = await freePortRange(42);
   writeConfig(3);
 });
 afterAll(async () => {

@@ -2,7 +2,7 @@
 import { isIPv6 } from 'node:net';
 import { basename, dirname, join } from 'node:path';
 import { MAX_MEMBERS } from '../../node/src/kubernetes/addresses.ts';
-import { readLogin } from '../../node/src/platform/login-secret.ts';
+import { readLogin } from '../../node/src/kubernetes/login-secret.ts';
 import { auditFlags, compactionFlags, quotaBytes, type ClusterConfig } from '../config.ts';
 import { CLIENT } from './pki.ts';
 import type { Paths } from './paths.ts';

@@ -1,5 +1,5 @@
 // Polls the members for their status.
-import { auditFailureIn } from '../../node/src/platform/metrics-text.ts';
+import { auditFailureIn } from '../../node/src/client/metrics-text.ts';
 import type { StatusResponse } from '../../node/src/wire/gen/rpc.ts';
 import { MemberConnection } from './cluster-calls.ts';
 import { accessTo, clientUrl, peerUrl } from './member-flags.ts';

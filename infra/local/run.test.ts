@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it } from 'vitest';
 import { Paths, SERVER } from './paths.ts';
-import { freePort } from './testing/free-port.ts';
+import { freePort } from '../../node/src/platform/testing/ports.ts';
 
 it('stops the members and exits when the supervisor fails', async () => {
   const directory = fs.mkdtempSync(join(tmpdir(), 'binnacle-run-'));

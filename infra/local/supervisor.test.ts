@@ -10,7 +10,7 @@ import { Paths } from './paths.ts';
 import { readRun } from './run-file.ts';
 import { newState, type MemberState } from './state.ts';
 import { Supervisor } from './supervisor.ts';
-import { freePort } from './testing/free-port.ts';
+import { freePort } from '../../node/src/platform/testing/ports.ts';
 
 /** For a process to start on a busy machine. */
 const WAIT_MS = 60_000;

@@ -4,7 +4,7 @@ import { MaintenanceService } from '../../node/src/wire/gen/rpc.ts';
 import { Caller } from '../integration/support/caller.ts';
 import type { TestCluster } from '../integration/support/cluster.ts';
 import type { TestMember } from '../integration/support/member.ts';
-import { eventually, sleep } from '../integration/support/waiting.ts';
+import { eventually, sleep } from '../../node/src/platform/testing/waiting.ts';
 
 const PROBE_INTERVAL_MS = 20;
 const PROBE_TIMEOUT_MS = 3_000;

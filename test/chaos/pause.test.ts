@@ -8,7 +8,7 @@ import { textFromUtf8, utf8FromText } from '../../node/src/base/index.ts';
 import { Caller } from '../integration/support/caller.ts';
 import { startCluster, type TestCluster } from '../integration/support/cluster.ts';
 import type { TestMember } from '../integration/support/member.ts';
-import { sleep } from '../integration/support/waiting.ts';
+import { sleep } from '../../node/src/platform/testing/waiting.ts';
 import { findLeader, timeUntilServing } from './leadership.ts';
 import { expectRunning, HEALTHY_MS, repeat, TEST_TIMEOUT_MS, underLoad } from './under-load.ts';
 

@@ -7,7 +7,7 @@ import { MaintenanceService } from '../../node/src/wire/gen/rpc.ts';
 import { Caller } from '../integration/support/caller.ts';
 import { startCluster, type TestCluster } from '../integration/support/cluster.ts';
 import type { TestMember } from '../integration/support/member.ts';
-import { eventually, sleep } from '../integration/support/waiting.ts';
+import { eventually, sleep } from '../../node/src/platform/testing/waiting.ts';
 import { LossyDisks } from './disk/lossy-cluster.ts';
 import type { DiskFault } from './disk/lossy-disk.ts';
 import { NOTHING_SURVIVES } from './disk/rollback.ts';

@@ -4,7 +4,7 @@ import { Client } from '../../node/src/client/index.ts';
 import { startCluster } from '../integration/support/cluster.ts';
 import type { TestMember } from '../integration/support/member.ts';
 import { runBinnacle } from '../integration/support/run-binnacle.ts';
-import { eventually, sleep } from '../integration/support/waiting.ts';
+import { eventually, sleep } from '../../node/src/platform/testing/waiting.ts';
 import { LossyDisks } from './disk/lossy-cluster.ts';
 import { findLeader } from './leadership.ts';
 import { compile, noCompiler } from './native/compile.ts';

@@ -8,7 +8,7 @@ import {
   type TestCluster,
 } from '../integration/support/cluster.ts';
 import type { TestMember } from '../integration/support/member.ts';
-import { sleep } from '../integration/support/waiting.ts';
+import { sleep } from '../../node/src/platform/testing/waiting.ts';
 import { endsOf } from './judge/ends.ts';
 import { judge } from './judge/judge.ts';
 import { Load } from './load/load.ts';

@@ -9,8 +9,9 @@ import { addChart, packChart } from '../../images/release/chart.ts';
 import { Layout } from '../../images/release/layout.ts';
 import { sourceOf } from '../../images/source.ts';
 import { oracle, repositoryDirectory } from '../conformance/lib/paths.ts';
-import { freePorts } from '../conformance/lib/ports.ts';
-import { Background, eventually, run } from '../conformance/lib/process.ts';
+import { freePorts } from '../../node/src/platform/testing/ports.ts';
+import { Background, run } from '../conformance/lib/process.ts';
+import { eventually } from '../../node/src/platform/testing/waiting.ts';
 import type { Report } from '../conformance/lib/report.ts';
 
 const TIMEOUT_MS = 60 * 60_000;

@@ -3,8 +3,9 @@ import { generateKeyPairSync, randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { cacheDirectory } from '../conformance/lib/paths.ts';
-import { freePorts } from '../conformance/lib/ports.ts';
-import { Background, eventually, run } from '../conformance/lib/process.ts';
+import { freePorts } from '../../node/src/platform/testing/ports.ts';
+import { Background, run } from '../conformance/lib/process.ts';
+import { eventually } from '../../node/src/platform/testing/waiting.ts';
 
 const binDir = join(
   process.env['KUBERNETES_CACHE'] ?? join(dirname(cacheDirectory), 'kubernetes-1.36.3'),

@@ -12,8 +12,9 @@ import {
   repositoryDirectory,
   scratchDirectory,
 } from '../conformance/lib/paths.ts';
-import { freePorts } from '../conformance/lib/ports.ts';
-import { eventually, run } from '../conformance/lib/process.ts';
+import { freePorts } from '../../node/src/platform/testing/ports.ts';
+import { eventually } from '../../node/src/platform/testing/waiting.ts';
+import { run } from '../conformance/lib/process.ts';
 import { Report } from '../conformance/lib/report.ts';
 import { ApiServer, exitWithoutApiServer } from './api-server.ts';
 

@@ -7,7 +7,8 @@ import { join } from 'node:path';
 import { leader } from '../conformance/etcdctl/cluster-state.ts';
 import { Cluster } from '../conformance/lib/cluster.ts';
 import { oracle, repositoryDirectory, serverBinary } from '../conformance/lib/paths.ts';
-import { eventually, run, sleep, type Outcome } from '../conformance/lib/process.ts';
+import { eventually, sleep } from '../../node/src/platform/testing/waiting.ts';
+import { run, type Outcome } from '../conformance/lib/process.ts';
 
 export interface Store {
   readonly endpoints: readonly string[];

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { existsSync, writeFileSync } from 'node:fs';
 import { oracle } from '../conformance/lib/paths.ts';
-import { freePorts } from '../conformance/lib/ports.ts';
+import { freePorts } from '../../node/src/platform/testing/ports.ts';
 import type { Report } from '../conformance/lib/report.ts';
 import { runOrFail, type Project } from './project.ts';
 

@@ -25,7 +25,7 @@ const MODULES: Record<string, readonly string[]> = {
   kubernetes: ['base', 'platform'],
   pki: ['base', 'platform'],
   config: ['base', 'platform'],
-  tls: ['base', 'platform', 'rpc', 'peer', 'config'],
+  tls: ['base', 'platform', 'rpc', 'peer', 'config', 'pki'],
   diagnostics: ['base', 'wire', 'apply', 'api', 'rpc', 'peer', 'platform', 'config'],
   policy: [...DATA, 'api', 'rpc', 'peer', 'platform', 'config', 'diagnostics'],
   integrity: [...DATA, 'raft', 'peer', 'config', 'diagnostics'],
@@ -33,7 +33,7 @@ const MODULES: Record<string, readonly string[]> = {
   pod: [...SERVER, 'server', 'kubernetes'],
   client: ['base', 'wire', 'platform'],
   testing: ['base', 'api', 'rpc', 'platform', 'server', 'client'],
-  backup: [...DATA, 'platform', 'client', 'kubernetes', 'server', 'testing'],
+  backup: [...DATA, 'config', 'pki', 'platform', 'client', 'kubernetes', 'server', 'testing'],
   recovery: [...DATA, 'platform', 'client', 'kubernetes', 'server', 'pod', 'backup', 'testing'],
   reconcile: ['base', 'platform', 'pki', 'kubernetes', 'client'],
   console: ['base', 'wire', 'platform', 'client', 'backup', 'testing'],
@@ -65,7 +65,7 @@ const DIRECTORIES: Record<string, readonly string[]> = {
   'images/npm': ['images', 'infra', 'cli'],
   infra: [
     ...['base', 'wire', 'platform', 'client', 'pki', 'kubernetes', 'backup', 'reconcile'],
-    ...['recovery', 'status', 'command-line', 'images'],
+    ...['recovery', 'status', 'command-line', 'images', 'config'],
   ],
   'test/bench': [
     'test/conformance',
@@ -142,14 +142,17 @@ const DIRECTORIES: Record<string, readonly string[]> = {
   '.': [],
 };
 
+/** Ports, polling and certificates, for all tests. */
+const TEST_HELPERS = 'node/src/platform/testing/';
+
 /** Entry points, which no file imports statically. */
 const ENTRIES = new Map([
   ['node/main/binnacle.ts', 'node/bin/binnacle'],
   ['node/proto/generate.ts', 'npm run generate'],
   ['node/reference/generate.ts', 'npm run generate'],
   [
-    'node/src/platform/password-thread.ts',
-    'node/src/platform/passwords.ts, by URL; images/bundle.ts, by path',
+    'node/src/platform/crypto/password-thread.ts',
+    'node/src/platform/crypto/passwords.ts, by URL; images/bundle.ts, by path',
   ],
   ['node/src/testing/index.ts', 'binnacle/testing'],
   ['node/src/console/page/program.ts', 'node/src/console/page-files.ts, by path; images/bundle.ts'],
@@ -259,6 +262,7 @@ test('imports go one way, in tests too', () => {
     return importsOf(path)
       .filter((target) => target.endsWith('.ts') && placeOf(target) !== place)
       .filter((target) => !allowed.includes(placeOf(target)))
+      .filter((target) => !(path.startsWith('test/') && target.startsWith(TEST_HELPERS)))
       .map((target) => `${path} imports ${target}`);
   });
   expect(wrong).toEqual([]);

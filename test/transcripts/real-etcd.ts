@@ -3,7 +3,6 @@ import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtemp, rm } from 'node:fs/promises';
-import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { credentials, Client } from '@grpc/grpc-js';
@@ -17,6 +16,7 @@ import type {
   TranscriptTarget,
   Write,
 } from '../../node/src/storage/mvcc/testing/transcript.ts';
+import { freePort } from '../../node/src/platform/testing/ports.ts';
 
 const NONE = new Uint8Array(0);
 /** A watch on past revisions is complete after this much silence. */
@@ -157,15 +157,4 @@ function requestOp(write: Write): rpc.RequestOp {
         requestDeleteRange: rpc.DeleteRangeRequest.create({ key, rangeEnd }),
       })
     : rpc.RequestOp.create({ requestPut: rpc.PutRequest.create({ key, value, lease }) });
-}
-
-async function freePort(): Promise<number> {
-  const server = createServer();
-  server.listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const address = server.address();
-  server.close();
-  await once(server, 'close');
-  if (address === null || typeof address === 'string') throw new Error('no port');
-  return address.port;
 }

@@ -2,13 +2,13 @@
 // the leader, stop, and restart. Edge cases are tested in infra/local and test/integration.
 import { execFile } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { Client, compare, op } from '../../node/src/client/index.ts';
+import { freePortRange } from '../../node/src/platform/testing/ports.ts';
 
 const BINNACLE = fileURLToPath(new URL('../../node/bin/binnacle', import.meta.url));
 const STEP = { timeout: 300_000 };
@@ -31,22 +31,9 @@ function clientOf({ endpoints, caFile, certFile, keyFile }: Status): Client {
   return new Client({ endpoints, tls: { caFile, certFile, keyFile } });
 }
 
-/** Returns the first of six free ports below the ephemeral range. */
-async function findPorts(): Promise<number> {
-  const isFree = (port: number) =>
-    new Promise<boolean>((resolve) => {
-      const server = createServer().once('error', () => resolve(false));
-      server.listen(port, '127.0.0.1', () => server.close(() => resolve(true)));
-    });
-  for (let first = 24_000 + (process.pid % 200) * 30; ; first += 30) {
-    const ports = [0, 1, 10, 11, 20, 21].map((offset) => first + offset);
-    if ((await Promise.all(ports.map(isFree))).every(Boolean)) return first;
-  }
-}
-
 beforeAll(async () => {
   directory = mkdtempSync(join(tmpdir(), 'binnacle walk ü '));
-  const clientPort = await findPorts();
+  const clientPort = await freePortRange(22);
   const local = `local: { clientPort: ${clientPort}, peerPort: ${clientPort + 1} }`;
   writeFileSync(join(directory, 'cluster.yaml'), `members: 3\n${local}\n`);
 });

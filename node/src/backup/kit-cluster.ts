@@ -10,7 +10,9 @@ import {
   type KitBackup,
   type KitFile,
 } from '../kubernetes/index.ts';
-import { parseTlsPolicy, readLogin, readTextFileSync } from '../platform/index.ts';
+import { parseTlsPolicy } from '../config/tls-policy.ts';
+import { readLogin } from '../kubernetes/login-secret.ts';
+import { readTextFileSync } from '../platform/index.ts';
 import type { ClusterAccess } from './access.ts';
 import { BackupError } from './errors.ts';
 import { s3UrlOf } from './s3-url.ts';

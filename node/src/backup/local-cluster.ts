@@ -4,7 +4,7 @@ import { readFile } from 'node:fs/promises';
 import { isIPv6 } from 'node:net';
 import { join } from 'node:path';
 import { codeOf, messageOf } from '../base/index.ts';
-import { readLogin } from '../platform/login-secret.ts';
+import { readLogin } from '../kubernetes/login-secret.ts';
 import type { ClusterAccess } from './access.ts';
 import { BackupError } from './errors.ts';
 

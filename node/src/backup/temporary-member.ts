@@ -11,7 +11,8 @@ import { AuthRecords } from '../auth/index.ts';
 import { type Logger, messageOf, SILENT_LOGGER, type World } from '../base/index.ts';
 import { Client, type TlsOptions } from '../client/index.ts';
 import { prolongLeases } from '../lease/index.ts';
-import { createLogger, ensureSelfSigned, realWorld } from '../platform/index.ts';
+import { createLogger, realWorld } from '../platform/index.ts';
+import { ensureSelfSigned } from '../pki/self-signed.ts';
 import {
   SnapshotError,
   dataPaths,

@@ -1,4 +1,4 @@
-// Structured logging. The implementation (platform/logger.ts) writes zap's JSON format, which test
+// Structured logging. The implementation (platform/log/logger.ts) writes zap's JSON format, which test
 // harnesses and log shippers parse.
 
 export type LogFields = Readonly<Record<string, unknown>>;

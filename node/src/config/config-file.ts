@@ -4,7 +4,7 @@
 // ignored silently.
 import { isOneEditAway, messageOf, nameOfUnusualSpace, withLineFeeds } from '../base/index.ts';
 import { readTextFileSync } from '../platform/user-files.ts';
-import { blamingSpaces } from '../platform/yaml-text.ts';
+import { blamingSpaces } from './yaml-text.ts';
 import { FLAG_BY_NAME, type FlagSpec } from './flag-specs.ts';
 import { ConfigError } from './flag-values.ts';
 import { FORMER_FLAGS } from './former-flags.ts';

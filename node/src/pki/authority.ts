@@ -11,7 +11,7 @@ import {
   newKeys,
   sign,
   subjectKeyId,
-} from '../platform/signing.ts';
+} from './signing.ts';
 
 export interface AuthorityTerms {
   readonly lifetimeDays: number;

@@ -4,7 +4,7 @@ import { isIP } from 'node:net';
 import { messageOf } from '../base/index.ts';
 import type { LeafUsage, WantedLeaf } from './leaf.ts';
 import type { Pair } from './pem.ts';
-import { BACKDATE_MS, MS_PER_DAY } from '../platform/signing.ts';
+import { BACKDATE_MS, MS_PER_DAY } from './signing.ts';
 
 /** Extended key usage OIDs (RFC 5280, 4.2.1.12). */
 const USAGE_IDS: Readonly<Record<LeafUsage, string>> = {

@@ -11,7 +11,7 @@ import {
   loadX509,
   newKeys,
   sign,
-} from '../platform/signing.ts';
+} from './signing.ts';
 
 /** An extended key usage. Members need both, because they are each other's clients. */
 export type LeafUsage = 'server' | 'client';

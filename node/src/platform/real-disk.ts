@@ -5,7 +5,7 @@ import { codeOf } from '../base/thrown.ts';
 import type { Disk, DiskFile, OpenMode, World } from '../base/world.ts';
 import { lockDatabase } from './database-lock.ts';
 import { lockFile } from './file-lock.ts';
-import { memoryLimits } from './memory-limits.ts';
+import { memoryLimits } from './memory/memory-limits.ts';
 import { realClock, realRandom } from './real-clock.ts';
 import { RealFile } from './real-file.ts';
 

@@ -1,5 +1,5 @@
 // Findings from the members' data checks.
-import type { DataCheckState } from '../platform/metrics-text.ts';
+import type { DataCheckState } from '../client/metrics-text.ts';
 import { stateFinding, type Finding } from './finding.ts';
 
 /** A rebuild is reported for this long. */

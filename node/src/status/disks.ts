@@ -1,5 +1,5 @@
 // Findings about members that report a slow disk.
-import type { DiskProblem } from '../platform/metrics-text.ts';
+import type { DiskProblem } from '../client/metrics-text.ts';
 import { STATES } from './states.ts';
 import type { Finding } from './finding.ts';
 

@@ -1,7 +1,7 @@
 // Detects the states of states.ts in what the members have reported.
 import { formatId, sizeText } from '../base/index.ts';
 import type { Alarm, Member } from '../client/index.ts';
-import type { StoppedPeer } from '../platform/member-states.ts';
+import type { StoppedPeer } from '../wire/member-states.ts';
 import { isMembers, nameOf, titleOf } from './names.ts';
 import type { EndpointObservation, Observation } from './observation.ts';
 import { responds } from './rejections.ts';

@@ -4,7 +4,7 @@ import type { TlsOptions } from '../client/index.ts';
 import { parseEndpoint } from '../client/endpoint-url.ts';
 import { TlsContext } from '../client/tls-credentials.ts';
 import { getText } from '../platform/http.ts';
-import { samplesIn } from '../platform/metrics-text.ts';
+import { samplesIn } from '../client/metrics-text.ts';
 
 /**
  * @param endpoint as passed to --endpoints @throws Error if the member does not report the metric

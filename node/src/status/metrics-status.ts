@@ -1,7 +1,7 @@
 // Derives a member's status from its metrics. With authentication enabled, the Status request would
 // need credentials.
 import { parseId } from '../base/index.ts';
-import { samplesIn } from '../platform/metrics-text.ts';
+import { samplesIn } from '../client/metrics-text.ts';
 import { ResponseHeader, StatusResponse } from '../wire/gen/rpc.ts';
 
 /** Metrics report only whether there is a leader, not its ID. */

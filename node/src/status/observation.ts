@@ -1,12 +1,12 @@
 // The state that `binnacle doctor` collects. It is plain data, so diagnosis needs no cluster.
 import type { Alarm, ArchiveStatus, HashResult, Member, StatusResult } from '../client/index.ts';
-import type { StateReport } from '../platform/member-states.ts';
+import type { StateReport } from '../wire/member-states.ts';
 import type {
   Rejections,
   AuditFailure,
   DataCheckState,
   DiskProblem,
-} from '../platform/metrics-text.ts';
+} from '../client/metrics-text.ts';
 
 /** The result of querying one client URL. */
 export interface EndpointObservation {

@@ -5,13 +5,13 @@ import { isEtcdError } from '../base/index.ts';
 import type { Client, TlsOptions } from '../client/index.ts';
 import { plainMessageOf } from '../client/plain-message.ts';
 import { resolver } from '../platform/dns/resolver.ts';
-import { STATES_PATH, stateReportIn } from '../platform/member-states.ts';
+import { STATES_PATH, stateReportIn } from '../wire/member-states.ts';
 import {
   auditFailureIn,
   dataCheckIn,
   diskProblemIn,
   rejectionsIn,
-} from '../platform/metrics-text.ts';
+} from '../client/metrics-text.ts';
 import { readTextFileSync } from '../platform/user-files.ts';
 import { serverNameOf } from '../platform/x509/trust.ts';
 import { readMetrics, readPage } from './metric.ts';

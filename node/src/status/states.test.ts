@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { stateReportIn, type ReportedCode } from '../platform/member-states.ts';
+import { stateReportIn, type ReportedCode } from '../wire/member-states.ts';
 import { diagnose } from './diagnose.ts';
 import type { EndpointObservation, Observation } from './observation.ts';
 import { STATES, type StateCode } from './states.ts';

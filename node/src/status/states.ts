@@ -1,6 +1,6 @@
 // Every state in which a member rejects requests or does not serve. member-states.ts detects them,
 // and docs/tasks/troubleshooting.md lists them for operators.
-import type { ReportedCode } from '../platform/member-states.ts';
+import type { ReportedCode } from '../wire/member-states.ts';
 
 /**
  * `critical`: requests are failing or data is at risk. `warning`: one more fault, or time, will

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { createSecureContext } from 'node:tls';
-import type { TlsFiles, TlsPolicy } from '../platform/index.ts';
+import type { TlsFiles } from './tls-files.ts';
+import type { TlsPolicy } from '../config/tls-policy.ts';
 import { clientSecurity, metricsSecurity, peerTlsOf, type Certificates } from './certificates.ts';
 import type { LiveTls } from './tls-policy.ts';
 import { buildConfig } from '../config/build-config.ts';

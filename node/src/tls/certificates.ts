@@ -5,7 +5,10 @@ import type { LookupFunction } from 'node:net';
 import { join } from 'node:path';
 import type { SecureContext } from 'node:tls';
 import { present, type Logger } from '../base/index.ts';
-import { TlsFiles, ensureSelfSigned, parseTlsSettings, withScheme } from '../platform/index.ts';
+import { TlsFiles } from './tls-files.ts';
+import { ensureSelfSigned } from '../pki/self-signed.ts';
+import { parseTlsSettings } from '../config/tls-settings.ts';
+import { withScheme } from '../config/tls-policy.ts';
 import type { PeerTls } from '../peer/index.ts';
 import type { Acceptance, ListenOptions, TlsOptions } from '../rpc/index.ts';
 import {

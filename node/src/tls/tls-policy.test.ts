@@ -3,7 +3,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { SILENT_LOGGER, type LogFields } from '../base/index.ts';
-import { ensureSelfSigned, type TlsPolicy } from '../platform/index.ts';
+import { ensureSelfSigned } from '../pki/self-signed.ts';
+import { type TlsPolicy } from '../config/tls-policy.ts';
+import { eventually } from '../platform/testing/waiting.ts';
 import { LiveTls } from './tls-policy.ts';
 
 const PLAIN = { accept: 'plain', advertise: 'http' };
@@ -48,11 +50,6 @@ async function fill(side: 'server' | 'peer'): Promise<void> {
   fs.renameSync(keyFile, join(path, 'tls.key'));
 }
 
-async function until(condition: () => boolean): Promise<void> {
-  for (let i = 0; i < 400 && !condition(); i++) await new Promise((r) => setTimeout(r, 5));
-  expect(condition()).toBe(true);
-}
-
 const pause = (): Promise<void> => new Promise((resolve) => setTimeout(resolve, 80));
 
 test('an existing policy is active immediately, and plain needs no certificates', async () => {
@@ -70,9 +67,15 @@ test('waiting reports what is missing and who creates it, and ends when the last
   expect(live.waitingFor).toBe(`${join(directory, 'policy.json')} (created by Job demo)`);
   expect(lines[0]?.fields?.['missing']).toBe(live.waitingFor);
   write(MUTUAL);
-  await until(() => live.waitingFor?.includes(join(directory, 'server')) === true);
+  await eventually(
+    'the reload',
+    () => live.waitingFor?.includes(join(directory, 'server')) === true,
+  );
   await fill('server');
-  await until(() => live.waitingFor?.includes(join(directory, 'server')) === false);
+  await eventually(
+    'the reload',
+    () => live.waitingFor?.includes(join(directory, 'server')) === false,
+  );
   expect(live.waitingFor).toContain(join(directory, 'peer'));
   expect(ready).toBeUndefined();
   await fill('peer');
@@ -88,7 +91,7 @@ test('changes are reported once they are active', async () => {
   const live = open();
   for (const policy of [BOTH, MUTUAL, BOTH, PLAIN]) {
     write(policy);
-    await until(() => live.current?.accept === policy.accept);
+    await eventually('the reload', () => live.current?.accept === policy.accept);
   }
   write({ ...PLAIN, note: 'means the same' });
   await pause();
@@ -99,11 +102,13 @@ test('a policy waits for its missing certificates while the previous one stays a
   write(PLAIN);
   const live = open();
   write(BOTH);
-  await until(() => lines.some((line) => String(line.fields?.['error']).startsWith('missing: ')));
+  await eventually('the reload', () =>
+    lines.some((line) => String(line.fields?.['error']).startsWith('missing: ')),
+  );
   expect(live.current).toEqual(PLAIN);
   await fill('server');
   await fill('peer');
-  await until(() => live.current?.accept === 'both');
+  await eventually('the reload', () => live.current?.accept === 'both');
   expect(changes).toEqual(['both']);
 });
 
@@ -114,14 +119,14 @@ test('a partial, invalid or missing file keeps the previous policy, with one war
   for (const bad of ['{"accept":"bo', '', '{"accept":"on","advertise":"http"}']) {
     const before = warnings();
     write(bad);
-    await until(() => warnings() > before);
+    await eventually('the reload', () => warnings() > before);
     await pause();
     expect(warnings()).toBe(before + 1);
     expect(live.current).toEqual(PLAIN);
   }
   const before = warnings();
   fs.rmSync(join(directory, 'policy.json'));
-  await until(() => warnings() > before);
+  await eventually('the reload', () => warnings() > before);
   await pause();
   expect(warnings()).toBe(before + 1);
   expect(live.current).toEqual(PLAIN);

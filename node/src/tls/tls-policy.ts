@@ -9,16 +9,10 @@
 import { join } from 'node:path';
 import { messageOf, codeOf } from '../base/index.ts';
 import type { Clock, Logger, Timer } from '../base/index.ts';
-import {
-  POLICY_FILE,
-  TlsDirectory,
-  parseTlsPolicy,
-  realClock,
-  type TlsPolicy,
-  type TlsSettings,
-  readTextFile,
-  readTextFileSync,
-} from '../platform/index.ts';
+import { POLICY_FILE, parseTlsPolicy, type TlsPolicy } from '../config/tls-policy.ts';
+import { TlsDirectory } from './tls-directory.ts';
+import { realClock, readTextFile, readTextFileSync } from '../platform/index.ts';
+import { type TlsSettings } from '../config/tls-settings.ts';
 
 /** A change is loaded once two consecutive polls read the same content. */
 const POLL_INTERVAL_MS = 500;

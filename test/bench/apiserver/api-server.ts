@@ -4,8 +4,9 @@ import { generateKeyPairSync, randomBytes } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { connect, type ClientHttp2Session } from 'node:http2';
 import { dirname, join } from 'node:path';
-import { freePorts } from '../../conformance/lib/ports.ts';
-import { Background, sleep } from '../../conformance/lib/process.ts';
+import { freePorts } from '../../../node/src/platform/testing/ports.ts';
+import { Background } from '../../conformance/lib/process.ts';
+import { sleep } from '../../../node/src/platform/testing/waiting.ts';
 import type { Cluster } from '../lib/workload.ts';
 
 const START_TIMEOUT_MS = 180_000;

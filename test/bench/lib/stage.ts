@@ -2,7 +2,8 @@
 import { readFileSync, rmSync } from 'node:fs';
 import { Cluster } from '../../conformance/lib/cluster.ts';
 import { scratchDirectory } from '../../conformance/lib/paths.ts';
-import { killChildren, sleep } from '../../conformance/lib/process.ts';
+import { killChildren } from '../../conformance/lib/process.ts';
+import { sleep } from '../../../node/src/platform/testing/waiting.ts';
 import { breakIn } from '../workloads/kv.ts';
 import { binaryOf } from './generator.ts';
 import { memoryOf, resetPeak, snapshot, used, type Usage } from './measure.ts';

@@ -14,7 +14,7 @@ import {
   rmSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import { freePorts } from '../../conformance/lib/ports.ts';
+import { freePorts } from '../../../node/src/platform/testing/ports.ts';
 import { cacheSubdirectory, oracle } from '../../conformance/lib/paths.ts';
 import { Background } from '../../conformance/lib/process.ts';
 import { runLoad } from './run-load.ts';

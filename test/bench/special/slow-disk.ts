@@ -2,7 +2,8 @@
  * Each sync on the leader takes 800 ms, while clients write through the two followers. strace delays
  * the system calls, because a preloaded library has no effect on a Go program.
  */
-import { Background, sleep } from '../../conformance/lib/process.ts';
+import { Background } from '../../conformance/lib/process.ts';
+import { sleep } from '../../../node/src/platform/testing/waiting.ts';
 import { leaderOf } from '../lib/leader.ts';
 import type { Workload } from '../lib/workload.ts';
 import { SteadyLoad } from './run-load.ts';

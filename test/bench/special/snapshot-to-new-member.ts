@@ -4,7 +4,7 @@
  */
 import type { Cluster, Sample, Workload } from '../lib/workload.ts';
 import type { Member } from '../../conformance/lib/cluster.ts';
-import { eventually } from '../../conformance/lib/process.ts';
+import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 import { fillBig } from './stalls.ts';
 import { runLoad, SteadyLoad } from './run-load.ts';
 

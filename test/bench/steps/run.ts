@@ -9,7 +9,8 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { Cluster } from '../../conformance/lib/cluster.ts';
 import { scratchDirectory, serverBinary } from '../../conformance/lib/paths.ts';
-import { killChildren, sleep } from '../../conformance/lib/process.ts';
+import { killChildren } from '../../conformance/lib/process.ts';
+import { sleep } from '../../../node/src/platform/testing/waiting.ts';
 import { buildGenerators, startLoad } from '../lib/generator.ts';
 import { STEPS, stepsDuring, type Steps } from './counters.ts';
 

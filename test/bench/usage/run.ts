@@ -6,7 +6,6 @@
  * alone.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
-import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -15,6 +14,7 @@ import { buildConfig, startMember, type RunningMember } from '../../../node/src/
 import { oracle } from '../../conformance/lib/paths.ts';
 import { run } from '../../conformance/lib/process.ts';
 import { median } from '../lib/statistics.ts';
+import { freePort } from '../../../node/src/platform/testing/ports.ts';
 import { ownCostNs, type Load } from './own-cost.ts';
 
 const OPERATIONS = 10_000;
@@ -32,14 +32,6 @@ interface Server {
 
 const rounds = Number(process.argv[2] ?? 15);
 const directory = mkdtempSync(join(tmpdir(), 'usage-'));
-
-async function freePort(): Promise<number> {
-  const server = createServer();
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-  const address = server.address();
-  await new Promise((resolve) => server.close(resolve));
-  return typeof address === 'object' && address !== null ? address.port : 0;
-}
 
 async function start(name: string, depth: number): Promise<Server> {
   const [client, peer] = [await freePort(), await freePort()].map(

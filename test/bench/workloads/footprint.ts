@@ -1,7 +1,8 @@
 /** The cost of a member that has just started, and of the command-line client. */
 import { Cluster } from '../../conformance/lib/cluster.ts';
 import { oracle, scratchDirectory, serverBinary } from '../../conformance/lib/paths.ts';
-import { run, sleep } from '../../conformance/lib/process.ts';
+import { run } from '../../conformance/lib/process.ts';
+import { sleep } from '../../../node/src/platform/testing/waiting.ts';
 import { binaryOf, etcdBenchmark, fill } from '../lib/generator.ts';
 import { endedChildrenCpuUs, memoryOf } from '../lib/measure.ts';
 import type { Sample, Server, Workload } from '../lib/workload.ts';

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { Cluster } from '../lib/cluster.ts';
 import { oracle, serverBinary } from '../lib/paths.ts';
-import { eventually } from '../lib/process.ts';
+import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 import type { Report } from '../lib/report.ts';
 
 const ROOT = '--user=root:secret';

@@ -1,7 +1,7 @@
 /** etcdctl lock and elect: recipes that clients run over leases, transactions and watches. */
 import assert from 'node:assert/strict';
 import type { Cluster } from '../lib/cluster.ts';
-import { sleep } from '../lib/process.ts';
+import { sleep } from '../../../node/src/platform/testing/waiting.ts';
 import type { Report } from '../lib/report.ts';
 
 export async function testConcurrency(report: Report, cluster: Cluster): Promise<void> {

@@ -4,7 +4,8 @@ import { copyFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { Cluster } from '../lib/cluster.ts';
 import { oracle } from '../lib/paths.ts';
-import { eventually, run } from '../lib/process.ts';
+import { eventually } from '../../../node/src/platform/testing/waiting.ts';
+import { run } from '../lib/process.ts';
 import type { Report } from '../lib/report.ts';
 import { statuses } from './cluster-state.ts';
 

@@ -1,7 +1,7 @@
 /** etcdctl member, move-leader and endpoint. */
 import assert from 'node:assert/strict';
 import type { Cluster } from '../lib/cluster.ts';
-import { eventually } from '../lib/process.ts';
+import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 import type { Report } from '../lib/report.ts';
 import { hex, leader, memberList, statuses } from './cluster-state.ts';
 

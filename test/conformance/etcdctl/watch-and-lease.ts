@@ -1,7 +1,7 @@
 /** etcdctl watch and lease. */
 import assert from 'node:assert/strict';
 import type { Cluster } from '../lib/cluster.ts';
-import { eventually, sleep } from '../lib/process.ts';
+import { eventually, sleep } from '../../../node/src/platform/testing/waiting.ts';
 import type { Report } from '../lib/report.ts';
 
 async function revision(cluster: Cluster): Promise<number> {

@@ -3,8 +3,9 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { makeCertificates, type Certificates } from './certificates.ts';
 import { oracle } from './paths.ts';
-import { freePorts } from './ports.ts';
-import { Background, eventually, run, type Outcome, type RunOptions } from './process.ts';
+import { freePorts } from '../../../node/src/platform/testing/ports.ts';
+import { Background, run, type Outcome, type RunOptions } from './process.ts';
+import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 
 export interface Member {
   readonly name: string;

@@ -197,26 +197,3 @@ export class Background {
     for (const done of [...this.#waiting]) done();
   }
 }
-
-export const sleep = (ms: number): Promise<void> =>
-  new Promise((resolve) => setTimeout(resolve, ms));
-
-/** Calls `probe` until it returns a value; rejects after `timeoutMs` with the last error. */
-export async function eventually<T>(
-  what: string,
-  probe: () => Promise<T | undefined>,
-  timeoutMs = 15_000,
-): Promise<T> {
-  const deadline = Date.now() + timeoutMs;
-  let last: unknown;
-  for (;;) {
-    try {
-      const value = await probe();
-      if (value !== undefined) return value;
-    } catch (error) {
-      last = error;
-    }
-    if (Date.now() > deadline) throw new Error(`waited in vain for: ${what}`, { cause: last });
-    await sleep(100);
-  }
-}

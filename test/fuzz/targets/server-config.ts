@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { concatBytes } from '../../../node/src/base/bytes.ts';
 import { parseQuantity } from '../../../node/src/kubernetes/quantity.ts';
-import { parseTlsSettings } from '../../../node/src/platform/tls-settings.ts';
+import { parseTlsSettings } from '../../../node/src/config/tls-settings.ts';
 import { collectFlags, type FlagSource } from '../../../node/src/config/collect-flags.ts';
 import { parseInitialCluster } from '../../../node/src/config/config.ts';
 import { durationMs } from '../../../node/src/config/duration.ts';

@@ -7,7 +7,7 @@ import { Client } from '../../../node/src/client/index.ts';
 import { startCluster, type ClusterOptions, type TestCluster } from '../support/cluster.ts';
 import { oracle } from '../support/oracle.ts';
 import { runBinnacle } from '../support/run-binnacle.ts';
-import { eventually } from '../support/waiting.ts';
+import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 import { ArchiverProcess, archivedIn } from './archiver-process.ts';
 import { BUCKET, CREDENTIALS, startVersitygw, versitygw } from './versitygw.ts';
 

@@ -8,7 +8,7 @@ import {
 } from '../../../node/src/backup/index.ts';
 import { Client } from '../../../node/src/client/index.ts';
 import { startCluster } from '../support/cluster.ts';
-import { eventually } from '../support/waiting.ts';
+import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 
 const WAIT_MS = 60_000;
 const HOUR_MS = 3_600_000;

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { BINARY } from '../support/binary.ts';
 import { startCluster } from '../support/cluster.ts';
-import { eventually } from '../support/waiting.ts';
+import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 
 test('an interrupted verification leaves neither the temporary member nor its data', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'binnacle-interrupted-'));

@@ -12,10 +12,10 @@ import {
   runInTerminal,
   withValues,
 } from '../../conformance/lib/manual.ts';
-import { freePorts } from '../../conformance/lib/ports.ts';
+import { freePorts } from '../../../node/src/platform/testing/ports.ts';
 import { startCluster, type TestCluster } from '../support/cluster.ts';
 import { Running, shellFor, type Shell } from '../support/shell.ts';
-import { eventually } from '../support/waiting.ts';
+import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 import { BUCKET, CREDENTIALS, startVersitygw, versitygw } from './versitygw.ts';
 
 const TIMEOUT_MS = 900_000;

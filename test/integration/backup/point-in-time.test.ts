@@ -7,7 +7,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { Client } from '../../../node/src/client/index.ts';
 import { startCluster, type TestCluster } from '../support/cluster.ts';
 import { runBinnacle, type Outcome } from '../support/run-binnacle.ts';
-import { eventually } from '../support/waiting.ts';
+import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 import { ArchiverProcess } from './archiver-process.ts';
 import { BUCKET, CREDENTIALS, startVersitygw, versitygw, type S3Server } from './versitygw.ts';
 

@@ -5,7 +5,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { Client } from '../../../node/src/client/index.ts';
 import { startCluster } from '../support/cluster.ts';
 import { runBinnacle } from '../support/run-binnacle.ts';
-import { eventually } from '../support/waiting.ts';
+import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 import { ArchiverProcess } from './archiver-process.ts';
 
 const TIMEOUT_MS = 300_000;

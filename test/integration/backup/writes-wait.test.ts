@@ -10,7 +10,7 @@ import { Client } from '../../../node/src/client/index.ts';
 import { BINARY } from '../support/binary.ts';
 import { startCluster, type TestCluster } from '../support/cluster.ts';
 import { runBinnacle } from '../support/run-binnacle.ts';
-import { sleep } from '../support/waiting.ts';
+import { sleep } from '../../../node/src/platform/testing/waiting.ts';
 
 const BILLION = 1_000_000_000;
 const WRITERS = 24;

@@ -9,7 +9,7 @@ import { runProgram } from '../../../node/src/command-line/commands.ts';
 import { CTL } from '../../../node/src/cli/ctl.ts';
 import { startCluster, type TestCluster } from '../support/cluster.ts';
 import { oracle } from '../support/oracle.ts';
-import { eventually } from '../support/waiting.ts';
+import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 
 const etcdctl = oracle('etcdctl');
 const etcd = oracle('etcd');

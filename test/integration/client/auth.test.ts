@@ -6,7 +6,7 @@ import { Client } from '../../../node/src/client/index.ts';
 import { CtlProcess } from '../cli/ctl-process.ts';
 import type { Outcome } from '../support/run-binnacle.ts';
 import { startCluster, type TestCluster } from '../support/cluster.ts';
-import { eventually } from '../support/waiting.ts';
+import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 
 let cluster: TestCluster;
 const clients: Client[] = [];

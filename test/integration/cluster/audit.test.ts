@@ -15,7 +15,7 @@ import {
 import { Caller } from '../support/caller.ts';
 import { startCluster } from '../support/cluster.ts';
 import { runBinnacle } from '../support/run-binnacle.ts';
-import { eventually } from '../support/waiting.ts';
+import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 
 const WRITERS = 20;
 const WRITES = 1_000;

@@ -17,7 +17,7 @@ import { startCluster, type TestCluster } from '../support/cluster.ts';
 import type { TestMember } from '../support/member.ts';
 import { oracle } from '../support/oracle.ts';
 import { RawCall } from '../support/raw-call.ts';
-import { eventually } from '../support/waiting.ts';
+import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 
 const etcd = oracle('etcd');
 const etcdctl = oracle('etcdctl');

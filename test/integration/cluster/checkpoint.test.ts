@@ -10,7 +10,7 @@ import { Caller } from '../support/caller.ts';
 import { startCluster, type TestCluster } from '../support/cluster.ts';
 import type { TestMember } from '../support/member.ts';
 import { oracle } from '../support/oracle.ts';
-import { eventually } from '../support/waiting.ts';
+import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 
 const ALL = Uint8Array.of(0);
 const LEASE = 7n;

@@ -12,11 +12,11 @@ import {
   KVService,
   MaintenanceService,
 } from '../../../node/src/wire/gen/rpc.ts';
-import { freePorts } from '../../conformance/lib/ports.ts';
+import { freePorts } from '../../../node/src/platform/testing/ports.ts';
 import { Caller, errorOf } from '../support/caller.ts';
 import { startCluster, type TestCluster } from '../support/cluster.ts';
 import { runBinnacle } from '../support/run-binnacle.ts';
-import { eventually } from '../support/waiting.ts';
+import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 
 let directory: string;
 let cluster: TestCluster | undefined;

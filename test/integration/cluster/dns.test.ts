@@ -7,10 +7,10 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { extension, issue } from '../../../node/src/platform/testing/certificate-issuer.ts';
 import { DnsServer } from '../../../node/src/platform/testing/dns-server.ts';
-import { freePorts } from '../../conformance/lib/ports.ts';
+import { freePorts } from '../../../node/src/platform/testing/ports.ts';
 import { Background, run } from '../../conformance/lib/process.ts';
 import { BINARY } from '../support/binary.ts';
-import { eventually } from '../support/waiting.ts';
+import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 
 const canMount =
   spawnSync('unshare', ['-m', 'mount', '--bind', '/etc/hosts', '/etc/hosts']).status === 0;

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { Client } from '../../../node/src/client/index.ts';
 import { startCluster } from '../support/cluster.ts';
-import { eventually, sleep } from '../support/waiting.ts';
+import { eventually, sleep } from '../../../node/src/platform/testing/waiting.ts';
 
 const TTL_SECONDS = 6;
 

@@ -11,7 +11,7 @@ import {
 import { Caller, errorOf } from '../support/caller.ts';
 import { startCluster, type TestCluster } from '../support/cluster.ts';
 import type { TestMember } from '../support/member.ts';
-import { eventually, sleep } from '../support/waiting.ts';
+import { eventually, sleep } from '../../../node/src/platform/testing/waiting.ts';
 
 /** Keeps so few entries that a new member needs a snapshot. */
 const FEW_ENTRIES = ['--snapshot-count', '100', '--snapshot-catchup-entries', '10'];

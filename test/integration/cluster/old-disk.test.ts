@@ -5,7 +5,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { Client } from '../../../node/src/client/index.ts';
 import { startCluster, type TestCluster } from '../support/cluster.ts';
 import type { TestMember } from '../support/member.ts';
-import { eventually } from '../support/waiting.ts';
+import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 
 const BATCH = 50;
 let cluster: TestCluster;

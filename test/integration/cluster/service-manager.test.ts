@@ -5,9 +5,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { NotifySocket } from '../../../node/src/platform/testing/notify-socket.ts';
-import { freePorts } from '../../conformance/lib/ports.ts';
+import { freePorts } from '../../../node/src/platform/testing/ports.ts';
 import { TestMember } from '../support/member.ts';
-import { eventually } from '../support/waiting.ts';
+import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 
 test('a member of a two-member cluster is ready only once both are running', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'binnacle-service-'));

@@ -21,7 +21,7 @@ import type { Method } from '../../../node/src/wire/index.ts';
 import { Caller, errorOf } from '../support/caller.ts';
 import { startCluster, type ClusterOptions, type TestCluster } from '../support/cluster.ts';
 import { TraceCollector, type ReceivedSpan } from '../support/trace-collector.ts';
-import { eventually } from '../support/waiting.ts';
+import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 
 const ETCD = join(homedir(), '.cache/binnacle/bin/etcd');
 const hasEtcd = existsSync(ETCD);

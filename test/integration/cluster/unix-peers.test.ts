@@ -9,7 +9,7 @@ import { startCluster, type Place, type TestCluster } from '../support/cluster.t
 import type { TestMember } from '../support/member.ts';
 import { oracle } from '../support/oracle.ts';
 import { runBinnacle } from '../support/run-binnacle.ts';
-import { eventually } from '../support/waiting.ts';
+import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 
 /** Keeps so few entries that a restarted member needs a snapshot. */
 const FEW_ENTRIES = ['--snapshot-count', '50', '--snapshot-catchup-entries', '5'];

@@ -4,7 +4,7 @@ import { textFromUtf8 } from '../../../node/src/base/index.ts';
 import { Client, type UsageResult } from '../../../node/src/client/index.ts';
 import { startCluster, type TestCluster } from '../support/cluster.ts';
 import { runBinnacle } from '../support/run-binnacle.ts';
-import { eventually } from '../support/waiting.ts';
+import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 
 /** [keys, live, history] by prefix, from each member. */
 async function sizesTold(client: Client, cluster: TestCluster) {

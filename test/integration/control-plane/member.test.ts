@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { Client } from '../../../node/src/client/index.ts';
 import { mountSmallDisk, unmount } from '../support/small-disk.ts';
-import { eventually } from '../support/waiting.ts';
+import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 import { startNodes } from './nodes.ts';
 
 const MIB = 1024 * 1024;

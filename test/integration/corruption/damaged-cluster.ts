@@ -2,12 +2,12 @@
 import { readFileSync } from 'node:fs';
 import { expect } from 'vitest';
 import { Client } from '../../../node/src/client/index.ts';
-import { samplesIn } from '../../../node/src/platform/metrics-text.ts';
+import { samplesIn } from '../../../node/src/client/metrics-text.ts';
 import { startCluster, type ClusterOptions, type TestCluster } from '../support/cluster.ts';
 import { databaseHas, keptDatabases, replaceText } from '../support/damage.ts';
 import type { TestMember } from '../support/member.ts';
 import { runBinnacle } from '../support/run-binnacle.ts';
-import { eventually } from '../support/waiting.ts';
+import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 
 export const GOOD = 'balance=1000';
 export const BAD = 'balance=9000';

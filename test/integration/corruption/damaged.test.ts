@@ -9,7 +9,7 @@ import { utf8FromText } from '../../../node/src/base/index.ts';
 import { KVService } from '../../../node/src/wire/gen/rpc.ts';
 import { Caller } from '../support/caller.ts';
 import { startCluster, type TestCluster } from '../support/cluster.ts';
-import { eventually } from '../support/waiting.ts';
+import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 import {
   databaseFile,
   fingerprint,

@@ -5,14 +5,14 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { Client } from '../../../node/src/client/index.ts';
 import { manualBlocks, withValues } from '../../conformance/lib/manual.ts';
-import { freePorts } from '../../conformance/lib/ports.ts';
+import { freePorts } from '../../../node/src/platform/testing/ports.ts';
 import { ETCD, MixedCluster, NOT_BUILT } from '../migration/mixed-cluster.ts';
 import type { TestCluster } from '../support/cluster.ts';
 import { databaseHas } from '../support/damage.ts';
 import { doctorFinding } from '../support/doctor.ts';
 import type { TestMember } from '../support/member.ts';
 import { Running, runInShell, shellFor } from '../support/shell.ts';
-import { eventually } from '../support/waiting.ts';
+import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 
 const SHORT_LOG = ['--snapshot-count=10', '--snapshot-catchup-entries=2'];
 const STOPPED = "its data contradicts the cluster's history";

@@ -10,7 +10,7 @@ import { KVService } from '../../../node/src/wire/gen/rpc.ts';
 import { Caller } from '../support/caller.ts';
 import { startCluster } from '../support/cluster.ts';
 import { mountSmallDisk, unmount } from '../support/small-disk.ts';
-import { eventually } from '../support/waiting.ts';
+import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 
 /** Space for one WAL segment (64 MB) and a little more. */
 const DISK_BYTES = 72 * 1024 * 1024;

@@ -26,7 +26,7 @@ import {
 } from '../../../node/src/rpc/testing/raw-client.ts';
 import { Caller } from '../support/caller.ts';
 import { startCluster, type TestCluster } from '../support/cluster.ts';
-import { eventually, sleep } from '../support/waiting.ts';
+import { eventually, sleep } from '../../../node/src/platform/testing/waiting.ts';
 
 const MIB = 1024 * 1024;
 /** Unsent responses are limited to 160 MiB. Uncollected garbage comes on top of that. */

@@ -9,7 +9,7 @@ import { breakPage, databaseHas, keptDatabases, replaceText } from '../support/d
 import { runBinnacle } from '../support/run-binnacle.ts';
 import { runInShell, shellFor } from '../support/shell.ts';
 import { mountSmallDisk, unmount } from '../support/small-disk.ts';
-import { eventually } from '../support/waiting.ts';
+import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 import { Writer } from '../support/writer.ts';
 import {
   BAD,

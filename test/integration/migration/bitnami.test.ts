@@ -2,7 +2,7 @@
 // release stops all members and starts the other program on their data.
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { eventually } from '../support/waiting.ts';
+import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 import { ETCD, MixedCluster, NOT_BUILT, type Server } from './mixed-cluster.ts';
 
 const ROOT = { user: 'root', password: 'secret' };

@@ -7,7 +7,7 @@ import { BINARY } from '../support/binary.ts';
 import { startCluster, type TestCluster } from '../support/cluster.ts';
 import { oracle } from '../support/oracle.ts';
 import { runBinnacle, type Outcome } from '../support/run-binnacle.ts';
-import { eventually } from '../support/waiting.ts';
+import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 
 export const ETCD = {
   '3.5': oracle('etcd-3.5'),

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { Client } from '../../../node/src/client/index.ts';
 import { ArchiverProcess } from '../backup/archiver-process.ts';
-import { eventually } from '../support/waiting.ts';
+import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 import { Writer } from '../support/writer.ts';
 import { ETCD, MixedCluster, NOT_BUILT, logOf } from './mixed-cluster.ts';
 

@@ -2,7 +2,7 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { Client } from '../../../node/src/client/index.ts';
 import { TestStatefulSet } from '../support/pods.ts';
-import { eventually } from '../support/waiting.ts';
+import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 
 const AWAY = { status: 500, reason: 'InternalError' };
 const SERVES = 'ready to serve client requests';

@@ -3,7 +3,7 @@ import { cpSync } from 'node:fs';
 import { afterAll, expect, test } from 'vitest';
 import { Client } from '../../../node/src/client/index.ts';
 import { TestStatefulSet } from '../support/pods.ts';
-import { eventually } from '../support/waiting.ts';
+import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 
 const WAIT_MS = 150_000;
 

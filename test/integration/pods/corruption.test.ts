@@ -4,7 +4,7 @@ import { afterEach, expect, test } from 'vitest';
 import { Client } from '../../../node/src/client/index.ts';
 import { databaseHas, keptDatabases, replaceText } from '../support/damage.ts';
 import { TestStatefulSet } from '../support/pods.ts';
-import { eventually } from '../support/waiting.ts';
+import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 
 const set = new TestStatefulSet('127.0.93');
 const client = new Client({ endpoints: set.members(3).map((pod) => pod.clientUrl) });

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { Client } from '../../../node/src/client/index.ts';
 import { TestStatefulSet } from '../support/pods.ts';
 import { runBinnacle } from '../support/run-binnacle.ts';
-import { eventually } from '../support/waiting.ts';
+import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 
 const TIMEOUT_MS = 100_000;
 /** The settings that the chart mounts into its Jobs. */

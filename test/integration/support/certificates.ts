@@ -1,5 +1,5 @@
 // A test CA, with one certificate for servers and peers and one for clients.
-import '../../../node/src/platform/reflect-metadata.ts';
+import '../../../node/src/platform/x509/reflect-metadata.ts';
 import { webcrypto } from 'node:crypto';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -4,10 +4,10 @@ import { request as httpRequest } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { freePorts } from '../../conformance/lib/ports.ts';
+import { freePorts } from '../../../node/src/platform/testing/ports.ts';
 import { makeCertificates, type CertificateFiles } from './certificates.ts';
 import { TestMember, type Launch } from './member.ts';
-import { eventually } from './waiting.ts';
+import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 
 /** Overrides where a member runs. The default is loopback and the cluster's directory. */
 export interface Place {

@@ -7,7 +7,7 @@ import {
   type KeyValue,
   type Span,
 } from '../../../node/src/wire/gen/otlp-trace.ts';
-import { eventually } from './waiting.ts';
+import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 
 type Attributes = Readonly<Record<string, string | boolean | bigint | undefined>>;
 

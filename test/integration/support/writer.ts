@@ -1,6 +1,6 @@
 // Writes keys sequentially while the cluster changes, and tracks which were acknowledged.
 import type { Client } from '../../../node/src/client/index.ts';
-import { sleep } from './waiting.ts';
+import { sleep } from '../../../node/src/platform/testing/waiting.ts';
 
 const PAUSE_MS = 5;
 const CALL_MS = 4_000;

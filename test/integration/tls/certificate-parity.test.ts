@@ -7,11 +7,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { connect, createServer as createTlsServer } from 'node:tls';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
-import { freePorts } from '../../conformance/lib/ports.ts';
+import { freePorts } from '../../../node/src/platform/testing/ports.ts';
 import { Background } from '../../conformance/lib/process.ts';
 import { BINARY } from '../support/binary.ts';
 import { oracle } from '../support/oracle.ts';
-import { eventually } from '../support/waiting.ts';
+import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 import { ALLOWED_HOSTS, certificateTable, type Row, type Table } from './certificate-table.ts';
 
 const etcd = oracle('etcd');

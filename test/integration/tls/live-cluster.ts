@@ -5,9 +5,9 @@ import { homedir, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { Authority } from '../support/certificates.ts';
-import { freePorts } from '../../conformance/lib/ports.ts';
+import { freePorts } from '../../../node/src/platform/testing/ports.ts';
 import { TestMember } from '../support/member.ts';
-import { eventually } from '../support/waiting.ts';
+import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 import { MountedDirectory, type MountedContent, type Policy } from './mounted-directory.ts';
 
 export const ETCDCTL = join(homedir(), '.cache/binnacle/bin/etcdctl');

@@ -5,7 +5,7 @@ import { request } from 'node:http';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { Authority } from '../support/certificates.ts';
 import { runBinnacle } from '../support/run-binnacle.ts';
-import { eventually, sleep } from '../support/waiting.ts';
+import { eventually, sleep } from '../../../node/src/platform/testing/waiting.ts';
 import {
   ETCDCTL,
   LiveCluster,

@@ -14,7 +14,7 @@ import {
 import { Caller, errorOf, type CallerTls } from '../support/caller.ts';
 import { makeCertificates, type CertificateFiles } from '../support/certificates.ts';
 import { startCluster, type TestCluster } from '../support/cluster.ts';
-import { eventually, sleep } from '../support/waiting.ts';
+import { eventually, sleep } from '../../../node/src/platform/testing/waiting.ts';
 
 /** The client library's possible messages for a connection that is closed before any response. */
 const REFUSED = /certificate|closed|ECONNRESET|No connection established|socket/;

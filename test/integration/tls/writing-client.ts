@@ -1,6 +1,6 @@
 // A client that writes continuously, a few writes at a time, and counts failures during a change.
 import { Client, type ClientOptions } from '../../../node/src/client/index.ts';
-import { sleep } from '../support/waiting.ts';
+import { sleep } from '../../../node/src/platform/testing/waiting.ts';
 
 const PAUSE_MS = 5;
 const AT_ONCE = 4;

@@ -1,5 +1,5 @@
 // Runs `binnacle ctl` in a pod whose only settings come from a declared client's Secret.
-import { eventually } from '../../conformance/lib/process.ts';
+import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 import { Kubectl, type Pod } from '../kit/kubectl.ts';
 
 const LIMIT_MS = 180_000;

@@ -1,7 +1,7 @@
 // Two declared clients in their own namespaces, from their declaration to the removal of one.
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
-import { eventually } from '../../conformance/lib/process.ts';
+import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 import { Kubectl } from '../kit/kubectl.ts';
 import { Application } from './application.ts';
 import type { Checkout } from './checkout.ts';

@@ -1,7 +1,7 @@
 // A client that keeps writing unique keys through a Service, and records which writes were acknowledged.
 import assert from 'node:assert/strict';
 import type { Client } from '../../../node/src/client/index.ts';
-import { eventually, sleep } from '../../conformance/lib/process.ts';
+import { eventually, sleep } from '../../../node/src/platform/testing/waiting.ts';
 import { ApplicationAccess } from '../kit/access.ts';
 import type { Kubectl } from '../kit/kubectl.ts';
 import { KEY_PREFIX, Ledger } from '../kit/ledger.ts';

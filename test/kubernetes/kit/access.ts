@@ -3,7 +3,7 @@ import { mkdirSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Client, type ClientOptions } from '../../../node/src/client/index.ts';
 import type { Background } from '../../conformance/lib/process.ts';
-import { eventually } from '../../conformance/lib/process.ts';
+import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 import type { Kubectl } from './kubectl.ts';
 
 const CLIENT_PORT = 2379;

@@ -5,7 +5,7 @@ import {
   type Watch,
   type WatchResponse,
 } from '../../../node/src/client/index.ts';
-import { eventually, sleep } from '../../conformance/lib/process.ts';
+import { eventually, sleep } from '../../../node/src/platform/testing/waiting.ts';
 import type { ApplicationAccess } from './access.ts';
 import { KEY_PREFIX, type Ledger } from './ledger.ts';
 

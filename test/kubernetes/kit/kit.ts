@@ -1,7 +1,7 @@
 // One installation under test, with its objects and members.
 import { join } from 'node:path';
 import type { Client, HashResult, Member, StatusResult } from '../../../node/src/client/index.ts';
-import { eventually } from '../../conformance/lib/process.ts';
+import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 import { ApplicationAccess } from './access.ts';
 import type { Config, Installation } from './installation.ts';
 import { Kubectl, type Pod } from './kubectl.ts';

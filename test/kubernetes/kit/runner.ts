@@ -1,5 +1,5 @@
 // Runs the steps, checks the invariants after each, and collects the results.
-import { sleep } from '../../conformance/lib/process.ts';
+import { sleep } from '../../../node/src/platform/testing/waiting.ts';
 import type { Report } from '../../conformance/lib/report.ts';
 import { check } from './checks.ts';
 import type { Kit } from './kit.ts';

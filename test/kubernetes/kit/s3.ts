@@ -2,8 +2,9 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { oracle } from '../../conformance/lib/paths.ts';
-import { freePorts } from '../../conformance/lib/ports.ts';
-import { Background, eventually } from '../../conformance/lib/process.ts';
+import { freePorts } from '../../../node/src/platform/testing/ports.ts';
+import { Background } from '../../conformance/lib/process.ts';
+import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 
 export interface S3Server {
   readonly endpoint: string;

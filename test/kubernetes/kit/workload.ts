@@ -2,7 +2,7 @@
 import { createWriteStream, type WriteStream } from 'node:fs';
 import { monitorEventLoopDelay } from 'node:perf_hooks';
 import type { Client } from '../../../node/src/client/index.ts';
-import { sleep } from '../../conformance/lib/process.ts';
+import { sleep } from '../../../node/src/platform/testing/waiting.ts';
 import type { ApplicationAccess } from './access.ts';
 import { Ledger, type Write } from './ledger.ts';
 import { EventWatcher } from './event-watcher.ts';

@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Client } from '../../../node/src/client/index.ts';
 import { scratchDirectory } from '../../conformance/lib/paths.ts';
-import { eventually, sleep } from '../../conformance/lib/process.ts';
+import { eventually, sleep } from '../../../node/src/platform/testing/waiting.ts';
 import { KEY_PREFIX, Ledger } from '../kit/ledger.ts';
 import { LIMIT_MS, type Node } from './node.ts';
 

@@ -1,7 +1,7 @@
 // A member reports the real reason for which it does not serve.
 import { expect, test } from 'vitest';
 import { utf8FromText } from '../../../node/src/base/index.ts';
-import type { ReportedCode } from '../../../node/src/platform/member-states.ts';
+import type { ReportedCode } from '../../../node/src/wire/member-states.ts';
 import { stateReport } from '../../../node/src/server/index.ts';
 import { PutRequest } from '../../../node/src/wire/gen/rpc.ts';
 import { lose } from '../history/losses.ts';

@@ -4,8 +4,8 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { messageOf } from '../../base/index.ts';
 import type { Login, TlsOptions } from '../../client/index.ts';
-import { readLogin } from '../../platform/login-secret.ts';
-import { POLICY_FILE, parseTlsPolicy, type TlsPolicy } from '../../platform/tls-policy.ts';
+import { readLogin } from '../../kubernetes/login-secret.ts';
+import { POLICY_FILE, parseTlsPolicy, type TlsPolicy } from '../../config/tls-policy.ts';
 import { readTextFileSync } from '../../platform/user-files.ts';
 import { UsageError } from '../../command-line/errors.ts';
 

@@ -5,7 +5,7 @@ import type { Registry } from 'prom-client';
 import { formatId, messageOf } from '../../base/index.ts';
 import type { CallObserver } from '../../api/index.ts';
 import type { PeerRoute } from '../../peer/index.ts';
-import { DEFAULT_AUDIT_POLICY } from '../../platform/audit-policy.ts';
+import { DEFAULT_AUDIT_POLICY } from '../../config/audit-policy.ts';
 import { BINNACLE_VERSION, type AuditConfig } from '../../config/index.ts';
 import type { ObservedMember } from '../member.ts';
 import type { ClientRequest } from '../requests/client-request.ts';

@@ -1,6 +1,6 @@
 import { Registry } from 'prom-client';
 import { expect, test } from 'vitest';
-import type { TlsFiles } from '../../platform/index.ts';
+import type { TlsFiles } from '../../tls/tls-files.ts';
 import { registerCertificateMetrics } from './certificate-metrics.ts';
 import type { Certificates } from '../../tls/certificates.ts';
 import type { LiveTls } from '../../tls/tls-policy.ts';

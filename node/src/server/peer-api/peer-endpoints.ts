@@ -12,7 +12,7 @@ import {
 } from '../../base/index.ts';
 import { jsonFromMembers } from '../../apply/index.ts';
 import { NotPrimaryError } from '../../lease/index.ts';
-import { stoppedPeerIn } from '../../platform/member-states.ts';
+import { stoppedPeerIn } from '../../wire/member-states.ts';
 import { DecodeError, decode, encode } from '../../wire/index.ts';
 import { LeaseInternalRequest, LeaseInternalResponse } from '../../wire/gen/lease.ts';
 import {

@@ -8,7 +8,7 @@ import {
   type Registration,
 } from '../../api/index.ts';
 import { Passwords } from '../../platform/index.ts';
-import { STATES_PATH, type StateReport } from '../../platform/member-states.ts';
+import { STATES_PATH, type StateReport } from '../../wire/member-states.ts';
 import {
   RpcServer,
   writeHeaderTrace,

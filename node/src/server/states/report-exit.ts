@@ -1,7 +1,7 @@
 // Tells the peers why this member exits.
 import { formatId, messageOf, utf8FromText, type Logger, type World } from '../../base/index.ts';
 import type { Membership } from '../../apply/index.ts';
-import type { StoppedPeer } from '../../platform/member-states.ts';
+import type { StoppedPeer } from '../../wire/member-states.ts';
 import { readMetadata } from '../../storage/index.ts';
 import { decode } from '../../wire/index.ts';
 import { Metadata } from '../../wire/gen/etcdserver.ts';

@@ -1,7 +1,7 @@
 // What a member reports to `binnacle doctor` about why it, or a peer, does not serve. Only states
 // that /metrics and the Status call cannot show are here. status/states.ts lists all of them.
 import { formatId, type MemberId } from '../../base/index.ts';
-import type { ReportedState, StateReport } from '../../platform/member-states.ts';
+import type { ReportedState, StateReport } from '../../wire/member-states.ts';
 import type { Member } from '../member/member.ts';
 
 /** `admission` is the wait for `StartExtras.beforeServing`. */

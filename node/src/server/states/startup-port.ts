@@ -2,7 +2,7 @@
 // meanwhile, so that `binnacle doctor` can ask why. It closes gRPC connections, so clients fail over
 // as they do from a closed port.
 import { messageOf, type Clock, type Logger, type Timer } from '../../base/index.ts';
-import { STATES_PATH, type StateReport } from '../../platform/member-states.ts';
+import { STATES_PATH, type StateReport } from '../../wire/member-states.ts';
 import { RpcServer, type HttpResponder } from '../../rpc/index.ts';
 import type { ServerConfig } from '../../config/config.ts';
 import { clientAddresses } from '../../config/listen-urls.ts';

@@ -1,6 +1,6 @@
 // Keeps the reasons for which peers have exited, because `binnacle doctor` cannot ask those peers.
 import { parseId, type MemberId } from '../../base/index.ts';
-import type { StoppedPeer } from '../../platform/member-states.ts';
+import type { StoppedPeer } from '../../wire/member-states.ts';
 
 /** Takes a StoppedPeer as JSON. */
 export const STOPPED_PATH = '/binnacle/stopped';

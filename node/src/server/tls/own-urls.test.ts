@@ -1,7 +1,7 @@
 import { beforeEach, expect, test } from 'vitest';
 import { EtcdError, SILENT_LOGGER } from '../../base/index.ts';
 import { FakeClock } from '../../base/testing/fake-clock.ts';
-import type { TlsPolicy } from '../../platform/index.ts';
+import type { TlsPolicy } from '../../config/tls-policy.ts';
 import type { Member } from '../member/member.ts';
 import { OwnUrls, advertisedUrls } from './own-urls.ts';
 import type { LiveTls } from '../../tls/tls-policy.ts';

@@ -2,7 +2,8 @@
 // changes TLS in stages polls it.
 import { formatId } from '../../base/index.ts';
 import type { PeerTransport } from '../../peer/index.ts';
-import type { TlsPolicy, TlsSummary } from '../../platform/index.ts';
+import type { TlsPolicy } from '../../config/tls-policy.ts';
+import type { TlsSummary } from '../../tls/tls-material.ts';
 import type { Member } from '../member/member.ts';
 import type { LiveTls } from '../../tls/index.ts';
 

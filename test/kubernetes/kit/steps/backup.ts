@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { repositoryDirectory } from '../../../conformance/lib/paths.ts';
-import { eventually, run, type Outcome } from '../../../conformance/lib/process.ts';
+import { eventually } from '../../../../node/src/platform/testing/waiting.ts';
+import { run, type Outcome } from '../../../conformance/lib/process.ts';
 import { RELEASE, type Kit } from '../kit.ts';
 import type { RolledBack } from '../ledger.ts';
 import type { S3Server } from '../s3.ts';

@@ -1,6 +1,6 @@
 // Pod restarts, drains, lost volumes and kills.
 import assert from 'node:assert/strict';
-import { eventually, sleep } from '../../../conformance/lib/process.ts';
+import { eventually, sleep } from '../../../../node/src/platform/testing/waiting.ts';
 import { RELEASE, type Kit } from '../kit.ts';
 import { killMember } from '../processes.ts';
 import type { Step } from '../step.ts';

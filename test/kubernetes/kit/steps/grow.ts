@@ -1,6 +1,6 @@
 // Expands the volumes without replacing the StatefulSet.
 import assert from 'node:assert/strict';
-import { eventually } from '../../../conformance/lib/process.ts';
+import { eventually } from '../../../../node/src/platform/testing/waiting.ts';
 import { RELEASE, type Kit } from '../kit.ts';
 import type { Step } from '../step.ts';
 

@@ -9,7 +9,7 @@ import {
   withValues,
 } from '../../../conformance/lib/manual.ts';
 import { repositoryDirectory } from '../../../conformance/lib/paths.ts';
-import { eventually } from '../../../conformance/lib/process.ts';
+import { eventually } from '../../../../node/src/platform/testing/waiting.ts';
 import { RELEASE, type Kit } from '../kit.ts';
 import { RESTORE_TIMEOUT_MS, untilArchived } from './point-in-time.ts';
 

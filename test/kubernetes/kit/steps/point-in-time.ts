@@ -1,7 +1,7 @@
 // Continuous archiving to S3 while clients write, and bootstrap.from after all volumes are destroyed.
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { eventually } from '../../../conformance/lib/process.ts';
+import { eventually } from '../../../../node/src/platform/testing/waiting.ts';
 import type { Config } from '../installation.ts';
 import { RELEASE, type Kit } from '../kit.ts';
 import type { Kubectl } from '../kubectl.ts';

@@ -1,6 +1,6 @@
 // Permanent quorum loss: all volumes but one are deleted, and an operator runs `recover`.
 import assert from 'node:assert/strict';
-import { eventually } from '../../../conformance/lib/process.ts';
+import { eventually } from '../../../../node/src/platform/testing/waiting.ts';
 import type { Kit } from '../kit.ts';
 import type { Step } from '../step.ts';
 import { followSection } from './manual.ts';

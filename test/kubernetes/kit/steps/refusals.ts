@@ -2,7 +2,7 @@
 // backup.
 import assert from 'node:assert/strict';
 import { spawn, type ChildProcess } from 'node:child_process';
-import { eventually } from '../../../conformance/lib/process.ts';
+import { eventually } from '../../../../node/src/platform/testing/waiting.ts';
 import { RELEASE } from '../kit.ts';
 import type { Kubectl } from '../kubectl.ts';
 import type { Step } from '../step.ts';

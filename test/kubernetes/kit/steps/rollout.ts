@@ -1,6 +1,6 @@
 // A pod template that does not start, deployed as GitOps tools do: it costs one member at most, and the release fails.
 import assert from 'node:assert/strict';
-import { eventually, sleep } from '../../../conformance/lib/process.ts';
+import { eventually, sleep } from '../../../../node/src/platform/testing/waiting.ts';
 import { isReady, RELEASE, type Kit } from '../kit.ts';
 import type { Pod } from '../kubectl.ts';
 import type { Step } from '../step.ts';

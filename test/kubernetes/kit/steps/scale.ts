@@ -1,5 +1,5 @@
 // Scales up, down to one member, and up again, with kubectl and through the configuration.
-import { eventually } from '../../../conformance/lib/process.ts';
+import { eventually } from '../../../../node/src/platform/testing/waiting.ts';
 import { RELEASE, type Kit } from '../kit.ts';
 import type { Step } from '../step.ts';
 

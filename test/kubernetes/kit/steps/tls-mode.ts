@@ -1,6 +1,6 @@
 // Enables TLS, requires client certificates, and disables TLS again, under load.
 import assert from 'node:assert/strict';
-import { eventually } from '../../../conformance/lib/process.ts';
+import { eventually } from '../../../../node/src/platform/testing/waiting.ts';
 import { isReady, type Kit } from '../kit.ts';
 import type { Step } from '../step.ts';
 

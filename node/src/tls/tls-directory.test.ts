@@ -4,7 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { SILENT_LOGGER } from '../base/logger.ts';
-import { ensureSelfSigned } from './self-signed.ts';
+import { ensureSelfSigned } from '../pki/self-signed.ts';
+import { eventually } from '../platform/testing/waiting.ts';
 import { TlsDirectory } from './tls-directory.ts';
 
 let root = '';
@@ -33,11 +34,6 @@ function open(): { directory: TlsDirectory; changes: () => number } {
   return { directory, changes: () => count };
 }
 
-async function until(condition: () => boolean): Promise<void> {
-  for (let i = 0; i < 400 && !condition(); i++) await new Promise((r) => setTimeout(r, 5));
-  expect(condition()).toBe(true);
-}
-
 const leafOf = (path: string): string =>
   new X509Certificate(fs.readFileSync(join(path, 'tls.crt'))).fingerprint256
     .replaceAll(':', '')
@@ -59,10 +55,10 @@ test('a directory that appears later is loaded once it is complete', async () =>
   const made = await secret('a');
   fs.renameSync(join(made, 'tls.key'), join(root, 'held-back'));
   fs.symlinkSync(made, join(root, 'tls'));
-  await until(() => directory.problem.includes('tls.key'));
+  await eventually('the reload', () => directory.problem.includes('tls.key'));
   expect(changes()).toBe(0);
   fs.renameSync(join(root, 'held-back'), join(made, 'tls.key'));
-  await until(() => directory.current !== undefined);
+  await eventually('the reload', () => directory.current !== undefined);
   expect(directory.problem).toBe('');
   expect(changes()).toBe(1);
 });
@@ -76,7 +72,7 @@ test('each change is reported once, and certificates stay in use if the director
     fs.renameSync(join(root, 'next'), join(root, 'tls'));
   };
   swapTo(second);
-  await until(() => directory.current?.summary().leaf === leafOf(second));
+  await eventually('the reload', () => directory.current?.summary().leaf === leafOf(second));
   expect(changes()).toBe(1);
   fs.rmSync(join(root, 'tls'));
   await new Promise((r) => setTimeout(r, 60));
@@ -101,6 +97,6 @@ test('rapid swaps never mix the certificate of one set with the CA of another', 
     fs.renameSync(join(root, 'next'), join(root, 'tls'));
     await new Promise((r) => setTimeout(r, i % 30));
   }
-  await until(() => seen > 0);
+  await eventually('the reload', () => seen > 0);
   expect(changes()).toBe(seen);
 });

@@ -1,10 +1,10 @@
 import { execFileSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
-import type { MemoryLimits } from '../base/index.ts';
+import type { MemoryLimits } from '../../base/index.ts';
 
 const MIB = 1024 ** 2;
-const LAUNCHER = fileURLToPath(new URL('../../bin/binnacle', import.meta.url));
+const LAUNCHER = fileURLToPath(new URL('../../../bin/binnacle', import.meta.url));
 const PRINT = `import { memoryLimits } from '${new URL('memory-limits.ts', import.meta.url).href}';
 console.log(JSON.stringify(memoryLimits())); process.exit();`;
 

@@ -7,11 +7,12 @@ import * as tls from 'node:tls';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import type { LogFields } from '../base/logger.ts';
 import { SILENT_LOGGER } from '../base/logger.ts';
-import './reflect-metadata.ts';
+import '../platform/x509/reflect-metadata.ts';
 import { X509CertificateGenerator } from '@peculiar/x509';
-import { ensureSelfSigned } from './self-signed.ts';
+import { ensureSelfSigned } from '../pki/self-signed.ts';
+import { eventually } from '../platform/testing/waiting.ts';
 import { TlsFiles } from './tls-files.ts';
-import { parseTlsSettings } from './tls-settings.ts';
+import { parseTlsSettings } from '../config/tls-settings.ts';
 
 let directory = '';
 let warnings: { message: string; fields: LogFields | undefined }[] = [];
@@ -80,11 +81,6 @@ async function servedSerial(files: TlsFiles): Promise<string> {
 const serialOf = (certFile: string): string =>
   new X509Certificate(fs.readFileSync(certFile)).serialNumber;
 
-async function until(condition: () => boolean): Promise<void> {
-  for (let i = 0; i < 400 && !condition(); i++) await new Promise((r) => setTimeout(r, 5));
-  expect(condition()).toBe(true);
-}
-
 const pause = (): Promise<void> => new Promise((resolve) => setTimeout(resolve, 80));
 
 test('a self-signed pair is created once, lists its hosts, and works', async () => {
@@ -119,7 +115,7 @@ test('a replaced pair is used for new connections, and listeners are notified', 
   files.onReload(() => reloads++);
   fs.copyFileSync(second.certFile, first.certFile);
   fs.copyFileSync(second.keyFile, first.keyFile);
-  await until(() => reloads === 1);
+  await eventually('the reload', () => reloads === 1);
   expect(await servedSerial(files)).toBe(serialOf(second.certFile));
   expect(files.clientPem().cert?.equals(fs.readFileSync(second.certFile))).toBe(true);
   await pause();
@@ -133,14 +129,17 @@ test('half a pair keeps the old one, with one warning, until the other half come
   const before = serialOf(first.certFile);
   const files = watch(first.certFile, first.keyFile);
   fs.copyFileSync(second.certFile, first.certFile);
-  await until(() => warnings.length > 0);
+  await eventually('the reload', () => warnings.length > 0);
   await pause();
   expect(warnings).toHaveLength(1);
   expect(String(warnings[0]?.fields?.['error'])).toContain('does not match the certificate');
   const shown = new X509Certificate(files.clientPem().cert ?? '').serialNumber;
   expect(shown).toBe(before);
   fs.copyFileSync(second.keyFile, first.keyFile);
-  await until(() => files.clientPem().key?.equals(fs.readFileSync(second.keyFile)) === true);
+  await eventually(
+    'the reload',
+    () => files.clientPem().key?.equals(fs.readFileSync(second.keyFile)) === true,
+  );
   expect(await servedSerial(files)).toBe(serialOf(second.certFile));
 });
 
@@ -152,12 +151,12 @@ test('a truncated, emptied, damaged or missing file keeps the old set', async ()
   for (const content of [pem.slice(0, -40), '', damaged, pem + pem.slice(0, 100)]) {
     warnings = [];
     fs.writeFileSync(first.certFile, content);
-    await until(() => warnings.length > 0);
+    await eventually('the reload', () => warnings.length > 0);
     expect(String(warnings[0]?.fields?.['error'])).toContain(first.certFile);
   }
   warnings = [];
   fs.rmSync(first.certFile);
-  await until(() => warnings.length > 0);
+  await eventually('the reload', () => warnings.length > 0);
   await pause();
   expect(warnings).toHaveLength(1);
   fs.writeFileSync(first.certFile, pem);
@@ -173,7 +172,10 @@ test('a swapped symbolic link, as Kubernetes mounts Secrets, is followed', async
   const files = watch(join(directory, 'cert.pem'), join(directory, 'key.pem'));
   fs.symlinkSync('..2', join(directory, '..data_tmp'));
   fs.renameSync(join(directory, '..data_tmp'), join(directory, '..data'));
-  await until(() => files.clientPem().key?.equals(fs.readFileSync(second.keyFile)) === true);
+  await eventually(
+    'the reload',
+    () => files.clientPem().key?.equals(fs.readFileSync(second.keyFile)) === true,
+  );
   expect(warnings).toEqual([]);
 });
 

@@ -5,7 +5,7 @@ import type { SecureContext } from 'node:tls';
 import type { Logger } from '../base/logger.ts';
 import { atNextPeriod } from '../base/period.ts';
 import type { Timer } from '../base/world.ts';
-import { backgroundClock } from './real-clock.ts';
+import { backgroundClock } from '../platform/real-clock.ts';
 import {
   contextsFrom,
   pathsOf,
@@ -16,8 +16,8 @@ import {
   type TlsPaths,
   type TlsSummary,
 } from './tls-material.ts';
-import { parseTlsSettings, type TlsSettings } from './tls-settings.ts';
-import { readPemFileSync, type FileKind } from './user-files.ts';
+import { parseTlsSettings, type TlsSettings } from '../config/tls-settings.ts';
+import { readPemFileSync, type FileKind } from '../platform/user-files.ts';
 
 const POLL_INTERVAL_MS = 2_000;
 /** A change is loaded when a second poll, this much later, finds the same files. */

@@ -12,8 +12,8 @@ import {
   type KeyObject,
   type SignKeyObjectInput,
 } from 'node:crypto';
-import { GrpcStatus, StatusError } from '../base/errors.ts';
-import type { Clock } from '../base/world.ts';
+import { GrpcStatus, StatusError } from '../../base/errors.ts';
+import type { Clock } from '../../base/world.ts';
 
 export interface JsonWebTokenOptions {
   /** RS256 to PS512, ES256 to ES512, HS256 to HS512, or EdDSA. */

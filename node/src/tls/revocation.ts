@@ -2,7 +2,7 @@
 // serial numbers are compared: an expired list still revokes its certificates and rejects no
 // others. docs/design/dependencies.md explains why this does not use `@peculiar/x509`.
 import type { X509Certificate } from 'node:crypto';
-import { contentOf, INTEGER, SEQUENCE, valuesIn } from './x509/der.ts';
+import { contentOf, INTEGER, SEQUENCE, valuesIn } from '../platform/x509/der.ts';
 
 /** Returns why the certificate or one of its presented issuers is rejected, or undefined. */
 export type RevocationCheck = (shown: X509Certificate) => string | undefined;

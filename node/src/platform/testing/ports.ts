@@ -15,13 +15,21 @@ const given = new Set<number>();
 /** Returns loopback ports that are free and have not been returned before. */
 export async function freePorts(count: number): Promise<number[]> {
   const ports: number[] = [];
-  while (ports.length < count) {
-    const port = randomInt(LOWEST, HIGHEST);
-    if (given.has(port)) continue;
-    given.add(port);
-    if (await isFree(port)) ports.push(port);
-  }
+  while (ports.length < count) ports.push(await freePort());
   return ports;
+}
+
+export const freePort = (): Promise<number> => freePortRange(1);
+
+/** Returns the first of `count` consecutive free ports. */
+export async function freePortRange(count: number): Promise<number> {
+  for (;;) {
+    const first = randomInt(LOWEST, HIGHEST - count);
+    const ports = Array.from({ length: count }, (_, i) => first + i);
+    if (ports.some((port) => given.has(port))) continue;
+    for (const port of ports) given.add(port);
+    if ((await Promise.all(ports.map(isFree))).every(Boolean)) return first;
+  }
 }
 
 function isFree(port: number): Promise<boolean> {

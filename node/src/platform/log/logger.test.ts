@@ -28,7 +28,7 @@ test('a line has the keys of zap in its order, then the fields', () => {
   const written = lines(path);
   expect(written).toHaveLength(2);
   expect(written[0]).toMatch(
-    /^\{"level":"info","ts":"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{6}(Z|[+-]\d{4})","caller":"platform\/logger\.test\.ts:\d+","msg":"ready \\"now\\"","member-id":"deadbeefdeadbeef","error":"no","count":3\}$/,
+    /^\{"level":"info","ts":"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{6}(Z|[+-]\d{4})","caller":"log\/logger\.test\.ts:\d+","msg":"ready \\"now\\"","member-id":"deadbeefdeadbeef","error":"no","count":3\}$/,
   );
   expect(JSON.parse(written[1] ?? '')).toMatchObject({ level: 'warn', msg: 'bare' });
 });
@@ -45,7 +45,7 @@ test('the level can be changed, console format is separated by tabs, each output
     const [first, second] = lines(path);
     expect(first?.split('\t').slice(1)).toEqual([
       'debug',
-      expect.stringMatching(/^platform\/logger\.test\.ts:\d+$/),
+      expect.stringMatching(/^log\/logger\.test\.ts:\d+$/),
       'shown',
       '{"key":"k"}',
     ]);

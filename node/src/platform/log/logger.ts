@@ -2,9 +2,9 @@
 // client/pkg/logutil/zap.go, server/embed/config_logging.go).
 import { getCallSites } from 'node:util';
 import { pino } from 'pino';
-import { formatId } from '../base/ids.ts';
-import type { LogFields, Logger } from '../base/logger.ts';
-import { printableLines } from '../base/printable.ts';
+import { formatId } from '../../base/ids.ts';
+import type { LogFields, Logger } from '../../base/logger.ts';
+import { printableLines } from '../../base/printable.ts';
 import { LogSampler } from './log-sampler.ts';
 import { formatTimestamp } from './log-timestamp.ts';
 import type { LogRotation } from './old-logs.ts';

@@ -1,7 +1,7 @@
 // Detects the memory limits of this process.
 import { totalmem } from 'node:os';
 import { getHeapStatistics } from 'node:v8';
-import type { MemoryLimits } from '../base/world.ts';
+import type { MemoryLimits } from '../../base/world.ts';
 
 /** V8's default on a large machine. It is lower on small ones. */
 const DEFAULT_SEMI_SPACE_MIB = 32;

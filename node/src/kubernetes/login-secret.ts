@@ -2,7 +2,7 @@
 // authentication is enabled without client certificates.
 import { join } from 'node:path';
 import { codeOf } from '../base/thrown.ts';
-import { readTextFileSync } from './user-files.ts';
+import { readTextFileSync } from '../platform/user-files.ts';
 
 const DIRECTORY = 'login';
 

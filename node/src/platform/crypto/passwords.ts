@@ -1,7 +1,7 @@
 // bcrypt password hashing, as in etcd. It is slow by design, so it runs in a worker thread.
 import { Worker } from 'node:worker_threads';
-import { withoutPort, type CallContext } from '../base/call.ts';
-import { EtcdError, GrpcStatus, StatusError } from '../base/errors.ts';
+import { withoutPort, type CallContext } from '../../base/call.ts';
+import { EtcdError, GrpcStatus, StatusError } from '../../base/errors.ts';
 
 /** Each increment doubles the work. */
 const MIN_COST = 4;

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { messageOf } from '../base/index.ts';
 import type { Logger } from '../base/logger.ts';
 import { TlsFiles } from './tls-files.ts';
-import type { TlsSettings } from './tls-settings.ts';
+import type { TlsSettings } from '../config/tls-settings.ts';
 
 const POLL_INTERVAL_MS = 500;
 

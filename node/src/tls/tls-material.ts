@@ -4,8 +4,8 @@ import * as fs from 'node:fs';
 import type { SecureContext, SecureContextOptions } from 'node:tls';
 import { messageOf } from '../base/index.ts';
 import { revocationCheck, type RevocationCheck } from './revocation.ts';
-import type { TlsSettings } from './tls-settings.ts';
-import { createTlsContext, machineCas, PEM_CERTIFICATE } from './x509/trust.ts';
+import type { TlsSettings } from '../config/tls-settings.ts';
+import { createTlsContext, machineCas, PEM_CERTIFICATE } from '../platform/x509/trust.ts';
 
 /**
  * The certificate files of one endpoint, named after etcd's flags. Empty or absent means unused.

@@ -1,6 +1,6 @@
 import { constants, createHmac, generateKeyPairSync, sign } from 'node:crypto';
 import { expect, test } from 'vitest';
-import { FakeClock } from '../base/testing/fake-clock.ts';
+import { FakeClock } from '../../base/testing/fake-clock.ts';
 import { JsonWebTokens } from './json-web-tokens.ts';
 
 const ALICE = { username: 'alice', authRevision: 7 };
