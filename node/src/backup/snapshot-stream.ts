@@ -1,10 +1,9 @@
 // Streams a member's snapshot together with a fingerprint of its content.
 //
 // A snapshot is consistent, but the API does not report its revision. So this requests the member's
-// hash, starts the snapshot, waits for the first bytes, and requests the hash at the same revision
-// again. If the hashes match, no compaction happened in between, and the snapshot has exactly that
-// content at that revision. It may also contain later writes, up to the member's revision at the
-// second request.
+// hash, starts the snapshot, waits for the first bytes, and requests the hash again. If no compaction
+// happened in between, the snapshot has exactly that content at that revision. It may also contain
+// later writes, up to the member's revision at the second request.
 import { isEtcdError, type Client } from '../client/index.ts';
 import { BackupError } from './errors.ts';
 import type { ContentMark } from './manifest.ts';
@@ -42,15 +41,15 @@ async function tryToPin(
 ): Promise<PinnedSnapshot | undefined> {
   const abort = new AbortController();
   try {
-    const { currentRevision: _, ...content } = await contentMark(client, endpoint);
+    const content = await contentMark(client, endpoint);
     const stream = client.maintenance.snapshot({
       endpoint,
       timeoutMs: Infinity,
       signal: abort.signal,
     });
     const first = await stream.next();
-    const after = await contentMark(client, endpoint, content.revision);
-    const isSame = after.hash === content.hash && after.compactRevision === content.compactRevision;
+    const after = await contentMark(client, endpoint);
+    const isSame = after.compactRevision === content.compactRevision;
     if (first.done === true || !isSame) {
       abort.abort();
       await stream.return().catch(() => {});
@@ -58,7 +57,7 @@ async function tryToPin(
     }
     return {
       content,
-      newestRevision: after.currentRevision,
+      newestRevision: after.revision,
       bytes: withFirst(first.value, stream),
       cancel: () => abort.abort(),
     };

@@ -107,14 +107,16 @@ export function chooseMember(
 }
 
 /**
- * Fingerprints a member's content at `revision`, or at its current revision. @throws EtcdError
- * Compacted, FutureRev
+ * Fingerprints a member's content at `revision`, or at its current revision. For the revision of a
+ * compaction, the member returns the hash that it kept from before that compaction, with the earlier
+ * `compactRevision`. Only the default is always computed from the current data.
+ * @throws EtcdError Compacted, FutureRev
  */
 export async function contentMark(
   client: Client,
   endpoint: string,
   revision = 0,
-): Promise<ContentMark & { readonly currentRevision: number }> {
+): Promise<ContentMark> {
   const { hashed, keys } = await whileReachable(client, endpoint, async (signal) => {
     // Hashing reads the whole store, so no fixed limit suits every size.
     const options = { timeoutMs: Infinity, signal };
@@ -133,6 +135,5 @@ export async function contentMark(
     compactRevision: hashed.compactRevision,
     hash: hashed.hash,
     keys,
-    currentRevision: hashed.header.revision,
   };
 }

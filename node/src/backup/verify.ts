@@ -77,13 +77,17 @@ async function compare(
   { client, endpoint }: TemporaryMember,
   { content, newestRevision }: Manifest,
 ): Promise<ContentMark> {
-  const same = await contentMark(client, endpoint, content.revision).catch((error: unknown) => {
-    if (isEtcdError(error, 'FutureRev')) return undefined;
-    throw error;
-  });
-  if (same === undefined) {
+  const held = await contentMark(client, endpoint);
+  if (held.revision < content.revision || held.compactRevision > content.revision) {
     throw new BackupError('Damaged', `it does not contain revision ${content.revision}`);
   }
+  let same =
+    held.revision === content.revision
+      ? held
+      : await contentMark(client, endpoint, content.revision);
+  // A hash that was kept from a compaction covers other records, so it cannot be compared.
+  if (same.compactRevision !== held.compactRevision)
+    same = { ...same, compactRevision: held.compactRevision, hash: content.hash };
   for (const field of ['compactRevision', 'hash', 'keys'] as const) {
     if (same[field] === content[field]) continue;
     throw new BackupError(
@@ -91,7 +95,6 @@ async function compare(
       `at revision ${content.revision} ${LABELS[field]} ${same[field]}, but the source had ${content[field]}`,
     );
   }
-  const { currentRevision: _, ...held } = await contentMark(client, endpoint);
   if (held.revision > newestRevision) {
     throw new BackupError(
       'Damaged',
@@ -123,8 +126,10 @@ async function compareWithSource(
       ({ status }) => formatId(status.header.clusterId) === manifest.cluster.id,
     );
     if (member === undefined) return false;
-    const there = await contentMark(client, member.endpoint, held.revision);
-    if (there.compactRevision !== held.compactRevision) return false;
+    const revision = held.revision === held.compactRevision ? 0 : held.revision;
+    const there = await contentMark(client, member.endpoint, revision);
+    if (there.revision !== held.revision || there.compactRevision !== held.compactRevision)
+      return false;
     if (there.hash === held.hash && there.keys === held.keys) return true;
   } catch {
     return false;

@@ -18,6 +18,7 @@ export interface PeerHash {
 
 /** Each query rejects if the peer is unreachable. */
 export interface PeerQueries {
+  get(url: string, path: string): Promise<{ readonly body: string }>;
   peerReport(peer: ClusterMember, clusterId: ClusterId, about: MemberId): Promise<Reply>;
   landmarks(peer: Pick<ClusterMember, 'peerUrls'>, id: ClusterId): Promise<Landmark[] | undefined>;
   hashKv(peer: ClusterMember, clusterId: ClusterId, revision: number): Promise<PeerHash>;
@@ -36,6 +37,7 @@ export interface OpenedFiles {
   readonly damage: { report?: (error: Error) => void };
   /** The last entry in the database at startup. */
   readonly stored: EntryId;
+  readonly snapshotIndex: number;
   readonly members: readonly ClusterMember[];
 }
 
@@ -46,6 +48,7 @@ interface CheckDeps {
   readonly state: {
     readonly backend: Backend;
     readonly store: MvccStore;
+    readonly auth: { readonly revision: number };
     readonly membership: Membership;
     readonly consistentIndex: ConsistentIndex;
   };

@@ -15,6 +15,7 @@ import {
 } from '../../storage/index.ts';
 import { decode } from '../../wire/index.ts';
 import { Metadata } from '../../wire/gen/etcdserver.ts';
+import { ConfChange, EntryType } from '../../wire/gen/raft.ts';
 import type { EntryId } from '../../raft/index.ts';
 import { entryText } from '../history/landmarks.ts';
 import { contradictionIn, entryUpTo, withTerm, type StoredLog } from './database-position.ts';
@@ -69,7 +70,8 @@ export async function assertConsistent(stored: StoredFiles): Promise<void> {
     );
   }
   if (index === 0) return;
-  if (membership.get(localId) === undefined && !membership.isRemoved(localId)) {
+  const isListed = membership.get(localId) !== undefined || membership.isRemoved(localId);
+  if (!isListed && !(await isJoining(stored))) {
     throw inconsistencyError(
       `database file (${paths.database}) does not list member ${formatId(localId)}, whose log is in ${paths.walDir}: the file belongs to another cluster`,
     );
@@ -77,9 +79,24 @@ export async function assertConsistent(stored: StoredFiles): Promise<void> {
   if (!stored.isForced) await assertLogCoversDatabase(stored);
 }
 
+/** A new member applies the cluster's earlier entries before it reaches the one that adds it. */
+async function isJoining(stored: StoredFiles): Promise<boolean> {
+  const { log, files, localId, membership, consistentIndex } = stored;
+  const start = (await files.load(log.start))?.metadata?.confState;
+  if (start === undefined && log.start.index > 0) return false;
+  const changed = log.entries
+    .filter(
+      ({ type, index }) => type === EntryType.EntryConfChange && index <= consistentIndex.index,
+    )
+    .map(({ data }) => decode(ConfChange, data).nodeId);
+  const known = [...(start?.voters ?? []), ...(start?.learners ?? []), ...changed];
+  if (known.includes(localId)) return false;
+  return known.length === 0 || known.some((id) => membership.get(id) !== undefined);
+}
+
 async function assertLogCoversDatabase(stored: StoredFiles): Promise<void> {
   const { paths, membership, localId, log } = stored;
-  const position = withTerm(log, stored.consistentIndex);
+  const position = withTerm(log, stored.consistentIndex, membership);
   const isSoleVoter = membership.voters().every((member) => member.id === localId);
   const fix = isSoleVoter
     ? 'To continue with the data in the database, start the member once with --force-new-cluster; or restore a backup'

@@ -1,7 +1,7 @@
 // Relates the last entry in the database to the log. After a power failure the log can lack that
 // entry, because entries committed by other members are applied while they are still being written.
 import { type Membership, confStateOf } from '../../apply/index.ts';
-import { excludeEachOther, type EntryId } from '../../raft/index.ts';
+import { FIRST_ELECTED_TERM, excludeEachOther, type EntryId } from '../../raft/index.ts';
 import type { SnapshotFiles, Wal, WalState } from '../../storage/index.ts';
 import { Snapshot } from '../../wire/gen/raft.ts';
 
@@ -16,9 +16,19 @@ export function entryUpTo({ start, entries }: StoredLog, index: number): EntryId
   return { index: found.index, term: found.term };
 }
 
-/** etcd 3.4 stored no term, so the log's is used. */
-export function withTerm(log: StoredLog, { index, term }: EntryId): EntryId {
-  return { index, term: term === 0 ? entryUpTo(log, index).term : term };
+/**
+ * etcd 3.4 and its etcdctl update the index in the database, and leave the term missing or as a newer
+ * program wrote it. Where one of them may have done so, the log's term counts.
+ */
+export function withTerm(log: StoredLog, stored: EntryId, membership: Membership): EntryId {
+  const { index, term } = stored;
+  const logged = entryUpTo(log, index).term;
+  const isJustRestored = index === log.start.index && logged < FIRST_ELECTED_TERM;
+  // An uncommitted entry of an earlier term may instead be one that a lost write had replaced.
+  const isSettled =
+    index <= log.hardState.commit || term < logged || membership.voters().length === 1;
+  const mayBeStale = isJustRestored || (membership.clusterVersion === '3.4.0' && isSettled);
+  return { index, term: term === 0 || mayBeStale ? logged : term };
 }
 
 /**

@@ -3,12 +3,13 @@
 // that can happen.
 import { formatId, messageOf, type MemberId } from '../../base/index.ts';
 import type { ClusterMember } from '../../apply/index.ts';
-import type { RawNode } from '../../raft/index.ts';
+import { FIRST_ELECTED_TERM, type RawNode } from '../../raft/index.ts';
 import { MessageType, type Entry, type Message } from '../../wire/gen/raft.ts';
 import type { HistoryDeps } from '../deps.ts';
 import { DivergedError, markDiverged } from './diverged.ts';
 import { conflictText, firstConflict, landmarkOf, type Landmark } from './landmarks.ts';
 import { LostEntries } from './lost-entries.ts';
+import { earlierRunConflict, isOrigin, originOf } from './origin.ts';
 import { keysConflict } from './snapshot-hash.ts';
 
 // Durations, in election timeouts.
@@ -51,7 +52,9 @@ export class HistoryCheck {
   }
 
   start(): void {
-    this.deps.landmarks.save();
+    const { landmarks, state } = this.deps;
+    if (this.isAtOrigin && this.node.committedId.index > 0) landmarks.list = [originOf(state)];
+    landmarks.save();
     this.lostEntries.start();
   }
 
@@ -84,7 +87,7 @@ export class HistoryCheck {
     const isTrusted =
       this.contactMs >= trustedFromMs ||
       (this.comparedMs.get(from) ?? -Infinity) >= trustedFromMs ||
-      this.deps.state.consistentIndex.term <= 1;
+      (this.isAtOrigin && this.node.committedId.index === 0);
     if (!isTrusted || this.awaitsSnapshot(message)) return this.hold(message);
     const conflict = this.node.conflictIn(message);
     if (conflict !== undefined) return this.oppose(message, conflictText(conflict));
@@ -108,6 +111,10 @@ export class HistoryCheck {
     return undefined;
   }
 
+  private get isAtOrigin(): boolean {
+    return this.deps.state.consistentIndex.term < FIRST_ELECTED_TERM;
+  }
+
   /** Heartbeats pass meanwhile, because hashing a large database can take many seconds. */
   private awaitsSnapshot(message: Message): boolean {
     if (message.type === MessageType.MsgSnap) return message !== this.comparedSnapshot;
@@ -127,6 +134,7 @@ export class HistoryCheck {
     const difference = await this.differenceFrom(message);
     const waiting = this.held.get(message.from) ?? [];
     this.held.delete(message.from);
+    if (difference === null) return;
     if (difference !== undefined) {
       this.oppose(message, difference);
       return this.discardSnapshot(message);
@@ -145,11 +153,22 @@ export class HistoryCheck {
     if (await world.disk.exists(path)) await world.disk.remove(path);
   }
 
-  private async differenceFrom(message: Message): Promise<string | undefined> {
+  /** Null if the messages must be dropped, because a necessary query failed. */
+  private async differenceFrom(message: Message): Promise<string | undefined | null> {
     const { calls, boot, state, landmarks } = this.deps;
     const peer = this.memberOf(message.from);
     const theirs = peer && (await this.fetchLandmarks(peer));
     const isSnapshot = message.type === MessageType.MsgSnap;
+    // A leader's entry in the log shows that the member has passed this check before.
+    const isJustRestored =
+      boot.snapshotIndex > 0 &&
+      this.isAtOrigin &&
+      this.node.raft.log.lastEntryId().term < FIRST_ELECTED_TERM;
+    if (isJustRestored && !theirs?.some(isOrigin)) {
+      // The sender may have joined since, and then its URL is unknown.
+      const peers = peer ? [peer] : boot.members.filter(({ id }) => id !== boot.localId);
+      return earlierRunConflict(this.deps, peers).catch(() => null);
+    }
     if (theirs !== undefined) {
       const logged = theirs.flatMap((one) => this.node.entryWithId(one) ?? []).map(landmarkOf);
       const conflict = firstConflict([...this.landmarks(), ...logged], theirs);

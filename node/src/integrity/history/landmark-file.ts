@@ -103,6 +103,7 @@ export class LandmarkFile {
 
   private async read(): Promise<Landmark[]> {
     const { paths, clusterId, stored } = this.source;
+    if (stored.index === 0) return [];
     const all = await readLandmarks(this.disk, paths, clusterId);
     // The database may have been replaced by an older one.
     const list = all.filter(({ index }) => index <= stored.index);

@@ -69,6 +69,8 @@ function differ(one: Landmark, other: Landmark): boolean {
 }
 
 export function conflictText({ theirs, ours }: Conflict): string {
+  if (theirs.index === 0 && ours.index === 0)
+    return 'it started from other data, because the members were not all restored from the same snapshot';
   if (theirs.index === ours.index && theirs.term === ours.term)
     return `its ${entryText(theirs)} has other content than the one stored here`;
   return `it has ${entryText(theirs)}, but ${entryText(ours)} was committed here`;

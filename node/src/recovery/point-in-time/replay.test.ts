@@ -156,3 +156,12 @@ test('changes are listed with their time, including keys that a range delete or 
     [at(14), 'delete', 'a/1', false],
   ]);
 });
+
+test('a backup that was taken after a compaction at the current revision matches the replay', async () => {
+  for (const value of ['one', 'two']) cluster.put('key', value);
+  compact();
+  const { name } = await cluster.base(20);
+  cluster.put('key', 'three');
+  await cluster.upload(30);
+  expect((await verify())?.matched).toEqual([name]);
+});

@@ -132,7 +132,9 @@ async function compareWith({ name, content }: Manifest, { store }: Replay, { id 
   if (store.hasUnfinishedCompaction) await store.runDeferredCompaction();
   const isComparable =
     store.revision >= content.revision && store.compactRevision === content.compactRevision;
-  const hash = isComparable ? (await store.hashKv(content.revision)).hash : undefined;
+  // Only revision 0 avoids the hash that was kept from a compaction at the current revision.
+  const revision = store.revision === content.revision ? 0 : content.revision;
+  const hash = isComparable ? (await store.hashKv(revision)).hash : undefined;
   if (hash === content.hash) return;
   const found = isComparable
     ? `hash ${hash}`

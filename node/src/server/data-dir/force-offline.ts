@@ -26,6 +26,7 @@ export async function forceNewClusterOffline(
     const stored = withTerm(
       log,
       positionIn((key) => backend.bucket('meta').get(key)),
+      membership,
     );
     const { disk } = world;
     await forcedNewCluster({ disk, paths, wal, log, stored, membership, localId: nodeId, logger });

@@ -4,7 +4,9 @@ import { SILENT_LOGGER, utf8FromText, type World } from '../../base/index.ts';
 import { FakeClock } from '../../base/testing/fake-clock.ts';
 import { MemoryDisk } from '../../base/testing/memory-disk.ts';
 import { Backend } from '../../storage/index.ts';
-import { Entry } from '../../wire/gen/raft.ts';
+import { jsonFromMember } from '../../apply/index.ts';
+import { encode } from '../../wire/index.ts';
+import { ConfChange, ConfState, Entry, EntryType, Snapshot } from '../../wire/gen/raft.ts';
 import type { Bootstrapped } from '../member/member-deps.ts';
 import { bootstrap } from './open-data-dir.ts';
 import { StateMachine } from '../member/state-machine.ts';
@@ -112,3 +114,66 @@ test('data from a newer version is rejected', async () => {
     await expect(start(worldOn(disk))).rejects.toThrow('the data in /data has version 3.8.0');
   }
 });
+
+interface Written {
+  /** The members that the log adds in term 1, and those in the database. 0 is the local one. */
+  readonly added?: readonly bigint[];
+  readonly listed?: readonly bigint[];
+  /** The terms of the later entries. The database has applied all entries. */
+  readonly terms: readonly number[];
+  readonly storedTerm: number;
+  readonly version?: string;
+  readonly hasSnapshot?: boolean;
+}
+
+async function restartWith(written: Written): Promise<Bootstrapped> {
+  const { added = [0n], listed = added, terms, storedTerm, version = '3.7.0' } = written;
+  const world = worldOn(new MemoryDisk());
+  const { wal, backend, files, membership, consistentIndex, members, localId } = await start(world);
+  const memberOf = (id: bigint) => ({ ...members[0]!, id: id || localId });
+  const changes = added.map(memberOf).map((member) => {
+    const change = { nodeId: member.id, context: utf8FromText(jsonFromMember(member)) };
+    return {
+      term: 1,
+      type: EntryType.EntryConfChange,
+      data: encode(ConfChange, ConfChange.create(change)),
+    };
+  });
+  const entries = [...changes, ...terms.map((term) => ({ term }))].map((entry, at) =>
+    Entry.create({ ...entry, index: at + 1 }),
+  );
+  const { index, term } = entries.at(-1)!;
+  await wal.save({ term, vote: 0n, commit: index }, entries, true);
+  for (const id of listed) membership.add(memberOf(id));
+  if (written.hasSnapshot) {
+    const confState = ConfState.create({ voters: added.map((id) => id || localId) });
+    const metadata = { index, term, confState };
+    await files.save(Snapshot.create({ metadata, data: membership.toV2Store() }));
+    await wal.saveSnapshot(metadata);
+  }
+  backend.bucket('cluster').put(utf8FromText('clusterVersion'), utf8FromText(version));
+  consistentIndex.set(index, storedTerm);
+  await Promise.all([wal.close(), backend.close()]);
+  return start(world);
+}
+
+test.each<[string, Written]>([
+  ['etcdctl 3.4 restored it', { terms: [], storedTerm: 9, hasSnapshot: true }],
+  ['only etcd 3.4 ran on it', { terms: [2, 3], storedTerm: 0, version: '3.4.0' }],
+  ['a rollback to etcd 3.4', { terms: [2, 3], storedTerm: 2, version: '3.4.0' }],
+  ['etcd 3.4 restored it and ran on it', { terms: [2], storedTerm: 9, version: '3.4.0' }],
+])("a database takes the log's term after %s", async (_, written) => {
+  const { stored, consistentIndex } = await restartWith(written);
+  const term = written.terms.at(-1) ?? 1;
+  expect([stored.term, consistentIndex.term]).toEqual([term, term]);
+});
+
+test.each([false, true])(
+  'a database may lack its member only until the log adds it (snapshot: %s)',
+  async (hasSnapshot) => {
+    const log = { terms: [2], storedTerm: 2, hasSnapshot };
+    expect((await restartWith({ ...log, added: [7n] })).appliedIndex).toBe(2);
+    for (const added of [[7n, 0n], [8n]])
+      await expect(restartWith({ ...log, added, listed: [7n] })).rejects.toThrow('another cluster');
+  },
+);

@@ -174,10 +174,11 @@ async function restart(options: BootstrapOptions, paths: DataPaths): Promise<Boo
   const found = { ...state, start: snapshot };
   const isForced = config.forceNewCluster;
   const own = { paths, ...opened, localId: nodeId, log: found };
+  const position = withTerm(found, consistentIndex, membership);
+  consistentIndex.set(position.index, position.term);
   await adoptV2Store({ config, ...opened, snapshot, log: state });
   await assertConsistent({ ...own, isForced });
   await saveMissingSnapshotFile(opened, snapshot);
-  const position = withTerm(found, consistentIndex);
   const log = isForced
     ? await forcedNewCluster({ ...own, disk: world.disk, wal, stored: position, logger })
     : found;

@@ -54,7 +54,7 @@ export interface MemberDeps {
   /** Called when the member has been removed from the cluster and the process should exit. */
   readonly onRemoved: () => void;
   readonly landmarks: LandmarkFile;
-  readonly calls: Pick<PeerCalls, 'peerReport' | 'landmarks' | 'hashKv'>;
+  readonly calls: Pick<PeerCalls, 'get' | 'peerReport' | 'landmarks' | 'hashKv'>;
   /** Forwards a learner promotion to the leader's peer port. */
   readonly promoteOnLeader: (leader: ClusterMember, id: MemberId) => Promise<void>;
 }

@@ -52,8 +52,6 @@ export async function adoptV2Store(opened: OpenedData): Promise<void> {
   const applied = log.entries.filter(({ index }) => index <= consistentIndex.index);
   const last = applied.at(-1) ?? snapshot;
   if (last.index !== consistentIndex.index) return;
-  // etcd 3.4 does not store the term.
-  if (consistentIndex.term === 0) consistentIndex.set(last.index, last.term);
   // After a power failure, the log can lack entries that the database has.
   const isSameHistory = last.index <= log.hardState.commit || last.term === consistentIndex.term;
   if (content === undefined || !isSameHistory) return;
