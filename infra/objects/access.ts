@@ -68,7 +68,7 @@ function reconcileRules(kit: Kit): PolicyRule[] {
     ...clientRules(kit),
     rule('', 'configmaps', ['create']),
     rule('', 'configmaps', ['get'], [config, record]),
-    rule('', 'configmaps', ['get', 'update'], [policy]),
+    rule('', 'configmaps', ['get', 'update'], [policy, `${policy}-copy`]),
     EVENTS,
   ];
 }

@@ -11,7 +11,7 @@ import {
   loginSource,
   mount,
   podSpec,
-  policySource,
+  policySources,
   projected,
   resourcesOf,
   SECRET_MODE,
@@ -44,7 +44,7 @@ export function backupPodSpec(
     certificateSource(names.peerTls, 'peer'),
     loginSource(names.login),
     // Deployments start during the installation. The policy is written last, so they start with their certificates.
-    policySource(names.policy, name === 'backup'),
+    ...policySources(names.policy, name === 'backup'),
   ]);
   const client = { secretName: names.clientTls, defaultMode: SECRET_MODE, optional: true };
   const all: Mounted[] = [

@@ -202,9 +202,16 @@ export function loginSource(secret: string): VolumeProjection {
   return { secret: { name: secret, optional: true, items } };
 }
 
-export function policySource(configMap: string, isOptional = true): VolumeProjection {
-  const items = [{ key: POLICY_FILE, path: POLICY_FILE }];
-  return { configMap: { name: configMap, optional: isOptional, items } };
+/** The TLS policy, its copy, and the state of the declared clients. */
+export function policySources(configMap: string, isOptional = true): VolumeProjection[] {
+  const source = (name: string, key: string, path: string, optional: boolean) => ({
+    configMap: { name, optional, items: [{ key, path }] },
+  });
+  return [
+    source(configMap, 'clients.json', 'clients.json', true),
+    source(`${configMap}-copy`, POLICY_FILE, 'policy-copy.json', true),
+    source(configMap, POLICY_FILE, POLICY_FILE, isOptional),
+  ];
 }
 
 export function projected(name: string, sources: readonly VolumeProjection[]): Volume {

@@ -14,7 +14,7 @@ import {
   mount,
   podSpec,
   podTemplate,
-  policySource,
+  policySources,
   withoutEmpty,
   projected,
   resourcesOf,
@@ -87,7 +87,7 @@ function memberSpec(kit: Kit): PodSpec {
       certificateSource(names.peerTls, 'peer'),
       certificateSource(names.clientTls, 'client'), // for `binnacle ctl` in the pod
       loginSource(names.login),
-      policySource(names.policy),
+      ...policySources(names.policy),
     ]),
     { name: 'backup-status', configMap: { name: names.backupStatus, optional: true } },
     ...(audit.path === '' ? [] : [auditPolicyVolume(names.config)]),

@@ -35,7 +35,7 @@ const MODULES: Record<string, readonly string[]> = {
   testing: ['base', 'api', 'rpc', 'platform', 'server', 'client'],
   backup: [...DATA, 'config', 'pki', 'platform', 'client', 'kubernetes', 'server', 'testing'],
   recovery: [...DATA, 'platform', 'client', 'kubernetes', 'server', 'pod', 'backup', 'testing'],
-  reconcile: ['base', 'platform', 'pki', 'kubernetes', 'client'],
+  reconcile: ['base', 'platform', 'config', 'pki', 'kubernetes', 'client'],
   console: ['base', 'wire', 'platform', 'client', 'backup', 'testing'],
   'command-line': ['base', 'config', 'client'],
   status: ['base', 'wire', 'platform', 'client', 'kubernetes', 'backup'],

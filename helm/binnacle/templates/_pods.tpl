@@ -165,10 +165,12 @@ projected:
           - key: {{ . }}
             path: login/{{ . }}
           {{- end }}
+    {{- range list (list "tls" "clients" "clients") (list "tls-copy" "policy" "policy-copy") (list "tls" "policy" "policy") }}
     - configMap:
-        name: {{ include "binnacle.fullname" $root }}-tls
+        name: {{ include "binnacle.fullname" $root }}-{{ index . 0 }}
         optional: true
         items:
-          - key: policy.json
-            path: policy.json
+          - key: {{ index . 1 }}.json
+            path: {{ index . 2 }}.json
+    {{- end }}
 {{- end }}

@@ -65,7 +65,7 @@
 {{- end }}
 {{ include "binnacle.rule" (list "" "configmaps" "create") }}
 {{ include "binnacle.rule" (list "" "configmaps" "get" (printf "%s-config" $name) (printf "%s-cluster" $name)) }}
-{{ include "binnacle.rule" (list "" "configmaps" "get update" (printf "%s-tls" $name)) }}
+{{ include "binnacle.rule" (list "" "configmaps" "get update" (printf "%s-tls" $name) (printf "%s-tls-copy" $name)) }}
 {{ include "binnacle.rule" (list "" "events" "create patch") }}
 {{- end }}
 

@@ -10,9 +10,8 @@ import {
   type KitBackup,
   type KitFile,
 } from '../kubernetes/index.ts';
-import { parseTlsPolicy } from '../config/tls-policy.ts';
+import { POLICY_FILE, readTlsPolicies } from '../config/tls-policy.ts';
 import { readLogin } from '../kubernetes/login-secret.ts';
-import { readTextFileSync } from '../platform/index.ts';
 import type { ClusterAccess } from './access.ts';
 import { BackupError } from './errors.ts';
 import { s3UrlOf } from './s3-url.ts';
@@ -31,7 +30,7 @@ export function kitCluster(
   kit: KitFile,
   { clientDir = CLIENT_DIR, tlsDir = TLS_DIR }: KitDirectories = {},
 ): ClusterAccess {
-  const isSecure = advertisesTls(join(tlsDir, 'policy.json'));
+  const isSecure = advertisesTls(kit, tlsDir);
   const scheme = isSecure ? 'https' : 'http';
   const { name, namespace, members } = kit;
   const hosts = [serviceHost(kit), ...podHosts(kit, members)];
@@ -54,13 +53,12 @@ export function kitDestination({ destination }: Pick<KitBackup, 'destination'>):
   return destination.kind === 'volume' ? destination.path : s3UrlOf(destination);
 }
 
-function advertisesTls(policyFile: string): boolean {
+function advertisesTls({ tls }: KitFile, tlsDir: string): boolean {
   try {
-    return parseTlsPolicy(readTextFileSync(policyFile, 'policy')).advertise === 'https';
+    return readTlsPolicies(tlsDir)[0].advertise === 'https';
   } catch (error) {
-    // No policy means no TLS. After any other error, that would send the password in plaintext.
-    if (codeOf(error) === 'ENOENT') return false;
-    const message = `cannot read the TLS policy ${policyFile}: ${messageOf(error)}`;
+    if (codeOf(error) === 'ENOENT') return tls.mode !== 'plain';
+    const message = `cannot read the TLS policy ${join(tlsDir, POLICY_FILE)}: ${messageOf(error)}`;
     throw new BackupError('Source', message, { cause: error });
   }
 }

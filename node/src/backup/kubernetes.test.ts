@@ -101,6 +101,7 @@ test('the job reads its cluster and destination from its mounts', () => {
   expect(kitDestination(KIT.backup!)).toBe(
     's3://b/shop/?endpoint=http%3A%2F%2Fs3%3A9000&sse=AES256',
   );
+  writeFileSync(join(directory, 'policy.json'), '{"accept":"plain","advertise":"http"}');
   expect(kitCluster(KIT, { clientDir: directory, tlsDir: directory })).toMatchObject({
     name: 'shop',
     tls: undefined,

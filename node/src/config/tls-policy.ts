@@ -1,7 +1,9 @@
 // policy.json: which connections members accept and which URL scheme they advertise. The reconcile
 // job writes it, and members reload it at run time.
-import { messageOf } from '../base/index.ts';
+import { join } from 'node:path';
+import { codeOf, messageOf } from '../base/index.ts';
 import { unusualSpaceInJson } from '../base/text-decoding.ts';
+import { readTextFileSync } from '../platform/user-files.ts';
 
 /**
  * What clients may use. `plain`: no TLS. `both`: TLS or plaintext on the same port, and a client
@@ -14,12 +16,17 @@ export interface TlsPolicy {
   readonly accept: TlsAccept;
   /** The scheme of the members' own peer and client URLs. */
   readonly advertise: 'http' | 'https';
+  /** SHA-256 fingerprints of CAs that a rotation has replaced. Certificates that trust one are not loaded. */
+  readonly retiredCas?: readonly string[];
 }
 
 /** The file name within `--tls-dir`. */
 export const POLICY_FILE = 'policy.json';
+/** Optional. The kit mounts it from a second ConfigMap, so that an old version of one cannot open a port. */
+export const POLICY_COPY_FILE = 'policy-copy.json';
 
 const EXAMPLE = 'an object such as {"accept":"both","advertise":"http"}';
+/** From the most open to the strictest. */
 const ACCEPTED = ['plain', 'both', 'server', 'mutual'] as const;
 const ADVERTISED = ['http', 'https'] as const;
 
@@ -47,7 +54,40 @@ export function parseTlsPolicy(text: string): TlsPolicy {
       `the TLS policy accepts ${JSON.stringify(accept)} and advertises ${advertise}, so no client could connect to the advertised URLs. Switch to "both" first`,
     );
   }
-  return { accept, advertise };
+  const { retiredCas } = fields;
+  return {
+    accept,
+    advertise,
+    ...(Array.isArray(retiredCas) && {
+      retiredCas: retiredCas.filter((one) => typeof one === 'string'),
+    }),
+  };
+}
+
+export const samePolicy = (one: TlsPolicy, other: TlsPolicy): boolean =>
+  one.accept === other.accept && one.advertise === other.advertise;
+
+export function strictestFirst(one: TlsPolicy, other: TlsPolicy): number {
+  const rank = ({ accept, advertise }: TlsPolicy) =>
+    ACCEPTED.indexOf(accept) + ADVERTISED.indexOf(advertise);
+  return rank(other) - rank(one);
+}
+
+/** The policy and its copy, strictest first. @throws Error if one is invalid, or both are missing (ENOENT) */
+export function readTlsPolicies(directory: string): [TlsPolicy, ...TlsPolicy[]] {
+  let missing: unknown;
+  const found = [POLICY_FILE, POLICY_COPY_FILE].flatMap((name) => {
+    try {
+      return parseTlsPolicy(readTextFileSync(join(directory, name), 'policy'));
+    } catch (error) {
+      if (codeOf(error) !== 'ENOENT') throw error;
+      missing ??= error;
+      return [];
+    }
+  });
+  const [first, ...rest] = found.sort(strictestFirst);
+  if (first === undefined) throw missing;
+  return [first, ...rest];
 }
 
 function oneOf<const Choice extends string>(

@@ -1,4 +1,4 @@
-// Executes one planned action by writing one object. An object that changed after it was read is
+// Executes one planned action by writing one object, or the policy and its copy. An object that changed after it was read is
 // not overwritten; the job plans again instead.
 import {
   CONFIG_MAPS,
@@ -17,7 +17,6 @@ import { writeAuthority, type AuthorityState } from './authority-state.ts';
 import {
   authoritySecret,
   podName,
-  policyConfigMap,
   recordConfigMap,
   secretNames,
   wantedLeaves,
@@ -25,6 +24,7 @@ import {
 } from './names.ts';
 import { GENERATION, POLICY_KEY, WRITTEN_AT, type Api, type Snapshot } from './objects.ts';
 import { writePolicy, type Policy } from './policy.ts';
+import { CA_ORGANIZATION } from './retired-cas.ts';
 import type { Action } from './step.ts';
 
 export interface ActionContext {
@@ -68,8 +68,13 @@ export async function act(context: ActionContext, action: Action): Promise<void>
       });
     }
     case 'end-rotation': {
-      const { number, generation, current } = present(authority, 'the plan requires the CA Secret');
-      return saveAuthority(context, { number, generation, current });
+      const {
+        number,
+        generation,
+        current,
+        previous = '',
+      } = present(authority, 'the plan requires the CA Secret');
+      return saveAuthority(context, { number, generation, current, retired: previous });
     }
     case 'write-leaf': {
       const signer = await readAuthority(action.signer);
@@ -93,7 +98,7 @@ export async function act(context: ActionContext, action: Action): Promise<void>
 
 function newAuthority({ kit, now }: ActionContext, number: number): Promise<Pair> {
   const lifetimeDays = kit.tls.caLifetimeDays;
-  return createAuthority(`CN=${kit.name} CA ${number}, O=Binnacle`, { lifetimeDays, now });
+  return createAuthority(`CN=${kit.name} CA ${number}, ${CA_ORGANIZATION}`, { lifetimeDays, now });
 }
 
 async function saveAuthority(context: ActionContext, state: AuthorityState): Promise<void> {
@@ -149,16 +154,15 @@ async function savePolicy(
   { api, kit, snapshot, now }: ActionContext,
   policy: Policy,
 ): Promise<void> {
-  const data = { [POLICY_KEY]: writePolicy(policy) };
+  const data = { [POLICY_KEY]: writePolicy(policy, snapshot.observed.retiredCas) };
   const annotations = { [WRITTEN_AT]: now.toISOString() };
-  const before = snapshot.policyMap;
-  if (before === undefined) {
-    const metadata = metadataOf(kit, policyConfigMap(kit), annotations);
-    await api.create(CONFIG_MAPS, { metadata, data });
-    return;
+  for (const [name, before] of snapshot.policyMaps) {
+    const metadata = before
+      ? annotated(before, kit, annotations)
+      : metadataOf(kit, name, annotations);
+    if (before === undefined) await api.create(CONFIG_MAPS, { metadata, data });
+    else await api.replace(CONFIG_MAPS, { ...before, metadata, data: { ...before.data, ...data } });
   }
-  const metadata = annotated(before, kit, annotations);
-  await api.replace(CONFIG_MAPS, { ...before, metadata, data: { ...before.data, ...data } });
 }
 
 function annotated(

@@ -16,6 +16,8 @@ export interface AuthorityState {
   readonly next?: { readonly pair: Pair; readonly generation: number };
   /** The previous CA in PEM, kept until every member presents certificates from the current one. */
   readonly previous?: string;
+  /** The CA that the last rotation removed, in PEM. The policy lists it once no Secret trusts it. */
+  readonly retired?: string;
 }
 
 /**
@@ -53,11 +55,12 @@ export function parseAuthority(data: SecretData): AuthorityState | undefined {
     ...(isCertificate(next.certificate) &&
       next.key !== '' && { next: { pair: next, generation: counts.nextGeneration } }),
     ...(isCertificate(previous) && { previous }),
+    ...(data['retired.crt'] !== undefined && { retired: data['retired.crt'] }),
   };
 }
 
 export function writeAuthority(state: AuthorityState): SecretData {
-  const { number, generation, current, next, previous } = state;
+  const { number, generation, current, next, previous, retired } = state;
   const counts = { number, generation, nextGeneration: next?.generation ?? generation };
   return {
     'tls.crt': current.certificate,
@@ -65,6 +68,7 @@ export function writeAuthority(state: AuthorityState): SecretData {
     state: `${JSON.stringify(counts)}\n`,
     ...(next !== undefined && { 'next.crt': next.pair.certificate, 'next.key': next.pair.key }),
     ...(previous !== undefined && { 'previous.crt': previous }),
+    ...(retired !== undefined && { 'retired.crt': retired }),
   };
 }
 

@@ -1,8 +1,9 @@
 // Conditions that every member must meet before the next step, checked against each pod's
 // /probe/tls.
 import type { KitFile } from '../kubernetes/index.ts';
+import { samePolicy } from '../config/tls-policy.ts';
 import { ordinalOf, podName } from './names.ts';
-import { policyFrom, policyText, samePolicy, type Policy } from './policy.ts';
+import { parsePolicy, policyText, type Policy } from './policy.ts';
 
 /** The certificates that a member uses for new connections, as hex SHA-256 fingerprints. */
 export interface LoadedCertificates {
@@ -125,7 +126,7 @@ export function parseReport(body: string): MemberReport {
   const known = fields(fields(json['knownAdvertise'])['peer']);
   const dialed = fields(fields(json['dialed'])['peer']);
   return {
-    policy: policyFrom(json['policy']),
+    policy: parsePolicy(JSON.stringify(json['policy'] ?? null)),
     advertise: [...texts(advertise['peer']), ...texts(advertise['client'])],
     server: loadedFrom(json['server']),
     peer: loadedFrom(json['peer']),

@@ -52,6 +52,7 @@ export function eventOf(action: Action, kit: KitFile): EventText | undefined {
         `issued Secret ${secretNames(kit)[action.role]} (${action.reason})`,
       );
     case 'set-policy':
+      if (action.from === action.policy) return undefined;
       return event('TlsModeChanged', `TLS policy changed: ${policyText(action.policy)}`);
     default:
       return undefined;

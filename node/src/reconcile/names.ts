@@ -15,6 +15,7 @@ export function secretNames({ tls }: KitFile): Record<Role, string> {
 
 export const authoritySecret = ({ name }: KitFile): string => `${name}-ca`;
 export const policyConfigMap = ({ name }: KitFile): string => `${name}-tls`;
+export const policyCopyConfigMap = ({ name }: KitFile): string => `${name}-tls-copy`;
 export const recordConfigMap = ({ name }: KitFile): string => `${name}-cluster`;
 export const kitConfigMap = ({ name }: KitFile): string => `${name}-config`;
 export const podName = ({ name }: KitFile, ordinal: number): string => `${name}-${ordinal}`;

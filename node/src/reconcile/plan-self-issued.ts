@@ -25,7 +25,8 @@ export function planSelfIssued(input: PlanInput, isInUse: boolean): Step | undef
   if (unknownCas.length > 0) {
     const generation = Math.max(kit.tls.caGeneration, authority.generation);
     const reason = 'the certificates in use were issued by a CA that is not in the CA Secret';
-    const adopted = bundleOf([...unknownCas, ...trusted]);
+    // The Secret's own CA may be one that a rotation has replaced.
+    const adopted = bundleOf([...unknownCas, ...foreignTrust(observed)]);
     return { action: { kind: 'begin-rotation', generation, reason, adopted } };
   }
   for (const role of ROLES) {

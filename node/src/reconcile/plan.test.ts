@@ -92,16 +92,15 @@ it('queries no member when there is nothing to do, and all of them otherwise', a
   expect(gate?.leaves?.server).toMatch(/^[0-9a-f]{64}$/);
 });
 
-it('accepts both schemes after the policy was deleted, then continues', async () => {
-  await untilDone(testKit());
+it.each([
+  ['mutual', ['binnacle-tls']],
+  ['mutual', ['binnacle-tls', 'binnacle-tls-copy']],
+  ['server', ['binnacle-tls', 'binnacle-tls-copy']],
+] as const)('never accepts plaintext in %s mode after %j was deleted', async (mode, names) => {
+  await untilDone(testKit({ mode }));
   found();
-  api.remove(CONFIG_MAPS, 'binnacle-tls');
-  const policies = (await untilDone(testKit())).map((one) => 'policy' in one && one.policy.accept);
-  expect(policies).toEqual(['both', 'mutual']);
-  api.remove(CONFIG_MAPS, 'binnacle-tls');
-  const plain = (await untilDone(testKit({ mode: 'plain' }))).map((one) => 'policy' in one);
-  expect(plain.length).toBe(2);
-  expect(policyOf()).toContain('plain');
+  for (const name of names) api.remove(CONFIG_MAPS, name);
+  expect(await untilDone(testKit({ mode }))).toMatchObject([{ policy: { accept: mode } }]);
 });
 
 it('restores the policy before it replaces a CA that was lost with it', async () => {
@@ -129,6 +128,7 @@ it('migrates trust to a new CA when the old key is lost', async () => {
     ...ROLES.map((role) => `write-leaf ${role}`),
     'end-rotation',
     ...ROLES.map((role) => `write-bundle ${role}`),
+    'set-policy',
   ]);
 });
 
@@ -160,6 +160,7 @@ it('migrates trust from a CA with another key type, as cert-manager may have lef
     'begin-rotation',
     'switch-authority',
     'end-rotation',
+    'set-policy',
   ]);
 });
 
@@ -171,7 +172,7 @@ it('does not drop the CA in use when an older R-ca is restored', async () => {
   api.put(SECRETS, older);
   const [{ action }] = await look(testKit({ caGeneration: 2 }));
   expect(action).toMatchObject({ kind: 'begin-rotation', generation: 2 });
-  expect('adopted' in action && action.adopted?.split('BEGIN').length).toBe(3);
+  expect('adopted' in action && action.adopted?.split('BEGIN').length).toBe(2);
   expect(kinds(await untilDone(testKit({ caGeneration: 2 }))).filter(isBeginning).length).toBe(1);
 });
 
@@ -213,7 +214,7 @@ it('rotates a CA in the last third of its validity, and renews leaves before tha
   const begins = actions.filter((one) => one.kind === 'begin-rotation');
   expect(begins).toMatchObject([{ reason: 'the CA is in the last third of its lifetime' }]);
   // An automatic rotation does not count as the next requested one.
-  expect((await untilDone({ ...kit, tls: { ...kit.tls, caGeneration: 2 } })).length).toBe(12);
+  expect((await untilDone({ ...kit, tls: { ...kit.tls, caGeneration: 2 } })).length).toBe(13);
 });
 
 it('counts the clients’ grace period from the write', async () => {

@@ -14,6 +14,7 @@ export function plan(input: PlanInput): Step {
   const target = targetPolicy(kit.tls.mode);
   const { policy } = observed;
   if (policy === undefined) return planFirstPolicy(input, target);
+  if (!observed.isPolicySaved) return { action: { kind: 'set-policy', from: policy, policy } };
   const isInUse = policy.accept !== 'plain';
   if (isInUse || target.accept !== 'plain') {
     const step = planCertificates(input, isInUse);
@@ -35,9 +36,8 @@ function planCertificates(input: PlanInput, isInUse: boolean): Step | undefined 
 }
 
 /**
- * Members do not start without a policy. A new cluster gets the target policy directly. For an
- * existing cluster whose ConfigMap was deleted, the scheme of the peer URLs is unknown, so both
- * must be accepted.
+ * Members do not start without a policy. If both of its ConfigMaps were deleted, the previous one is
+ * unknown. A TLS mode then applies at once: members dial their peers with TLS whatever their URLs are.
  */
 function planFirstPolicy(input: PlanInput, target: Policy): Step {
   const { observed } = input;
@@ -53,7 +53,9 @@ function planFirstPolicy(input: PlanInput, target: Policy): Step {
     if (step !== undefined && !(waits && mayWait)) return step;
   }
   const policy: Policy =
-    observed.hasRecord && !isPlain ? { accept: 'both', advertise: target.advertise } : target;
+    target.accept === 'plain' && !isPlain
+      ? { accept: 'both', advertise: target.advertise }
+      : target;
   return { action: { kind: 'set-policy', from: undefined, policy } };
 }
 

@@ -1,11 +1,13 @@
 import { expect, it } from 'vitest';
-import { ACCEPTS, SCHEMES, nextPolicy, parsePolicy, targetPolicy, writePolicy } from './policy.ts';
+import { nextPolicy, parsePolicy, targetPolicy, writePolicy } from './policy.ts';
 import type { Policy } from './policy.ts';
 
 const MODES = ['plain', 'server', 'mutual'] as const;
-const ALL: Policy[] = ACCEPTS.flatMap((accept) =>
-  SCHEMES.map((advertise) => ({ accept, advertise })),
-);
+const ALL: Policy[] = [
+  ...MODES.map(targetPolicy),
+  { accept: 'both', advertise: 'http' },
+  { accept: 'both', advertise: 'https' },
+];
 
 function wayFrom(from: Policy, to: Policy): string[] {
   const way: string[] = [];

@@ -1,19 +1,14 @@
 // The TLS policy that members reload at run time (the <name>-tls ConfigMap), and the transitions
 // between TLS modes.
 import type { KitTls } from '../kubernetes/index.ts';
+import {
+  parseTlsPolicy,
+  samePolicy,
+  strictestFirst,
+  type TlsPolicy,
+} from '../config/tls-policy.ts';
 
-/**
- * The connections that a member accepts. `both` serves TLS and plaintext on one port, distinguished
- * by the first byte.
- */
-export const ACCEPTS = ['plain', 'both', 'server', 'mutual'] as const;
-/** The URL scheme that members advertise and use to dial each other. */
-export const SCHEMES = ['http', 'https'] as const;
-
-export interface Policy {
-  readonly accept: (typeof ACCEPTS)[number];
-  readonly advertise: (typeof SCHEMES)[number];
-}
+export type Policy = TlsPolicy;
 
 /** The final policy for a mode. */
 export function targetPolicy(mode: KitTls['mode']): Policy {
@@ -36,8 +31,12 @@ export function nextPolicy(from: Policy, to: Policy): Policy | undefined {
   return { accept: 'both', advertise: to.advertise };
 }
 
-export function samePolicy(one: Policy, other: Policy): boolean {
-  return one.accept === other.accept && one.advertise === other.advertise;
+/** Copies differ after a rollback or an interrupted write. The one nearest to the target applies. */
+export function mergePolicies(copies: readonly Policy[], target: Policy): Policy | undefined {
+  const nearest =
+    copies.find((copy) => samePolicy(copy, target)) ??
+    copies.toSorted(strictestFirst).at(target.accept === 'plain' ? -1 : 0);
+  return nearest && { accept: nearest.accept, advertise: nearest.advertise };
 }
 
 export function policyText({ accept, advertise }: Policy): string {
@@ -46,28 +45,18 @@ export function policyText({ accept, advertise }: Policy): string {
 
 /** Parses policy.json, or returns undefined if it is invalid. */
 export function parsePolicy(text: string): Policy | undefined {
-  let json: unknown;
   try {
-    json = JSON.parse(text);
+    return parseTlsPolicy(text);
   } catch {
     return undefined;
   }
-  return policyFrom(json);
 }
 
-export function policyFrom(json: unknown): Policy | undefined {
-  if (typeof json !== 'object' || json === null) return undefined;
-  const { accept, advertise } = json as { accept?: unknown; advertise?: unknown }; // checked below
-  const known = {
-    accept: ACCEPTS.find((one) => one === accept),
-    advertise: SCHEMES.find((one) => one === advertise),
-  };
-  if (known.accept === undefined || known.advertise === undefined) return undefined;
-  return { accept: known.accept, advertise: known.advertise };
-}
-
-export function writePolicy({ accept, advertise }: Policy): string {
-  return `${JSON.stringify({ accept, advertise })}\n`;
+export function writePolicy(
+  { accept, advertise }: Policy,
+  retiredCas: readonly string[] = [],
+): string {
+  return `${JSON.stringify({ accept, advertise, ...(retiredCas.length > 0 && { retiredCas }) })}\n`;
 }
 
 function usesOnlyTls({ accept }: Policy): boolean {

@@ -45,7 +45,7 @@ export async function reconcile(
   const syncClientSecrets = () => clients.syncSecrets();
   const job = new TlsJob({ ...world, syncClientSecrets }, mounted, options);
   try {
-    const kit = await newestKit(api, mounted);
+    const kit = (await newestKit(api, mounted)) ?? mounted;
     // If no member is running, only the job can start the rollout.
     const replaced = await rollForward(api, kit);
     if (replaced.length > 0) {

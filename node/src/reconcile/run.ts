@@ -70,7 +70,7 @@ interface Obstacle {
 /** One run that reconciles the certificates and the TLS policy with kit.json. */
 export class TlsJob {
   private readonly world: JobWorld;
-  private readonly mounted: KitFile;
+  private kit: KitFile;
   private readonly options: JobOptions;
   private writes = 0;
   private isFirst = false;
@@ -85,7 +85,7 @@ export class TlsJob {
 
   constructor(world: JobWorld, mounted: KitFile, options: JobOptions) {
     this.world = world;
-    this.mounted = mounted;
+    this.kit = mounted;
     this.options = options;
   }
 
@@ -115,7 +115,8 @@ export class TlsJob {
   }
 
   private async planStep(): Promise<{ kit: KitFile; snapshot: Snapshot; step: Step }> {
-    const kit = await newestKit(this.world.api, this.mounted);
+    this.kit = (await newestKit(this.world.api, this.kit)) ?? this.kit;
+    const { kit } = this;
     const snapshot = await observe(this.world.api, kit);
     this.noteWrites(snapshot);
     if (this.options.reissue === true) this.retired ??= leavesToRetire(kit, snapshot);

@@ -21,6 +21,10 @@ export interface StoredLeaf {
 export interface Observed {
   /** Undefined until the first installation writes it. */
   readonly policy: Policy | undefined;
+  /** The CAs that the policy must list as retired. Secrets that still contain one count as missing. */
+  readonly retiredCas: readonly string[];
+  /** Whether both of the policy's ConfigMaps contain `policy` and `retiredCas`. */
+  readonly isPolicySaved: boolean;
   /** When the job last wrote the policy. */
   readonly policyWrittenAt?: Date;
   /**

@@ -3,16 +3,11 @@
 import { join } from 'node:path';
 import { messageOf } from '../base/index.ts';
 import type { Logger } from '../base/logger.ts';
-import { TlsFiles } from './tls-files.ts';
-import type { TlsSettings } from '../config/tls-settings.ts';
+import { TlsFiles, type TlsFilesOptions } from './tls-files.ts';
 
 const POLL_INTERVAL_MS = 500;
 
-export interface TlsDirectoryOptions {
-  readonly settings?: TlsSettings | undefined;
-  /** For tests. */
-  readonly pollIntervalMs?: number | undefined;
-}
+export type TlsDirectoryOptions = Pick<TlsFilesOptions, 'settings' | 'check' | 'pollIntervalMs'>;
 
 export class TlsDirectory {
   readonly path: string;

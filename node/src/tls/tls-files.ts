@@ -25,6 +25,8 @@ const CONFIRM_INTERVAL_MS = 500;
 
 export interface TlsFilesOptions extends TlsPaths {
   readonly settings?: TlsSettings | undefined;
+  /** Called before a set of files is used. @throws Error to reject it */
+  readonly check?: (summary: TlsSummary) => void;
   /** For tests. */
   readonly pollIntervalMs?: number | undefined;
 }
@@ -55,7 +57,7 @@ export class TlsFiles {
     this.settings = options.settings ?? parseTlsSettings('', '', []);
     this.paths = pathsOf(options);
     this.contents = this.read();
-    this.contexts = contextsFrom(options, this.contents, this.settings);
+    this.contexts = this.contextsOf(this.contents);
     this.schedulePoll();
   }
 
@@ -137,7 +139,7 @@ export class TlsFiles {
     this.settled = signature;
     if (!this.isNew(contents)) return;
     try {
-      this.contexts = contextsFrom(this.options, contents, this.settings);
+      this.contexts = this.contextsOf(contents);
     } catch (error) {
       this.warn(error);
       return;
@@ -145,6 +147,12 @@ export class TlsFiles {
     this.contents = contents;
     this.logger.info('reloaded certificates', { 'cert-file': this.options.certFile });
     for (const listener of this.listeners) listener();
+  }
+
+  private contextsOf(contents: TlsContents): TlsContexts {
+    const contexts = contextsFrom(this.options, contents, this.settings);
+    this.options.check?.(summaryOf(this.options, contents));
+    return contexts;
   }
 
   /** Synchronous, so that the files are read together and belong to the same set. */

@@ -35,9 +35,9 @@ function open(): LiveTls {
   return live;
 }
 
-const write = (policy: object | string): void =>
+const write = (policy: object | string, file = 'policy.json'): void =>
   fs.writeFileSync(
-    join(directory, 'policy.json'),
+    join(directory, file),
     typeof policy === 'string' ? policy : JSON.stringify(policy),
   );
 
@@ -131,4 +131,40 @@ test('a partial, invalid or missing file keeps the previous policy, with one war
   expect(warnings()).toBe(before + 1);
   expect(live.current).toEqual(PLAIN);
   expect(changes).toEqual([]);
+});
+
+const hasLogged = (text: string) => () =>
+  lines.some(({ fields }) => String(fields?.['error']).includes(text));
+
+test.each([
+  ['policy.json', 'policy-copy.json'],
+  ['policy-copy.json', 'policy.json'],
+])('an old or missing %s opens no port, before or after a restart', async (one, other) => {
+  await fill('server');
+  await fill('peer');
+  write(MUTUAL, other);
+  expect(open().current).toEqual(MUTUAL);
+  write(PLAIN, one);
+  await eventually('the reload', hasLogged('differs'));
+  live?.close();
+  expect([open().current, changes]).toEqual([MUTUAL, []]);
+  write(PLAIN, other);
+  await eventually('the reload', () => live?.current?.accept === 'plain');
+});
+
+test('certificates that trust a retired CA are not loaded, before or after a restart', async () => {
+  const [server, old] = [join(directory, 'server'), join(directory, 'old')];
+  await fill('server');
+  await fill('peer');
+  const retiredCas = open().server.current?.summary().trust;
+  live?.close();
+  fs.renameSync(server, old);
+  await fill('server');
+  write({ ...MUTUAL, retiredCas });
+  const before = open().server.current?.summary();
+  fs.cpSync(old, server, { recursive: true });
+  await eventually('the reload', hasLogged('a rotation has replaced'));
+  expect(live?.server.current?.summary()).toEqual(before);
+  live?.close();
+  expect(open().waitingFor).toContain('run the reconcile job');
 });

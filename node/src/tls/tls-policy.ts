@@ -1,6 +1,7 @@
 // Loads the TLS policy and certificates from --tls-dir, and reloads them while the member runs.
 //
 //   <tls-dir>/policy.json                       accepted connections, and the scheme to advertise
+//   <tls-dir>/policy-copy.json                  optional; a change applies once both files have it
 //   <tls-dir>/server/{tls.crt,tls.key,ca.crt}   for clients
 //   <tls-dir>/peer/{tls.crt,tls.key,ca.crt}     for peers
 //
@@ -9,10 +10,17 @@
 import { join } from 'node:path';
 import { messageOf, codeOf } from '../base/index.ts';
 import type { Clock, Logger, Timer } from '../base/index.ts';
-import { POLICY_FILE, parseTlsPolicy, type TlsPolicy } from '../config/tls-policy.ts';
+import {
+  POLICY_COPY_FILE,
+  POLICY_FILE,
+  readTlsPolicies,
+  samePolicy,
+  type TlsPolicy,
+} from '../config/tls-policy.ts';
+import type { TlsSettings } from '../config/tls-settings.ts';
+import { realClock, readTextFile } from '../platform/index.ts';
 import { TlsDirectory } from './tls-directory.ts';
-import { realClock, readTextFile, readTextFileSync } from '../platform/index.ts';
-import { type TlsSettings } from '../config/tls-settings.ts';
+import type { TlsSummary } from './tls-material.ts';
 
 /** A change is loaded once two consecutive polls read the same content. */
 const POLL_INTERVAL_MS = 500;
@@ -32,7 +40,9 @@ export class LiveTls {
   readonly server: TlsDirectory;
   /** Certificates for peers. */
   readonly peer: TlsDirectory;
+  private readonly directory: string;
   private readonly path: string;
+  private readonly retiredCas = new Set<string>();
   private readonly madeBy: string;
   private readonly logger: Logger;
   private readonly clock: Clock = realClock;
@@ -46,20 +56,22 @@ export class LiveTls {
   /** The text that was last accepted or rejected. */
   private settled: string | undefined;
   private closed = false;
-  private failures = 0;
   private warnedOf = '';
 
   /** Loads whatever exists now. Use waitUntilReady to wait for the rest. */
   constructor(options: LiveTlsOptions, logger: Logger) {
     const { directory, settings, pollIntervalMs } = options;
     this.pollIntervalMs = pollIntervalMs ?? POLL_INTERVAL_MS;
+    this.directory = directory;
     this.path = join(directory, POLICY_FILE);
     this.madeBy = options.madeBy ?? `the program that populates ${directory}`;
     this.logger = logger;
-    this.server = new TlsDirectory(join(directory, 'server'), { settings, pollIntervalMs }, logger);
-    this.peer = new TlsDirectory(join(directory, 'peer'), { settings, pollIntervalMs }, logger);
+    this.load();
+    const sides = { settings, pollIntervalMs, check: this.checkTrust };
+    this.server = new TlsDirectory(join(directory, 'server'), sides, logger);
+    this.peer = new TlsDirectory(join(directory, 'peer'), sides, logger);
     for (const side of [this.server, this.peer]) side.onChange(() => this.enforce());
-    this.loadAtStart();
+    this.enforce();
     this.timer = this.pollLater();
   }
 
@@ -115,14 +127,13 @@ export class LiveTls {
     });
   }
 
-  private loadAtStart(): void {
-    try {
-      this.lastSeen = readTextFileSync(this.path, 'policy');
-    } catch {
-      return; // polling picks it up later
-    }
-    this.load(this.lastSeen);
-  }
+  private readonly checkTrust = ({ trust }: TlsSummary): void => {
+    const retired = trust.find((one) => this.retiredCas.has(one));
+    if (retired !== undefined)
+      throw new Error(
+        `ca.crt contains CA ${retired.slice(0, 8)}, which a rotation has replaced; run the reconcile job to reissue the certificates`,
+      );
+  };
 
   private pollLater(): Timer {
     return this.clock.after(this.pollIntervalMs, () => {
@@ -133,39 +144,36 @@ export class LiveTls {
   }
 
   private async poll(): Promise<void> {
-    let text: string;
-    try {
-      text = await readTextFile(this.path, 'policy');
-    } catch (error) {
-      // The file can be missing briefly while it is replaced, so warn only on the second
-      // consecutive failure.
-      const isAwaited = this.policy === undefined && codeOf(error) !== undefined;
-      if (++this.failures === 2 && !isAwaited) this.warn(error);
-      return;
-    }
-    if (this.closed) return;
-    this.failures = 0;
+    const read = (name: string) =>
+      readTextFile(join(this.directory, name), 'policy').catch(messageOf);
+    const text = (await Promise.all([POLICY_FILE, POLICY_COPY_FILE].map(read))).join();
     const isStable = text === this.lastSeen;
     this.lastSeen = text;
-    if (isStable && text !== this.settled) this.load(text);
+    if (this.closed || !isStable || text === this.settled) return;
+    this.settled = text;
+    this.load();
+    this.enforce();
   }
 
-  private load(text: string): void {
-    this.settled = text;
+  private load(): void {
     try {
-      this.wanted = parseTlsPolicy(text);
+      const copies = readTlsPolicies(this.directory);
+      for (const ca of copies.flatMap((copy) => copy.retiredCas ?? [])) this.retiredCas.add(ca);
+      const [{ accept, advertise }] = copies;
+      if (this.policy === undefined || copies.every((copy) => samePolicy(copy, copies[0])))
+        this.wanted = { accept, advertise };
+      else this.warn(`it differs from ${POLICY_COPY_FILE}; if this lasts, run the reconcile job`);
     } catch (error) {
-      this.warn(error);
-      return;
+      const isAwaited = this.policy === undefined && codeOf(error) !== undefined;
+      if (!isAwaited) this.warn(error);
     }
-    this.enforce();
   }
 
   /** Activates the newest policy if its certificates are loaded. */
   private enforce(): void {
     const { wanted, policy } = this;
     if (wanted === undefined) return;
-    if (wanted.accept === policy?.accept && wanted.advertise === policy.advertise) return;
+    if (policy !== undefined && samePolicy(wanted, policy)) return;
     const missing = this.missingFor(wanted);
     if (missing !== '') {
       if (policy !== undefined && missing !== this.warnedOf) this.warn(`missing: ${missing}`);

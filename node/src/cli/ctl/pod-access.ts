@@ -5,8 +5,7 @@ import { join } from 'node:path';
 import { messageOf } from '../../base/index.ts';
 import type { Login, TlsOptions } from '../../client/index.ts';
 import { readLogin } from '../../kubernetes/login-secret.ts';
-import { POLICY_FILE, parseTlsPolicy, type TlsPolicy } from '../../config/tls-policy.ts';
-import { readTextFileSync } from '../../platform/user-files.ts';
+import { readTlsPolicies, type TlsPolicy } from '../../config/tls-policy.ts';
 import { UsageError } from '../../command-line/errors.ts';
 
 /** Points to the member's --tls-dir. */
@@ -47,9 +46,8 @@ export function podAccess(
 
 /** @throws UsageError if there is no valid policy */
 export function policyIn(directory: string): TlsPolicy {
-  const path = join(directory, POLICY_FILE);
   try {
-    return parseTlsPolicy(readTextFileSync(path, 'policy'));
+    return readTlsPolicies(directory)[0];
   } catch (error) {
     const reason = messageOf(error);
     throw new UsageError(

@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { isEtcdError } from '../../base/index.ts';
 import type { ClientOptions } from '../../client/index.ts';
 import { CONFIG_MAPS, type ConfigMap, type KitFile } from '../../kubernetes/index.ts';
-import { policyConfigMap, recordConfigMap } from '../names.ts';
+import { kitConfigMap, policyConfigMap, recordConfigMap } from '../names.ts';
 import { isPlaceholder, newestKit, observe } from '../objects.ts';
 import type { Policy } from '../policy.ts';
 import { graceMs, type JobOptions, type JobWorld } from '../run.ts';
@@ -104,7 +104,13 @@ export class ClientJob {
     const { api } = this.world;
     const { namespace } = this.mounted;
     const map = await api.find(CONFIG_MAPS, { namespace, name: policyConfigMap(this.mounted) });
-    const kit = await newestKit(api, this.mounted);
+    let kit = await newestKit(api, this.mounted);
+    // The configuration that this process started with may declare a client that was removed since.
+    if (kit === undefined && (this.mounted.clients ?? map?.data?.[STATE_KEY]) !== undefined)
+      throw new Error(
+        `ConfigMap ${kitConfigMap(this.mounted)} is missing; apply the configuration again`,
+      );
+    kit ??= this.mounted;
     const stored = parseClientState(map?.data?.[STATE_KEY]);
     return { kit, map, stored, state: advance(stored, kit.clients ?? [], isIssuedByName(kit)) };
   }
@@ -149,7 +155,7 @@ export class ClientJob {
 
   /** Another run may already have applied a newer configuration, which this one must not undo. */
   private async checkCurrent(kit: KitFile): Promise<void> {
-    if (!isDeepStrictEqual((await newestKit(this.world.api, this.mounted)).clients, kit.clients))
+    if (!isDeepStrictEqual((await newestKit(this.world.api, this.mounted))?.clients, kit.clients))
       throw new NotYet('the new configuration is read');
   }
 

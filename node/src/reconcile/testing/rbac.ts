@@ -8,6 +8,7 @@ import {
   kitConfigMap,
   podName,
   policyConfigMap,
+  policyCopyConfigMap,
   recordConfigMap,
   secretNames,
 } from '../names.ts';
@@ -33,8 +34,8 @@ export function rbacRulesOf(kit: KitFile): Rule[] {
     ...(resourceNames !== undefined && { resourceNames }),
   });
   return [
-    core('configmaps', ['get'], [kitConfigMap(kit), policyConfigMap(kit), recordConfigMap(kit)]),
-    core('configmaps', ['update'], [policyConfigMap(kit)]),
+    core('configmaps', ['get'], [kitConfigMap(kit), recordConfigMap(kit)]),
+    core('configmaps', ['get', 'update'], [policyConfigMap(kit), policyCopyConfigMap(kit)]),
     core('configmaps', ['create']),
     ...(isOwn
       ? [

@@ -9,6 +9,7 @@ import {
   type Secret,
 } from '../../kubernetes/index.ts';
 import { certificatesOf, fingerprintOf } from '../../pki/index.ts';
+import { samePolicy, strictestFirst } from '../../config/tls-policy.ts';
 import type { MemberReport } from '../gates.ts';
 import { parsePolicy, type Policy } from '../policy.ts';
 import { MemoryApi } from './memory-api.ts';
@@ -175,12 +176,16 @@ export class SimulatedCluster {
   }
 
   private loadPart(member: Member, what: 'server' | 'peer' | 'policy'): void {
+    const copies = ['tls', 'tls-copy']
+      .map((suffix) => this.api.peek(CONFIG_MAPS, `${this.kit.name}-${suffix}`))
+      .flatMap((map) => parsePolicy(map?.data?.['policy.json'] ?? '') ?? []);
     if (what !== 'policy') {
       member[what] = this.side(this.kit.tls[`${what}Secret`]) ?? member[what];
       return;
     }
-    const map = this.api.peek(CONFIG_MAPS, `${this.kit.name}-tls`);
-    const policy = parsePolicy(map?.data?.['policy.json'] ?? '');
+    const [first, other] = copies.sort(strictestFirst);
+    if (member.policy && first && other && !samePolicy(first, other)) return;
+    const policy = first && { accept: first.accept, advertise: first.advertise };
     const hasCertificates = member.server !== undefined && member.peer !== undefined;
     if (policy === undefined || !(hasCertificates || policy.accept === 'plain')) return;
     member.policy = policy;
