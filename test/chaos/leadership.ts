@@ -1,6 +1,6 @@
 // Finds the leader and measures failover time.
 import { Client } from '../../node/src/client/index.ts';
-import { MaintenanceService } from '../../node/src/wire/gen/rpc.ts';
+import { MaintenanceService, type StatusResponse } from '../../node/src/wire/gen/rpc.ts';
 import { Caller } from '../integration/support/caller.ts';
 import type { TestCluster } from '../integration/support/cluster.ts';
 import type { TestMember } from '../integration/support/member.ts';
@@ -10,6 +10,22 @@ const PROBE_INTERVAL_MS = 20;
 const PROBE_TIMEOUT_MS = 3_000;
 const GIVE_UP_MS = 10_000;
 
+export function statusOf(member: TestMember, { clientTls }: TestCluster): Promise<StatusResponse> {
+  const caller = new Caller(member.clientUrl, clientTls);
+  return caller.unary(MaintenanceService.status, {}, 1_000).finally(() => caller.close());
+}
+
+export async function moveLeaderTo(target: TestMember, cluster: TestCluster): Promise<void> {
+  await eventually(`${target.name} to lead`, async () => {
+    const { header, leader } = await statusOf(target, cluster);
+    const targetId = header?.memberId ?? 0n;
+    if (leader === targetId) return true;
+    const caller = new Caller((await findLeader(cluster)).clientUrl, cluster.clientTls);
+    await caller.unary(MaintenanceService.moveLeader, { targetId }).finally(() => caller.close());
+    return false;
+  });
+}
+
 /** Returns the leader that all running members agree on. */
 export function findLeader(cluster: TestCluster, timeoutMs = 10_000): Promise<TestMember> {
   return eventually(
@@ -18,13 +34,8 @@ export function findLeader(cluster: TestCluster, timeoutMs = 10_000): Promise<Te
       const running = cluster.members.filter((member) => member.isRunning);
       const seen = await Promise.all(
         running.map(async (member) => {
-          const caller = new Caller(member.clientUrl, cluster.clientTls);
-          try {
-            const { header, leader } = await caller.unary(MaintenanceService.status, {}, 1_000);
-            return { member, id: header?.memberId ?? 0n, leader };
-          } finally {
-            caller.close();
-          }
+          const { header, leader } = await statusOf(member, cluster);
+          return { member, id: header?.memberId ?? 0n, leader };
         }),
       );
       const leader = seen[0]?.leader ?? 0n;

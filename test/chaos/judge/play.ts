@@ -10,7 +10,7 @@ import {
   type LeaseGrantRequest,
   type ResponseHeader,
 } from '../../../node/src/wire/gen/rpc.ts';
-import type { Entry } from '../../../node/src/wire/gen/raft.ts';
+import { EntryType, type Entry } from '../../../node/src/wire/gen/raft.ts';
 import { headerOf, type Tape, type TapeEvent, type TapeRecord } from '../record/tape.ts';
 import { joinLogs, LogIndex } from './committed-log.ts';
 import { neededBy, neededByWatch } from './needs.ts';
@@ -88,9 +88,11 @@ class Player {
     return [...this.#checks.violations];
   }
 
-  #compare({ host, final, log }: MemberEnd): void {
+  #compare({ host, final, log: all }: MemberEnd): void {
     const name = `log of ${host}`;
     let run = 0;
+    // Each member writes its own bootstrap entries, and their order depends on the server.
+    const log = all.filter(({ term, type }) => term > 1 || type === EntryType.EntryNormal);
     log.forEach((entry, position) => {
       // A member's log restarts after a snapshot from another member.
       const follows = log[position - 1]?.index === entry.index - 1;
