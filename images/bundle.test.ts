@@ -69,11 +69,9 @@ test('the location table maps to a source line', () => {
 });
 
 test('a member and its threads load only the code that they run', () => {
-  expect(texts.get(PROGRAM)).toMatch(
-    /^#!\/usr\/local\/bin\/node --disable-warning=ExperimentalWarning\n/,
-  );
+  expect(texts.get(PROGRAM)).toMatch(/^#!\/usr\/local\/bin\/node --disable-sigusr1\n/);
   expect(texts.get(PASSWORD_PROGRAM)).toContain('node_modules/bcryptjs');
-  expect(packages).toEqual(expect.arrayContaining(['node_modules/pino', 'node_modules/bcryptjs']));
+  expect(packages).toEqual(expect.arrayContaining(['node_modules/yaml', 'node_modules/bcryptjs']));
   expect(packages).not.toContain('node_modules/vitest');
   for (const text of texts.values()) {
     // A CommonJS package that is loaded lazily would be in a file without named exports, which esbuild does not warn of.

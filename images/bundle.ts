@@ -22,8 +22,8 @@ import {
 import { linePartsOf, type LineMap } from './line-map.ts';
 import { Problem } from './problem.ts';
 
-/** The kernel passes at most one argument to an interpreter, and the image has no shell. */
-const INTERPRETER = '#!/usr/local/bin/node --disable-warning=ExperimentalWarning';
+/** The kernel passes only one option. This one closes the debugger, so it must survive a user's NODE_OPTIONS. */
+const INTERPRETER = '#!/usr/local/bin/node --disable-sigusr1';
 /** Bundled CommonJS packages need `require`, which ES modules lack. */
 const REQUIRE = [
   "import { createRequire as createRequireOfBundle } from 'node:module';",
@@ -52,7 +52,7 @@ const LINE_MAP = 'binnacle-places.json';
 export interface Bundle {
   /** Contents by file name, all in one directory. */
   readonly files: ReadonlyMap<string, Uint8Array>;
-  /** Directories of the bundled packages, such as `node_modules/pino`. */
+  /** Directories of the bundled packages, such as `node_modules/yaml`. */
   readonly packages: readonly string[];
 }
 

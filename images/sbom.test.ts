@@ -6,11 +6,11 @@ const parse = (text: string): { serialNumber: string; components: Component[] } 
   JSON.parse(text.replace(LIBRARIES_MARK, '')) as never; // the fields that are read here
 
 test('lists each bundled package with its locked version and hash', () => {
-  const packages = ['node_modules/@peculiar/x509', 'node_modules/pino'];
+  const packages = ['node_modules/@peculiar/x509', 'node_modules/bcryptjs'];
   const { components } = parse(sbomTemplate({ ...input, packages }));
-  const pino = components.find(({ name }) => name === 'pino');
-  expect(pino?.purl).toMatch(/^pkg:npm\/pino@\d+\.\d+\.\d+$/);
-  expect(pino?.hashes).toEqual([
+  const bcryptjs = components.find(({ name }) => name === 'bcryptjs');
+  expect(bcryptjs?.purl).toMatch(/^pkg:npm\/bcryptjs@\d+\.\d+\.\d+$/);
+  expect(bcryptjs?.hashes).toEqual([
     { alg: 'SHA-512', content: expect.stringMatching(/^[0-9a-f]{128}$/) as string },
   ]);
   const scoped = components.find(({ name }) => name === '@peculiar/x509');

@@ -18,11 +18,11 @@ const runSchema = z.object({
 
 /** Matches a supervisor run from source, from the installed package, or detached by version 0.1. */
 const SUPERVISOR_COMMAND =
-  /\/(?:(?:cli\/main\.ts|server\/binnacle\.mjs) up(?: --supervise|(?! --))|local\/main\.ts --supervise)/;
+  /(?:^|\/)(?:(?:cli\/main\.ts|binnacle(?:\.mjs|\.ts)?) up(?: --supervise|(?! --))|local\/main\.ts --supervise)/;
 
 /** The archiver's name among `pids`. */
 export const ARCHIVER = 'archive';
-const ARCHIVER_COMMAND = /(?:main\.ts|binnacle(?:\.mjs)?) archive .* --interval=/;
+const ARCHIVER_COMMAND = /(?:main\.ts|binnacle(?:\.mjs|\.ts)?) archive .* --interval=/;
 
 export type RunState = z.output<typeof runSchema>;
 

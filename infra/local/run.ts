@@ -1,6 +1,7 @@
 // `npm start`: starts the cluster, displays its status and stops it on a signal.
 import { WriteStream } from 'node:tty';
 import { stackOf } from '../../node/src/base/index.ts';
+import { wasIgnored } from '../../node/src/platform/process/signals.ts';
 import { accessTo } from './member-flags.ts';
 import { pasteLines } from './hints.ts';
 import type { MemberView } from './observer.ts';
@@ -95,7 +96,7 @@ function endOf(supervisor: Supervisor, notices: Notices): End {
   };
   process.on('SIGINT', () => stop('Ctrl-C'));
   process.on('SIGTERM', () => stop('SIGTERM'));
-  process.on('SIGHUP', () => stop('SIGHUP'));
+  if (!wasIgnored('SIGHUP')) process.on('SIGHUP', () => stop('SIGHUP'));
   process.on('uncaughtException', fail);
   return { reached, fail };
 }

@@ -120,7 +120,7 @@ function testSbom(image: ImageArchive, architecture: string): void {
     if (bundle.includes(`// node_modules/${name}/`))
       assert.equal(versions.get(name), version, name);
   }
-  assert.equal(versions.get('pino'), dependencies['pino']);
+  assert.equal(versions.get('bcryptjs'), dependencies['bcryptjs']);
   const libraries = ['libatomic1', 'libc6', 'libgcc-s1', 'libstdc++6'];
   for (const name of libraries) {
     const library = sbom.components.find((component) => component.name === name);

@@ -2,7 +2,9 @@
 import { Agent as HttpsAgent } from 'node:https';
 import { NodeHttpHandler } from '@smithy/node-http-handler';
 import { http } from '../platform/http.ts';
-import { proxyFor, type ProxySetting } from './proxy-settings.ts';
+import { proxyFor, type ProxySetting } from '../platform/proxy-settings.ts';
+import { messageOf } from '../base/index.ts';
+import { BackupError } from './errors.ts';
 
 const CONNECT_TIMEOUT_MS = 5_000;
 
@@ -20,7 +22,11 @@ export class S3Transport {
   }
 
   async handle(...[request, options]: Parameters<Handle>): ReturnType<Handle> {
-    this.lastProxy = proxyFor(request, process.env);
+    try {
+      this.lastProxy = proxyFor(request, process.env);
+    } catch (error) {
+      throw new BackupError('Destination', messageOf(error));
+    }
     const proxyUrl = this.lastProxy?.url.href ?? '';
     const handler = this.handlers.get(proxyUrl) ?? this.createHandler(proxyUrl);
     this.handlers.set(proxyUrl, handler);

@@ -2,19 +2,9 @@
 // terminated.
 import { rmSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
-import { constants, tmpdir } from 'node:os';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-
-const SIGNALS = ['SIGTERM', 'SIGINT', 'SIGHUP'] as const;
-
-/**
- * By default, a signal terminates the process without emitting 'exit'. A command with its own
- * handler decides when to exit: the archiver first uploads the last writes.
- */
-function exitUnlessHandled(signal: NodeJS.Signals): void {
-  if (process.listeners(signal).some((listener) => listener !== exitUnlessHandled)) return;
-  process.exit(128 + constants.signals[signal]);
-}
+import { exitOnSignals } from '../platform/process/signals.ts';
 
 export async function withTemporaryDirectory<T>(
   prefix: string,
@@ -23,12 +13,12 @@ export async function withTemporaryDirectory<T>(
   const directory = await mkdtemp(join(tmpdir(), prefix));
   const remove = (): void => rmSync(directory, { recursive: true, force: true, maxRetries: 3 });
   process.once('exit', remove);
-  for (const signal of SIGNALS) process.prependListener(signal, exitUnlessHandled);
+  const restoreSignals = exitOnSignals();
   try {
     return await work(directory);
   } finally {
     process.removeListener('exit', remove);
-    for (const signal of SIGNALS) process.removeListener(signal, exitUnlessHandled);
+    restoreSignals();
     await rm(directory, { recursive: true, force: true });
   }
 }

@@ -2,6 +2,7 @@
 import { exactly, runProgram, type Command, type Program } from '../command-line/commands.ts';
 import { UsageError } from '../command-line/errors.ts';
 import { exampleLines, section, wrap } from '../command-line/help.ts';
+import { hasEtcdName, startedAs } from '../platform/process/identity.ts';
 import { SHELLS, completionScript } from './completion/scripts.ts';
 import { completionTables } from './completion/tables.ts';
 import { ENTRIES, commandSections, type Entry } from './programs.ts';
@@ -39,7 +40,8 @@ async function printCompletion(args: readonly string[]): Promise<void> {
   const shell = SHELLS.find((one) => one === given);
   if (shell === undefined)
     throw new UsageError(`unsupported shell ${given}: use one of ${SHELLS.join(', ')}`);
-  process.stdout.write(completionScript(shell, await completionTables(ABOUT)));
+  const name = hasEtcdName() ? startedAs() : ABOUT.name;
+  process.stdout.write(completionScript(shell, await completionTables(ABOUT), name));
 }
 
 /** Prints any failure and sets the exit code. */

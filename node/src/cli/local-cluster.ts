@@ -1,6 +1,7 @@
 // In the directory of a local cluster, commands without --endpoints connect to that cluster.
 // Elsewhere, they connect to the member of a control plane node, if there is one.
 import { localCluster } from '../backup/local-cluster.ts';
+import { workingDirectory } from '../platform/process/invocation.ts';
 import { nodeDefaults } from './control-plane/defaults.ts';
 import type { Flags } from '../command-line/flags.ts';
 
@@ -11,7 +12,7 @@ import type { Flags } from '../command-line/flags.ts';
  */
 export async function localDefaults(
   flags: Flags,
-  directory = process.cwd(),
+  directory = workingDirectory(),
 ): Promise<Readonly<Record<string, string>>> {
   const cluster = await localCluster(directory);
   if (cluster === undefined) return nodeDefaults(flags);

@@ -1,26 +1,47 @@
 // The `binnacle` entry point. With only flags, it runs the server as `etcd` does. With a command,
 // it runs a program from programs.ts. Started by the name of one of etcd's tools, it is that tool.
-import { startedAs } from './started-as.ts';
+import { reportFailure } from '../command-line/errors.ts';
+import { hasEtcdName, showAsProgram, startedAs } from '../platform/process/identity.ts';
+import { requireText, restoreArguments } from '../platform/process/invocation.ts';
+import { useBlockingOutput } from '../platform/process/output.ts';
+import { handleSignals } from '../platform/process/signals.ts';
+
+handleSignals();
+orExit(restoreArguments);
+showAsProgram();
 
 const name = startedAs();
 const argv = process.argv.slice(2);
 const [word, ...rest] = [...(name.endsWith('kubectl-binnacle') ? ['kubectl'] : []), ...argv];
+const isServer = hasEtcdName() ? name === 'etcd' : word === undefined || word.startsWith('-');
+// A lease must be renewed even if nobody reads the confirmations.
+if (isServer || (hasEtcdName() && !argv.includes('keep-alive'))) useBlockingOutput();
 
-if (name === 'etcdctl' && mayWorkOnFiles()) {
-  await (await import('./util-command.ts')).runFormerCtl(argv, name);
-  exit();
-} else if (name === 'etcdctl') {
-  await (await import('./ctl-command.ts')).runCtl(argv, name);
-  exit();
-} else if (name === 'etcdutl') {
-  await (await import('./util-command.ts')).runUtil(argv, name);
-  exit();
-} else if (name === 'etcd' || word === undefined || word.startsWith('-')) {
+if (isServer) {
+  orExit(() => requireText(argv));
   await (await import('./server-command.ts')).runServer(argv);
 } else {
-  if (word === 'ctl') await (await import('./ctl-command.ts')).runCtl(rest);
-  else await (await import('./dispatch.ts')).dispatch(word, rest);
+  await runCommand(word ?? '');
   exit();
+}
+
+async function runCommand(first: string): Promise<void> {
+  const tool = first === 'completion' ? undefined : name;
+  if (tool === 'etcdctl' && mayWorkOnFiles())
+    return (await import('./util-command.ts')).runFormerCtl(argv, name);
+  if (tool === 'etcdctl') return (await import('./ctl-command.ts')).runCtl(argv, name);
+  if (tool === 'etcdutl') return (await import('./util-command.ts')).runUtil(argv, name);
+  if (first === 'ctl') return (await import('./ctl-command.ts')).runCtl(rest);
+  return (await import('./dispatch.ts')).dispatch(first, rest);
+}
+
+function orExit(step: () => void): void {
+  try {
+    step();
+  } catch (error) {
+    reportFailure(error);
+    process.exit();
+  }
 }
 
 /** Decided without parsing, so that probes do not load the storage code. */

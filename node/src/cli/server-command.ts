@@ -12,6 +12,8 @@ import {
   notifyServiceManager,
   type RootLogger,
 } from '../platform/index.ts';
+import { startedAs } from '../platform/process/identity.ts';
+import { raiseAtExit } from '../platform/process/signals.ts';
 import { PodMember } from '../pod/index.ts';
 import {
   buildConfig,
@@ -31,7 +33,6 @@ import {
 } from '../server/index.ts';
 import { BackendCorruptError } from '../storage/index.ts';
 import { serverHelp } from './server-help.ts';
-import { startedAs } from './started-as.ts';
 import { versionText } from './version.ts';
 
 /**
@@ -157,10 +158,9 @@ class ProcessLifecycle {
     for (const signal of ['SIGINT', 'SIGTERM'] as const) {
       process.on(signal, () => {
         logger.info('received signal; shutting down', { signal: signal.toLowerCase() });
-        this.end(0);
+        this.end(signal);
       });
     }
-    process.on('SIGPIPE', () => {});
     process.on('uncaughtException', (error) => this.fail(error));
     process.on('unhandledRejection', (error) => this.fail(error));
   }
@@ -173,7 +173,7 @@ class ProcessLifecycle {
     this.logger.warn(
       'the member has been permanently removed from the cluster; the data-dir used by this member must be removed',
     );
-    this.end(0);
+    this.end();
   }
 
   /**
@@ -244,13 +244,16 @@ class ProcessLifecycle {
     });
   }
 
-  private end(code: number): void {
+  private end(signal?: NodeJS.Signals): void {
     if (this.ending) return;
     this.ending = true;
     void notifyServiceManager('STOPPING=1', this.logger);
     const stopped = this.running?.stop() ?? Promise.resolve();
     stopped.then(
-      () => process.exit(code),
+      () => {
+        if (signal !== undefined && startedAs() === 'etcd') raiseAtExit(signal);
+        process.exit(0);
+      },
       (error: unknown) => this.fail(error),
     );
   }

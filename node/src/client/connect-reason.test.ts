@@ -25,6 +25,7 @@ test('a connection that closes immediately suggests a TLS problem', () => {
   );
 });
 
-test('other messages are unchanged', () => {
-  expect(connectReason('Deadline exceeded after 0.1s')).toBe('Deadline exceeded after 0.1s');
+test('other messages are unchanged, except for a timeout', () => {
+  expect(connectReason('Channel closed')).toBe('Channel closed');
+  expect(connectReason('Deadline exceeded after 0.1s')).toBe('no response');
 });

@@ -7,6 +7,7 @@ const CLOSED =
 
 /** @param details the grpc-js error details of a call that could not connect */
 export function connectReason(details: string): string {
+  if (details.startsWith('Deadline exceeded')) return 'no response';
   const text =
     /^No connection established\. Last error: (?:Error: )?([\s\S]*?)\. Resolution note:/.exec(
       details,

@@ -13,7 +13,7 @@ const SOCKET = /^unix(?<secure>s?):(?:\/\/)?(?<path>.+)$/;
 /** Only a URL can have a user or a path, both of which are ignored. */
 const URL_FORM = /^(?<scheme>https?):\/\/(?:[^/@]*@)?(?<address>[^/?#]+)(?:[/?#].*)?$/i;
 const ADDRESS =
-  /^(?:\[(?<ipv6>[0-9a-f:.]+(?:%[\w.-]+)?)\]|(?<name>[^/\s:[\]]*))(?::(?<port>\d+))?$/i;
+  /^(?:\[(?<bracketed>[\w:.-]+(?:%[\w.-]+)?)\]|(?<name>[^/\s:[\]]*))(?::(?<port>\d+))?$/i;
 /** gRPC's default, whatever the scheme. */
 const DEFAULT_PORT = '443';
 
@@ -25,16 +25,16 @@ export function parseEndpoint(url: string, tlsByDefault: boolean): EndpointUrl {
     return { target: path, isSocket: true, host, isSecure: secure === 's' || tlsByDefault };
   }
   const { scheme, address = url.replace(/\/$/, '') } = URL_FORM.exec(url)?.groups ?? {};
-  const { ipv6, name, port } = ADDRESS.exec(address)?.groups ?? {};
+  const { bracketed, name, port } = ADDRESS.exec(address)?.groups ?? {};
   // Without a scheme, a missing port is far more likely a mistake than a server on port 443.
-  if ((ipv6 ?? name) === undefined || (port ?? scheme) === undefined) {
+  if ((bracketed ?? name) === undefined || (port ?? scheme) === undefined) {
     throw new TypeError(
       `an endpoint must be http://host:port, https://host:port, host:port or unix://path: ${url}`,
     );
   }
-  const host = ipv6?.replace('%25', '%') ?? (name || 'localhost');
+  const host = bracketed?.replace('%25', '%') ?? (name || 'localhost');
   return {
-    target: `${ipv6 === undefined ? host : `[${host}]`}:${port ?? DEFAULT_PORT}`,
+    target: `${host.includes(':') ? `[${host}]` : host}:${port ?? DEFAULT_PORT}`,
     isSocket: false,
     host,
     isSecure: scheme === undefined ? tlsByDefault : scheme.toLowerCase() === 'https',

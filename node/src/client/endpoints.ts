@@ -34,7 +34,7 @@ export class Endpoint {
     this.#connectTimeoutMs = options.connectTimeoutMs ?? DEFAULT_CONNECT_TIMEOUT_MS;
     const channel = isSocket
       ? { target: `unix:${target}`, options: {} }
-      : resolvedBy(this.#names, target);
+      : resolvedBy(this.#names, target, options.proxyFor?.(target));
     this.#open = () =>
       new GrpcClient(channel.target, security, { ...channel.options, ...channelOptions(options) });
     this.#grpc = this.#open();
@@ -218,6 +218,6 @@ async function unreachable(endpoints: readonly Endpoint[]): Promise<StatusError>
   const reasons = await Promise.all(
     endpoints.map(async (endpoint) => `${endpoint.url}: ${await endpoint.reason()}`),
   );
-  const text = `No connection established to any endpoint in time (${reasons.join('; ')})`;
+  const text = `No connection established to any endpoint in time (${reasons.join('; ')}): context deadline exceeded`;
   return new StatusError(GrpcStatus.Unavailable, text);
 }

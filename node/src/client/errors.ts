@@ -48,7 +48,10 @@ export function isServiceError(error: unknown): error is ServiceError {
 
 /** Converts a grpc-js error, and returns any other value unchanged. */
 export function toClientError(error: unknown): unknown {
-  return isServiceError(error) ? errorFromStatus(error.code, error.details) : error;
+  if (!isServiceError(error)) return error;
+  // grpc-js describes its internal state here. Scripts look for Go's text.
+  const isLocalTimeout = error.details.startsWith('Deadline exceeded');
+  return errorFromStatus(error.code, isLocalTimeout ? 'context deadline exceeded' : error.details);
 }
 
 /** Returns undefined for anything but an EtcdError or StatusError. */

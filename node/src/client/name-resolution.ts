@@ -12,9 +12,20 @@ const MIN_INTERVAL_MS = 1_000;
 export function resolvedBy(
   names: NameResolver,
   hostPort: string,
+  proxy?: URL,
 ): { target: string; options: ChannelOptions } {
   experimental.registerResolver(SCHEME, ChannelResolver);
-  return { target: `${SCHEME}:${hostPort}`, options: { [RESOLVER_OPTION]: names } };
+  const direct = { target: `${SCHEME}:${hostPort}`, options: { [RESOLVER_OPTION]: names } };
+  if (proxy === undefined) return direct;
+  const login = decodeURIComponent(`${proxy.username}:${proxy.password}`);
+  const options = {
+    ...direct.options,
+    'grpc.default_authority': hostPort,
+    'grpc.http_connect_target': direct.target,
+    ...(proxy.username !== '' && { 'grpc.http_connect_creds': login }),
+  };
+  const port = proxy.port || (proxy.protocol === 'https:' ? 443 : 80);
+  return { target: `${SCHEME}:${proxy.hostname}:${port}`, options };
 }
 
 class ChannelResolver implements experimental.Resolver {

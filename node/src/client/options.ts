@@ -89,6 +89,8 @@ export interface ClientOptions extends Login {
   readonly maxReconnectDelayMs?: number;
   /** Additional grpc-js channel options, which override the client's own. */
   readonly channelOptions?: Partial<ChannelOptions>;
+  /** Returns the HTTP proxy through which to reach `host:port`. By default, connections are direct. */
+  readonly proxyFor?: (address: string) => URL | undefined;
 }
 
 /** Options that every call accepts. */

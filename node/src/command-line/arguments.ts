@@ -2,6 +2,7 @@
 // other than what the user asked for.
 import { UsageError } from './errors.ts';
 import type { Flags } from './flags.ts';
+import type { Command } from './program.ts';
 
 /**
  * The number of arguments that a usage string allows: 2 for `<key> [range_end]`, unlimited for
@@ -10,6 +11,16 @@ import type { Flags } from './flags.ts';
 export function maxArguments(parameters = ''): number {
   if (parameters.includes('…')) return Infinity;
   return parameters.match(/<[^>]*>|\[[^\]]*\]|\w\S*/g)?.length ?? 0;
+}
+
+/**
+ * etcd's tools ignore most extra arguments, and scripts pass empty variables and `--flag true`. Any
+ * other word may change what the user meant, which matters unless the command only reads.
+ */
+export function withoutHarmlessSurplus(args: readonly string[], command: Command): string[] {
+  const onlyReads = /^(endpoint .*|(member|lease) list|get|version)$/.test(command.name);
+  const max = maxArguments(command.parameters);
+  return args.filter((word, i) => i < max || !(onlyReads || word === '' || word === 'true'));
 }
 
 /** @throws UsageError when there are more arguments than `parameters` allows */

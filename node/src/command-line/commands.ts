@@ -1,7 +1,10 @@
 // Dispatches a command line to a subcommand: finds the command, parses its flags, and runs it or
 // prints help.
 import { nearest } from '../base/index.ts';
-import { rejectSurplus } from './arguments.ts';
+import { hasEtcdName } from '../platform/process/identity.ts';
+import { requireText } from '../platform/process/invocation.ts';
+import { raiseAtExit } from '../platform/process/signals.ts';
+import { rejectSurplus, withoutHarmlessSurplus } from './arguments.ts';
 import { EXIT_ERROR, UsageError, reportFailure } from './errors.ts';
 import { Flags, parseLine, type FlagSpec } from './flags.ts';
 import { HELP, commandHelp, programHelp, variableOf } from './help.ts';
@@ -25,6 +28,7 @@ export async function runProgram(program: Program, argv: readonly string[]): Pro
     if (survivesClosedOutput) return;
     // Exit quietly when a reader such as `head` closes the pipe.
     if (error.code !== 'EPIPE') reportFailure(error);
+    else if (hasEtcdName()) raiseAtExit('SIGPIPE');
     process.exit();
   });
   warnOfUnknownVariables(program);
@@ -35,6 +39,7 @@ export async function runProgram(program: Program, argv: readonly string[]): Pro
       printHelpFor(program, rest, words);
       return;
     }
+    if (command.takesBytes !== true) requireText(rest);
     if (command.isPassThrough === true) {
       await command.run(rest, new Flags(new Map()));
       return;
@@ -45,9 +50,11 @@ export async function runProgram(program: Program, argv: readonly string[]): Pro
       process.stdout.write(commandHelp(program, command));
       return;
     }
-    rejectSurplus(line.words, command.name, command.parameters);
+    requireText(specs.map(({ name }) => line.flags.text(name)));
+    const args = hasEtcdName() ? withoutHarmlessSurplus(line.words, command) : line.words;
+    rejectSurplus(args, command.name, command.parameters);
     const flags = line.flags.withDefaults((await program.defaults?.(line.flags)) ?? {});
-    await command.run(line.words, flags, line.afterDashes);
+    await command.run(args, flags, line.afterDashes);
   } catch (error) {
     reportFailure(error, program.usageExitCode);
   }
@@ -70,6 +77,7 @@ export function findCommand(
       rest.push(...argv.slice(i));
       break;
     }
+    if (command === undefined && argument === '' && hasEtcdName()) continue;
     if (argument.startsWith('-')) {
       rest.push(argument);
       const spec = all.find((one) =>

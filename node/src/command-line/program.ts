@@ -16,6 +16,8 @@ export interface Command {
   /** Shell command lines. Each may start with a `# comment` line. */
   readonly examples?: readonly string[];
   readonly flags?: readonly FlagSpec[];
+  /** Its arguments can be binary, and it reads them with `bytesFromEscaped`. */
+  readonly takesBytes?: boolean;
   /** The command keeps running when its output is closed. */
   readonly survivesClosedOutput?: boolean;
   /** The command parses its own arguments: it receives everything after its name, and no flags. */

@@ -1,24 +1,26 @@
-// libc functions that Node.js does not expose: flock and Unix datagram sockets. node:ffi is
+// libc functions that Node.js does not expose: flock, signal and Unix datagram sockets. node:ffi is
 // experimental, so the package ships a tested Node.js version. On a version without it, callers
 // must fail rather than continue unprotected.
 import { MissingModuleError } from './missing-module.ts';
 
-export type CLibrary = Awaited<ReturnType<typeof load>>;
+export type CLibrary = ReturnType<typeof load>;
 
-let loaded: ReturnType<typeof load> | undefined;
+let loaded: CLibrary | undefined;
 
 /** @throws MissingModuleError */
-export function cLibrary(): Promise<CLibrary> {
+export function cLibrary(): CLibrary {
   return (loaded ??= load());
 }
 
-async function load() {
+export const ffi = () => process.getBuiltinModule('node:ffi');
+
+function load() {
   try {
-    const { dlopen } = await import('node:ffi');
-    return dlopen(null, {
+    return ffi().dlopen(null, {
       flock: { arguments: ['i32', 'i32'], return: 'i32' },
       socket: { arguments: ['i32', 'i32', 'i32'], return: 'i32' },
       sendto: { arguments: ['i32', 'buffer', 'u64', 'i32', 'buffer', 'u32'], return: 'i64' },
+      signal: { arguments: ['i32', 'pointer'], return: 'pointer' },
       close: { arguments: ['i32'], return: 'i32' },
     }).functions;
   } catch (error) {

@@ -12,7 +12,7 @@ const LOCK_AT_ONCE = 4;
  * @throws MissingModuleError if this Node.js version cannot take the lock
  */
 export async function lockDatabase(descriptor: number, path: string): Promise<void> {
-  const { flock } = await cLibrary();
+  const { flock } = cLibrary();
   if (flock(descriptor, LOCK_EXCLUSIVE | LOCK_AT_ONCE) !== 0)
     throw new LockedError(path, lockOwner(path));
 }

@@ -19,7 +19,7 @@ export async function notifyServiceManager(
 ): Promise<void> {
   const socket = environment['NOTIFY_SOCKET'] ?? '';
   if (socket === '') return;
-  if (await notify(socket, state)) {
+  if (notify(socket, state)) {
     logger.info('notified the service manager', { state });
   } else {
     logger.error('failed to notify the service manager: cannot send to $NOTIFY_SOCKET', {
@@ -43,9 +43,9 @@ export function feedWatchdog(
   return setInterval(keepAlive, Number(microseconds) / 2_000).unref();
 }
 
-async function notify(socket: string, state: string): Promise<boolean> {
+function notify(socket: string, state: string): boolean {
   const address = socketAddress(socket);
-  return address !== undefined && send(await cLibrary(), address, Buffer.from(state));
+  return address !== undefined && send(cLibrary(), address, Buffer.from(state));
 }
 
 function send(c: CLibrary, address: Buffer, message: Buffer): boolean {

@@ -3,6 +3,7 @@
 import { type Server as NetServer, type Socket, createServer } from 'node:net';
 import type { Logger } from '../base/logger.ts';
 import type { Clock } from '../base/world.ts';
+import { LISTEN_BACKLOG } from '../platform/http.ts';
 import {
   Admission,
   isStillAccepted,
@@ -183,7 +184,7 @@ export class RpcServer {
         : { path: options.socketPath };
     return new Promise((resolve, reject) => {
       server.once('error', reject);
-      server.listen(target, () => {
+      server.listen({ ...target, backlog: LISTEN_BACKLOG }, () => {
         server.off('error', reject);
         server.on('error', (error) =>
           this.logger.warn('failed to accept a client connection', { error: error.message }),

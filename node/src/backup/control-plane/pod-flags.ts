@@ -1,6 +1,7 @@
 // Reads the command line of a static pod: on the node from its manifest, and in the pod from process 1.
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { workingDirectory } from '../../platform/process/invocation.ts';
 
 export type PodFlags = ReadonlyMap<string, string>;
 
@@ -16,7 +17,7 @@ export const KUBERNETES_DIR = '/etc/kubernetes';
 export const nodePaths = (): NodePaths => ({
   kubernetesDir: process.env['BINNACLE_KUBERNETES_DIR'] || KUBERNETES_DIR,
   commandLineFile: '/proc/1/cmdline',
-  workingDir: process.cwd(),
+  workingDir: workingDirectory(),
 });
 
 /** A local cluster in the working directory takes precedence over the node's. */

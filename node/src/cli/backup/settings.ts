@@ -26,6 +26,7 @@ import {
 } from '../../command-line/flags.ts';
 import { LOGIN_FLAGS, loginOf } from '../../command-line/login.ts';
 import { nodeCluster } from '../control-plane/defaults.ts';
+import { workingDirectory } from '../../platform/process/invocation.ts';
 import { timeOf } from './time.ts';
 
 export const CLUSTER_FLAGS: readonly FlagSpec[] = [
@@ -92,7 +93,7 @@ async function clusterOf(flags: Flags, kit: KitFile | undefined): Promise<Cluste
   if (node !== undefined) return node;
   if (endpoints.length > 0) return givenCluster(flags, endpoints);
   if (kit !== undefined) return kitCluster(kit);
-  const local = await localCluster(process.cwd());
+  const local = await localCluster(workingDirectory());
   if (local !== undefined) return local;
   throw new UsageError(
     'no cluster specified: set --endpoints, or run this command in the directory of a local cluster',

@@ -5,10 +5,13 @@ import type { Item, Tables } from './tables.ts';
 export const SHELLS = ['bash', 'zsh', 'fish'] as const;
 export type Shell = (typeof SHELLS)[number];
 
-export function completionScript(shell: Shell, tables: Tables): string {
-  return shell === 'fish'
-    ? withTables(tables, fishTable, FISH)
-    : withTables(tables, posixTable, `${COMMON}\n${shell === 'bash' ? BASH : ZSH}`);
+/** @param name `binnacle`, `etcdctl` or `etcdutl` */
+export function completionScript(shell: Shell, tables: Tables, name = 'binnacle'): string {
+  const code = { bash: `${COMMON}\n${BASH}`, zsh: `${COMMON}\n${ZSH}`, fish: FISH }[shell];
+  const root = { etcdctl: 'ctl', etcdutl: 'util' }[name] ?? '';
+  // The tables are the same for every name, so only the functions that use them are renamed.
+  const use = code.replaceAll('ROOT', root).replaceAll(/binnacle(?!_words|_flags|_values)/g, name);
+  return withTables(tables, shell === 'fish' ? fishTable : posixTable, use);
 }
 
 /** A command path and its completions. */
@@ -57,7 +60,7 @@ function fishTable(name: string, rows: readonly Row[]): string {
  */
 const COMMON = `# Prints the completion candidates.
 __binnacle_candidates() {
-  local current="$1" previous="$2" place='' first='' word values tab newline
+  local current="$1" previous="$2" place='ROOT' first='ROOT' word values tab newline
   shift 2
   tab="$(printf '\\t')" newline='
 '
@@ -108,7 +111,7 @@ compdef _binnacle binnacle
 const FISH = `function __binnacle_candidates
     set -l typed (commandline -opc)
     set -l current (commandline -ct)
-    set -l place
+    set -l place ROOT
     if test "$typed[2]" = help
         set -e typed[2]
     end

@@ -1,5 +1,6 @@
 // Runs a user-supplied command for watch and lock.
 import { spawn } from 'node:child_process';
+import { wasIgnored } from '../../platform/process/signals.ts';
 
 interface ChildEnd {
   /** 0 on success. */
@@ -10,6 +11,8 @@ interface ChildEnd {
 
 const EXIT_NOT_STARTED = 1;
 const EXIT_SIGNAL = 255;
+/** Node resets ignored signals in its children. */
+const NOHUP = ['/bin/sh', '-c', 'trap "" HUP; exec "$@"', 'sh'];
 
 /**
  * The child gets no standard input, so that it cannot consume lines meant for a surrounding loop.
@@ -18,7 +21,7 @@ export function runChild(
   command: readonly string[],
   environment: Readonly<Record<string, string>>,
 ): Promise<ChildEnd> {
-  const [program = '', ...args] = command;
+  const [program = '', ...args] = wasIgnored('SIGHUP') ? [...NOHUP, ...command] : command;
   return new Promise((resolve) => {
     const child = spawn(program, args, {
       stdio: ['ignore', 'inherit', 'inherit'],

@@ -5,6 +5,7 @@ import { UnsupportedError } from '../../command-line/errors.ts';
 import { boolFlag, type FlagSpec, type Flags } from '../../command-line/flags.ts';
 import { WRITE_OUT, jsonText } from '../../command-line/output.ts';
 import { drawTable } from '../../command-line/table.ts';
+import { bytesFromEscaped } from '../../base/escaped-bytes.ts';
 import { messageJson } from './message-json.ts';
 
 const FORMATS = ['simple', 'json', 'fields', 'protobuf', 'table'] as const;
@@ -77,7 +78,9 @@ export function printResponse<Message>(flags: Flags, views: Views<Message>): voi
 }
 
 export function print(text: string | Uint8Array): void {
-  process.stdout.write(text);
+  process.stdout.write(
+    typeof text !== 'string' || text.isWellFormed() ? text : bytesFromEscaped(text),
+  );
 }
 
 export function printLines(lines: readonly string[]): void {

@@ -10,6 +10,7 @@ import {
 import { exactly, type Command } from '../../command-line/commands.ts';
 import { UsageError } from '../../command-line/errors.ts';
 import { boolFlag, type Flags } from '../../command-line/flags.ts';
+import { bytesFromEscaped } from '../../base/escaped-bytes.ts';
 import { deleteFields, putFields, rangeFields } from './fields.ts';
 import { formatOf, inFormats, printResponse, print } from './format.ts';
 import {
@@ -29,6 +30,7 @@ const FORMATS = ['json', 'fields', 'protobuf'] as const;
 export const KV_COMMANDS: readonly Command[] = [
   {
     name: 'get',
+    takesBytes: true,
     parameters: '<key> [range_end]',
     summary: 'Get a key or a range of keys',
     examples: ['binnacle ctl get /config/color', 'binnacle ctl get /config/ --prefix --keys-only'],
@@ -37,6 +39,7 @@ export const KV_COMMANDS: readonly Command[] = [
   },
   {
     name: 'put',
+    takesBytes: true,
     parameters: '<key> [value]',
     summary: 'Write a key, reading the value from standard input if it is omitted',
     examples: ['binnacle ctl put /config/color blue', 'binnacle ctl put /config/app < app.json'],
@@ -45,6 +48,7 @@ export const KV_COMMANDS: readonly Command[] = [
   },
   {
     name: 'del',
+    takesBytes: true,
     parameters: '<key> [range_end]',
     summary: 'Delete a key or a range of keys',
     examples: ['binnacle ctl del /config/color', 'binnacle ctl del /jobs/ --prefix'],
@@ -66,7 +70,7 @@ export const KV_COMMANDS: readonly Command[] = [
   },
 ];
 
-const bytesOf = (args: readonly string[]): Uint8Array[] => args.map((one) => Buffer.from(one));
+const bytesOf = (args: readonly string[]): Uint8Array[] => args.map(bytesFromEscaped);
 
 async function get(args: readonly string[], flags: Flags): Promise<void> {
   const request = getRequest(bytesOf(args), flags);

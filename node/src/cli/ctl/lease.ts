@@ -9,10 +9,11 @@ import {
 import { exactly, type Command } from '../../command-line/commands.ts';
 import { EXIT_BAD_CONNECTION, ExitError, UsageError } from '../../command-line/errors.ts';
 import { boolFlag, type Flags } from '../../command-line/flags.ts';
+import { escapedFromBytes } from '../../base/escaped-bytes.ts';
 import { headerFields, leaseField, timeToLiveFields } from './fields.ts';
 import { formatOf, inFormats, printResponse, print } from './format.ts';
 import { leaseIdOf } from './ids.ts';
-import { interruption } from './interruption.ts';
+import { stopRequest } from './interruption.ts';
 import { headerJson } from './message-json.ts';
 import { renew, renewals } from './renewal.ts';
 import { unaryCall, withTransport } from './session.ts';
@@ -120,7 +121,7 @@ function timeToLiveText(response: LeaseTimeToLiveResponse, withKeys: boolean): s
   const { id, ttl, grantedTtl, keys } = response;
   const lease = `lease ${leaseText(id)}`;
   if (grantedTtl === 0 && ttl === -1) return `${lease} already expired`;
-  const names = keys.map((key) => Buffer.from(key).toString()).join(' ');
+  const names = keys.map(escapedFromBytes).join(' ');
   const attached = withKeys ? `, attached keys([${names}])` : '';
   return `${lease} granted with TTL(${grantedTtl}s), remaining(${ttl}s)${attached}`;
 }
@@ -161,7 +162,7 @@ async function keepAlive(args: readonly string[], flags: Flags): Promise<void> {
       tell(await renew(transport, id).catch(notReached));
       return;
     }
-    const signal = interruption();
+    const signal = stopRequest();
     for await (const response of renewals(transport, id, signal)) tell(response);
     if (!signal.aborted && formatOf(flags) === 'simple')
       print(`lease ${leaseText(id)} expired or revoked.\n`);

@@ -6,7 +6,7 @@ import { boolFlag, intFlag, textFlag, type Flags } from '../../command-line/flag
 import { splitOnce } from '../../command-line/login.ts';
 import { promptPassword } from '../../command-line/password.ts';
 import { print } from './format.ts';
-import { interruption } from './interruption.ts';
+import { stopRequest } from './interruption.ts';
 import { Mirror, type Rename } from './mirror-copy.ts';
 import { limitsOf, tlsFiles, withClient } from './session.ts';
 
@@ -56,7 +56,7 @@ export const MIRROR_COMMANDS: readonly Command[] = [
 async function makeMirror(args: readonly string[], flags: Flags): Promise<void> {
   const [endpoint = ''] = exactly(args, 'make-mirror', '<destination>');
   const rename = renaming(flags);
-  const signal = interruption();
+  const signal = stopRequest();
   using destination = new Client(await destinationOptions(flags, endpoint));
   const maxOps = flags.number('max-txn-ops');
   const warn = (text: string): void => void process.stderr.write(`Warning: ${text}\n`);

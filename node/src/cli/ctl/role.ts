@@ -6,6 +6,8 @@ import { AuthService, type AuthRoleGetResponse } from '../../wire/gen/rpc.ts';
 import { exactly, type Command } from '../../command-line/commands.ts';
 import { UsageError } from '../../command-line/errors.ts';
 import type { Flags } from '../../command-line/flags.ts';
+import { escapedFromBytes, bytesFromEscaped } from '../../base/escaped-bytes.ts';
+import { requireText } from '../../platform/process/invocation.ts';
 import { CHANGE_FORMATS, changeCommand, makeChange } from './auth-changes.ts';
 import { headerFields, roleFields } from './fields.ts';
 import { inFormats, printResponse, print } from './format.ts';
@@ -47,6 +49,7 @@ export const ROLE_COMMANDS: readonly Command[] = [
   },
   {
     name: 'role grant-permission',
+    takesBytes: true,
     parameters: '<name> <read, write or readwrite> <key> [endkey]',
     summary: 'Grant a role permission to read or write keys',
     examples: ['binnacle ctl role grant-permission reader read /config/ --prefix'],
@@ -55,6 +58,7 @@ export const ROLE_COMMANDS: readonly Command[] = [
   },
   {
     name: 'role revoke-permission',
+    takesBytes: true,
     parameters: '<name> <key> [endkey]',
     summary: "Revoke a role's permission on exactly the given key or range",
     examples: ['binnacle ctl role revoke-permission reader /config/ --prefix'],
@@ -92,7 +96,7 @@ function roleText(name: string, granted: readonly Permission[]): string {
 }
 
 function rangeText({ key, rangeEnd }: KeyRange): string {
-  const begin = Buffer.from(key).toString();
+  const begin = escapedFromBytes(key);
   if (rangeEnd.length === 0) return begin;
   const isPrefix = key.length > 0 && equalBytes(prefixEnd(key), rangeEnd);
   const range = `[${begin}, ${endText(rangeEnd)}`;
@@ -100,7 +104,7 @@ function rangeText({ key, rangeEnd }: KeyRange): string {
 }
 
 const endText = (rangeEnd: Uint8Array): string =>
-  equalBytes(rangeEnd, Uint8Array.of(0)) ? '<open ended>' : `${Buffer.from(rangeEnd).toString()})`;
+  equalBytes(rangeEnd, Uint8Array.of(0)) ? '<open ended>' : `${escapedFromBytes(rangeEnd)})`;
 
 async function list(args: readonly string[], flags: Flags): Promise<void> {
   exactly(args, 'role list');
@@ -118,15 +122,12 @@ async function list(args: readonly string[], flags: Flags): Promise<void> {
 
 /** Permissions cannot have an empty key, so a range over all keys starts at a zero byte. */
 function rangeOf(command: string, args: readonly string[], flags: Flags): KeyRange {
-  const range = keyRangeOf(
-    command,
-    args.map((one) => Buffer.from(one)),
-    flags,
-  );
+  const range = keyRangeOf(command, args.map(bytesFromEscaped), flags);
   return range.key.length > 0 ? range : { ...range, key: Uint8Array.of(0) };
 }
 
 async function grant([name = '', type = '', ...range]: readonly string[], flags: Flags) {
+  requireText([name]);
   const permType = { READ: 0, WRITE: 1, READWRITE: 2 }[type.toUpperCase()];
   if (permType === undefined)
     throw new UsageError(`invalid permission type: ${type}; use read, write or readwrite`);
@@ -135,6 +136,7 @@ async function grant([name = '', type = '', ...range]: readonly string[], flags:
 }
 
 async function revoke([role = '', ...args]: readonly string[], flags: Flags): Promise<void> {
+  requireText([role]);
   const range = rangeOf('role revoke-permission', args, flags);
   const what =
     range.rangeEnd.length === 0

@@ -16,6 +16,8 @@ import {
   type Flags,
 } from '../../command-line/flags.ts';
 import { LOGIN_FLAGS, loginOf } from '../../command-line/login.ts';
+import { hasEtcdName } from '../../platform/process/identity.ts';
+import { grpcProxyFor } from '../../platform/proxy-settings.ts';
 import { DEBUG, printSettings } from './debug.ts';
 import { DISCOVERY_FLAGS, discoveredEndpoints, discoveredServerName } from './discovery.ts';
 import { FORMAT_FLAGS, formatOf } from './format.ts';
@@ -146,6 +148,8 @@ export function limitsOf(flags: Flags): Omit<ClientOptions, 'endpoints'> {
     timeoutMs: flags.durationMs('command-timeout'),
     keepAliveTimeMs: flags.durationMs('keepalive-time'),
     keepAliveTimeoutMs: flags.durationMs('keepalive-timeout'),
+    // Elsewhere, HTTPS_PROXY is meant for S3.
+    ...(hasEtcdName() && { proxyFor: (address: string) => grpcProxyFor(address, process.env) }),
     channelOptions: {
       'grpc.max_send_message_length': flags.number('max-request-bytes') || -1,
       'grpc.max_receive_message_length': flags.number('max-recv-bytes') || -1,

@@ -10,9 +10,11 @@ import {
   type FlagSpec,
   type Flags,
 } from '../../command-line/flags.ts';
+import { bytesFromEscaped } from '../../base/escaped-bytes.ts';
+import { requireText } from '../../platform/process/invocation.ts';
 import { runChild } from './child.ts';
 import { inFormats } from './format.ts';
-import { interruption } from './interruption.ts';
+import { stopRequest } from './interruption.ts';
 import { PREFIX } from './key-range.ts';
 import { quoted } from './quoted.ts';
 import { PREV_KV } from './requests.ts';
@@ -37,6 +39,7 @@ export const WATCH_VARIABLES = {
 export const WATCH_COMMANDS: readonly Command[] = [
   {
     name: 'watch',
+    takesBytes: true,
     parameters: '[key] [range_end] [-- command arguments…]',
     summary: 'Watch a key or a range of keys, optionally running a command for each event',
     examples: [
@@ -70,13 +73,14 @@ async function watch(
   flags: Flags,
   afterDashes?: readonly string[],
 ): Promise<void> {
-  const signal = interruption();
+  const signal = stopRequest();
   if (flags.bool('interactive')) {
     exactly(args, 'watch --interactive');
     await withClient(flags, (client) => watchLines(flags, client, signal));
     return;
   }
-  const spec = parseWatchSpec(args, flags, afterDashes, (word) => Buffer.from(word));
+  const spec = parseWatchSpec(args, flags, afterDashes, bytesFromEscaped);
+  requireText(spec.command);
   await withClient(flags, (client) => follow(flags, client, spec, signal));
   if (!signal.aborted) throw new ExitError(EXIT_INTERRUPTED, 'watch is canceled by the server');
 }

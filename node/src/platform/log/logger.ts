@@ -1,10 +1,11 @@
 // Logs in etcd's zap JSON format: level, ts, caller, msg, then the fields (etcd
 // client/pkg/logutil/zap.go, server/embed/config_logging.go).
+import { openSync } from 'node:fs';
 import { getCallSites } from 'node:util';
-import { pino } from 'pino';
 import { formatId } from '../../base/ids.ts';
 import type { LogFields, Logger } from '../../base/logger.ts';
 import { printableLines } from '../../base/printable.ts';
+import { writeFully } from '../process/output.ts';
 import { LogSampler } from './log-sampler.ts';
 import { formatTimestamp } from './log-timestamp.ts';
 import type { LogRotation } from './old-logs.ts';
@@ -121,10 +122,15 @@ function openSinks(outputs: readonly string[], rotation: LogRotation | undefined
   return [...new Set(names.map(destinationOf))].map((destination) => {
     if (rotation !== undefined && typeof destination === 'string')
       return new RotatingLog(destination, rotation);
-    const sink = pino.destination({ dest: destination, sync: true, append: true });
-    // A closed pipe or a full disk must not crash the server.
-    sink.on('error', () => {});
-    return sink;
+    const descriptor = typeof destination === 'string' ? openSync(destination, 'a') : destination;
+    const write = (line: string): void => {
+      try {
+        writeFully(descriptor, Buffer.from(line));
+      } catch {
+        // A closed pipe or a full disk loses the line, and must not stop the server.
+      }
+    };
+    return { write };
   });
 }
 

@@ -1,6 +1,5 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { BackupError } from './errors.ts';
 import { proxyFor } from './proxy-settings.ts';
 
 const PROXY = 'http://gateway.example:3128/';
@@ -69,8 +68,19 @@ test('any value gives a proxy, a direct connection or the error about the variab
     try {
       proxyFor({ ...TARGET, hostname }, { HTTPS_PROXY, NO_PROXY });
     } catch (error) {
-      expect(error).toBeInstanceOf(BackupError);
+      expect(String(error)).toContain('HTTPS_PROXY is not a valid');
     }
   });
   fc.assert(property, { numRuns: 2_000 });
+});
+
+test.each([
+  ['db.example:2379', { HTTPS_PROXY: PROXY, https_proxy: 'other' }, PROXY],
+  ['[fd00::1]:2379', { https_proxy: PROXY }, PROXY],
+  ['db.example:2379', { HTTP_PROXY: PROXY }, undefined],
+  ['db.example:2379', { HTTPS_PROXY: PROXY, no_proxy: 'example:2379' }, undefined],
+  ['127.0.0.2:2379', { HTTPS_PROXY: PROXY }, undefined],
+  ['[::1]:2379', { HTTPS_PROXY: PROXY }, undefined],
+])('gRPC reaches %s with %j through %s', (address, env, expected) => {
+  expect(grpcProxyFor(address, env)?.href).toBe(expected);
 });

@@ -1,7 +1,6 @@
 // Which proxy a request uses, from HTTPS_PROXY, HTTP_PROXY and NO_PROXY. Node's own support reads them differently from curl, Go and
 // the AWS CLI: it ignores a proxy without a scheme, and in NO_PROXY it matches neither subdomains nor CIDR ranges.
 import { BlockList, isIP } from 'node:net';
-import { BackupError } from './errors.ts';
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -21,7 +20,7 @@ export interface RequestTarget {
 
 /**
  * @returns undefined for a direct connection
- * @throws BackupError when the variable that applies is not a valid proxy URL
+ * @throws Error when the variable that applies is not a valid proxy URL
  */
 export function proxyFor(target: RequestTarget, env: Environment): ProxySetting | undefined {
   const isHttps = target.protocol === 'https:';
@@ -33,6 +32,17 @@ export function proxyFor(target: RequestTarget, env: Environment): ProxySetting 
   const exceptions = (env['no_proxy'] || env['NO_PROXY'] || '').split(/[\s,]+/);
   if (exceptions.some((entry) => matches(entry, host, port))) return undefined;
   return { url: parseProxyUrl(variable, env[variable]!.trim()), variable };
+}
+
+/** gRPC in Go uses HTTPS_PROXY with and without TLS, prefers upper case, and never proxies loopback. */
+export function grpcProxyFor(address: string, env: Environment): URL | undefined {
+  const colon = address.lastIndexOf(':');
+  const [hostname, port] = [address.slice(0, colon), Number(address.slice(colon + 1))];
+  const settings = {
+    HTTPS_PROXY: env['HTTPS_PROXY'] || env['https_proxy'],
+    NO_PROXY: `localhost,127.0.0.0/8,::1,${env['NO_PROXY'] || env['no_proxy'] || ''}`,
+  };
+  return proxyFor({ protocol: 'https:', hostname, port }, settings)?.url;
 }
 
 function parseProxyUrl(variable: string, value: string): URL {
@@ -47,9 +57,8 @@ function parseProxyUrl(variable: string, value: string): URL {
     if (isDecodable(`${url.username}:${url.password}`)) return url;
   }
   // The value is not shown, because it may contain a password.
-  throw new BackupError(
-    'Destination',
-    `${variable} is not a valid HTTP or HTTPS proxy URL. Set it to http://[USER:PASSWORD@]HOST:PORT, with special characters percent-encoded, or add the S3 host to NO_PROXY`,
+  throw new Error(
+    `${variable} is not a valid HTTP or HTTPS proxy URL. Set it to http://[USER:PASSWORD@]HOST:PORT, with special characters percent-encoded, or add the host to NO_PROXY`,
   );
 }
 
