@@ -1,5 +1,7 @@
 // Command errors and their exit codes (etcd: pkg/cobrautl/error.go).
-import { messageOf, printableLines } from '../base/index.ts';
+import { printableLines } from '../base/printable.ts';
+import { messageOf } from '../base/thrown.ts';
+import { hasEtcdName } from '../platform/process/identity.ts';
 
 export const EXIT_ERROR = 1;
 /** A lease lookup or renewal failed. */
@@ -17,6 +19,9 @@ export class UsageError extends Error {
     this.name = 'UsageError';
   }
 }
+
+/** A flag is unknown or has an invalid value. etcd's tools exit with status 1 for this. */
+export class InvalidFlagError extends UsageError {}
 
 /** Standard input is invalid or incomplete. */
 export class InputError extends Error {
@@ -53,6 +58,7 @@ export function reportFailure(error: unknown, usageExitCode = EXIT_BAD_ARGUMENTS
 }
 
 function exitCodeOf(error: unknown, usageExitCode: number): number {
+  if (error instanceof InvalidFlagError && hasEtcdName()) return EXIT_ERROR;
   if (error instanceof UsageError) return usageExitCode;
   if (error instanceof ExitError) return error.exitCode;
   return error instanceof InputError ? EXIT_INVALID_INPUT : EXIT_ERROR;

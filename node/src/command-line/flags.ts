@@ -10,7 +10,7 @@ import {
 // Bypasses the module's index, which loads the whole server.
 import { durationMs } from '../config/duration.ts';
 import { integerOf } from '../config/go-integer.ts';
-import { UsageError } from './errors.ts';
+import { InvalidFlagError } from './errors.ts';
 
 export interface FlagSpec {
   readonly name: string;
@@ -138,8 +138,8 @@ export class Flags {
     return found;
   }
 
-  private invalid(name: string, wanted: string): UsageError {
-    return new UsageError(
+  private invalid(name: string, wanted: string): InvalidFlagError {
+    return new InvalidFlagError(
       `invalid argument ${JSON.stringify(this.text(name))} for --${name}: it must be ${wanted}`,
     );
   }
@@ -155,7 +155,7 @@ export interface ParsedLine {
 
 /**
  * @param environment looks up the value of a flag that is not on the command line
- * @throws UsageError for flags that are not in `specs`
+ * @throws InvalidFlagError for flags that are not in `specs`
  */
 export function parseLine(
   argv: readonly string[],
@@ -178,6 +178,6 @@ function lineOf(argv: readonly string[], specs: readonly FlagSpec[]): ParsedComm
   } catch (error) {
     if (!(error instanceof FlagError)) throw error;
     const hint = error.suggestion === undefined ? '' : `; did you mean --${error.suggestion}?`;
-    throw new UsageError(`${error.message}${hint}`);
+    throw new InvalidFlagError(`${error.message}${hint}`);
   }
 }
