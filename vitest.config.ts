@@ -41,7 +41,6 @@ const SLOW_TESTS = [
   'node/src/storage/wal/damage.test.ts',
   'test/bench/micro/micro.test.ts',
   'test/fuzz/{engine/engine,replay}.test.ts',
-  'test/raft/storms/simulation.test.ts',
 ];
 
 /** Slow tests that only use simulated time, so CI can run them at idle priority. */

@@ -81,8 +81,7 @@ phase_setup() {
   local status=0
   install_node_modules &
   if has go; then
-    # The raft transcript tests read this module, which a cached build of etcd does not download.
-    oracles etcd etcdctl etcdutl bbolt helm && go -C test/conformance mod download go.etcd.io/raft/v3 || status=1
+    oracles etcd etcdctl etcdutl bbolt helm || status=1
   else
     echo "not building etcd's tools, which requires Go; tests that need them are skipped"
   fi

@@ -111,7 +111,6 @@ const DIRECTORIES: Record<string, readonly string[]> = {
     'kubernetes',
   ],
   'test/package': ['test/conformance'],
-  'test/raft': ['base', 'wire', 'raft'],
   'test/simulation': [...SERVER, 'integrity', 'server', 'backup', 'recovery', 'client', 'testing'],
   'test/tidy': [
     'node/reference',

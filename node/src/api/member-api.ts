@@ -59,6 +59,8 @@ export interface MemberApi {
   readonly maxRequestBytes: number;
   readonly maxTxnOps: number;
   readonly world: Pick<World, 'clock'>;
+  /** Whether calls that require a leader fail. They wait through an ordinary election. */
+  readonly isLeaderless: boolean;
   raft(): RaftPosition;
   stored(): StoredState;
   /** Raises the NOSPACE alarm. Resolves once it is raised or the proposal has failed. */

@@ -1,6 +1,6 @@
 // Detects when a long-running call must end: the client canceled it, or it requires a leader and
 // there is none (etcd: newStreamInterceptor in api/v3rpc/interceptor.go).
-import { EtcdError, NO_MEMBER, type CallContext, type ErrorCode } from '../base/index.ts';
+import { EtcdError, type CallContext, type ErrorCode } from '../base/index.ts';
 import type { LeaderWatch } from './deps.ts';
 import type { MemberApi } from './member-api.ts';
 
@@ -23,7 +23,7 @@ export function listenForEnd(
   canceledCode: ErrorCode,
 ): CallEnd {
   const withLeader = requiresLeader(call);
-  if (withLeader && member.raft().leader === NO_MEMBER) throw new EtcdError('NoLeader');
+  if (withLeader && member.isLeaderless) throw new EtcdError('NoLeader');
   const releases: (() => void)[] = [];
   const ended = new Promise<never>((_resolve, reject) => {
     releases.push(call.onCancel(() => reject(new EtcdError(canceledCode))));

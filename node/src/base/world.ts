@@ -49,8 +49,8 @@ export interface DiskFile {
   readAt(target: Uint8Array, position: number): number;
   /** Like readAt, but in the thread pool. */
   readAtAsync(target: Uint8Array, position: number): Promise<number>;
-  /** Writes all of `source`, or rejects. */
-  writeAt(source: Uint8Array, position: number): Promise<void>;
+  /** Writes all of `source`, or rejects. With `mayBlock`, a small write may be synchronous. */
+  writeAt(source: Uint8Array, position: number, mayBlock?: boolean): Promise<void>;
   /** Writes all of `sources` consecutively, or rejects. Always uses the thread pool. */
   writevAt(sources: readonly Uint8Array[], position: number): Promise<void>;
   /** Truncates the file, or extends it with a hole. */

@@ -170,10 +170,11 @@ export class RealFile implements DiskFile {
     return done;
   }
 
-  async writeAt(source: Uint8Array, position: number): Promise<void> {
-    let done = quickWrites.takes(source.length)
-      ? quickWrites.write(this.descriptor, source, position)
-      : 0;
+  async writeAt(source: Uint8Array, position: number, mayBlock = false): Promise<void> {
+    let done =
+      mayBlock && quickWrites.takes(source.length)
+        ? quickWrites.write(this.descriptor, source, position)
+        : 0;
     while (done < source.length) {
       done += await writeOnce(this.descriptor, source, done, position + done);
     }

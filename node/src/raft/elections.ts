@@ -1,158 +1,204 @@
-// Campaigns and votes (Raft thesis, sections 3.4, 4.2.3 and 9.6; etcd-io/raft: raft.go).
-import { formatId, textFromUtf8, utf8FromText, EMPTY_BYTES, NO_MEMBER } from '../base/index.ts';
-import { Message, MessageType } from '../wire/gen/raft.ts';
-import { mayHaveCommitted } from './committed-history.ts';
-import { isConfChangeEntry } from './confchange/conf-change.ts';
-import { messageTypeName, voteResponseType } from './messages.ts';
-import { meetsFloor } from './stale-disk-check.ts';
-import { jointVoters } from './quorum/joint.ts';
-import type { Raft } from './raft.ts';
-import { broadcastAppend } from './replication.ts';
+// Decides a replica's role: when it campaigns, whom it votes for, and when it stops leading.
+import { NO_MEMBER, assert, equalBytes, formatId, type MemberId } from '../base/index.ts';
+import { MessageType, type Message } from '../wire/gen/raft.ts';
+import { Candidate, PRECEDENCE_TICKS, type Round } from './candidate.ts';
+import { isBefore } from './entry-id.ts';
+import { Follower } from './follower.ts';
+import { Leader } from './leader.ts';
+import { TRANSFER_CONTEXT } from './protocol.ts';
+import type { State } from './state.ts';
 
-/**
- * A `transfer` campaign is requested by the leader, so it skips the pre-vote and overrides leader
- * leases.
- */
-export type CampaignKind = 'preElection' | 'election' | 'transfer';
+export class Elections {
+  role: Follower | Candidate | Leader;
+  /** The ticks since this member last heard from a leader, or was one that heard from a quorum. */
+  private leaderlessTicks = Infinity;
+  /** The ticks until it campaigns. */
+  private remainingTicks = 0;
+  /** Spreads the timeouts of the members. */
+  private jitterTicks = 0;
+  /** Kept during a pre-vote, after which the term usually continues. */
+  private follower: Follower;
+  private readonly state: State;
 
-/** Sent as the context of a vote request. etcd members recognize it too. */
-const TRANSFER_CONTEXT = utf8FromText('CampaignTransfer');
-
-export function isTransferCampaign(message: Message): boolean {
-  return (
-    message.context.length === TRANSFER_CONTEXT.length &&
-    textFromUtf8(message.context) === 'CampaignTransfer'
-  );
-}
-
-/** Called when the election timeout expires or a campaign is requested. */
-export function startElection(raft: Raft): void {
-  campaignIfAllowed(raft, raft.config.preVote ? 'preElection' : 'election');
-}
-
-export function campaignIfAllowed(raft: Raft, kind: CampaignKind): void {
-  const { logger, name } = raft;
-  if (raft.role === 'leader') {
-    logger.debug(`${name} ignoring MsgHup because already leader`);
-  } else if (!raft.promotable) {
-    logger.warn(`${name} is unpromotable and can not campaign`);
-  } else if (hasUnappliedConfChange(raft)) {
-    logger.warn(
-      `${name} cannot campaign at term ${raft.term} since there are still pending configuration changes to apply`,
-    );
-  } else {
-    logger.info(`${name} is starting a new election at term ${raft.term}`);
-    campaign(raft, kind);
+  constructor(state: State) {
+    this.state = state;
+    this.role = this.follower = new Follower(state);
+    this.restartTimer();
   }
-}
 
-/**
- * A committed but unapplied change may alter the set of voters, so campaigning must wait for it.
- */
-function hasUnappliedConfChange({ log }: Raft): boolean {
-  return (
-    log.applied < log.committed && log.some(log.applied + 1, log.committed + 1, isConfChangeEntry)
-  );
-}
+  get leader(): MemberId {
+    return this.role.kind === 'leader' ? this.state.id : this.follower.leader;
+  }
 
-function campaign(raft: Raft, kind: CampaignKind): void {
-  const isPre = kind === 'preElection';
-  if (isPre) raft.becomePreCandidate();
-  else raft.becomeCandidate();
-  // A pre-vote is for the next term.
-  const term = isPre ? raft.term + 1 : raft.term;
-  const type = isPre ? MessageType.MsgPreVote : MessageType.MsgVote;
-  const last = raft.log.lastEntryId();
-  for (const to of jointVoters(raft.tracker.config.voters).ids) {
-    if (to === raft.id) {
-      // The member's own vote counts only once it is durable, like any other.
-      raft.send(Message.create({ to, term, type: voteResponseType(type) }));
-      continue;
+  get silentTicks(): number {
+    return this.role.kind === 'leader' ? this.role.silentTicks : this.leaderlessTicks;
+  }
+
+  enterTerm(term: number): void {
+    // A poll that is overtaken by a term without a leader is repeated soon.
+    if (this.role.kind === 'candidate' && this.role.round === 'pre-vote')
+      this.remainingTicks = Math.min(this.remainingTicks, PRECEDENCE_TICKS);
+    this.state.enterTerm(term);
+    this.follower = new Follower(this.state);
+    this.withdraw();
+  }
+
+  /** Call for each message from the leader of the current term. */
+  follow(): Follower {
+    const { electionTicks, preVote } = this.state.options;
+    assert(this.role.kind !== 'leader', 'a term has one leader');
+    this.leaderlessTicks = 0;
+    // Pre-votes break ties by rank, so the first attempt needs little jitter.
+    this.remainingTicks =
+      electionTicks + (preVote ? 1 + (this.jitterTicks >> 2) : this.jitterTicks);
+    return (this.role = this.follower);
+  }
+
+  tick(): void {
+    const { role, state } = this;
+    this.follower.tick();
+    if (role.kind === 'leader') return this.tickLeader(role);
+    this.leaderlessTicks++;
+    if (role.kind === 'candidate') {
+      // However slow the disks are, a vote gets a whole timeout after it has started.
+      if (!role.hasStarted) return;
+      role.tick();
+      if (role.hasWon) return this.tally();
     }
-    raft.logger.info(
-      `${raft.name} [logterm: ${last.term}, index: ${last.index}] sent ${messageTypeName(type)} request to ${formatId(to)} at term ${raft.term}`,
-    );
-    const context = kind === 'transfer' ? TRANSFER_CONTEXT : EMPTY_BYTES;
-    raft.send(Message.create({ to, term, type, index: last.index, logTerm: last.term, context }));
+    const isAlone = state.isSoleVoter && state.log.applied === state.log.committed;
+    if (--this.remainingTicks > 0 && !(isAlone && this.leader === NO_MEMBER)) return;
+    this.follower.leader = NO_MEMBER;
+    this.campaign(state.options.preVote ? 'pre-vote' : 'vote');
   }
-}
 
-export function handleVoteResponse(raft: Raft, message: Message): void {
-  const { logger, name, tracker } = raft;
-  const kind = messageTypeName(message.type);
-  const rejection = message.reject ? ' rejection' : '';
-  logger.info(
-    `${name} received ${kind}${rejection} from ${formatId(message.from)} at term ${raft.term}`,
-  );
-  tracker.recordVote(message.from, !message.reject);
-  const { granted, rejected, result } = tracker.tallyVotes();
-  logger.info(`${name} has received ${granted} ${kind} votes and ${rejected} vote rejections`);
-  if (result === 'lost') {
-    raft.becomeFollower(raft.term, NO_MEMBER);
-  } else if (result === 'won' && raft.role === 'preCandidate') {
-    campaign(raft, 'election');
-  } else if (result === 'won') {
-    raft.becomeLeader();
-    broadcastAppend(raft);
+  /** Shortens the first timeout, but leaves two ticks to hear from an existing leader. */
+  hasten(): void {
+    this.remainingTicks -= this.state.options.electionTicks - 2;
   }
-}
 
-/**
- * Handles a vote or pre-vote request. Learners vote too: a learner may have been promoted without
- * knowing it yet, and the candidate may need its vote.
- */
-export function handleVoteRequest(raft: Raft, message: Message): void {
-  const { type, from } = message;
-  const mayVote =
-    raft.vote === from ||
-    (raft.vote === NO_MEMBER && raft.leader === NO_MEMBER) ||
-    (type === MessageType.MsgPreVote && message.term > raft.term);
-  const last = { term: message.logTerm, index: message.index };
-  const isUpToDate = raft.log.isUpToDate(last);
-  const granted = mayVote && isUpToDate && meetsFloor(raft, last) && mayHaveCommitted(raft, last);
-  logVote(raft, message, granted ? 'cast' : 'rejected');
-  raft.send(
-    Message.create({
-      to: from,
-      // A grant echoes the requested term. In a pre-vote that differs from this member's term,
-      // which the candidate would ignore.
-      term: granted ? message.term : raft.term,
-      type: voteResponseType(type),
-      reject: !granted,
-    }),
-  );
-  if (granted && type === MessageType.MsgVote) {
-    raft.electionElapsed = 0;
-    raft.vote = from;
-  } else if (type === MessageType.MsgPreVote && !isUpToDate) {
-    expireElectionTimer(raft);
+  /** A pre-vote fails unless a quorum has given up on the leader too, so a mistake costs nothing. */
+  abandon(leader: MemberId): void {
+    if (leader !== this.follower.leader) return;
+    this.follower.leader = NO_MEMBER;
+    this.remainingTicks = Math.min(this.remainingTicks, this.state.options.preVote ? 1 : Infinity);
+    this.campaign('pre-vote');
   }
-}
 
-/**
- * With deferred replication, the first follower to time out may have the shorter log and be unable
- * to win. If this member has also lost the leader, it campaigns on the next tick instead of waiting
- * out its randomized timeout.
- */
-function expireElectionTimer(raft: Raft): void {
-  const { role, electionElapsed, randomizedElectionTicks, config } = raft;
-  if (!config.deferReplication || role !== 'follower' || electionElapsed < config.electionTicks)
-    return;
-  raft.electionElapsed = Math.max(electionElapsed, randomizedElectionTicks);
-}
+  campaign(round: Round): void {
+    const { state } = this;
+    const { log } = state;
+    if (!state.isVoter || !state.gate.allowsCampaign || state.isDiskStalled) return;
+    // The voters may not be what this member believes.
+    if (state.snapshot !== undefined || log.unappliedChanges(log.committed).length > 0) return;
+    if (round !== 'pre-vote') {
+      this.enterTerm(state.term + 1);
+      state.voteFor(state.id);
+      state.options.logger.info('starting an election', this.fields);
+    }
+    this.follower.leader = NO_MEMBER;
+    this.role = new Candidate(state, round);
+    this.restartTimer();
+    this.tally();
+  }
 
-/** Logs the outcome of a vote request in etcd's format. */
-export function logVote(
-  raft: Raft,
-  message: Message,
-  outcome: 'cast' | 'rejected' | 'ignored',
-  because = '',
-): void {
-  const { log, vote, name, term } = raft;
-  const last = log.lastEntryId();
-  const from = formatId(message.from);
-  const preposition = outcome === 'cast' ? 'for' : 'from';
-  raft.logger.info(
-    `${name} [logterm: ${last.term}, index: ${last.index}, vote: ${formatId(vote)}] ${outcome} ${messageTypeName(message.type)} ${preposition} ${from} [logterm: ${message.logTerm}, index: ${message.index}] at term ${term}${because}`,
-  );
+  /** Call when a vote has arrived or become durable. */
+  tally(): void {
+    const { role, state } = this;
+    if (role.kind !== 'candidate' || !role.hasWon) return;
+    if (role.round === 'pre-vote') return this.campaign('vote');
+    this.role = new Leader(state);
+    state.options.logger.info(`${formatId(state.id)} became leader at term ${state.term}`);
+  }
+
+  onVoteRequest(request: Message): void {
+    const { state } = this;
+    const { from, term, context } = request;
+    const isPreVote = request.type === MessageType.MsgPreVote;
+    if (term > state.term && this.trustsLeader && !equalBytes(context, TRANSFER_CONTEXT)) return;
+    if (isPreVote) return this.onPreVoteRequest(request);
+    if (term < state.term) return;
+    if (term > state.term) this.enterTerm(term);
+    if (this.canVoteFor(request)) {
+      state.voteFor(from);
+      this.follower.owesVote = true;
+      this.withdraw();
+      return this.restartTimer();
+    }
+    state.send(MessageType.MsgVoteResp, from).reject = true;
+    // The vote may be split. If so, exactly one of the rivals tries again early.
+    if (this.role.kind === 'candidate' && state.options.preVote && this.role.outranks(request))
+      this.remainingTicks = Math.min(this.remainingTicks, PRECEDENCE_TICKS);
+  }
+
+  private onPreVoteRequest(request: Message): void {
+    const { state, role } = this;
+    const { from, term } = request;
+    const isPolling = role.kind === 'candidate' && role.round === 'pre-vote';
+    // The sender may have ignored this member's request while it still trusted the leader.
+    if (isPolling && role.outranks(request)) role.askAgain(from);
+    if (term < state.term || !this.canVoteFor(request)) {
+      state.send(MessageType.MsgPreVoteResp, from).reject = true;
+      // The sender has given up on the leader and cannot win, but this member may.
+      if (role.kind === 'follower' && this.leader !== NO_MEMBER && !this.trustsLeader)
+        this.campaign('pre-vote');
+      return;
+    }
+    if (isPolling && role.ageTicks < PRECEDENCE_TICKS) {
+      if (role.outranks(request)) return;
+      role.yields = true;
+    }
+    state.send(MessageType.MsgPreVoteResp, from, term);
+  }
+
+  private canVoteFor({ from, term, index, logTerm }: Message): boolean {
+    const { state } = this;
+    const isUndecided = state.vote === NO_MEMBER && this.leader === NO_MEMBER;
+    if (term === state.term && state.vote !== from && !isUndecided) return false;
+    const last = { index, term: logTerm };
+    return !isBefore(last, state.log.last) && state.gate.allowsVoteFor(last);
+  }
+
+  /** Keeps a member with a bad connection from deposing a leader that works. */
+  private get trustsLeader(): boolean {
+    if (this.role.kind === 'leader') return true;
+    return this.leader !== NO_MEMBER && this.leaderlessTicks < this.state.options.electionTicks;
+  }
+
+  private tickLeader(leader: Leader): void {
+    const { log, options, isDiskStalled, writeTicks } = this.state;
+    leader.tick();
+    // Later than its followers time out, so that a pause of theirs does not end the term.
+    if (leader.silentTicks > 1.5 * options.electionTicks) return this.resign('no quorum responds');
+    // Heartbeats do not wait for the disk, so the followers would never replace this leader.
+    // A commit without its disk proves that they can elect another without its vote.
+    if (!isDiskStalled || log.committed <= log.durable) return;
+    if (writeTicks >= 3 * options.electionTicks) return this.resign('the disk is stalled');
+    const { successor } = leader;
+    if (successor === undefined || leader.transfer !== undefined) return;
+    options.logger.warn('transferring leadership because the disk is stalled', this.fields);
+    leader.transferTo(successor.id);
+  }
+
+  private resign(reason: string): void {
+    this.state.options.logger.warn(`stepping down as leader because ${reason}`, this.fields);
+    this.withdraw();
+  }
+
+  private withdraw(): void {
+    if (this.role.kind === 'leader') {
+      this.leaderlessTicks = this.role.silentTicks;
+      this.restartTimer();
+    }
+    this.role = this.follower;
+  }
+
+  private restartTimer(): void {
+    const { random, electionTicks } = this.state.options;
+    this.jitterTicks = random.uint32() % electionTicks;
+    this.remainingTicks = electionTicks + this.jitterTicks;
+  }
+
+  private get fields(): Record<string, unknown> {
+    return { 'local-member-id': formatId(this.state.id), term: this.state.term };
+  }
 }

@@ -1,98 +1,159 @@
-// Message handling for followers (etcd-io/raft: raft.go, stepFollower).
-import { formatId, NO_MEMBER } from '../base/index.ts';
-import { type Message, MessageType } from '../wire/gen/raft.ts';
-import { campaignIfAllowed } from './elections.ts';
-import { RaftError } from './errors.ts';
-import { handleAppend, handleHeartbeat, handleSnapshot } from './from-leader.ts';
-import type { Raft } from './raft.ts';
+// A follower in one term. It takes entries and commits at once, and promises only what is durable.
+import { NO_MEMBER, assert, type MemberId } from '../base/index.ts';
+import { MessageType, type Entry, type Message } from '../wire/gen/raft.ts';
+import { ProposalSender } from './forwarding.ts';
+import { ACCEPTS_FENCED, NO_WATCHERS } from './protocol.ts';
+import type { State } from './state.ts';
 
-/** @throws RaftError ProposalDropped */
-export function stepFollower(raft: Raft, message: Message): void {
-  const { logger, name, term } = raft;
-  switch (message.type) {
-    case MessageType.MsgProp:
-      return forwardProposal(raft, message);
-    case MessageType.MsgApp:
-      recordLeaderContact(raft, message);
-      return handleAppend(raft, message);
-    case MessageType.MsgHeartbeat:
-      recordLeaderContact(raft, message);
-      return handleHeartbeat(raft, message);
-    case MessageType.MsgSnap:
-      recordLeaderContact(raft, message);
-      return handleSnapshot(raft, message);
-    case MessageType.MsgTransferLeader:
-      return forward(raft, message, 'leader transfer msg');
-    case MessageType.MsgReadIndex:
-      return forward(raft, withRequestTerm(raft, message), 'index reading msg');
-    case MessageType.MsgReadIndexResp:
-      return takeReadState(raft, message);
-    case MessageType.MsgForgetLeader:
-      return forgetLeader(raft);
-    case MessageType.MsgTimeoutNow:
-      logger.info(
-        `${name} [term ${term}] received MsgTimeoutNow from ${formatId(message.from)} and starts an election to get leadership.`,
-      );
-      // Skip the pre-vote, because the leader requested this election.
-      return campaignIfAllowed(raft, 'transfer');
+/** Well below the 512 appends that a leader sends without a response. */
+const MAX_QUIET_APPENDS = 64;
+/** A write this old is slow, and not merely in progress during a tick. */
+const SLOW_WRITE_TICKS = 2;
+
+export class Follower {
+  readonly kind = 'follower';
+  leader: MemberId = NO_MEMBER;
+  leaderAcceptsFenced = false;
+  /** The vote of this term has been requested, and the grant waits for the disk. */
+  owesVote = false;
+  private readonly state: State;
+  private readonly proposals = new ProposalSender();
+  /** Messages of this term have proved that the log equals the leader's up to here. */
+  private verified = 0;
+  /** What the leader is taken to know, and what it waits for. Infinity while it is probing. */
+  private acknowledged = Infinity;
+  private awaited = 0;
+  private quietAppends = 0;
+  /** The ticks with a rejected append since the last accepted one. */
+  private rejectionTicks = 0;
+  private hasRejected = false;
+
+  constructor(state: State) {
+    this.state = state;
   }
-}
 
-function recordLeaderContact(raft: Raft, message: Message): void {
-  raft.electionElapsed = 0;
-  raft.leader = message.from;
-}
-
-function forwardProposal(raft: Raft, message: Message): void {
-  const { logger, name, term, leader } = raft;
-  if (leader === NO_MEMBER) {
-    logger.info(`${name} no leader at term ${term}; dropping proposal`);
-    throw new RaftError('ProposalDropped');
+  /** A leader never probes below an acknowledgement, even if the disk has lost those entries. */
+  get isStuck(): boolean {
+    return this.verified === 0 && this.rejectionTicks >= 2 * this.state.options.electionTicks;
   }
-  if (raft.config.disableProposalForwarding) {
-    logger.info(
-      `${name} not forwarding to leader ${formatId(leader)} at term ${term}; dropping proposal`,
-    );
-    throw new RaftError('ProposalDropped');
+
+  receive(message: Message): void {
+    this.leader = message.from;
+    if (message.rejectHint === ACCEPTS_FENCED) this.leaderAcceptsFenced = true;
+    if (message.type === MessageType.MsgApp) this.onAppend(message);
+    else if (message.type === MessageType.MsgHeartbeat) this.onHeartbeat(message);
+    else this.onSnapshot(message);
+    assert(this.verified <= this.state.log.lastIndex, "a leader's entries stay for its term");
   }
-  raft.send({ ...message, to: leader });
-}
 
-function forward(raft: Raft, message: Message, what: string): void {
-  if (raft.leader === NO_MEMBER) {
-    raft.logger.info(`${raft.name} no leader at term ${raft.term}; dropping ${what}`);
-    return;
+  forward(entries: Entry[], origin: MemberId): void {
+    const { state, leader } = this;
+    if (this.leaderAcceptsFenced) return this.proposals.send(state, leader, entries);
+    const message = state.send(MessageType.MsgProp, leader, 0);
+    message.from = origin;
+    message.entries = entries;
   }
-  raft.send({ ...message, to: raft.leader, term: 0 });
-}
 
-/**
- * Adds the current term to a local read request. A request that is only being relayed keeps its
- * sender's term.
- */
-function withRequestTerm(raft: Raft, request: Message): Message {
-  const isOwn = request.from === NO_MEMBER;
-  return isOwn && raft.config.readRequestAsAck ? { ...request, logTerm: raft.term } : request;
-}
-
-function takeReadState(raft: Raft, message: Message): void {
-  const [entry] = message.entries;
-  if (entry === undefined || message.entries.length !== 1) {
-    raft.logger.error(
-      `${raft.name} invalid format of MsgReadIndexResp from ${formatId(message.from)}, entries count: ${message.entries.length}`,
-    );
-    return;
+  tick(): void {
+    this.proposals.tick(this.state);
+    if (this.hasRejected) this.rejectionTicks++;
+    this.hasRejected = false;
   }
-  raft.readStates.push({ index: message.index, context: entry.data });
-}
 
-function forgetLeader(raft: Raft): void {
-  if (raft.config.readOnlyOption === 'leaseBased') {
-    raft.logger.error('ignoring MsgForgetLeader due to ReadOnlyLeaseBased');
-  } else if (raft.leader !== NO_MEMBER) {
-    raft.logger.info(
-      `${raft.name} forgetting leader ${formatId(raft.leader)} at term ${raft.term}`,
-    );
-    raft.leader = NO_MEMBER;
+  flush(): void {
+    const { state } = this;
+    if (this.owesVote && state.isVoteDurable) {
+      this.owesVote = false;
+      state.send(MessageType.MsgVoteResp, state.vote);
+    }
+    if (this.acknowledged >= this.awaited || this.leader === NO_MEMBER) return;
+    const index = Math.min(this.verified, state.log.durable);
+    if (index <= this.acknowledged || !state.isTermDurable) return;
+    this.acknowledged = index;
+    this.quietAppends = 0;
+    const response = state.send(MessageType.MsgAppResp, this.leader);
+    response.index = index;
+    if (!state.options.host.hasWatchers()) response.commit = NO_WATCHERS;
+  }
+
+  private onAppend(message: Message): void {
+    const { log, gate } = this.state;
+    const { index, logTerm, entries, commit } = message;
+    if (gate.skipsRecheck(message)) return this.reject(index, gate.recheckIndex - 1);
+    // Every leader has the committed entries, so there is nothing to compare below them.
+    if (index >= log.committed && log.term(index) !== logTerm)
+      return this.reject(index, log.lastPossibleMatch({ index, term: logTerm }));
+    if (entries.length > 0 && this.state.isBacklogFull) return;
+
+    const end = index + entries.length;
+    const hasNews =
+      entries.length > 0 ? index >= this.verified : Math.min(commit, end) > log.committed;
+    log.merge(entries);
+    log.commit(Math.min(commit, end));
+    this.verified = Math.max(this.verified, end);
+    if (!hasNews || this.acknowledged === Infinity) return this.respondToProbe(end);
+    if (entries.length === 0) return;
+    // Nobody waits for a voter that is up to date to acknowledge what is already committed.
+    const isOverdue = ++this.quietAppends % MAX_QUIET_APPENDS === 0;
+    if (commit !== end || isOverdue || !this.state.isVoter) this.awaited = end;
+    if (isOverdue && this.sendsReceipts) this.respondToHeartbeat();
+  }
+
+  private onHeartbeat(message: Message): void {
+    const { log, gate } = this.state;
+    // This leader already has an acknowledgement, and does not resend entries below it.
+    if (message.commit > 0) gate.recheckIndex = 0;
+    // That acknowledgement may be from before the disk was rolled back.
+    log.commit(Math.min(message.commit, this.verified));
+    this.proposals.onHeartbeat(this.state, message);
+    // The acknowledgement goes first, or the leader would take this member for lagging.
+    this.awaited = this.verified;
+    this.flush();
+    const response = this.respondToHeartbeat();
+    response.context = message.context;
+    response.reject = this.leaderAcceptsFenced && message.commit > log.committed;
+  }
+
+  private onSnapshot({ snapshot }: Message): void {
+    const { log, id } = this.state;
+    const metadata = snapshot?.metadata;
+    if (metadata?.confState === undefined) return;
+    const { voters, learners } = metadata.confState;
+    if (metadata.index <= log.committed || log.has(metadata)) log.commit(metadata.index);
+    else if (voters.includes(id) || learners.includes(id)) {
+      log.restartAt(metadata);
+      this.state.snapshot = snapshot;
+    } else return;
+    this.verified = Math.max(this.verified, log.committed);
+    this.acknowledged = Infinity;
+    this.respondToProbe(log.committed);
+  }
+
+  /** The leader does not know this member's position, whatever was sent to it before. */
+  private respondToProbe(index: number): void {
+    this.acknowledged = Math.min(this.acknowledged, index - 1);
+    this.awaited = Math.max(this.awaited, index);
+    if (this.sendsReceipts) this.respondToHeartbeat();
+  }
+
+  /** A receipt counts toward no commit. It keeps entries coming while the disk does not respond. */
+  private get sendsReceipts(): boolean {
+    return this.leaderAcceptsFenced && this.state.writeTicks >= SLOW_WRITE_TICKS;
+  }
+
+  private respondToHeartbeat(): Message {
+    const response = this.state.send(MessageType.MsgHeartbeatResp, this.leader);
+    if (this.sendsReceipts) response.index = this.verified;
+    return response;
+  }
+
+  private reject(index: number, hint: number): void {
+    this.hasRejected = true;
+    this.acknowledged = Infinity;
+    const response = this.state.send(MessageType.MsgAppResp, this.leader);
+    response.reject = true;
+    response.index = index;
+    response.rejectHint = hint;
+    response.logTerm = this.state.log.term(hint) ?? 0;
   }
 }

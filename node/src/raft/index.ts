@@ -1,27 +1,13 @@
-// The Raft algorithm as a deterministic state machine, ported from etcd-io/raft (see NOTICE).
-// docs/design/raft.md lists the deviations.
+// Binnacle's replication core: Raft, with etcd's messages. See docs/design/raft.md.
 export {
   FIRST_ELECTED_TERM,
   excludeEachOther,
+  isBefore,
   mayContain,
-  type Conflict,
-} from './committed-history.ts';
-export {
-  type AnyConfChange,
-  asV2,
-  confChangeOf,
-  isConfChangeEntry,
-  isConfChangeV2,
-} from './confchange/conf-change.ts';
-export { ConfChangeError } from './confchange/changer.ts';
-export type { CompactedLog, RaftConfig } from './config.ts';
-export { RaftError, type RaftErrorCode } from './errors.ts';
-export type { EntryId } from './log.ts';
-export { MemoryStorage, type StoredState } from './memory-storage.ts';
-export type { PeerReport, StaleDiskResult, PeerReports } from './stale-disk-check.ts';
-export { RawNode } from './raw-node.ts';
-export { canReadLocally } from './read-index.ts';
-export type { ReadState, Ready, Role, SoftState } from './ready.ts';
-export { type BootstrapPeer, isEmptyHardState } from './start.ts';
-export type { BasicStatus, MemberProgress, RaftStatus } from './status.ts';
-export type { ProgressState } from './tracker/progress.ts';
+  type EntryId,
+} from './entry-id.ts';
+export type { Conflict } from './gate.ts';
+export { Log } from './log.ts';
+export type { ReplicaHost } from './options.ts';
+export { Replica, type DiskCheckResult } from './replica.ts';
+export type { DiskWrite } from './state.ts';

@@ -1,210 +1,228 @@
-// Message handling for the leader (etcd-io/raft: raft.go, stepLeader).
-import { formatId, NO_MEMBER } from '../base/index.ts';
-import { type Message, MessageType } from '../wire/gen/raft.ts';
-import { NO_WATCHERS } from './messages.ts';
-import { announceCommit, sendMore, sendOrDeferCommit } from './deferred-replication.ts';
-import { proposeAsLeader } from './proposals.ts';
-import type { Raft } from './raft.ts';
-import { handleReadAck, handleReadIndex, releasePostponedReads } from './read-index.ts';
-import { broadcastHeartbeat, maybeCommit, sendAppend, sendTimeoutNow } from './replication.ts';
-import type { Progress } from './tracker/progress.ts';
+// The leader of one term. Events only change its state. `flush` compares that state with what each
+// peer has been sent, and sends the difference if somebody is waiting for it.
+import { EMPTY_BYTES, NO_MEMBER, assert, type MemberId } from '../base/index.ts';
+import { Entry, EntryType, MessageType, type Message } from '../wire/gen/raft.ts';
+import { Feed } from './feed.ts';
+import { numberIn } from './protocol.ts';
+import type { State } from './state.ts';
 
-/** @throws RaftError ProposalDropped */
-export function stepLeader(raft: Raft, message: Message): void {
-  switch (message.type) {
-    case MessageType.MsgBeat:
-      return broadcastHeartbeat(raft);
-    case MessageType.MsgCheckQuorum:
-      return checkQuorum(raft);
-    case MessageType.MsgProp:
-      trackForwardedProposal(raft, message);
-      // Copy the entries: appending modifies them, and the message may be shared with its sender.
-      return proposeAsLeader(
-        raft,
-        message.entries.map(({ type, data }) => ({ type, term: 0, index: 0, data })),
-      );
-    case MessageType.MsgReadIndex:
-      return handleReadIndex(raft, message);
-    case MessageType.MsgForgetLeader:
-      return;
-    default:
-      return stepFromMember(raft, message);
+/** A peer that lags by more entries is catching up, and gets them at once. */
+const MAX_DEFERRED_ENTRIES = 256;
+/** Members repeat their requests, so the oldest can be dropped. */
+const MAX_PENDING_READS = 1024;
+
+interface Read {
+  readonly from: MemberId;
+  readonly context: Uint8Array;
+  /** Heartbeats with this round or a later one were sent after the request arrived. */
+  readonly round: number;
+  /** A member whose request shows that it was still in this term after the read began. */
+  readonly witness: MemberId;
+}
+
+export class Leader {
+  readonly kind = 'leader';
+  /** The voters come first, ordered by who last completed a quorum. */
+  feeds: Feed[] = [];
+  /** Whether the last flush left something unsent that nobody is waiting for. */
+  hasDeferred = false;
+  transfer: { readonly feed: Feed; ageTicks: number; isInvited: boolean } | undefined = undefined;
+  private readonly state: State;
+  /** The first entry of this term. */
+  private readonly termStart: number;
+  /** No entry after this one changes the membership. */
+  private lastChange: number;
+  /** The number of feeds that go to voters, and 1 if the leader is a voter too. */
+  private peerVotes = 0;
+  private ownVotes = 0;
+  private round = 0;
+  private readonly reads: Read[] = [];
+
+  constructor(state: State) {
+    assert(state.vote === state.id && state.isVoteDurable, "a leader's own vote is durable");
+    assert(state.snapshot === undefined, 'a leader has applied its snapshot');
+    this.state = state;
+    this.lastChange = state.log.lastIndex;
+    this.termStart = state.log.lastIndex + 1;
+    this.append([Entry.create()], state.id);
+    this.onMembersChanged();
+  }
+
+  /** Until an entry of its term is committed, a leader may not know of all commits. */
+  get isEstablished(): boolean {
+    return this.state.log.committed >= this.termStart;
+  }
+
+  get canAppend(): boolean {
+    return this.ownVotes > 0 && this.transfer === undefined && !this.state.isBacklogFull;
+  }
+
+  get canChangeMembers(): boolean {
+    return this.state.log.applied >= this.lastChange;
+  }
+
+  /** How long ago a quorum was last heard. */
+  get silentTicks(): number {
+    return Math.abs(this.reachedByQuorum(0, (feed) => -feed.silentTicks));
+  }
+
+  /** The responsive voter with the most entries on its disk. */
+  get successor(): Feed | undefined {
+    const { electionTicks } = this.state.options;
+    const voters = this.feeds.slice(0, this.peerVotes);
+    const responsive = voters.filter(({ silentTicks }) => 2 * silentTicks <= electionTicks);
+    return responsive.sort((one, other) => other.match - one.match)[0];
+  }
+
+  feedTo(id: MemberId): Feed | undefined {
+    for (const feed of this.feeds) if (feed.id === id) return feed;
+    return undefined;
+  }
+
+  append(proposed: readonly Entry[], origin: MemberId): void {
+    const { log, term } = this.state;
+    for (let { type, data } of proposed) {
+      const index = log.lastIndex + 1;
+      if (type === EntryType.EntryConfChange && this.canChangeMembers) this.lastChange = index;
+      else if (type !== EntryType.EntryNormal) [type, data] = [EntryType.EntryNormal, EMPTY_BYTES];
+      const entry = Entry.create();
+      entry.term = term;
+      entry.index = index;
+      entry.type = type;
+      entry.data = data;
+      log.push(entry);
+    }
+    const feed = this.feedTo(origin);
+    if (feed !== undefined) feed.awaitedCommit = log.lastIndex;
+  }
+
+  read(from: MemberId, context: Uint8Array, witness = NO_MEMBER): void {
+    const read = { from, context, witness, round: this.round + 1 };
+    if (this.isConfirmed(read)) return this.respond(read);
+    this.round++;
+    if (this.reads.push(read) > MAX_PENDING_READS) this.reads.shift();
+  }
+
+  onResponse(message: Message): void {
+    const feed = this.feedTo(message.from);
+    if (feed === undefined) return;
+    feed.silentTicks = 0;
+    if (message.type === MessageType.MsgHeartbeatResp) {
+      const round = numberIn(message.context);
+      if (round <= this.round) feed.confirmedRound = Math.max(feed.confirmedRound, round);
+      feed.onHeartbeatResponse(message);
+    } else if (message.reject) feed.onRejected(message);
+    else feed.onAcknowledged(message);
+    if (!this.advance()) return;
+    // This peer was needed although it was served late, so it replaces a preferred one.
+    const at = this.feeds.indexOf(feed);
+    if (at >= this.preferredCount && at < this.peerVotes)
+      this.feeds.unshift(...this.feeds.splice(at, 1));
+  }
+
+  onMembersChanged(): void {
+    const { state } = this;
+    const peers = [...state.voters, ...state.learners].filter((id) => id !== state.id);
+    const sent = Math.max(state.log.base.index, state.log.lastIndex - 1);
+    this.feeds = peers.map((id) => this.feedTo(id) ?? new Feed(state, id, sent));
+    this.ownVotes = state.isVoter ? 1 : 0;
+    this.peerVotes = state.voters.size - this.ownVotes;
+    if (this.transfer && !state.voters.has(this.transfer.feed.id)) this.transfer = undefined;
+    this.advance();
+  }
+
+  /** Commits entries and confirms reads that have a quorum. Returns whether there were any. */
+  advance(): boolean {
+    const { log, term } = this.state;
+    const index = this.reachedByQuorum(log.durable, matchOf);
+    let hasAdvanced = index > log.committed && index >= this.termStart;
+    if (hasAdvanced) {
+      assert(log.term(index) === term, 'counting replicas commits only entries of this term');
+      log.commit(index);
+    }
+    while (this.reads.length > 0 && this.isConfirmed(this.reads[0]!)) {
+      this.respond(this.reads.shift()!);
+      hasAdvanced = true;
+    }
+    return hasAdvanced;
+  }
+
+  transferTo(id: MemberId): void {
+    if (id === this.state.id) this.transfer = undefined;
+    const feed = this.state.voters.has(id) ? this.feedTo(id) : undefined;
+    if (feed === undefined || feed === this.transfer?.feed) return;
+    this.transfer = { feed, ageTicks: 0, isInvited: false };
+    // Committed entries are acknowledged late, unless a probe follows them.
+    feed.flushLog(true);
+    if (feed.match < this.state.log.lastIndex) feed.probe();
+  }
+
+  tick(): void {
+    for (const feed of this.feeds) feed.tick();
+    if (this.transfer === undefined) return;
+    this.transfer.isInvited = false;
+    if (++this.transfer.ageTicks >= this.state.options.electionTicks) this.transfer = undefined;
+  }
+
+  flush(sendsDeferred: boolean): void {
+    const { state, feeds, transfer, preferredCount } = this;
+    const { log } = state;
+    // The quorum may be about to change, or the order of the feeds says nothing yet.
+    const isAllUrgent = sendsDeferred || log.applied < Math.max(this.lastChange, this.termStart);
+    const round = this.reads.length > 0 ? this.round : 0;
+    this.hasDeferred = false;
+    for (let at = 0; at < feeds.length; at++) {
+      const feed = feeds[at]!;
+      const isPreferred = at < preferredCount;
+      // Entries leave in the batches in which they go to the leader's own disk.
+      const urgentIndex = isPreferred ? log.written : log.written - MAX_DEFERRED_ENTRIES;
+      const isUrgent = feed.sent < Math.max(urgentIndex, log.base.index) || feed.wantsCommit;
+      feed.flushLog(isAllUrgent || isUrgent || feed === transfer?.feed);
+      const lacksRound = at < this.peerVotes && feed.sentRound < round;
+      if (feed.isHeartbeatDue || (lacksRound && (isAllUrgent || isPreferred)))
+        feed.sendHeartbeat(round);
+      else if (lacksRound) this.hasDeferred = true;
+      if (feed.hasNews && feed.sent >= log.base.index) this.hasDeferred = true;
+    }
+    if (transfer?.isInvited === false && transfer.feed.match === log.lastIndex) {
+      transfer.isInvited = true;
+      state.send(MessageType.MsgTimeoutNow, transfer.feed.id);
+    }
+  }
+
+  /** This many peers form a quorum with the leader. */
+  private get preferredCount(): number {
+    return this.state.quorum - this.ownVotes;
+  }
+
+  /** The highest value that a quorum has reached. Quadratic, because sorting so few costs more. */
+  private reachedByQuorum(own: number, valueOf: (feed: Feed) => number): number {
+    const { feeds, peerVotes, ownVotes } = this;
+    let highest = -Infinity;
+    for (let at = 0; at < peerVotes + ownVotes; at++) {
+      const value = at < peerVotes ? valueOf(feeds[at]!) : own;
+      let votes = own >= value ? ownVotes : 0;
+      for (let other = 0; other < peerVotes; other++) if (valueOf(feeds[other]!) >= value) votes++;
+      if (votes >= this.state.quorum && value > highest) highest = value;
+    }
+    return highest;
+  }
+
+  private isConfirmed({ round, witness }: Read): boolean {
+    const roundOf = (feed: Feed): number => (feed.id === witness ? round : feed.confirmedRound);
+    return this.isEstablished && this.reachedByQuorum(round, roundOf) >= round;
+  }
+
+  private respond({ from, context }: Read): void {
+    const { state } = this;
+    const { committed } = state.log;
+    if (from === state.id) return state.options.host.onReadIndex(context, committed);
+    const response = state.send(MessageType.MsgReadIndexResp, from);
+    response.index = committed;
+    response.entries = [Entry.create({ data: context })];
+    const feed = this.feedTo(from);
+    if (feed !== undefined) feed.awaitedCommit = Math.max(feed.awaitedCommit, committed);
   }
 }
 
-/**
- * A client is waiting on the forwarding follower, so that follower needs the commit index without
- * delay.
- */
-function trackForwardedProposal({ tracker, log }: Raft, { from, entries }: Message): void {
-  const progress = tracker.get(from);
-  if (progress !== undefined) progress.awaitedIndex = log.lastIndex() + entries.length;
-}
-
-/** Steps down unless a quorum has been active since the last check. */
-export function checkQuorum(raft: Raft): void {
-  if (!raft.tracker.isQuorumActive()) {
-    raft.logger.warn(`${raft.name} stepped down to follower since quorum is not active`);
-    raft.becomeFollower(raft.term, NO_MEMBER);
-  }
-  for (const progress of raft.tracker.members) {
-    if (progress.id !== raft.id) progress.recentActive = false;
-  }
-}
-
-function stepFromMember(raft: Raft, message: Message): void {
-  const progress = raft.tracker.get(message.from);
-  if (progress === undefined) {
-    raft.logger.debug(`${raft.name} no progress available for ${formatId(message.from)}`);
-    return;
-  }
-  switch (message.type) {
-    case MessageType.MsgAppResp:
-      progress.markResponsive();
-      return message.reject
-        ? handleRejection(raft, message, progress)
-        : handleAcknowledgement(raft, message, progress);
-    case MessageType.MsgHeartbeatResp:
-      return handleHeartbeatResponse(raft, message, progress);
-    case MessageType.MsgSnapStatus:
-      return handleSnapshotStatus(raft, message, progress);
-    case MessageType.MsgUnreachable:
-      return handleUnreachable(raft, progress);
-    case MessageType.MsgTransferLeader:
-      return startTransfer(raft, progress);
-  }
-}
-
-/**
- * The follower's log does not match. Its hint gives the last index that might match and the term
- * there. The leader also skips its own entries with higher terms, so probing takes at most one
- * round trip per term instead of one per entry.
- */
-function handleRejection(raft: Raft, message: Message, progress: Progress): void {
-  const { logger, name } = raft;
-  const { rejectHint, logTerm, index } = message;
-  const from = formatId(message.from);
-  logger.debug(
-    `${name} received MsgAppResp(rejected, hint: (index ${rejectHint}, term ${logTerm})) from ${from} for index ${index}`,
-  );
-  const hint = logTerm > 0 ? raft.log.findConflictByTerm(rejectHint, logTerm).index : rejectHint;
-  if (!progress.maybeDecreaseTo(index, hint)) return;
-  logger.debug(`${name} decreased progress of ${from} to [${progress}]`);
-  if (progress.state === 'replicate') progress.becomeProbe();
-  sendAppend(raft, progress);
-}
-
-/** The leader also acknowledges its own entries this way once they are durable. */
-function handleAcknowledgement(raft: Raft, message: Message, progress: Progress): void {
-  const { index, commit } = message;
-  const isSelf = progress.id === raft.id;
-  progress.hasNoWatchers = commit === NO_WATCHERS;
-  const isNews = progress.maybeUpdate(index);
-  // Even a duplicate acknowledgement moves a follower out of the probe state.
-  if (!isNews && !(progress.match === index && progress.state === 'probe')) return;
-  resumeReplication(raft, index, progress);
-  if (maybeCommit(raft)) {
-    releasePostponedReads(raft);
-    announceCommit(raft);
-  } else if (!isSelf && progress.canBumpCommit(raft.log.committed)) {
-    sendOrDeferCommit(raft, progress);
-  }
-  if (!isSelf) sendMore(raft, progress);
-  if (progress.id === raft.transferee && progress.match === raft.log.lastIndex()) {
-    raft.logger.info(
-      `${raft.name} sent MsgTimeoutNow to ${formatId(progress.id)} after received MsgAppResp`,
-    );
-    sendTimeoutNow(raft, progress.id);
-  }
-}
-
-function resumeReplication(raft: Raft, index: number, progress: Progress): void {
-  if (progress.state === 'probe') {
-    progress.becomeReplicate();
-  } else if (progress.state === 'replicate') {
-    progress.inflights.freeTo(index);
-  } else if (progress.match + 1 >= raft.log.firstIndex()) {
-    // The follower can now catch up from the log, regardless of which snapshot it received.
-    raft.logger.debug(
-      `${raft.name} recovered from needing snapshot, resumed sending replication messages to ${formatId(progress.id)} [${progress}]`,
-    );
-    progress.becomeProbe();
-    progress.becomeReplicate();
-  }
-}
-
-function handleHeartbeatResponse(raft: Raft, message: Message, progress: Progress): void {
-  progress.markResponsive();
-  progress.appendPaused = false;
-  // An append, even an empty one, resumes replication after lost messages or a stalled probe.
-  if (progress.match < raft.log.lastIndex() || progress.state === 'probe') {
-    sendAppend(raft, progress);
-  }
-  if (raft.config.readOnlyOption === 'safe' && message.context.length > 0) {
-    handleReadAck(raft, message);
-  }
-}
-
-function handleSnapshotStatus(raft: Raft, message: Message, progress: Progress): void {
-  if (progress.state !== 'snapshot') return;
-  const outcome = message.reject ? 'failed' : 'succeeded';
-  // The snapshot did not arrive, so probing must not start from its index.
-  if (message.reject) progress.pendingSnapshot = 0;
-  progress.becomeProbe();
-  raft.logger.debug(
-    `${raft.name} snapshot ${outcome}, resumed sending replication messages to ${formatId(progress.id)} [${progress}]`,
-  );
-  // On success, wait for the follower's response. On failure, wait one heartbeat interval.
-  progress.appendPaused = true;
-}
-
-function handleUnreachable(raft: Raft, progress: Progress): void {
-  // In-flight appends were probably lost.
-  if (progress.state === 'replicate') progress.becomeProbe();
-  raft.logger.debug(
-    `${raft.name} failed to send message to ${formatId(progress.id)} because it is unreachable [${progress}]`,
-  );
-}
-
-/**
- * Brings the transferee up to date, then tells it to campaign immediately (Raft thesis, section
- * 3.10).
- */
-function startTransfer(raft: Raft, progress: Progress): void {
-  const { logger, name, term } = raft;
-  const to = formatId(progress.id);
-  if (progress.isLearner) {
-    logger.debug(`${name} is learner. Ignored transferring leadership`);
-    return;
-  }
-  if (raft.transferee === progress.id) {
-    logger.info(
-      `${name} [term ${term}] transfer leadership to ${to} is in progress, ignores request to same node ${to}`,
-    );
-    return;
-  }
-  if (raft.transferee !== NO_MEMBER) {
-    const previous = formatId(raft.transferee);
-    raft.transferee = NO_MEMBER;
-    logger.info(`${name} [term ${term}] abort previous transferring leadership to ${previous}`);
-  }
-  if (progress.id === raft.id) {
-    logger.debug(`${name} is already leader. Ignored transferring leadership to self`);
-    return;
-  }
-  logger.info(`${name} [term ${term}] starts to transfer leadership to ${to}`);
-  // The transfer must finish within one election timeout.
-  raft.electionElapsed = 0;
-  raft.transferee = progress.id;
-  if (progress.match === raft.log.lastIndex()) {
-    sendTimeoutNow(raft, progress.id);
-    logger.info(
-      `${name} sends MsgTimeoutNow to ${to} immediately as ${to} already has up-to-date log`,
-    );
-  } else {
-    const isCommitted = progress.next <= raft.log.committed;
-    sendAppend(raft, progress);
-    // A follower defers acknowledging committed entries, but responds to an empty append.
-    if (raft.config.deferReplication && isCommitted) sendAppend(raft, progress);
-  }
-}
+const matchOf = (feed: Feed): number => feed.match;

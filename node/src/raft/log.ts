@@ -1,287 +1,173 @@
-// The raft log: the stable entries in storage, followed by the unstable ones (etcd-io/raft:
-// log.go).
-import { assert, AssertionError, type Logger } from '../base/index.ts';
-import type { Entry, Snapshot } from '../wire/gen/raft.ts';
-import { panic } from './errors.ts';
-import { metadataOf, type MemoryStorage } from './memory-storage.ts';
-import { countWithin, entriesSize } from './sizes.ts';
-import { Unstable } from './unstable.ts';
+// The log in memory, and four positions in it. The disk and the quorum advance independently:
+//
+//   durable <= written <= lastIndex        what this member's disk has, and has been given
+//   applied <= committed <= lastIndex      what its database has, and what a quorum's disks have
+//
+// `durable`, `written` and `applied` are below `base` only while a snapshot is on its way.
+import { assert, present } from '../base/index.ts';
+import { EntryType, type Entry } from '../wire/gen/raft.ts';
+import type { EntryId } from './entry-id.ts';
 
-/**
- * Uniquely identifies an entry, because a leader creates at most one entry per index in its term.
- */
-export interface EntryId {
-  readonly term: number;
-  readonly index: number;
-}
+/** Roughly what an entry costs in a message or a file, apart from its data. */
+const ENTRY_OVERHEAD_BYTES = 16;
 
-export class RaftLog {
-  readonly storage: MemoryStorage;
-  readonly unstable: Unstable;
-  /** The highest index known to be durable on a quorum. */
-  committed: number;
-  /** The highest index handed out to be applied. applied ≤ applying ≤ committed. */
-  applying: number;
-  /** The highest index that the application has applied. */
+export class Log {
+  /** The entry before the first one in memory. */
+  base: EntryId;
+  durable: number;
+  written: number;
   applied: number;
-  /** A snapshot is still being installed. No later entries can be applied until it is. */
-  isInstalling = false;
-  /**
-   * Entries from an advanced Ready are still being applied. No more are handed out until they are.
-   */
-  isApplying = false;
-  private readonly logger: Logger;
-  /** Byte limit for entries that are handed out but not yet applied. */
-  private readonly maxApplyingBytes: number;
-  private applyingBytes = 0;
-  private applyingPaused = false;
+  committed: number;
+  private entries: Entry[] = [];
+  /** Running totals of the sizes: one for `base`, and one for each entry. */
+  private offsets = [0];
 
-  constructor(storage: MemoryStorage, logger: Logger, maxApplyingBytes: number) {
-    this.storage = storage;
-    this.logger = logger;
-    this.maxApplyingBytes = maxApplyingBytes;
-    this.unstable = new Unstable(storage.lastIndex() + 1, logger);
-    const compacted = storage.firstIndex() - 1;
-    this.committed = compacted;
-    this.applying = compacted;
-    this.applied = compacted;
+  /** Takes what the disk has. */
+  constructor(
+    base: EntryId = { index: 0, term: 0 },
+    entries: readonly Entry[] = [],
+    committed = base.index,
+    applied = base.index,
+  ) {
+    this.base = { index: base.index, term: base.term };
+    for (const entry of entries) this.push(entry);
+    this.durable = this.written = this.lastIndex;
+    this.committed = committed;
+    this.applied = applied;
+    assert(base.index <= applied, 'the database covers the start of the log');
+    this.assertOrdered();
   }
 
-  firstIndex(): number {
-    return this.unstable.firstIndex() ?? this.storage.firstIndex();
+  get firstIndex(): number {
+    return this.base.index + 1;
   }
 
-  lastIndex(): number {
-    return this.unstable.lastIndex() ?? this.storage.lastIndex();
+  get lastIndex(): number {
+    return this.base.index + this.entries.length;
   }
 
-  /** Returns undefined outside [firstIndex - 1, lastIndex]. */
+  get last(): EntryId {
+    return this.idAt(this.lastIndex);
+  }
+
+  at(index: number): Entry | undefined {
+    if (index <= this.base.index || index > this.lastIndex) return undefined;
+    return this.entries[index - this.firstIndex];
+  }
+
+  /** Undefined before `base` and after the last entry. */
   term(index: number): number | undefined {
-    const unstable = this.unstable.term(index);
-    if (unstable !== undefined) return unstable;
-    if (index + 1 < this.firstIndex() || index > this.lastIndex()) return undefined;
-    return this.storage.term(index);
+    return index === this.base.index ? this.base.term : this.at(index)?.term;
   }
 
-  lastEntryId(): EntryId {
-    const index = this.lastIndex();
-    const term = this.term(index);
-    assert(term !== undefined, 'the last entry has a term');
-    return { term, index };
+  idAt(index: number): EntryId {
+    return { index, term: present(this.term(index), 'the index is in memory') };
   }
 
-  matchTerm(index: number, term: number): boolean {
+  has({ index, term }: EntryId): boolean {
     return this.term(index) === term;
   }
 
-  /**
-   * Whether a log ending at `other` is at least as up to date as this one (Raft thesis, section
-   * 3.6.1).
-   */
-  isUpToDate(other: EntryId): boolean {
-    const ours = this.lastEntryId();
-    return other.term > ours.term || (other.term === ours.term && other.index >= ours.index);
+  /** The entries in (after, upTo] that fit in `maxBytes`, and at least one if there is any. */
+  slice(after: number, upTo: number, maxBytes = Infinity): Entry[] {
+    const start = this.base.index;
+    assert(start <= after && after <= upTo && upTo <= this.lastIndex, 'the slice is in memory');
+    const end =
+      this.bytes(after, upTo) <= maxBytes
+        ? upTo
+        : lastWhere(after + 1, upTo, (index) => this.bytes(after, index) <= maxBytes);
+    return this.entries.slice(after - start, end - start);
   }
 
-  /**
-   * Appends the leader's entries after `previous` and updates the commit index.
-   * @returns the last index now known to match the leader's log, or undefined if `previous` does
-   * not match
-   */
-  maybeAppend(
-    previous: EntryId,
-    entries: readonly Entry[],
-    leaderCommit: number,
-  ): number | undefined {
-    if (!this.matchTerm(previous.index, previous.term)) return undefined;
-    const last = previous.index + entries.length;
-    const conflict = this.findConflict(entries);
-    if (conflict !== 0) {
-      if (conflict <= this.committed) {
-        panic(
-          this.logger,
-          `entry ${conflict} conflict with committed entry [committed(${this.committed})]`,
-        );
+  /** The size of those entries in (after, upTo] that are in memory. */
+  bytes(after = 0, upTo = this.lastIndex): number {
+    const start = this.base.index;
+    return this.offsets[Math.max(0, upTo - start)]! - this.offsets[Math.max(0, after - start)]!;
+  }
+
+  /** The last index that has at least `bytes` after it. */
+  indexBefore(bytes: number): number {
+    return lastWhere(this.base.index, this.lastIndex, (index) => this.bytes(index) >= bytes);
+  }
+
+  /** The last index at which this log can agree with one that has `theirs`. */
+  lastPossibleMatch(theirs: EntryId): number {
+    const upTo = Math.min(theirs.index, this.lastIndex);
+    return lastWhere(0, upTo, (index) => (this.term(index) ?? 0) <= theirs.term);
+  }
+
+  /** The membership changes up to `upTo` that have not taken effect. */
+  unappliedChanges(upTo: number): Entry[] {
+    const entries = this.slice(Math.max(this.applied, this.base.index), upTo);
+    return entries.filter(({ type }) => type !== EntryType.EntryNormal);
+  }
+
+  push(entry: Entry): void {
+    assert(entry.index === this.lastIndex + 1, 'entries are consecutive');
+    const offset = this.offsets[this.entries.length]!;
+    this.offsets.push(offset + entry.data.length + ENTRY_OVERHEAD_BYTES);
+    this.entries.push(entry);
+  }
+
+  /** Takes a leader's entries, which continue an entry that both logs have. */
+  merge(entries: readonly Entry[]): void {
+    for (const entry of entries) {
+      if (entry.index <= this.lastIndex) {
+        if (entry.index <= this.committed || this.has(entry)) continue;
+        this.truncateAfter(entry.index - 1);
       }
-      this.append(entries.slice(conflict - previous.index - 1));
+      this.push(entry);
     }
-    this.commitTo(Math.min(leaderCommit, last));
-    return last;
   }
 
-  /** Appends, overwriting any entries at or after the first new index. Returns the last index. */
-  append(entries: readonly Entry[]): number {
-    if (entries.length > 0) {
-      assert(entries[0]!.index > this.committed, 'committed entries are never replaced');
-      this.unstable.truncateAndAppend(entries);
-    }
-    return this.lastIndex();
+  commit(index: number): void {
+    assert(index <= this.lastIndex, 'the log has every committed entry');
+    if (index > this.committed) this.committed = index;
   }
 
-  /** The index of the first entry that is missing or has a different term; 0 if all match. */
-  private findConflict(entries: readonly Entry[]): number {
-    for (const { index, term } of entries) {
-      if (this.matchTerm(index, term)) continue;
-      if (index <= this.lastIndex()) {
-        const ours = this.term(index) ?? 0;
-        this.logger.info(
-          `found conflict at index ${index} [existing term: ${ours}, conflicting term: ${term}]`,
-        );
-      }
-      return index;
-    }
-    return 0;
-  }
-
-  /**
-   * The largest index up to `index` whose term is at most `term` or unknown (reported as term 0).
-   * Leader and follower both use it to skip whole terms when searching for the point where their
-   * logs diverge.
-   */
-  findConflictByTerm(index: number, term: number): EntryId {
-    for (let i = index; i > 0; i--) {
-      const ours = this.term(i);
-      if (ours === undefined) return { index: i, term: 0 };
-      if (ours <= term) return { index: i, term: ours };
-    }
-    return { index: 0, term: 0 };
-  }
-
-  commitTo(index: number): void {
-    if (index <= this.committed) return;
-    if (index > this.lastIndex()) {
-      panic(
-        this.logger,
-        `tocommit(${index}) is out of range [lastIndex(${this.lastIndex()})]. Was the raft log corrupted, truncated, or lost?`,
-      );
-    }
+  /** Replaces the whole log with a snapshot, which has yet to be written and applied. */
+  restartAt({ index, term }: EntryId): void {
+    assert(index > this.committed, 'a snapshot takes back no committed entry');
+    this.truncateAfter(this.committed);
+    this.base = { index, term };
+    this.entries = [];
+    this.offsets = [0];
     this.committed = index;
   }
 
-  /**
-   * Commits a replicated index only if its entry is from `term`, the leader's own (Raft thesis,
-   * section 3.6.2).
-   */
-  maybeCommit(index: number, term: number): boolean {
-    if (term === 0 || index <= this.committed || !this.matchTerm(index, term)) return false;
-    this.commitTo(index);
-    return true;
+  /** Frees the entries up to `index` that are both durable and applied. */
+  release(index: number): void {
+    const count = Math.min(index, this.durable, this.applied) - this.base.index;
+    if (count <= 0) return;
+    this.base = this.idAt(this.base.index + count);
+    this.entries = this.entries.slice(count);
+    this.offsets = this.offsets.slice(count);
   }
 
-  restore(snapshot: Snapshot): void {
-    const { index, term } = metadataOf(snapshot);
-    this.logger.info(`log [${this}] starts to restore snapshot [index: ${index}, term: ${term}]`);
-    this.committed = index;
-    this.unstable.restore(snapshot);
+  assertOrdered(): void {
+    assert(this.durable <= this.written, 'only written entries are durable');
+    assert(this.written <= this.lastIndex, 'only entries of this log count as written');
+    assert(this.applied <= this.committed, 'only committed entries are applied');
+    assert(this.committed <= this.lastIndex, 'the log has every committed entry');
+    assert(this.base.index <= this.committed, 'only committed entries leave memory');
   }
 
-  snapshot(): Snapshot | undefined {
-    return this.unstable.snapshot ?? this.storage.snapshot();
-  }
-
-  /** A received snapshot must be applied before any entries. */
-  get hasPendingSnapshot(): boolean {
-    return this.unstable.snapshot !== undefined;
-  }
-
-  get hasNextCommitted(): boolean {
-    if (this.applyingPaused || this.isApplying) return false;
-    if (this.hasPendingSnapshot || this.isInstalling) return false;
-    return this.applying < this.committed;
-  }
-
-  /** The next entries to apply, within the size limit. */
-  nextCommitted(): Entry[] {
-    if (!this.hasNextCommitted) return [];
-    const budget = this.maxApplyingBytes - this.applyingBytes;
-    assert(budget > 0, 'applying is paused once its limit is reached');
-    const entries = this.slice(this.applying + 1, this.committed + 1, budget);
-    assert(entries !== undefined, 'entries that are not applied are not compacted');
-    return entries;
-  }
-
-  /** Records that entries up to `index`, totaling `bytes`, were handed out. */
-  acceptApplying(index: number, bytes: number): void {
-    assert(index <= this.committed, 'only committed entries are applied');
-    this.applying = index;
-    this.applyingBytes += bytes;
-    // If committed entries remain, the next one would have exceeded the limit.
-    this.applyingPaused = this.applyingBytes >= this.maxApplyingBytes || index < this.committed;
-  }
-
-  appliedTo(index: number, bytes: number): void {
-    if (index > this.committed || index < this.applied) {
-      panic(
-        this.logger,
-        `applied(${index}) is out of range [prevApplied(${this.applied}), committed(${this.committed})]`,
-      );
-    }
-    this.applied = index;
-    this.applying = Math.max(this.applying, index);
-    this.applyingBytes = Math.max(0, this.applyingBytes - bytes);
-    this.applyingPaused = this.applyingBytes >= this.maxApplyingBytes;
-  }
-
-  /**
-   * Entries from `index` on, limited to `maxBytes` but at least one if any exist. Undefined if
-   * `index` is compacted.
-   */
-  entriesFrom(index: number, maxBytes: number): Entry[] | undefined {
-    const last = this.lastIndex();
-    return index > last ? [] : this.slice(index, last + 1, maxBytes);
-  }
-
-  /** Whether any entry in [lo, hi) satisfies `test`. Scans in pages to bound memory use. */
-  some(lo: number, hi: number, test: (entry: Entry) => boolean): boolean {
-    let next = lo;
-    while (next < hi) {
-      const page = this.slice(next, hi, this.maxApplyingBytes);
-      if (page === undefined || page.length === 0) {
-        throw new AssertionError('entries that are not applied are in the log');
-      }
-      if (page.some(test)) return true;
-      next += page.length;
-    }
-    return false;
-  }
-
-  /**
-   * Entries in [lo, hi), limited to `maxBytes` but at least one. Undefined if `lo` is compacted.
-   * The caller owns the array.
-   */
-  private slice(lo: number, hi: number, maxBytes: number): Entry[] | undefined {
-    assert(lo <= hi, 'a range of entries is not reversed');
-    if (lo < this.firstIndex()) return undefined;
-    assert(hi <= this.lastIndex() + 1, 'entries are read within the log');
-    if (lo === hi) return [];
-    const { offset } = this.unstable;
-    if (lo >= offset) return this.unstableSlice(lo, hi, maxBytes);
-    const stableEnd = Math.min(hi, offset);
-    const stable = this.storage.entries(lo, stableEnd, maxBytes);
-    if (stable === undefined || hi <= offset || stable.length < stableEnd - lo) return stable;
-    if (maxBytes === Infinity) return stable.concat(this.unstableSlice(offset, hi, maxBytes));
-    const size = entriesSize(stable);
-    if (size >= maxBytes) return stable;
-    const rest = this.unstableSlice(offset, hi, maxBytes - size);
-    // An entry may exceed the limit only if it is the first one.
-    if (rest.length === 1 && size + entriesSize(rest) > maxBytes) return stable;
-    return stable.concat(rest);
-  }
-
-  private unstableSlice(lo: number, hi: number, maxBytes: number): Entry[] {
-    this.unstable.checkBounds(lo, hi);
-    const { entries, offset } = this.unstable;
-    const from = lo - offset;
-    return entries.slice(from, from + countWithin(entries, from, hi - offset, maxBytes));
-  }
-
-  /** Matches etcd's log format. */
-  toString(): string {
-    const { offset, inProgress, entries } = this.unstable;
-    return `committed=${this.committed}, applied=${this.applied}, applying=${this.applying}, unstable.offset=${offset}, unstable.offsetInProgress=${inProgress}, len(unstable.Entries)=${entries.length}`;
+  private truncateAfter(index: number): void {
+    assert(index >= this.committed, 'a committed entry is never replaced');
+    this.entries.length = index - this.base.index;
+    this.offsets.length = this.entries.length + 1;
+    // A sync in progress holds the old entries, and must not count for their replacements.
+    this.written = Math.min(this.written, index);
+    this.durable = Math.min(this.durable, index);
   }
 }
 
-export function isBefore(one: EntryId, other: EntryId): boolean {
-  return one.term < other.term || (one.term === other.term && one.index < other.index);
+/** Binary search over [low, high] for a condition that holds up to some index. At least `low`. */
+function lastWhere(low: number, high: number, holds: (index: number) => boolean): number {
+  while (low < high) {
+    const middle = Math.ceil((low + high) / 2);
+    if (holds(middle)) low = middle;
+    else high = middle - 1;
+  }
+  return low;
 }

@@ -1,116 +1,87 @@
-// Fixtures for the raft unit tests.
-import { assert, SILENT_LOGGER } from '../base/index.ts';
-import { ConfState, Entry, Message, type Snapshot } from '../wire/gen/raft.ts';
-import { confChangeOf } from './confchange/conf-change.ts';
-import type { RaftConfig } from './config.ts';
-import { MemoryStorage } from './memory-storage.ts';
-import { RawNode } from './raw-node.ts';
-import type { Ready } from './ready.ts';
+// Replicas that exchange messages in memory, for tests and benchmarks.
+import { SILENT_LOGGER, present, type MemberId } from '../base/index.ts';
+import type { Message } from '../wire/gen/raft.ts';
+import { Log } from './log.ts';
+import type { ReplicaHost, ReplicaOptions } from './options.ts';
+import { Replica } from './replica.ts';
 
-export function entry(term: number, index: number, size = 0): Entry {
-  return Entry.create({ term, index, data: new Uint8Array(size) });
-}
+const IDLE_HOST: ReplicaHost = {
+  onReadIndex: () => {},
+  onProposal: () => {},
+  readLogFiles: () => undefined,
+  hasWatchers: () => false,
+};
 
-/** Entries with these terms, starting at index 1. */
-export function entriesOf(terms: readonly number[]): Entry[] {
-  return terms.map((term, position) => entry(term, position + 1));
-}
-
-export function snapshotAt(index: number, term: number, voters: bigint[] = []): Snapshot {
-  return {
-    data: new Uint8Array(0),
-    metadata: { confState: ConfState.create({ voters }), index, term },
-  };
-}
-
-/** A storage with these voters and with entries of these terms. */
-export function storageOf(voters: bigint[], terms: readonly number[] = []): MemoryStorage {
-  return MemoryStorage.from({ snapshot: snapshotAt(0, 0, voters), entries: entriesOf(terms) });
-}
-
-export function configOf(storage: MemoryStorage, options: Partial<RaftConfig> = {}): RaftConfig {
-  return {
-    id: 1n,
+export function testReplica(
+  id: MemberId,
+  voters: MemberId[],
+  options: Partial<ReplicaOptions> = {},
+): Replica {
+  return new Replica({
+    id,
+    log: new Log(),
+    hardState: { term: 1, vote: 0n },
+    members: { voters, learners: [] },
+    stored: { index: 0, term: 0 },
+    checksDisk: false,
     electionTicks: 10,
-    heartbeatTicks: 1,
-    storage,
-    applied: 0,
-    maxSizePerMessage: Infinity,
-    maxCommittedSizePerReady: 0,
-    maxUncommittedEntriesSize: 0,
-    maxInflightMessages: 256,
-    maxInflightBytes: 0,
-    checkQuorum: false,
-    preVote: false,
+    preVote: true,
     random: { uint32: () => 0 },
     logger: SILENT_LOGGER,
-    readOnlyOption: 'safe',
+    host: IDLE_HOST,
     ...options,
-  };
+  });
 }
 
-/** A member that stores and applies synchronously. */
-export class TestNode {
-  readonly storage: MemoryStorage;
-  readonly raw: RawNode;
+/** Members 1 to `size`, led by member 1. */
+export class Group {
+  readonly replicas: Replica[];
+  readonly hungDisks = new Set<MemberId>();
+  /** Returns false to lose the message. */
+  delivers: (message: Message) => boolean = () => true;
+  private readonly isWriting: boolean[] = [];
 
-  constructor(voters: bigint[], options: Partial<RaftConfig> = {}, terms: readonly number[] = []) {
-    this.storage = storageOf(voters, terms);
-    this.raw = new RawNode(configOf(this.storage, options));
-  }
-
-  store(ready: Ready): void {
-    if (ready.snapshot !== undefined) this.storage.applySnapshot(ready.snapshot);
-    this.storage.append(ready.entries);
-    if (ready.hardState !== undefined) this.storage.setHardState(ready.hardState);
-  }
-
-  finish(ready: Ready): void {
-    this.store(ready);
-    for (const committed of ready.committedEntries) {
-      const change = confChangeOf(committed);
-      if (change !== undefined) this.raw.applyConfChange(change);
-    }
-    this.raw.advance(ready);
-  }
-
-  /** Handles and returns all pending Readys. */
-  drain(): Ready[] {
-    const readys: Ready[] = [];
-    while (this.raw.hasReady()) {
-      assert(readys.length < 100, 'a member without input becomes idle');
-      const ready = this.raw.ready();
-      readys.push(ready);
-      this.finish(ready);
-    }
-    return readys;
-  }
-
-  /** The messages sent until the member is idle. */
-  sent(): Message[] {
-    return this.drain().flatMap(({ messages }) => messages);
-  }
-
-  receive(type: number, from: bigint, fields: Partial<Message> = {}): void {
-    this.raw.step(
-      Message.create({ type, from, to: 1n, term: this.raw.basicStatus().term, ...fields }),
+  constructor(size: number, hostOf: (id: MemberId) => Partial<ReplicaHost> = () => ({})) {
+    const ids = Array.from({ length: size }, (_, at) => BigInt(at + 1));
+    this.replicas = ids.map((id) =>
+      testReplica(id, ids, { host: { ...IDLE_HOST, ...hostOf(id) } }),
     );
+    while (!this.member(1n).isLeader) this.tick();
   }
 
-  /**
-   * Wins an election with the votes of `voters`, and commits the first entry with their
-   * acknowledgements.
-   */
-  lead(voters: readonly bigint[], voteType: number, ackType: number): this {
-    this.raw.campaign();
-    this.drain();
-    for (const voter of voters) this.receive(voteType, voter);
-    this.drain();
-    for (const voter of voters) {
-      this.receive(ackType, voter, { index: this.raw.basicStatus().lastIndex });
+  member(id: MemberId): Replica {
+    return present(this.replicas[Number(id) - 1], 'the member exists');
+  }
+
+  tick(count = 1): void {
+    for (; count > 0; count--) {
+      for (const replica of this.replicas) replica.tick();
+      this.settle();
     }
-    this.drain();
-    assert(this.raw.basicStatus().role === 'leader', 'these votes win the election');
-    return this;
+  }
+
+  /** Runs until nothing is left to do. */
+  settle(sendsDeferred = true): void {
+    while (this.step(false) || (sendsDeferred && this.step(true)));
+  }
+
+  private step(sendsDeferred: boolean): boolean {
+    let isBusy = false;
+    for (let at = 0; at < this.replicas.length; at++) {
+      const replica = this.replicas[at]!;
+      if (replica.startWrite() !== undefined) this.isWriting[at] = true;
+      for (const message of replica.flush(sendsDeferred)) {
+        if (this.delivers(message)) this.member(message.to).receive(message);
+        isBusy = true;
+      }
+      const work = replica.nextToApply();
+      if (Array.isArray(work)) replica.appliedTo(replica.log.applied + work.length);
+      isBusy ||= Array.isArray(work);
+      if (!this.isWriting[at] || this.hungDisks.has(replica.status.id)) continue;
+      this.isWriting[at] = false;
+      replica.finishWrite();
+      isBusy = true;
+    }
+    return isBusy;
   }
 }

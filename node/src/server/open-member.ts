@@ -93,12 +93,12 @@ async function openData(
     walSegmentBytes: options.walSegmentBytes,
     checkpointFromBytes: options.checkpointFromBytes,
   });
-  const { membership, consistentIndex, raftStorage } = boot;
+  const { membership, consistentIndex, log } = boot;
   const state = await StateMachine.open(boot.backend, {
     ...common,
     membership,
     consistentIndex,
-    replayTo: raftStorage.lastIndex(),
+    replayTo: log.lastIndex,
   });
   // These checks ran concurrently with building the key index.
   await Promise.all([boot.logConfirmed, boot.backend.confirmed]);

@@ -383,6 +383,7 @@ function newTransport(deps: TransportDeps): PeerTransport {
       process: (messages) => member.receive(messages),
       isIdRemoved: (id) => boot.membership.isRemoved(id),
       reportUnreachable: (id) => member.reportUnreachable(id),
+      peerDown: (id) => member.peerDown(id),
       proposalUnsent: (message) => member.proposalUnsent(message),
       reportSnapshot: (id, ok) => member.reportSnapshot(id, ok),
       saveDatabaseSnapshot: (_from, database, index) => member.snapshots.receive(index, database),

@@ -32,7 +32,7 @@ async function idleCluster(seed: number, size?: number, flags: Record<string, st
     leader,
     followers,
     runFor: (spanMs: number) => scheduler.run(scheduler.nowMs + spanMs),
-    leaderChanges: () => memberOf(followers[0]!).leaderWatch.changes,
+    leaderChanges: () => memberOf(followers[0]!).leadership.changes,
   };
 }
 

@@ -67,7 +67,7 @@ class Story {
     await this.until(() => follower.raft().appliedIndex === leader.raft().appliedIndex);
     expect(follower.store.revision).toBe(leader.store.revision);
     expect(leader.isLeader).toBe(true);
-    expect(leader.leaderWatch.changes).toBe(leaderChanges);
+    expect(leader.leadership.changes).toBe(leaderChanges);
   }
 
   private async until(isDone: () => boolean, limitMs = 60_000): Promise<void> {
@@ -79,7 +79,7 @@ class Story {
 test('a leader keeps leading and committing while its only follower installs a snapshot', async () => {
   const story = new Story();
   await story.begin();
-  const { changes } = story.leader.leaderWatch;
+  const { changes } = story.leader.leadership;
   await story.responded(story.put(10), 1_000);
   await story.forMs(INSTALL_MS / 2);
   await story.responded(story.put(10), 1_000);
@@ -90,7 +90,7 @@ test('a leader keeps leading and committing while its only follower installs a s
 test('entries that the follower cannot buffer meanwhile are resent', async () => {
   const story = new Story();
   await story.begin();
-  const { changes } = story.leader.leaderWatch;
+  const { changes } = story.leader.leadership;
   const { snapshots } = story.follower;
   Object.defineProperty(snapshots, 'canAppend', { get: () => !snapshots.isInstalling });
   const missing = story.put(10);

@@ -1,5 +1,4 @@
 // Reports what a member sends, persists and applies to the checkers.
-import type { MemberId } from '../../../node/src/base/index.ts';
 import type { Member, OpenedMember } from '../../../node/src/server/index.ts';
 import {
   MessageType,
@@ -35,13 +34,13 @@ export function watchMember(parts: Spied): Spy {
     ledTerm = term;
     observer.becameLeader(host, member.localId, term);
   };
-  const { leaderWatch } = member;
+  const { leadership, replica } = member;
   // A single member sends no messages that reveal its leadership, and its term affects no other
   // member.
-  const set = leaderWatch.set.bind(leaderWatch);
-  leaderWatch.set = (leader: MemberId) => {
-    if (leader === member.localId) leads(member['node'].raft.term);
-    return set(leader);
+  const update = leadership.update.bind(leadership);
+  leadership.update = () => {
+    if (replica.isLeader) leads(replica.status.term);
+    return update();
   };
   return {
     durable,
@@ -72,10 +71,8 @@ export function watchMember(parts: Spied): Spy {
   }
 }
 
-function durableAtStart({ raftStorage }: OpenedMember['boot']): MutableDurable {
-  const { hardState } = raftStorage.initialState();
-  const lastIndex = raftStorage.lastIndex();
-  const lastTerm = raftStorage.term(lastIndex) ?? 0;
+function durableAtStart({ log, hardState }: OpenedMember['boot']): MutableDurable {
+  const { index: lastIndex, term: lastTerm } = log.last;
   return { term: hardState.term, vote: hardState.vote, lastIndex, lastTerm };
 }
 

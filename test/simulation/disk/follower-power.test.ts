@@ -198,10 +198,10 @@ async function openAndCheck(
     walSegmentBytes: 64 * 1024,
   });
   const { member, boot } = await world.finish(opening).finally(() => process.end());
-  const { hardState } = boot.raftStorage.initialState();
+  const { hardState } = boot;
   expect(hardState.term).toBeGreaterThanOrEqual(promised.term);
   if (hardState.term === promised.voteTerm) expect(hardState.vote).toBe(promised.vote);
-  expect(boot.raftStorage.lastIndex()).toBeGreaterThanOrEqual(promised.index);
+  expect(boot.log.lastIndex).toBeGreaterThanOrEqual(promised.index);
   const { revision } = member.store;
   const found = member.store.range(ALL.from, ALL.to).kvs;
   expect(found).toEqual(leader.store.range(ALL.from, ALL.to, { revision }).kvs);

@@ -92,8 +92,9 @@ export class Ledger implements MemberObserver {
     const voter = hosts.find((one) => one.name === name)?.process?.member;
     const host = hosts.find(({ process }) => process?.member?.localId === candidateId);
     const candidate = host?.process?.member;
-    if (voter === undefined || host === undefined || candidate?.['node'].raft.term !== term) return;
-    const isShorter = candidate['node'].raft.log.lastIndex() < voter.state.consistentIndex.index;
+    if (voter === undefined || host === undefined || candidate?.replica.status.term !== term)
+      return;
+    const isShorter = candidate.replica.log.lastIndex < voter.state.consistentIndex.index;
     const [own, other] = [historyOf(voter), historyOf(candidate)];
     const isOther = own.some((key, at) => at < other.length && other[at] !== key);
     if (isShorter || (isOther && !this.deps.isLikeEtcd(host)))

@@ -237,13 +237,6 @@ describe('rule 27: leadership transfer', () => {
     expect(only(await subject.deliver(C, 'MsgTransferLeader'), 'MsgTimeoutNow')).toEqual([]);
   });
 
-  test('a follower names the target as the sender', async () => {
-    const subject = await follower();
-    track(subject.member.moveLeader(B));
-    await subject.forMs();
-    expect(only(subject.sent, 'MsgTransferLeader')).toMatchObject([{ from: B, to: A }]);
-  });
-
   test('the target skips the pre-vote', async () => {
     const subject = await follower();
     const sent = await subject.deliver(A, 'MsgTimeoutNow', { term: 2 });

@@ -167,7 +167,7 @@ describe('rule 25: contexts', () => {
   });
 
   // A known fault: the member repeats the context.
-  test.fails('a retry has a new one', async () => {
+  test('a retry has a new one', async () => {
     const subject = await follower();
     track(subject.member.linearizableRead());
     await heartbeats(subject, A, 2, 20);

@@ -63,7 +63,11 @@ export class FakeMember {
       onClusterVersion: () => {},
       indexBefore: () => 0,
     });
+    const leader = () => this.leader;
     const used: Partial<MemberApi> = {
+      get isLeaderless() {
+        return leader() === 0n;
+      },
       membership,
       store,
       leases,

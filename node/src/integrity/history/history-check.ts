@@ -3,7 +3,7 @@
 // that can happen.
 import { formatId, messageOf, type MemberId } from '../../base/index.ts';
 import type { ClusterMember } from '../../apply/index.ts';
-import { FIRST_ELECTED_TERM, type RawNode } from '../../raft/index.ts';
+import { FIRST_ELECTED_TERM, type Replica } from '../../raft/index.ts';
 import { MessageType, type Entry, type Message } from '../../wire/gen/raft.ts';
 import type { HistoryDeps } from '../deps.ts';
 import { DivergedError, markDiverged } from './diverged.ts';
@@ -32,7 +32,7 @@ interface Opponent {
 export class HistoryCheck {
   readonly lostEntries: LostEntries;
   private readonly deps: HistoryDeps;
-  private readonly node: RawNode;
+  private readonly replica: Replica;
   private readonly receive: (messages: readonly Message[]) => void;
   /** When this member last heard from its leader or, as the leader, from a follower. */
   private contactMs = -Infinity;
@@ -44,16 +44,20 @@ export class HistoryCheck {
   private isStopped = false;
 
   /** @param receive takes the messages that were held back */
-  constructor(deps: HistoryDeps, node: RawNode, receive: (messages: readonly Message[]) => void) {
+  constructor(
+    deps: HistoryDeps,
+    replica: Replica,
+    receive: (messages: readonly Message[]) => void,
+  ) {
     this.deps = deps;
-    this.node = node;
+    this.replica = replica;
     this.receive = receive;
-    this.lostEntries = new LostEntries(deps, node, (reason) => this.stopFor(reason));
+    this.lostEntries = new LostEntries(deps, replica, (reason) => this.stopFor(reason));
   }
 
   start(): void {
     const { landmarks, state } = this.deps;
-    if (this.isAtOrigin && this.node.committedId.index > 0) landmarks.list = [originOf(state)];
+    if (this.isAtOrigin && this.replica.log.committed > 0) landmarks.list = [originOf(state)];
     landmarks.save();
     this.lostEntries.start();
   }
@@ -67,7 +71,7 @@ export class HistoryCheck {
   /** Everything that this member knows to be committed. */
   landmarks(): Landmark[] {
     const { landmarks, boot } = this.deps;
-    return [...landmarks.list, boot.stored, this.node.committedId];
+    return [...landmarks.list, boot.stored, this.replica.gate.committedId];
   }
 
   /** Why the messages of a peer are ignored at the moment, if any are. */
@@ -87,12 +91,12 @@ export class HistoryCheck {
     const isTrusted =
       this.contactMs >= trustedFromMs ||
       (this.comparedMs.get(from) ?? -Infinity) >= trustedFromMs ||
-      (this.isAtOrigin && this.node.committedId.index === 0);
+      (this.isAtOrigin && this.replica.log.committed === 0);
     if (!isTrusted || this.awaitsSnapshot(message)) return this.hold(message);
-    const conflict = this.node.conflictIn(message);
+    const { leader, isLeader, status, gate } = this.replica;
+    const conflict = term < status.term ? undefined : gate.conflictIn(message);
     if (conflict !== undefined) return this.oppose(message, conflictText(conflict));
-    const { leader, role } = this.node.raft;
-    if (from === leader || (role === 'leader' && !isVoteRequest(type))) this.contactMs = nowMs;
+    if (from === leader || (isLeader && !isVoteRequest(type))) this.contactMs = nowMs;
     // Such a snapshot would take committed entries out of the database. The leader sends another.
     return type !== MessageType.MsgSnap || snapshotIndexOf(message) >= this.deps.boot.stored.index;
   }
@@ -161,22 +165,25 @@ export class HistoryCheck {
     const isSnapshot = message.type === MessageType.MsgSnap;
     // A leader's entry in the log shows that the member has passed this check before.
     const isJustRestored =
-      boot.snapshotIndex > 0 &&
-      this.isAtOrigin &&
-      this.node.raft.log.lastEntryId().term < FIRST_ELECTED_TERM;
+      boot.snapshotIndex > 0 && this.isAtOrigin && this.replica.log.last.term < FIRST_ELECTED_TERM;
     if (isJustRestored && !theirs?.some(isOrigin)) {
       // The sender may have joined since, and then its URL is unknown.
       const peers = peer ? [peer] : boot.members.filter(({ id }) => id !== boot.localId);
       return earlierRunConflict(this.deps, peers).catch(() => null);
     }
     if (theirs !== undefined) {
-      const logged = theirs.flatMap((one) => this.node.entryWithId(one) ?? []).map(landmarkOf);
+      const logged = theirs
+        .flatMap((one) => this.replica.gate.entryWithId(one) ?? [])
+        .map(landmarkOf);
       const conflict = firstConflict([...this.landmarks(), ...logged], theirs);
       if (conflict !== undefined) return conflictText(conflict);
       if (isSnapshot) landmarks.adopt(theirs, snapshotIndexOf(message));
     } else if (!isSnapshot) {
-      this.node.recheckContent();
-    } else if (peer !== undefined && snapshotIndexOf(message) > this.node.committedId.index) {
+      this.replica.gate.recheckContent();
+    } else if (
+      peer !== undefined &&
+      snapshotIndexOf(message) > this.replica.gate.committedId.index
+    ) {
       return keysConflict(state.store, calls, peer, boot.clusterId);
     }
     return undefined;

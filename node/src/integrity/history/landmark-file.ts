@@ -1,6 +1,6 @@
 // Collects the landmarks of the applied entries in `member/history`. The file only adds evidence: a
 // member works without it, and etcd ignores it.
-import { type EntryId, type MemoryStorage } from '../../raft/index.ts';
+import { type EntryId, type Log } from '../../raft/index.ts';
 import {
   concatBytes,
   crc32c,
@@ -30,7 +30,7 @@ const NEWLINE = 10;
 interface Source {
   readonly paths: DataPaths;
   readonly clusterId: ClusterId;
-  readonly raftStorage: MemoryStorage;
+  readonly log: Log;
   readonly appliedIndex: number;
   readonly stored: EntryId;
 }
@@ -52,21 +52,21 @@ export class LandmarkFile {
 
   static async open(disk: Disk, logger: Logger, source: Source): Promise<LandmarkFile> {
     const file = new LandmarkFile(disk, logger, source);
-    const { raftStorage, appliedIndex, paths } = source;
+    const { log, appliedIndex, paths } = source;
     try {
       file.list = file.written = await file.read();
     } catch (error) {
       logger.warn('discarded the history file', { path: paths.history, error: messageOf(error) });
     }
     // The file lags after a crash, or after etcd or an older version ran on this directory.
-    const from = Math.max(raftStorage.firstIndex(), (file.list.at(-1)?.index ?? 0) + 1);
-    if (from <= appliedIndex) file.add(raftStorage.entries(from, appliedIndex + 1) ?? []);
+    const from = Math.max(log.firstIndex, (file.list.at(-1)?.index ?? 0) + 1);
+    if (from <= appliedIndex) file.add(log.slice(from - 1, appliedIndex));
     return file;
   }
 
   /** Call `save` afterwards. */
   add(entries: readonly Entry[]): void {
-    this.list = withEntries(this.list, entries, this.source.raftStorage);
+    this.list = withEntries(this.list, entries, this.source.log);
   }
 
   /** Takes the leader's landmarks for the entries that its snapshot at `index` replaces. */

@@ -2,7 +2,7 @@
 // to resend the entries. This detects that they will never come, because the cluster has lost them or
 // the database's consistent index is damaged.
 import { equalBytes, type Timer } from '../../base/index.ts';
-import { mayContain, type RawNode } from '../../raft/index.ts';
+import { mayContain, type Replica } from '../../raft/index.ts';
 import type { HistoryDeps } from '../deps.ts';
 import { entryText } from './landmarks.ts';
 
@@ -12,28 +12,28 @@ const ROUNDS_PER_WARNING = 5;
 
 export class LostEntries {
   private readonly deps: HistoryDeps;
-  private readonly node: RawNode;
+  private readonly replica: Replica;
   private readonly onLost: (reason: string) => void;
   private context: Uint8Array | undefined;
   private lowReadIndexes = 0;
   private rounds = 0;
   private timer: Timer | undefined;
 
-  constructor(deps: HistoryDeps, node: RawNode, onLost: (reason: string) => void) {
+  constructor(deps: HistoryDeps, replica: Replica, onLost: (reason: string) => void) {
     this.deps = deps;
-    this.node = node;
+    this.replica = replica;
     this.onLost = onLost;
   }
 
   /** Describes the gap between the log and the database, while there is one. */
   get gap(): string | undefined {
-    if (!this.node.isBehindDatabase) return undefined;
-    const last = entryText(this.node.raft.log.lastEntryId());
+    if (!this.replica.gate.isBehindDatabase) return undefined;
+    const last = entryText(this.replica.log.last);
     return `the database is at ${entryText(this.deps.boot.stored)}, but the log ends at ${last}`;
   }
 
   start(): void {
-    if (!this.node.isBehindDatabase) return;
+    if (!this.replica.gate.isBehindDatabase) return;
     const { world, config } = this.deps;
     this.timer = world.clock.after(config.electionTimeoutMs, () => this.round());
   }
@@ -46,7 +46,7 @@ export class LostEntries {
    * A read index is confirmed by a quorum, so it covers everything committed before this start.
    * @returns whether the request was this object's
    */
-  onReadState(context: Uint8Array, index: number): boolean {
+  onReadIndex(context: Uint8Array, index: number): boolean {
     if (this.context === undefined || !equalBytes(context, this.context)) return false;
     const { stored } = this.deps.boot;
     if (index < stored.index && ++this.lowReadIndexes === LOW_READ_INDEXES)
@@ -57,13 +57,13 @@ export class LostEntries {
   }
 
   private round(): void {
-    const { gap, node } = this;
+    const { gap, replica } = this;
     if (gap === undefined) return;
     const { world, logger, onFatal } = this.deps;
     if (++this.rounds % ROUNDS_PER_WARNING === 0)
       logger.warn('waiting for a member that has the entries missing from the log', { gap });
-    if (node.raft.leader === 0n) this.queryVoters(gap).catch(onFatal);
-    else node.readIndex((this.context = world.random.bytes(16)));
+    if (replica.leader === 0n) this.queryVoters(gap).catch(onFatal);
+    else replica.read((this.context = world.random.bytes(16)));
     this.start();
   }
 
@@ -78,7 +78,7 @@ export class LostEntries {
       (reply) =>
         reply !== undefined && 'report' in reply && !mayContain(reply.report.last, boot.stored),
     );
-    if (isLost && this.node.isBehindDatabase)
+    if (isLost && this.replica.gate.isBehindDatabase)
       this.onLost(`${gap}, and no other voting member has that entry`);
   }
 }

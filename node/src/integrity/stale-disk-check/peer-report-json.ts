@@ -2,7 +2,8 @@
 // etcd does not serve.
 import { formatId, parseId, type MemberId } from '../../base/index.ts';
 import { jsonFromMembers, membersFromJson, type ClusterMember } from '../../apply/index.ts';
-import type { EntryId, PeerReport } from '../../raft/index.ts';
+import type { EntryId } from '../../raft/index.ts';
+import type { PeerReport } from './peer-reports.ts';
 
 /** Followed by the requesting member's ID in hexadecimal. */
 export const PEER_REPORT_PATH = '/binnacle/testimony/';

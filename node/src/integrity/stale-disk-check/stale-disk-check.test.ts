@@ -1,9 +1,11 @@
 import { describe, expect, test } from 'vitest';
-import { EMPTY_BYTES, SILENT_LOGGER, type Logger, type MemberId } from '../../base/index.ts';
+import { SILENT_LOGGER, type Logger, type MemberId } from '../../base/index.ts';
 import { FakeClock } from '../../base/testing/fake-clock.ts';
 import type { ClusterMember } from '../../apply/index.ts';
-import { MemoryStorage, RawNode, type PeerReport } from '../../raft/index.ts';
-import { ConfState, Message, MessageType } from '../../wire/gen/raft.ts';
+import { Log } from '../../raft/index.ts';
+import { testReplica } from '../../raft/testing.ts';
+import type { PeerReport } from './peer-reports.ts';
+import { Message, MessageType } from '../../wire/gen/raft.ts';
 import { StaleDiskCheck, type Reply } from './stale-disk-check.ts';
 
 const LAST = { term: 2, index: 5 };
@@ -37,28 +39,10 @@ function reportOf(from: MemberId, part: Partial<PeerReport> = {}): Reply {
  */
 function setUp(timeoutMs: number, voters: MemberId[] = [1n, 2n, 3n], known = voters) {
   const clock = new FakeClock();
-  const confState = ConfState.create({ voters });
-  const storage = MemoryStorage.from({
-    snapshot: { data: EMPTY_BYTES, metadata: { confState, ...LAST } },
-    hardState: { term: 2, vote: 0n, commit: LAST.index },
-  });
-  const node = new RawNode({
-    id: 1n,
-    electionTicks: 10,
-    heartbeatTicks: 1,
-    storage,
-    applied: LAST.index,
-    maxSizePerMessage: 1e6,
-    maxCommittedSizePerReady: 0,
-    maxUncommittedEntriesSize: 0,
-    maxInflightMessages: 9,
-    maxInflightBytes: 0,
-    checkQuorum: true,
-    preVote: true,
-    random: { uint32: () => 0 },
-    logger: SILENT_LOGGER,
-    readOnlyOption: 'safe',
-    staleDiskCheck: known.length > 1,
+  const replica = testReplica(1n, voters, {
+    log: new Log(LAST),
+    hardState: { term: 2, vote: 0n },
+    checksDisk: known.length > 1,
   });
   const replies = new Map<MemberId, Reply>();
   const asked: MemberId[] = [];
@@ -66,7 +50,7 @@ function setUp(timeoutMs: number, voters: MemberId[] = [1n, 2n, 3n], known = vot
   const state = { ready: 0 };
   const logger: Logger = { ...SILENT_LOGGER, warn: (text) => void warnings.push(text) };
   const vouching = new StaleDiskCheck({
-    node,
+    replica,
     localId: 1n,
     clock,
     logger,
@@ -87,19 +71,19 @@ function setUp(timeoutMs: number, voters: MemberId[] = [1n, 2n, 3n], known = vot
       for (let i = 0; i < 10; i++) await Promise.resolve();
     }
   };
-  return { node, vouching, replies, asked, warnings, state, pass };
+  return { replica, vouching, replies, asked, warnings, state, pass };
 }
 
 describe('a starting member', () => {
   test('participates as soon as all peers have responded, and stops querying', async () => {
-    const { node, vouching, replies, asked, state, pass } = setUp(2_000);
+    const { replica, vouching, replies, asked, state, pass } = setUp(2_000);
     replies.set(2n, reportOf(2n));
     vouching.start();
     await pass(100);
-    expect([node.isCheckingDisk, state.ready]).toEqual([true, 0]);
+    expect([replica.gate.isCheckingDisk, state.ready]).toEqual([true, 0]);
     replies.set(3n, reportOf(3n));
     await pass(200);
-    expect([node.isCheckingDisk, state.ready]).toEqual([false, 1]);
+    expect([replica.gate.isCheckingDisk, state.ready]).toEqual([false, 1]);
     expect(asked.filter((id) => id === 2n)).toHaveLength(1);
     const count = asked.length;
     await pass(3_000);
@@ -113,75 +97,75 @@ describe('a starting member', () => {
   });
 
   test('waits for unreachable peers until the timeout, then uses the reports that it has', async () => {
-    const { node, vouching, replies, warnings, pass } = setUp(2_000);
+    const { replica, vouching, replies, warnings, pass } = setUp(2_000);
     replies.set(2n, reportOf(2n, { term: 7, last: { term: 7, index: 9 } }));
     vouching.start();
     await pass(1_900);
-    expect(node.isCheckingDisk).toBe(true);
+    expect(replica.gate.isCheckingDisk).toBe(true);
     await pass(200);
-    expect(node.isCheckingDisk).toBe(false);
+    expect(replica.gate.isCheckingDisk).toBe(false);
     expect(warnings).toEqual([expect.stringContaining('without a response from every peer')]);
-    expect(node.basicStatus()).toMatchObject({ term: 7, vote: 1n });
-    expect(node.isBelowFloor).toBe(true);
+    expect(replica.status).toMatchObject({ term: 7, vote: 1n });
+    expect(replica.gate.isBelowFloor).toBe(true);
   });
 
   test('waits indefinitely with a timeout of 0, and logs which peers are missing', async () => {
-    const { node, vouching, replies, warnings, pass } = setUp(0);
+    const { replica, vouching, replies, warnings, pass } = setUp(0);
     replies.set(2n, reportOf(2n));
     replies.set(3n, { unsupported: 'it is etcd' });
     vouching.start();
     await pass(60_000);
-    expect(node.isCheckingDisk).toBe(true);
+    expect(replica.gate.isCheckingDisk).toBe(true);
     expect(warnings[0]).toContain('--vouch-timeout=0');
     replies.set(3n, reportOf(3n));
     await pass(1_100);
-    expect(node.isCheckingDisk).toBe(false);
+    expect(replica.gate.isCheckingDisk).toBe(false);
   });
 
   test('does not wait for peers without support, such as etcd', async () => {
-    const { node, vouching, replies, pass } = setUp(2_000);
+    const { replica, vouching, replies, pass } = setUp(2_000);
     for (const id of [2n, 3n]) replies.set(id, { unsupported: 'it is etcd' });
     vouching.start();
     await pass(100);
-    expect(node.isCheckingDisk).toBe(false);
-    expect(node.basicStatus().term).toBe(2);
+    expect(replica.gate.isCheckingDisk).toBe(false);
+    expect(replica.status.term).toBe(2);
   });
 
   test('whose disk lists no peers waits for the other known members', async () => {
-    const { node, vouching, replies, pass } = setUp(2_000, [1n], [1n, 2n]);
+    const { replica, vouching, replies, pass } = setUp(2_000, [1n], [1n, 2n]);
     vouching.start();
     await pass(500);
-    expect(node.isCheckingDisk).toBe(true);
+    expect(replica.gate.isCheckingDisk).toBe(true);
     replies.set(2n, reportOf(2n, { term: 6, voters: [1n, 2n], appliedIndex: 9 }));
     await pass(200);
-    expect(node.isCheckingDisk).toBe(false);
-    expect(node.basicStatus().term).toBe(6);
+    expect(replica.gate.isCheckingDisk).toBe(false);
+    expect(replica.status.term).toBe(6);
   });
 
   test('queries members that it learns about from peers', async () => {
-    const { node, vouching, replies, asked, pass } = setUp(2_000);
+    const { replica, vouching, replies, asked, pass } = setUp(2_000);
     const reply = reportOf(2n, { voters: [1n, 2n, 4n], appliedIndex: 8 });
     replies.set(2n, { ...reply, members: [memberOf(4n)] } as Reply); // a report
     replies.set(4n, reportOf(4n));
     vouching.start();
     await pass(200);
     expect(asked).toContain(4n);
-    expect(node.isCheckingDisk).toBe(false);
+    expect(replica.gate.isCheckingDisk).toBe(false);
   });
 
   test('whose disk lacks acknowledged entries waits for all peers, and logs the remedy', async () => {
-    const { node, vouching, replies, warnings, pass } = setUp(2_000);
+    const { replica, vouching, replies, warnings, pass } = setUp(2_000);
     replies.set(2n, reportOf(2n, { acknowledged: { term: 2, index: 9 } }));
     vouching.start();
     await pass(200);
     // A leader that steps down loses its record of acknowledgements.
     await pass(30_000);
-    expect(node.isCheckingDisk).toBe(true);
+    expect(replica.gate.isCheckingDisk).toBe(true);
     expect(warnings[0]).toContain('add it again');
     replies.set(3n, reportOf(3n));
     await pass(1_100);
-    expect(node.isCheckingDisk).toBe(false);
-    expect(node.basicStatus().term).toBe(3);
+    expect(replica.gate.isCheckingDisk).toBe(false);
+    expect(replica.status.term).toBe(3);
   });
 
   test('stops querying when it is stopped', async () => {
@@ -198,17 +182,17 @@ describe('a member whose log may lack acknowledged entries', () => {
   const ahead = { last: { term: 2, index: 9 } };
 
   test('learns when no peer has those entries any more', async () => {
-    const { node, vouching, replies, pass } = setUp(2_000);
+    const { replica, vouching, replies, pass } = setUp(2_000);
     replies.set(2n, reportOf(2n, ahead));
     replies.set(3n, reportOf(3n));
     vouching.start();
     await pass(100);
-    expect([node.isCheckingDisk, node.isBelowFloor]).toEqual([false, true]);
+    expect([replica.gate.isCheckingDisk, replica.gate.isBelowFloor]).toEqual([false, true]);
     await pass(20_000);
-    expect(node.isBelowFloor).toBe(true);
+    expect(replica.gate.isBelowFloor).toBe(true);
     replies.set(2n, reportOf(2n));
     await pass(2_100);
-    expect(node.isBelowFloor).toBe(false);
+    expect(replica.gate.isBelowFloor).toBe(false);
   });
 
   test.each([
@@ -217,29 +201,29 @@ describe('a member whose log may lack acknowledged entries', () => {
   ])(
     'waits for an unreachable peer that has them: $outcome with timeout $timeoutMs',
     async ({ timeoutMs, outcome }) => {
-      const { node, vouching, replies, pass } = setUp(timeoutMs);
+      const { replica, vouching, replies, pass } = setUp(timeoutMs);
       replies.set(2n, reportOf(2n, ahead));
       replies.set(3n, reportOf(3n));
       vouching.start();
       await pass(100);
       replies.delete(2n);
       await pass(8_000);
-      expect(node.isBelowFloor).toBe(true);
+      expect(replica.gate.isBelowFloor).toBe(true);
       await pass(12_000);
-      expect(node.isBelowFloor).toBe(outcome);
+      expect(replica.gate.isBelowFloor).toBe(outcome);
     },
   );
 
   test('keeps waiting while there is a leader, which may send them', async () => {
-    const { node, vouching, replies, pass } = setUp(2_000);
+    const { replica, vouching, replies, pass } = setUp(2_000);
     replies.set(2n, reportOf(2n, ahead));
     replies.set(3n, reportOf(3n));
     vouching.start();
     await pass(100);
     const heartbeat = { type: MessageType.MsgHeartbeat, from: 3n, to: 1n, term: 2 };
-    node.step(Message.create(heartbeat));
+    replica.receive(Message.create(heartbeat));
     replies.clear();
     await pass(60_000);
-    expect(node.isBelowFloor).toBe(true);
+    expect(replica.gate.isBelowFloor).toBe(true);
   });
 });

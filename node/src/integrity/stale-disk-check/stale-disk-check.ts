@@ -1,6 +1,6 @@
 // A starting member may be running on an outdated disk that has lost votes or acknowledged entries.
 // It asks its peers what they have seen from it, and does not participate in raft until they
-// respond. raft/stale-disk-check.ts evaluates the reports.
+// respond. peer-reports.ts evaluates the reports.
 import {
   formatId,
   present,
@@ -10,7 +10,8 @@ import {
   type Timer,
 } from '../../base/index.ts';
 import type { ClusterMember } from '../../apply/index.ts';
-import type { RawNode, PeerReport, PeerReports } from '../../raft/index.ts';
+import type { Replica } from '../../raft/index.ts';
+import { PeerReports, reportOn, type PeerReport } from './peer-reports.ts';
 import type { PeerReportResponse } from './peer-report-json.ts';
 
 const RETRY_MS = 100;
@@ -31,7 +32,7 @@ const MAX_LEADERLESS_ELECTIONS = 10;
 export type Reply = PeerReportResponse | { readonly unsupported: string };
 
 export interface StaleDiskCheckDeps {
-  readonly node: RawNode;
+  readonly replica: Replica;
   readonly localId: MemberId;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -61,13 +62,13 @@ export class StaleDiskCheck {
 
   constructor(deps: StaleDiskCheckDeps) {
     this.deps = deps;
-    this.reports = deps.node.newPeerReports();
+    this.reports = new PeerReports(deps.replica, deps.logger);
   }
 
   start(): void {
     this.startedMs = this.deps.clock.monotonicMs();
     this.warnedMs = this.startedMs;
-    if (this.deps.node.isCheckingDisk) this.round();
+    if (this.deps.replica.gate.isCheckingDisk) this.round();
     else this.deps.onReady();
   }
 
@@ -78,21 +79,21 @@ export class StaleDiskCheck {
 
   /** Builds this member's report for a peer's stale-disk check. */
   reportOn(about: MemberId): PeerReport {
-    return this.deps.node.reportOn(about);
+    return reportOn(this.deps.replica, about);
   }
 
   /** Undefined once the member participates. */
   get waiting(): { readonly isStale: boolean; readonly peers: readonly MemberId[] } | undefined {
-    if (!this.deps.node.isCheckingDisk) return undefined;
+    if (!this.deps.replica.gate.isCheckingDisk) return undefined;
     const peers = [...new Set([...this.unresponsive(), ...this.reports.missing()])];
     return { isStale: this.reports.provesLostEntries, peers };
   }
 
   /** Describes how far the log is behind what the peers have reported, while that limits it. */
   get gap(): string | undefined {
-    const { node } = this.deps;
-    if (!node.isBelowFloor) return undefined;
-    return `a peer has entries up to ${node.raft.floor?.index}, but the log ends at ${node.raft.log.lastIndex()}`;
+    const { replica } = this.deps;
+    if (!replica.gate.isBelowFloor) return undefined;
+    return `a peer has entries up to ${replica.gate.floor?.index}, but the log ends at ${replica.log.lastIndex}`;
   }
 
   private get nowMs(): number {
@@ -110,13 +111,15 @@ export class StaleDiskCheck {
   /** Queries every known peer, and schedules the next round. */
   private round(): void {
     if (this.stopped) return;
-    const { node, clock, electionTimeoutMs } = this.deps;
-    if (node.isCheckingDisk) this.decide();
+    const { replica, clock, electionTimeoutMs } = this.deps;
+    if (replica.gate.isCheckingDisk) this.decide();
     else this.reconsiderFloor();
-    if (!node.isCheckingDisk && !node.isBelowFloor) return;
+    if (!replica.gate.isCheckingDisk && !replica.gate.isBelowFloor) return;
     for (const member of this.others()) this.query(member);
     const pace = this.waitedMs < FAST_RETRY_PERIOD_MS ? RETRY_MS : SLOW_RETRY_MS;
-    this.timer = clock.after(node.isCheckingDisk ? pace : electionTimeoutMs, () => this.round());
+    this.timer = clock.after(replica.gate.isCheckingDisk ? pace : electionTimeoutMs, () =>
+      this.round(),
+    );
   }
 
   private others(): ClusterMember[] {
@@ -128,7 +131,7 @@ export class StaleDiskCheck {
 
   private query(member: ClusterMember): void {
     const { id } = member;
-    const isEnough = this.deps.node.isCheckingDisk && this.respondedAtMs.has(id);
+    const isEnough = this.deps.replica.gate.isCheckingDisk && this.respondedAtMs.has(id);
     if (isEnough || this.querying.has(id)) return;
     this.querying.add(id);
     this.deps
@@ -153,7 +156,7 @@ export class StaleDiskCheck {
       this.respondedAtMs.set(report.from, this.nowMs);
       for (const member of members) this.learned.set(member.id, member);
     }
-    if (this.deps.node.isCheckingDisk) this.decide();
+    if (this.deps.replica.gate.isCheckingDisk) this.decide();
     else this.reconsiderFloor();
   }
 
@@ -188,7 +191,7 @@ export class StaleDiskCheck {
   }
 
   private complete(level: 'info' | 'warn', message: string): void {
-    const { node, logger, onReady, localId } = this.deps;
+    const { replica, logger, onReady, localId } = this.deps;
     const verdict = this.reports.result();
     logger[level](message, {
       'local-member-id': formatId(localId),
@@ -196,7 +199,7 @@ export class StaleDiskCheck {
       silent: this.unresponsive().map(formatId),
       ...(verdict?.provesLostEntries === true ? { 'had-forgotten': true } : {}),
     });
-    node.finishStaleDiskCheck(verdict);
+    replica.finishDiskCheck(verdict);
     this.leaderlessSinceMs = this.nowMs;
     onReady();
   }
@@ -220,15 +223,15 @@ export class StaleDiskCheck {
 
   /** A newer report may show that there is nothing left to wait for. */
   private reconsiderFloor(): void {
-    const { node, logger, localId, electionTimeoutMs } = this.deps;
-    if (!node.isBelowFloor) return;
+    const { replica, logger, localId, electionTimeoutMs } = this.deps;
+    if (!replica.gate.isBelowFloor) return;
     if (this.reports.isComplete) {
-      node.reviseFloor(present(this.reports.result(), 'at least one peer has reported'));
+      replica.gate.floor = present(this.reports.result(), 'at least one peer has reported').last;
     }
     const now = this.nowMs;
     const isRecent = (id: MemberId): boolean =>
       now - (this.respondedAtMs.get(id) ?? -Infinity) < 3 * electionTimeoutMs;
-    if (node.basicStatus().leader !== 0n || this.reports.required().every(isRecent)) {
+    if (replica.leader !== 0n || this.reports.required().every(isRecent)) {
       this.leaderlessSinceMs = now;
     }
     if (this.isStrict || this.reports.provesLostEntries) return;
@@ -236,6 +239,6 @@ export class StaleDiskCheck {
     logger.warn('continuing without entries that exist only on an unreachable member', {
       'local-member-id': formatId(localId),
     });
-    node.reviseFloor(undefined);
+    replica.gate.floor = undefined;
   }
 }

@@ -47,18 +47,16 @@ export class Archiving {
   private isRunning = false;
   private timer: Timer | undefined;
 
-  constructor(member: Member, { raftStorage }: Bootstrapped) {
+  constructor(member: Member, { log }: Bootstrapped) {
     this.member = member;
-    this.log = new LogSource(member, raftStorage);
+    this.log = new LogSource(member, log);
     this.retention = new LogRetention(
       member,
       'releasing unarchived log files to save disk space; the archive may have a gap',
     );
     // Entries that the database already holds are not applied again after a restart.
-    const endIndex = Math.min(member.state.appliedIndex, raftStorage.lastIndex());
-    const firstIndex = raftStorage.firstIndex();
-    const applied = firstIndex > endIndex ? [] : raftStorage.entries(firstIndex, endIndex + 1);
-    for (const entry of applied ?? []) this.observe(entry);
+    if (log.applied > log.base.index)
+      for (const entry of log.slice(log.base.index, log.applied)) this.observe(entry);
     member.state.onTimestamp = (entry) => this.observe(entry);
   }
 

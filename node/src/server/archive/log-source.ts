@@ -1,7 +1,7 @@
 // Applied entries for the archiver: from memory, or from the log's files once memory has dropped them.
 import { entryRequest } from '../../apply/index.ts';
 import { GrpcStatus, StatusError } from '../../base/index.ts';
-import type { MemoryStorage } from '../../raft/index.ts';
+import type { Log } from '../../raft/index.ts';
 import { CommittedReader, WalCorruptError } from '../../storage/index.ts';
 import { encode } from '../../wire/index.ts';
 import { EntryType, type Entry } from '../../wire/gen/raft.ts';
@@ -14,10 +14,10 @@ const KEY_REQUEST_TAGS = new Set([0x22, 0x2a, 0x32]);
 
 export class LogSource {
   private readonly member: Member;
-  private readonly memory: MemoryStorage;
+  private readonly memory: Log;
   private readonly files: CommittedReader;
 
-  constructor(member: Member, memory: MemoryStorage) {
+  constructor(member: Member, memory: Log) {
     this.member = member;
     this.memory = memory;
     this.files = new CommittedReader(member.world.disk, dataPaths(member.config).walDir);
@@ -29,7 +29,7 @@ export class LogSource {
    */
   async read(fromIndex: number, maxBytes: number): Promise<Entry[]> {
     if (fromIndex > this.member.state.appliedIndex) return [];
-    const compactedIndex = this.memory.firstIndex() - 1;
+    const compactedIndex = this.memory.base.index;
     const entries =
       fromIndex > compactedIndex
         ? this.inMemory(fromIndex, maxBytes)
@@ -44,12 +44,9 @@ export class LogSource {
   }
 
   private inMemory(fromIndex: number, maxBytes: number): Entry[] {
-    const { appliedIndex, appliedTerm } = this.member.state;
-    const toIndex = Math.min(appliedIndex, this.memory.lastIndex());
-    // Entries are applied while they are saved. Until then memory may still hold those that they overwrite.
-    const isCurrent = fromIndex <= toIndex && this.memory.term(toIndex) === appliedTerm;
-    const entries = isCurrent ? this.memory.entries(fromIndex, toIndex + 1, maxBytes) : undefined;
-    if (entries !== undefined) return entries;
+    const { appliedIndex } = this.member.state;
+    if (fromIndex >= this.memory.firstIndex)
+      return this.memory.slice(fromIndex - 1, appliedIndex, maxBytes);
     throw new StatusError(GrpcStatus.Unavailable, 'the log is being updated; try again');
   }
 

@@ -77,14 +77,14 @@ test('a first start that was interrupted before its first entries were logged is
       consistentIndex: first.consistentIndex,
     });
     await first.backend.close();
-    const { peers, wal, raftStorage, localId } = await start(worldOn(disk));
+    const { peers, wal, log, localId } = await start(worldOn(disk));
     expect(peers.map((peer) => peer.id)).toEqual([localId]);
-    expect(raftStorage.lastIndex()).toBe(0);
+    expect(log.lastIndex).toBe(0);
     await wal.save({ term: 1, vote: 0n, commit: 1 }, [initial], true);
     await wal.close();
     const again = await start(worldOn(disk));
     expect(again.peers).toEqual([]);
-    expect(again.raftStorage.lastIndex()).toBe(1);
+    expect(again.log.lastIndex).toBe(1);
   }
 });
 

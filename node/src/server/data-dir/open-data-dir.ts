@@ -1,15 +1,9 @@
 // Opens or creates a member's WAL, backend, membership and raft state (etcd:
 // server/etcdserver/bootstrap.go).
 import { resolve } from 'node:path';
-import { formatId, utf8FromText, type Logger, type World } from '../../base/index.ts';
-import {
-  Membership,
-  jsonFromMember,
-  type ClusterMember,
-  ConsistentIndex,
-  confStateOf,
-} from '../../apply/index.ts';
-import { MemoryStorage } from '../../raft/index.ts';
+import { formatId, type Logger, type World } from '../../base/index.ts';
+import { Membership, type ClusterMember, ConsistentIndex, confStateOf } from '../../apply/index.ts';
+import { Log } from '../../raft/index.ts';
 import {
   Backend,
   BackendTimes,
@@ -21,7 +15,7 @@ import {
 } from '../../storage/index.ts';
 import { decode, encode } from '../../wire/index.ts';
 import { Metadata } from '../../wire/gen/etcdserver.ts';
-import { Snapshot } from '../../wire/gen/raft.ts';
+import { HardState } from '../../wire/gen/raft.ts';
 import {
   ConfigError,
   LostDatabaseError,
@@ -36,7 +30,6 @@ import {
   commitIndexOf,
   entryUpTo,
   withTerm,
-  type StoredLog,
   membersOnDisk,
 } from '../../integrity/index.ts';
 import { findData } from './found-data.ts';
@@ -119,12 +112,6 @@ async function createMember(options: BootstrapOptions, paths: DataPaths): Promis
   });
   const opened = await openStores(options, paths, bootstrapPlan);
   const wal = await Wal.create(world.disk, paths.walDir, metadata, walOptions(options));
-  const peers = isNew
-    ? bootstrapPlan.members.map((member) => ({
-        id: member.id,
-        context: utf8FromText(jsonFromMember(member)),
-      }))
-    : [];
   logger.info('starting local member', {
     'local-member-id': formatId(bootstrapPlan.localId),
     'cluster-id': formatId(bootstrapPlan.clusterId),
@@ -136,12 +123,13 @@ async function createMember(options: BootstrapOptions, paths: DataPaths): Promis
     localId: bootstrapPlan.localId,
     wal,
     logConfirmed: Promise.resolve(),
-    raftStorage: new MemoryStorage(),
+    log: new Log(),
+    hardState: HardState.create(),
     snapshotIndex: 0,
     appliedIndex: 0,
     appliedTerm: 0,
     stored: { index: 0, term: 0 },
-    peers,
+    peers: isNew ? bootstrapPlan.members : [],
     members: bootstrapPlan.members,
     remotes: bootstrapPlan.remotes,
   };
@@ -190,9 +178,9 @@ async function restart(options: BootstrapOptions, paths: DataPaths): Promise<Boo
     'local-member-id': formatId(nodeId),
     'commit-index': log.hardState.commit,
   });
-  const raftStorage = restoredLog(membership, log, commit);
+  const appliedIndex = Math.min(stored.index, commit);
   // A database restored by etcdutl still has the configuration of its original cluster.
-  consistentIndex.confState = raftStorage.initialState().confState;
+  consistentIndex.confState = confStateOf(membership.list());
   return {
     ...opened,
     paths,
@@ -200,10 +188,11 @@ async function restart(options: BootstrapOptions, paths: DataPaths): Promise<Boo
     localId: nodeId,
     wal,
     logConfirmed: confirmed,
-    appliedIndex: Math.min(stored.index, commit),
+    appliedIndex,
     appliedTerm: consistentIndex.term,
     stored,
-    raftStorage,
+    log: new Log(log.start, log.entries, commit, appliedIndex),
+    hardState: { ...log.hardState, commit },
     snapshotIndex: log.start.index,
     peers: [],
     members: [
@@ -212,19 +201,6 @@ async function restart(options: BootstrapOptions, paths: DataPaths): Promise<Boo
     ],
     remotes: [],
   };
-}
-
-/**
- * Rebuilds raft's log from the WAL. The configuration comes from the backend, which has all changes
- * up to its consistent index. Later changes are applied when raft delivers them.
- */
-function restoredLog(membership: Membership, log: StoredLog, commit: number): MemoryStorage {
-  const confState = confStateOf(membership.list());
-  return MemoryStorage.from({
-    snapshot: Snapshot.create({ metadata: { confState, ...log.start } }),
-    hardState: { ...log.hardState, commit },
-    entries: log.entries,
-  });
 }
 
 /**

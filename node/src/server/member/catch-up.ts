@@ -1,7 +1,7 @@
 // Serves a lagging follower from the leader's log files once memory has dropped the entries. Under
 // a steady load, a follower of a large database would otherwise need one snapshot after another.
 import { formatId, type Logger, type MemberId, type World } from '../../base/index.ts';
-import type { CompactedLog, MemoryStorage } from '../../raft/index.ts';
+import type { Log } from '../../raft/index.ts';
 import { CommittedReader } from '../../storage/index.ts';
 import type { Entry } from '../../wire/gen/raft.ts';
 
@@ -15,12 +15,12 @@ export interface CatchUpDeps {
   readonly world: World;
   readonly logger: Logger;
   readonly walDir: string;
-  readonly memory: MemoryStorage;
+  readonly memory: Log;
   readonly databaseBytes: () => number;
   /** The last entry that the follower has acknowledged, or 0. */
   readonly matchOf: (id: MemberId) => number;
-  /** Entries for this follower have been read. */
-  readonly resume: (to: MemberId) => void;
+  /** Entries have been read. */
+  readonly resume: () => void;
 }
 
 interface Follower {
@@ -35,7 +35,7 @@ interface Follower {
   hasStarted: boolean;
 }
 
-export class CatchUp implements CompactedLog {
+export class CatchUp {
   private readonly deps: CatchUpDeps;
   private readonly followers = new Map<MemberId, Follower>();
 
@@ -85,13 +85,11 @@ export class CatchUp implements CompactedLog {
 
   private async read(to: MemberId, follower: Follower, index: number): Promise<void> {
     const { memory, logger, resume } = this.deps;
-    const lastIndex = memory.firstIndex() - 1;
-    const last = { index: lastIndex, term: memory.term(lastIndex) ?? 0 };
     const fields = { to: formatId(to), 'from-index': index };
     follower.index = index;
     follower.batch = undefined;
     follower.batch = await follower.reader
-      .read(index, last, BATCH_BYTES)
+      .read(index, memory.base, BATCH_BYTES)
       .catch((error: unknown) => {
         logger.warn('failed to read the log for a follower; sending a snapshot instead', {
           ...fields,
@@ -103,6 +101,6 @@ export class CatchUp implements CompactedLog {
       follower.hasStarted = true;
       logger.info('sending entries from the log files to a lagging follower', fields);
     }
-    resume(to);
+    resume();
   }
 }

@@ -33,8 +33,13 @@ export class DiskMonitor {
     return this.scoreMs > MAX_SCORE_PER_SYNC_MS;
   }
 
+  /** The age of the sync in progress, or 0. */
+  get waitingMs(): number {
+    return this.isSyncing ? this.sinceStartMs : 0;
+  }
+
   get isStalled(): boolean {
-    return this.isSyncing && this.sinceStartMs >= STALL_MS;
+    return this.waitingMs >= STALL_MS;
   }
 
   syncStarted(): void {
@@ -76,7 +81,7 @@ export class DiskMonitor {
     this.scoreMs = Math.min(SLOW_SCORE_MS, this.scoreMs + Math.min(tookMs, MAX_SCORE_PER_SYNC_MS));
     if (this.wasSlow || this.scoreMs < SLOW_SCORE_MS) return;
     this.wasSlow = true;
-    this.logger.warn('disk is slow; writes through this member are delayed', {
+    this.logger.warn('disk is slow; writes are delayed if the quorum needs this member', {
       took: durationText(tookMs),
       'expected-duration': durationText(SLOW_SYNC_MS),
     });

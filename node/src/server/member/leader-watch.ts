@@ -1,13 +1,9 @@
-// Tracks the current leader. Streams that require a leader are closed after three election timeouts
-// without one (etcd: monitorLeader in server/etcdserver/api/v3rpc/interceptor.go).
-import { NO_MEMBER, type Clock, type MemberId, type Timer } from '../../base/index.ts';
+// Closes the streams that require a leader after three election timeouts without one, as in etcd.
+import type { Clock, Timer } from '../../base/index.ts';
 
 const ELECTION_TIMEOUTS = 3;
 
 export class LeaderWatch {
-  leader: MemberId = NO_MEMBER;
-  /** Number of leader changes seen. */
-  changes = 0;
   private readonly clock: Clock;
   private readonly timeoutMs: number;
   private readonly listeners = new Set<() => void>();
@@ -18,25 +14,12 @@ export class LeaderWatch {
     this.timeoutMs = ELECTION_TIMEOUTS * electionTimeoutMs;
   }
 
-  get hasLeader(): boolean {
-    return this.leader !== NO_MEMBER;
-  }
-
-  /** Returns whether the leader changed. */
-  set(leader: MemberId): boolean {
-    if (leader === this.leader) return false;
-    if (leader !== NO_MEMBER) this.changes++;
-    this.leader = leader;
+  onLeaderChanged(hasLeader: boolean): void {
     this.timer?.cancel();
-    this.timer =
-      leader === NO_MEMBER ? this.clock.after(this.timeoutMs, () => this.lost()) : undefined;
-    return true;
+    this.timer = hasLeader ? undefined : this.clock.after(this.timeoutMs, () => this.lost());
   }
 
-  /**
-   * Calls `callback` when there has been no leader for too long. Returns a function that
-   * unsubscribes.
-   */
+  /** Returns a function that unsubscribes. */
   onLeaderLost(callback: () => void): () => void {
     this.listeners.add(callback);
     return () => this.listeners.delete(callback);

@@ -1,89 +1,101 @@
-// Leadership transfer and the leader's quorum check (etcd: MoveLeader,
-// TryTransferLeadershipOnShutdown, ensureLeadership in server/etcdserver/server.go).
-import { EtcdError, formatId, type MemberId, pause } from '../../base/index.ts';
-import type { Membership } from '../../apply/index.ts';
+// Tracks who leads, and moves leadership on request.
+import { EtcdError, NO_MEMBER, formatId, pause, type MemberId } from '../../base/index.ts';
+import type { Replica } from '../../raft/index.ts';
 import type { MemberDeps } from './member-deps.ts';
 
-const TRANSFER_TIMEOUT_MS = 1_000;
+const HANDOVER_TIMEOUT_MS = 1_000;
 
 interface LeadingMember extends Pick<MemberDeps, 'config' | 'world' | 'logger'> {
-  readonly localId: MemberId;
-  readonly leader: MemberId;
-  readonly membership: Membership;
+  readonly replica: Replica;
   readonly requestTimeoutMs: number;
+  activeSinceMs(id: MemberId): number;
 }
 
 export class Leadership {
+  /** The number of terms in which this member has seen a leader. */
+  changes = 0;
   private readonly member: LeadingMember;
-  private readonly transfer: (target: MemberId) => void;
-  private readonly activeSinceMs: (id: MemberId) => number;
+  private readonly wake: () => void;
+  private leader = NO_MEMBER;
+  /** The last term with a known leader. */
+  private term = 0;
+  private readonly onElected = new Set<() => void>();
 
-  constructor(
-    member: LeadingMember,
-    transfer: (target: MemberId) => void,
-    activeSinceMs: (id: MemberId) => number,
-  ) {
+  constructor(member: LeadingMember, wake: () => void) {
     this.member = member;
-    this.transfer = transfer;
-    this.activeSinceMs = activeSinceMs;
+    this.wake = wake;
+  }
+
+  /** Returns whether the replica has another leader, or none, since the last call. */
+  update(): boolean {
+    const { leader, status } = this.member.replica;
+    const isNewTerm = leader !== NO_MEMBER && status.term !== this.term;
+    if (leader === this.leader && !isNewTerm) return false;
+    // Log monitors and test suites look for these lines.
+    const event = leader
+      ? `elected leader ${formatId(leader)}`
+      : `lost leader ${formatId(this.leader)}`;
+    this.member.logger.info(`raft.node: ${formatId(status.id)} ${event} at term ${status.term}`);
+    this.leader = leader;
+    if (isNewTerm) {
+      this.term = status.term;
+      this.changes++;
+      for (const listener of this.onElected) listener();
+    }
+    return true;
   }
 
   /** @throws EtcdError BadLeaderTransferee, Timeout */
-  async move(target: MemberId): Promise<void> {
-    const { member } = this;
-    const { clock } = member.world;
-    const transferee = member.membership.get(target);
-    if (transferee === undefined || transferee.isLearner)
-      throw new EtcdError('BadLeaderTransferee');
+  async move(target: MemberId, timeoutMs = this.member.requestTimeoutMs): Promise<void> {
+    const { replica, logger } = this.member;
+    if (!replica.status.voters.has(target)) throw new EtcdError('BadLeaderTransferee');
     const fields = {
-      'local-member-id': formatId(member.localId),
+      'local-member-id': formatId(replica.status.id),
       'transferee-member-id': formatId(target),
     };
-    member.logger.info('leadership transfer starting', fields);
-    const deadlineMs = clock.monotonicMs() + member.requestTimeoutMs;
-    this.transfer(target);
-    while (member.leader !== target) {
-      if (clock.monotonicMs() > deadlineMs) throw new EtcdError('Timeout');
-      const pauseMs = member.config.heartbeatIntervalMs / 4;
-      await pause(clock, pauseMs);
-    }
-    member.logger.info('leadership transfer finished', fields);
+    logger.info('leadership transfer starting', fields);
+    replica.transferTo(target);
+    this.wake();
+    if (replica.leader !== target) await this.elected(target, timeoutMs);
+    logger.info('leadership transfer finished', fields);
   }
 
-  /**
-   * Transfers leadership to the longest-connected voter. Waits at most one second for the transfer.
-   */
+  /** Hands over to the reachable voter that can take over soonest, and gives up after a second. */
   async transferAway(): Promise<void> {
-    const { clock } = this.member.world;
-    const { logger } = this.member;
-    const [transferee] = this.connectedVoters();
-    if (transferee === undefined) {
-      logger.info('skipped leadership transfer; no other voting member is reachable');
-      return;
-    }
-    const limit = pause(clock, TRANSFER_TIMEOUT_MS);
-    const moved = this.move(transferee).catch((error: unknown) => {
+    const { replica, logger, world, config } = this.member;
+    const [target] = this.reachableVoters.sort((a, b) => replica.matchOf(b) - replica.matchOf(a));
+    if (target === undefined)
+      return logger.info('skipped leadership transfer; no other voting member is reachable');
+    await this.move(target, HANDOVER_TIMEOUT_MS).catch((error: unknown) => {
       logger.warn('leadership transfer failed', { error: String(error) });
     });
-    await Promise.race([limit, moved]);
-    // Stay up briefly to forward proposals that followers sent before they learned of the new
-    // leader.
-    await pause(clock, 2 * this.member.config.heartbeatIntervalMs);
+    // Peers without fenced proposals rely on this member to forward what they have sent to it.
+    await pause(world.clock, 2 * config.heartbeatIntervalMs);
   }
 
   /** Whether this member is connected to a quorum. Only meaningful on the leader. */
   get hasQuorum(): boolean {
-    const voters = this.member.membership.voters().length;
-    return this.connectedVoters().length + 1 > voters / 2;
+    return this.reachableVoters.length + 1 > this.member.replica.status.voters.size / 2;
   }
 
-  /** Reachable voters, longest-connected first. */
-  private connectedVoters(): MemberId[] {
-    const { member, activeSinceMs } = this;
-    return member.membership
-      .voters()
-      .map((voter) => voter.id)
-      .filter((id) => id !== member.localId && activeSinceMs(id) !== 0)
-      .sort((a, b) => activeSinceMs(a) - activeSinceMs(b));
+  private get reachableVoters(): MemberId[] {
+    const { id: localId, voters } = this.member.replica.status;
+    return [...voters].filter((id) => id !== localId && this.member.activeSinceMs(id) !== 0);
+  }
+
+  private elected(target: MemberId, timeoutMs: number): Promise<void> {
+    return new Promise((resolve, reject) => {
+      const listener = (): void => {
+        if (this.leader !== target) return;
+        this.onElected.delete(listener);
+        timer.cancel();
+        resolve();
+      };
+      const timer = this.member.world.clock.after(timeoutMs, () => {
+        this.onElected.delete(listener);
+        reject(new EtcdError('Timeout'));
+      });
+      this.onElected.add(listener);
+    });
   }
 }

@@ -5,7 +5,8 @@ import { learnerGuard } from './learner-guard.ts';
 
 function refusal(path: string, isLocalLearner: boolean, leader: MemberId, headers = {}) {
   const call: CallContext = Object.create(new FakeCall(headers), { path: { value: path } });
-  return learnerGuard({ membership: { isLocalLearner }, leader })(call)?.code;
+  return learnerGuard({ membership: { isLocalLearner }, isLeaderless: leader === NO_MEMBER })(call)
+    ?.code;
 }
 
 test('a learner serves only a few methods and fails load balancer health checks', () => {

@@ -1,6 +1,6 @@
 // Checks that apply to every call: a learner serves only a few methods, and a call that requires a
 // leader fails without one (etcd: server/etcdserver/api/v3rpc/interceptor.go).
-import { EtcdError, NO_MEMBER, type CallContext } from '../../base/index.ts';
+import { EtcdError, type CallContext } from '../../base/index.ts';
 import type { Member } from './member.ts';
 
 /**
@@ -14,7 +14,7 @@ const LEARNER_METHODS = new Set([
   '/binnacle.Usage/Report',
 ]);
 
-export interface GuardedMember extends Pick<Member, 'leader'> {
+export interface GuardedMember extends Pick<Member, 'isLeaderless'> {
   readonly membership: Pick<Member['membership'], 'isLocalLearner'>;
 }
 
@@ -24,7 +24,7 @@ export function learnerGuard(member: GuardedMember): (call: CallContext) => Etcd
     if (member.membership.isLocalLearner && !LEARNER_METHODS.has(call.path)) {
       return new EtcdError('NotSupportedForLearner');
     }
-    if (member.leader === NO_MEMBER && call.header('hasleader') === 'true') {
+    if (member.isLeaderless && call.header('hasleader') === 'true') {
       return new EtcdError('NoLeader');
     }
     return undefined;

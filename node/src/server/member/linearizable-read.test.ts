@@ -39,7 +39,7 @@ describe('linearizable reads', () => {
     const all = [read(), read(), read()];
     await settle();
     expect(asked).toHaveLength(1);
-    reads.onReadState(asked[0]!, 10);
+    reads.onReadIndex(asked[0]!, 10);
     await settle();
     expect(all.map((one) => one.value)).toEqual(['read', 'read', 'read']);
   });
@@ -64,11 +64,11 @@ describe('linearizable reads', () => {
     const late = read();
     await settle();
     expect(asked).toHaveLength(1);
-    reads.onReadState(asked[0]!, 10);
+    reads.onReadIndex(asked[0]!, 10);
     await settle();
     expect([early.value, late.value]).toEqual(['read', 'waiting']);
     expect(asked).toHaveLength(2);
-    reads.onReadState(asked[1]!, 10);
+    reads.onReadIndex(asked[1]!, 10);
     await settle();
     expect(late.value).toBe('read');
   });
@@ -80,7 +80,7 @@ describe('linearizable reads', () => {
     clock.yieldNow = () => new Promise((resolve) => ((goOn = resolve), turn++));
     const all = Array.from({ length: 200 }, read);
     await settle();
-    reads.onReadState(asked[0]!, 10);
+    reads.onReadIndex(asked[0]!, 10);
     await settle();
     const first = all.filter((one) => one.value === 'read').length;
     expect(first).toBeGreaterThan(0);
@@ -97,12 +97,13 @@ describe('linearizable reads', () => {
     const { asked, reads, read, state } = setUp();
     const one = read();
     await settle();
-    reads.onReadState(asked[0]!, 12);
-    reads.onApplied(11);
+    reads.onReadIndex(asked[0]!, 12);
+    state.applied = 11;
+    reads.onApplied();
     await settle();
     expect(one.value).toBe('waiting');
     state.applied = 12;
-    reads.onApplied(12);
+    reads.onApplied();
     await settle();
     expect(one.value).toBe('read');
   });
@@ -113,43 +114,46 @@ describe('linearizable reads', () => {
     await settle();
     const other = asked[0]!.slice();
     other[7] = 99;
-    reads.onReadState(other, 0);
-    reads.onReadState(new Uint8Array(3), 0);
+    reads.onReadIndex(other, 0);
+    reads.onReadIndex(new Uint8Array(3), 0);
     await settle();
     expect(one.value).toBe('waiting');
   });
 
-  test('resend without a response, and fail after the timeout', async () => {
-    const { clock, asked, read } = setUp();
+  test('are requested again with a new context, and fail after the timeout', async () => {
+    const { clock, asked, reads, read } = setUp();
     const one = read();
     await settle();
-    await clock.run(6999, 100);
-    expect(asked.length).toBeGreaterThanOrEqual(13);
-    expect(new Set(asked.map(String)).size).toBe(1);
-    expect(one.value).toBe('waiting');
-    await clock.run(600, 100);
-    expect(one.value).toBe('Timeout');
+    for (let ticks = 1; ticks <= 100; ticks++) {
+      clock.advance(100);
+      reads.tick();
+      reads.gather();
+      await settle();
+      expect(one.value).toBe(ticks < 70 ? 'waiting' : 'Timeout');
+    }
+    expect([asked.length, new Set(asked.map(String)).size]).toEqual([35, 35]);
   });
 
-  test('fail when the leader changes, and queued reads get a new request', async () => {
+  test.each([
+    [0, ['read', 'waiting']],
+    [1, ['read', 'read']],
+  ])('continue under a new leader, and response %i serves those before it', async (at, values) => {
     const { asked, reads, read } = setUp();
     const one = read();
     await settle();
     const next = read();
     reads.onLeaderChanged();
+    reads.gather();
+    reads.onReadIndex(asked[at]!, 10);
     await settle();
-    expect([one.value, next.value]).toEqual(['LeaderChanged', 'waiting']);
-    expect(asked).toHaveLength(2);
-    reads.onFirstCommitInTerm();
-    expect(asked).toHaveLength(3);
-    expect(asked[2]).toEqual(asked[1]);
+    expect([one.value, next.value]).toEqual(values);
   });
 
   test('fail when the member stops', async () => {
     const { clock, asked, reads, read } = setUp();
     const confirmed = read();
     await settle();
-    reads.onReadState(asked[0]!, 99);
+    reads.onReadIndex(asked[0]!, 99);
     const asking = read();
     await settle();
     const waiting = read();
@@ -191,12 +195,18 @@ test('no read completes until an index confirmed after it started has been appli
             () => undefined,
           );
         } else if (one === 'answer' && responded < asked.length) {
-          reads.onReadState(asked[responded]!, commitAtQuestion[responded]!);
+          reads.onReadIndex(asked[responded]!, commitAtQuestion[responded]!);
           responded++;
         } else if (one === 'commit') commit++;
-        else if (one === 'apply' && state.applied < commit) reads.onApplied(++state.applied);
-        else if (one === 'lose') reads.onLeaderChanged();
-        else if (one === 'wait') clock.advance(600);
+        else if (one === 'apply' && state.applied < commit) {
+          state.applied++;
+          reads.onApplied();
+        } else if (one === 'lose') reads.onLeaderChanged();
+        else if (one === 'wait') {
+          clock.advance(600);
+          reads.tick();
+        }
+        reads.gather();
         await settle();
         note();
       }

@@ -2,7 +2,8 @@
 import type { ClusterId, Logger, MemberId, World } from '../../base/index.ts';
 import type { SignedTokens } from '../../api/index.ts';
 import type { ClusterMember, Membership, ConsistentIndex } from '../../apply/index.ts';
-import type { BootstrapPeer, EntryId, MemoryStorage } from '../../raft/index.ts';
+import type { EntryId, Log } from '../../raft/index.ts';
+import type { HardState } from '../../wire/gen/raft.ts';
 import type { Backend, SnapshotFiles, Wal } from '../../storage/index.ts';
 import type { DataPaths, ServerConfig } from '../../config/index.ts';
 import type { StateMachine } from './state-machine.ts';
@@ -27,7 +28,9 @@ export interface Bootstrapped {
   readonly damage: { report?: (error: Error) => void };
   readonly consistentIndex: ConsistentIndex;
   readonly membership: Membership;
-  readonly raftStorage: MemoryStorage;
+  readonly log: Log;
+  /** As it was at startup. */
+  readonly hardState: HardState;
   readonly snapshotIndex: number;
   /** The last entry that is in both the backend and the log. Raft resumes after it. */
   readonly appliedIndex: number;
@@ -35,7 +38,7 @@ export interface Bootstrapped {
   /** The last entry in the backend at startup. After a power failure, the log may lack it. */
   readonly stored: EntryId;
   /** The initial members, if this start bootstraps a new cluster. */
-  readonly peers: readonly BootstrapPeer[];
+  readonly peers: readonly ClusterMember[];
   /** All members known from the disk, the bootstrap plan or the command that starts this member. */
   readonly members: readonly ClusterMember[];
   /** The members of the existing cluster, if this start joins one. */

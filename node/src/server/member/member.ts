@@ -1,19 +1,20 @@
-// Wires together the components of one member (etcd: EtcdServer). The operations that services call
+// Wires together the components of one member. The operations that services call
 // are in member-services.ts.
 import {
   EtcdError,
-  formatId,
+  NO_MEMBER,
+  durationText,
   present,
   type Logger,
   type MemberId,
   type World,
 } from '../../base/index.ts';
 import type { AccessControl, MemberApi, RaftPosition } from '../../api/index.ts';
-import type { Applied } from '../../apply/index.ts';
-import { RaftError, type RawNode } from '../../raft/index.ts';
+import { confStateOf, type Applied } from '../../apply/index.ts';
+import type { Replica } from '../../raft/index.ts';
 import { WatchHub } from '../../watch/index.ts';
 import type { MemberTransport } from './member-transport.ts';
-import { ConfChange, ConfState, MessageType, type Message } from '../../wire/gen/raft.ts';
+import { MessageType, type ConfState, type Message } from '../../wire/gen/raft.ts';
 import { dataPaths, type ServerConfig } from '../../config/index.ts';
 import { HistoryCheck, type StaleDiskCheck } from '../../integrity/index.ts';
 import { MemoryGuard } from '../memory/guard.ts';
@@ -21,8 +22,6 @@ import { StoppedPeers } from '../states/stopped-peers.ts';
 import { ApplyWait } from './apply-wait.ts';
 import { accessOf } from './client-identity.ts';
 import { syncPeers } from './sync-peers.ts';
-import { HeartbeatMonitor } from './heartbeat-monitor.ts';
-import { DeferredMessages } from './deferred-messages.ts';
 import { DiskMonitor } from './disk-monitor.ts';
 import { LeaderWatch } from './leader-watch.ts';
 import { Leadership } from './leadership.ts';
@@ -32,18 +31,17 @@ import { MemberServices } from './member-services.ts';
 import { raiseNoSpace } from './no-space.ts';
 import { Proposer } from './proposer.ts';
 import { RequestIds, Waiters } from './proposals.ts';
-import { RaftLoop } from './raft-loop.ts';
-import { RaftClock, canConfigure, isCurrent, newRaftNode, tick, DurableLog } from './raft-node.ts';
+import { newReplica, newStaleDiskCheck } from './new-replica.ts';
+import { ReplicaDriver } from './replica-driver.ts';
+import { Ticker } from './ticker.ts';
 import { reconfigurationOf, type Reconfiguration } from './reconfiguration.ts';
 import { SlowLeader } from './slow-leader.ts';
 import { CatchUp } from './catch-up.ts';
 import { Snapshots } from './snapshots.ts';
 import type { StateEvents } from './state-events.ts';
 import { StateMachine } from './state-machine.ts';
-import { newStaleDiskCheck } from './new-stale-disk-check.ts';
 
 const APPLY_TIMEOUT_MS = 1_000;
-const LATE_PROPOSAL_MS = 300;
 const DRAIN_TIMEOUT_MS = 400;
 /** Keys are stored as strings, which V8 limits to just under 512 MiB. */
 const MAX_ENTRY_BYTES = 500 * 1024 ** 2;
@@ -60,22 +58,21 @@ export class Member extends MemberServices implements MemberApi, StateEvents {
   readonly maxTxnOps: number;
   readonly access: AccessControl;
   private readonly deps: MemberDeps;
-  private readonly node: RawNode;
-  private readonly log: DurableLog;
-  private readonly loop: RaftLoop;
+  readonly replica: Replica;
+  private readonly driver: ReplicaDriver;
   private readonly ids: RequestIds;
   readonly waiters: Waiters;
   readonly proposer: Proposer;
   readonly reads: LinearizableReads;
-  readonly heartbeats: HeartbeatMonitor;
+  /** The number of heartbeats sent more than two intervals after the previous ones. */
+  lateHeartbeats = 0;
   readonly disk: DiskMonitor;
   readonly slowLeader: SlowLeader;
-  private readonly deferred: DeferredMessages;
   private readonly applyWait: ApplyWait;
   readonly catchUp: CatchUp;
   readonly snapshots: Snapshots;
   readonly reconfiguration: Reconfiguration;
-  private readonly clock: RaftClock;
+  private readonly ticker: Ticker;
   readonly leadership: Leadership;
   readonly staleDiskCheck: StaleDiskCheck;
   readonly history: HistoryCheck;
@@ -102,48 +99,32 @@ export class Member extends MemberServices implements MemberApi, StateEvents {
       fitsInMemory: (heapBytes, bufferBytes) => this.memory.budget.fits(heapBytes, bufferBytes),
     });
     this.leaderWatch = new LeaderWatch(world.clock, config.electionTimeoutMs);
-    this.node = newRaftNode(deps);
-    this.log = new DurableLog(boot);
-    this.confState = boot.raftStorage.initialState().confState;
+    this.replica = newReplica(deps, {
+      onReadIndex: (context, index) => {
+        if (!this.history.lostEntries.onReadIndex(context, index))
+          this.reads.onReadIndex(context, index);
+      },
+      onProposal: (message) => this.proposer.onForwarded(message),
+      readLogFiles: (to, index) => this.catchUp.entriesFrom(to, index),
+      hasWatchers: () => this.hub.streamCount > 0,
+    });
+    this.confState = confStateOf(state.membership.list());
     this.ids = new RequestIds(boot.localId, world.clock.wallMs());
     this.waiters = new Waiters(world.clock, this.requestTimeoutMs, () => this.timeoutError());
-    this.heartbeats = new HeartbeatMonitor(world.clock, logger, config.heartbeatIntervalMs);
     this.disk = new DiskMonitor(world.clock, logger);
     this.slowLeader = this.newSlowLeader();
-    this.loop = this.newLoop();
+    this.driver = this.newDriver();
     this.proposer = this.newProposer();
     this.applyWait = new ApplyWait(world.clock, APPLY_TIMEOUT_MS);
     this.access = accessOf(deps, (index) => this.applyWait.until(index, state.appliedIndex));
     this.reads = this.newReads();
-    this.deferred = new DeferredMessages({
-      clock: world.clock,
-      node: this.node,
-      waiters: this.waiters,
-      hub: this.hub,
-      wake: () => this.loop.wakeIfReady(),
-    });
     this.catchUp = this.newCatchUp();
     this.snapshots = this.newSnapshots();
-    this.reconfiguration = reconfigurationOf(deps, this, this.node, (change) =>
-      this.configure(change),
-    );
-    this.leadership = new Leadership(
-      this,
-      (target) => {
-        this.node.transferLeader(target);
-        this.loop.wake();
-      },
-      (id) => this.activeSinceMs(id),
-    );
-    this.clock = new RaftClock(world.clock, config.heartbeatIntervalMs, () => {
-      state.leaseClock.tick();
-      tick(this.node);
-      this.disk.checkForStall();
-      this.proposer.retry();
-      this.loop.wakeIfReady();
-    });
-    this.staleDiskCheck = newStaleDiskCheck(deps, this.node, () => this.loop.wake());
-    this.history = new HistoryCheck(deps, this.node, (held) => this.receive(held));
+    this.reconfiguration = reconfigurationOf(deps, this);
+    this.leadership = new Leadership(this, this.driver.wake);
+    this.ticker = new Ticker(world.clock, config.heartbeatIntervalMs, (ms) => this.tick(ms));
+    this.staleDiskCheck = newStaleDiskCheck(deps, this.replica, this.driver.wake);
+    this.history = new HistoryCheck(deps, this.replica, (held) => this.receive(held));
     state.appliedIndex = boot.appliedIndex;
     state.appliedTerm = boot.appliedTerm;
     state.bind(this);
@@ -159,11 +140,43 @@ export class Member extends MemberServices implements MemberApi, StateEvents {
   }
 
   get isLeader(): boolean {
-    return this.loop.leader === this.localId;
+    return this.replica.isLeader;
   }
 
   get leader(): MemberId {
-    return this.loop.leader;
+    return this.replica.leader;
+  }
+
+  /** The time since a follower last heard its leader, or a leader a quorum. */
+  get quorumSilenceMs(): number {
+    return this.replica.silentTicks * this.config.heartbeatIntervalMs;
+  }
+
+  /** Whether calls that require a leader fail. They wait through an ordinary election. */
+  get isLeaderless(): boolean {
+    return this.leader === NO_MEMBER && this.quorumSilenceMs >= 2 * this.config.electionTimeoutMs;
+  }
+
+  /** How long the disk has not finished a sync, or 0 if that is less than an election timeout. */
+  get diskStalledMs(): number {
+    const { waitingMs } = this.disk;
+    return waitingMs < this.config.electionTimeoutMs ? 0 : waitingMs;
+  }
+
+  /** Whether a stalled disk has used up the memory that the member may fill meanwhile. */
+  get isBacklogFull(): boolean {
+    if (
+      this.state.backend.isBacklogFull &&
+      this.state.backend.commitAgeMs >= this.config.electionTimeoutMs
+    )
+      return true;
+    return this.replica.status.isBacklogFull && this.diskStalledMs > 0;
+  }
+
+  /** Fails the waiting linearizable reads, and the writes that are known to be in no log. */
+  abandonWaiting(error: Error): void {
+    this.reads.abandon(error);
+    if (!this.proposer.isSuspended) this.waiters.rejectUnproposed(error);
   }
 
   /** Connects to the peers and starts ticking raft. */
@@ -172,49 +185,46 @@ export class Member extends MemberServices implements MemberApi, StateEvents {
     const { boot } = this.deps;
     for (const remote of boot.remotes) transport.addRemote(remote.id, remote.peerUrls);
     syncPeers(transport, this.localId, [], this.membership.list());
-    this.clock.start();
+    this.ticker.start();
     this.staleDiskCheck.start();
     this.history.start();
-    this.loop.wake();
+    this.driver.wake();
   }
 
-  /** Steps raft messages received from peers. */
   receive(messages: readonly Message[]): void {
-    this.deferred.beforeStep();
     for (const message of messages) {
       // Dropping the message is safe: the leader retransmits it.
       if (message.type === MessageType.MsgApp && !this.snapshots.canAppend) continue;
-      if (!this.history.admits(message) || this.proposer.defersProposal(message)) continue;
-      try {
-        this.node.step(message);
-      } catch (error) {
-        if (!(error instanceof RaftError)) throw error;
-        this.proposer.hold(message);
-      }
+      if (this.history.admits(message)) this.replica.receive(message);
     }
-    this.loop.wake();
+    this.driver.wake();
   }
 
   /** Called when the transport could not send a proposal to the leader. */
   proposalUnsent(message: Message): void {
-    this.proposer.hold(message);
+    this.proposer.onUnsent(message);
   }
 
   reportUnreachable(id: MemberId): void {
-    this.node.reportUnreachable(id);
-    this.loop.wake();
+    this.replica.unreachable(id);
+    this.driver.wake();
+  }
+
+  /** Called on evidence that the peer's process is gone. */
+  peerDown(id: MemberId): void {
+    if (!this.stopping) this.replica.peerDown(id);
+    this.driver.wake();
   }
 
   reportSnapshot(id: MemberId, ok: boolean): void {
-    this.node.reportSnapshot(id, ok ? 'finish' : 'failure');
-    this.loop.wake();
+    this.replica.snapshotEnded(id, ok);
   }
 
   raft(): RaftPosition {
     return {
-      leader: this.loop.leader,
+      leader: this.replica.leader,
       term: this.state.appliedTerm,
-      commitIndex: this.node.raft.log.committed,
+      commitIndex: this.replica.log.committed,
       appliedIndex: this.state.appliedIndex,
     };
   }
@@ -224,7 +234,7 @@ export class Member extends MemberServices implements MemberApi, StateEvents {
    * TimeoutWaitAppliedIndex
    */
   caughtUp(): Promise<void> {
-    return this.applyWait.until(this.node.raft.log.committed, this.state.appliedIndex);
+    return this.applyWait.until(this.replica.log.committed, this.state.appliedIndex);
   }
 
   /**
@@ -244,16 +254,14 @@ export class Member extends MemberServices implements MemberApi, StateEvents {
 
   private async halt(): Promise<void> {
     this.stopping = true;
-    this.clock.stop();
+    this.ticker.stop();
     this.staleDiskCheck.stop();
-    this.loop.stop();
     this.proposer.stop();
     this.reads.stop();
     this.waiters.stop();
     this.leaderWatch.stop();
-    await Promise.all([this.history.stop(), this.loop.idle()]);
+    await Promise.all([this.history.stop(), this.driver.stop()]);
     await this.snapshots.idle();
-    await this.log.flush();
     await this.state.store.close();
     await this.state.backend.close();
     await this.deps.boot.wal.close();
@@ -261,9 +269,10 @@ export class Member extends MemberServices implements MemberApi, StateEvents {
 
   // StateEvents.
 
-  applyConfChange(change: ConfChange): ConfState {
-    this.confState = this.node.applyConfChange(change);
-    return this.confState;
+  membersChanged(members: ConfState): void {
+    this.confState = members;
+    this.replica.setMembers(members);
+    this.driver.wake();
   }
 
   peerAdded(id: MemberId, peerUrls: readonly string[]): void {
@@ -284,11 +293,7 @@ export class Member extends MemberServices implements MemberApi, StateEvents {
   }
 
   firstCommitInTerm(term: number): void {
-    // Proposals that the old leader held during the transfer may still be on their way to the new
-    // one.
-    this.world.clock.after(LATE_PROPOSAL_MS, () => this.waiters.failBeforeTerm(term));
-    this.proposer.retry();
-    this.reads.onFirstCommitInTerm();
+    this.proposer.onTermApplied(term);
     if (this.isLeader) this.state.lessor.promote(this.config.electionTimeoutMs);
     const listeners = this.firstCommitListeners;
     this.firstCommitListeners = [];
@@ -296,7 +301,7 @@ export class Member extends MemberServices implements MemberApi, StateEvents {
   }
 
   isAwaited(requestId: bigint): boolean {
-    return this.waiters.has(requestId);
+    return this.waiters.get(requestId) !== undefined;
   }
 
   applied(requestId: bigint, applied: Applied): void {
@@ -304,6 +309,7 @@ export class Member extends MemberServices implements MemberApi, StateEvents {
   }
 
   quotaExceeded(requestId: bigint, applied: Applied): void {
+    this.waiters.unfence(requestId);
     void this.raiseNoSpace().then(() => this.waiters.resolve(requestId, applied));
   }
 
@@ -311,47 +317,40 @@ export class Member extends MemberServices implements MemberApi, StateEvents {
     return raiseNoSpace(this, this.state, 'quota');
   }
 
-  configured(id: bigint, error: Error | undefined): void {
-    this.waiters.settleLater(id, error);
-  }
-
   progressed(): void {
-    this.reads.onApplied(this.state.appliedIndex);
+    this.reads.onApplied();
     this.applyWait.onApplied(this.state.appliedIndex);
   }
 
   // Component construction.
 
-  private newLoop(): RaftLoop {
+  private newDriver(): ReplicaDriver {
     const { boot, onFatal, state } = this.deps;
-    return new RaftLoop({
-      node: this.node,
-      isBootstrapping: boot.peers.length > 0,
-      log: this.log,
-      transport: () => this.transport,
-      hasConcurrentWriters: () => this.waiters.size > 1,
-      isAwaited: () => this.deferred.isAwaited,
-      applyEntries: (entries) => this.history.beforeApply(entries) ?? state.applyEntries(entries),
-      installSnapshot: async (snapshot) => {
-        const before = this.membership.list();
-        await this.snapshots.install(snapshot);
-        this.confState = snapshot.metadata?.confState ?? this.confState;
-        const transport = present(this.transport, 'snapshots arrive only after start');
-        syncPeers(transport, this.localId, before, this.membership.list());
-      },
-      sendSnapshot: (message) => this.snapshots.send(message),
-      onHeartbeats: (count) => this.heartbeats.sent(count),
-      syncs: this.slowLeader,
-      onReadState: (context, index) =>
-        this.history.lostEntries.onReadState(context, index) ||
-        this.reads.onReadState(context, index),
-      onLeader: (leader, role) => this.onLeader(leader, role),
-      onAdvanced: () => this.onAdvanced(),
+    return new ReplicaDriver({
+      replica: this.replica,
+      wal: boot.wal,
+      clock: this.world.clock,
       gather: () => {
+        if (this.leadership.update()) this.onLeaderChanged();
         this.proposer.flush();
         this.reads.gather();
       },
-      clock: this.world.clock,
+      send: (messages) => this.send(messages),
+      apply: (entries) => this.history.beforeApply(entries) ?? state.applyEntries(entries),
+      install: async (snapshot) => {
+        const before = this.membership.list();
+        await this.snapshots.install(snapshot);
+        // The snapshot may contain any request that has been proposed.
+        this.waiters.unfence();
+        const transport = present(this.transport, 'snapshots arrive only after start');
+        syncPeers(transport, this.localId, before, this.membership.list());
+      },
+      onApplied: () => {
+        if (!this.proposer.isEmpty) this.driver.wake();
+        if (boot.log.applied >= boot.log.base.index) this.snapshots.afterApply();
+      },
+      syncs: this.slowLeader,
+      hasConcurrentWriters: () => this.waiters.size > 1,
       onFatal,
     });
   }
@@ -360,25 +359,22 @@ export class Member extends MemberServices implements MemberApi, StateEvents {
     return new SlowLeader({
       clock: this.world.clock,
       logger: this.logger,
-      node: this.node,
+      replica: this.replica,
       disk: this.disk,
       transferTo: (target) => this.leadership.move(target),
     });
   }
 
   private newProposer(): Proposer {
-    const { config, world, state } = this;
+    const { config, world } = this;
     return new Proposer({
-      node: this.node,
+      replica: this.replica,
       clock: world.clock,
       ids: this.ids,
       waiters: this.waiters,
       maxRequestBytes: Math.min(config.maxRequestBytes, MAX_ENTRY_BYTES),
-      canConfigure: () => canConfigure(this.node.raft, state.appliedTerm, this.isLeader),
-      canPropose: () => this.isLeader || this.transport?.canSend(this.loop.leader) === true,
-      appliedIndex: () => state.appliedIndex,
-      commitIndex: () => this.node.raft.log.committed,
-      wake: () => this.loop.wake(),
+      canReachLeader: () => this.transport?.canSend(this.leader) === true,
+      wake: this.driver.wake,
     });
   }
 
@@ -387,30 +383,25 @@ export class Member extends MemberServices implements MemberApi, StateEvents {
     return new LinearizableReads({
       clock: world.clock,
       timeoutMs: this.requestTimeoutMs,
-      requestReadIndex: (context) => {
-        this.node.readIndex(context);
-        this.loop.wake();
-      },
-      wake: () => this.loop.wake(),
+      requestReadIndex: (context) => this.replica.read(context),
+      wake: this.driver.wake,
       appliedIndex: () => state.appliedIndex,
-      isCurrent: () => isCurrent(this.node, state.appliedIndex),
+      isCurrent: () =>
+        this.replica.isSoleLeader && state.appliedIndex === this.replica.log.committed,
       nextId: () => this.ids.next(),
     });
   }
 
   private newCatchUp(): CatchUp {
     const { boot, config } = this.deps;
-    return (this.node.compactedLog = new CatchUp({
+    return new CatchUp({
       ...this.deps,
       walDir: dataPaths(config).walDir,
-      memory: boot.raftStorage,
+      memory: boot.log,
       databaseBytes: () => this.state.backend.sizeBytes,
-      matchOf: (id) => this.node.raft.tracker.get(id)?.match ?? 0,
-      resume: (to) => {
-        this.node.resumeReplication(to);
-        this.loop.wake();
-      },
-    }));
+      matchOf: (id) => this.replica.matchOf(id),
+      resume: this.driver.wake,
+    });
   }
 
   private newSnapshots(): Snapshots {
@@ -419,9 +410,9 @@ export class Member extends MemberServices implements MemberApi, StateEvents {
       {
         ...this.deps,
         ...boot,
-        saveRecord: (record) => this.log.saveRecord(record),
+        saveRecord: (record) => this.driver.saveRecord(record),
         catchUp: this.catchUp,
-        commitIndex: () => this.node.raft.log.committed,
+        whenDurable: (index) => this.driver.whenDurable(index),
         confState: () => this.confState,
         databaseCopy: () => this.databaseCopy(),
         send: (snapshot) =>
@@ -432,42 +423,50 @@ export class Member extends MemberServices implements MemberApi, StateEvents {
     );
   }
 
-  private async configure(change: ConfChange): Promise<void> {
-    const numbered = { ...change, id: this.ids.next() };
-    const { error } = await this.proposer.configure(numbered);
-    if (error !== undefined) throw error;
-    this.logger.info('applied a configuration change through raft', {
-      'local-member-id': formatId(this.localId),
-      'raft-conf-change-node-id': formatId(change.nodeId),
-    });
-  }
-
   /** The monotonic time since which the peer has been reachable, or 0 if it is unreachable. */
   activeSinceMs(id: MemberId): number {
     return this.transport?.activeSince(id) ?? 0;
   }
 
-  private onLeader(leader: MemberId, role: string): void {
-    const { lessor } = this.state;
-    if (role !== 'leader' && lessor.isPrimary) lessor.demote();
-    if (!this.leaderWatch.set(leader)) return;
-    this.heartbeats.reset();
-    this.proposer.retry();
-    this.reads.onLeaderChanged();
+  private tick(sinceLastMs: number): void {
+    const { voters, learners } = this.replica.status;
+    const peers = voters.size + learners.size - 1;
+    if (this.isLeader && peers > 0 && sinceLastMs > 2 * this.config.heartbeatIntervalMs) {
+      this.lateHeartbeats += peers;
+      this.logger.warn(
+        'leader failed to send out heartbeat on time; the process was paused or short of CPU',
+        {
+          'heartbeat-interval': durationText(this.config.heartbeatIntervalMs),
+          took: durationText(sinceLastMs),
+        },
+      );
+    }
+    this.state.leaseClock.tick();
+    this.replica.tick();
+    this.disk.checkForStall();
+    this.proposer.tick();
+    this.reads.tick();
+    this.driver.run();
   }
 
-  private onAdvanced(): void {
-    this.deferred.afterReady();
-    if (this.node.isApplying) return; // wait until raft knows that the entries are applied
-    this.waiters.settle();
-    if (!this.node.isInstalling) this.snapshots.afterApply();
+  private send(messages: readonly Message[]): void {
+    if (!messages.some(isSnapshot)) return this.transport?.send(messages);
+    for (const message of messages.filter(isSnapshot)) this.snapshots.send(message);
+    this.transport?.send(messages.filter((message) => !isSnapshot(message)));
+  }
+
+  private onLeaderChanged(): void {
+    const { lessor } = this.state;
+    if (!this.isLeader && lessor.isPrimary) lessor.demote();
+    this.leaderWatch.onLeaderChanged(this.leader !== NO_MEMBER);
+    if (this.leader !== NO_MEMBER) this.reads.onLeaderChanged();
   }
 
   /** Whether this member is known to be the leader without contacting a quorum. */
   get isConfirmedLeader(): boolean {
-    // Check raft's own role too: while the disk is stalled, the loop has not yet seen that it
-    // stepped down.
-    return this.isLeader && this.node.raft.role === 'leader' && !this.clock.wasPaused;
+    if (!this.isLeader || this.ticker.wasPaused) return false;
+    // A successor can be elected at any time, and extends leases by only one election timeout.
+    return 2 * this.quorumSilenceMs < this.config.electionTimeoutMs;
   }
 
   /**
@@ -476,9 +475,9 @@ export class Member extends MemberServices implements MemberApi, StateEvents {
    */
   async confirmLeadership(): Promise<boolean> {
     if (this.isConfirmedLeader) return true;
-    if (!this.isLeader || this.node.raft.role !== 'leader') return false;
+    if (!this.isLeader) return false;
     await this.reads.notify();
-    this.clock.clearPause();
+    this.ticker.clearPause();
     return this.isLeader;
   }
 
@@ -487,3 +486,5 @@ export class Member extends MemberServices implements MemberApi, StateEvents {
     return new EtcdError(isCutOff ? 'TimeoutDueToConnectionLost' : 'Timeout');
   }
 }
+
+const isSnapshot = ({ type }: Message): boolean => type === MessageType.MsgSnap;

@@ -1,7 +1,13 @@
 import { describe, expect, test } from 'vitest';
 import { EtcdError } from '../../base/index.ts';
 import { FakeClock } from '../../base/testing/fake-clock.ts';
-import { RequestIds, Waiters } from './proposals.ts';
+import { Entry } from '../../wire/gen/raft.ts';
+import { RequestIds, Waiter, Waiters } from './proposals.ts';
+
+const wait = (waiters: Waiters, id: bigint) =>
+  new Promise((applied, failed) =>
+    waiters.open(new Waiter(id, Entry.create(), 1n, { applied, failed })),
+  );
 
 describe('request IDs', () => {
   test('never repeat across members that start together or restart', () => {
@@ -43,27 +49,14 @@ describe('waiters', () => {
 
   test('receive only their own result, once', async () => {
     const waiters = new Waiters(new FakeClock(), 1000, timeout);
-    const first = waiters.wait(1n);
-    const second = outcomeOf(waiters.wait(2n));
+    const first = wait(waiters, 1n);
+    const second = outcomeOf(wait(waiters, 2n));
     waiters.resolve(1n, {});
     waiters.resolve(1n, {});
     waiters.resolve(9n, {});
     expect(await first).toEqual({});
     expect(second.value).toBe('waiting');
     expect(waiters.size).toBe(1);
-  });
-
-  test('for a configuration change are resolved after raft has advanced past it', async () => {
-    const waiters = new Waiters(new FakeClock(), 1000, timeout);
-    const outcomes = [1n, 2n].map((id) => outcomeOf(waiters.wait(id)));
-    waiters.settleLater(1n, undefined);
-    waiters.settleLater(2n, new EtcdError('Unhealthy'));
-    await Promise.resolve();
-    expect(outcomes.map((one) => one.value)).toEqual(['waiting', 'waiting']);
-    waiters.settle();
-    await Promise.resolve();
-    expect(outcomes.map((one) => one.value)).toEqual(['applied', 'Unhealthy']);
-    expect(waiters.failed).toBe(0);
   });
 
   test('time out in arrival order, each after the full timeout', async () => {
@@ -74,11 +67,11 @@ describe('waiters', () => {
       return timeout();
     });
     const beganMs = clock.monotonicMs();
-    const first = outcomeOf(waiters.wait(1n));
-    waiters.proposed(1n, 4);
+    const first = outcomeOf(wait(waiters, 1n));
+    waiters.get(1n)!.term = 4;
     await clock.run(400);
-    const second = outcomeOf(waiters.wait(2n));
-    waiters.proposed(2n, 4);
+    const second = outcomeOf(wait(waiters, 2n));
+    waiters.get(2n)!.term = 4;
     await clock.run(599);
     expect([first.value, second.value]).toEqual(['waiting', 'waiting']);
     await clock.run(1);
@@ -93,9 +86,9 @@ describe('waiters', () => {
 
   test('fail when the leader that had their request is replaced', async () => {
     const waiters = new Waiters(new FakeClock(), 1000, timeout);
-    const outcomes = [1n, 2n, 3n].map((id) => outcomeOf(waiters.wait(id)));
-    waiters.proposed(1n, 4);
-    waiters.proposed(2n, 5);
+    const outcomes = [1n, 2n, 3n].map((id) => outcomeOf(wait(waiters, id)));
+    waiters.get(1n)!.term = 4;
+    waiters.get(2n)!.term = 5;
     waiters.failBeforeTerm(5);
     await Promise.resolve();
     // The third has not been proposed yet.
@@ -110,7 +103,7 @@ describe('waiters', () => {
   test('fail when the member stops', async () => {
     const clock = new FakeClock();
     const waiters = new Waiters(clock, 1000, timeout);
-    const outcome = outcomeOf(waiters.wait(1n));
+    const outcome = outcomeOf(wait(waiters, 1n));
     waiters.stop();
     await Promise.resolve();
     expect(outcome.value).toBe('Stopped');

@@ -6,31 +6,52 @@ import {
   IdMap,
   StatusError,
   type Clock,
+  type MemberId,
   type RequestId,
   type Timer,
   pause,
 } from '../../base/index.ts';
 import { NOT_CONNECTED } from '../../base/resend.ts';
 import type { Applied, Outcome } from '../../apply/index.ts';
+import type { Entry } from '../../wire/gen/raft.ts';
 
 export const UNPROPOSED = Infinity;
 
-/** A client waiting for a request to be applied. */
-export class Waiter {
+/** An entry in the proposer's queue. */
+export interface Proposal {
+  readonly entry: Entry;
+  /** The member whose client waits for it. */
+  readonly origin: MemberId;
+  /** Unless it is 0, the entry is appended by this member as the leader of that term, or never. */
+  readonly leaderTerm: number;
+  readonly deadlineMs: number;
+  /** Decoded when it is first needed. */
+  isLogin?: boolean | undefined;
+}
+
+/** A proposal of a local client, which waits for it to be applied. */
+export class Waiter implements Proposal {
   readonly id: RequestId;
-  deadlineMs: number;
+  readonly entry: Entry;
+  readonly origin: MemberId;
+  readonly leaderTerm: number;
+  deadlineMs = Infinity;
   /**
    * The raft term in which the request was proposed, or UNPROPOSED while it is known not to be in
    * any log.
    */
   term = UNPROPOSED;
+  /** Whether the request is certainly lost if a later term is applied before it. */
+  isFenced = false;
   /** True until the request succeeds or fails. */
   isOpen = true;
   private readonly outcome: Outcome;
 
-  constructor(id: RequestId, deadlineMs: number, outcome: Outcome) {
+  constructor(id: RequestId, entry: Entry, origin: MemberId, outcome: Outcome, leaderTerm = 0) {
     this.id = id;
-    this.deadlineMs = deadlineMs;
+    this.entry = entry;
+    this.origin = origin;
+    this.leaderTerm = leaderTerm;
     this.outcome = outcome;
   }
 
@@ -73,7 +94,6 @@ export class RequestIds {
 /** Waiters by request ID. All have the same timeout, so insertion order is deadline order. */
 export class Waiters {
   private readonly waiters = new IdMap<RequestId, Waiter>();
-  private readonly held: { readonly id: RequestId; readonly error: Error | undefined }[] = [];
   private readonly clock: Clock;
   private readonly timeoutMs: number;
   private readonly timeoutError: (startedMs: number) => Error;
@@ -81,7 +101,7 @@ export class Waiters {
   /**
    * While a restore has suspended writes (Proposer.suspend), unproposed requests do not time out.
    */
-  private isSuspended = false;
+  isSuspended = false;
   /** Number of abandoned requests: their outcome is unknown, or they never reached a log. */
   failed = 0;
 
@@ -95,26 +115,14 @@ export class Waiters {
     return this.waiters.size;
   }
 
-  wait(id: RequestId): Promise<Applied> {
-    return new Promise((applied, failed) => {
-      this.open(id, { applied, failed });
-    });
-  }
-
-  /**
-   * Like `wait`, without a promise: `outcome` is notified synchronously when the request is
-   * applied.
-   */
-  open(id: RequestId, outcome: Outcome): Waiter {
-    const waiter = new Waiter(id, this.clock.monotonicMs() + this.timeoutMs, outcome);
-    this.waiters.set(id, waiter);
+  open(waiter: Waiter): void {
+    waiter.deadlineMs = this.clock.monotonicMs() + this.timeoutMs;
+    this.waiters.set(waiter.id, waiter);
     this.timer ??= this.clock.after(this.timeoutMs, () => this.expire());
-    return waiter;
   }
 
-  /** Whether a client is still waiting for the request. */
-  has(id: RequestId): boolean {
-    return this.waiters.get(id) !== undefined;
+  get(id: RequestId): Waiter | undefined {
+    return this.waiters.get(id);
   }
 
   resolve(id: RequestId, applied: Applied): void {
@@ -129,38 +137,18 @@ export class Waiters {
     waiter.fail(error);
   }
 
-  /**
-   * Records the result of a configuration change. The response is delayed until raft has advanced
-   * past it and `settle` is called.
-   */
-  settleLater(id: RequestId, error: Error | undefined): void {
-    this.held.push({ id, error });
+  /** For requests that may have been applied although they still wait. By default, for all. */
+  unfence(id?: RequestId): void {
+    for (const waiter of id === undefined ? this.waiters.values() : [this.get(id)])
+      if (waiter !== undefined) waiter.isFenced = false;
   }
 
-  settle(): void {
-    if (this.held.length === 0) return;
-    for (const { id, error } of this.held.splice(0)) {
-      if (error === undefined) this.resolve(id, {});
-      else this.waiters.take(id)?.fail(error);
-    }
+  /** The requests that can never be applied, given that an entry of `term` has been. */
+  lostBefore(term: number): Waiter[] {
+    return [...this.waiters.values()].filter((waiter) => waiter.isFenced && waiter.term < term);
   }
 
-  /** Records that raft accepted the request and may have forwarded it to the leader of `term`. */
-  proposed(id: RequestId, term: number): void {
-    const waiter = this.waiters.get(id);
-    if (waiter !== undefined) waiter.term = term;
-  }
-
-  /** Records that the request is known not to be in any log. */
-  unproposed(id: RequestId): void {
-    this.proposed(id, UNPROPOSED);
-  }
-
-  /**
-   * Call after applying the first entry of `term`. Requests that were proposed in earlier terms and
-   * are still unapplied were lost with the old leader, or are delayed for too long to be worth
-   * waiting for.
-   */
+  /** Fails the requests of earlier terms, which are probably lost, but not provably. */
   failBeforeTerm(term: number): void {
     for (const waiter of this.waiters.values()) {
       if (waiter.term >= term) continue;
@@ -168,13 +156,9 @@ export class Waiters {
     }
   }
 
-  suspend(): void {
-    this.isSuspended = true;
-  }
-
-  rejectSuspended(): void {
+  rejectUnproposed(error: Error): void {
     for (const { id, term } of this.waiters.values())
-      if (term === UNPROPOSED) this.reject(id, neverSent());
+      if (term === UNPROPOSED) this.reject(id, error);
   }
 
   /** Restarts the timeout of every suspended request. */

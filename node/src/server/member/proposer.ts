@@ -1,67 +1,56 @@
-// Checks requests against the limits, queues them until the next Ready, and proposes them as one
-// batch. As in etcd, requests wait for a leader until they time out.
+// The one queue of proposals: local requests, those that peers forward, and those that have to be
+// proposed again. Everything in it is known to be in no log, and waits until a leader can take it.
 import { ANONYMOUS, type Identity } from '../../auth/index.ts';
 import { EtcdError, Slab, pause, type Clock } from '../../base/index.ts';
-import type { Applied, Outcome } from '../../apply/index.ts';
-import { RaftError, type RawNode } from '../../raft/index.ts';
-import { Writer } from '../../wire/index.ts';
-import { MessageType, type ConfChange, type Message } from '../../wire/gen/raft.ts';
+import { entryRequest, type Applied, type Outcome } from '../../apply/index.ts';
+import type { Replica } from '../../raft/index.ts';
+import { Writer, decode, encode } from '../../wire/index.ts';
+import { ConfChange, Entry, EntryType, type Message } from '../../wire/gen/raft.ts';
 import { InternalRaftRequest } from '../../wire/gen/raft-internal.ts';
-import { HeldProposals } from './held-proposals.ts';
-import { UNPROPOSED, neverSent, type RequestIds, type Waiter, type Waiters } from './proposals.ts';
+import {
+  UNPROPOSED,
+  Waiter,
+  neverSent,
+  type Proposal,
+  type RequestIds,
+  type Waiters,
+} from './proposals.ts';
 
 /** New requests are rejected while more than this many entries are committed but not applied. */
 const MAX_APPLY_GAP = 5_000;
+/** How long another member's proposal is kept. Its client waits two election timeouts longer. */
+const FORWARDED_MS = 5_000;
+/** How long a former leader may take to pass on the unfenced proposals that it held. */
+const LATE_PROPOSAL_MS = 300;
 
 export interface ProposerDeps {
-  readonly node: RawNode;
+  readonly replica: Replica;
   readonly clock: Clock;
   readonly ids: RequestIds;
   readonly waiters: Waiters;
   readonly maxRequestBytes: number;
-  /**
-   * Whether a leader is reachable. A proposal sent to an unreachable leader would be lost, and the
-   * client would time out.
-   */
-  readonly canPropose: () => boolean;
-  /**
-   * Whether this member has applied an entry of the current term. Until then raft drops
-   * configuration changes, because another one could still be in the log.
-   */
-  readonly canConfigure: () => boolean;
-  readonly appliedIndex: () => number;
-  readonly commitIndex: () => number;
+  readonly canReachLeader: () => boolean;
   /** Schedules a call to `flush`. */
   readonly wake: () => void;
 }
 
-/** A request that has not been passed to raft yet. */
-interface Pending {
-  readonly waiter: Waiter;
-  /** The encoded entry data. */
-  readonly data: Uint8Array;
-  /**
-   * If set, only the leader of this term may propose the request. Undefined for client requests.
-   */
-  readonly term: number | undefined;
-}
-
 export class Proposer {
-  /** Called after raft accepts a batch of writes. */
+  /** Called after the replica has taken a batch of writes. */
   onProposed: (() => void) | undefined;
   private readonly deps: ProposerDeps;
-  private readonly held: HeldProposals;
-  private pending: Pending[] = [];
-  private pendingChanges: ConfChange[] = [];
-  /** Writes queued until `resume`. Undefined unless writes are suspended. */
-  private suspended: Pending[] | undefined;
+  private queue: Proposal[] = [];
+  /** The transport has returned a proposal since the last tick. */
+  private isBackingOff = false;
   private isSuperseded = false;
   private stopped = false;
   private readonly memory = new Slab();
 
   constructor(deps: ProposerDeps) {
     this.deps = deps;
-    this.held = new HeldProposals(deps);
+  }
+
+  get isEmpty(): boolean {
+    return this.queue.length === 0;
   }
 
   /**
@@ -71,7 +60,7 @@ export class Proposer {
    * @throws EtcdError LeaderChanged, and the errors of `propose`
    */
   proposeAsLeader(request: Partial<InternalRaftRequest>, caller: Identity): Promise<Applied> {
-    return this.propose(request, caller, this.deps.node.raft.term);
+    return this.propose(request, caller, this.deps.replica.status.term);
   }
 
   /**
@@ -103,9 +92,9 @@ export class Proposer {
   ): void {
     if (this.stopped) throw new EtcdError('Stopped');
     if (this.isSuperseded) throw neverSent();
-    const { ids, waiters, appliedIndex, commitIndex, maxRequestBytes } = this.deps;
+    const { ids, replica, maxRequestBytes } = this.deps;
     const isRevocation = request.leaseRevoke !== undefined;
-    const gap = commitIndex() - appliedIndex();
+    const gap = replica.log.committed - replica.log.applied;
     // Leases must expire on time, so revocations get some extra headroom.
     if (gap > MAX_APPLY_GAP * (isRevocation ? 1.1 : 1))
       throw new EtcdError('RequestTooManyRequests');
@@ -117,22 +106,47 @@ export class Proposer {
     const data = this.memory.take(sizeBytes);
     InternalRaftRequest.write(whole, new Writer(data));
     outcome.proposed?.(data);
-    const isLogin = request.authenticate !== undefined;
-    const queue = isLogin ? this.pending : (this.suspended ?? this.pending);
-    queue.push({ waiter: waiters.open(id, outcome), data, term });
-    this.deps.wake();
+    const entry = Entry.create();
+    entry.data = data;
+    this.enqueue(new Waiter(id, entry, replica.status.id, outcome, term));
   }
 
-  /** Proposes a configuration change, using `change.id` as the request ID. */
-  configure(change: ConfChange): Promise<Applied> {
-    if (this.stopped) return Promise.reject(new EtcdError('Stopped'));
-    this.pendingChanges.push(change);
-    this.deps.wake();
-    return this.deps.waiters.wait(change.id);
+  /** Proposes a membership change, and resolves once it is applied. @throws EtcdError */
+  async configure(change: ConfChange): Promise<void> {
+    if (this.stopped) throw new EtcdError('Stopped');
+    const id = this.deps.ids.next();
+    const data = encode(ConfChange, { ...change, id });
+    const entry = Entry.create({ type: EntryType.EntryConfChange, data });
+    const { error } = await new Promise<Applied>((applied, failed) => {
+      this.enqueue(new Waiter(id, entry, this.deps.replica.status.id, { applied, failed }));
+    });
+    if (error !== undefined) throw error;
+  }
+
+  onForwarded({ entries, from, term }: Message): void {
+    const deadlineMs = this.deps.clock.monotonicMs() + FORWARDED_MS;
+    for (const entry of entries)
+      this.queue.push({ entry, origin: from, leaderTerm: term, deadlineMs });
+  }
+
+  /** Takes back a proposal that certainly was not sent. The replica repeats fenced ones itself. */
+  onUnsent(message: Message): void {
+    const { replica, waiters } = this.deps;
+    if (message.term !== 0) return;
+    this.isBackingOff = true;
+    if (message.from !== replica.status.id) this.onForwarded(message);
+    else this.requeue(message.entries.flatMap((entry) => waiters.get(idOf(entry)) ?? []));
+  }
+
+  /** Call when the first entry of `term` is applied. */
+  onTermApplied(term: number): void {
+    const { clock, waiters } = this.deps;
+    this.requeue(waiters.lostBefore(term));
+    clock.after(LATE_PROPOSAL_MS, () => waiters.failBeforeTerm(term));
   }
 
   get isSuspended(): boolean {
-    return this.suspended !== undefined;
+    return this.deps.waiters.isSuspended;
   }
 
   /**
@@ -141,17 +155,14 @@ export class Proposer {
    * with false after `limitMs`.
    */
   async suspend(limitMs: number): Promise<boolean> {
-    const { clock, waiters, node, appliedIndex } = this.deps;
-    if (this.suspended === undefined) {
-      this.suspended = this.pending;
-      this.pending = [];
-      waiters.suspend();
-    }
+    const { clock, waiters } = this.deps;
+    const { log } = this.deps.replica;
+    waiters.isSuspended = true;
     const deadlineMs = clock.monotonicMs() + limitMs;
-    const lastIndex = node.raft.log.lastIndex();
+    const { lastIndex } = log;
     await waiters.inFlightSettled(limitMs);
-    while (appliedIndex() < lastIndex && clock.monotonicMs() < deadlineMs) await pause(clock, 10);
-    return appliedIndex() >= lastIndex;
+    while (log.applied < lastIndex && clock.monotonicMs() < deadlineMs) await pause(clock, 10);
+    return log.applied >= lastIndex;
   }
 
   /**
@@ -159,149 +170,105 @@ export class Proposer {
    * after the restart.
    */
   rejectSuspended(): void {
-    if (this.suspended === undefined) return;
+    if (!this.isSuspended) return;
     this.isSuperseded = true;
-    this.deps.waiters.rejectSuspended();
+    this.deps.waiters.rejectUnproposed(neverSent());
   }
 
   resume(): void {
-    this.dropUnwanted();
-    const { suspended } = this;
-    if (suspended === undefined) return;
-    this.suspended = undefined;
+    if (!this.isSuspended) return;
+    this.tick();
     this.deps.waiters.resume();
-    this.pending = suspended.concat(this.pending);
-    this.retry();
+    this.deps.wake();
   }
 
-  /**
-   * Takes over a forwarded proposal while writes are suspended. If it returns true, the caller must
-   * not step the message.
-   */
-  defersProposal(message: Message): boolean {
-    if (!this.isSuspended || message.type !== MessageType.MsgProp) return false;
-    this.held.suspend(message);
-    return true;
-  }
-
-  /** A client that gave up will retry, so its original write must not be applied later. */
-  private dropUnwanted(): void {
-    this.suspended = this.suspended?.filter(({ waiter }) => {
-      if (!waiter.isWanted) this.deps.waiters.reject(waiter.id, new EtcdError('Stopped'));
-      return waiter.isWanted;
-    });
-  }
-
-  /**
-   * Holds a local or forwarded proposal that is known not to be in any log, and retries it until it
-   * expires.
-   */
-  hold(message: Message): void {
-    this.held.hold(message);
-  }
-
-  /**
-   * Retries waiting proposals. Call periodically, and whenever a leader may have become available.
-   */
-  retry(): void {
-    this.dropExpired();
-    this.dropUnwanted();
-    const isDeferred = this.isSuspended && this.deps.node.raft.role === 'leader';
-    if (this.deps.canPropose() && !isDeferred) this.held.retry();
-    if (this.pending.length > 0 || this.pendingChanges.length > 0) this.deps.wake();
+  /** Drops what nobody waits for. A client that gave up will retry, and must not write twice. */
+  tick(): void {
+    this.isBackingOff = false;
+    if (this.isEmpty) return;
+    const nowMs = this.deps.clock.monotonicMs();
+    for (const one of this.queue.splice(0)) {
+      if (one instanceof Waiter ? this.isWanted(one) : one.deadlineMs > nowMs) this.queue.push(one);
+    }
   }
 
   stop(): void {
     this.stopped = true;
-    this.pending = [];
-    this.suspended = undefined;
-    this.pendingChanges = [];
+    this.queue = [];
   }
 
-  /** Proposes everything queued since the last call as one batch. */
+  /** Passes the replica everything that may be proposed now, in one batch for each origin. */
   flush(): void {
-    if (this.pending.length === 0 && this.pendingChanges.length === 0) return;
-    if (this.stopped || !this.deps.canPropose()) return;
-    const { pending } = this;
-    this.pending = [];
-    this.proposeAll(pending);
-    if (!this.isSuspended) this.proposeChanges();
-  }
-
-  /**
-   * Without a leader, or while the disk is stalled, clients may keep sending requests for hours, so
-   * expired ones must not accumulate. Both queues are ordered oldest first.
-   */
-  private dropExpired(): void {
-    const { pending, pendingChanges } = this;
-    const open = pending.findIndex(({ waiter }) => waiter.isOpen);
-    pending.splice(0, open < 0 ? pending.length : open);
-    const awaited = pendingChanges.findIndex(({ id }) => this.deps.waiters.has(id));
-    pendingChanges.splice(0, awaited < 0 ? pendingChanges.length : awaited);
-  }
-
-  /**
-   * On the leader, raft silently drops a configuration change until the previous one is applied.
-   * Changes whose client has already timed out are skipped, so that they do not take effect
-   * unexpectedly.
-   */
-  private proposeChanges(): void {
-    while (this.deps.canConfigure()) {
-      const change = this.pendingChanges.shift();
-      if (change === undefined) return;
-      if (!this.deps.waiters.has(change.id) || this.proposeChange(change)) continue;
-      this.pendingChanges.unshift(change);
-      return;
-    }
-  }
-
-  private proposeAll(pending: readonly Pending[]): void {
-    const { node } = this.deps;
-    const { term } = node.raft;
-    const batch: Pending[] = [];
-    const entries: Uint8Array[] = [];
-    for (const one of pending) {
-      // Requeued requests may have timed out in the meantime.
-      if (!one.waiter.isOpen || !this.isTermCurrent(one)) continue;
-      one.waiter.term = term;
-      batch.push(one);
-      entries.push(one.data);
+    const { replica, canReachLeader } = this.deps;
+    if (this.isEmpty || !replica.canPropose) return;
+    if (!replica.isLeader && (this.isBackingOff || !canReachLeader())) return;
+    const { queue } = this;
+    this.queue = [];
+    let batch: Entry[] = [];
+    let origin = replica.status.id;
+    let mayChangeMembers = replica.canChangeMembers;
+    for (const one of queue) {
+      if (!this.isValid(one)) continue;
+      if (this.mustWait(one, mayChangeMembers)) {
+        this.queue.push(one);
+        continue;
+      }
+      if (one.origin !== origin && batch.length > 0) {
+        replica.propose(batch, origin);
+        batch = [];
+      }
+      origin = one.origin;
+      batch.push(one.entry);
+      mayChangeMembers &&= one.entry.type === EntryType.EntryNormal;
+      if (!(one instanceof Waiter)) continue;
+      one.term = replica.status.term;
+      one.isFenced = replica.fencesProposals;
     }
     if (batch.length === 0) return;
-    if (this.tryPropose(() => node.proposeBatch(entries))) {
-      this.onProposed?.();
-      return;
-    }
-    for (const { waiter } of batch) waiter.term = UNPROPOSED;
-    this.pending = batch.concat(this.pending);
+    replica.propose(batch, origin);
+    this.onProposed?.();
   }
 
-  private proposeChange(change: ConfChange): boolean {
-    const { node, waiters } = this.deps;
-    waiters.proposed(change.id, node.raft.term);
-    if (this.tryPropose(() => node.proposeConfChange(change))) return true;
-    waiters.unproposed(change.id);
-    return false;
+  private enqueue(waiter: Waiter): void {
+    this.deps.waiters.open(waiter);
+    this.queue.push(waiter);
+    this.deps.wake();
   }
 
-  private isTermCurrent({ waiter, term }: Pending): boolean {
-    const { raft } = this.deps.node;
-    if (term === undefined || (raft.role === 'leader' && raft.term === term)) return true;
-    this.deps.waiters.reject(waiter.id, new EtcdError('LeaderChanged'));
-    return false;
+  private requeue(lost: readonly Waiter[]): void {
+    for (const waiter of lost) waiter.term = UNPROPOSED;
+    this.queue = [...lost.filter((waiter) => this.isWanted(waiter)), ...this.queue];
   }
 
-  /**
-   * Returns false if raft rejected the proposal, for example during a leadership transfer. It then
-   * waits for `retry`.
-   */
-  private tryPropose(propose: () => void): boolean {
-    try {
-      propose();
-      return true;
-    } catch (error) {
-      if (!(error instanceof RaftError)) throw error;
-      return false;
-    }
+  private isWanted(waiter: Waiter): boolean {
+    if (waiter.isOpen && !waiter.isWanted)
+      this.deps.waiters.reject(waiter.id, new EtcdError('Stopped'));
+    return waiter.isOpen;
   }
+
+  private isValid(proposal: Proposal): boolean {
+    const { replica, waiters } = this.deps;
+    const { leaderTerm } = proposal;
+    const isInTerm = leaderTerm === 0 || (replica.isLeader && leaderTerm === replica.status.term);
+    if (!(proposal instanceof Waiter)) return isInTerm;
+    if (!isInTerm) waiters.reject(proposal.id, new EtcdError('LeaderChanged'));
+    return proposal.isOpen;
+  }
+
+  private mustWait(proposal: Proposal, mayChangeMembers: boolean): boolean {
+    const { type, data } = proposal.entry;
+    if (type === EntryType.EntryNormal)
+      return (
+        this.isSuspended && !(proposal.isLogin ??= entryRequest(data).authenticate !== undefined)
+      );
+    // etcd expects a membership change that comes too early to be dropped, not delayed.
+    const isFromEtcd = !(proposal instanceof Waiter) && proposal.leaderTerm === 0;
+    return this.isSuspended || !(mayChangeMembers || isFromEtcd);
+  }
+}
+
+/** The request ID under which a member waits for the entry. */
+function idOf({ type, data }: Entry): bigint {
+  if (type !== EntryType.EntryNormal) return decode(ConfChange, data).id;
+  return entryRequest(data).header?.id ?? 0n;
 }

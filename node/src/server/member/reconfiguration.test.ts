@@ -58,7 +58,7 @@ function setUp(situation: Situation) {
       return situation.reconnected?.includes(id) === true ? clock.monotonicMs() - 1_000 : 0;
     },
     isLeader: () => situation.isLeader ?? true,
-    matchIndexes: () => situation.matches ?? new Map(),
+    progressOf: (id) => (situation.matches?.get(id) ?? 0) / (situation.matches?.get(1n) ?? 1),
     configure: async (change) => void changes.push(change),
     requestTimeoutMs: 7_000,
     promoteOnLeader: async (id) => {
@@ -214,7 +214,7 @@ describe('promoting', () => {
 
   test('of an unknown member fails', async () => {
     const { reconfiguration } = promotion([[1n, 100]]);
-    expect(await codeOf(reconfiguration.promote(9n))).toBe('MemberNotFound');
+    expect(await codeOf(reconfiguration.promote(77n))).toBe('MemberNotFound');
   });
 
   test('requires a started quorum', async () => {

@@ -1,26 +1,19 @@
-// Membership changes: checks that they preserve the quorum, proposes them and waits for the result
-// (etcd: AddMember, RemoveMember, PromoteMember, UpdateMember in server/etcdserver/server.go).
+// Runs the membership changes that clients request: checks, audits and proposes each one.
 import type { MemberJournal } from '../../policy/index.ts';
 import {
   type Clock,
-  EMPTY_BYTES,
+  formatId,
   EtcdError,
   type Logger,
   type MemberId,
   messageOf,
   pause,
-  utf8FromText,
 } from '../../base/index.ts';
-import {
-  bytesFromMemberChange,
-  jsonFromMember,
-  quorumOf,
-  type ClusterMember,
-  type Membership,
-} from '../../apply/index.ts';
-import type { RawNode } from '../../raft/index.ts';
-import { ConfChange, ConfChangeType } from '../../wire/gen/raft.ts';
+import { type ClusterMember, type Membership } from '../../apply/index.ts';
+import type { Replica } from '../../raft/index.ts';
+import type { ConfChange } from '../../wire/gen/raft.ts';
 import { memberIdOf, type ServerConfig } from '../../config/index.ts';
+import { confChangeOf, riskOf, type Connection, type MemberChange } from './member-change.ts';
 import type { MemberDeps } from './member-deps.ts';
 
 /**
@@ -44,8 +37,8 @@ export interface ReconfigurationDeps {
   /** The monotonic time since which the peer has been reachable, or 0 if it is unreachable. */
   readonly activeSinceMs: (id: MemberId) => number;
   readonly isLeader: () => boolean;
-  /** The match index of each member. Only meaningful on the leader. */
-  readonly matchIndexes: () => ReadonlyMap<MemberId, number>;
+  /** The share of the leader's log that a member has acknowledged. */
+  readonly progressOf: (id: MemberId) => number;
   /** Proposes the change and resolves once it is applied. */
   readonly configure: (change: ConfChange) => Promise<void>;
   /** How long a promotion waits for a leader. */
@@ -60,8 +53,8 @@ export function healthIntervalOf({ kubernetes }: Pick<ServerConfig, 'kubernetes'
 
 interface ReconfiguredMember {
   readonly membership: Membership;
-  readonly isLeader: boolean;
-  readonly leader: MemberId;
+  readonly replica: Replica;
+  readonly proposer: Pick<ReconfigurationDeps, 'configure'>;
   readonly requestTimeoutMs: number;
   activeSinceMs(id: MemberId): number;
 }
@@ -69,9 +62,8 @@ interface ReconfiguredMember {
 export function reconfigurationOf(
   { config, world, logger, promoteOnLeader }: MemberDeps,
   member: ReconfiguredMember,
-  node: RawNode,
-  configure: (change: ConfChange) => Promise<void>,
 ): Reconfiguration {
+  const { replica } = member;
   return new Reconfiguration({
     membership: member.membership,
     clock: world.clock,
@@ -80,15 +72,13 @@ export function reconfigurationOf(
     healthIntervalMs: healthIntervalOf(config),
     clusterToken: config.initialClusterToken,
     activeSinceMs: (id) => member.activeSinceMs(id),
-    isLeader: () => member.isLeader,
-    matchIndexes: () => {
-      const { progress } = node.status();
-      return new Map([...progress].map(([id, one]) => [id, one.match]));
-    },
-    configure,
+    isLeader: () => replica.isLeader,
+    progressOf: (id) =>
+      id === replica.status.id ? 1 : replica.matchOf(id) / replica.log.committed,
+    configure: (change) => member.proposer.configure(change),
     requestTimeoutMs: member.requestTimeoutMs,
     promoteOnLeader: async (id) => {
-      const leader = member.membership.get(member.leader);
+      const leader = member.membership.get(replica.leader);
       if (leader === undefined) throw new EtcdError('NoLeader');
       await promoteOnLeader(leader, id);
     },
@@ -112,33 +102,20 @@ export class Reconfiguration {
   async add(peerUrls: readonly string[], isLearner: boolean): Promise<ClusterMember> {
     const { clock, clusterToken, membership } = this.deps;
     const id = memberIdOf(peerUrls, clusterToken, clock.wallMs() / 1000);
-    const member = unstarted(id, peerUrls, isLearner);
-    if (this.deps.strict) this.checkAddition(member);
-    await this.configure(
-      ConfChange.create({
-        type: isLearner
-          ? ConfChangeType.ConfChangeAddLearnerNode
-          : ConfChangeType.ConfChangeAddNode,
-        nodeId: id,
-        context: bytesFromMemberChange({ member, isPromote: false }),
-      }),
-    );
-    return membership.get(id) ?? member;
+    await this.run({ verb: 'add', id, peerUrls, isLearner });
+    return membership.get(id) ?? { id, peerUrls, isLearner, name: '', clientUrls: [] };
   }
 
   // For the `reason` parameters, see MemberJournal.
 
   /** @throws EtcdError */
-  async remove(id: MemberId, reason?: string): Promise<void> {
-    if (this.deps.strict) this.checkRemoval(id);
-    await this.configure(
-      ConfChange.create({
-        type: ConfChangeType.ConfChangeRemoveNode,
-        nodeId: id,
-        context: EMPTY_BYTES,
-      }),
-      reason,
-    );
+  remove(id: MemberId, reason?: string): Promise<void> {
+    return this.run({ verb: 'remove', id }, reason);
+  }
+
+  /** @throws EtcdError */
+  update(id: MemberId, peerUrls: readonly string[], reason?: string): Promise<void> {
+    return this.run({ verb: 'update', id, peerUrls }, reason);
   }
 
   /**
@@ -166,7 +143,9 @@ export class Reconfiguration {
   async promoteHere(id: MemberId, reason?: string): Promise<void> {
     if (!this.deps.isLeader()) throw new EtcdError('NotLeader');
     try {
-      await this.promoteAsLeader(id, reason);
+      if (this.deps.membership.get(id) === undefined) throw new EtcdError('MemberNotFound');
+      if (this.deps.progressOf(id) < READY_RATIO) throw new EtcdError('LearnerNotReady');
+      await this.run({ verb: 'promote', id }, reason);
       this.promotions++;
     } catch (error) {
       const reason = messageOf(error);
@@ -175,96 +154,33 @@ export class Reconfiguration {
     }
   }
 
-  private async promoteAsLeader(id: MemberId, reason: string | undefined): Promise<void> {
-    const { membership } = this.deps;
-    this.checkReady(id);
-    if (this.deps.strict && !membership.canPromote) throw this.notEnoughStarted('promote');
-    const member = unstarted(id, []);
-    await this.configure(
-      ConfChange.create({
-        type: ConfChangeType.ConfChangeAddNode,
-        nodeId: id,
-        context: bytesFromMemberChange({ member, isPromote: true }),
-      }),
-      reason,
-    );
-  }
-
-  /** @throws EtcdError */
-  async update(id: MemberId, peerUrls: readonly string[], reason?: string): Promise<void> {
-    const member = unstarted(id, peerUrls);
-    await this.configure(
-      ConfChange.create({
-        type: ConfChangeType.ConfChangeUpdateNode,
-        nodeId: id,
-        context: utf8FromText(jsonFromMember(member)),
-      }),
-      reason,
-    );
-  }
-
-  private configure(change: ConfChange, reason?: string): Promise<void> {
-    const execute = (): Promise<void> => this.deps.configure(change);
-    return this.journal === undefined ? execute() : this.journal(change, reason, execute);
-  }
-
-  private checkAddition(member: ClusterMember): void {
-    const { membership } = this.deps;
-    if (!member.isLearner && !membership.canAddVoter) throw this.notEnoughStarted('add');
-    const voters = membership.voters();
-    // The new member counts as unreachable.
-    if (voters.length > 1 && this.connected(voters) < quorumOf(voters.length + 1)) {
-      this.deps.logger.warn(
-        'rejecting member add request; local member has not been connected to majority peers, reconfigure breaks active quorum',
+  private async run(change: MemberChange, reason?: string): Promise<void> {
+    const { strict, membership, logger, configure } = this.deps;
+    const fields = {
+      'local-member-id': formatId(membership.localId),
+      'raft-conf-change-node-id': formatId(change.id),
+    };
+    const risk = strict ? riskOf(change, membership, (id) => this.connectionTo(id)) : undefined;
+    if (risk !== undefined) {
+      const lacking = risk === 'Unhealthy' ? 'connected' : 'started';
+      logger.warn(
+        `rejecting member ${change.verb} request; too few ${lacking} members would remain for a quorum`,
+        fields,
       );
-      throw new EtcdError('Unhealthy');
+      throw new EtcdError(risk);
     }
+    const entry = confChangeOf(change);
+    await (this.journal?.(entry, reason, () => configure(entry)) ?? configure(entry));
+    logger.info('applied a configuration change through raft', fields);
   }
 
-  private checkRemoval(id: MemberId): void {
-    const { membership, activeSinceMs } = this.deps;
-    if (membership.get(id)?.isLearner === true) return;
-    if (!membership.canRemoveVoter(id)) throw this.notEnoughStarted('remove');
-    // An unreachable member is not part of the active quorum.
-    if (id !== membership.localId && activeSinceMs(id) === 0) return;
-    const voters = membership.voters();
-    if (this.connected(voters) - 1 < quorumOf(voters.length - 1)) {
-      this.deps.logger.warn(
-        'rejecting member remove request; local member has not been connected to all peers, reconfigure breaks active quorum',
-      );
-      throw new EtcdError('Unhealthy');
-    }
-  }
-
-  private checkReady(id: MemberId): void {
-    const { matchIndexes, membership } = this.deps;
-    const matches = matchIndexes();
-    const learner = matches.get(id);
-    const leader = matches.get(membership.localId);
-    if (learner === undefined || leader === undefined) throw new EtcdError('MemberNotFound');
-    if (learner < leader * READY_RATIO) throw new EtcdError('LearnerNotReady');
-  }
-
-  /** Counts the voters, including this member, that have been connected for the health interval. */
-  private connected(voters: readonly ClusterMember[]): number {
+  private connectionTo(id: MemberId): Connection {
     const { membership, activeSinceMs, clock, healthIntervalMs } = this.deps;
-    const since = clock.monotonicMs() - healthIntervalMs;
-    return voters.filter((member) => {
-      if (member.id === membership.localId) return true;
-      const activeMs = activeSinceMs(member.id);
-      return activeMs !== 0 && activeMs <= since;
-    }).length;
+    if (id === membership.localId) return 'stable';
+    const sinceMs = activeSinceMs(id);
+    if (sinceMs === 0) return 'down';
+    return sinceMs <= clock.monotonicMs() - healthIntervalMs ? 'stable' : 'recent';
   }
-
-  private notEnoughStarted(what: string): EtcdError {
-    this.deps.logger.warn(`rejecting member ${what} request; not enough healthy members`);
-    return new EtcdError('MemberNotEnoughStarted');
-  }
-}
-
-/** A member that has not yet published its name and client URLs. */
-function unstarted(id: MemberId, peerUrls: readonly string[], isLearner = false): ClusterMember {
-  return { id, peerUrls, isLearner, name: '', clientUrls: [] };
 }
 
 /** Whether the error is the leader's decision. A missing or unreachable leader is worth a retry. */

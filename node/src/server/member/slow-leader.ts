@@ -1,17 +1,10 @@
-// A leader with a slow disk delays every write, so it transfers leadership to a faster follower.
+// A leader with a slow disk needs one more follower for each commit, so it hands over to a faster one.
 //
 // The leader sends entries before it syncs them, and a follower acknowledges them only after its own
 // sync. An acknowledgement that arrives long before the leader's sync finishes therefore proves a
 // faster disk. When all disks are slow, or all are busy with the same load, there is none.
-import {
-  NO_MEMBER,
-  formatId,
-  type Clock,
-  type Logger,
-  type MemberId,
-  type Timer,
-} from '../../base/index.ts';
-import type { RawNode } from '../../raft/index.ts';
+import { formatId, type Clock, type Logger, type MemberId, type Timer } from '../../base/index.ts';
+import type { Replica } from '../../raft/index.ts';
 import { SLOW_SYNC_MS, type DiskMonitor } from './disk-monitor.ts';
 
 /**
@@ -26,7 +19,7 @@ const COOLDOWN_MS = 60_000;
 export interface SlowLeaderDeps {
   readonly clock: Clock;
   readonly logger: Logger;
-  readonly node: RawNode;
+  readonly replica: Replica;
   readonly disk: DiskMonitor;
   /** Resolves when `target` is the leader. */
   readonly transferTo: (target: MemberId) => Promise<void>;
@@ -48,9 +41,9 @@ export class SlowLeader {
 
   /** @param lastIndex of the entries being synced; 0 if there are none */
   syncStarted(lastIndex: number): void {
-    const { disk, node } = this.deps;
+    const { disk, replica } = this.deps;
     disk.syncStarted();
-    if (disk.isSuspect && lastIndex > 0 && node.raft.role === 'leader') this.startRace(lastIndex);
+    if (disk.isSuspect && lastIndex > 0 && replica.isLeader) this.startRace(lastIndex);
   }
 
   syncFinished(): void {
@@ -68,24 +61,19 @@ export class SlowLeader {
   }
 
   private startRace(lastIndex: number): void {
-    const { clock, node } = this.deps;
+    const { clock, replica } = this.deps;
     const startedMs = clock.monotonicMs();
     this.timer = clock.after(this.lastSyncMs / (MIN_SPEEDUP + 1), () => {
-      const { id: localId, tracker } = node.raft;
-      const id = tracker.members.find(
-        (one) => one.id !== localId && !one.isLearner && one.match >= lastIndex,
-      )?.id;
+      const id = [...replica.status.voters].find((one) => replica.matchOf(one) >= lastIndex);
       // Measured, because a busy event loop delays this timer as much as it delays the sync.
       if (id !== undefined) this.early = { id, afterMs: clock.monotonicMs() - startedMs };
     });
   }
 
   private mayTransfer(): boolean {
-    const { clock, disk, node } = this.deps;
-    const { role, transferee, tracker } = node.raft;
-    if (!disk.isSlow || role !== 'leader' || transferee !== NO_MEMBER) return false;
+    const { clock, disk, replica } = this.deps;
     // Sending a snapshot loads the disk, and each new leader would have to start it again.
-    if (tracker.members.some(({ state }) => state === 'snapshot')) return false;
+    if (!disk.isSlow || !replica.isLeader || replica.isTransferring) return false;
     return clock.monotonicMs() >= this.notBeforeMs;
   }
 

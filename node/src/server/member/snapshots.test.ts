@@ -3,7 +3,7 @@ import { SILENT_LOGGER, textFromUtf8, utf8FromText, type World } from '../../bas
 import { Membership, ConsistentIndex } from '../../apply/index.ts';
 import { FakeClock } from '../../base/testing/fake-clock.ts';
 import { MemoryDisk } from '../../base/testing/memory-disk.ts';
-import { MemoryStorage } from '../../raft/index.ts';
+import { Log } from '../../raft/index.ts';
 import { Backend, SnapshotFiles, type Wal } from '../../storage/index.ts';
 import { loadSnapshot } from '../../storage/snapshot/testing/load.ts';
 import { ConfState, Message, MessageType, Snapshot } from '../../wire/gen/raft.ts';
@@ -68,8 +68,8 @@ async function newBackend(path: string, index: number, value: string): Promise<B
 }
 
 async function setUp(parts: Partial<SnapshotsDeps> = {}) {
-  const raftStorage = new MemoryStorage();
-  raftStorage.append(
+  const log = new Log(
+    undefined,
     Array.from({ length: LOG_LENGTH }, (_, i) => ({
       type: 0,
       term: 3,
@@ -109,13 +109,13 @@ async function setUp(parts: Partial<SnapshotsDeps> = {}) {
       world,
       logger: SILENT_LOGGER,
       localId: 1n,
-      raftStorage,
+      log,
       wal: { releaseTo: async (index: number) => void happened.push(`released ${index}`) } as Wal, // only these fields are used
       saveRecord: async ({ index, term }) => void happened.push(`record ${index} of term ${term}`),
       files,
       state: state as unknown as StateMachine, // only these fields are used
       catchUp: { whileSending: async () => {} },
-      commitIndex: () => 0,
+      whenDurable: async () => {},
       confState: () => VOTERS,
       databaseCopy: () => state.backend.snapshot(),
       openBackend: () => Backend.open(world, paths.database, { logger: SILENT_LOGGER }),
@@ -127,11 +127,11 @@ async function setUp(parts: Partial<SnapshotsDeps> = {}) {
     0,
   );
   const apply = async (index: number) => {
-    state.appliedIndex = index;
+    state.appliedIndex = log.applied = log.durable = index;
     snapshots.afterApply();
     await settle();
   };
-  return { snapshots, raftStorage, state, files, apply };
+  return { snapshots, log, state, files, apply };
 }
 
 describe('the in-memory log', () => {
@@ -144,19 +144,19 @@ describe('the in-memory log', () => {
       [alone, 4],
       [{}, 32],
     ] as const) {
-      const { raftStorage, apply } = await setUp(parts);
-      for (let i = 1; i <= 100; i++) raftStorage.append([large(LOG_LENGTH + i)]);
+      const { log, apply } = await setUp(parts);
+      for (let i = 1; i <= 100; i++) log.push(large(LOG_LENGTH + i));
       await apply(LOG_LENGTH + 100);
-      expect(raftStorage.lastIndex()).toBe(LOG_LENGTH + 100);
-      expect(raftStorage.firstIndex()).toBe(LOG_LENGTH + 101 - kept);
+      expect(log.lastIndex).toBe(LOG_LENGTH + 100);
+      expect(log.firstIndex).toBe(LOG_LENGTH + 101 - kept);
     }
   });
 
   test('keeps unapplied entries regardless of size', async () => {
-    const { raftStorage, apply } = await setUp(alone);
-    for (let i = 1; i <= 20; i++) raftStorage.append([large(LOG_LENGTH + i)]);
+    const { log, apply } = await setUp(alone);
+    for (let i = 1; i <= 20; i++) log.push(large(LOG_LENGTH + i));
     await apply(LOG_LENGTH - 1);
-    expect(raftStorage.firstIndex()).toBe(LOG_LENGTH);
+    expect(log.firstIndex).toBe(LOG_LENGTH);
   });
 });
 
@@ -236,13 +236,11 @@ describe('a local snapshot', () => {
 
 describe('the in-memory log', () => {
   test('is compacted to the catch-up entries, a hundred at a time', async () => {
-    const { apply, raftStorage } = await setUp();
+    const { apply, log } = await setUp();
     await apply(CATCH_UP + 100);
-    expect(raftStorage.firstIndex()).toBe(1);
+    expect(log.firstIndex).toBe(1);
     await apply(CATCH_UP + 101);
-    expect(raftStorage.firstIndex()).toBe(102);
-    // A follower behind the remaining entries needs a snapshot, so raft must have one.
-    expect(raftStorage.snapshot()?.metadata).toMatchObject({ index: 301, confState: VOTERS });
+    expect(log.firstIndex).toBe(102);
   });
 });
 
@@ -250,34 +248,35 @@ test.each<[string, () => Promise<boolean>]>([
   ['cannot accept a snapshot', async () => false],
   ['never finishes one', () => new Promise(() => {})],
 ])('a member that %s does not exhaust the leader’s memory', async (_, send) => {
-  const { apply, raftStorage, snapshots } = await setUp({ send });
+  const { apply, log, snapshots } = await setUp({ send });
   const data = new Uint8Array(1024 * 1024);
   for (let i = 1; i <= 1000; i++) {
     const index = LOG_LENGTH + i;
-    raftStorage.append([{ type: 0, term: 3, index, data }]);
+    log.push({ type: 0, term: 3, index, data });
     if (i % 20 === 0) snapshots.send(Message.create({ type: MessageType.MsgSnap, to: 2n }));
     await apply(index);
-    expect(raftStorage.storedBytes).toBeLessThan(100 * 1024 * 1024);
+    expect(log.bytes()).toBeLessThan(100 * 1024 * 1024);
   }
 });
 
 test('while a snapshot is being installed, the in-memory log grows only up to a limit', async () => {
-  const { raftStorage, snapshots } = await setUp();
+  const { log, snapshots } = await setUp();
   const data = new Uint8Array(1024 * 1024);
-  const append = (index: number) => raftStorage.append([{ type: 0, term: 3, index, data }]);
-  for (let i = 1; i <= 512; i++) append(LOG_LENGTH + i);
+  const append = (index: number) => log.push({ type: 0, term: 3, index, data });
+  for (let i = 1; i <= 511; i++) append(LOG_LENGTH + i);
   snapshots.isInstalling = true;
   expect(snapshots.canAppend).toBe(true);
-  append(LOG_LENGTH + 513);
+  append(LOG_LENGTH + 512);
   expect(snapshots.canAppend).toBe(false);
   snapshots.isInstalling = false;
   expect(snapshots.canAppend).toBe(true);
 });
 
 test('the in-memory log grows only up to a limit while committed entries wait to be applied', async () => {
-  const { raftStorage, snapshots, state } = await setUp({ commitIndex: () => LOG_LENGTH + 1 });
+  const { log, snapshots, state } = await setUp();
   const data = new Uint8Array(513 * 1024 * 1024);
-  raftStorage.append([{ type: 0, term: 3, index: LOG_LENGTH + 1, data }]);
+  log.push({ type: 0, term: 3, index: LOG_LENGTH + 1, data });
+  log.commit(LOG_LENGTH + 1);
   expect(snapshots.canAppend).toBe(false);
   state.appliedIndex = LOG_LENGTH + 1;
   expect(snapshots.canAppend).toBe(true);

@@ -1,8 +1,8 @@
 // Raft snapshots: taking them, sending them to lagging members, and installing those received from
-// the leader (etcd: snapshot, sendMergedSnap, applySnapshot in server/etcdserver/server.go).
+// the leader.
 import { formatId, present, type Logger, type MemberId, type World } from '../../base/index.ts';
 import { v2StoreIn, positionIn } from '../../apply/index.ts';
-import type { MemoryStorage } from '../../raft/index.ts';
+import type { Log } from '../../raft/index.ts';
 import {
   verifyFile,
   type Backend,
@@ -45,14 +45,14 @@ export interface SnapshotsDeps {
   readonly world: World;
   readonly logger: Logger;
   readonly localId: MemberId;
-  readonly raftStorage: MemoryStorage;
+  readonly log: Log;
   readonly wal: Wal;
+  readonly whenDurable: (index: number) => Promise<void>;
   /** Writes a snapshot record to the WAL. */
   readonly saveRecord: (record: SnapshotRecord) => Promise<void>;
   readonly files: SnapshotFiles;
   readonly state: StateMachine;
   readonly catchUp: Pick<CatchUp, 'whileSending'>;
-  readonly commitIndex: () => number;
   readonly confState: () => ConfState;
   readonly databaseCopy: () => Promise<BackendSnapshot>;
   readonly openBackend: () => Promise<Backend>;
@@ -89,7 +89,7 @@ export class Snapshots {
     this.savedIndex = savedIndex;
   }
 
-  /** Call after each Ready. Compacts the in-memory log, and saves a snapshot if one is due. */
+  /** Call after applying entries. Compacts the in-memory log, and saves a snapshot if one is due. */
   afterApply(): void {
     const { config, state } = this.deps;
     this.compactMemory(this.hasSaved ? 1 : this.compactionSlack);
@@ -115,10 +115,10 @@ export class Snapshots {
 
   /** Whether the in-memory log may grow. */
   get canAppend(): boolean {
-    const { raftStorage, state, commitIndex } = this.deps;
-    if (raftStorage.storedBytes <= MAX_UNAPPLIED_LOG_BYTES) return true;
+    const { log, state } = this.deps;
+    if (log.bytes() <= MAX_UNAPPLIED_LOG_BYTES) return true;
     // Uncommitted entries can be committed only by a further append.
-    return !this.isInstalling && state.appliedIndex >= commitIndex();
+    return !this.isInstalling && state.appliedIndex >= log.committed;
   }
 
   /**
@@ -130,19 +130,14 @@ export class Snapshots {
 
   /** @param slack the number of surplus entries below which compaction is skipped */
   private compactMemory(slack: number): void {
-    const { raftStorage, state, config } = this.deps;
+    const { log, state, config } = this.deps;
     let keepFrom = state.appliedIndex - config.snapshotCatchupEntries;
     const { voters, learners } = this.deps.confState();
     const maxBytes =
       voters.length + learners.length > 1 ? MAX_LOG_BYTES : MAX_LOG_BYTES_SINGLE_MEMBER;
-    if (raftStorage.storedBytes > maxBytes)
-      keepFrom = Math.min(state.appliedIndex, raftStorage.indexBefore(maxBytes / 2));
-    else if (keepFrom - raftStorage.firstIndex() < slack) return;
-    if (keepFrom < raftStorage.firstIndex()) return;
-    // A follower that needs compacted entries gets a snapshot instead, so the snapshot must cover
-    // them.
-    raftStorage.createSnapshot(state.appliedIndex, this.deps.confState(), new Uint8Array(0));
-    raftStorage.compact(keepFrom);
+    if (log.bytes() > maxBytes) keepFrom = log.indexBefore(maxBytes / 2);
+    else if (keepFrom - log.firstIndex < slack) return;
+    log.release(keepFrom);
   }
 
   private get compactionSlack(): number {
@@ -155,7 +150,7 @@ export class Snapshots {
    * the log is needed.
    */
   private async save(): Promise<void> {
-    const { state, wal, files, logger, raftStorage, config, localId } = this.deps;
+    const { state, wal, files, logger, config, localId } = this.deps;
     const { appliedIndex: index, appliedTerm: term } = state;
     this.savedBytes = state.appliedBytes;
     const confState = this.deps.confState();
@@ -170,7 +165,7 @@ export class Snapshots {
     });
     await state.backend.commitNow();
     const snapshot = Snapshot.create({ data, metadata: { confState, index, term } });
-    raftStorage.createSnapshot(index, confState, new Uint8Array(0));
+    await this.deps.whenDurable(index);
     await files.save(snapshot);
     await this.deps.saveRecord({ index, term, confState });
     this.savedIndex = index;

@@ -1,11 +1,10 @@
 // Notifications from the state machine to the rest of the member as entries are applied.
 import type { Applied } from '../../apply/index.ts';
 import type { MemberId } from '../../base/index.ts';
-import type { ConfChange, ConfState } from '../../wire/gen/raft.ts';
+import type { ConfState } from '../../wire/gen/raft.ts';
 
 export interface StateEvents {
-  /** Applies a configuration change to raft. */
-  applyConfChange(change: ConfChange): ConfState;
+  membersChanged(members: ConfState): void;
   peerAdded(id: MemberId, peerUrls: readonly string[]): void;
   peerUpdated(id: MemberId, peerUrls: readonly string[]): void;
   peerRemoved(id: MemberId): void;
@@ -19,8 +18,6 @@ export interface StateEvents {
   applied(requestId: bigint, applied: Applied): void;
   /** A request exceeded the quota. The alarm must be raised before responding. */
   quotaExceeded(requestId: bigint, applied: Applied): void;
-  /** A configuration change was applied. The response is sent after raft has advanced past it. */
-  configured(requestId: bigint, error: Error | undefined): void;
   /** A batch of entries has been applied. */
   progressed(): void;
 }

@@ -67,6 +67,7 @@ test('after a snapshot from the leader, the next commit stores its configuration
 
   let progressedTo = 0;
   const events: Partial<StateEvents> = {
+    membersChanged: () => {},
     progressed: () => (progressedTo = mine.state.appliedIndex),
   };
   mine.state.bind(events as StateEvents); // no other events occur
@@ -88,7 +89,11 @@ test('after a downgrade, the storage version is lowered once a snapshot leaves n
   await disk.makeDirectory('/data');
   const { open } = setUp(disk);
   const { state, backend } = await open('/data/db', [1n], []);
-  state.bind({ progressed: () => {}, applied: () => {} } as unknown as StateEvents); // no other events occur
+  state.bind({
+    membersChanged: () => {},
+    progressed: () => {},
+    applied: () => {},
+  } as unknown as StateEvents); // no other events occur
   const agree = (index: number, ver: string) => {
     const request = InternalRaftRequest.create({ clusterVersionSet: { ver } });
     const data = encode(InternalRaftRequest, request);
@@ -112,7 +117,11 @@ test('authentication stays enabled across a restart, and follows the leader’s 
   const { open } = setUp(disk);
   const mine = await open('/data/mine', [1n], []);
   const theirs = await open('/data/theirs', [1n], []);
-  mine.state.bind({ progressed: () => {}, applied: () => {} } as unknown as StateEvents); // no other events occur
+  mine.state.bind({
+    membersChanged: () => {},
+    progressed: () => {},
+    applied: () => {},
+  } as unknown as StateEvents); // no other events occur
   const user = { name: 'root', password: '', hashedPassword: '', options: { noPassword: true } };
   const requests: Partial<InternalRaftRequest>[] = [
     { authUserAdd: user },
@@ -129,7 +138,7 @@ test('authentication stays enabled across a restart, and follows the leader’s 
   await mine.backend.close();
   const again = await open('/data/mine', [], []);
   expect(again.state.auth).toMatchObject({ isEnabled: true, revision: 3 });
-  again.state.bind({ progressed: () => {} } as unknown as StateEvents); // no other events occur
+  again.state.bind({ membersChanged: () => {}, progressed: () => {} } as unknown as StateEvents); // no other events occur
   await again.state.restore(theirs.backend, 40, 3);
   expect(again.state.auth).toMatchObject({ isEnabled: false, revision: 1 });
   for (const { backend } of [again, theirs]) await backend.close();
@@ -145,6 +154,7 @@ test('large writes and deletes run in slices; readers in between, and a restart 
   const { state, backend } = await open('/data/db', [1n], []);
   const responses: unknown[] = [];
   state.bind({
+    membersChanged: () => {},
     progressed: () => {},
     applied: (_: bigint, { response }: Applied) => responses.push(response),
     isAwaited: () => true,

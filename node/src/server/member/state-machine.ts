@@ -4,7 +4,6 @@
 import {
   EMPTY_BYTES,
   EtcdError,
-  NO_MEMBER,
   SLICE_MS,
   assert,
   durationText,
@@ -159,8 +158,7 @@ export class StateMachine {
     this.auth.recover(backend);
     this.membership.recover(backend);
     adoptReceivedV2Store(this.options.config, this.membership, v2Store);
-    // Persisted by the next commit, and included in the snapshots that this member sends.
-    this.consistentIndex.confState = confStateOf(this.membership.list());
+    this.publishMembers();
     this.quota = this.newQuota();
     this.applier = this.newApplier();
     this.appliedIndex = index;
@@ -206,7 +204,7 @@ export class StateMachine {
     const tookMs = endedMs - startedMs;
     if (tookMs > this.options.config.warningApplyMs) this.warnSlowApply(entries, tookMs);
     this.bound().progressed();
-    return this.appliedIndex < (this.options.replayTo ?? 0)
+    return this.appliedIndex < (this.options.replayTo ?? 0) || this.backend.isBacklogFull
       ? this.backend.backpressure()
       : undefined;
   }
@@ -311,13 +309,17 @@ export class StateMachine {
       this.membership.validate(change);
     } catch (error) {
       if (!(error instanceof EtcdError)) throw error;
-      events.applyConfChange({ ...change, nodeId: NO_MEMBER });
-      events.configured(change.id, error);
-      return;
+      return events.applied(change.id, { error });
     }
-    this.consistentIndex.confState = events.applyConfChange(change);
     changeMembers(this.membership, change, events);
-    events.configured(change.id, undefined);
+    this.publishMembers();
+    events.applied(change.id, {});
+  }
+
+  /** The list is stored by the next commit, and included in the snapshots that this member sends. */
+  private publishMembers(): void {
+    this.consistentIndex.confState = confStateOf(this.membership.list());
+    this.bound().membersChanged(this.consistentIndex.confState);
   }
 
   private newQuota(): Quota {

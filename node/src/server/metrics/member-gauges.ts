@@ -62,7 +62,7 @@ export function raftCounters(member: Member): MemberGauge[] {
     [
       'etcd_server_leader_changes_seen_total',
       'The number of leader changes seen.',
-      () => member.leaderWatch.changes,
+      () => member.leadership.changes,
     ],
     [
       'etcd_server_proposals_failed_total',
@@ -72,7 +72,7 @@ export function raftCounters(member: Member): MemberGauge[] {
     [
       'etcd_server_heartbeat_send_failures_total',
       'The total number of leader heartbeat send failures (likely overloaded from slow disk).',
-      () => member.heartbeats.late,
+      () => member.lateHeartbeats,
     ],
     [
       'binnacle_slow_disk_leader_transfers_total',

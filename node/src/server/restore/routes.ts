@@ -76,10 +76,10 @@ async function survey({ member, boot }: RestoreRouteDeps): Promise<unknown> {
     memberId: formatId(member.localId),
     clusterId: formatId(membership.clusterId),
     name: config.name,
-    term: boot.raftStorage.initialState().hardState.term,
+    term: member.replica.status.term,
     // Raft compares logs by these two values.
-    lastTerm: boot.raftStorage.term(boot.raftStorage.lastIndex()),
-    lastIndex: boot.raftStorage.lastIndex(),
+    lastTerm: boot.log.last.term,
+    lastIndex: boot.log.lastIndex,
     commitIndex,
     appliedIndex,
     revision: store.revision,

@@ -34,6 +34,7 @@ export class Backend {
   /** The final commit has been made. */
   private isSealed = false;
   private reads = 0;
+  private commitStartedMs: number | undefined;
   /**
    * Resolves once the state read at open is known to be durable. Until then it must not be exposed
    * to clients, and no commit starts.
@@ -170,6 +171,18 @@ export class Backend {
     if (!this.batch.isLarge) return undefined;
     this.commitNow().catch(() => undefined); // reported by onFatal
     return this.commits.nextStart;
+  }
+
+  /** If so, even ordinary writers must wait for `backpressure`. */
+  get isBacklogFull(): boolean {
+    return this.batch.isBacklogFull;
+  }
+
+  /** The age of the commit in progress, or 0. */
+  get commitAgeMs(): number {
+    return this.commitStartedMs === undefined
+      ? 0
+      : this.world.clock.monotonicMs() - this.commitStartedMs;
   }
 
   /**
@@ -328,12 +341,12 @@ export class Backend {
     if (this.isSealed) return Promise.resolve();
     this.options.beforeCommit?.();
     this.batch.restart();
-    const { onCommit } = this.options;
     const record = () => this.checkpoint?.record(this.database);
-    if (onCommit === undefined) return this.database.commit(record);
-    const { clock } = this.world;
-    const startedMs = clock.monotonicMs();
-    return this.database.commit(record).then(() => onCommit(clock.monotonicMs() - startedMs));
+    this.commitStartedMs = this.world.clock.monotonicMs();
+    return this.database.commit(record).then(() => {
+      this.options.onCommit?.(this.commitAgeMs);
+      this.commitStartedMs = undefined;
+    });
   }
 
   /**

@@ -15,6 +15,8 @@ const DEFAULT_LIMIT = 10_000;
  * yielding.
  */
 const MAX_BYTES = 4 * 1024 * 1024;
+/** A batch reaches this size only while the previous commit does not finish. */
+const MAX_BACKLOG_BYTES = 64 * 1024 * 1024;
 
 export class Batch {
   private readonly clock: Clock;
@@ -38,6 +40,10 @@ export class Batch {
 
   get isLarge(): boolean {
     return this.bytes >= MAX_BYTES;
+  }
+
+  get isBacklogFull(): boolean {
+    return this.bytes >= MAX_BACKLOG_BYTES;
   }
 
   wrote(bytes: number): void {

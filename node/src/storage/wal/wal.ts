@@ -56,6 +56,8 @@ const NO_ENTRIES: readonly Entry[] = [];
 const SLOW_SYNC_MS = 1000;
 
 export class Wal {
+  /** Whether small writes may block the main thread. */
+  writesMayBlock = false;
   // Metrics since the WAL was opened.
   writtenBytes = 0;
   readonly writeSeconds = new Distribution(exponentialBounds(0.001, 14));
@@ -357,7 +359,8 @@ export class Wal {
     assert(size % 8 === 0, 'records are padded to 8 bytes');
     this.isSynced = false;
     const startMs = this.nowMs();
-    if (encoder.isOnePiece) await tail.file.writeAt(encoder.bytes, tail.position);
+    if (encoder.isOnePiece)
+      await tail.file.writeAt(encoder.bytes, tail.position, this.writesMayBlock);
     else await tail.file.writevAt(encoder.pieces, tail.position);
     tail.position += size;
     this.next.wrote(size);

@@ -50,11 +50,11 @@ export class ModelCluster {
     ) => inner.apply(request, username);
     const config = buildConfig(new Map([['data-dir', '/data']]));
     const member = { state: inner.state, world, config, logger: SILENT_LOGGER, isLeader: true };
-    const raftStorage = { firstIndex: () => 1, lastIndex: () => 0 };
+    const log = { applied: 0, base: { index: 0 } };
     // Archiving uses no other part of a member.
     this.archiving = new Archiving(
       { ...member, proposer: { proposeAsLeader } } as unknown as Member,
-      { raftStorage } as unknown as Bootstrapped,
+      { log } as unknown as Bootstrapped,
     );
     this.archiving.start();
   }

@@ -1,0 +1,120 @@
+// Raft assumes that no member ever loses durable state. The gate holds what a member knows beyond
+// its log, from its peers and its database, and keeps it from acting against that knowledge.
+import { crc32c, equalBytes } from '../base/index.ts';
+import { MessageType, type Entry, type Message } from '../wire/gen/raft.ts';
+import {
+  FIRST_ELECTED_TERM,
+  excludeEachOther,
+  isBefore,
+  mayContain,
+  type EntryId,
+} from './entry-id.ts';
+import type { Log } from './log.ts';
+import { contextOf } from './protocol.ts';
+
+/** How far back to look for an entry with content. */
+const MAX_RECHECKED_ENTRIES = 64;
+
+/** An entry of another member, and the committed entry of this member that rules it out. */
+export interface Conflict {
+  readonly theirs: EntryId;
+  readonly ours: EntryId;
+}
+
+export class Gate {
+  /** The replica is passive, because its peers have yet to report what it promised them. */
+  isCheckingDisk: boolean;
+  /** The member may have acknowledged entries up to this one, so it votes as if it had them. */
+  floor: EntryId | undefined = undefined;
+  /** A committed entry that the leader must resend for comparison, or 0. */
+  recheckIndex = 0;
+  private readonly log: Log;
+  private readonly stored: EntryId;
+
+  constructor(log: Log, stored: EntryId, isCheckingDisk: boolean) {
+    this.log = log;
+    this.stored = stored;
+    this.isCheckingDisk = isCheckingDisk;
+  }
+
+  get isBelowFloor(): boolean {
+    if (this.floor !== undefined && !isBefore(this.log.last, this.floor)) this.floor = undefined;
+    return this.floor !== undefined;
+  }
+
+  /** Whether the log lacks the last entry of the database. */
+  get isBehindDatabase(): boolean {
+    return this.stored.index >= this.log.firstIndex && !this.log.has(this.stored);
+  }
+
+  get allowsCampaign(): boolean {
+    return !this.isCheckingDisk && !this.isBelowFloor && !this.isBehindDatabase;
+  }
+
+  get committedId(): EntryId {
+    return this.log.idAt(this.log.committed);
+  }
+
+  allowsVoteFor(last: EntryId): boolean {
+    if (this.isBelowFloor && this.floor !== undefined && isBefore(last, this.floor)) return false;
+    return mayContain(last, this.stored) && mayContain(last, this.committedId);
+  }
+
+  /** Raft takes entries with the same ID for the same entry, whether or not they are committed. */
+  entryWithId(id: EntryId): Entry | undefined {
+    return this.log.has(id) ? this.log.at(id.index) : undefined;
+  }
+
+  checksumOf(id: EntryId): Uint8Array | undefined {
+    const entry = id.term < FIRST_ELECTED_TERM ? undefined : this.entryWithId(id);
+    return entry && contextOf(crc32c(0, entry.data) >>> 0, 4);
+  }
+
+  /** Checks an append or a snapshot of the current or a later term, before it is received. */
+  conflictIn({ type, index, logTerm, entries, snapshot, context }: Message): Conflict | undefined {
+    if (type === MessageType.MsgSnap && snapshot?.metadata !== undefined)
+      return this.conflictWith(snapshot.metadata);
+    if (type !== MessageType.MsgApp) return undefined;
+    const previous = { index, term: logTerm };
+    if (context.length > 0 && !equalBytes(context, this.checksumOf(previous) ?? context))
+      return { theirs: previous, ours: previous };
+    const known = Math.max(this.log.lastIndex, this.stored.index);
+    if (index >= known && this.log.has(previous)) return undefined;
+    let found = this.conflictWith(previous);
+    for (const entry of entries) {
+      if (found !== undefined || entry.index > known) break;
+      found = this.conflictWith(entry, entry.data);
+    }
+    return found;
+  }
+
+  /**
+   * A term can be used twice if a voter has lost its vote, and then only the content of the entries
+   * differs. This makes the next leader resend a committed entry, so that `conflictIn` compares it.
+   */
+  recheckContent(): void {
+    const { base, committed } = this.log;
+    const after = Math.max(base.index, committed - MAX_RECHECKED_ENTRIES);
+    const entry = this.log.slice(after, committed).findLast(({ data }) => data.length > 0);
+    this.recheckIndex = entry !== undefined && entry.term >= FIRST_ELECTED_TERM ? entry.index : 0;
+  }
+
+  /** Whether the append must be rejected, because it starts after the entry to compare. */
+  skipsRecheck({ index, entries }: Message): boolean {
+    const wanted = this.recheckIndex;
+    if (wanted < this.log.firstIndex) return false;
+    if (index < wanted && wanted <= index + entries.length) this.recheckIndex = 0;
+    return index >= wanted;
+  }
+
+  private conflictWith({ index, term }: EntryId, data?: Uint8Array): Conflict | undefined {
+    const { log, stored } = this;
+    const theirs = { index, term };
+    const ours = log.idAt(Math.max(log.base.index, Math.min(index, log.committed)));
+    if (excludeEachOther(theirs, ours)) return { theirs, ours };
+    if (excludeEachOther(theirs, stored)) return { theirs, ours: stored };
+    if (data === undefined || term < FIRST_ELECTED_TERM) return undefined;
+    const own = this.entryWithId(theirs);
+    return own === undefined || equalBytes(own.data, data) ? undefined : { theirs, ours: theirs };
+  }
+}

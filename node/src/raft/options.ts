@@ -1,0 +1,42 @@
+// What a replica is created from, and what it needs from the server.
+import type { Logger, MemberId, Random } from '../base/index.ts';
+import type { ConfState, Entry, HardState, Message } from '../wire/gen/raft.ts';
+import type { EntryId } from './entry-id.ts';
+import type { Log } from './log.ts';
+
+export type Members = Pick<ConfState, 'voters' | 'learners'>;
+
+/** None of these may call back into the replica. */
+export interface ReplicaHost {
+  /** Reads that began before `Replica.read(context)` are linearizable once `index` is applied. */
+  onReadIndex(context: Uint8Array, index: number): void;
+  /**
+   * Queues another member's entries for `Replica.propose`. If the message has a term, they may be
+   * proposed only while this member leads that term.
+   */
+  onProposal(message: Message): void;
+  /**
+   * Committed entries that have left memory, starting at `index`, or undefined if `to` needs a
+   * snapshot. After 'reading', the server flushes the replica when they have been read.
+   */
+  readLogFiles(to: MemberId, index: number): readonly Entry[] | 'reading' | undefined;
+  hasWatchers(): boolean;
+}
+
+export interface ReplicaOptions {
+  readonly id: MemberId;
+  readonly log: Log;
+  readonly hardState: Pick<HardState, 'term' | 'vote'>;
+  /** As of the last entry in the database. */
+  readonly members: Members;
+  /** The last entry in the database. After a crash, the log may lack it. */
+  readonly stored: EntryId;
+  /** Whether the replica stays passive until `finishDiskCheck`. */
+  readonly checksDisk: boolean;
+  /** The election timeout. A tick is one heartbeat interval. */
+  readonly electionTicks: number;
+  readonly preVote: boolean;
+  readonly random: Pick<Random, 'uint32'>;
+  readonly logger: Logger;
+  readonly host: ReplicaHost;
+}

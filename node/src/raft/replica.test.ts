@@ -1,0 +1,149 @@
+// What the replica adds to Raft. test/simulation/rules and test/simulation/search check its safety.
+import fc from 'fast-check';
+import { describe, expect, test } from 'vitest';
+import { Entry, MessageType, type Message } from '../wire/gen/raft.ts';
+import { Group } from './testing.ts';
+
+const entry = (bytes = 1) => Entry.create({ data: new Uint8Array(bytes) });
+const without = (id: bigint) => (message: Message) => message.from !== id && message.to !== id;
+const leadersOf = (group: Group) => group.replicas.map(({ leader }) => leader);
+
+function write(group: Group, leader = 1n, bytes = 1): void {
+  group.member(leader).propose([entry(bytes)]);
+  group.settle();
+}
+
+describe('deferral', () => {
+  test('makes a write cost one round trip and one message to each follower', () => {
+    const group = new Group(3, () => ({ hasWatchers: () => true }));
+    const sent: Message[] = [];
+    group.delivers = (message) => sent.push(message) > 0;
+    write(group);
+    expect(sent.map(({ to, entries }) => [to, entries.length])).toEqual([
+      [2n, 1],
+      [1n, 0],
+      [2n, 0],
+      [3n, 1],
+    ]);
+    expect(group.replicas.map(({ log }) => log.applied)).toEqual([2, 2, 2]);
+  });
+
+  test('delays only one write when the preferred follower fails', () => {
+    const group = new Group(3);
+    const leader = group.member(1n);
+    group.delivers = without(2n);
+    for (const committed of [1, 3]) {
+      leader.propose([entry()]);
+      group.settle(false);
+      expect(leader.log.committed).toBe(committed);
+      group.settle();
+    }
+  });
+});
+
+describe('evidence that the leader is gone', () => {
+  test.each([3, 5])(
+    'elects one of %i members without a tick, in whatever order it arrives',
+    (size) => {
+      const survivors = [2n, 3n, 4n, 5n].slice(0, size - 1);
+      const orders = fc.shuffledSubarray(survivors, { minLength: size - 1 });
+      fc.assert(
+        fc.property(
+          orders,
+          fc.subarray(survivors),
+          fc.subarray(survivors),
+          (order, behind, slow) => {
+            const group = new Group(size);
+            group.delivers = ({ to }) => !behind.includes(to);
+            write(group);
+            group.delivers = without(1n);
+            for (const id of order) {
+              group.member(id).peerDown(1n);
+              if (slow.includes(id)) group.settle();
+            }
+            group.settle();
+            expect(survivors.filter((id) => group.member(id).isLeader)).toHaveLength(1);
+          },
+        ),
+      );
+    },
+  );
+
+  test('changes nothing if only a minority has it', () => {
+    const group = new Group(3);
+    group.member(2n).peerDown(1n);
+    group.settle();
+    group.tick(30);
+    expect(leadersOf(group)).toEqual([1n, 1n, 1n]);
+    expect(group.member(2n).status.term).toBe(2);
+  });
+});
+
+describe('a member whose disk hangs', () => {
+  test.each([1n, 2n])('follows the quorum without acknowledging anything: member %i', (id) => {
+    const group = new Group(3);
+    group.hungDisks.add(id);
+    write(group);
+    group.tick(12);
+    const { leader } = group.member(3n);
+    expect(leader).not.toBe(id);
+    // More appends than the leader sends without a response.
+    for (let count = 0; count < 2_000; count++) write(group, leader);
+    const { lastIndex } = group.member(leader).log;
+    expect(group.member(id).log).toMatchObject({ applied: lastIndex, durable: 1 });
+    expect(group.member(leader).matchOf(id)).toBeLessThanOrEqual(1);
+    group.hungDisks.clear();
+    group.tick(2);
+    expect(group.member(leader).matchOf(id)).toBe(lastIndex);
+  });
+
+  test('holds at most 64 MiB and one append, and catches up afterwards', () => {
+    const group = new Group(3);
+    const { log, status } = group.member(3n);
+    group.hungDisks.add(3n);
+    for (let count = 0; count < 100; count++) {
+      write(group, 1n, 2 ** 20);
+      group.tick();
+    }
+    expect([status.isBacklogFull, log.applied]).toEqual([true, 65]);
+    group.hungDisks.clear();
+    group.tick(3);
+    expect(log).toMatchObject({ applied: 101, durable: 101 });
+  });
+
+  test('keeps leading, and so confirming reads, if the others could not elect a leader', () => {
+    const group = new Group(3);
+    group.hungDisks.add(1n);
+    group.delivers = without(3n);
+    write(group);
+    group.tick(100);
+    expect(group.member(1n).isLeader).toBe(true);
+  });
+});
+
+test('forwarded proposals arrive once and in order, although messages are lost, repeated and late', () => {
+  const fates = fc.array(fc.constantFrom('lost', 'late', 'repeated', 'delivered'), {
+    maxLength: 8,
+  });
+  fc.assert(
+    fc.property(fates, (list) => {
+      const arrived: number[] = [];
+      const group = new Group(3, () => ({
+        onProposal: ({ entries }) => arrived.push(entries[0]!.data.length),
+      }));
+      const late: Message[] = [];
+      let count = 0;
+      group.delivers = (message) => {
+        const fate = message.type === MessageType.MsgProp ? list[count++] : undefined;
+        if (fate === 'late' || fate === 'repeated') late.unshift(message);
+        return fate !== 'lost' && fate !== 'late';
+      };
+      for (const bytes of [1, 2, 3, 4, 5, 6]) write(group, 2n, bytes);
+      for (let round = 0; round < 10; round++) {
+        group.tick(3);
+        for (const message of late) group.member(1n).receive(message);
+      }
+      expect(arrived).toEqual([1, 2, 3, 4, 5, 6]);
+    }),
+  );
+});

@@ -1,0 +1,325 @@
+// One member of a Raft group, as a deterministic state machine without I/O. The server reports
+// events in any order, and then takes three kinds of work that finish independently: a write
+// (`startWrite`), messages (`flush`), and entries or a snapshot to apply (`nextToApply`).
+import { NO_MEMBER, assert, formatId, type MemberId } from '../base/index.ts';
+import { Entry, MessageType, type Message, type Snapshot } from '../wire/gen/raft.ts';
+import { Elections } from './elections.ts';
+import type { EntryId } from './entry-id.ts';
+import type { Gate } from './gate.ts';
+import type { Leader } from './leader.ts';
+import type { Log } from './log.ts';
+import type { Members, ReplicaOptions } from './options.ts';
+import { State, type DiskWrite } from './state.ts';
+
+/** Applying more at once would delay heartbeats. */
+const MAX_APPLY_BYTES = 256 * 1024;
+/** A proposal to a leader that has missed this many heartbeats would have an unknown outcome. */
+const DOUBT_TICKS = 3;
+const NO_MESSAGES: readonly Message[] = [];
+
+/** What the peers have reported about a starting member. */
+export interface DiskCheckResult {
+  /** The member may already have voted in any term up to this one. */
+  readonly term: number;
+  /** No committed entry that the member may have acknowledged comes after this one. */
+  readonly last: EntryId;
+  /** The disk definitely lacks entries that the member acknowledged. */
+  readonly provesLostEntries: boolean;
+}
+
+/** What the server may read of a replica's state. */
+export type ReplicaStatus = Readonly<
+  Pick<State, 'id' | 'term' | 'voters' | 'learners' | 'snapshot' | 'hardState' | 'isBacklogFull'>
+>;
+
+export class Replica {
+  readonly log: Log;
+  readonly gate: Gate;
+  private readonly state: State;
+  private readonly elections: Elections;
+
+  constructor(options: ReplicaOptions) {
+    this.state = new State(options);
+    this.log = options.log;
+    this.gate = this.state.gate;
+    this.elections = new Elections(this.state);
+  }
+
+  get status(): ReplicaStatus {
+    return this.state;
+  }
+
+  get leader(): MemberId {
+    return this.elections.leader;
+  }
+
+  get isLeader(): boolean {
+    return this.leading !== undefined;
+  }
+
+  /** The ticks since a follower last heard its leader, or a leader a quorum. */
+  get silentTicks(): number {
+    return this.elections.silentTicks;
+  }
+
+  /** Whether the commit index is current without asking anybody. */
+  get isSoleLeader(): boolean {
+    return this.state.isSoleVoter && this.leading?.isEstablished === true;
+  }
+
+  /** Whether a leadership transfer or a snapshot transfer is in progress. */
+  get isTransferring(): boolean {
+    const { transfer, feeds = [] } = this.leading ?? {};
+    return transfer !== undefined || feeds.some((feed) => feed.snapshotIndex > 0);
+  }
+
+  /** The last entry that a peer has acknowledged to this leader, or 0. */
+  matchOf(id: MemberId): number {
+    return this.leading?.feedTo(id)?.match ?? 0;
+  }
+
+  // Requests.
+
+  get canPropose(): boolean {
+    return this.leading?.canAppend ?? (this.leader !== NO_MEMBER && this.silentTicks < DOUBT_TICKS);
+  }
+
+  /** If not, the leader would probably put an empty entry in place of a membership change. */
+  get canChangeMembers(): boolean {
+    return this.leading?.canChangeMembers ?? this.log.term(this.log.applied) === this.state.term;
+  }
+
+  /** Whether a proposal made now enters the log in this term or never, and at most once. */
+  get fencesProposals(): boolean {
+    const { role } = this.elections;
+    return role.kind === 'leader' || (role.kind === 'follower' && role.leaderAcceptsFenced);
+  }
+
+  /** @param origin the member whose clients wait for the entries */
+  propose(entries: Entry[], origin = this.state.id): void {
+    const { role } = this.elections;
+    assert(
+      this.leader !== NO_MEMBER && role.kind !== 'candidate',
+      'a proposal has a leader to go to',
+    );
+    assert(entries.length > 0, 'a proposal has an entry');
+    if (role.kind === 'leader') role.append(entries, origin);
+    else role.forward(entries, origin);
+  }
+
+  /** The request can be lost. No context may be used twice in a cluster, even for a retry. */
+  read(context: Uint8Array): void {
+    this.routeRead(this.state.id, context, this.state.term);
+  }
+
+  transferTo(id: MemberId): void {
+    this.leading?.transferTo(id);
+  }
+
+  // Events.
+
+  /** Starts a new cluster with entries that every initial member creates for itself. */
+  bootstrap(entries: readonly Entry[]): void {
+    assert(this.log.lastIndex === 0, 'only an empty member bootstraps');
+    this.elections.enterTerm(1);
+    this.log.merge(entries);
+    this.log.commit(entries.length);
+  }
+
+  /** @param result undefined if no peer has reported */
+  finishDiskCheck(result: DiskCheckResult | undefined): void {
+    const { state, gate, elections } = this;
+    gate.isCheckingDisk = false;
+    if (result === undefined) return;
+    // The leader that holds the outdated acknowledgement forgets it only by stepping down.
+    const term = Math.max(state.term, result.term) + (result.provesLostEntries ? 1 : 0);
+    if (term > state.term) elections.enterTerm(term);
+    // Nobody counts this vote, and it rules out a second one.
+    if (term === result.term && state.vote === NO_MEMBER) state.voteFor(state.id);
+    gate.floor = result.last;
+  }
+
+  hastenFirstElection(): void {
+    this.elections.hasten();
+  }
+
+  tick(): void {
+    this.state.tick();
+    if (this.gate.isCheckingDisk) return;
+    this.elections.tick();
+    const { role } = this.elections;
+    if (role.kind === 'follower' && role.isStuck)
+      this.endTerm('keeps sending entries that do not match the log');
+  }
+
+  receive(message: Message): void {
+    if (this.gate.isCheckingDisk) return;
+    const { type, from, term, entries } = message;
+    const isFromPeer = from !== this.state.id && from !== NO_MEMBER;
+    switch (type) {
+      case MessageType.MsgApp:
+      case MessageType.MsgHeartbeat:
+      case MessageType.MsgSnap:
+      case MessageType.MsgTimeoutNow:
+        return isFromPeer ? this.fromLeader(message) : undefined;
+      case MessageType.MsgAppResp:
+      case MessageType.MsgHeartbeatResp:
+      case MessageType.MsgVoteResp:
+      case MessageType.MsgPreVoteResp:
+      case MessageType.MsgReadIndexResp:
+        return isFromPeer ? this.onResponse(message) : undefined;
+      case MessageType.MsgVote:
+      case MessageType.MsgPreVote:
+        return isFromPeer ? this.elections.onVoteRequest(message) : undefined;
+      case MessageType.MsgProp:
+        if (entries.length > 0 && (term === 0 || this.passesFence(message)))
+          this.state.options.host.onProposal(message);
+        return;
+      case MessageType.MsgReadIndex:
+        if (entries.length === 1 && from !== NO_MEMBER)
+          this.routeRead(from, entries[0]!.data, message.logTerm);
+        return;
+      case MessageType.MsgTransferLeader:
+        return term === 0 || term === this.state.term ? this.transferTo(from) : undefined;
+      default:
+    }
+  }
+
+  /** Messages to the peer may have been lost. */
+  unreachable(id: MemberId): void {
+    this.leading?.feedTo(id)?.onUnreachable();
+  }
+
+  /** The peer's process seems to be gone. */
+  peerDown(id: MemberId): void {
+    this.elections.abandon(id);
+  }
+
+  snapshotEnded(to: MemberId, isDelivered: boolean): void {
+    this.leading?.feedTo(to)?.onSnapshotEnded(isDelivered);
+  }
+
+  /** Call when a membership change or a snapshot is applied. */
+  setMembers({ voters, learners }: Members): void {
+    const { state, leader } = this;
+    const wasLeaderListed = state.voters.has(leader);
+    state.voters = new Set(voters);
+    state.learners = new Set(learners);
+    assert(!learners.some((id) => state.voters.has(id)), 'no member is both voter and learner');
+    this.leading?.onMembersChanged();
+    if (wasLeaderListed && !state.voters.has(leader)) this.elections.abandon(leader);
+  }
+
+  // Work.
+
+  /** Call `finishWrite` when the write is durable. */
+  startWrite(): DiskWrite | undefined {
+    return this.state.startWrite();
+  }
+
+  finishWrite(): void {
+    this.state.finishWrite();
+    this.leading?.advance();
+    this.elections.tally();
+  }
+
+  /** @param sendsDeferred also send what nobody is waiting for; see `hasDeferred` */
+  flush(sendsDeferred = false): readonly Message[] {
+    const { state } = this;
+    this.log.assertOrdered();
+    this.elections.role.flush(sendsDeferred);
+    const { outbox } = state;
+    if (outbox.length === 0) return NO_MESSAGES;
+    state.outbox = [];
+    return outbox;
+  }
+
+  /** If so, a flush with `sendsDeferred` should follow within a few milliseconds. */
+  get hasDeferred(): boolean {
+    return this.leading?.hasDeferred === true;
+  }
+
+  /** Committed entries are on a quorum's disks, so they need not be on this member's. */
+  nextToApply(): Entry[] | Snapshot | undefined {
+    const { log, state } = this;
+    // The exceptions are bootstrap entries, and a snapshot, which replaces the database.
+    if (log.applied === log.committed || state.isDiskEmpty) return undefined;
+    if (state.snapshot === undefined) return log.slice(log.applied, log.committed, MAX_APPLY_BYTES);
+    return log.durable >= log.base.index ? state.snapshot : undefined;
+  }
+
+  appliedTo(index: number): void {
+    const { log } = this;
+    assert(log.applied < index && index <= log.committed, 'committed entries are applied in order');
+    log.applied = index;
+    if (index >= log.base.index) this.state.snapshot = undefined;
+  }
+
+  private get leading(): Leader | undefined {
+    const { role } = this.elections;
+    return role.kind === 'leader' ? role : undefined;
+  }
+
+  private fromLeader(message: Message): void {
+    const { state, elections, log } = this;
+    const { type, from, term, commit } = message;
+    if (term < state.term) {
+      // Otherwise that leader would never learn of this term, and this member never rejoin.
+      if (type === MessageType.MsgApp || type === MessageType.MsgHeartbeat)
+        state.send(MessageType.MsgAppResp, from).reject = !state.isTermDurable;
+      return;
+    }
+    if (term > state.term) elections.enterTerm(term);
+    // A term has two leaders only if voters have lost their votes. The history check handles that.
+    if (this.isLeader) return;
+    if (type === MessageType.MsgTimeoutNow) return elections.campaign('transfer');
+    if (type === MessageType.MsgHeartbeat && commit > log.lastIndex) {
+      // The stale-disk check has missed this if the leader did not report.
+      if ((this.gate.floor?.index ?? 0) < commit) this.gate.floor = { index: commit, term };
+      return this.endTerm(`expects index ${commit}, but the log ends at ${log.lastIndex}`);
+    }
+    elections.follow().receive(message);
+  }
+
+  private onResponse(message: Message): void {
+    const { state, elections } = this;
+    const { type, from, term, entries } = message;
+    if (term < state.term || !(state.voters.has(from) || state.learners.has(from))) return;
+    // A granted pre-vote only repeats the term that was asked about.
+    if (term > state.term && (type !== MessageType.MsgPreVoteResp || message.reject))
+      elections.enterTerm(term);
+    const { role } = elections;
+    if (type === MessageType.MsgAppResp || type === MessageType.MsgHeartbeatResp) {
+      this.leading?.onResponse(message);
+    } else if (type === MessageType.MsgReadIndexResp) {
+      if (entries.length === 1) state.options.host.onReadIndex(entries[0]!.data, message.index);
+    } else if (role.kind === 'candidate') {
+      role.count(message);
+      elections.tally();
+    }
+  }
+
+  private passesFence(message: Message): boolean {
+    if (message.term !== this.state.term) return false;
+    return this.leading?.feedTo(message.from)?.proposals.accepts(message) === true;
+  }
+
+  /** @param readerTerm the term of `from` when it made the request, or 0 */
+  private routeRead(from: MemberId, context: Uint8Array, readerTerm: number): void {
+    const { state, leading, leader } = this;
+    if (leading) return leading.read(from, context, readerTerm === state.term ? from : NO_MEMBER);
+    if (leader === NO_MEMBER) return;
+    const request = state.send(MessageType.MsgReadIndex, leader, 0);
+    request.from = from;
+    request.logTerm = readerTerm;
+    request.entries = [Entry.create({ data: context })];
+  }
+
+  private endTerm(evidence: string): void {
+    const { id, term, options } = this.state;
+    options.logger.error(
+      `${formatId(id)} has lost acknowledged entries: the leader of term ${term} ${evidence}`,
+    );
+    this.elections.enterTerm(term + 1);
+  }
+}

@@ -1,0 +1,133 @@
+// The state that outlives a role, and how much of it the disk has.
+import { NO_MEMBER, assert, type MemberId } from '../base/index.ts';
+import type { Entry, HardState, Message, Snapshot } from '../wire/gen/raft.ts';
+import { Gate } from './gate.ts';
+import type { Log } from './log.ts';
+import type { ReplicaOptions } from './options.ts';
+import { newMessage } from './protocol.ts';
+
+/** A write is encoded without yielding, so the backlog after a stall is written in parts. */
+const MAX_WRITE_BYTES = 4 * 1024 * 1024;
+/** The log takes no entries while more than this waits for the disk. */
+const MAX_BACKLOG_BYTES = 64 * 1024 * 1024;
+
+/** To be written in this order, and then synced. It has a snapshot or entries, never both. */
+export interface DiskWrite {
+  readonly snapshot: Snapshot | undefined;
+  readonly entries: readonly Entry[];
+  readonly hardState: HardState;
+}
+
+export class State {
+  readonly options: ReplicaOptions;
+  readonly id: MemberId;
+  readonly log: Log;
+  readonly gate: Gate;
+  term: number;
+  vote: MemberId;
+  voters: ReadonlySet<MemberId>;
+  learners: ReadonlySet<MemberId>;
+  /** The snapshot that the log starts with, until it has been applied. */
+  snapshot: Snapshot | undefined = undefined;
+  /** The age of the write in progress. */
+  writeTicks = 0;
+  /** The messages of the next flush. */
+  outbox: Message[] = [];
+  private onDisk: Pick<HardState, 'term' | 'vote'>;
+  private writing: HardState | undefined = undefined;
+
+  constructor(options: ReplicaOptions) {
+    this.options = options;
+    this.id = options.id;
+    this.log = options.log;
+    this.gate = new Gate(options.log, options.stored, options.checksDisk);
+    this.term = options.hardState.term;
+    this.vote = options.hardState.vote;
+    this.onDisk = options.hardState;
+    this.voters = new Set(options.members.voters);
+    this.learners = new Set(options.members.learners);
+  }
+
+  get quorum(): number {
+    return (this.voters.size >> 1) + 1;
+  }
+
+  get isVoter(): boolean {
+    return this.voters.has(this.id);
+  }
+
+  get isSoleVoter(): boolean {
+    return this.voters.size === 1 && this.isVoter;
+  }
+
+  /** True until the first write of a new member is durable. */
+  get isDiskEmpty(): boolean {
+    return this.onDisk.term === 0;
+  }
+
+  get isTermDurable(): boolean {
+    return this.onDisk.term === this.term;
+  }
+
+  get isVoteDurable(): boolean {
+    return this.isTermDurable && this.onDisk.vote === this.vote;
+  }
+
+  get isDiskStalled(): boolean {
+    return this.writeTicks >= this.options.electionTicks;
+  }
+
+  get isBacklogFull(): boolean {
+    return this.log.bytes(this.log.durable) > MAX_BACKLOG_BYTES;
+  }
+
+  /** A commit index causes no write of its own, and never exceeds the log on disk. */
+  get hardState(): HardState {
+    const commit = Math.min(this.log.committed, this.log.written);
+    return { term: this.term, vote: this.vote, commit };
+  }
+
+  enterTerm(term: number): void {
+    assert(term > this.term, 'terms only increase');
+    this.term = term;
+    this.vote = NO_MEMBER;
+  }
+
+  voteFor(id: MemberId): void {
+    assert(this.vote === NO_MEMBER || this.vote === id, 'a member has one vote per term');
+    this.vote = id;
+  }
+
+  /** Adds a message to the outbox. The caller fills in the other fields. */
+  send(type: number, to: MemberId, term = this.term): Message {
+    assert(to !== NO_MEMBER && to !== this.id, 'a message goes to another member');
+    const message = newMessage(type, this.id, to, term);
+    this.outbox.push(message);
+    return message;
+  }
+
+  tick(): void {
+    if (this.writing !== undefined) this.writeTicks++;
+  }
+
+  /** There is one write at a time, so whatever arrives during a sync shares the next one. */
+  startWrite(): DiskWrite | undefined {
+    const { log } = this;
+    if (this.writing !== undefined) return undefined;
+    if (log.written === log.lastIndex && this.isVoteDurable) return undefined;
+    const snapshot = log.written < log.base.index ? this.snapshot : undefined;
+    const entries = snapshot ? [] : log.slice(log.written, log.lastIndex, MAX_WRITE_BYTES);
+    log.written = snapshot ? log.base.index : log.written + entries.length;
+    this.writing = this.hardState;
+    return { snapshot, entries, hardState: this.writing };
+  }
+
+  finishWrite(): void {
+    assert(this.writing !== undefined, 'a write is in progress');
+    assert(this.writing.term >= this.onDisk.term, 'the term on disk never decreases');
+    this.onDisk = this.writing;
+    this.log.durable = this.log.written;
+    this.writing = undefined;
+    this.writeTicks = 0;
+  }
+}
