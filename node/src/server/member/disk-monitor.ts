@@ -8,7 +8,7 @@ const SLOW_SCORE_MS = 3_000;
 const MAX_SCORE_PER_SYNC_MS = 1_000;
 /** Without writes, nothing shows that the disk is still slow. */
 const FORGET_AFTER_MS = 60_000;
-const STALL_MS = 5_000;
+export const STALL_MS = 5_000;
 
 export class DiskMonitor {
   private readonly clock: Clock;

@@ -15,36 +15,41 @@ import type { Replica } from '../../raft/index.ts';
 import { WatchHub } from '../../watch/index.ts';
 import type { MemberTransport } from './member-transport.ts';
 import { MessageType, type ConfState, type Message } from '../../wire/gen/raft.ts';
-import { dataPaths, type ServerConfig } from '../../config/index.ts';
+import type { ServerConfig } from '../../config/index.ts';
 import { HistoryCheck, type StaleDiskCheck } from '../../integrity/index.ts';
 import { MemoryGuard } from '../memory/guard.ts';
 import { StoppedPeers } from '../states/stopped-peers.ts';
 import { ApplyWait } from './apply-wait.ts';
 import { accessOf } from './client-identity.ts';
 import { syncPeers } from './sync-peers.ts';
-import { DiskMonitor } from './disk-monitor.ts';
+import { DiskMonitor, STALL_MS } from './disk-monitor.ts';
 import { LeaderWatch } from './leader-watch.ts';
 import { Leadership } from './leadership.ts';
-import { LinearizableReads } from './linearizable-read.ts';
+import type { LinearizableReads } from './linearizable-read.ts';
 import type { MemberDeps } from './member-deps.ts';
 import { MemberServices } from './member-services.ts';
 import { raiseNoSpace } from './no-space.ts';
-import { Proposer } from './proposer.ts';
+import type { Proposer } from './proposer.ts';
 import { RequestIds, Waiters } from './proposals.ts';
-import { newReplica, newStaleDiskCheck } from './new-replica.ts';
+import {
+  newCatchUp,
+  newProposer,
+  newReads,
+  newReplica,
+  newSlowLeader,
+  newStaleDiskCheck,
+} from './components.ts';
 import { ReplicaDriver } from './replica-driver.ts';
 import { Ticker } from './ticker.ts';
 import { reconfigurationOf, type Reconfiguration } from './reconfiguration.ts';
-import { SlowLeader } from './slow-leader.ts';
-import { CatchUp } from './catch-up.ts';
+import type { SlowLeader } from './slow-leader.ts';
+import type { CatchUp } from './catch-up.ts';
 import { Snapshots } from './snapshots.ts';
 import type { StateEvents } from './state-events.ts';
 import { StateMachine } from './state-machine.ts';
 
 const APPLY_TIMEOUT_MS = 1_000;
 const DRAIN_TIMEOUT_MS = 400;
-/** Keys are stored as strings, which V8 limits to just under 512 MiB. */
-const MAX_ENTRY_BYTES = 500 * 1024 ** 2;
 
 export class Member extends MemberServices implements MemberApi, StateEvents {
   readonly config: ServerConfig;
@@ -60,7 +65,6 @@ export class Member extends MemberServices implements MemberApi, StateEvents {
   private readonly deps: MemberDeps;
   readonly replica: Replica;
   private readonly driver: ReplicaDriver;
-  private readonly ids: RequestIds;
   readonly waiters: Waiters;
   readonly proposer: Proposer;
   readonly reads: LinearizableReads;
@@ -109,21 +113,22 @@ export class Member extends MemberServices implements MemberApi, StateEvents {
       hasWatchers: () => this.hub.streamCount > 0,
     });
     this.confState = confStateOf(state.membership.list());
-    this.ids = new RequestIds(boot.localId, world.clock.wallMs());
+    const ids = new RequestIds(boot.localId, world.clock.wallMs());
     this.waiters = new Waiters(world.clock, this.requestTimeoutMs, () => this.timeoutError());
     this.disk = new DiskMonitor(world.clock, logger);
-    this.slowLeader = this.newSlowLeader();
+    this.slowLeader = newSlowLeader(deps, this);
     this.driver = this.newDriver();
-    this.proposer = this.newProposer();
+    const { wake } = this.driver;
+    this.proposer = newProposer(deps, this, ids, wake);
     this.applyWait = new ApplyWait(world.clock, APPLY_TIMEOUT_MS);
     this.access = accessOf(deps, (index) => this.applyWait.until(index, state.appliedIndex));
-    this.reads = this.newReads();
-    this.catchUp = this.newCatchUp();
+    this.reads = newReads(deps, this, ids, wake);
+    this.catchUp = newCatchUp(deps, this, wake);
     this.snapshots = this.newSnapshots();
     this.reconfiguration = reconfigurationOf(deps, this);
-    this.leadership = new Leadership(this, this.driver.wake);
+    this.leadership = new Leadership(this, wake);
     this.ticker = new Ticker(world.clock, config.heartbeatIntervalMs, (ms) => this.tick(ms));
-    this.staleDiskCheck = newStaleDiskCheck(deps, this.replica, this.driver.wake);
+    this.staleDiskCheck = newStaleDiskCheck(deps, this.replica, wake);
     this.history = new HistoryCheck(deps, this.replica, (held) => this.receive(held));
     state.appliedIndex = boot.appliedIndex;
     state.appliedTerm = boot.appliedTerm;
@@ -159,18 +164,15 @@ export class Member extends MemberServices implements MemberApi, StateEvents {
 
   /** How long the disk has not finished a sync, or 0 if that is less than an election timeout. */
   get diskStalledMs(): number {
-    const { waitingMs } = this.disk;
+    // A commit of the database takes two syncs and can be large, so it gets more time.
+    const waitingMs = Math.max(this.disk.waitingMs, this.state.backend.commitAgeMs - STALL_MS);
     return waitingMs < this.config.electionTimeoutMs ? 0 : waitingMs;
   }
 
   /** Whether a stalled disk has used up the memory that the member may fill meanwhile. */
   get isBacklogFull(): boolean {
-    if (
-      this.state.backend.isBacklogFull &&
-      this.state.backend.commitAgeMs >= this.config.electionTimeoutMs
-    )
-      return true;
-    return this.replica.status.isBacklogFull && this.diskStalledMs > 0;
+    const isFull = this.replica.status.isBacklogFull || this.state.backend.isBacklogFull;
+    return isFull && this.diskStalledMs > 0;
   }
 
   /** Fails the waiting linearizable reads, and the writes that are known to be in no log. */
@@ -355,55 +357,6 @@ export class Member extends MemberServices implements MemberApi, StateEvents {
     });
   }
 
-  private newSlowLeader(): SlowLeader {
-    return new SlowLeader({
-      clock: this.world.clock,
-      logger: this.logger,
-      replica: this.replica,
-      disk: this.disk,
-      transferTo: (target) => this.leadership.move(target),
-    });
-  }
-
-  private newProposer(): Proposer {
-    const { config, world } = this;
-    return new Proposer({
-      replica: this.replica,
-      clock: world.clock,
-      ids: this.ids,
-      waiters: this.waiters,
-      maxRequestBytes: Math.min(config.maxRequestBytes, MAX_ENTRY_BYTES),
-      canReachLeader: () => this.transport?.canSend(this.leader) === true,
-      wake: this.driver.wake,
-    });
-  }
-
-  private newReads(): LinearizableReads {
-    const { world, state } = this;
-    return new LinearizableReads({
-      clock: world.clock,
-      timeoutMs: this.requestTimeoutMs,
-      requestReadIndex: (context) => this.replica.read(context),
-      wake: this.driver.wake,
-      appliedIndex: () => state.appliedIndex,
-      isCurrent: () =>
-        this.replica.isSoleLeader && state.appliedIndex === this.replica.log.committed,
-      nextId: () => this.ids.next(),
-    });
-  }
-
-  private newCatchUp(): CatchUp {
-    const { boot, config } = this.deps;
-    return new CatchUp({
-      ...this.deps,
-      walDir: dataPaths(config).walDir,
-      memory: boot.log,
-      databaseBytes: () => this.state.backend.sizeBytes,
-      matchOf: (id) => this.replica.matchOf(id),
-      resume: this.driver.wake,
-    });
-  }
-
   private newSnapshots(): Snapshots {
     const { boot } = this.deps;
     return new Snapshots(
@@ -421,6 +374,10 @@ export class Member extends MemberServices implements MemberApi, StateEvents {
       },
       boot.snapshotIndex,
     );
+  }
+
+  get canReachLeader(): boolean {
+    return this.transport?.canSend(this.leader) === true;
   }
 
   /** The monotonic time since which the peer has been reachable, or 0 if it is unreachable. */

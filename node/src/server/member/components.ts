@@ -1,0 +1,138 @@
+// Creates a member's replica, and the components around it, from the flags and the data directory.
+import { confStateOf, jsonFromMember, type ClusterMember } from '../../apply/index.ts';
+import { utf8FromText } from '../../base/index.ts';
+import { StaleDiskCheck } from '../../integrity/index.ts';
+import { Replica, type ReplicaHost } from '../../raft/index.ts';
+import { encode } from '../../wire/index.ts';
+import { ConfChange, ConfChangeType, Entry, EntryType } from '../../wire/gen/raft.ts';
+import { dataPaths } from '../../config/index.ts';
+import { CatchUp } from './catch-up.ts';
+import type { DiskMonitor } from './disk-monitor.ts';
+import type { Leadership } from './leadership.ts';
+import { LinearizableReads } from './linearizable-read.ts';
+import type { MemberDeps } from './member-deps.ts';
+import type { RequestIds, Waiters } from './proposals.ts';
+import { Proposer } from './proposer.ts';
+import { SlowLeader } from './slow-leader.ts';
+
+/** Keys are stored as strings, which V8 limits to just under 512 MiB. */
+const MAX_ENTRY_BYTES = 500 * 1024 ** 2;
+
+/** The member under construction. */
+interface Owner {
+  readonly replica: Replica;
+  readonly waiters: Waiters;
+  readonly disk: DiskMonitor;
+  readonly leadership: Leadership;
+  readonly requestTimeoutMs: number;
+  readonly canReachLeader: boolean;
+}
+
+export function newReplica(
+  { config, world, logger, boot }: MemberDeps,
+  host: ReplicaHost,
+): Replica {
+  const replica = new Replica({
+    id: boot.localId,
+    log: boot.log,
+    hardState: boot.hardState,
+    members: confStateOf(boot.membership.list()),
+    stored: boot.stored,
+    // A single member, including one forced by --force-new-cluster, has no peers to check with.
+    checksDisk: !config.forceNewCluster && boot.members.some(({ id }) => id !== boot.localId),
+    electionTicks: Math.floor(config.electionTimeoutMs / config.heartbeatIntervalMs),
+    preVote: config.preVote,
+    random: world.random,
+    logger,
+    host,
+  });
+  if (boot.peers.length > 0) replica.bootstrap(boot.peers.map(bootstrapEntry));
+  return replica;
+}
+
+function bootstrapEntry(member: ClusterMember, at: number): Entry {
+  const change = ConfChange.create({
+    type: ConfChangeType.ConfChangeAddNode,
+    nodeId: member.id,
+    context: utf8FromText(jsonFromMember(member)),
+  });
+  const data = encode(ConfChange, change);
+  return Entry.create({ type: EntryType.EntryConfChange, term: 1, index: at + 1, data });
+}
+
+export function newStaleDiskCheck(
+  deps: MemberDeps,
+  replica: Replica,
+  wake: () => void,
+): StaleDiskCheck {
+  const { config, boot, world, logger, state } = deps;
+  return new StaleDiskCheck({
+    replica,
+    logger,
+    localId: boot.localId,
+    clock: world.clock,
+    timeoutMs: config.vouchTimeoutMs,
+    electionTimeoutMs: config.electionTimeoutMs,
+    members: () => [...boot.members, ...state.membership.list()],
+    fetchReport: (peer) => deps.calls.peerReport(peer, boot.clusterId, boot.localId),
+    onReady: () => {
+      if (config.initialElectionTickAdvance) replica.hastenFirstElection();
+      wake();
+    },
+  });
+}
+
+export function newProposer(
+  { config, world }: MemberDeps,
+  member: Owner,
+  ids: RequestIds,
+  wake: () => void,
+): Proposer {
+  return new Proposer({
+    replica: member.replica,
+    clock: world.clock,
+    ids,
+    waiters: member.waiters,
+    maxRequestBytes: Math.min(config.maxRequestBytes, MAX_ENTRY_BYTES),
+    canReachLeader: () => member.canReachLeader,
+    wake,
+  });
+}
+
+export function newReads(
+  { world, state }: MemberDeps,
+  { replica, requestTimeoutMs }: Owner,
+  ids: RequestIds,
+  wake: () => void,
+): LinearizableReads {
+  return new LinearizableReads({
+    clock: world.clock,
+    timeoutMs: requestTimeoutMs,
+    requestReadIndex: (context) => replica.read(context),
+    wake,
+    appliedIndex: () => state.appliedIndex,
+    isCurrent: () => replica.isSoleLeader && state.appliedIndex === replica.log.committed,
+    nextId: () => ids.next(),
+  });
+}
+
+export function newCatchUp(deps: MemberDeps, { replica }: Owner, resume: () => void): CatchUp {
+  return new CatchUp({
+    ...deps,
+    walDir: dataPaths(deps.config).walDir,
+    memory: replica.log,
+    databaseBytes: () => deps.state.backend.sizeBytes,
+    matchOf: (id) => replica.matchOf(id),
+    resume,
+  });
+}
+
+export function newSlowLeader({ world, logger }: MemberDeps, member: Owner): SlowLeader {
+  return new SlowLeader({
+    clock: world.clock,
+    logger,
+    replica: member.replica,
+    disk: member.disk,
+    transferTo: (target) => member.leadership.move(target),
+  });
+}
