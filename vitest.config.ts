@@ -45,7 +45,7 @@ const SLOW_TESTS = [
 
 /** Slow tests that only use simulated time, so CI can run them at idle priority. */
 const SIMULATED_TESTS = [
-  'test/simulation/{archive,cluster,disk,regressions}/*.test.ts',
+  'test/simulation/{archive,cluster,disk,regressions,search}/*.test.ts',
   'test/simulation/clients/workload/workload.test.ts',
 ];
 

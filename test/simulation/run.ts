@@ -11,6 +11,7 @@ import { finalStates } from './final-states.ts';
 import { runHistory } from './history/run-history.ts';
 import type { RunReport } from './report.ts';
 import type { Scenario } from './scenario.ts';
+import { runSearch } from './search/run-search.ts';
 import { Network } from './world/network.ts';
 import { SimRandom } from './world/random.ts';
 import { Scheduler } from './world/scheduler.ts';
@@ -38,6 +39,7 @@ export async function runScenario(
   const { keep = false, keepAll = false } = options;
   const trace = new Trace({ keep: keepAll ? 'all' : keep ? 'some' : 'none' });
   if (scenario.forksHistory === true) return runHistory(scenario, trace);
+  if (scenario.search !== undefined) return runSearch(scenario, scenario.search);
   const run = new Run(scenario, trace);
   try {
     return await run.toEnd();

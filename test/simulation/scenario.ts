@@ -128,6 +128,8 @@ export const scenarioSchema = z.strictObject({
   archive: archivePlan.optional(),
   /** Runs the faults, writer and checks of `history/` instead of `faults` and `clients`. */
   forksHistory: z.boolean().optional(),
+  /** Runs this case of `search/cases.ts` instead of everything else. */
+  search: z.string().optional(),
 });
 
 export type Scenario = z.infer<typeof scenarioSchema>;

@@ -28,8 +28,11 @@ export class CommitCheck {
     this.voters = new Voters(context.model);
   }
 
-  sent({ type, from, commit }: Message, { lastIndex }: DurableState): void {
+  sent({ type, from, to, commit }: Message, { lastIndex }: DurableState): void {
     if (lastIndex > (this.durable.get(from) ?? 0)) this.durable.set(from, lastIndex);
+    // etcd would adopt it without comparing its log.
+    if (type === MessageType.MsgHeartbeat && commit > (this.durable.get(to) ?? Infinity))
+      this.context.report(CHECK, `a heartbeat commits entry ${commit}, which its receiver lacks`);
     // A heartbeat may carry less than the commit index; an append carries all of it.
     if (type !== MessageType.MsgApp || commit <= this.judged) return;
     this.judged = commit;

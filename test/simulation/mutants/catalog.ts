@@ -1,5 +1,6 @@
 // All mutants.
 import { archiveMutants } from './catalog/archive.ts';
+import { asyncDiskMutants } from './catalog/async-disk.ts';
 import { dataCheckMutants } from './catalog/data-check.ts';
 import { historyMutants } from './catalog/history.ts';
 import { raftMutants } from './catalog/raft.ts';
@@ -11,6 +12,7 @@ import type { Mutant } from './mutant.ts';
 
 const GROUPS = [
   raftMutants,
+  asyncDiskMutants,
   serverMutants,
   storageMutants,
   watchMutants,

@@ -15,7 +15,7 @@ export interface Mutant {
   readonly replace: string;
   /**
    * Profiles, or scenario files relative to test/simulation, that can expose the bug, most likely
-   * first. Default: all profiles.
+   * first. Alternatively, `search/NAME` selects one exhaustive search. Default: all profiles.
    */
   readonly profiles?: readonly string[] | undefined;
 }

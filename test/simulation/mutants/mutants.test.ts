@@ -41,18 +41,16 @@ test('a process that installs a mutant runs the mutated source', () => {
   const program = `
     import { install } from ${JSON.stringify(new URL('hook.ts', import.meta.url).href)};
     import { MUTANTS } from ${JSON.stringify(new URL('catalog.ts', import.meta.url).href)};
-    const majority = ${JSON.stringify(new URL('../../../node/src/raft/quorum/majority.ts', import.meta.url).href)};
-    const ids = ${JSON.stringify(new URL('../../../node/src/raft/quorum/id-set.ts', import.meta.url).href)};
-    if (process.argv[1] === 'mutated') install(MUTANTS.find(({ name }) => name === 'commit-by-minority'));
-    const { majorityCommittedIndex } = await import(majority);
-    const { IdSet } = await import(ids);
-    const acked = new Map([[1n, 7], [2n, 5], [3n, 5]]);
-    console.log(majorityCommittedIndex(IdSet.of(acked.keys()), (id) => acked.get(id)));
+    const raft = ${JSON.stringify(new URL('../../../node/src/raft/index.ts', import.meta.url).href)};
+    if (process.argv[1] === 'mutated') install(MUTANTS.find(({ name }) => name === 'conflict-kept'));
+    const log = new (await import(raft)).Log();
+    for (const term of [5, 7]) log.merge([{ index: 1, term, data: new Uint8Array() }]);
+    console.log(String(log.term(1)));
   `;
   const run = (...args: string[]): string =>
     execFileSync(process.execPath, ['--input-type=module', '--eval', program, ...args], {
       encoding: 'utf8',
     }).trim();
-  expect(run()).toBe('5');
-  expect(run('mutated')).toBe('7');
+  expect(run()).toBe('7');
+  expect(run('mutated')).toBe('5');
 });

@@ -36,6 +36,7 @@ const RUNS_FOR_EACH_RECORDED = 6;
 const FEWEST_AFTER_RECORDED = 50;
 const HANG_LIMIT_MS = 120_000;
 const ALL_PROFILES = PROFILES.map(({ name }) => name);
+const SEARCH = 'search/';
 const SIMULATION = new URL('../', import.meta.url);
 const PROGRAM = new URL('child.ts', import.meta.url);
 
@@ -98,6 +99,8 @@ function* placesFor(
   if (recorded !== undefined) yield { seed: recorded.seed, profile: recorded.profile };
   const { profile, firstSeed } = settings;
   const profiles = profile === undefined ? (mutant.profiles ?? ALL_PROFILES) : [profile];
+  // A search has no seed, so another run would have the same result.
+  if (profiles[0]?.startsWith(SEARCH)) return yield { seed: 1, profile: profiles[0] };
   const runs =
     recorded === undefined
       ? settings.runs
@@ -107,6 +110,8 @@ function* placesFor(
 }
 
 function scenarioAt({ seed, profile }: Place): Scenario {
+  if (profile.startsWith(SEARCH))
+    return { ...scenarioOf(seed, 'calm'), search: profile.slice(SEARCH.length) };
   if (!profile.endsWith('.json')) return scenarioOf(seed, profile);
   const kept = parseScenario(readFileSync(new URL(profile, SIMULATION), 'utf8'));
   return { ...kept, seed: kept.seed + seed - 1 };

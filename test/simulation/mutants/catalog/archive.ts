@@ -9,8 +9,8 @@ export const archiveMutants: readonly Mutant[] = [
     name: 'archive-of-uncommitted-entries',
     bug: 'Members serve the archiver entries that are not committed yet.',
     file: 'server/archive/log-source.ts',
-    find: 'this.memory.entries(fromIndex, toIndex + 1, maxBytes)',
-    replace: 'this.memory.entries(fromIndex, this.memory.lastIndex() + 1, maxBytes)',
+    find: 'slice(fromIndex - 1, appliedIndex, maxBytes)',
+    replace: 'slice(fromIndex - 1, this.memory.lastIndex, maxBytes)',
   },
   {
     ...common,

@@ -32,8 +32,8 @@ export const historyMutants: readonly Mutant[] = [
     ...common,
     name: 'vote-against-own-database',
     bug: 'A member whose log has lost its end votes for a candidate that lacks entries of its database.',
-    file: 'raft/elections.ts',
-    find: ' && mayHaveCommitted(raft, last)',
-    replace: '',
+    file: 'raft/gate.ts',
+    find: 'return mayContain(last, this.stored) && mayContain(last, this.committedId);',
+    replace: 'return true;',
   },
 ];

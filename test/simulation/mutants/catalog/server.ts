@@ -7,9 +7,9 @@ export const serverMutants: readonly Mutant[] = [
     bug: 'A follower acknowledges entries and votes before they are durable.',
     like: 'textbook',
     profiles: ['crash'],
-    file: 'server/member/raft-loop.ts',
-    find: 'const sentAsLeader = this.isLeader;',
-    replace: 'const sentAsLeader = true;',
+    file: 'server/member/replica-driver.ts',
+    find: 'wal.save(hardState, entries, true, syncMayBlock).then(',
+    replace: 'Promise.race([wal.save(hardState, entries, true), undefined]).then(',
   },
   {
     name: 'read-of-the-local-store',
@@ -26,8 +26,8 @@ export const serverMutants: readonly Mutant[] = [
     like: 'textbook',
     profiles: ['network'],
     file: 'server/member/linearizable-read.ts',
-    find: 'if (entry.index > appliedIndex) open.push(entry);',
-    replace: 'if (entry.index > appliedIndex + 1_000_000) open.push(entry);',
+    find: '      if (index > this.deps.appliedIndex()) return;\n',
+    replace: '',
   },
   {
     name: 'read-takes-an-earlier-answer',
@@ -36,7 +36,7 @@ export const serverMutants: readonly Mutant[] = [
     profiles: ['mutants/scenarios/slow-links.json', 'network'],
     file: 'server/member/linearizable-read.ts',
     find: 'this.waiting.push({ resolve, reject });',
-    replace: '((this.request?.readers ?? this.waiting) as Reader[]).push({ resolve, reject });',
+    replace: '(this.requested.at(-1)?.readers ?? this.waiting).push({ resolve, reject });',
   },
   {
     name: 'applied-twice',
@@ -44,17 +44,8 @@ export const serverMutants: readonly Mutant[] = [
     like: 'textbook',
     profiles: ['crash', 'single'],
     file: 'storage/backend/backend.ts',
-    find: `    this.options.beforeCommit?.();
-    this.batch.restart();
-    const { onCommit } = this.options;
-    const record = () => this.checkpoint?.record(this.database);
-    if (onCommit === undefined) return this.database.commit(record);`,
-    replace: `    this.batch.restart();
-    const { onCommit } = this.options;
-    const record = () => this.checkpoint?.record(this.database);
-    const committed = this.database.commit(record);
-    this.options.beforeCommit?.();
-    if (onCommit === undefined) return committed;`,
+    find: '    this.options.beforeCommit?.();\n',
+    replace: '    queueMicrotask(() => this.options.beforeCommit?.());\n',
   },
   {
     name: 'entry-skipped-after-crash',
@@ -95,11 +86,11 @@ export const serverMutants: readonly Mutant[] = [
   },
   {
     name: 'leader-with-stuck-disk-renews',
-    bug: 'A leader with a stalled disk keeps renewing leases until its ready loop learns that it has been replaced.',
+    bug: 'A leader whose disk hangs does not notice that it has lost its quorum, and keeps renewing leases.',
     like: 'etcd #15247',
     profiles: ['regressions/lease-12.json', 'clock'],
-    file: 'server/member/member.ts',
-    find: "return this.isLeader && this.node.raft.role === 'leader' && !this.clock.wasPaused;",
-    replace: 'return this.isLeader && !this.clock.wasPaused;',
+    file: 'raft/elections.ts',
+    find: '    leader.tick();\n',
+    replace: '    if (writeTicks > 1) return;\n    leader.tick();\n',
   },
 ];

@@ -1,0 +1,13 @@
+import { expect, test } from 'vitest';
+import { CASES } from './cases.ts';
+import { explore } from './search.ts';
+
+test.each(Object.entries(CASES))(
+  'no reachable state violates an invariant: %s',
+  (_, [opening, bounds]) => {
+    const { states, violation } = explore(opening, bounds);
+    expect(violation).toBeUndefined();
+    // Far fewer would mean that the replicas have stopped making progress.
+    expect(states).toBeGreaterThan(5_000);
+  },
+);
