@@ -1,5 +1,9 @@
 // Queries the state of continuous archiving in a member pod.
-import { ARCHIVE_STATUS_ARGS, archiveStateOf, type ArchiveState } from '../local/archive-status.ts';
+import {
+  ARCHIVE_STATUS_ARGS,
+  archiveStateOf,
+  type ArchiveState,
+} from '../../node/src/status/archive-state.ts';
 import type { Kubectl } from './kubectl.ts';
 
 /** Undefined unless backup.continuous is set. @param pod undefined when no member is reachable */

@@ -68,6 +68,13 @@ export const backupCommandsOf = (program: string): BackupCommand[] => [
     flags: [boolFlag('all', 'Verify all unverified backups, and replay the whole archive.')],
     taskOf: verifyTask,
   },
+  {
+    name: 'backup accept',
+    summary: 'Accept a new cluster in place of the one that was backed up under its name',
+    examples: [`${program} backup accept`],
+    flags: [],
+    taskOf: () => ({ title: 'accept', args: ['backup', 'accept'] }),
+  },
 ];
 
 /** The flags of `specs` that are on the command line, to be passed on. */

@@ -1,6 +1,7 @@
 // Status, backup and restore operations on Kubernetes, shared by the kit and the kubectl plugin.
 import { printableLines } from '../../node/src/base/index.ts';
 import { podProblemLines } from '../../node/src/kubernetes/index.ts';
+import { planIn } from '../../node/src/kubernetes/plan-line.ts';
 import { Problem } from '../local/problem.ts';
 import type { RestoreArguments } from './arguments.ts';
 import { gatherStatus } from './cluster-status.ts';
@@ -59,7 +60,7 @@ const JSON_LINE = /^[[\]{} ]/;
 /** Runs `binnacle` in a Job, then prints and returns its log. @throws Problem if the Job fails */
 export async function runTask(
   { name, kubectl }: Target,
-  { title, args, cronJob = 'backup', isReadOnly = false, isShown = () => true }: Task,
+  { title, args, cronJob = 'backup', isReadOnly = false, knownWarnings }: Task,
   screen: Screen,
 ): Promise<string> {
   const request = { cronJob: `${name}-${cronJob}`, prefix: `${name}-${title}`, args, isReadOnly };
@@ -69,8 +70,10 @@ export async function runTask(
   const job = await runJob(kubectl, request, {
     onProblem: note,
     onLog: (line) => {
+      const plan = planIn(line);
+      const news = knownWarnings && plan?.warnings.filter((one) => !knownWarnings.includes(one));
       if (isJson && !JSON_LINE.test(line)) note(line);
-      else if (isShown(line)) screen.line(line);
+      else for (const one of news ?? plan?.text.trimEnd().split('\n') ?? [line]) screen.line(one);
     },
   });
   if (job.succeeded) return job.log;
@@ -96,37 +99,25 @@ export async function restoreOf(
   screen: Screen,
 ): Promise<number> {
   const planArgs = ['restore', '--plan', ...choice, ...options];
-  const plan = await runTask(target, { title: 'plan', args: planArgs, isReadOnly: true }, screen);
-  const pinned = pinnedChoice(plan);
+  const log = await runTask(target, { title: 'plan', args: planArgs, isReadOnly: true }, screen);
+  const plan = log.split('\n').map(planIn).find(Boolean);
+  const pinned = plan?.selection ?? selectionOfOldImage(log);
   if (isPlanOnly) return 0;
   if (!(await confirmed(screen, isConfirmed, target.name))) {
     screen.line('Nothing was changed.');
     return 1;
   }
   const args = ['restore', '--in-place', `--yes=${target.name}`, ...pinned, ...options];
-  await runTask(target, { title: 'restore', args, isShown: withoutPlan(plan) }, screen);
+  await runTask(target, { title: 'restore', args, knownWarnings: plan?.warnings }, screen);
   screen.line(`\nNext: ${target.commandLine('status')}`);
   return 0;
 }
 
-/** The Job that restores prints the plan again. Only a warning that the confirmed plan did not have is news. */
-function withoutPlan(confirmedPlan: string): (line: string) => boolean {
-  const known = new Set(confirmedPlan.split('\n'));
-  let isInPlan = false;
-  return (line) => {
-    if (line.startsWith('Restore ')) isInPlan = true;
-    else if (/^(Restored|Error)\b/.test(line)) isInPlan = false;
-    const isPlan = isInPlan && /^(Restore | {2}|$)/.test(line);
-    return !isPlan || (line.startsWith('  warning ') && !known.has(line));
-  };
-}
-
-/** The flags that select exactly the point of the plan: "the latest" moves on while the prompt is open. */
-function pinnedChoice(plan: string): string[] {
-  const selection = /^ {2}select +(--.*)$/m.exec(plan)?.[1];
+/** Images up to version 0.3 print their plan only as text. */
+function selectionOfOldImage(log: string): string[] {
+  const selection = /^ {2}select +(--.*)$/m.exec(log)?.[1];
   if (selection !== undefined) return selection.trim().split(/ +/);
-  // Images up to version 0.3 print no such row.
-  const backup = /^ +backup +([^ ,]+),/m.exec(plan)?.[1];
+  const backup = /^ +backup +([^ ,]+),/m.exec(log)?.[1];
   if (backup === undefined)
     throw new Problem('The plan does not name a backup. Nothing was changed.');
   return [`--name=${backup}`];

@@ -1,5 +1,7 @@
 // Collects the status of a cluster on Kubernetes from its objects and members.
 import { X509Certificate } from 'node:crypto';
+import type { Finding } from '../../node/src/status/finding.ts';
+import type { MemberNote } from '../../node/src/status/member-notes.ts';
 import { gatherArchiveState } from './archive-state.ts';
 import type { BackupStatus, KitNames, MemberRow, StatusModel } from './status-model.ts';
 import type { Kubectl } from './kubectl.ts';
@@ -40,16 +42,8 @@ interface Job {
   };
 }
 
-interface EndpointStatus {
-  readonly Endpoint: string;
-  readonly Status: {
-    readonly header: { readonly member_id: number; readonly revision: number };
-    readonly leader: number;
-    readonly dbSize: number;
-    readonly isLearner?: boolean;
-    readonly errors?: readonly string[];
-  };
-}
+/** An item of `binnacle doctor -w json`. */
+type Reported = Finding & Partial<MemberNote>;
 
 /** Returns undefined if the cluster does not exist. */
 export async function gatherStatus(
@@ -59,7 +53,7 @@ export async function gatherStatus(
   const set = await kubectl.get<StatefulSet>('statefulset', names.statefulSet);
   if (set === undefined) return undefined;
   const reachable = await reachablePod(kubectl, names.statefulSet);
-  const [pods, responses, jobs, policy, certificate, backup, archive] = await Promise.all([
+  const [pods, findings, jobs, policy, certificate, backup, archive] = await Promise.all([
     kubectl.list<Pod>('pods', `${names.selector},app.kubernetes.io/component=member`),
     askMembers(kubectl, reachable),
     kubectl.list<Job>('jobs', `${names.selector},app.kubernetes.io/component=reconcile`),
@@ -68,6 +62,7 @@ export async function gatherStatus(
     readData(kubectl, 'configmap', names.backupStatus, 'status.json'),
     gatherArchiveState(kubectl, names.statefulSet, reachable),
   ]);
+  const responses = findings.flatMap(({ member }) => member ?? []);
   return {
     name: names.statefulSet,
     image: set.spec.template.spec.containers[0]?.image ?? '',
@@ -75,7 +70,7 @@ export async function gatherStatus(
     members: pods
       .map((pod) => memberRow(pod, responses))
       .sort((a, b) => (a.name < b.name ? -1 : 1)),
-    alarms: [...new Set(responses.flatMap(({ Status }) => Status.errors ?? []))],
+    alarms: findings.flatMap(({ severity, what }) => (severity === 'critical' ? what : [])),
     policy: policy === undefined ? undefined : (JSON.parse(policy) as StatusModel['policy']), // written by the reconcile job
     certificateNotAfter: notAfter(certificate),
     reconcile: reconcileState(jobs),
@@ -84,21 +79,21 @@ export async function gatherStatus(
   };
 }
 
-/** Queries all members through one pod. */
-async function askMembers(kubectl: Kubectl, pod: string | undefined): Promise<EndpointStatus[]> {
+/** The members are reachable only inside the cluster, so their status is collected in one of the pods. */
+async function askMembers(kubectl: Kubectl, pod: string | undefined): Promise<Reported[]> {
   if (pod === undefined) return [];
-  const command = ['binnacle', 'ctl', 'endpoint', 'status', '--cluster', '-w', 'json'];
+  const command = ['binnacle', 'doctor', '--skip-hash', '-w', 'json'];
   const { stdout } = await kubectl.try(['exec', pod, '-c', 'binnacle', '--', ...command]);
   try {
-    return JSON.parse(stdout) as EndpointStatus[]; // the output of binnacle ctl
+    return JSON.parse(stdout) as Reported[];
   } catch {
     return [];
   }
 }
 
-function memberRow(pod: Pod, responses: readonly EndpointStatus[]): MemberRow {
+function memberRow(pod: Pod, responses: readonly MemberNote['member'][]): MemberRow {
   const { name, deletionTimestamp } = pod.metadata;
-  const response = responses.find(({ Endpoint }) => Endpoint.includes(`//${name}.`))?.Status;
+  const response = responses.find((member) => member.name === name);
   const container = pod.status.containerStatuses?.[0];
   const isReady = pod.status.conditions?.some(
     ({ type, status }) => type === 'Ready' && status === 'True',
@@ -117,18 +112,11 @@ function memberRow(pod: Pod, responses: readonly EndpointStatus[]): MemberRow {
             : pod.status.phase === 'Running'
               ? 'starting'
               : (pod.status.phase ?? ''))),
-    role: roleOf(response),
-    revision: response?.header.revision,
+    role: response?.role,
+    revision: response?.revision,
     dbSize: response?.dbSize,
     restarts: container?.restartCount ?? 0,
   };
-}
-
-function roleOf(response: EndpointStatus['Status'] | undefined): MemberRow['role'] {
-  if (response === undefined) return undefined;
-  if (response.isLearner === true) return 'learner';
-  if (response.leader === 0) return 'no leader';
-  return response.leader === response.header.member_id ? 'leader' : 'follower';
 }
 
 /** Also returns undefined if access is denied. */

@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { planLine } from '../../node/src/kubernetes/plan-line.ts';
 import { Programs } from './testing/programs.ts';
 
 const MAIN = fileURLToPath(new URL('./main.ts', import.meta.url));
@@ -205,7 +206,8 @@ test('the backup in the plan is restored, not a newer one', () => {
     '"--yes=binnacle","--timeline=0002-ab","--revision=7","--prefix=/a,b","--prefix=/c"]',
   );
 
-  const log = `Restore over the running cluster binnacle\n\n  select      --name=${name}\n\nRestored`;
+  const text = 'Restore over the running cluster binnacle\n\n  select      other\n';
+  const log = `${planLine({ text, warnings: [], selection: [`--name=${name}`] })}Restored`;
   const { stdout } = kit(programs, ['restore', '--undo', '--yes'], { FAKE_POD_LOG: log });
   expect(restores()[2]).toContain(`"--yes=binnacle","--name=${name}"]`);
   expect(stdout.match(/^(Restore over| {2}select|Restored)/gm)).toEqual([

@@ -3,6 +3,7 @@
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Condition, PodProblem } from '../../node/src/kubernetes/index.ts';
+import { PLAN_FORMAT_VARIABLE } from '../../node/src/kubernetes/plan-line.ts';
 import { Problem } from '../local/problem.ts';
 import { followLog } from './job-log.ts';
 import type { Kubectl } from './kubectl.ts';
@@ -21,7 +22,7 @@ const JOB_NAME_LABEL = 'batch.kubernetes.io/job-name';
 
 export interface PodTemplate {
   readonly metadata?: { readonly labels?: Record<string, string> };
-  readonly spec: { readonly containers: readonly { readonly args?: readonly string[] }[] };
+  readonly spec: { readonly containers: readonly { readonly env?: readonly object[] }[] };
 }
 
 export interface CronJob {
@@ -100,6 +101,7 @@ function jobOf({ spec }: CronJob, args: readonly string[], name: string): object
   const [container, ...others] = template.spec.containers;
   // Kubernetes expands $(VARIABLE) in arguments and unescapes $$ to $.
   const literal = args.map((one) => one.replaceAll('$', () => '$$'));
+  const env = [...(container?.env ?? []), { name: PLAN_FORMAT_VARIABLE, value: 'json' }];
   return {
     apiVersion: 'batch/v1',
     kind: 'Job',
@@ -113,7 +115,7 @@ function jobOf({ spec }: CronJob, args: readonly string[], name: string): object
         spec: {
           ...template.spec,
           restartPolicy: 'Never',
-          containers: [{ ...container, args: literal }, ...others],
+          containers: [{ ...container, args: literal, env }, ...others],
         },
       },
     },

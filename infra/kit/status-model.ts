@@ -1,5 +1,5 @@
 // The data shown by `status` for a cluster on Kubernetes.
-import type { ArchiveState } from '../local/archive-status.ts';
+import type { ArchiveState } from '../../node/src/status/archive-state.ts';
 
 /** The objects that status is read from, and the cluster's label selector. */
 export interface KitNames {

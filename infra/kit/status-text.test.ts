@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { archiveStateOf } from '../local/archive-status.ts';
+import { archiveStateOf } from '../../node/src/status/archive-state.ts';
 import { agoText, statusLines } from './status-text.ts';
 import type { StatusModel } from './status-model.ts';
 

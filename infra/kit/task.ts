@@ -8,6 +8,6 @@ export interface Task {
   /** The CronJob whose pod template is used. Defaults to `backup`. */
   readonly cronJob?: 'backup' | 'reconcile';
   readonly isReadOnly?: boolean;
-  /** Called for each line of the log, in order. By default, all are printed. */
-  readonly isShown?: (line: string) => boolean;
+  /** The warnings of a confirmed restore plan. Of the plan, only other warnings are printed again. */
+  readonly knownWarnings?: readonly string[] | undefined;
 }

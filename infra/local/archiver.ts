@@ -1,7 +1,11 @@
 // backup.continuous for a local cluster: `binnacle archive` as a supervised process.
 import { execFile } from 'node:child_process';
 import type { ClusterConfig } from '../config.ts';
-import { ARCHIVE_STATUS_ARGS, archiveStateOf, type ArchiveState } from './archive-status.ts';
+import {
+  ARCHIVE_STATUS_ARGS,
+  archiveStateOf,
+  type ArchiveState,
+} from '../../node/src/status/archive-state.ts';
 import { keyFlags, ownLocation } from './backup-location.ts';
 import { MemberProcess, childEnvironment } from './member-process.ts';
 import type { Notices } from './notices.ts';

@@ -1,9 +1,9 @@
 // Polls the members for their status.
-import { auditFailureIn } from '../../node/src/client/metrics-text.ts';
+import { roleOf, type RaftRole } from '../../node/src/status/member-notes.ts';
 import type { StatusResponse } from '../../node/src/wire/gen/rpc.ts';
 import { MemberConnection } from './cluster-calls.ts';
 import { accessTo, clientUrl, peerUrl } from './member-flags.ts';
-import { statusFromMetrics } from '../../node/src/status/metrics-status.ts';
+import { pollMember } from '../../node/src/status/poll.ts';
 import type { Paths } from './paths.ts';
 import type { ClusterState } from './state.ts';
 
@@ -11,15 +11,7 @@ import type { ClusterState } from './state.ts';
  * `stopped`: no process. `starting`: running but not responding yet. `stopping`: shutting down. `no
  * leader`: responding, but without a leader.
  */
-export type Role =
-  | 'leader'
-  | 'follower'
-  | 'learner'
-  | 'no leader'
-  | 'starting'
-  | 'restarting'
-  | 'stopping'
-  | 'stopped';
+export type Role = RaftRole | 'starting' | 'restarting' | 'stopping' | 'stopped';
 
 export interface MemberView {
   readonly name: string;
@@ -44,8 +36,6 @@ interface Reading {
   readonly atMs: number;
   readonly requests: number;
 }
-
-const POLL_TIMEOUT_MS = 900;
 
 /** Keeps one connection per member. */
 export class Observer {
@@ -82,7 +72,7 @@ export class Observer {
         return {
           name: member.name,
           // Check the process again, because Ctrl-C may have arrived during the query.
-          role: roleOf(status, processOf(member.name)),
+          role: stateOf(status, processOf(member.name)),
           clientUrl: clientUrl(state, member),
           peerUrl: peerUrl(state, member),
           dataDir: this.paths.dataDir(member.name),
@@ -104,26 +94,12 @@ export class Observer {
     }
   }
 
-  /** Both are undefined if the member does not respond. */
-  private async query(
-    state: ClusterState,
-    name: string,
-    withMetrics: boolean,
-  ): Promise<{ status?: StatusResponse | undefined; metrics?: string | undefined }> {
-    let connection: MemberConnection;
+  private async query(state: ClusterState, name: string, withMetrics: boolean) {
     try {
-      connection = this.connection(state, name);
+      return await pollMember(name, this.connection(state, name), withMetrics);
     } catch {
       return {}; // its certificates cannot be read
     }
-    const reported = await connection.status(POLL_TIMEOUT_MS).catch(() => undefined);
-    if (reported !== undefined && !withMetrics) return { status: reported };
-    const metrics = await connection.metrics(POLL_TIMEOUT_MS).catch(() => undefined);
-    const status = reported ?? statusFromMetrics(metrics ?? '');
-    const audit = auditFailureIn(metrics ?? '');
-    if (status === undefined || audit === undefined) return { status, metrics };
-    const errors = [...status.errors, `${name}: ${audit.reason}`];
-    return { status: { ...status, errors }, metrics };
   }
 
   private rateOf(name: string, text: string | undefined): number | undefined {
@@ -153,14 +129,11 @@ export function countRequests(metrics: string): number | undefined {
   return sum;
 }
 
-function roleOf(
+function stateOf(
   status: StatusResponse | undefined,
   { pid, isWaiting, isStopping }: ProcessView,
 ): Role {
   if (pid === undefined) return isWaiting ? 'restarting' : 'stopped';
   if (isStopping === true) return 'stopping';
-  if (status === undefined) return 'starting';
-  if (status.isLearner) return 'learner';
-  if (status.leader === 0n) return 'no leader';
-  return status.leader === status.header?.memberId ? 'leader' : 'follower';
+  return status === undefined ? 'starting' : roleOf(status);
 }

@@ -8,6 +8,7 @@ import {
   STATE_DIR,
 } from '../../node/src/backup/control-plane/settings.ts';
 import { s3UrlOf } from '../../node/src/backup/s3-url.ts';
+import { NODE_FILES_DIR } from '../../node/src/kubernetes/node-files.ts';
 import type { ClusterConfig } from '../config.ts';
 import { destinationOf } from '../objects/kit-json.ts';
 import { resourcesOf } from '../objects/pods.ts';
@@ -42,7 +43,13 @@ export function backupPod(options: StaticPodOptions): object {
     },
     terminationMessagePolicy: 'FallbackToLogsOnError',
     volumeMounts: [
-      ...mounts.map(({ name, path, readOnly }) => ({ name, mountPath: path, readOnly })),
+      ...mounts.map(({ name, path, readOnly }) => ({
+        name,
+        mountPath: path,
+        readOnly,
+        // The pod follows the node when the file system is mounted or unmounted later.
+        ...(name === 'destination' && { mountPropagation: 'HostToContainer' }),
+      })),
       { name: 'tmp', mountPath: '/tmp' },
       ...config.extraVolumeMounts,
     ],
@@ -65,7 +72,7 @@ export function backupPod(options: StaticPodOptions): object {
       volumes: [
         ...mounts.map(({ name, path }) => ({
           name,
-          hostPath: { path, type: 'DirectoryOrCreate' },
+          hostPath: { path, type: name === 'destination' ? 'Directory' : 'DirectoryOrCreate' },
         })),
         { name: 'tmp', emptyDir: {} },
         ...config.extraVolumes,
@@ -103,6 +110,7 @@ function hostMounts({ config, certificatesDir }: StaticPodOptions) {
   const wanted = [
     ['state', STATE_DIR, false],
     ['destination', destination.path, false],
+    ['node-files', posix.join(certificatesDir, 'etcd', NODE_FILES_DIR), false],
     ['etcd-certs', posix.join(certificatesDir, 'etcd'), true],
     ['manifests', posix.join(KUBERNETES_DIR, 'manifests'), true],
     ['credentials', posix.dirname(posix.join(KUBERNETES_DIR, CREDENTIALS_FILE)), true],

@@ -1,5 +1,5 @@
 // `binnacle` for a control plane node that has no Node.js. It needs only the container runtime, not the API server.
-import { STATE_DIR } from '../../node/src/backup/control-plane/settings.ts';
+import { BACKUP_POD, STATE_DIR } from '../../node/src/backup/control-plane/settings.ts';
 import { CONTAINER } from './manifest.ts';
 
 export const NODE_COMMAND = `#!/bin/sh
@@ -9,6 +9,10 @@ set -eu
 for name in ${CONTAINER} etcd; do
   container=$(crictl ps --quiet --name "^$name\\$" --label io.kubernetes.pod.namespace=kube-system)
   [ -n "$container" ] || continue
+  if [ "$name" = etcd ] && [ -e /etc/kubernetes/manifests/${BACKUP_POD}.yaml ]; then
+    echo 'binnacle: the backup pod is not running on this node. Check that the backup directory exists and is mounted, and see: journalctl -u kubelet | grep ${BACKUP_POD}' >&2
+    case \${1-} in doctor | status) crictl exec "\${container%%[!0-9a-f]*}" binnacle "$@"; exit 1 ;; esac
+  fi
   set -- "\${container%%[!0-9a-f]*}" binnacle "$@"
   if [ -t 0 ] && [ -t 1 ]; then set -- --tty "$@"; fi
   exec crictl exec --interactive "$@"

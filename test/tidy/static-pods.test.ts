@@ -67,7 +67,13 @@ test('each directory is mounted once, and only the destination and the state are
   expect(
     mounts({ ...directory('/mnt/b'), encryption: { keyFile: '/etc/kubernetes/binnacle/key' } }),
   ).toEqual([
-    ...['/var/lib/binnacle-backup', '/mnt/b', '/srv/pki/etcd ro', '/etc/kubernetes/manifests ro'],
+    ...[
+      '/var/lib/binnacle-backup',
+      '/mnt/b',
+      '/srv/pki/etcd/binnacle',
+      '/srv/pki/etcd ro',
+      '/etc/kubernetes/manifests ro',
+    ],
     ...['/etc/kubernetes/binnacle ro', '/tmp'],
   ]);
   const nfs = {

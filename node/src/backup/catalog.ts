@@ -21,6 +21,14 @@ import { isAhead } from './retention.ts';
 /** Number of manifests fetched concurrently. */
 const PARALLEL = 8;
 
+const ACCEPTED = '.accepted';
+
+/** Exists once the operator has accepted the new cluster that replaced this backup, or that began this timeline. */
+export const acceptanceOf = (name: string): string => `${name}${ACCEPTED}`;
+
+export const isAccepted = (objects: readonly StoredObject[], name: string): boolean =>
+  objects.some((object) => object.name === acceptanceOf(name));
+
 export interface Catalog {
   /** Newest first. */
   readonly backups: readonly Manifest[];
@@ -44,7 +52,8 @@ export async function listBackupObjects(
 ): Promise<StoredObject[]> {
   const objects: StoredObject[] = [];
   for await (const object of objectsBetween(listing, '', ':'))
-    if (backupOf(object.name) !== undefined && isWanted(object.name)) objects.push(object);
+    if ((backupOf(object.name) || object.name.endsWith(ACCEPTED)) && isWanted(object.name))
+      objects.push(object);
   return objects;
 }
 
@@ -66,6 +75,8 @@ export async function catalogOf(
     const loaded = await Promise.all(slice.map((object) => loadManifest(destination, object)));
     for (const [i, read] of loaded.entries()) {
       if (typeof read === 'string') unreadable.push({ object: slice[i] ?? '', reason: read });
+      else if (read?.replaces && (!names.has(read.replaces) || isAccepted(objects, read.replaces)))
+        backups.push({ ...read, replaces: undefined });
       else if (read !== undefined) backups.push(read);
     }
   }

@@ -17,6 +17,8 @@ import { join } from 'node:path';
 import { codeOf } from '../base/index.ts';
 import { syncDirectory } from '../platform/real-disk.ts';
 import { isArchiveObject } from './archive/names.ts';
+import { assertMounted } from './control-plane/mount.ts';
+import { nodeBackup } from './control-plane/settings.ts';
 import type { Destination, Listing } from './destination.ts';
 import { directoryListing } from './directory-listing.ts';
 import { BackupError } from './errors.ts';
@@ -36,6 +38,7 @@ const DIRECTORY_MODE = 0o700;
 export class DirectoryDestination implements Destination {
   readonly label: string;
   private readonly directory: string;
+  private readonly node = nodeBackup();
 
   constructor(directory: string) {
     this.directory = directory;
@@ -43,6 +46,7 @@ export class DirectoryDestination implements Destination {
   }
 
   async prepare(): Promise<void> {
+    if (this.node !== undefined) await assertMounted(this.directory, this.node);
     await this.attempt('create', () =>
       mkdir(this.directory, { recursive: true, mode: DIRECTORY_MODE }),
     );

@@ -55,6 +55,8 @@ export interface Manifest {
   readonly reason: string;
   /** In a safety backup: the restore that it precedes. Version 0.3 does not record it. */
   readonly restore?: RestoreLink | undefined;
+  /** The last backup of an earlier cluster with this name, whose data this cluster lacks. See replaced.ts. */
+  readonly replaces?: string | undefined;
   /** The member's state just before the snapshot. The snapshot contains at least this. */
   readonly content: ContentMark;
   /** Upper bound of the snapshot's revision: the member's revision when the first bytes arrived. */

@@ -8,6 +8,7 @@ import type { SealingKey } from './encryption.ts';
 import type { Manifest } from './manifest.ts';
 import { isOwnedBy } from './owner.ts';
 import { prune } from './prune.ts';
+import { acceptNewCluster } from './replaced.ts';
 import type { Retention } from './retention.ts';
 import { save } from './save.ts';
 import { statusAfter, type StatusSink } from './status.ts';
@@ -22,6 +23,8 @@ export interface RunOptions {
   readonly retention: Retention;
   /** If false, backups are not verified. */
   readonly verify: boolean;
+  /** Accepts this cluster as the successor of one whose data it lacks. */
+  readonly accepts?: boolean;
   readonly status: StatusSink;
   readonly note: (line: string) => void;
 }
@@ -59,7 +62,7 @@ export async function run(options: RunOptions): Promise<RunReport> {
 }
 
 async function work(
-  { access, retention, note, verify: wanted }: RunOptions,
+  { access, retention, note, verify: wanted, accepts }: RunOptions,
   destination: Destination,
   key: SealingKey | undefined,
 ): Promise<RunReport> {
@@ -87,6 +90,7 @@ async function work(
     backup = await verify(destination, backup, { key, source: access });
     note(`verified ${backup.name} in ${backup.verified?.tookMs ?? 0} ms`);
   }
+  if (accepts) await acceptNewCluster(destination, access);
   return { backup, warning: await makeRoom() };
 }
 

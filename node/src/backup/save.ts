@@ -15,6 +15,7 @@ import {
   type Manifest,
 } from './manifest.ts';
 import { Meter } from './pieces.ts';
+import { replacedBackup } from './replaced.ts';
 import { pinnedSnapshot } from './snapshot-stream.ts';
 import { chooseMember, openClient, surveyMembers, type SourceMember } from './source.ts';
 
@@ -103,6 +104,8 @@ async function copy(
   destination: Destination,
   { key, reason, restore, note }: SaveOptions,
 ): Promise<Manifest> {
+  const replaces = await replacedBackup(client, destination, access);
+  if (replaces) note?.(`warning: this cluster lacks the data of the earlier backup ${replaces}`);
   const now = new Date();
   const name = newBackupName(now);
   const object = dataObject(name, key !== undefined);
@@ -130,6 +133,7 @@ async function copy(
     member: { id: formatId(member.id), name: member.name, role: member.role },
     reason,
     ...(restore && { restore }),
+    ...(replaces && { replaces }),
     content: pinned.content,
     newestRevision: pinned.newestRevision,
     data: { object, bytes: stored.bytes, sha256: stored.sha256 },

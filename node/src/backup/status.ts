@@ -1,6 +1,7 @@
 // Records the outcome of the last run for monitoring: in a file or, on Kubernetes, in the ConfigMap
 // RELEASE-backup-status and in Events. Members mount the ConfigMap and export it as metrics, and
 // `binnacle doctor` reads it.
+import { randomUUID } from 'node:crypto';
 import { readFile, rename, writeFile } from 'node:fs/promises';
 import { messageOf } from '../base/index.ts';
 import {
@@ -40,6 +41,8 @@ export interface BackupStatus {
   readonly lastErrorAt: string | null;
   /** A problem in the last run that did not prevent the backup, or ''. */
   readonly lastWarning: string;
+  /** The last backup of an earlier cluster, whose data this one lacks. */
+  readonly replaces?: string | undefined;
   /** Number of this cluster's complete backups at the destination. */
   readonly backups: number;
   readonly verifiedBackups: number;
@@ -85,6 +88,7 @@ export function statusAfter(
     lastError: error,
     lastErrorAt: error === '' ? (before?.lastErrorAt ?? null) : at,
     lastWarning: warning,
+    replaces: (backups.find((backup) => !isAhead(backup, now)) ?? before)?.replaces,
     backups: backups.length,
     verifiedBackups: backups.filter((backup) => backup.verified !== null).length,
     destination,
@@ -109,6 +113,7 @@ export async function recordVerified(
     ...before,
     lastVerifiedAt: after.lastVerifiedAt,
     lastVerified: after.lastVerified,
+    replaces: after.replaces,
     backups: after.backups,
     verifiedBackups: after.verifiedBackups,
     destination: after.destination,
@@ -128,7 +133,7 @@ export function statusFile(path: string): StatusSink {
   return {
     read: async () => parse(await readFile(path, 'utf8').catch(() => undefined)),
     async write(status) {
-      const temporary = `${path}.tmp-${process.pid}`;
+      const temporary = `${path}.tmp-${randomUUID()}`;
       await writeFile(temporary, textOf(status), { mode: 0o644 });
       await rename(temporary, path);
     },

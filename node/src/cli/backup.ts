@@ -21,6 +21,7 @@ import {
   type Destination,
   type Manifest,
 } from '../backup/index.ts';
+import { nodeBackup } from '../backup/control-plane/settings.ts';
 import { sizeText } from '../base/index.ts';
 import type { KitFile } from '../kubernetes/index.ts';
 import { SOURCE_CLUSTER, archiveSource, sourceOwnerOf } from './backup/archive-flags.ts';
@@ -51,6 +52,17 @@ import { note } from '../command-line/progress.ts';
 
 const DESTINATION = '[destination]';
 
+const RUN_FLAGS = [
+  KEY_FILE,
+  ...RETENTION_FLAGS,
+  boolFlag('skip-verify', 'Do not verify the backup by restoring it into a temporary member.'),
+  textFlag(
+    'status-file',
+    'backup-status.json',
+    'Path to the file that records the result of the last run.',
+  ),
+];
+
 const COMMANDS: readonly Command[] = [
   {
     name: 'save',
@@ -69,17 +81,18 @@ const COMMANDS: readonly Command[] = [
     parameters: DESTINATION,
     summary: 'Save, verify and prune backups, and record the result (for scheduled jobs)',
     examples: ['binnacle backup run /var/backups/binnacle --keep 14 --keep-days 3'],
-    flags: [
-      KEY_FILE,
-      ...RETENTION_FLAGS,
-      boolFlag('skip-verify', 'Do not verify the backup by restoring it into a temporary member.'),
-      textFlag(
-        'status-file',
-        'backup-status.json',
-        'Path to the file that records the result of the last run.',
-      ),
-    ],
+    flags: RUN_FLAGS,
     run: (args, flags) => runSchedule(destinationArgument(args), flags),
+  },
+  {
+    name: 'accept',
+    parameters: DESTINATION,
+    summary: 'Accept a new cluster in place of the one that was backed up under its name',
+    description:
+      "Takes a backup as `run` does. From then on, restores select the new cluster by default, and the earlier cluster's backups expire.",
+    examples: ['binnacle backup accept /var/backups/binnacle'],
+    flags: RUN_FLAGS,
+    run: (args, flags) => runSchedule(destinationArgument(args), flags, true),
   },
   {
     name: 'list',
@@ -189,12 +202,14 @@ async function runSave(given: string, flags: Flags): Promise<void> {
   });
 }
 
-async function runSchedule(given: string, flags: Flags): Promise<void> {
+async function runSchedule(given: string, flags: Flags, accepts = false): Promise<void> {
   const kit = await kitFile();
   const access = await accessOf(flags, kit);
   const url = destinationOf(given, kit);
-  const status =
-    kit === undefined ? statusFile(flags.text('status-file')) : kubernetesStatus(kit, note);
+  const node = nodeBackup();
+  const isOfNode = node?.destination === url && !flags.isGiven('status-file');
+  const file = isOfNode ? node.statusFile : flags.text('status-file');
+  const status = kit === undefined ? statusFile(file) : kubernetesStatus(kit, note);
   try {
     const { backup } = await run({
       access,
@@ -203,6 +218,7 @@ async function runSchedule(given: string, flags: Flags): Promise<void> {
       readKey: () => keyOf(flags, kit),
       retention: retentionOf(flags, kit),
       verify: !flags.bool('skip-verify') && kit?.backup?.verify !== false,
+      accepts,
       status,
       note,
     });

@@ -4,6 +4,7 @@ import { exactly } from '../command-line/commands.ts';
 import { boolFlag, textFlag, type FlagSpec, type Flags } from '../command-line/flags.ts';
 import { localDefaults } from './local-cluster.ts';
 import { formatOf } from '../command-line/output.ts';
+import { ownMember } from './control-plane/defaults.ts';
 import { GLOBAL_FLAGS, endpointsOf, tlsOf, withClient } from './ctl/session.ts';
 import { diagnose } from '../status/diagnose.ts';
 import { memberNotes } from '../status/member-notes.ts';
@@ -56,6 +57,7 @@ export async function connectionOf(flags: Flags): Promise<Connection> {
   return {
     endpoints: await endpointsOf(flags),
     tls: tlsOf(flags),
+    node: ownMember(flags),
     withClient: (work, endpoints) => withClient(flags, work, endpoints),
   };
 }

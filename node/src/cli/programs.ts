@@ -132,6 +132,11 @@ const GROUPS: readonly Group[] = [
         load: async () => (await import('./recover.ts')).RECOVER,
       },
       {
+        name: 'recover-node',
+        summary: 'Rejoin or restore the member of a control plane node that has lost its data',
+        load: async () => (await import('./control-plane/recover-node.ts')).RECOVER_NODE,
+      },
+      {
         name: 'reconcile',
         summary: 'Reconcile certificates and volumes (run by a Job in Kubernetes)',
         load: async () => (await import('./reconcile.ts')).RECONCILE,

@@ -32,7 +32,7 @@ const DEFAULT_BUMP = '1000000000';
 /** A restore can take long, and unlike a scheduled backup, nothing repeats it. */
 const OUTAGE_MS = 60_000;
 
-const FLAGS: readonly FlagSpec[] = [
+export const RESTORE_FLAGS: readonly FlagSpec[] = [
   textFlag('from', '', 'Backup location: a directory or s3://bucket/prefix?endpoint=…&region=….'),
   boolFlag(
     'latest',
@@ -116,7 +116,7 @@ export const RESTORE: Program = {
         '# Restore only some keys\nbinnacle restore --from /var/backups/binnacle --time 2026-11-21T07:00:00Z --prefix /config/',
         '# Restore into the data directory of a new cluster\nbinnacle restore --from /var/backups/binnacle --data-dir /var/lib/binnacle',
       ],
-      flags: FLAGS,
+      flags: RESTORE_FLAGS,
       run: (args, flags) => runRestore(args, flags),
     },
   ],

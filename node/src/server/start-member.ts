@@ -26,6 +26,7 @@ import {
 } from '../config/index.ts';
 import type { BootstrapPlan } from './data-dir/bootstrap-plan.ts';
 import { registerDataCheckMetrics } from '../integrity/index.ts';
+import { configOnNode } from './data-dir/kubeadm-node.ts';
 import { LeaseForwarder } from './peer-api/lease-forwarder.ts';
 import { BackgroundTasks } from './background/background-tasks.ts';
 import type { Member } from './member/member.ts';
@@ -284,7 +285,7 @@ async function openComponents(args: StartArgs): Promise<Components> {
   const metrics = new Metrics(config.metrics);
   const stages = new RequestStages(world.clock);
   const opened = await openMember({
-    config,
+    config: await configOnNode({ config, world, logger, calls, startup: args.startup, end }),
     world,
     logger,
     end,
@@ -307,8 +308,8 @@ async function openComponents(args: StartArgs): Promise<Components> {
   await assertNoOldPeers(boot, calls);
   metrics.follow(member, boot);
   registerCertificateMetrics(metrics.registry, certificates);
-  if (config.backupStatusFile !== '')
-    registerBackupMetrics(metrics.registry, config.backupStatusFile);
+  const { backupStatusFile } = member.config;
+  if (backupStatusFile !== '') registerBackupMetrics(metrics.registry, backupStatusFile);
   const audit = await openAudit(member, metrics);
   const tasks = new BackgroundTasks(member, boot, calls, {
     onDamaged: (reason) => extras.report?.('DataCorrupt', reason),

@@ -1,5 +1,5 @@
 // What `binnacle doctor` reports about continuous archiving.
-import { ARCHIVER_SILENCE_MS, archiveSummary } from '../client/archive-summary.ts';
+import { ARCHIVER_SILENCE_MS, REPLACED, archiveSummary } from '../client/archive-summary.ts';
 import type { Observation } from './observation.ts';
 import type { Finding } from './finding.ts';
 
@@ -13,7 +13,8 @@ export function archiveFindings({ archive }: Pick<Observation, 'archive'>): Find
       'start `binnacle archive` again; if archiving is no longer wanted, run `binnacle archive --disable`';
     return [{ severity: 'warning', what, advice }];
   }
-  if (archive.lagMs < LAG_WARNING_MS && archive.error === '' && archive.archivedMs > 0) return [];
+  const isWorking = archive.error === '' || archive.error.startsWith(REPLACED);
+  if (archive.lagMs < LAG_WARNING_MS && isWorking && archive.archivedMs > 0) return [];
   const advice =
     'check that the archiver is running and can write to its destination; its log has the details';
   return [{ severity: 'warning', what, advice }];

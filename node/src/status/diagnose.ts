@@ -3,6 +3,8 @@ import { formatId, sizeText } from '../base/index.ts';
 import type { Member } from '../client/index.ts';
 import { sharedNodeWarning } from '../kubernetes/index.ts';
 import { archiveFindings } from './archive.ts';
+import { backupFindings } from './backups.ts';
+import { clockFindings } from './clocks.ts';
 import { dataCheckFindings } from './data-check.ts';
 import { diskFindings } from './disks.ts';
 import { MAX_UNAPPLIED_ENTRIES, stateFindings, stopOf } from './member-states.ts';
@@ -18,7 +20,6 @@ const QUOTA_WARNING = 0.8;
 const FRAGMENTED_BYTES = 100 * 2 ** 20;
 const BEHIND_ENTRIES = 1_000;
 const SLOW_MS = 500;
-const BACKUP_DUE_MS = 2 * DAY_MS;
 const SEE_MEMBERS = 'follow the advice for the individual members';
 const ORDER: readonly Severity[] = ['critical', 'warning', 'note'];
 
@@ -48,7 +49,8 @@ export function diagnose(seen: Observation): Finding[] {
     ...seen.endpoints.flatMap((one) => diskFindings(nameOf(one, seen.members), one.disk)),
     ...responded.flatMap((one) => member(one, nameOf(one, seen.members))),
     ...seen.endpoints.flatMap((one) => certificate(one, seen.nowMs)),
-    ...backup(seen),
+    ...clockFindings(seen),
+    ...backupFindings(seen),
     ...archiveFindings(seen),
     ...placement(seen),
   ];
@@ -240,21 +242,6 @@ function certificate(one: EndpointObservation, nowMs: number): Finding[] {
       advice:
         'renewal has failed: check the log of the last job (`kubectl get jobs`), or replace the certificate (with kubeadm: `kubeadm certs renew all`); members reload it automatically',
     },
-  ];
-}
-
-function backup({ backup: status, nowMs }: Observation): Finding[] {
-  if (status === undefined) return [];
-  const advice = `check the log of the last backup job (${status.file})`;
-  if (status.lastVerifiedMs === undefined) {
-    const reason = status.lastError === undefined ? '' : `: ${status.lastError}`;
-    return [{ severity: 'warning', what: `no backup has been verified yet${reason}`, advice }];
-  }
-  if (nowMs - status.lastVerifiedMs < BACKUP_DUE_MS) return [];
-  const days = Math.floor((nowMs - status.lastVerifiedMs) / DAY_MS);
-  const reason = status.lastError === undefined ? '' : `: ${status.lastError}`;
-  return [
-    { severity: 'warning', what: `the last verified backup is ${days} days old${reason}`, advice },
   ];
 }
 

@@ -2,15 +2,18 @@
 // cluster.
 import { formatId, sizeText } from '../base/index.ts';
 import type { StatusResult } from '../client/index.ts';
+import type { StatusResponse } from '../wire/gen/rpc.ts';
 import type { Observation } from './observation.ts';
 import type { Finding } from './finding.ts';
 
-interface MemberNote extends Finding {
+export type RaftRole = 'leader' | 'follower' | 'learner' | 'no leader';
+
+export interface MemberNote extends Finding {
   readonly member: {
     readonly id: string;
     readonly name: string;
     readonly endpoint: string;
-    readonly role: 'leader' | 'follower' | 'learner' | 'no leader';
+    readonly role: RaftRole;
     readonly version: string;
     readonly revision: number;
     readonly dbSize: number;
@@ -35,8 +38,8 @@ export function memberNotes({ endpoints, members }: Observation): MemberNote[] {
   });
 }
 
-export function roleOf({ isLearner, leader, header }: StatusResult): MemberNote['member']['role'] {
+export function roleOf({ isLearner, leader, header }: StatusResult | StatusResponse): RaftRole {
   if (isLearner) return 'learner';
   if (leader === 0n) return 'no leader';
-  return leader === header.memberId ? 'leader' : 'follower';
+  return leader === header?.memberId ? 'leader' : 'follower';
 }

@@ -4,6 +4,7 @@ import type { TlsOptions } from '../client/index.ts';
 import { parseEndpoint } from '../client/endpoint-url.ts';
 import { TlsContext } from '../client/tls-credentials.ts';
 import { getText } from '../platform/http.ts';
+import { STATES_PATH, stateReportIn, type StateReport } from '../wire/member-states.ts';
 import { samplesIn } from '../client/metrics-text.ts';
 
 /**
@@ -25,6 +26,14 @@ export const readMetrics = (
   tls: TlsOptions | undefined,
   timeoutMs: number,
 ): Promise<string> => readPage('/metrics', endpoint, tls, timeoutMs);
+
+/** Undefined for etcd and older versions. */
+export const readStates = (
+  endpoint: string,
+  tls: TlsOptions | undefined,
+  timeoutMs: number,
+): Promise<StateReport | undefined> =>
+  readPage(STATES_PATH, endpoint, tls, timeoutMs).then(stateReportIn);
 
 export async function readPage(
   path: string,

@@ -23,6 +23,8 @@ export interface EndpointObservation {
   readonly rejections?: Rejections | undefined;
   /** Also available from a member that is starting. Undefined for etcd and older versions. */
   readonly report?: StateReport | undefined;
+  /** Bounds on how far its clock is ahead of this machine's. */
+  readonly clockOffset?: { readonly minMs: number; readonly maxMs: number };
   /** Latency of the status request. */
   readonly tookMs: number;
   /** The hash at a revision common to all members. */
@@ -42,6 +44,18 @@ export interface BackupObservation {
   /** Undefined if no backup has ever been verified. */
   readonly lastVerifiedMs: number | undefined;
   readonly lastError: string | undefined;
+  readonly lastVerified?: { readonly name: string; readonly revision: number } | undefined;
+  readonly replaces?: string | undefined;
+}
+
+/** The backup pod of a control plane node. */
+export interface NodeObservation {
+  readonly destination: string;
+  readonly isContinuous: boolean;
+  /** It has recorded the member's cluster. */
+  readonly isRecorded: boolean;
+  readonly isOnNodeDisk: boolean;
+  readonly mountError: string | undefined;
 }
 
 /** A voting member and its Kubernetes node; '' if its pod is not scheduled. */
@@ -53,6 +67,7 @@ export interface MemberNode {
 export interface Observation {
   /** Only known inside a member's pod. */
   readonly nodes?: readonly MemberNode[];
+  readonly node?: NodeObservation | undefined;
   readonly nowMs: number;
   readonly endpoints: readonly EndpointObservation[];
   /** Empty if no member responded. */

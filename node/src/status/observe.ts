@@ -1,27 +1,22 @@
 // Collects status, membership, alarms, hashes and server certificates for `binnacle doctor`. It is
 // read-only.
 import { connect } from 'node:tls';
+import type { KubeadmMember } from '../backup/control-plane/member.ts';
 import { isEtcdError } from '../base/index.ts';
 import type { Client, TlsOptions } from '../client/index.ts';
 import { plainMessageOf } from '../client/plain-message.ts';
 import { resolver } from '../platform/dns/resolver.ts';
-import { STATES_PATH, stateReportIn } from '../wire/member-states.ts';
 import {
   auditFailureIn,
   dataCheckIn,
   diskProblemIn,
   rejectionsIn,
 } from '../client/metrics-text.ts';
-import { readTextFileSync } from '../platform/user-files.ts';
 import { serverNameOf } from '../platform/x509/trust.ts';
-import { readMetrics, readPage } from './metric.ts';
+import { observeBackup, observeNode } from './backups.ts';
+import { readMetrics, readStates } from './metric.ts';
 import { memberNodes } from './member-nodes.ts';
-import type {
-  BackupObservation,
-  CertificateObservation,
-  EndpointObservation,
-  Observation,
-} from './observation.ts';
+import type { CertificateObservation, EndpointObservation, Observation } from './observation.ts';
 
 const REQUEST_TIMEOUT_MS = 3_000;
 const LOGIN_ERRORS = ['UserEmpty', 'AuthFailed', 'InvalidAuthToken', 'PermissionDenied'] as const;
@@ -29,6 +24,8 @@ const LOGIN_ERRORS = ['UserEmpty', 'AuthFailed', 'InvalidAuthToken', 'Permission
 export interface Connection {
   readonly endpoints: readonly string[];
   readonly tls: TlsOptions | undefined;
+  /** Set if the endpoints are those of this control plane node. */
+  readonly node?: KubeadmMember | undefined;
   withClient<T>(work: (client: Client) => Promise<T>, endpoints?: readonly string[]): Promise<T>;
 }
 
@@ -40,7 +37,10 @@ export interface ObserveOptions {
 }
 
 export async function observe(cluster: Connection, options: ObserveOptions): Promise<Observation> {
-  const endpoints = cluster.endpoints;
+  const { endpoints } = cluster;
+  // Read first, so that no backup is newer than the members' responses.
+  const backup = observeBackup(options.backupStatusFile);
+  const node = cluster.node && (await observeNode(cluster.node));
   // Without quorum, each request runs until its timeout, so send them in parallel.
   const known = membersOf(cluster);
   const given = await observeEndpoints(cluster, endpoints);
@@ -48,7 +48,7 @@ export async function observe(cluster: Connection, options: ObserveOptions): Pro
     ? await observeAll(cluster, options, given, await known)
     : { endpoints: given, members: [], hasQuorum: false, alarms: [] };
   const nodes = await memberNodes(seen.members);
-  return { ...seen, nodes, nowMs: Date.now(), backup: backupOf(options.backupStatusFile) };
+  return { ...seen, nodes, node, nowMs: Date.now(), backup };
 }
 
 type MemberList = Pick<Observation, 'members' | 'hasQuorum'>;
@@ -117,15 +117,25 @@ async function observeEndpoint(
     observeStatus(cluster, endpoint),
     // Metrics are served even while every request fails.
     readMetrics(endpoint, cluster.tls, REQUEST_TIMEOUT_MS).catch(() => ''),
-    readPage(STATES_PATH, endpoint, cluster.tls, REQUEST_TIMEOUT_MS).catch(() => ''),
+    observeStates(cluster, endpoint),
   ]);
   return {
     ...seen,
     audit: auditFailureIn(metrics),
     disk: diskProblemIn(metrics),
     rejections: rejectionsIn(metrics),
-    report: stateReportIn(states),
+    ...states,
     dataCheck: dataCheckIn(metrics),
+  };
+}
+
+async function observeStates({ tls }: Connection, endpoint: string) {
+  const sentMs = Date.now();
+  const report = await readStates(endpoint, tls, REQUEST_TIMEOUT_MS).catch(() => undefined);
+  if (report?.nowMs === undefined) return { report };
+  return {
+    report,
+    clockOffset: { minMs: report.nowMs - Date.now(), maxMs: report.nowMs - sentMs },
   };
 }
 
@@ -213,25 +223,4 @@ function certificateOf(endpoint: string): Promise<CertificateObservation | undef
     socket.on('error', () => resolve(undefined));
     socket.on('close', () => resolve(undefined));
   });
-}
-
-/**
- * Returns undefined if the file is missing: either no backup job runs, or its status is not visible
- * from here.
- */
-function backupOf(file: string): BackupObservation | undefined {
-  if (file === '') return undefined;
-  try {
-    const status: unknown = JSON.parse(readTextFileSync(file, 'configuration'));
-    if (typeof status !== 'object' || status === null) return undefined;
-    const at = 'lastVerifiedAt' in status ? Date.parse(String(status.lastVerifiedAt)) : NaN;
-    const failure = 'lastError' in status ? status.lastError : undefined;
-    return {
-      file,
-      lastVerifiedMs: Number.isNaN(at) ? undefined : at,
-      lastError: typeof failure === 'string' && failure !== '' ? failure : undefined,
-    };
-  } catch {
-    return undefined;
-  }
 }

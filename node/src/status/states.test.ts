@@ -25,8 +25,9 @@ function stopped(code: ReportedCode, own = silent(3)): Observation {
   return seen({ endpoints: [endpointOf(1, { report }), endpointOf(2), own] });
 }
 
-const CASES: Record<StateCode, Observation> = {
+const CASES: Record<Exclude<StateCode, 'cluster-replaced'>, Observation> = {
   loading: starting('loading'),
+  'data-lost': starting('data-lost'),
   rebuilding: starting('rebuilding'),
   'stale-disk-check': starting('stale-disk-check'),
   'stale-disk': starting('stale-disk'),

@@ -29,6 +29,10 @@ const REPORTED: Readonly<Record<ReportedCode, State>> = {
     'is not serving yet: it is loading its data, or looking for its cluster',
     'wait; its log shows the progress',
   ),
+  'data-lost': critical(
+    'is not serving: its data directory is empty, but its node belonged to a cluster',
+    'if its disk is not mounted, mount it and restart it. If the data is lost, run `binnacle recover-node` on its node',
+  ),
   rebuilding: critical(
     'is not serving: its database is being verified or rebuilt from a peer',
     'wait, and start any member that is down; its log shows the progress. See docs/alerts/data-corrupt.md',
@@ -78,6 +82,10 @@ const REPORTED: Readonly<Record<ReportedCode, State>> = {
 
 export const STATES = {
   ...REPORTED,
+  'cluster-replaced': critical(
+    'lacks data that was backed up under its name, and probably started empty',
+    'restore that data with `binnacle restore --in-place` and --name or --timeline. If the new cluster is intended, run `binnacle backup accept`',
+  ),
   'no-leader': critical(
     'has no leader although the cluster has one, so it serves only serializable reads',
     'check the network and the peer certificates between it and the other members',

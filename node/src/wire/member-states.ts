@@ -6,6 +6,7 @@ const MAX_DETAIL_CHARACTERS = 2_000;
 
 export type ReportedCode =
   | 'loading'
+  | 'data-lost'
   | 'rebuilding'
   | 'stale-disk-check'
   | 'stale-disk'
@@ -37,17 +38,20 @@ export interface StateReport {
   readonly memberId: string;
   readonly states: readonly ReportedState[];
   readonly stoppedPeers: readonly StoppedPeer[];
+  /** The member's wall clock. Version 0.3 does not report it. */
+  readonly nowMs?: number;
 }
 
 /** Undefined if the text is not a report. */
 export function stateReportIn(json: string): StateReport | undefined {
-  const { name, memberId, states, stoppedPeers } = fieldsOf(parsed(json));
+  const { name, memberId, states, stoppedPeers, nowMs } = fieldsOf(parsed(json));
   if (!Array.isArray(states) || !Array.isArray(stoppedPeers)) return undefined;
   return {
     name: textOf(name),
     memberId: textOf(memberId),
     states: states.map(stateOf),
     stoppedPeers: stoppedPeers.map(stateOf),
+    ...(typeof nowMs === 'number' && { nowMs }),
   };
 }
 

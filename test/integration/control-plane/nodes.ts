@@ -10,6 +10,7 @@ import { startCluster, type ClusterOptions, type TestCluster } from '../support/
 import type { TestMember } from '../support/member.ts';
 import { runBinnacle } from '../support/run-binnacle.ts';
 
+/** A member uses its node's certificate directory from its second start on. */
 export async function startNodes(options: ClusterOptions) {
   const cluster = await startCluster({
     ...options,
@@ -17,7 +18,9 @@ export async function startNodes(options: ClusterOptions) {
     place(index, directory) {
       const link = join(directory, 'etcd');
       if (index === 0) symlinkSync(BINARY, link);
-      const command = ['sh', '-c', 'shift; exec "$0" "$@"', link];
+      const ca = join(directory, `node-m${index + 1}/pki/etcd/ca.crt`);
+      const script = `shift; [ ! -e ${ca} ] || set -- "$@" --trusted-ca-file=${ca}; exec "$0" "$@"`;
+      const command = ['sh', '-c', script, link];
       return { ...options.place?.(index, directory), launch: () => ({ command }) };
     },
   });

@@ -1,6 +1,6 @@
 // Loads the timelines at a destination. A large archive is listed only as far as the caller needs it.
 import { messageOf } from '../../base/index.ts';
-import { catalogOf, listBackupObjects, type Catalog } from '../catalog.ts';
+import { catalogOf, isAccepted, listBackupObjects, type Catalog } from '../catalog.ts';
 import { objectsBetween, type Destination, type Listing } from '../destination.ts';
 import { isBackupError } from '../errors.ts';
 import { compareTimelines } from './history.ts';
@@ -52,7 +52,8 @@ export async function loadArchive(
   scope: Scope = {},
 ): Promise<ArchiveCatalog> {
   const listing = destination.openListing();
-  const catalog = await catalogOf(destination, await listBackupObjects(listing));
+  const objects = await listBackupObjects(listing);
+  const catalog = await catalogOf(destination, objects);
   const ids = new Set(await timelinesWithSegments(listing));
   const pauses: Pause[] = [];
   for await (const { name } of objectsBetween(listing, 'pause-', 'timeline.')) {
@@ -79,7 +80,12 @@ export async function loadArchive(
   }
   const loader = new TimelineLoader(listing, catalog, scope);
   const timelines: Timeline[] = [];
-  for (const record of records.toReversed()) timelines.unshift(await loader.load(record, pauses));
+  for (const record of records.toReversed()) {
+    const timeline = await loader.load(record, pauses);
+    timelines.unshift(
+      isAccepted(objects, record.id) ? { ...timeline, isAccepted: true } : timeline,
+    );
+  }
   return { ...catalog, unreadable, timelines, brokenTimelines };
 }
 

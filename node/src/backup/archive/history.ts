@@ -91,13 +91,23 @@ export function latestTimeline(timelines: readonly Timeline[]): Timeline | undef
   const newest = withData.at(-1) ?? restorable.at(-1);
   if (newest === undefined) return undefined;
   const latest = survivorOf(timelines, newest);
-  const [origin] = historyOf(timelines, latest);
-  if (origin.reason !== 'unrelated') return latest;
-  const other = withData.findLast(({ id }) => compareTimelines(id, origin.id) < 0);
+  const other = replacedTimeline(timelines, latest);
   if (other === undefined) return latest;
   throw new BackupError(
     'NotFound',
     `cannot choose the latest archived point: timeline ${latest.id} belongs to a new cluster that did not start from the data of timeline ${other.id}. Select one with --timeline`,
+  );
+}
+
+/** The last timeline with data before the cluster of `timeline` started empty, unless the operator has accepted that. */
+export function replacedTimeline(
+  timelines: readonly Timeline[],
+  timeline: Timeline,
+): Timeline | undefined {
+  const [origin] = historyOf(timelines, timeline);
+  if (origin.reason !== 'unrelated' || origin.isAccepted) return undefined;
+  return timelines.findLast(
+    (one) => one.ranges.length > 0 && !isEmpty(one) && compareTimelines(one.id, origin.id) < 0,
   );
 }
 

@@ -54,7 +54,7 @@ export function recordFromBases(
 }
 
 /** Each revision takes a log entry, so only a restored cluster has more revisions than entries. */
-export function isRestored({ revision, index }: Point): boolean {
+export function isRestored({ revision, index }: Pick<Point, 'revision' | 'index'>): boolean {
   return revision > index;
 }
 

@@ -1,12 +1,15 @@
 // Writes one timeline: the log, and in the background its base backups, checks, merges and retention.
 import { messageOf, sizeText } from '../../base/index.ts';
-import { loadManifest } from '../catalog.ts';
+import { REPLACED } from '../../client/archive-summary.ts';
+import { acceptanceOf, loadManifest } from '../catalog.ts';
 import { isBackupError } from '../errors.ts';
 import { manifestObject } from '../manifest.ts';
-import { tailOf } from './attach.ts';
+import { ownTimelines, tailOf } from './attach.ts';
 import { saveBase } from './base-backup.ts';
+import { loadArchive } from './catalog.ts';
 import { ArchiveCheck } from './check.ts';
 import { timeText, type ArchiveContext } from './context.ts';
+import { historyOf, replacedTimeline } from './history.ts';
 import { Job } from './job.ts';
 import { LogStream } from './log-stream.ts';
 import { merge, nextGroup } from './merge.ts';
@@ -22,6 +25,7 @@ const CHECK_INTERVAL_MS = 4 * 60_000;
 const PROBE_UPLOADS = 60;
 /** A listing that is in progress may have passed the merged segment's name, but not yet those of its parts. */
 const DELETE_DELAY_MS = 60_000;
+const ACCEPTANCE_POLL_MS = 5_000;
 
 export class TimelineWriter {
   readonly id: string;
@@ -31,7 +35,9 @@ export class TimelineWriter {
   /** Set when this writer must be replaced, because the cluster is not what it assumes. */
   isStale = false;
   private readonly context: ArchiveContext;
-  private readonly jobs: Readonly<Record<'base' | 'check' | 'merge' | 'delete' | 'prune', Job>>;
+  private readonly jobs: Readonly<
+    Record<'base' | 'check' | 'merge' | 'delete' | 'prune' | 'origin', Job>
+  >;
   private readonly checker: ArchiveCheck;
   /** The newest base backup from which the log is complete. */
   private base: BaseBackup | undefined;
@@ -42,6 +48,9 @@ export class TimelineWriter {
   private pruneDueMs = -Infinity;
   private checkDueMs = -Infinity;
   private uploadsSinceProbe = 0;
+  private originDueMs: number;
+  /** The timeline whose data this cluster lacks, and the object that would accept that. */
+  private replaced: { readonly id: string; readonly acceptance: string } | undefined;
 
   /** @param wake makes the main loop upload and report at once */
   constructor(context: ArchiveContext, timeline: Timeline, wake: () => void) {
@@ -51,6 +60,7 @@ export class TimelineWriter {
     this.id = id;
     this.record = recordOf(timeline);
     this.wake = wake;
+    this.originDueMs = ['unrelated', 'gap'].includes(timeline.reason) ? -Infinity : Infinity;
     this.base = baseFor(timeline, tail.index);
     this.checker = new ArchiveCheck(context, this.record);
     this.unmerged = segments.slice(segments.findLastIndex(({ isMerged }) => isMerged) + 1);
@@ -64,6 +74,7 @@ export class TimelineWriter {
       merge: new Job(context, 'merging segments'),
       delete: new Job(context, 'deleting merged segments'),
       prune: new Job(context, 'pruning the archive'),
+      origin: new Job(context, 'looking for an earlier cluster'),
     };
   }
 
@@ -78,7 +89,8 @@ export class TimelineWriter {
   get error(): string {
     const { base, check } = this.jobs;
     const checking = this.base === undefined ? this.problem : check.error;
-    return [checking, base.error].filter(Boolean).join('; ');
+    const replaced = this.replaced && `${REPLACED}timeline ${this.replaced.id}`;
+    return [checking, base.error, replaced].filter(Boolean).join('; ');
   }
 
   /** Starts the background work that is due. */
@@ -96,6 +108,7 @@ export class TimelineWriter {
     const nowMs = this.context.clock.monotonicMs();
     if ((this.obsolete[0]?.dueMs ?? Infinity) <= nowMs)
       jobs.delete.start(() => this.deleteObsolete());
+    if (nowMs >= this.originDueMs) jobs.origin.start(() => this.checkOrigin());
     if (base === undefined) return;
     if (nowMs >= this.checkDueMs) jobs.check.start(() => this.check(base));
     else if (this.uploadsSinceProbe >= PROBE_UPLOADS) jobs.check.start(() => this.probe(base));
@@ -151,6 +164,18 @@ export class TimelineWriter {
     this.problem = `the latest point cannot be restored: ${verdict.problem}`;
     note(`${this.problem}; taking a new base backup`);
     this.wake();
+  }
+
+  private async checkOrigin(): Promise<void> {
+    const { destination, clock } = this.context;
+    if (this.replaced === undefined) {
+      const all = ownTimelines(await loadArchive(destination, { budget: 0 }), this.context);
+      const own = all.find(({ id }) => id === this.id);
+      const id = own && replacedTimeline(all, own)?.id;
+      if (own && id) this.replaced = { id, acceptance: acceptanceOf(historyOf(all, own)[0].id) };
+    } else if (await destination.get(this.replaced.acceptance).catch(() => false))
+      this.replaced = undefined;
+    this.originDueMs = this.replaced ? clock.monotonicMs() + ACCEPTANCE_POLL_MS : Infinity;
   }
 
   private async probe(base: BaseBackup): Promise<void> {

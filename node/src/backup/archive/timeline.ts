@@ -43,6 +43,8 @@ export interface TimelineContent {
 }
 
 export interface Timeline extends TimelineRecord, TimelineContent {
+  /** It is `unrelated`, and the operator has accepted the new cluster. */
+  readonly isAccepted?: boolean;
   /** The segments to read, in order. They may overlap. */
   readonly segments: readonly Segment[];
   /** Segments that others have replaced: merged, or uploaded by a second archiver. Only some parts of each merged one are listed. */

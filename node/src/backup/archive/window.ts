@@ -1,6 +1,6 @@
 // What the recovery window no longer needs.
 import { manifestObject, type Manifest } from '../manifest.ts';
-import { isEmpty, concurrentHistories } from './history.ts';
+import { compareTimelines, concurrentHistories, isEmpty, replacedTimeline } from './history.ts';
 import { pauseObject, timelineObject } from './names.ts';
 import { isUnlisted, type Timeline } from './timeline.ts';
 
@@ -36,8 +36,10 @@ export function expiriesOf(input: WindowInput): Expiry[] {
   const withData = timelines.filter((one) => one.ranges.length > 0 && !isEmpty(one));
   const lastWithData = withData.includes(current) ? current : withData.at(-1);
   const concurrent = concurrentHistories(timelines, current).flat();
+  const replaced = replacedTimeline(timelines, current);
   return timelines.flatMap((timeline) => {
     const { id, all, end, pauses } = timeline;
+    if (replaced !== undefined && compareTimelines(id, replaced.id) <= 0) return [];
     const endMs = all.reduce(
       (max, { last, modifiedAtMs }) => Math.max(max, last.timeMs, modifiedAtMs),
       end.timeMs,

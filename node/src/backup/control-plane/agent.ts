@@ -3,7 +3,9 @@
 import { spawn } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '../../base/index.ts';
-import type { Client } from '../../client/index.ts';
+import { REPLACED } from '../../client/archive-summary.ts';
+import type { Client, Member } from '../../client/index.ts';
+import { readNodeRecord } from '../../kubernetes/node-files.ts';
 import type { ClusterAccess } from '../access.ts';
 import { loadCatalog } from '../catalog.ts';
 import { openDestination } from '../open-destination.ts';
@@ -14,18 +16,25 @@ import { openClient } from '../source.ts';
 import { statusAfter, statusFile } from '../status.ts';
 import { ArchiverDuty, type NodeView } from './archiver-duty.ts';
 import { BackupDuty } from './backup-duty.ts';
+import type { KubeadmMember } from './member.ts';
+import { markDestination } from './mount.ts';
+import { nodeBackup } from './settings.ts';
+import { recordMembers, shareStatus, writeRecord } from './share.ts';
 
 const POLL_MS = 1_000;
 const CALL_TIMEOUT_MS = 3_000;
 /** An archiver reports every five seconds. */
 const SILENCE_MS = 12_000;
 const RESTART_MS = 5_000;
+/** While this node's status shows a problem, which another node may have solved. */
+const REFRESH_MS = 15_000;
 /** Like the deadline of the kit's Jobs, so that a backup that hangs does not block all later ones. */
 const BACKUP_TIMEOUT_MS = 6 * 3_600_000;
 
 export interface AgentOptions {
   /** Its first endpoint is this node's member. */
   readonly access: ClusterAccess;
+  readonly member: KubeadmMember;
   readonly destination: string;
   readonly schedule: Schedule;
   readonly verifies: boolean;
@@ -39,15 +48,23 @@ export interface AgentOptions {
   readonly signal: AbortSignal;
 }
 
+interface Seen extends NodeView {
+  readonly memberId: bigint;
+  readonly members: readonly Member[];
+  readonly revision: number;
+}
+
 export async function runAgent(options: AgentOptions): Promise<void> {
   const { access, schedule, backupCommand, note, signal } = options;
+  await protectDestination(options).catch((error: unknown) => note(messageOf(error)));
   const client = openClient(access);
+  let revision = Infinity;
   const archiver = new SupervisedArchiver(options);
   const archiving = new ArchiverDuty();
   const backups = new BackupDuty({
     schedule,
     nowMs: Date.now,
-    findNewestMs: () => findNewestMs(options),
+    findNewestMs: () => findNewestMs(options, revision),
     takeBackup: () => {
       note('taking a scheduled backup');
       const deadline = AbortSignal.timeout(BACKUP_TIMEOUT_MS);
@@ -56,16 +73,48 @@ export async function runAgent(options: AgentOptions): Promise<void> {
   });
   let backup: Promise<void> | undefined;
   let state = '';
+  const refreshing = refreshStatus(options, () => revision);
   while (!signal.aborted) {
     const seen = await observe(client).catch(messageOf);
     const view = typeof seen === 'string' ? undefined : seen;
-    if (stateText(seen) !== state) note((state = stateText(seen)));
+    revision = view?.revision ?? revision;
+    const text = stateText(seen) + (await share(options, view));
+    if (text !== state) note((state = text));
     archiver.setWanted(archiving.isOnDuty(view, performance.now()));
     if (view !== undefined) backup ??= backups.step(view.rank).finally(() => (backup = undefined));
     await sleep(POLL_MS, undefined, { signal }).catch(() => {});
   }
-  await Promise.all([archiver.stop(), backup]);
+  await Promise.all([archiver.stop(), backup, refreshing]);
   client.close();
+}
+
+async function protectDestination(options: AgentOptions): Promise<void> {
+  const node = nodeBackup();
+  const { destination, backups = 0 } = (await statusFile(options.statusFile).read()) ?? {};
+  if (node) await markDestination(node, destination === node.destination && backups > 0);
+}
+
+/** Returns the failure as a suffix for the log, or ''. */
+async function share({ member, statusFile }: AgentOptions, seen: Seen | undefined) {
+  try {
+    if (seen !== undefined) await recordMembers(member.files, seen.members, seen.memberId);
+    await shareStatus(member.files, statusFile);
+    return '';
+  } catch (error) {
+    return `, and is not protected against the loss of its data: ${messageOf(error)}. Generate this pod again with \`binnacle static-pods\``;
+  }
+}
+
+async function refreshStatus(options: AgentOptions, revision: () => number): Promise<void> {
+  const { signal, member, verifies } = options;
+  while (!signal.aborted) {
+    const { lastError, replaces, lastVerified } =
+      (await statusFile(options.statusFile).read()) ?? {};
+    const isOutdated = lastVerified ? lastVerified.revision > revision() : verifies;
+    if (lastError || replaces || isOutdated || readNodeRecord(member.files) === undefined)
+      await findNewestMs(options, revision());
+    await sleep(REFRESH_MS, undefined, { signal }).catch(() => {});
+  }
 }
 
 function stateText(seen: NodeView | string): string {
@@ -74,30 +123,38 @@ function stateText(seen: NodeView | string): string {
 }
 
 /** @throws Error if the member is unreachable or has no leader */
-async function observe(client: Client): Promise<NodeView> {
+async function observe(client: Client): Promise<Seen> {
   const [endpoint = ''] = client.endpoints;
   const call = { endpoint, timeoutMs: CALL_TIMEOUT_MS };
   const { header, leader, raftTerm: term } = await client.maintenance.status(endpoint, call);
   if (leader === 0n) throw new Error('it has no leader');
-  if (leader === header.memberId) return { term, rank: 0, isArchiving: false };
   const { members } = await client.cluster.list({ ...call, serializable: true });
+  const seen = { term, members, memberId: header.memberId, revision: header.revision };
+  if (leader === header.memberId) return { ...seen, rank: 0, isArchiving: false };
   const rank = 1 + members.filter(({ id }) => id !== leader && id < header.memberId).length;
   // Only the leader's status is current.
   const leaderUrl = members.find(({ id }) => id === leader)?.clientUrls[0] ?? endpoint;
   const status = await client.archive
     .status({ ...call, endpoint: leaderUrl })
     .catch(() => undefined);
-  return { term, rank, isArchiving: status?.error === '' && status.sinceReportMs < SILENCE_MS };
+  const isWorking =
+    status !== undefined && (status.error === '' || status.error.startsWith(REPLACED));
+  return { ...seen, rank, isArchiving: isWorking && status.sinceReportMs < SILENCE_MS };
 }
 
 /** Also updates this node's status file, because another node may have taken the backup. */
-async function findNewestMs(options: AgentOptions): Promise<number | undefined> {
-  const { access, verifies, note } = options;
+async function findNewestMs(options: AgentOptions, revision: number): Promise<number | undefined> {
+  const { access, member, verifies, note } = options;
   try {
     const destination = await openDestination(options.destination);
     const catalog = await loadCatalog(destination).finally(() => destination.close());
     const now = new Date();
     const backups = catalog.backups.filter((one) => isOwnedBy(one, access) && !isAhead(one, now));
+    // Backups show an earlier cluster even if this node's member has never responded.
+    if (backups.length > 0 && revision === Infinity && readNodeRecord(member.files) === undefined) {
+      const peerUrls = member.flags.get('initial-advertise-peer-urls')?.split(',') ?? [];
+      await writeRecord(member.files, { peerUrls });
+    }
     const newest = backups.find(
       ({ reason, verified, failed }) =>
         reason === 'scheduled' && (verifies ? verified !== null : failed === null),
@@ -105,9 +162,10 @@ async function findNewestMs(options: AgentOptions): Promise<number | undefined> 
     if (newest === undefined) return undefined;
     const status = statusFile(options.statusFile);
     const before = await status.read();
-    if (newest.savedAt > (before?.lastRunAt ?? ''))
+    if (newest.savedAt > (before?.lastRunAt ?? '') || before?.replaces !== backups[0]?.replaces)
       await status.write(statusAfter(before, { backups, destination: options.destination }, now));
-    return Date.parse(newest.savedAt);
+    // A backup from a later revision is that of a cluster which this one has replaced.
+    return newest.content.revision > revision ? undefined : Date.parse(newest.savedAt);
   } catch (error) {
     note(`cannot list the backups: ${messageOf(error)}`);
     return undefined;

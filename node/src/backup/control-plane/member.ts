@@ -1,8 +1,9 @@
 // Finds the member that kubeadm runs on this node, or in this container, and its certificates.
 import { X509Certificate } from 'node:crypto';
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { messageOf } from '../../base/index.ts';
+import { nodeFiles, type NodeFiles } from '../../kubernetes/node-files.ts';
 import { BackupError } from '../errors.ts';
 import { hasLocalCluster, nodePaths, podFlags, type PodFlags } from './pod-flags.ts';
 
@@ -18,6 +19,7 @@ export interface KubeadmMember {
   readonly clientUrls: readonly string[];
   readonly client: CertificateFiles;
   readonly peer: CertificateFiles;
+  readonly files: NodeFiles;
   /** Empty if the manifest was moved elsewhere. */
   readonly flags: PodFlags;
 }
@@ -30,7 +32,8 @@ export function kubeadmMember(paths = nodePaths()): KubeadmMember | undefined {
   const flags = podFlags(paths, 'etcd.yaml', 'trusted-ca-file');
   const caFile = flags.get('trusted-ca-file') ?? join(paths.kubernetesDir, 'pki/etcd/ca.crt');
   const file = (name: string): string => join(dirname(caFile), name);
-  if (!existsSync(file('healthcheck-client.key')) || hasLocalCluster(paths)) return undefined;
+  const files = nodeFiles(caFile);
+  if (files === undefined || hasLocalCluster(paths)) return undefined;
   const urls = (flag: string): string[] =>
     (flags.get(flag) ?? '').split(',').filter((url) => url.startsWith('https://'));
   const listening = urls('listen-client-urls').map((url) =>
@@ -51,6 +54,7 @@ export function kubeadmMember(paths = nodePaths()): KubeadmMember | undefined {
       certFile: flags.get('peer-cert-file') ?? file('peer.crt'),
       keyFile: flags.get('peer-key-file') ?? file('peer.key'),
     },
+    files,
     flags,
   };
 }

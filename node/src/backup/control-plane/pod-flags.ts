@@ -36,7 +36,7 @@ export function podFlags(paths: NodePaths, manifest: string, marker: string): Po
     // The kubelet ignores this directory, so the manual moves the manifests of stopped pods there.
     listItems(textOf(join(manifests, '.stopped', manifest))),
   ];
-  return candidates.map(flagsOf).find((flags) => flags.has(marker)) ?? new Map();
+  return candidates.map(flagsOf).find((flags) => flags.get(marker)) ?? new Map();
 }
 
 /** Empty if the file is missing, or if only root can read it. */
@@ -58,6 +58,6 @@ function listItems(yaml: string): string[] {
 }
 
 function flagsOf(words: readonly string[]): PodFlags {
-  const pairs = words.map((word) => /^--([\w-]+)=(.*)$/s.exec(word));
+  const pairs = words.map((word) => /^--([\w-]+)(?:=(.*))?$/s.exec(word));
   return new Map(pairs.flatMap((pair) => (pair ? [[pair[1] ?? '', pair[2] ?? '']] : [])));
 }

@@ -17,6 +17,7 @@ export interface NodeBackup {
   readonly clusterName: string;
   readonly keyFile: string | undefined;
   readonly retention: Retention;
+  readonly isContinuous: boolean;
   readonly statusFile: string;
   /** Undefined if there is no such file. */
   readonly credentialsFile: string | undefined;
@@ -33,6 +34,7 @@ export function nodeBackup(paths = nodePaths()): NodeBackup | undefined {
     clusterName: flags.get('cluster-name') ?? 'binnacle',
     keyFile: flags.get('encryption-key-file'),
     retention: { count: Number(flags.get('keep') ?? 28), days: Number(flags.get('keep-days')) },
+    isContinuous: ['', 'true'].includes(flags.get('continuous') ?? 'false'),
     statusFile: flags.get('status-file') ?? STATUS_FILE,
     credentialsFile: existsSync(credentialsFile) ? credentialsFile : undefined,
   };

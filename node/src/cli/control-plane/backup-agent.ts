@@ -1,5 +1,6 @@
 // `binnacle backup-agent`: the command of the backup static pod.
 import { runAgent } from '../../backup/control-plane/agent.ts';
+import { kubeadmMember } from '../../backup/control-plane/member.ts';
 import { STATUS_FILE } from '../../backup/control-plane/settings.ts';
 import { parseSchedule } from '../../backup/schedule.ts';
 import { printable } from '../../base/index.ts';
@@ -47,7 +48,8 @@ async function run(flags: Flags): Promise<void> {
   if (typeof schedule === 'string') throw new UsageError(`--schedule: ${schedule}`);
   const destination = destinationOf(flags.text('destination'), undefined);
   const cluster = nodeCluster(flags);
-  if (cluster === undefined) {
+  const member = kubeadmMember();
+  if (cluster === undefined || member === undefined) {
     throw new Error(
       "kubeadm's etcd certificates were not found: run this on a control plane node that has an etcd member. If kubeadm's certificatesDir is not the default, pass it to `binnacle static-pods --certificates-dir`",
     );
@@ -59,6 +61,7 @@ async function run(flags: Flags): Promise<void> {
   process.on('SIGINT', () => stopping.abort()).on('SIGTERM', () => stopping.abort());
   await runAgent({
     access: { ...cluster, name: flags.text('cluster-name'), login: await loginOf(flags) },
+    member,
     destination,
     schedule,
     verifies: !flags.bool('skip-verify'),

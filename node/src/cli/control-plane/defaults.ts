@@ -13,7 +13,7 @@ import { note } from '../../command-line/progress.ts';
 type Defaults = Readonly<Record<string, string>>;
 
 /** The node's certificate is presented only to its own member. */
-function ownMember(flags: Flags): KubeadmMember | undefined {
+export function ownMember(flags: Flags): KubeadmMember | undefined {
   const member = flags.isGiven('discovery-srv') ? undefined : kubeadmMember();
   const own = member?.clientUrls.flatMap((url) => [url, url.replace('https://', '')]) ?? [];
   const given = flags.isGiven('endpoints') ? flags.list('endpoints') : [];
@@ -26,10 +26,9 @@ const hasCertificate = (flags: Flags): boolean => flags.isGiven('cert') || flags
 export function nodeDefaults(flags: Flags): Defaults {
   const member = ownMember(flags);
   if (member === undefined) return {};
-  const backup = nodeBackup();
   const { caFile: cacert, certFile: cert, keyFile: key } = member.client;
   return {
-    ...(backup && { 'backup-status-file': backup.statusFile }),
+    'backup-status-file': nodeBackup()?.statusFile ?? member.files.backupStatus,
     ...(!hasCertificate(flags) && { endpoints: member.endpoint, cacert, cert, key }),
   };
 }

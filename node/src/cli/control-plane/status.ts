@@ -1,16 +1,19 @@
 // `binnacle status` on a control plane node: the members, the archive and the last backup.
-import { nodeBackup } from '../../backup/control-plane/settings.ts';
-import { openClient, statusFile, surveyMembers, type ClusterAccess } from '../../backup/index.ts';
+import { openClient } from '../../backup/index.ts';
 import { formatId, printableLines, sizeText } from '../../base/index.ts';
 import { archiveSummary } from '../../client/archive-summary.ts';
-import type { Client } from '../../client/index.ts';
+import { diagnose } from '../../status/diagnose.ts';
+import { roleOf } from '../../status/member-notes.ts';
+import { isMembers, titleOf } from '../../status/names.ts';
+import type { Observation } from '../../status/observation.ts';
+import { observe, type Connection } from '../../status/observe.ts';
+import { findingLines } from '../../status/report.ts';
+import { nodeDefaults, ownMember } from './defaults.ts';
 import { accessOf, CLUSTER_FLAGS } from '../backup/settings.ts';
 import type { Program } from '../../command-line/commands.ts';
-import { boolFlag } from '../../command-line/flags.ts';
+import { boolFlag, type Flags } from '../../command-line/flags.ts';
 import { jsonText } from '../../command-line/output.ts';
 import { drawTable } from '../../command-line/table.ts';
-
-const CALL = { timeoutMs: 3_000 };
 
 export const NODE_STATUS: Program = {
   name: 'binnacle',
@@ -25,21 +28,39 @@ export const NODE_STATUS: Program = {
       description: 'Exits with status 1 if a member is unreachable or has no leader.',
       examples: ['binnacle status', 'binnacle status --json'],
       flags: [boolFlag('json', 'Print the status as JSON.')],
-      run: async (_, flags) => printStatus(await accessOf(flags, undefined), flags.bool('json')),
+      run: (_, flags) => printStatus(flags),
     },
   ],
 };
 
-async function printStatus(access: ClusterAccess, asJson: boolean): Promise<void> {
-  const client = openClient(access);
-  const { members, archive } = await observe(client).finally(() => client.close());
-  const backup = await backupText();
-  if (members.some(({ role }) => role === 'unreachable' || role === 'no leader'))
+async function printStatus(flags: Flags): Promise<void> {
+  const access = await accessOf(flags, undefined);
+  const { endpoints } = access;
+  const cluster: Connection = {
+    endpoints,
+    tls: access.tls?.client,
+    node: ownMember(flags),
+    withClient(work, only = endpoints) {
+      const client = openClient({ ...access, endpoints: only });
+      return work(client).finally(() => client.close());
+    },
+  };
+  const backupStatusFile = nodeDefaults(flags)['backup-status-file'] ?? '';
+  const seen = await observe(cluster, { withHash: false, backupStatusFile });
+  const [members, backup] = [membersOf(seen), backupText(seen)];
+  const archive = !seen.hasQuorum
+    ? 'unknown, because there is no leader'
+    : seen.archive
+      ? archiveSummary(seen.archive)
+      : 'off';
+  const findings = diagnose(seen).filter(({ severity }) => severity !== 'note');
+  if (
+    members.length === 0 ||
+    members.some(({ role }) => role === 'unreachable' || role === 'no leader')
+  )
     process.exitCode = 1;
-  if (asJson) {
-    process.stdout.write(
-      `${jsonText({ endpoints: access.endpoints, members, archive, backup })}\n`,
-    );
+  if (flags.bool('json')) {
+    process.stdout.write(`${jsonText({ endpoints, members, archive, backup, findings })}\n`);
     return;
   }
   const rows = members.map(({ name, role, revision, dbSize, clientUrl }) => [
@@ -56,42 +77,31 @@ async function printStatus(access: ClusterAccess, asJson: boolean): Promise<void
   ];
   process.stdout.write(drawTable(['member', 'role', 'revision', 'db size', 'client URL'], rows));
   process.stdout.write(printableLines(`${lines.join('\n')}\n`));
+  for (const line of findings.flatMap(findingLines)) process.stdout.write(`${line}\n`);
 }
 
-async function observe(client: Client) {
-  const reachable = await surveyMembers(client);
-  const listed = await client.cluster.list({ ...CALL, serializable: true });
-  const members = listed.members.map(({ id, name, clientUrls, peerUrls }) => {
-    const { role, status } = reachable.find((one) => one.id === id) ?? {};
+function membersOf({ members, endpoints }: Observation) {
+  const rows = members.map((member) => {
+    const { status } = endpoints.find((one) => one.status && isMembers(one, member)) ?? {};
     return {
-      name: name || formatId(id),
-      id: formatId(id),
-      role: status?.leader === 0n ? 'no leader' : (role ?? 'unreachable'),
-      clientUrl: clientUrls[0] ?? null,
-      peerUrl: peerUrls[0] ?? null,
+      name: titleOf(member),
+      id: formatId(member.id),
+      role: status ? roleOf(status) : 'unreachable',
+      clientUrl: member.clientUrls[0] ?? null,
+      peerUrl: member.peerUrls[0] ?? null,
       revision: status?.header.revision ?? null,
       dbSize: status?.dbSize ?? null,
       errors: status?.errors ?? [],
     };
   });
-  const endpoint = reachable.find(({ role }) => role === 'leader')?.endpoint;
-  const archive =
-    endpoint === undefined
-      ? 'unknown, because there is no leader'
-      : await client.archive.status({ ...CALL, endpoint }).then(
-          (status) => (status === undefined ? 'off' : archiveSummary(status)),
-          () => 'unknown, because the leader does not report it',
-        );
-  return { members: members.sort((a, b) => a.name.localeCompare(b.name)), archive };
+  return rows.sort((a, b) => a.name.localeCompare(b.name));
 }
 
-/** Undefined where the backup pod's files are not visible, as in the etcd pod. */
-async function backupText(): Promise<string | undefined> {
-  const settings = nodeBackup();
-  if (settings === undefined) return undefined;
-  const { lastVerifiedAt, lastError } = (await statusFile(settings.statusFile).read()) ?? {};
-  const last = lastVerifiedAt
-    ? `the last verified one is from ${lastVerifiedAt}`
+function backupText({ node, backup }: Observation): string | undefined {
+  if (node === undefined) return undefined;
+  const { lastVerifiedMs, lastError } = backup ?? {};
+  const last = lastVerifiedMs
+    ? `the last verified one is from ${new Date(lastVerifiedMs).toISOString()}`
     : 'none verified yet';
-  return `${last} (${settings.destination})${lastError ? `; the last run failed: ${lastError}` : ''}`;
+  return `${last} (${node.destination})${lastError ? `; the last run failed: ${lastError}` : ''}`;
 }

@@ -33,23 +33,24 @@ export function pointName({ backup, log, revision }: RestorePoint, state?: Resto
   return `revision ${state?.revision ?? revision} of timeline ${log.timeline.id}`;
 }
 
-/** The kit reads the `select` row to restore exactly the point that was confirmed. */
+export function selectionFlags({ backup, log }: RestorePoint): string[] {
+  if (log === undefined) return [`--name=${backup.name}`];
+  const { timeline, end, revision } = log;
+  const at = revision === undefined ? `--time=${timeText(end.timeMs)}` : `--revision=${revision}`;
+  return [`--timeline=${timeline.id}`, at];
+}
+
 export function pointRows({ point, state, now }: PlanSubject): Row[] {
   const { backup, log } = point;
   const warnings = point.warnings.map((text): Row => ['warning', text]);
+  const select: Row = ['select', selectionFlags(point).join(' ')];
   const backupRow: Row = ['backup', backupText(backup, now)];
-  if (log === undefined) return [backupRow, ['select', `--name=${backup.name}`], ...warnings];
+  if (log === undefined) return [backupRow, select, ...warnings];
   const isByTime = log.revision === undefined;
   const timeMs = isByTime ? log.end.timeMs : state?.timeMs;
   const when =
     timeMs === undefined ? '' : `${timeText(timeMs)} (${ageText(now.getTime() - timeMs)} ago), `;
-  const selector = isByTime ? `--time=${timeText(log.end.timeMs)}` : `--revision=${log.revision}`;
-  return [
-    ['point', `${when}${pointName(point, state)}`],
-    backupRow,
-    ['select', `--timeline=${log.timeline.id} ${selector}`],
-    ...warnings,
-  ];
+  return [['point', `${when}${pointName(point, state)}`], backupRow, select, ...warnings];
 }
 
 export function stateRows({ point, state, currentAuth }: PlanSubject): Row[] {

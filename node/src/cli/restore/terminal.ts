@@ -1,6 +1,7 @@
 // Prints the plan and the outcome of a restore, and prompts for its confirmation.
 import { createInterface } from 'node:readline/promises';
 import { bytesFromLatin1, durationText } from '../../base/index.ts';
+import { PLAN_FORMAT_VARIABLE, planLine } from '../../kubernetes/plan-line.ts';
 import type { Operator, Outcome, Plan } from '../../recovery/index.ts';
 import { displayed } from '../backup/archive-flags.ts';
 import { checkZone } from '../backup/time.ts';
@@ -8,7 +9,7 @@ import { UsageError } from '../../command-line/errors.ts';
 import type { Flags } from '../../command-line/flags.ts';
 import { counter, note } from '../../command-line/progress.ts';
 import { lostPlanText, newClusterPlanText, planText } from './plan-text.ts';
-import { countText, pointName, rowsText, stateRows } from './point-text.ts';
+import { countText, pointName, rowsText, selectionFlags, stateRows } from './point-text.ts';
 import { prefixPlanText } from './prefix-text.ts';
 
 export function terminalOperator(flags: Flags, hasTime: boolean): Operator {
@@ -17,9 +18,15 @@ export function terminalOperator(flags: Flags, hasTime: boolean): Operator {
       if (hasTime) checkZone(flags, 'time', timelines.length > 0);
     },
     showPlan(plan) {
+      const text = textOf(plan, flags);
+      if (process.env[PLAN_FORMAT_VARIABLE] === 'json') {
+        const warnings = text.split('\n').filter((line) => line.startsWith('  warning '));
+        process.stdout.write(planLine({ text, warnings, selection: selectionFlags(plan.point) }));
+        return;
+      }
       // Scripts read the result of a plain restore from standard output.
       const isResult = plan.kind !== 'new-cluster' || plan.hasArchive || flags.bool('plan');
-      (isResult ? process.stdout : process.stderr).write(textOf(plan, flags));
+      (isResult ? process.stdout : process.stderr).write(text);
     },
     confirm: (cluster) => isConfirmed(cluster, flags.text('yes')),
     note,

@@ -115,9 +115,18 @@ class Search {
   }
 
   async run(): Promise<RestorePoint> {
-    const { time, revision } = this.choice;
-    if (time !== undefined) return this.atTime(time.getTime());
-    return revision === undefined ? this.latest() : this.atRevision(revision);
+    const { time, revision, timeline } = this.choice;
+    const point = await (time !== undefined
+      ? this.atTime(time.getTime())
+      : revision === undefined
+        ? this.latest()
+        : this.atRevision(revision));
+    const { name, replaces } = point.backup;
+    if (replaces === undefined) return point;
+    const problem = `backup ${name} belongs to a new cluster that did not start from the data of backup ${replaces}`;
+    if (time !== undefined || timeline !== undefined)
+      return { ...point, warnings: [...point.warnings, problem] };
+    throw new BackupError('Refused', `cannot choose a backup: ${problem}. Select one with --name`);
   }
 
   private latest(): RestorePoint {

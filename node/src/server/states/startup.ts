@@ -18,6 +18,7 @@ export class Startup {
   calls: PeerCalls | undefined;
   /** Set if the database could not be opened. */
   damage = '';
+  isDataLost = false;
   phase: Phase = 'joining';
   private readonly config: ServerConfig;
   private readonly world: World;
@@ -50,13 +51,17 @@ export class Startup {
   }
 
   async report(): Promise<StateReport> {
+    return { ...(await this.states()), nowMs: this.world.clock.wallMs() };
+  }
+
+  private async states(): Promise<StateReport> {
     if (this.member !== undefined) return stateReport(this.member, this.phase);
     const mark = await new Quarantine(this.world, this.config).current();
     const code = mark === undefined && this.damage === '' ? 'loading' : 'rebuilding';
     return {
       name: this.config.name,
       memberId: '',
-      states: [{ code, detail: this.damage }],
+      states: [{ code: this.isDataLost ? 'data-lost' : code, detail: this.damage }],
       stoppedPeers: [],
     };
   }

@@ -1,13 +1,34 @@
-// Derives a member's status from its metrics. With authentication enabled, the Status request would
-// need credentials.
+// A member's status for a display that refreshes every second, over a connection that the caller keeps open.
 import { parseId } from '../base/index.ts';
-import { samplesIn } from '../client/metrics-text.ts';
+import { auditFailureIn, samplesIn } from '../client/metrics-text.ts';
 import { ResponseHeader, StatusResponse } from '../wire/gen/rpc.ts';
 
 /** Metrics report only whether there is a leader, not its ID. */
 const SOME_LEADER = 2n ** 64n - 1n;
 
-/** Returns undefined if the text is not a member's metrics. */
+const TIMEOUT_MS = 900;
+
+export interface PolledMember {
+  status(timeoutMs: number): Promise<StatusResponse>;
+  metrics(timeoutMs: number): Promise<string>;
+}
+
+/** Both are undefined if the member does not respond. */
+export async function pollMember(
+  name: string,
+  member: PolledMember,
+  withMetrics: boolean,
+): Promise<{ status?: StatusResponse | undefined; metrics?: string | undefined }> {
+  const reported = await member.status(TIMEOUT_MS).catch(() => undefined);
+  if (reported !== undefined && !withMetrics) return { status: reported };
+  const metrics = await member.metrics(TIMEOUT_MS).catch(() => undefined);
+  const status = reported ?? statusFromMetrics(metrics ?? '');
+  const audit = auditFailureIn(metrics ?? '');
+  if (status === undefined || audit === undefined) return { status, metrics };
+  return { status: { ...status, errors: [...status.errors, `${name}: ${audit.reason}`] }, metrics };
+}
+
+/** Unlike the Status request, metrics need no credentials. Undefined if the text is not a member's metrics. */
 export function statusFromMetrics(metrics: string): StatusResponse | undefined {
   const value = (name: string): number => samplesIn(metrics, name)[0]?.value ?? 0;
   const memberId = parseId(samplesIn(metrics, 'etcd_server_id')[0]?.labels['server_id'] ?? '');

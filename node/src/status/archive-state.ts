@@ -1,19 +1,10 @@
 // The state of continuous archiving as `binnacle archive --status` reports it, for the status of local and Kubernetes clusters.
-import { z } from 'zod';
+import type { ArchiveStatus } from '../client/index.ts';
 
 export const ARCHIVE_STATUS_ARGS = ['archive', '--status', '--write-out=json'];
 
 /** Writes that are older than this and not archived are highlighted. */
 const LAG_WARNING_MS = 90_000;
-
-const reportSchema = z.object({
-  enabled: z.boolean(),
-  summary: z.string(),
-  archivedMs: z.number().default(0),
-  lagMs: z.number().default(0),
-  isExpired: z.boolean().default(false),
-  error: z.string().default(''),
-});
 
 export interface ArchiveState {
   /** False until an archiver has reached the cluster; undefined when no member responded. */
@@ -26,13 +17,13 @@ export interface ArchiveState {
 /** For a cluster that is configured to archive. @param output of the command; empty when it failed */
 export function archiveStateOf(output: string): ArchiveState {
   const unhealthy = { isHealthy: false, lagMs: undefined };
-  let report: z.output<typeof reportSchema>;
+  let report: Partial<ArchiveStatus> & { enabled: boolean; summary: string };
   try {
-    report = reportSchema.parse(JSON.parse(output));
+    report = JSON.parse(output) as typeof report;
   } catch {
     return { ...unhealthy, isStarted: undefined, summary: 'unknown: no member reported it' };
   }
-  const { enabled, summary, archivedMs, lagMs, isExpired, error } = report;
+  const { enabled, summary, archivedMs = 0, lagMs = 0, isExpired, error = '' } = report;
   if (!enabled)
     return { ...unhealthy, isStarted: false, summary: 'not started: nothing is being archived' };
   const isHealthy = archivedMs > 0 && lagMs < LAG_WARNING_MS && !isExpired && error === '';

@@ -1,0 +1,69 @@
+// `binnacle recover-node`: recovers a control plane node that has lost its data directory.
+import { kubeadmMember } from '../../backup/control-plane/member.ts';
+import { assertMounted } from '../../backup/control-plane/mount.ts';
+import { nodeBackup } from '../../backup/control-plane/settings.ts';
+import { exactly, type Program } from '../../command-line/commands.ts';
+import { boolFlag, type Flags } from '../../command-line/flags.ts';
+import { LOGIN_FLAGS, loginOf } from '../../command-line/login.ts';
+import { note } from '../../command-line/progress.ts';
+import { runRestore } from '../../recovery/bootstrap-from/run-restore.ts';
+import { recoverNode } from '../../recovery/kubeadm-node.ts';
+import { readStates } from '../../status/metric.ts';
+import { RESTORE_FLAGS } from '../restore.ts';
+
+const PASSED = ['from', 'name', 'time', 'revision', 'timeline', 'allow-unverified'];
+const TIMEOUT_MS = 5_000;
+
+export const RECOVER_NODE: Program = {
+  name: 'binnacle',
+  summary: 'Recover a control plane node.',
+  flags: LOGIN_FLAGS,
+  environmentPrefix: 'ETCDCTL_',
+  commands: [
+    {
+      name: 'recover-node',
+      summary: 'Rejoin or restore the member of a control plane node that has lost its data',
+      description:
+        'If the other members have a quorum, the member rejoins them. If no member has data, the latest backup or archived point is restored. The command overwrites no data, and can be repeated.',
+      examples: ['binnacle recover-node'],
+      flags: [
+        boolFlag(
+          'force',
+          'Continue without a quorum. Members that are unreachable must never start with their old data again.',
+        ),
+        ...RESTORE_FLAGS.filter(({ name }) => PASSED.includes(name)),
+      ],
+      run,
+    },
+  ],
+};
+
+async function run(args: readonly string[], flags: Flags): Promise<void> {
+  exactly(args, 'recover-node');
+  const member = kubeadmMember();
+  if (member === undefined)
+    throw new Error(
+      "kubeadm's etcd certificates were not found: run this as root on a control plane node",
+    );
+  const given = PASSED.filter((name) => flags.isGiven(name));
+  const outcome = await recoverNode({
+    member,
+    login: await loginOf(flags),
+    isForced: flags.bool('force'),
+    requiresRestore: given.length > 0,
+    statesOf: (url) => readStates(url, member.client, TIMEOUT_MS),
+    async restoreInto(dataDir) {
+      await assertMounted(flags.text('from') || (nodeBackup()?.destination ?? ''));
+      await runRestore({
+        command: [process.execPath, ...process.execArgv, process.argv[1] ?? ''],
+        flags: [`--data-dir=${dataDir}`, ...given.map((name) => `--${name}=${flags.text(name)}`)],
+        environment: process.env,
+        onLine(line) {
+          if (!line.includes(dataDir) && !line.startsWith('Error: ')) note(line);
+        },
+      });
+    },
+    note,
+  });
+  process.stdout.write(`${outcome}\n`);
+}

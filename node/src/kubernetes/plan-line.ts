@@ -1,0 +1,16 @@
+// How a restore in a Job passes its plan to the command that started it: as one line of JSON in the pod's log.
+
+/** Set to `json` in the Job. Unlike a flag, an older image ignores it. */
+export const PLAN_FORMAT_VARIABLE = 'BINNACLE_PLAN_FORMAT';
+
+export interface PlanLine {
+  readonly text: string;
+  readonly warnings: readonly string[];
+  /** The flags that select exactly this point: "the latest" moves on while the prompt is open. */
+  readonly selection: readonly string[];
+}
+
+export const planLine = (plan: PlanLine): string => `${JSON.stringify({ plan })}\n`;
+
+export const planIn = (line: string): PlanLine | undefined =>
+  line.startsWith('{"plan":') ? (JSON.parse(line) as { plan: PlanLine }).plan : undefined;
