@@ -1,4 +1,6 @@
 // A kind cluster whose control plane starts on etcd 3.6 or on the drop-in image.
+import { mkdtempSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { parse } from 'yaml';
 import { NODE_IMAGE, type Images } from './images.ts';
 import { Node, succeed } from './node.ts';
@@ -56,10 +58,12 @@ export class Cluster {
       this.#spec.store === 'binnacle'
         ? (parse(RUN_KUBERNETES.blocks('kind', 'yaml')[0]!) as object) // kind's configuration
         : { kind: 'Cluster', apiVersion: 'kind.x-k8s.io/v1alpha4' };
+    const backups = mkdtempSync(join(dirname(this.images.etcdArchive), 'backups-'));
     // A node imports the archives in this directory before its kubelet starts.
     const extraMounts = [
       { hostPath: this.images.etcdArchive, containerPath: '/kind/images/etcd.tar' },
       { hostPath: this.images.dropInArchive, containerPath: '/kind/images/drop-in.tar' },
+      { hostPath: backups, containerPath: '/mnt/backups' },
     ];
     const roles = ['control-plane', ...this.workers.map(() => 'worker')];
     return { ...base, nodes: roles.map((role) => ({ role, extraMounts })) };

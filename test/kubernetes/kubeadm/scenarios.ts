@@ -2,8 +2,9 @@
 import type { Cluster, ClusterSpec } from './cluster.ts';
 import { eventSteps } from './scenarios/events.ts';
 import { lifecycleSteps } from './scenarios/lifecycle.ts';
+import { lostNodeSteps } from './scenarios/lost-nodes.ts';
 import { operatorSteps } from './scenarios/operators.ts';
-import { lostDataSteps, namespaceSteps } from './scenarios/protect.ts';
+import { lostDataSteps, namespaceSteps, resetSteps } from './scenarios/protect.ts';
 import { switchSteps } from './scenarios/switch.ts';
 import { threeNodeSteps } from './scenarios/three-nodes.ts';
 
@@ -22,6 +23,7 @@ export interface Scenario {
 
 const ON_ETCD: ClusterSpec = { name: 'on-etcd', store: 'etcd' };
 const FOUR_NODES: ClusterSpec = { name: 'four-nodes', store: 'etcd', workers: 3 };
+const THREE_NODES: ClusterSpec = { name: 'three', store: 'binnacle', workers: 2 };
 const ON_BINNACLE: ClusterSpec = { name: 'on-binnacle', store: 'binnacle' };
 
 export const SCENARIOS: readonly Scenario[] = [
@@ -30,7 +32,9 @@ export const SCENARIOS: readonly Scenario[] = [
   { name: 'events', cluster: ON_ETCD, isSlow: true, steps: eventSteps },
   { name: 'three-nodes', cluster: FOUR_NODES, isSlow: true, steps: threeNodeSteps },
   // In this order, the archive must survive a certificate renewal, an upgrade and a restored snapshot.
-  { name: 'namespace', cluster: ON_BINNACLE, steps: namespaceSteps },
+  { name: 'namespace', cluster: ON_BINNACLE, steps: namespaceSteps, resetSteps },
   { name: 'lifecycle', cluster: ON_BINNACLE, steps: lifecycleSteps },
   { name: 'lost-data', cluster: ON_BINNACLE, steps: lostDataSteps },
+  { name: 'reset', cluster: ON_BINNACLE, isSlow: true, steps: resetSteps },
+  { name: 'lost-nodes', cluster: THREE_NODES, isSlow: true, steps: lostNodeSteps },
 ];

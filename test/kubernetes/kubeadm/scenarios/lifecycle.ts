@@ -58,6 +58,7 @@ export const lifecycleSteps = ({ node }: Cluster): Steps => ({
     await node.run(restore);
     const secrets = await node.until(`kubectl -n ${NAMESPACE} get secrets -o name`);
     assert.equal(secrets, 'secret/token');
+    assert.match(await node.etcdctl('member list'), /https:\/\/[\d.]+:2380/);
     await scaleWorkload(node, NAMESPACE, 2);
   },
 });

@@ -17,7 +17,7 @@ const LIST_OBJECTS = `${KUBECTL} get deployments,secrets,widgets -o jsonpath='{r
 const ALLOWED_LOSS_MS = 2_000;
 
 /** Does nothing if an earlier scenario has done it. */
-async function turnOnBackups(node: Node): Promise<void> {
+export async function turnOnBackups(node: Node): Promise<void> {
   if ((await node.try('test -e /etc/kubernetes/manifests/binnacle-backup.yaml')).code === 0) return;
   const [generate = '', install = ''] = PAGE.blocks('Turn on backups');
   const cwd = scratchDirectory('static-pods');
@@ -43,6 +43,8 @@ export const namespaceSteps = ({ node }: Cluster): Steps => ({
     await prepare(node);
     await node.until(`binnacle status | grep 'backup: the last verified'`);
     assert.match(await node.until(PAGE.commands('Check the cluster')), /leader[^]*prod/);
+    const scrape = `node -e "fetch('http://127.0.0.1:2381/metrics').then((r) => r.text()).then(console.log)"`;
+    await node.inEtcd(`${scrape} | grep ^binnacle_backup_last_verified_timestamp_seconds`);
     assert.match(await node.inEtcd('binnacle status'), /leader[^]*restorable until/);
     assert.match(
       await node.inEtcd('binnacle ctl get /registry/namespaces/shop --keys-only'),
@@ -78,6 +80,43 @@ const DISASTER = `pids=$(for name in etcd kube-apiserver; do
 done)
 date +%s%3N; kill -9 $pids; rm -rf /var/lib/etcd`;
 
+export async function untilWaiting(node: Node): Promise<void> {
+  await node.until(
+    `! binnacle doctor > doctor.txt && grep '${node.name} is not serving: its data directory is empty' doctor.txt`,
+  );
+}
+
+export async function recoverNode(node: Node): Promise<void> {
+  await untilWaiting(node);
+  await node.run(PAGE.commands('Recover from a lost data directory'));
+}
+
+/** The rest of the page. It replaces the cluster, so it runs last. */
+export const resetSteps = ({ node }: Cluster): Steps => ({
+  async 'the data directory is restored by hand'() {
+    await prepare(node);
+    await node.run(PAGE.commands('Restore the directory by hand'));
+    await node.until(`${KUBECTL} get secret token`);
+  },
+
+  async 'a missing backup mount is an error until it is back'() {
+    await node.run('mount -t tmpfs empty /mnt/backups');
+    await node.run(`! binnacle doctor > doctor.txt; grep 'is not mounted' doctor.txt`);
+    assert.match((await node.try('binnacle backup save')).stderr, /is not mounted/);
+    assert.equal(await node.run('ls -A /mnt/backups; umount /mnt/backups'), '');
+    await node.until('binnacle doctor');
+  },
+
+  async 'kubeadm reset and init start a new cluster, which doctor reports until it is accepted'() {
+    await node.run('kubeadm reset --force');
+    await node.run('kubeadm init --config /kind/kubeadm.conf --skip-phases=preflight');
+    await turnOnBackups(node);
+    await node.until(`! binnacle doctor > doctor.txt && grep 'started empty' doctor.txt`);
+    await node.run('binnacle backup accept');
+    await node.until('binnacle doctor');
+  },
+});
+
 export function lostDataSteps({ node }: Cluster): Steps {
   let required: string[] = [];
   let oldVersion = '';
@@ -102,16 +141,7 @@ export function lostDataSteps({ node }: Cluster): Steps {
     },
 
     async 'the cluster is recovered with at most two seconds missing'() {
-      const [stop = '', restore = '', start = ''] = PAGE.blocks(
-        'Recover from a lost data directory',
-      );
-      await node.run(stop);
-      // The kubelet may or may not have restarted the member by now.
-      const { code, stderr } = await node.try(restore);
-      const timeline = /from the data of timeline (\d{4}-\w+)/.exec(stderr)?.[1];
-      assert.ok(code === 0 || timeline !== undefined, stderr);
-      if (code !== 0) await node.run(`${restore.trim()} --timeline ${timeline}`);
-      await node.run(start);
+      await recoverNode(node);
       const found = (await node.until(`${KUBECTL} get configmaps -o name`)).split('\n');
       assert.deepEqual(
         required.filter((name) => !found.includes(name)),

@@ -68,19 +68,19 @@ export function threeNodeSteps({ node: first, workers }: Cluster): Steps {
   };
 }
 
-async function reset(first: Node, node: Node): Promise<void> {
+export async function reset(first: Node, node: Node): Promise<void> {
   await node.run('kubeadm reset --force');
   await first.until(`kubectl delete node ${node.name} --ignore-not-found`);
 }
 
 /** The first node is the endpoint, because there is no load balancer. */
-async function joinControlPlane(first: Node, node: Node): Promise<void> {
+export async function joinControlPlane(first: Node, node: Node): Promise<void> {
   const key = await first.until('kubeadm init phase upload-certs --upload-certs | tail -n 1');
   const join = await first.until('kubeadm token create --print-join-command');
   await node.run(`${join} --control-plane --certificate-key ${key} ${LENIENT}`);
 }
 
-async function assertVoters(node: Node, count: number): Promise<void> {
+export async function assertVoters(node: Node, count: number): Promise<void> {
   const listed = await node.etcdctl('member list --write-out json');
   const { members } = JSON.parse(listed) as { members: { isLearner?: boolean }[] }; // etcdctl's format
   assert.deepEqual(
