@@ -55,6 +55,8 @@ const SIMULATED_TESTS = [
  */
 const REPETITIONS = [
   'test/chaos/{kill,pause}.test.ts',
+  'test/chaos/advice/{availability,data}.test.ts',
+  'test/integration/control-plane/lost-nodes.test.ts',
   'test/console/{etcd,large}.test.ts',
   'test/integration/backup/{interrupted,point-in-time,writes-wait}.test.ts',
   'test/integration/cli/download-node.test.ts',

@@ -79,6 +79,7 @@ const DIRECTORIES: Record<string, readonly string[]> = {
     'wire',
   ],
   'test/chaos': [
+    'status',
     'test/integration',
     'test/simulation',
     'client',

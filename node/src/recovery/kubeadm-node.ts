@@ -114,7 +114,7 @@ async function continueAlone(recovery: NodeRecovery, own: Node, peers: readonly 
   const problem = `the cluster has no quorum, but there is still data on ${namesOf(holders)}. Start any other member that has its data`;
   if (holders.length > 1)
     throw rejection(
-      `${problem}. If there is none, stop all of them except the one with the highest revision, and run \`binnacle recover-node --force\` there`,
+      `${problem}. If there is none, keep the one with the highest revision: stop the others and rename their data, and run \`binnacle recover-node --force\` on it`,
     );
   if (own.data === 'lost' || !recovery.isForced)
     throw rejection(

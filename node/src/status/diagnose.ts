@@ -12,7 +12,7 @@ import { isMembers, nameOf, titleOf } from './names.ts';
 import type { EndpointObservation, Observation } from './observation.ts';
 import { auditFindings, loginFindings, responds } from './rejections.ts';
 import type { Finding } from './finding.ts';
-import type { Severity } from './states.ts';
+import { STATES, type Severity } from './states.ts';
 
 const DAY_MS = 24 * 3600 * 1000;
 const QUOTA_WARNING = 0.8;
@@ -36,9 +36,11 @@ export function diagnose(seen: Observation): Finding[] {
   const findings = [
     ...stateFindings(seen),
     ...rejections,
-    ...(isListRejected ? unreachable(seen) : [...quorum(seen), ...membership(seen)]),
+    ...(isListRejected
+      ? [...leaderless(seen), ...unreachable(seen)]
+      : [...quorum(seen), ...membership(seen)]),
     ...contents(responded),
-    ...responded.flatMap((one) =>
+    ...seen.endpoints.flatMap((one) =>
       dataCheckFindings(
         nameOf(one, seen.members),
         one.dataCheck,
@@ -76,6 +78,17 @@ function unreachable({ endpoints }: Observation): Finding[] {
       severity: 'warning',
       what: `${endpoint} is unreachable: ${error ?? 'no response'}`,
       advice: 'check that the member is running',
+    }));
+}
+
+/** Without a quorum, a login fails, and with it the request for the member list. */
+function leaderless({ endpoints }: Observation): Finding[] {
+  return endpoints
+    .filter(({ progress }) => progress?.leader === 0n)
+    .map((one) => ({
+      severity: 'critical',
+      what: `${nameOf(one, [])} has no leader, so it serves only serializable reads and accepts no login`,
+      advice: STATES['waiting-for-quorum'].advice,
     }));
 }
 

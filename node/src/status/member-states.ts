@@ -35,7 +35,7 @@ export function stopOf(member: Member, { endpoints }: Observation): StoppedPeer 
 }
 
 function endpointFindings(one: EndpointObservation, seen: Observation): Finding[] {
-  const { status, report, audit, disk, rejections } = one;
+  const { status = one.progress, report, audit, disk, rejections } = one;
   const name = nameOf(one, seen.members);
   const reported = report?.states ?? [];
   const findings = reported.map(({ code, detail }) => stateFinding(name, code, detail));

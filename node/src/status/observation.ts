@@ -14,6 +14,8 @@ export interface EndpointObservation {
   /** Undefined if the request failed; `error` has the reason. */
   readonly status: StatusResult | undefined;
   readonly error: string | undefined;
+  /** From the metrics. A login is a Raft entry, so a member that cannot apply one returns no `status`. */
+  readonly progress?: Pick<StatusResult, 'leader' | 'raftIndex' | 'raftAppliedIndex'> | undefined;
   /** The request was rejected because credentials were missing or invalid. */
   readonly needsLogin?: boolean;
   /** Set while the member cannot write its audit log. */

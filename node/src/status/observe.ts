@@ -15,6 +15,7 @@ import {
 import { serverNameOf } from '../platform/x509/trust.ts';
 import { observeBackup, observeNode } from './backups.ts';
 import { readMetrics, readStates } from './metric.ts';
+import { statusFromMetrics } from './poll.ts';
 import { memberNodes } from './member-nodes.ts';
 import type { CertificateObservation, EndpointObservation, Observation } from './observation.ts';
 
@@ -121,6 +122,7 @@ async function observeEndpoint(
   ]);
   return {
     ...seen,
+    progress: statusFromMetrics(metrics),
     audit: auditFailureIn(metrics),
     disk: diskProblemIn(metrics),
     rejections: rejectionsIn(metrics),

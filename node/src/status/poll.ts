@@ -43,6 +43,7 @@ export function statusFromMetrics(metrics: string): StatusResponse | undefined {
     leader: value('etcd_server_is_leader') === 1 ? memberId : otherLeader,
     isLearner: value('etcd_server_is_learner') === 1,
     raftIndex: value('etcd_server_proposals_committed_total'),
+    raftAppliedIndex: value('etcd_server_proposals_applied_total'),
     dbSize: value('etcd_mvcc_db_total_size_in_bytes'),
     errors: alarms.map(
       ({ labels }) =>

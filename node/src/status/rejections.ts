@@ -4,8 +4,17 @@ import { STATES } from './states.ts';
 import type { Finding } from './finding.ts';
 
 /** Whether the member is up, even if it did not return its status. */
-export const responds = ({ status, needsLogin, audit, report }: EndpointObservation): boolean =>
+export const responds = ({
+  status,
+  needsLogin,
+  audit,
+  report,
+  progress,
+  disk,
+}: EndpointObservation): boolean =>
   status !== undefined ||
+  progress?.leader === 0n ||
+  disk === 'stalled' ||
   needsLogin === true ||
   audit !== undefined ||
   Boolean(report?.states.length);

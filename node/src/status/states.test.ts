@@ -111,3 +111,18 @@ test.each(['', '404 page not found', 'null', '[]', '{"states":1}'])(
     expect(stateReportIn(text)).toBeUndefined();
   },
 );
+
+test.each([
+  [[0, 0, 3 * 86_400_000], 5, ['clock skew: the time on m3 is 3 days ahead of that on m1, m2']],
+  [
+    [-600_000, -600_000, -600_000],
+    5,
+    ['clock skew: the time on this machine is 10 min ahead of that on m1, m2, m3'],
+  ],
+  [[0, 0, 2_500], 2_000, []],
+])('clock offsets of %j ms, measured within %d ms', (offsets, latencyMs, expected) => {
+  const endpoints = offsets.map((minMs, i) =>
+    endpointOf(i + 1, { clockOffset: { minMs, maxMs: minMs + latencyMs } }),
+  );
+  expect(diagnose(seen({ endpoints })).map(({ what }) => what)).toEqual(expected);
+});

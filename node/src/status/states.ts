@@ -112,7 +112,7 @@ export const STATES = {
   ),
   corrupt: critical(
     'has raised CORRUPT: its data differs from that of the other members',
-    'find the member that disagrees with the majority (`binnacle ctl endpoint hashkv --cluster`), remove it, and add it again with an empty disk',
+    'find the member that disagrees with the majority (`binnacle ctl endpoint hashkv --cluster`), remove it, and add it again with an empty disk. Then run `binnacle ctl alarm disarm`',
   ),
   damaged: critical(
     'has a damaged database, so it rejects reads of the damaged pages and provides no snapshot or backup',

@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest';
 import { loadArchive } from '../../../node/src/backup/archive/catalog.ts';
 import { latestTimeline } from '../../../node/src/backup/archive/history.ts';
+import { acceptNewCluster } from '../../../node/src/backup/replaced.ts';
 import { prune } from '../../../node/src/backup/index.ts';
 import { present, utf8FromText } from '../../../node/src/base/index.ts';
 import { PutRequest } from '../../../node/src/wire/gen/rpc.ts';
@@ -222,6 +223,13 @@ story(
     const timelines = await s.timelines();
     expect(timelines.map(({ reason }) => reason)).toEqual(['first', 'unrelated']);
     expect(latestTimeline(timelines)?.ranges[0]?.to.revision).toBe(4);
+
+    await s.put(3);
+    await s.wait(3 * MINUTE_MS);
+    expect(await s.timelines()).toHaveLength(2);
+    await acceptNewCluster(s.archiving.bucket.store, timelines[0]!.cluster);
+    await s.wait(3 * MINUTE_MS);
+    expect((await s.timelines()).map(({ reason }) => reason)).toEqual(['unrelated']);
   },
 );
 

@@ -164,6 +164,7 @@ async function findNewestMs(options: AgentOptions, revision: number): Promise<nu
     const before = await status.read();
     if (newest.savedAt > (before?.lastRunAt ?? '') || before?.replaces !== backups[0]?.replaces)
       await status.write(statusAfter(before, { backups, destination: options.destination }, now));
+    else if (before?.lastError) return undefined;
     // A backup from a later revision is that of a cluster which this one has replaced.
     return newest.content.revision > revision ? undefined : Date.parse(newest.savedAt);
   } catch (error) {

@@ -126,6 +126,12 @@ class Search {
     const problem = `backup ${name} belongs to a new cluster that did not start from the data of backup ${replaces}`;
     if (time !== undefined || timeline !== undefined)
       return { ...point, warnings: [...point.warnings, problem] };
+    const earlier = this.catalog.backups.find((one) => one.name === replaces);
+    // As with timelines, a cluster that was never written to is no choice.
+    if (point.revision <= 1 && revision === undefined && earlier?.verified)
+      return plainPoint(earlier, [
+        `the newer backup ${name} is of an empty cluster, and is not used`,
+      ]);
     throw new BackupError('Refused', `cannot choose a backup: ${problem}. Select one with --name`);
   }
 
