@@ -25,6 +25,7 @@ export async function replacedBackup(
   });
   const backups = (catalog?.backups ?? [])
     .filter((one) => isOwnedBy(one, owner) && one.failed === null && !isAhead(one, new Date()))
+    .filter(({ reason }) => reason !== 'imported')
     .sort((a, b) => b.savedAt.localeCompare(a.savedAt));
   const [newest] = backups;
   const earlier = backups.find(({ name }) => name === newest?.replaces) ?? newest;

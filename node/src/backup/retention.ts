@@ -26,7 +26,7 @@ export function expired(
   now: Date,
 ): Manifest[] {
   if (count === 0 && days === 0) return [];
-  const { replaces } = all.find((backup) => !isAhead(backup, now)) ?? {};
+  const { replaces } = newestOfCluster(all, now) ?? {};
   const backups = all.filter((backup) => replaces === undefined || backup.replaces === replaces);
   const usable = backups.filter((backup) => backup.failed === null && !isAhead(backup, now));
   const alwaysKept = usable.find(({ verified }) => verified !== null) ?? usable[0] ?? backups[0];
@@ -36,6 +36,10 @@ export function expired(
     (backup) => backup !== alwaysKept && !newest.has(backup) && Date.parse(backup.savedAt) < oldest,
   );
 }
+
+/** An imported file shows nothing about the running cluster. @param backups newest first */
+export const newestOfCluster = (backups: readonly Manifest[], now: Date): Manifest | undefined =>
+  backups.find((backup) => backup.reason !== 'imported' && !isAhead(backup, now));
 
 /**
  * A backup saved with a fast clock would otherwise pass for the newest until its timestamp is

@@ -18,7 +18,7 @@ import { loadCatalog } from './catalog.ts';
 import type { Destination } from './destination.ts';
 import type { Manifest } from './manifest.ts';
 import { isOwnedBy, type Owner } from './owner.ts';
-import { isAhead } from './retention.ts';
+import { isAhead, newestOfCluster } from './retention.ts';
 
 /** Times are ISO 8601, or null if the event has not happened yet. */
 export interface BackupStatus {
@@ -88,7 +88,7 @@ export function statusAfter(
     lastError: error,
     lastErrorAt: error === '' ? (before?.lastErrorAt ?? null) : at,
     lastWarning: warning,
-    replaces: (backups.find((backup) => !isAhead(backup, now)) ?? before)?.replaces,
+    replaces: (newestOfCluster(backups, now) ?? before)?.replaces,
     backups: backups.length,
     verifiedBackups: backups.filter((backup) => backup.verified !== null).length,
     destination,

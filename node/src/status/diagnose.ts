@@ -187,14 +187,17 @@ function leaders({ endpoints }: Observation): Finding[] {
 
 /** All members must have the same hash at the same revision. */
 function contents(responded: readonly EndpointObservation[]): Finding[] {
-  const hashed = responded.filter((one) => one.hash !== undefined);
-  const groups = Map.groupBy(
-    hashed,
-    ({ hash }) => `${hash?.hashRevision} ${hash?.compactRevision} ${hash?.hash}`,
-  );
-  const compacted = new Set(hashed.map(({ hash }) => hash?.compactRevision));
   // Identical data hashes differently while a compaction has reached only some members.
-  if (groups.size < 2 || compacted.size > 1) return [];
+  const comparable = Map.groupBy(
+    responded.filter((one) => one.hash !== undefined),
+    ({ hash }) => `${hash?.hashRevision} ${hash?.compactRevision}`,
+  );
+  return [...comparable.values()].flatMap(difference);
+}
+
+function difference(hashed: readonly EndpointObservation[]): Finding[] {
+  const groups = Map.groupBy(hashed, ({ hash }) => hash?.hash);
+  if (groups.size < 2) return [];
   const parts = [...groups.values()].map((group) => group.map((one) => one.endpoint).join(', '));
   return [
     {

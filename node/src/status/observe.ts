@@ -178,9 +178,16 @@ async function withHashes(
   return Promise.all(
     asked.map(async (one) => {
       if (one.status === undefined) return one;
-      const hash = await withEndpoint(cluster, one.endpoint, (client) =>
-        client.maintenance.hashKv(one.endpoint, { revision }),
-      ).catch(() => undefined);
+      const hash = await withEndpoint(cluster, one.endpoint, async ({ maintenance }) => {
+        // For a revision that was compacted, a member may return the hash that it kept from that compaction.
+        const isCurrent = revisions.every((each) => each === revision);
+        const hashed = await maintenance.hashKv(one.endpoint, {
+          revision: isCurrent ? 0 : revision,
+        });
+        return hashed.hashRevision > revision
+          ? maintenance.hashKv(one.endpoint, { revision })
+          : hashed;
+      }).catch(() => undefined);
       return { ...one, hash };
     }),
   );

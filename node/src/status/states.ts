@@ -120,7 +120,7 @@ export const STATES = {
   ),
   'damaged-alone': critical(
     'has a damaged database, so it rejects reads of the damaged pages, and no other member can rebuild it',
-    "restore the newest backup or archive point (binnacle backup list), or save the readable keys with 'binnacle util salvage'; see docs/tasks/data-corruption.md",
+    'restore the newest backup or archive point with `binnacle restore --in-place --no-safety-backup`, or save the readable keys with `binnacle util salvage`; see docs/tasks/data-corruption.md',
   ),
   'no-majority': critical(
     'has data that no majority confirms, so it provides no snapshot or backup',

@@ -50,8 +50,14 @@ test('a damaged single member', async () => {
   await operator.run('backup', 'run', backups, `--status-file=${backups}.json`);
   replaceText(m1.dataDir, GOOD, BAD);
   await operator.try(['ctl', 'snapshot', 'save', `${backups}.db`]);
-  await operator.sees('damaged-alone', 'restore');
-  await operator.run('restore', `--from=${backups}`, '--in-place', '--yes=binnacle');
+  await operator.sees('damaged-alone', 'restore --in-place --no-safety-backup');
+  await operator.run(
+    'restore',
+    `--from=${backups}`,
+    '--in-place',
+    '--no-safety-backup',
+    '--yes=binnacle',
+  );
   await operator.hasHealthyCluster();
 });
 
