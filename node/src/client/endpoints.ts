@@ -8,6 +8,7 @@ import { isServiceError } from './errors.ts';
 import { resolvedBy } from './name-resolution.ts';
 import { channelOptions, type ClientOptions } from './options.ts';
 import { TlsContext } from './tls-credentials.ts';
+import { unlessAborted } from './retry.ts';
 
 /** After a failed call, an endpoint is skipped for this long if others are available. */
 const AVOID_MS = 2_000;
@@ -24,6 +25,8 @@ export class Endpoint {
   /** Outlives the channels, so that the result of a slow lookup is available to the next one. */
   readonly #names = new NameResolver();
   #grpc: GrpcClient;
+  /** Shared by all waiting calls, because grpc-js searches a list to remove a watcher. */
+  #watch: { readonly untilMs: number; readonly changed: Promise<void> } | undefined;
   /** When the connection was last ready, or when the current attempt started. */
   #triedSinceMs = Date.now();
 
@@ -74,13 +77,15 @@ export class Endpoint {
 
   /** Resolves when the connection state changes, or after a short timeout. */
   change(deadlineMs: number): Promise<void> {
+    const nowMs = Date.now();
+    const untilMs = Math.min(nowMs + Math.min(WATCH_STATE_MS, this.#connectTimeoutMs), deadlineMs);
+    if (this.#watch !== undefined && this.#watch.untilMs <= untilMs) return this.#watch.changed;
     const channel = this.#grpc.getChannel();
-    const state = channel.getConnectivityState(true);
-    const lookAgainMs = Math.min(WATCH_STATE_MS, this.#connectTimeoutMs);
-    const until = Math.min(Date.now() + lookAgainMs, deadlineMs);
-    return new Promise((resolve) => {
-      channel.watchConnectivityState(state, until, () => resolve());
-    });
+    const changed = new Promise<void>((resolve) => {
+      channel.watchConnectivityState(channel.getConnectivityState(true), untilMs, () => resolve());
+    }).finally(() => (this.#watch = undefined));
+    this.#watch = { untilMs, changed };
+    return changed;
   }
 
   /** Returns grpc-js's explanation of why there is no connection. */
@@ -172,29 +177,13 @@ export class EndpointPool {
       if (endpoint) return endpoint;
       const waited = wanted === undefined ? this.#endpoints : [wanted];
       if (Date.now() >= deadlineMs) throw await unreachable(waited);
-      await this.#anyChange(waited, deadlineMs, signal);
+      await unlessAborted(Promise.race(waited.map((one) => one.change(deadlineMs))), signal);
     }
   }
 
   close(): void {
     this.#closed = true;
     for (const endpoint of [...this.#endpoints, ...this.#others.values()]) endpoint.close();
-  }
-
-  async #anyChange(
-    endpoints: readonly Endpoint[],
-    deadlineMs: number,
-    signal: AbortSignal | undefined,
-  ): Promise<void> {
-    const changes = endpoints.map((endpoint) => endpoint.change(deadlineMs));
-    if (signal === undefined) return Promise.race(changes);
-    let aborted: (() => void) | undefined;
-    const abort = new Promise<void>((resolve) => {
-      aborted = resolve;
-      signal.addEventListener('abort', aborted, { once: true });
-    });
-    await Promise.race([...changes, abort]);
-    if (aborted) signal.removeEventListener('abort', aborted);
   }
 
   #at(url: string): Endpoint {

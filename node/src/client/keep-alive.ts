@@ -44,11 +44,12 @@ export class KeepAliver {
   readonly #transport: Transport;
   readonly #stop = new AbortController();
   readonly #leases = new Map<bigint, KeptLease>();
+  /** One timer per lease, so that no event has to visit the others. */
+  readonly #timers = new Map<bigint, NodeJS.Timeout>();
   #call: Call | undefined;
   #endpoint: Endpoint | undefined;
   #connecting = false;
   #failures = 0;
-  #timer: NodeJS.Timeout | undefined;
 
   constructor(transport: Transport) {
     this.#transport = transport;
@@ -58,7 +59,7 @@ export class KeepAliver {
     const { signal } = this.#stop;
     if (signal.aborted) return lease.onLost(signal.reason as Error); // set by `close`
     this.#leases.set(lease.id, lease);
-    this.#tick();
+    this.#advance(lease);
   }
 
   has(id: bigint): boolean {
@@ -66,9 +67,9 @@ export class KeepAliver {
   }
 
   remove(id: bigint): void {
-    if (!this.#leases.delete(id) || this.#leases.size > 0) return;
-    clearTimeout(this.#timer);
-    this.#dropCall();
+    clearTimeout(this.#timers.get(id));
+    this.#timers.delete(id);
+    if (this.#leases.delete(id) && this.#leases.size === 0) this.#dropCall();
   }
 
   /** Stops renewing and reports every lease as lost. */
@@ -76,34 +77,27 @@ export class KeepAliver {
     const reason = new StatusError(GrpcStatus.Canceled, 'the client is closed');
     const leases = [...this.#leases.values()];
     this.#stop.abort(reason);
-    this.#leases.clear();
-    clearTimeout(this.#timer);
-    this.#dropCall();
+    for (const { id } of leases) this.remove(id);
     for (const lease of leases) lease.onLost(reason);
   }
 
-  /** Sends due renewals, drops overdue leases, and schedules the next tick. */
-  #tick(): void {
-    clearTimeout(this.#timer);
+  /** Renews the lease if that is due, or drops it if it is overdue, and schedules the next look. */
+  #advance(lease: KeptLease): void {
+    if (this.#leases.get(lease.id) !== lease) return; // a listener has removed it
     const nowMs = performance.now();
-    let wakeMs = Infinity;
-    for (const lease of [...this.#leases.values()]) {
-      if (lease.deadlineMs <= nowMs) {
-        this.#lose(lease, 'late');
-        continue;
-      }
-      if (lease.askedMs !== undefined && lease.askedMs + responseMs(lease) <= nowMs) this.#stuck();
-      if (lease.askedMs === undefined && lease.nextSendMs <= nowMs) this.#send(lease, nowMs);
-      const dueMs =
-        lease.askedMs === undefined ? lease.nextSendMs : lease.askedMs + responseMs(lease);
-      // Without a stream nothing can be sent, and opening one triggers a tick.
-      wakeMs = Math.min(wakeMs, lease.deadlineMs, this.#call ? dueMs : Infinity);
+    if (lease.deadlineMs <= nowMs) return this.#lose(lease, 'late');
+    if (dueMs(lease) <= nowMs) {
+      if (lease.askedMs === undefined) this.#send(lease, nowMs);
+      else this.#stuck();
     }
-    if (this.#leases.size === 0) return this.#dropCall();
     if (this.#call === undefined) void this.#connect();
-    this.#timer = setTimeout(
-      () => this.#tick(),
-      Math.min(Math.max(wakeMs - nowMs, 1), MAX_SLEEP_MS),
+    // Without a stream nothing can be sent, and opening one advances every lease.
+    const wakeMs = Math.min(lease.deadlineMs, this.#call ? dueMs(lease) : Infinity);
+    const sleepMs = Math.min(Math.max(Math.ceil(wakeMs - nowMs), 1), MAX_SLEEP_MS);
+    clearTimeout(this.#timers.get(lease.id));
+    this.#timers.set(
+      lease.id,
+      setTimeout(() => this.#advance(lease), sleepMs),
     );
   }
 
@@ -137,7 +131,8 @@ export class KeepAliver {
     } finally {
       this.#connecting = false;
     }
-    if (!signal.aborted) this.#tick();
+    if (this.#leases.size === 0) this.#dropCall();
+    for (const lease of [...this.#leases.values()]) this.#advance(lease);
   }
 
   #receive(response: LeaseKeepAliveResponse): void {
@@ -152,7 +147,7 @@ export class KeepAliver {
     lease.nextSendMs = lease.askedMs + (response.ttl * 1000) / 3;
     lease.askedMs = undefined;
     lease.onRenewed();
-    this.#tick();
+    this.#advance(lease);
   }
 
   #lose(lease: KeptLease, reason: 'gone' | 'late' | Error): void {
@@ -192,6 +187,10 @@ export class KeepAliver {
     call?.cancel();
   }
 }
+
+/** When to send the next renewal, or to stop waiting for the pending one. */
+const dueMs = (lease: KeptLease): number =>
+  lease.askedMs === undefined ? lease.nextSendMs : lease.askedMs + responseMs(lease);
 
 /** The renewal timeout, which leaves enough time to try another member. */
 function responseMs(lease: KeptLease): number {

@@ -2,6 +2,7 @@
 // Unavailable error. Writes are retried only if they provably never reached the server application.
 import { EtcdError, GrpcStatus, isEtcdError, StatusError } from '../base/errors.ts';
 import { NOT_CONNECTED } from '../base/resend.ts';
+import { onAbort } from './abort.ts';
 
 /** `repeatable`: the call is idempotent. `once`: it must not be executed twice. */
 export type RetryPolicy = 'repeatable' | 'once';
@@ -75,16 +76,15 @@ export function backoffMs(attempt: number): number {
 /** Resolves after `delayMs`, or rejects with the signal's reason if it is aborted first. */
 export function pause(delayMs: number, signal?: AbortSignal): Promise<void> {
   return new Promise((resolve, reject) => {
-    const aborted = (): void => {
-      clearTimeout(timer);
-      reject(signal?.reason as Error);
-    };
+    signal?.throwIfAborted();
     const timer = setTimeout(() => {
-      signal?.removeEventListener('abort', aborted);
+      unsubscribe();
       resolve();
     }, delayMs);
-    if (signal?.aborted) aborted();
-    else signal?.addEventListener('abort', aborted, { once: true });
+    const unsubscribe = onAbort(signal, () => {
+      clearTimeout(timer);
+      reject(signal?.reason as Error);
+    });
   });
 }
 
@@ -94,15 +94,15 @@ export async function unlessAborted<T>(
   signal: AbortSignal | undefined,
 ): Promise<T> {
   if (signal === undefined) return promise;
-  let abort = (): void => {};
+  let unsubscribe = (): void => {};
   const aborted = new Promise<never>((_, reject) => {
-    abort = () => reject(signal.reason as Error);
+    const abort = () => reject(signal.reason as Error);
     if (signal.aborted) abort();
-    else signal.addEventListener('abort', abort);
+    else unsubscribe = onAbort(signal, abort);
   });
   try {
     return await Promise.race([aborted, promise]);
   } finally {
-    signal.removeEventListener('abort', abort);
+    unsubscribe();
   }
 }

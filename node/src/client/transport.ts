@@ -19,6 +19,7 @@ import {
   type RetryPolicy,
 } from './retry.ts';
 import { TokenSource } from './token.ts';
+import { onAbort } from './abort.ts';
 
 /** If a call's token is rejected this many times, another refresh will not help. */
 const MAX_TOKEN_REFRESHES = 3;
@@ -189,13 +190,12 @@ function callOnce<Req, Res>(
       metadataWith(token),
       grpcOptions(deadlineMs),
       (error, response) => {
-        signal?.removeEventListener('abort', cancel);
+        unsubscribe();
         if (error) reject(toClientError(error) as Error);
         else resolve(response as Res); // without an error there is a response
       },
     );
-    const cancel = (): void => call.cancel();
-    signal?.addEventListener('abort', cancel, { once: true });
+    const unsubscribe = onAbort(signal, () => call.cancel());
   });
 }
 

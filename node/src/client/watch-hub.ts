@@ -16,6 +16,7 @@ import { backoffMs, isTokenError, mayReopen, pause } from './retry.ts';
 import type { Transport } from './transport.ts';
 import { Watch, type WatchListener, type WatchOptions } from './watch.ts';
 import { Watcher } from './watcher.ts';
+import { onAbort } from './abort.ts';
 
 const NO_WATCH = -1n;
 const MAX_TOKEN_REFRESHES = 3;
@@ -30,7 +31,9 @@ export class WatchHub {
   /** Watchers that the server has confirmed on this stream. */
   readonly #byId = new Map<bigint, Watcher>();
   /** Watchers awaiting confirmation on this stream. The server responds in this order. */
-  #creating: Watcher[] = [];
+  readonly #creating = new Set<Watcher>();
+  /** Follows the set as it changes. It is never advanced past the end, which would finish it. */
+  readonly #nextCreated = this.#creating.values();
   #call: Call | undefined;
   #connecting = false;
   #failures = 0;
@@ -51,8 +54,7 @@ export class WatchHub {
     };
     const watch = new Watch(key, watcher.created, control, options, listener);
     watcher.sink = watch;
-    options.signal?.addEventListener('abort', control.cancel, { once: true });
-    watcher.onEnd = () => options.signal?.removeEventListener('abort', control.cancel);
+    watcher.onEnd = onAbort(options.signal, control.cancel);
     if (this.#stop.signal.aborted) {
       watcher.end(new StatusError(GrpcStatus.Canceled, 'the client is closed'));
       return watch;
@@ -66,7 +68,7 @@ export class WatchHub {
    * Requests a progress notification for each watch, which is sent once all watches have caught up.
    */
   requestProgress(): void {
-    if (this.#call === undefined || this.#creating.length > 0) this.#progressWanted = true;
+    if (this.#call === undefined || this.#creating.size > 0) this.#progressWanted = true;
     else this.#sendProgress(this.#call);
   }
 
@@ -83,7 +85,7 @@ export class WatchHub {
   }
 
   #create(call: Call, watcher: Watcher): void {
-    this.#creating.push(watcher);
+    this.#creating.add(watcher);
     call.write(WatchRequest.create({ createRequest: watcher.createRequest() }));
   }
 
@@ -106,7 +108,7 @@ export class WatchHub {
         this.#lost(call, new StatusError(GrpcStatus.Unavailable, 'the server ended the stream'));
       });
       for (const watcher of this.#watchers) if (!watcher.isParked) this.#create(call, watcher);
-      if (this.#creating.length === 0) this.#dropCall();
+      if (this.#creating.size === 0) this.#dropCall();
     } catch (error) {
       this.#failed(error);
     } finally {
@@ -145,7 +147,7 @@ export class WatchHub {
     const call = this.#call;
     this.#call = undefined;
     this.#byId.clear();
-    this.#creating = [];
+    this.#creating.clear();
     for (const watcher of this.#watchers) watcher.disconnected();
     call?.on('error', () => undefined); // the cancellation itself is reported as an error
     call?.cancel();
@@ -168,8 +170,9 @@ export class WatchHub {
   }
 
   #confirmed(call: Call, response: WireResponse): void {
-    const watcher = this.#creating.shift();
-    if (watcher === undefined) return;
+    if (this.#creating.size === 0) return;
+    const watcher = this.#nextCreated.next().value!;
+    this.#creating.delete(watcher);
     if (response.canceled) return this.#canceled(call, watcher, response);
     this.#failures = 0;
     if (watcher.hasEnded || watcher.isParked) {
@@ -179,7 +182,7 @@ export class WatchHub {
       this.#byId.set(response.watchId, watcher);
       watcher.confirmed(response);
     }
-    if (this.#progressWanted && this.#creating.length === 0) this.#sendProgress(call);
+    if (this.#progressWanted && this.#creating.size === 0) this.#sendProgress(call);
   }
 
   /** Handles a cancellation by the server. */
@@ -214,7 +217,7 @@ export class WatchHub {
     if (!this.#watchers.has(watcher)) return;
     watcher.isParked = false;
     // A pending create request is reused.
-    if (!this.#creating.includes(watcher)) this.#start(watcher);
+    if (!this.#creating.has(watcher)) this.#start(watcher);
   }
 
   /** Cancels the watch on the stream. If its creation is pending, it is canceled once confirmed. */
