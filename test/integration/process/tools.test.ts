@@ -33,6 +33,11 @@ const SCRIPTS: readonly (readonly [string, number])[] = [
     'printf %0900000d 0 | etcdctl put large; etcdctl get large | wc -c; set -o pipefail; etcdctl get large | head -c 5',
     141,
   ],
+  ['etcdctl check perf --prefix probe', 3],
+  [
+    `set -o pipefail; etcdctl check datascale --auto-defrag | sed 's/: .* MB/: MB/'; etcdctl del /etcdctl --prefix`,
+    0,
+  ],
   ['umask 0; etcdctl snapshot save s.db >/dev/null; stat -c %a s.db', 0],
   [
     `etcdctl lock l -- sh -c 'cat /proc/$PPID/comm; grep flags /proc/self/fdinfo/1; exit 7' | cat; exit $PIPESTATUS`,

@@ -12,13 +12,11 @@ export interface Load {
   readonly valueBytes: number;
   /** Number of concurrent puts. */
   readonly clients: number;
-  /** Total number of puts. */
-  readonly puts: number;
-  readonly putsPerSecond: number;
-  readonly durationMs: number;
+  /** The total, the rate and the duration are unlimited by default. */
+  readonly puts?: number;
+  readonly putsPerSecond?: number;
+  readonly durationMs?: number;
   readonly signal: AbortSignal;
-  /** Called after each put. */
-  done?(): void;
 }
 
 export interface LoadResult {
@@ -54,7 +52,6 @@ export async function runLoad(connections: readonly Client[], load: Load): Promi
         const text = messageOf(error);
         errors.set(text, (errors.get(text) ?? 0) + 1);
       }
-      load.done?.();
     }
   };
   const workers = Array.from(
@@ -75,7 +72,8 @@ export async function runLoad(connections: readonly Client[], load: Load): Promi
  * Returns a function that waits until the next put is due, and returns false when the load is
  * complete.
  */
-function pace({ puts, putsPerSecond, durationMs }: Load, beganMs: number): () => Promise<boolean> {
+function pace(load: Load, beganMs: number): () => Promise<boolean> {
+  const { puts = Infinity, putsPerSecond = Infinity, durationMs = Infinity } = load;
   let left = puts;
   let nextMs = beganMs;
   return async () => {
