@@ -8,6 +8,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { z } from 'zod';
 import { Client } from '../../node/src/client/index.ts';
+import { eventually } from '../../node/src/platform/testing/waiting.ts';
 import { Paths, SERVER } from './paths.ts';
 import { isAlive } from './run-file.ts';
 import { newMember, readState, writeState, type ClusterState } from './state.ts';
@@ -61,18 +62,13 @@ async function status(): Promise<Status> {
 }
 
 /** Waits until the status is as wanted. */
-async function until(what: string, isReached: (now: Status) => boolean): Promise<Status> {
-  const deadline = Date.now() + 100_000;
-  for (;;) {
+function until(what: string, isReached: (now: Status) => boolean): Promise<Status> {
+  const probe = async () => {
     const now = await status();
     if (isReached(now)) return now;
-    if (Date.now() > deadline) {
-      throw new Error(
-        `no ${what}: ${JSON.stringify(now.members, undefined, 1)}\n${supervisorLog()}`,
-      );
-    }
-    await sleep(200);
-  }
+    throw new Error(`${JSON.stringify(now.members, undefined, 1)}\n${supervisorLog()}`);
+  };
+  return eventually(what, probe, 100_000);
 }
 
 function supervisorLog(): string {

@@ -85,7 +85,10 @@ run_parts() {
 released_node() { "$old/node_modules/.bin/node" --disable-warning=ExperimentalWarning "$@"; }
 
 # ports COUNT: prints the first of that many consecutive free ports.
-ports() { node "$here/ports.mjs" "$1"; }
+ports() {
+  released_node -e 'require(process.argv[1]).freePortRange(Number(process.argv[2])).then((port) => console.log(`${port}`))' \
+    "$MAIN/node/src/platform/testing/ports.ts" "$1"
+}
 
 # member CHECKOUT NAME CLIENT-PORT CLUSTER [FLAG...]: starts a member on NAME.etcd and sets $pid.
 # Its peer port is CLIENT-PORT + 1.

@@ -126,7 +126,7 @@ const DIRECTORIES: Record<string, readonly string[]> = {
     'infra',
   ],
   'test/walk': ['client'],
-  'test/transcripts': ['base', 'wire', 'storage'],
+  'test/transcripts': ['test/integration', 'base', 'wire', 'storage'],
   'node/proto': ['console'],
   'node/main': ['cli', 'infra'],
   'node/reference': [

@@ -1,10 +1,4 @@
 // A real etcd on loopback, as a target for transcripts.
-import { spawn } from 'node:child_process';
-import type { ChildProcess } from 'node:child_process';
-import { once } from 'node:events';
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { credentials, Client } from '@grpc/grpc-js';
 import type { ServiceError } from '@grpc/grpc-js';
 import type { Event } from '../../node/src/wire/gen/kv.ts';
@@ -16,40 +10,36 @@ import type {
   TranscriptTarget,
   Write,
 } from '../../node/src/storage/mvcc/testing/transcript.ts';
-import { freePort } from '../../node/src/platform/testing/ports.ts';
+import { startCluster, type TestCluster } from '../integration/support/cluster.ts';
 
 const NONE = new Uint8Array(0);
 /** A watch on past revisions is complete after this much silence. */
 const SILENCE_MS = 500;
 
 export class RealEtcd implements TranscriptTarget {
-  private readonly binary: string;
-  private readonly directory: string;
-  private readonly ports: readonly [number, number];
-  private process!: ChildProcess; // set by start, which `create` calls
-  private client!: Client; // likewise
+  private readonly cluster: TestCluster;
+  private client: Client;
 
   static async create(binary: string): Promise<RealEtcd> {
-    const directory = await mkdtemp(join(tmpdir(), 'transcript-'));
-    const etcd = new RealEtcd(binary, directory, [await freePort(), await freePort()]);
-    await etcd.start();
-    return etcd;
+    return new RealEtcd(await startCluster({ place: () => ({ launch: () => ({ binary }) }) }));
   }
 
-  private constructor(binary: string, directory: string, ports: readonly [number, number]) {
-    this.binary = binary;
-    this.directory = directory;
-    this.ports = ports;
+  private constructor(cluster: TestCluster) {
+    this.cluster = cluster;
+    this.client = this.connect();
   }
 
   async close(): Promise<void> {
-    await this.stop();
-    await rm(this.directory, { recursive: true });
+    this.client.close();
+    await this.cluster.stop();
   }
 
   async reopen(): Promise<void> {
-    await this.stop();
-    await this.start();
+    this.client.close();
+    await this.cluster.member(0).stop();
+    this.cluster.member(0).start();
+    await this.cluster.untilHealthy();
+    this.client = this.connect();
   }
 
   async write(writes: readonly Write[]): Promise<{ revision: number; deleted: number[] }> {
@@ -113,26 +103,8 @@ export class RealEtcd implements TranscriptTarget {
     return events;
   }
 
-  private async start(): Promise<void> {
-    const [client, peer] = this.ports.map((port) => `http://127.0.0.1:${port}`);
-    const urls = ['--listen-client-urls', client, '--advertise-client-urls', client];
-    const peers = ['--listen-peer-urls', peer, '--initial-advertise-peer-urls', peer];
-    const cluster = ['--initial-cluster', `default=${peer}`, '--data-dir', this.directory];
-    const args = [...urls, ...peers, ...cluster, '--log-level', 'error'] as string[];
-    this.process = spawn(this.binary, args, { stdio: 'ignore' });
-    this.client = new Client(`127.0.0.1:${this.ports[0]}`, credentials.createInsecure());
-    const deadline = Date.now() + 10_000;
-    await new Promise<void>((resolve, reject) =>
-      this.client.waitForReady(deadline, (error) => (error ? reject(error) : resolve())),
-    );
-    await this.call(rpc.KVService.range, rpc.RangeRequest.create({ key: Uint8Array.of(0) }));
-  }
-
-  private async stop(): Promise<void> {
-    this.client.close();
-    const exit = once(this.process, 'exit');
-    this.process.kill('SIGTERM');
-    await exit;
+  private connect(): Client {
+    return new Client(new URL(this.cluster.member(0).clientUrl).host, credentials.createInsecure());
   }
 
   private call<Req, Res>(method: Method<Req, Res>, message: Req): Promise<Res> {

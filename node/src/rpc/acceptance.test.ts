@@ -24,7 +24,7 @@ const tls = (clientCertificate: TlsOptions['clientCertificate']): TlsOptions => 
   clientCertificate,
 });
 
-beforeAll(() => void (certificates = makeCertificates()));
+beforeAll(async () => void (certificates = await makeCertificates()));
 beforeEach(() => start());
 afterEach(async () => {
   for (const close of closers.splice(0)) close();

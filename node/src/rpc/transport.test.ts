@@ -35,8 +35,8 @@ let certificates: Certificates;
 let server: RpcServer;
 const closers: (() => void)[] = [];
 
-beforeAll(() => {
-  certificates = makeCertificates();
+beforeAll(async () => {
+  certificates = await makeCertificates();
 });
 afterEach(async () => {
   for (const close of closers.splice(0)) close();

@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process';
 import { expect, test } from 'vitest';
 import { endedChildrenCpuUs, used } from './measure.ts';
 
@@ -23,6 +24,12 @@ test('a process that started meanwhile counts from nothing, one that ended does 
   expect(used(before, after)).toMatchObject(usage(20, 3));
 });
 
-test('CPU of ended children is known', () => {
-  expect(endedChildrenCpuUs()).toBeGreaterThanOrEqual(0);
+test('the CPU of a child counts once it has exited', () => {
+  const burn =
+    'const us = () => process.cpuUsage().user + process.cpuUsage().system; while (us() < 200_000); us()';
+  const beforeUs = endedChildrenCpuUs();
+  const reportedUs = Number(execFileSync(process.execPath, ['--print', `${burn}.toString()`]));
+  const ratio = (endedChildrenCpuUs() - beforeUs) / reportedUs;
+  expect(ratio).toBeGreaterThan(0.8);
+  expect(ratio).toBeLessThan(5);
 });

@@ -1,7 +1,12 @@
 /** A cluster of Binnacle or etcd processes on loopback, with mutual TLS by default. */
-import { mkdirSync } from 'node:fs';
+import { existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { makeCertificates, type Certificates } from './certificates.ts';
+import {
+  certificateFilesIn,
+  makeCertificates,
+  type CertificateFiles,
+} from '../../../node/src/platform/testing/certificates.ts';
+import { memberFlags } from '../../../node/src/platform/testing/member-flags.ts';
 import { oracle } from './paths.ts';
 import { freePorts } from '../../../node/src/platform/testing/ports.ts';
 import { Background, run, type Outcome, type RunOptions } from './process.ts';
@@ -38,17 +43,19 @@ export interface ClusterOptions {
 
 export class Cluster {
   readonly members: Member[] = [];
-  readonly certificates: Certificates;
+  readonly certificates: CertificateFiles;
   readonly #options: ClusterOptions;
 
-  private constructor(options: ClusterOptions, certificates: Certificates) {
+  private constructor(options: ClusterOptions, certificates: CertificateFiles) {
     this.#options = options;
     this.certificates = certificates;
   }
 
   /** Starts all members and waits until each serves a linearizable read. */
   static async start(options: ClusterOptions): Promise<Cluster> {
-    const certificates = await makeCertificates(join(options.directory, 'tls'));
+    const tls = join(options.directory, 'tls');
+    const certificates = certificateFilesIn(tls);
+    if (!existsSync(certificates.clientKeyFile)) await makeCertificates(tls);
     const cluster = new Cluster(options, certificates);
     const names = Array.from({ length: options.members }, (_, index) => `m${index + 1}`);
     for (const name of names) await cluster.describeMember(name);
@@ -105,26 +112,12 @@ export class Cluster {
   startMember(member: Member, state: 'new' | 'existing'): void {
     const initial = this.members.map((each) => `${each.name}=${each.peerUrl}`).join(',');
     const args = [
-      ...['--name', member.name, '--data-dir', member.dataDir],
-      ...['--listen-client-urls', member.clientUrl, '--advertise-client-urls', member.clientUrl],
-      ...['--listen-peer-urls', member.peerUrl, '--initial-advertise-peer-urls', member.peerUrl],
-      ...['--initial-cluster', initial, '--initial-cluster-state', state],
-      ...(this.#tls ? this.#tlsFlags() : []),
+      ...memberFlags(member, initial, state, this.#tls ? this.certificates : undefined),
       ...(this.#options.flags ?? []),
     ];
     const { binary, binaries } = this.#options;
     const own = binaries?.[this.members.indexOf(member)] ?? binary;
     member.process = new Background(own, args, { logFile: member.logFile });
-  }
-
-  #tlsFlags(): string[] {
-    const { caFile, serverCertFile, serverKeyFile } = this.certificates;
-    return [
-      ...['--cert-file', serverCertFile, '--key-file', serverKeyFile],
-      ...['--trusted-ca-file', caFile, '--client-cert-auth'],
-      ...['--peer-cert-file', serverCertFile, '--peer-key-file', serverKeyFile],
-      ...['--peer-trusted-ca-file', caFile, '--peer-client-cert-auth'],
-    ];
   }
 
   async untilHealthy(timeoutMs = 30_000): Promise<void> {

@@ -13,7 +13,10 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test, vi 
 import { parseS3Url } from '../../../node/src/backup/s3-url.ts';
 import { S3Destination } from '../../../node/src/backup/s3.ts';
 import { freePorts } from '../../../node/src/platform/testing/ports.ts';
-import { makeCertificates, type CertificateFiles } from '../support/certificates.ts';
+import {
+  makeCertificates,
+  type CertificateFiles,
+} from '../../../node/src/platform/testing/certificates.ts';
 import { startForwardProxy } from './forward-proxy.ts';
 import { BUCKET, CREDENTIALS, startVersitygw, versitygw, type S3Server } from './versitygw.ts';
 

@@ -5,7 +5,7 @@ import { closeSync, mkdirSync, openSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { freePorts } from '../../../node/src/platform/testing/ports.ts';
-import type { CertificateFiles } from '../support/certificates.ts';
+import type { CertificateFiles } from '../../../node/src/platform/testing/certificates.ts';
 import { oracle } from '../support/oracle.ts';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 

@@ -6,11 +6,8 @@ import { DowngradeAction, MaintenanceService } from '../../../node/src/wire/gen/
 import { Caller } from '../support/caller.ts';
 import { startCluster, type TestCluster } from '../support/cluster.ts';
 import { runBinnacle, type Outcome } from '../support/run-binnacle.ts';
-import { eventually as within } from '../../../node/src/platform/testing/waiting.ts';
+import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 import { CtlProcess } from './ctl-process.ts';
-
-/** Starting a process is slow on a busy machine. */
-const eventually = (what: string, probe: () => boolean) => within(what, probe, 60_000);
 
 let cluster: TestCluster;
 let environment: Record<string, string>;

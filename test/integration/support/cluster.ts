@@ -5,7 +5,11 @@ import { request as httpsRequest } from 'node:https';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freePorts } from '../../../node/src/platform/testing/ports.ts';
-import { makeCertificates, type CertificateFiles } from './certificates.ts';
+import {
+  makeCertificates,
+  type CertificateFiles,
+} from '../../../node/src/platform/testing/certificates.ts';
+import { memberFlags } from '../../../node/src/platform/testing/member-flags.ts';
 import { TestMember, type Launch } from './member.ts';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 
@@ -178,28 +182,10 @@ export class TestCluster {
   ): TestMember {
     const dataDir = place.dataDir ?? join(this.directory, name);
     const logFile = join(this.directory, `${name}.log`);
-    const args = [
-      ...['--name', name, '--data-dir', dataDir],
-      ...['--listen-client-urls', clientUrl, '--advertise-client-urls', clientUrl],
-      ...['--listen-peer-urls', peerUrl, '--initial-advertise-peer-urls', peerUrl],
-      ...['--initial-cluster', initialCluster, '--initial-cluster-state', state],
-      ...this.#tlsFlags(),
-      ...this.#flags,
-    ];
     const description = { name, dataDir, logFile, clientUrl, peerUrl };
-    const member = new TestMember(description, args, place.launch);
+    const flags = memberFlags(description, initialCluster, state, this.certificates);
+    const member = new TestMember(description, [...flags, ...this.#flags], place.launch);
     this.members.push(member);
     return member;
-  }
-
-  #tlsFlags(): string[] {
-    const files = this.certificates;
-    if (files === undefined) return [];
-    return ['', 'peer-'].flatMap((prefix) => [
-      ...[`--${prefix}cert-file`, files.serverCertFile],
-      ...[`--${prefix}key-file`, files.serverKeyFile],
-      ...[`--${prefix}trusted-ca-file`, files.caFile],
-      `--${prefix}client-cert-auth`,
-    ]);
   }
 }

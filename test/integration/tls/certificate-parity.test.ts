@@ -12,6 +12,7 @@ import { Background } from '../../conformance/lib/process.ts';
 import { BINARY } from '../support/binary.ts';
 import { oracle } from '../support/oracle.ts';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
+import { memberFlags } from '../../../node/src/platform/testing/member-flags.ts';
 import { ALLOWED_HOSTS, certificateTable, type Row, type Table } from './certificate-table.ts';
 
 const etcd = oracle('etcd');
@@ -48,22 +49,10 @@ async function startMember(server: string, flags: readonly string[], peerUrls: s
   const [clientPort = 0, peerPort = 0] = await freePorts(2);
   const [client, peer] = [`https://127.0.0.1:${clientPort}`, `https://127.0.0.1:${peerPort}`];
   const members = [peer, ...peerUrls].map((url, index) => `m${index}=${url}`);
-  start(server, [
-    '--name=m0',
-    `--data-dir=${mkdtempSync(join(directory, 'data'))}`,
-    `--listen-client-urls=${client}`,
-    `--advertise-client-urls=${client}`,
-    `--listen-peer-urls=${peer}`,
-    `--initial-advertise-peer-urls=${peer}`,
-    `--initial-cluster=${members.join(',')}`,
-    ...['', 'peer-'].flatMap((side) => [
-      `--${side}cert-file=${CERT}`,
-      `--${side}key-file=${KEY}`,
-      `--${side}trusted-ca-file=${CA}`,
-      `--${side}client-cert-auth`,
-    ]),
-    ...flags,
-  ]);
+  const dataDir = mkdtempSync(join(directory, 'data'));
+  const member = { name: 'm0', dataDir, clientUrl: client, peerUrl: peer };
+  const tls = { caFile: CA, serverCertFile: CERT, serverKeyFile: KEY };
+  start(server, [...memberFlags(member, members.join(','), 'new', tls), ...flags]);
   return { clientPort, peerPort };
 }
 

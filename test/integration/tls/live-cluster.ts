@@ -4,7 +4,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { homedir, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { Authority } from '../support/certificates.ts';
+import { Authority } from '../../../node/src/platform/testing/certificates.ts';
 import { freePorts } from '../../../node/src/platform/testing/ports.ts';
 import { TestMember } from '../support/member.ts';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';

@@ -3,7 +3,7 @@
 import { existsSync } from 'node:fs';
 import { request } from 'node:http';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { Authority } from '../support/certificates.ts';
+import { Authority } from '../../../node/src/platform/testing/certificates.ts';
 import { runBinnacle } from '../support/run-binnacle.ts';
 import { eventually, sleep } from '../../../node/src/platform/testing/waiting.ts';
 import {

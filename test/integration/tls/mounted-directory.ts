@@ -4,7 +4,7 @@
 //   server -> ..data/server     peer, client and login likewise     policy.json -> ..data/policy.json     ..data -> ..3
 import { mkdirSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import type { PemPair } from '../support/certificates.ts';
+import type { PemPair } from '../../../node/src/platform/testing/certificates.ts';
 
 export interface Policy {
   readonly accept: 'plain' | 'both' | 'server' | 'mutual';

@@ -1,7 +1,7 @@
 // `binnacle ctl` in a member's pod with authentication enabled: the runbook commands must work
 // without flags.
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { Authority } from '../support/certificates.ts';
+import { Authority } from '../../../node/src/platform/testing/certificates.ts';
 import { runBinnacle, type Outcome } from '../support/run-binnacle.ts';
 import { LiveCluster, PEER_NAME } from './live-cluster.ts';
 

@@ -12,7 +12,10 @@ import {
   type WatchResponse,
 } from '../../../node/src/wire/gen/rpc.ts';
 import { Caller, errorOf, type CallerTls } from '../support/caller.ts';
-import { makeCertificates, type CertificateFiles } from '../support/certificates.ts';
+import {
+  makeCertificates,
+  type CertificateFiles,
+} from '../../../node/src/platform/testing/certificates.ts';
 import { startCluster, type TestCluster } from '../support/cluster.ts';
 import { eventually, sleep } from '../../../node/src/platform/testing/waiting.ts';
 

@@ -1,7 +1,7 @@
 // CA rotation under write load: trust both CAs, reissue the certificates, then drop the old CA.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { Authority, type PemPair } from '../support/certificates.ts';
+import { Authority, type PemPair } from '../../../node/src/platform/testing/certificates.ts';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 import {
   LiveCluster,

@@ -23,6 +23,8 @@ export interface Wanted {
   readonly hash?: string;
   /** Validity, in days from now. */
   readonly days?: readonly [from: number, to: number];
+  /** OpenSSL uses key identifiers to distinguish CAs with the same name. */
+  readonly hasKeyIds?: boolean;
   readonly extensions?: readonly x509.Extension[];
 }
 
@@ -30,6 +32,12 @@ export async function issue(wanted: Wanted): Promise<Issued> {
   const { name = 'CN=leaf', issuer, hash = 'SHA-256', days: [from, to] = [-1, 2] } = wanted;
   const keys = wanted.keys ?? (await newKeys(wanted.rsaBits));
   const signingKey = (issuer?.keys ?? keys).privateKey;
+  const keyIds = wanted.hasKeyIds
+    ? [
+        await x509.SubjectKeyIdentifierExtension.create(keys.publicKey),
+        await x509.AuthorityKeyIdentifierExtension.create((issuer?.keys ?? keys).publicKey),
+      ]
+    : [];
   const certificate = await x509.X509CertificateGenerator.create({
     serialNumber: `01${randomBytes(8).toString('hex')}`,
     subject: name,
@@ -39,7 +47,7 @@ export async function issue(wanted: Wanted): Promise<Issued> {
     publicKey: keys.publicKey,
     signingKey,
     signingAlgorithm: { name: signingKey.algorithm.name, hash },
-    extensions: [...(wanted.extensions ?? [])],
+    extensions: [...(wanted.extensions ?? []), ...keyIds],
   });
   const key = KeyObject.from(keys.privateKey).export({ type: 'pkcs8', format: 'pem' });
   return { name, keys, cert: `${certificate.toString('pem')}\n`, key };
@@ -59,8 +67,11 @@ const USAGES = { server: '1.3.6.1.5.5.7.3.1', client: '1.3.6.1.5.5.7.3.2', any: 
 export const extension = {
   ca: (pathLength?: number) => new x509.BasicConstraintsExtension(true, pathLength, true),
   notCa: () => new x509.BasicConstraintsExtension(false, undefined, true),
-  keyUsage: (usage: keyof typeof x509.KeyUsageFlags) =>
-    new x509.KeyUsagesExtension(x509.KeyUsageFlags[usage], true),
+  keyUsage: (...usages: (keyof typeof x509.KeyUsageFlags)[]) =>
+    new x509.KeyUsagesExtension(
+      usages.reduce((all, usage) => all | x509.KeyUsageFlags[usage], 0),
+      true,
+    ),
   extendedUsage: (...usages: (keyof typeof USAGES)[]) =>
     new x509.ExtendedKeyUsageExtension(usages.map((usage) => USAGES[usage])),
   /** `dns:name` or `ip:address`. */

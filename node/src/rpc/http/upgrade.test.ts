@@ -10,8 +10,8 @@ import { type Fixture, startServer } from '../testing/fixture.ts';
 let certificates: Certificates;
 let fixture: Fixture;
 
-beforeAll(() => {
-  certificates = makeCertificates();
+beforeAll(async () => {
+  certificates = await makeCertificates();
 });
 beforeEach(async () => {
   fixture = await startServer([], { servesJson: true });
