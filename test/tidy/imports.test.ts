@@ -69,6 +69,7 @@ const DIRECTORIES: Record<string, readonly string[]> = {
   ],
   'test/bench': [
     'test/conformance',
+    'platform',
     'test/integration',
     'backup',
     'recovery',

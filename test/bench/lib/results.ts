@@ -1,9 +1,10 @@
 /** Reads and writes test/bench/results, and the figures in README.md. */
-import { readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { repositoryDirectory } from '../../conformance/lib/paths.ts';
 import { page } from '../report/page.ts';
 import { withFigures } from '../report/readme.ts';
+import { writeAtomically } from '../../../node/src/platform/atomic-file.ts';
 import type { Provenance } from './provenance.ts';
 import type { Row } from './table.ts';
 
@@ -22,11 +23,11 @@ export function readResults(): Results {
 
 /** Writes latest.json, and everything that is generated from it. */
 export function writeResults(results: Results): void {
-  replaceFile(latestFile, jsonOf(results));
+  writeAtomically(latestFile, jsonOf(results), 0o644);
   // The pages must show the rounded figures, or regenerating them could change a digit.
   const stored = readResults();
-  replaceFile(pageFile, page(stored));
-  replaceFile(readmeFile, withFigures(readFileSync(readmeFile, 'utf8'), stored));
+  writeAtomically(pageFile, page(stored), 0o644);
+  writeAtomically(readmeFile, withFigures(readFileSync(readmeFile, 'utf8'), stored), 0o644);
 }
 
 /** One line per workload. Six digits exceed the precision of any measurement. */
@@ -40,10 +41,4 @@ export function jsonOf({ rows, ...provenance }: Results): string {
   );
   const lines = rows.map((row) => `    ${JSON.stringify(row, rounded)}`);
   return `{\n${head.join('')}  "rows": [\n${lines.join(',\n')}\n  ]\n}\n`;
-}
-
-/** An interruption must not leave a partial file. */
-function replaceFile(path: string, text: string): void {
-  writeFileSync(`${path}.new`, text);
-  renameSync(`${path}.new`, path);
 }

@@ -6,10 +6,11 @@
 //
 // Nothing next to a mount point is on its volume, so there the files are stored next to `member`.
 import { existsSync, lstatSync, readFileSync, realpathSync } from 'node:fs';
-import { open, readFile, readdir, rename, rm } from 'node:fs/promises';
+import { readFile, readdir, rm } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 import { codeOf } from '../../base/index.ts';
-import { syncDirectory } from '../../platform/real-disk.ts';
+import { RealDisk } from '../../platform/real-disk.ts';
+import { writeSmallFile } from '../../integrity/history/small-file.ts';
 
 export interface SiblingPaths {
   /** The parent directory of all these paths. */
@@ -106,15 +107,5 @@ export async function readIfExists(path: string): Promise<string | undefined> {
 }
 
 /** Replaces a small file atomically and durably. */
-export async function writeAtomically(path: string, content: string): Promise<void> {
-  const temporary = `${path}.tmp`;
-  const file = await open(temporary, 'w', 0o600);
-  try {
-    await file.writeFile(content);
-    await file.sync();
-  } finally {
-    await file.close();
-  }
-  await rename(temporary, path);
-  await syncDirectory(dirname(path));
-}
+export const writeAtomically = (path: string, content: string): Promise<void> =>
+  writeSmallFile(new RealDisk(), path, Buffer.from(content));

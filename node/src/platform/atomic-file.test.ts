@@ -4,7 +4,7 @@ import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { PRIVATE_MODE, writeAtomically } from './files.ts';
+import { writeAtomically } from './atomic-file.ts';
 
 const PAGE_BYTES = 4096;
 const directory = fs.mkdtempSync(join(tmpdir(), 'binnacle-files-'));
@@ -29,8 +29,8 @@ afterAll(() => {
 
 it.skipIf(!isMounted)('keeps the old file when the disk fills up during the write', () => {
   const file = join(directory, 'state.json');
-  writeAtomically(file, 'old', PRIVATE_MODE);
-  const write = () => writeAtomically(file, 'n'.repeat(6 * PAGE_BYTES), PRIVATE_MODE);
+  writeAtomically(file, 'old', 0o600);
+  const write = () => writeAtomically(file, 'n'.repeat(6 * PAGE_BYTES), 0o600);
   expect(write).toThrow('ENOSPC');
   expect(fs.readFileSync(file, 'utf8')).toBe('old');
   expect(fs.readdirSync(directory)).toEqual(['state.json']);

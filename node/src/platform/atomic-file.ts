@@ -1,0 +1,33 @@
+// Replaces small files for commands and jobs. A member must not block, and uses `writeSmallFile`.
+import * as fs from 'node:fs';
+import { dirname } from 'node:path';
+
+/** Replaces the file through a temporary file. Durable on return. */
+export function writeAtomically(path: string, content: string, mode: number): void {
+  const temporary = `${path}.tmp-${process.pid}`;
+  try {
+    const file = fs.openSync(temporary, 'w', mode);
+    try {
+      fs.writeFileSync(file, content); // writeSync can write partially on a full disk
+      fs.fsyncSync(file);
+    } finally {
+      fs.closeSync(file);
+    }
+    fs.chmodSync(temporary, mode); // a umask or a leftover file can change the mode
+    fs.renameSync(temporary, path);
+  } catch (error) {
+    fs.rmSync(temporary, { force: true }); // free the space, in case the disk is full
+    throw error;
+  }
+  syncDirectory(dirname(path));
+}
+
+/** Makes a directory's entries durable. */
+export function syncDirectory(path: string): void {
+  const directory = fs.openSync(path, 'r');
+  try {
+    fs.fsyncSync(directory);
+  } finally {
+    fs.closeSync(directory);
+  }
+}
