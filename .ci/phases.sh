@@ -118,7 +118,7 @@ phase_robustness() {
   npm run --silent test:robustness -- --only "$(repeats || echo "$each_fault")"
 }
 
-releases() { if repeats; then echo 3ec202ad 948a9b0c bc6f25cb; else echo 3ec202ad; fi; }
+releases() { cut -d' ' -f1 test/compat/releases.txt | if repeats; then cat; else sed -n 1p; fi; }
 
 prepare_compat() {
   require_go

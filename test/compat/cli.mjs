@@ -61,7 +61,14 @@ const add = (title, job) => {
   if (title.includes(only)) jobs.push(job);
 };
 const isFirst = !existsSync(`${old}/node/src/cli/audit.ts`);
-for (const program of ['ctl', 'util', 'backup', ...(isFirst ? [] : ['limits', 'audit'])]) {
+const has = (file) => existsSync(`${old}/node/src/cli/${file}`);
+for (const program of [
+  'ctl',
+  'util',
+  'backup',
+  ...(isFirst ? [] : ['limits', 'audit']),
+  ...(has('migrate.ts') ? ['migrate'] : []),
+]) {
   const { text } = await run(binnacle(old, [program, '--help']));
   const listed = text.split('Commands:\n')[1].split('\n\n')[0].split('\n');
   for (const line of listed) {
@@ -90,6 +97,8 @@ for (const command of [
   'recover',
   'reconcile',
   ...(isFirst ? [] : ['top', 'console', 'status', 'stop', 'env', 'kubectl']),
+  ...(has('archive.ts') ? ['archive'] : []),
+  ...(has('control-plane') ? ['static-pods', 'backup-agent'] : []),
 ])
   add(command, async () =>
     compare(
@@ -115,9 +124,10 @@ for (const command of ['up', 'status', 'scale', 'rotate', 'backup', 'restore', '
     ),
   );
 // The server also accepts etcd flags that its help omits.
-const { FLAG_SPECS } = await import(
-  pathToFileURL(`${old}/node/src/server/${isFirst ? '' : 'config/'}flag-specs.ts`)
+const specs = ['config', 'server/config', 'server'].map(
+  (at) => `${old}/node/src/${at}/flag-specs.ts`,
 );
+const { FLAG_SPECS } = await import(pathToFileURL(specs.find(existsSync)));
 const server = FLAG_SPECS.filter(({ name }) => !['help', 'version', 'config-file'].includes(name));
 add('the server', () =>
   compare(

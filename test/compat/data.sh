@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Checks that the working tree opens everything that a release stored. See README.md.
 #
-#   data.sh [cluster] [single] [killed] [records] [archive] [rolling] [objects]
+#   data.sh [cluster] [single] [killed] [records] [archive] [integrity] [clients] [static_pods] [rolling] [objects]
 . "$(dirname "$0")/lib.sh"
 export OLD_DIR=$old
 state() { released_node "$here/state.mjs" "$@"; }
@@ -152,6 +152,61 @@ archive() {
   restores "the released version's last point, without the expired timeline object," archived.old --time "$end"
 }
 
+has_format_4() { [ -d "$old/node/src/reconcile/clients" ] || { note "release $OLD has no $1"; false; }; }
+
+integrity() {
+  has_format_4 'page checksums or history file' || return
+  echo "== page checksums and the history file"
+  local port url members offset new=$MAIN/node_modules/.bin/binnacle
+  port=$(ports 2) url=http://127.0.0.1:$port members=summed=http://127.0.0.1:$((port + 1))
+  put() { "$CACHE/bin/etcdctl" --endpoints "$url" --command-timeout 30s put "$@"; }
+  member "$old" summed "$port" "$members" --data-check; healthy "$port" && put key intact-value > /dev/null || fatal "the released version does not serve"
+  stop "$pid"
+  [ -s summed.etcd/member/history ] || bad "the released version wrote no history file"
+  check "the new version accepts its checksums" "$new" util check summed.etcd
+  cp summed.etcd/member/snap/db flipped.db
+  for offset in $(grep -abo intact-value flipped.db | cut -d: -f1); do printf I | dd of=flipped.db bs=1 seek="$offset" conv=notrunc 2> /dev/null; done
+  detects() { local out; ! out=$("$new" util check flipped.db 2>&1) && [[ $out == *checksum* ]] || { echo "$out"; false; }; }
+  check "they reveal a flipped bit" detects
+  member "$MAIN" summed "$port" "$members" --data-check; check "it serves the data directory" healthy "$port"
+  check "it writes" put key later; stop "$pid"
+  member "$old" summed "$port" "$members" --data-check; check "the released version serves it again" healthy "$port"; stop "$pid"
+  check "neither warns about the history" test -z "$(grep -E '"(warn|error)".*"msg":"[^"]*history' summed.log)"
+}
+
+clients() {
+  has_format_4 'declared clients' || return
+  echo "== a declared client of npm start"
+  mkdir declared && cd declared && sites+=("$PWD") && checkout "$old"
+  local port; port=$(ports 2)
+  { echo "members: 1"; echo "local: { clientPort: $port, peerPort: $((port + 1)) }"; cat "$here/values/clients.yaml"; } > cluster.yaml
+  npm start -- --detach > ../start.log 2>&1 && cp -rL .binnacle/clients/shop ../shop || fatal "the released version does not start: $(tail -n 5 ../start.log)"
+  shop() { "$CACHE/bin/etcdctl" --endpoints "https://127.0.0.1:$port" --cacert ../shop/ca.crt --cert ../shop/tls.crt --key ../shop/tls.key \
+    --command-timeout 60s --dial-timeout 30s put "$1" value 2>&1; }
+  rejected() { local out; ! out=$(shop "$1") && [[ $out == *$2* ]] || { echo "$out"; false; }; }
+  shop /shop/1 > /dev/null || fatal "the released version rejects its client"
+  npm stop > /dev/null; checkout "$MAIN"
+  check "the new version starts in the same directory" npm start -- --detach
+  check "the client writes with its old certificate" shop /shop/2
+  check "its permissions hold" rejected /other 'permission denied'
+  check "its limits hold" rejected /shop/3 ResourceExhausted
+  npm stop > /dev/null; cd ..
+}
+
+static_pods() {
+  has_format_4 'static pod files' || return
+  echo "== static pod files"
+  local side command
+  echo 'backup: { enabled: true, continuous: true, destination: { kind: s3, s3: { bucket: backups } } }' > node.yaml
+  for side in old MAIN; do
+    check "$side generates them" "${!side}/node_modules/.bin/binnacle" static-pods node.yaml --image example.com/etcd:3.7.0 --output "pods.$side"; done
+  check "the files have the same names" gone <(ls pods.old) <(ls pods.MAIN)
+  # An upgrade can change only the image of an installed manifest.
+  mapfile -t command < <(node -p 'const [{ command = [], args = [] }] = require(process.argv[1]).parse(fs.readFileSync(0, "utf8")).spec.containers;
+    [...command, ...args].filter((word) => word.startsWith("--")).join("\n")' "$old/node_modules/yaml" < pods.old/*.yaml)
+  check "the new agent accepts the ${#command[@]} flags of the released manifest" "$MAIN/node_modules/.bin/binnacle" backup-agent "${command[@]}" --help
+}
+
 rolling() {
   echo "== a rolling upgrade under load"
   local port urls='' members='' name i; port=$(ports 30); declare -A port_of pid_of
@@ -180,9 +235,10 @@ objects() {
   local values name
   for values in "$here"/values/*.yaml; do # a file for each kind of installation
     name=$(basename "$values" .yaml)
+    [ "$name" != clients ] || has_format_4 'declared clients' || continue
     check "helm upgrade, values $name" node "$here/objects.mjs" helm "$old" "$MAIN" "$values"
     check "pulumi up, values $name" node "$here/objects.mjs" pulumi "$old" "$MAIN" "$values"
   done
 }
 
-run_parts 'cluster single killed records archive rolling objects' "$@"
+run_parts 'cluster single killed records archive integrity clients static_pods rolling objects' "$@"

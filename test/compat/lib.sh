@@ -3,7 +3,7 @@
 set -uo pipefail
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 MAIN=$(cd "$here/../.." && pwd)
-OLD=${OLD:-3ec202ad}
+OLD=${OLD:-$(awk '{ print $1; exit }' "$here/releases.txt")}
 export CACHE=${BINNACLE_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/binnacle}
 export HELM_CACHE_HOME=$CACHE/helm HELM_CONFIG_HOME=$CACHE/helm HELM_DATA_HOME=$CACHE/helm
 export KUBECONFIG=/dev/null NO_COLOR=1
