@@ -197,7 +197,7 @@ static_pods() {
   has_format_4 'static pod files' || return
   echo "== static pod files"
   local side command
-  echo 'backup: { enabled: true, continuous: true, destination: { kind: s3, s3: { bucket: backups } } }' > node.yaml
+  echo 'backup: { enabled: true, continuous: true, destination: { kind: directory, path: /mnt/backups } }' > node.yaml
   for side in old MAIN; do
     check "$side generates them" "${!side}/node_modules/.bin/binnacle" static-pods node.yaml --image example.com/etcd:3.7.0 --output "pods.$side"; done
   check "the files have the same names" gone <(ls pods.old) <(ls pods.MAIN)

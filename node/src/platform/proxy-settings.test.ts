@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { proxyFor } from './proxy-settings.ts';
+import { grpcProxyFor, proxyFor } from './proxy-settings.ts';
 
 const PROXY = 'http://gateway.example:3128/';
 const TARGET = { protocol: 'https:', hostname: 's3.example.com' };
