@@ -1,14 +1,7 @@
 // The KV service (etcd: server/etcdserver/api/v3rpc/key.go, v3_server.go).
 import { ANONYMOUS, type Identity } from '../auth/index.ts';
 import { EtcdError, type CallContext } from '../base/index.ts';
-import {
-  checkOperations,
-  isReadOnly,
-  isSerializable,
-  putCostBytes,
-  txnCostBytes,
-  txnOperations,
-} from '../apply/index.ts';
+import { checkOperations, isReadOnly, isSerializable, txnOperations } from '../apply/index.ts';
 import {
   CompactionResponse,
   DeleteRangeResponse,
@@ -61,9 +54,10 @@ export function kvService(member: MemberApi): Registration[] {
       },
     ),
     unary(KVService.put, (request, call) => {
-      if (!member.quota.allows(putCostBytes(request))) return rejectNoSpace(member);
+      const proposal = { put: request };
+      if (!member.quota.allows(proposal)) return rejectNoSpace(member);
       checkFields(request);
-      return proposeAndRelease<PutResponse>(member, { put: request }, call);
+      return proposeAndRelease<PutResponse>(member, proposal, call);
     }),
     unary(
       { ...KVService.deleteRange, response: orEncoded(DeleteRangeResponse) },
@@ -73,10 +67,11 @@ export function kvService(member: MemberApi): Registration[] {
       },
     ),
     unary({ ...KVService.txn, response: orEncoded(TxnResponse) }, (request, call) => {
-      if (!member.quota.allows(txnCostBytes(request))) return rejectNoSpace(member);
+      const proposal = { txn: request };
+      if (!member.quota.allows(proposal)) return rejectNoSpace(member);
       checkTxnRequest(request, member.maxTxnOps);
       if (isReadOnly(request)) return readOnlyTxn(member, ranges, request, call);
-      return proposeAndRelease(member, { txn: request }, call, encodeLargeTxn);
+      return proposeAndRelease(member, proposal, call, encodeLargeTxn);
     }),
     unary(KVService.compact, (request, call) => compact(member, request, call)),
   ];

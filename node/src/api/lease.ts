@@ -20,7 +20,7 @@ import {
   type LeaseRevokeResponse,
   type LeaseTimeToLiveRequest,
 } from '../wire/gen/rpc.ts';
-import { LEASE_COST_BYTES, checkKeys, checkLeaseKeys, sizeOfLeaseKeys } from '../apply/index.ts';
+import { checkKeys, checkLeaseKeys, sizeOfLeaseKeys } from '../apply/index.ts';
 import { proposed, rejectNoSpace } from './applied.ts';
 import type { LeaseDependencies } from './deps.ts';
 import { headerOf, type MemberApi } from './member-api.ts';
@@ -66,7 +66,7 @@ export function grantLease(
 ): Promise<LeaseGrantResponse> {
   const id = request.id === 0n ? randomLeaseId(random) : request.id;
   const leaseGrant = { ...request, id };
-  if (!member.quota.allows(LEASE_COST_BYTES)) return rejectNoSpace(member);
+  if (!member.quota.allows({ leaseGrant })) return rejectNoSpace(member);
   return proposed<LeaseGrantResponse>(member, { leaseGrant }, call);
 }
 

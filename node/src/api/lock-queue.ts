@@ -13,7 +13,7 @@ import {
   prefixEnd,
 } from '../base/index.ts';
 import { triggersClientRetry } from '../base/resend.ts';
-import { executeRange, txnCostBytes } from '../apply/index.ts';
+import { executeRange } from '../apply/index.ts';
 import {
   Compare,
   CompareResult,
@@ -74,8 +74,7 @@ export class LockQueue {
   async txn(request: Partial<TxnRequest>, call: CallContext): Promise<TxnResponse> {
     const txn = TxnRequest.create(request);
     checkTxnRequest(txn, this.member.maxTxnOps);
-    const costBytes = txnCostBytes(txn);
-    if (!this.member.quota.allows(costBytes)) return rejectNoSpace(this.member);
+    if (!this.member.quota.allows({ txn })) return rejectNoSpace(this.member);
     return proposed<TxnResponse>(this.member, { txn }, call);
   }
 

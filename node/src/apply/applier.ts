@@ -24,23 +24,20 @@ import {
   type ResponseHeader,
   type AlarmRequest,
   type CompactionRequest,
-  type DeleteRangeRequest,
   type DeleteRangeResponse,
   type LeaseGrantRequest,
-  type PutRequest,
   type PutResponse,
   type RangeResponse,
-  type TxnRequest,
   type TxnResponse,
 } from '../wire/gen/rpc.ts';
 import type { Alarms } from './alarms.ts';
 import { applyAuthRequest, type AuthResponse } from './auth-requests.ts';
 import { headerAt } from './header.ts';
-import { deleteOperation, putOperation, txnOperations } from './key-operations.ts';
+import { proposalOperations } from './key-operations.ts';
 import type { Membership } from './membership.ts';
 import { LARGE_KEYS, isLarge } from './large.ts';
 import { checkKeys, checkLeaseKeys, checkOperations } from './permission-checks.ts';
-import { LEASE_COST_BYTES, putCostBytes, txnCostBytes, type Quota } from './quota.ts';
+import { growthBytes, type Quota } from './quota.ts';
 import { executeRange } from './range.ts';
 import type { Store } from './store-view.ts';
 import { executeDeleteRange, executePut, executeTxn } from './txn.ts';
@@ -96,6 +93,16 @@ export interface ApplierDeps {
 
 /** Number of a lease's keys whose permissions are checked per step. */
 const KEYS_PER_STEP = 500;
+/** The requests that a CORRUPT alarm blocks. */
+const DATA_REQUESTS = [
+  'range',
+  'put',
+  'deleteRange',
+  'txn',
+  'compaction',
+  'leaseGrant',
+  'leaseRevoke',
+] as const;
 
 export class Applier {
   private readonly deps: ApplierDeps;
@@ -112,7 +119,7 @@ export class Applier {
    */
   apply(request: InternalRaftRequest, isAwaited = true): Applied {
     try {
-      return this.dispatch(request, isAwaited);
+      return withQuota(this.admit(request), this.dispatch(request, isAwaited));
     } catch (error) {
       if (error instanceof EtcdError || error instanceof StatusError) return { error };
       throw error;
@@ -130,27 +137,36 @@ export class Applier {
    */
   *applyInSteps(request: InternalRaftRequest, isAwaited = true): Steps<Applied> {
     try {
-      return yield* this.dispatchInSteps(request, isAwaited);
+      return withQuota(this.admit(request), yield* this.dispatchInSteps(request, isAwaited));
     } catch (error) {
       if (error instanceof EtcdError || error instanceof StatusError) return { error };
       throw error;
     }
   }
 
+  /**
+   * The one gate before any request. Returns whether the request is within the quota.
+   * @throws EtcdError if an alarm or a missing permission for its keys forbids it
+   */
+  private admit(request: InternalRaftRequest): boolean {
+    const { alarms, auth, leases, quota } = this.deps;
+    if (alarms.has(AlarmType.CORRUPT) && DATA_REQUESTS.some((kind) => request[kind] !== undefined))
+      throw new EtcdError('Corrupt');
+    if (alarms.has(AlarmType.NOSPACE) && growthBytes(request) > 0) throw new EtcdError('NoSpace');
+    if (auth.isEnabled)
+      checkOperations(auth, leases, request.header ?? ANONYMOUS, proposalOperations(request));
+    return quota.allows(request);
+  }
+
   private *dispatchInSteps(request: InternalRaftRequest, isAwaited: boolean): Steps<Applied> {
     const { auth, leases, store } = this.deps;
     const caller: Identity = request.header ?? ANONYMOUS;
-    if (request.txn !== undefined) {
-      const withinQuota = this.checkTxn(request.txn, caller);
-      return withQuota(withinQuota, yield* executeTxn(store, leases, request.txn, true, isAwaited));
-    }
-    if (request.deleteRange !== undefined) {
-      this.checkDelete(request.deleteRange, caller);
+    if (request.txn !== undefined)
+      return { response: yield* executeTxn(store, leases, request.txn, true, isAwaited) };
+    if (request.deleteRange !== undefined)
       return { response: yield* executeDeleteRange(store, request.deleteRange, true, isAwaited) };
-    }
     assert(request.leaseRevoke !== undefined, 'no other request is large');
     const { id } = request.leaseRevoke;
-    this.rejectIfCorrupt();
     const keys = yield* leases.sortedKeysInSteps(id);
     for (let at = 0; at < keys.length; at += KEYS_PER_STEP) {
       checkKeys(auth, caller, keys.slice(at, at + KEYS_PER_STEP), 'write');
@@ -162,17 +178,16 @@ export class Applier {
 
   private dispatch(request: InternalRaftRequest, isAwaited: boolean): Applied {
     const caller: Identity = request.header ?? ANONYMOUS;
-    if (request.put !== undefined) return this.put(request.put, caller);
-    if (request.txn !== undefined) return this.txn(request.txn, caller, isAwaited);
-    const { auth, store } = this.deps;
-    if (request.deleteRange !== undefined) {
-      this.checkDelete(request.deleteRange, caller);
+    const { auth, leases, store } = this.deps;
+    const { put, txn, deleteRange } = request;
+    if (put !== undefined) return { response: executePut(store, leases, put) };
+    if (txn !== undefined)
+      return { response: runToCompletion(executeTxn(store, leases, txn, false, isAwaited)) };
+    if (deleteRange !== undefined)
       return {
-        response: runToCompletion(executeDeleteRange(store, request.deleteRange, false, isAwaited)),
+        response: runToCompletion(executeDeleteRange(store, deleteRange, false, isAwaited)),
       };
-    }
     if (request.range !== undefined) {
-      this.rejectIfCorrupt();
       auth.checkRange(caller, 'read', request.range.key, request.range.rangeEnd);
       return { response: executeRange(store, request.range) };
     }
@@ -211,63 +226,19 @@ export class Applier {
     return {};
   }
 
-  private put(request: PutRequest, caller: Identity): Applied {
-    const { auth, leases } = this.deps;
-    this.rejectIfCorrupt();
-    this.rejectIfNoSpace(putCostBytes(request));
-    if (auth.isEnabled) checkOperations(auth, leases, caller, [putOperation(request)]);
-    const withinQuota = this.deps.quota.allows(putCostBytes(request));
-    return withQuota(withinQuota, executePut(this.deps.store, leases, request));
-  }
-
-  private txn(request: TxnRequest, caller: Identity, isAwaited: boolean): Applied {
-    const withinQuota = this.checkTxn(request, caller);
-    const { store, leases } = this.deps;
-    return withQuota(
-      withinQuota,
-      runToCompletion(executeTxn(store, leases, request, false, isAwaited)),
-    );
-  }
-
-  /** Returns whether the transaction is within the quota. */
-  private checkTxn(request: TxnRequest, caller: Identity): boolean {
-    const { auth, leases } = this.deps;
-    this.rejectIfCorrupt();
-    const cost = txnCostBytes(request);
-    this.rejectIfNoSpace(cost);
-    if (auth.isEnabled) checkOperations(auth, leases, caller, txnOperations(request));
-    return this.deps.quota.allows(cost);
-  }
-
-  private checkDelete(request: DeleteRangeRequest, caller: Identity): void {
-    const { auth, leases } = this.deps;
-    this.rejectIfCorrupt();
-    if (auth.isEnabled) checkOperations(auth, leases, caller, [deleteOperation(request)]);
-  }
-
-  private grant(request: LeaseGrantRequest): Applied {
-    this.rejectIfCorrupt();
-    this.rejectIfNoSpace(LEASE_COST_BYTES);
-    const withinQuota = this.deps.quota.allows(LEASE_COST_BYTES);
-    const lease = this.deps.leases.grant(request.id, request.ttl);
-    const response = LeaseGrantResponse.create({
-      header: this.header(),
-      id: lease.id,
-      ttl: lease.ttl,
-    });
-    return withQuota(withinQuota, response);
+  private grant({ id, ttl }: LeaseGrantRequest): Applied {
+    const lease = this.deps.leases.grant(id, ttl);
+    return { response: LeaseGrantResponse.create({ header: this.header(), id, ttl: lease.ttl }) };
   }
 
   private revoke(id: LeaseId, caller: Identity): Applied {
     const { auth, leases } = this.deps;
-    this.rejectIfCorrupt();
     checkLeaseKeys(auth, leases, caller, id, 'write');
     leases.revoke(id);
     return { response: LeaseRevokeResponse.create({ header: this.header() }) };
   }
 
   private compact(request: CompactionRequest): Applied {
-    this.rejectIfCorrupt();
     const { store } = this.deps;
     try {
       const physicalCompaction = store.compact(request.revision);
@@ -301,21 +272,12 @@ export class Applier {
   private header(): ResponseHeader {
     return headerAt(this.deps.store.revision);
   }
-
-  private rejectIfCorrupt(): void {
-    if (this.deps.alarms.has(AlarmType.CORRUPT)) throw new EtcdError('Corrupt');
-  }
-
-  /** While the NOSPACE alarm is active, nothing that adds data is applied. */
-  private rejectIfNoSpace(costBytes: number): void {
-    if (costBytes > 0 && this.deps.alarms.has(AlarmType.NOSPACE)) throw new EtcdError('NoSpace');
-  }
 }
 
 /**
  * The request that exceeds the quota is still applied, but returns NoSpace. The member that
  * proposed it then raises the alarm.
  */
-function withQuota(withinQuota: boolean, response: AppliedResponse): Applied {
-  return withinQuota ? { response } : { response, error: new EtcdError('NoSpace') };
+function withQuota(withinQuota: boolean, applied: Applied): Applied {
+  return withinQuota ? applied : { ...applied, error: new EtcdError('NoSpace') };
 }

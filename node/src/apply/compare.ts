@@ -1,72 +1,42 @@
-// Evaluates a transaction's comparisons (etcd: applyCompare in server/etcdserver/txn/txn.go).
-import { NO_LEASE, compareBytes, type Steps } from '../base/index.ts';
+// Orders keys by one field, for sorted ranges and for the comparisons of a transaction.
+import { EMPTY_BYTES, NO_LEASE, compareBytes } from '../base/index.ts';
 import { KeyValue } from '../wire/gen/kv.ts';
-import { CompareResult, CompareTarget, type Compare } from '../wire/gen/rpc.ts';
-import { eachKeyValue } from './range.ts';
-import type { ReadView } from './store-view.ts';
+import { CompareResult, CompareTarget, SortTarget, type Compare } from '../wire/gen/rpc.ts';
 
-const INDEXED = { keysOnly: true };
-const WHOLE = { keysOnly: false };
+/** A comparison names its operand like the field of a key, so it can take the place of one. */
+type Order = (a: KeyValue, b: KeyValue | Compare) => number;
+
+const FIELDS = {
+  KEY: (a, b) => compareBytes(a.key, b.key),
+  VALUE: (a, b) => compareBytes(a.value, b.value ?? EMPTY_BYTES),
+  VERSION: (a, b) => a.version - (b.version ?? 0),
+  CREATE: (a, b) => a.createRevision - (b.createRevision ?? 0),
+  MOD: (a, b) => a.modRevision - (b.modRevision ?? 0),
+  LEASE: (a, b) => Number(a.lease - (b.lease ?? NO_LEASE)),
+} satisfies Record<string, Order>;
+
+const byTarget = (targets: Readonly<Record<string, number>>) =>
+  new Map(Object.entries(FIELDS).map(([name, order]) => [targets[name], order]));
+const SORTED = byTarget(SortTarget);
+const COMPARED = byTarget(CompareTarget);
+
+/** Whether a comparison holds if the field is below, at, or above its operand. */
+const TRUTH: Readonly<Record<number, readonly boolean[]>> = {
+  [CompareResult.LESS]: [true, false, false],
+  [CompareResult.EQUAL]: [false, true, false],
+  [CompareResult.GREATER]: [false, false, true],
+  [CompareResult.NOT_EQUAL]: [true, false, true],
+};
+const ZEROS = KeyValue.create();
+
+export const ascendingBy = (sortTarget: number): Order => SORTED.get(sortTarget) ?? FIELDS.KEY;
 
 /**
- * Nearly all transactions compare revisions or versions, which the index provides without reading
- * values.
+ * A missing key has no value, and zero in its other fields. As in etcd, an unknown field equals any
+ * operand, and an unknown operator always holds.
  */
-const optionsOf = ({ target }: Compare) =>
-  target === CompareTarget.VALUE || target === CompareTarget.LEASE ? WHOLE : INDEXED;
-
-/** Evaluates a comparison on a single key. */
-export function holdsForKey(view: ReadView, compare: Compare): boolean {
-  const kv = view.range(compare.key, undefined, optionsOf(compare)).kvs[0];
-  return kv === undefined ? holdsForMissing(compare) : satisfies(compare, kv);
-}
-
-/** Whether the comparison holds for every key in its range. Checks a few hundred keys per step. */
-export function* holdsForRange(view: ReadView, compare: Compare): Steps<boolean> {
-  const range = { key: compare.key, rangeEnd: compare.rangeEnd, revision: 0 };
-  let holds = true;
-  const { count } = yield* eachKeyValue(view, range, optionsOf(compare), (kv) => {
-    holds &&= satisfies(compare, kv);
-  });
-  return count === 0 ? holdsForMissing(compare) : holds;
-}
-
-/** A missing key fails any value comparison. Its other fields count as zero. */
-function holdsForMissing(compare: Compare): boolean {
-  return compare.target !== CompareTarget.VALUE && satisfies(compare, KeyValue.create());
-}
-
-function satisfies(compare: Compare, kv: KeyValue): boolean {
-  const order = orderOf(compare, kv);
-  switch (compare.result) {
-    case CompareResult.EQUAL:
-      return order === 0;
-    case CompareResult.NOT_EQUAL:
-      return order !== 0;
-    case CompareResult.GREATER:
-      return order > 0;
-    case CompareResult.LESS:
-      return order < 0;
-    default:
-      return true;
-  }
-}
-
-function orderOf(compare: Compare, kv: KeyValue): number {
-  switch (compare.target) {
-    case CompareTarget.VALUE:
-      return compareBytes(kv.value, compare.value ?? new Uint8Array(0));
-    case CompareTarget.CREATE:
-      return kv.createRevision - (compare.createRevision ?? 0);
-    case CompareTarget.MOD:
-      return kv.modRevision - (compare.modRevision ?? 0);
-    case CompareTarget.VERSION:
-      return kv.version - (compare.version ?? 0);
-    case CompareTarget.LEASE: {
-      const lease = compare.lease ?? NO_LEASE;
-      return kv.lease < lease ? -1 : kv.lease > lease ? 1 : 0;
-    }
-    default:
-      return 0;
-  }
+export function holds(compare: Compare, kv: KeyValue | undefined): boolean {
+  if (kv === undefined && compare.target === CompareTarget.VALUE) return false;
+  const order = COMPARED.get(compare.target)?.(kv ?? ZEROS, compare) ?? 0;
+  return TRUTH[compare.result]?.[Math.sign(order) + 1] ?? true;
 }

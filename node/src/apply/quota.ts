@@ -1,12 +1,12 @@
-// The space quota, which limits how much requests may add to the database file (etcd:
-// server/storage/quota.go).
+// The space quota, which limits how much requests may add to the database file.
+import type { InternalRaftRequest } from '../wire/gen/raft-internal.ts';
 import type { PutRequest, RequestOp, TxnRequest } from '../wire/gen/rpc.ts';
 
 export const DEFAULT_QUOTA_BYTES = 2 * 1024 ** 3;
-const LEASE_OVERHEAD_BYTES = 64;
-const KEY_VALUE_OVERHEAD_BYTES = 256;
+// With etcd's estimates, both reject the same requests.
+const LEASE_BYTES = 64;
+const RECORD_BYTES = 256;
 
-/** Checks requests against the backend's allocated size. */
 export class Quota {
   /** Infinity if the quota is disabled. */
   readonly limitBytes: number;
@@ -14,40 +14,25 @@ export class Quota {
 
   /** @param configuredBytes 0 selects the default, and a negative value disables the quota */
   constructor(configuredBytes: number, sizeBytes: () => number) {
-    this.limitBytes =
-      configuredBytes === 0
-        ? DEFAULT_QUOTA_BYTES
-        : configuredBytes < 0
-          ? Infinity
-          : configuredBytes;
+    this.limitBytes = configuredBytes < 0 ? Infinity : configuredBytes || DEFAULT_QUOTA_BYTES;
     this.sizeBytes = sizeBytes;
   }
 
-  get remainingBytes(): number {
-    return this.limitBytes - this.sizeBytes();
-  }
-
-  /** Whether a request with this cost fits. A request that adds nothing always does. */
-  allows(costBytes: number): boolean {
-    return costBytes === 0 || this.sizeBytes() + costBytes < this.limitBytes;
+  /** A proposal that adds nothing is allowed even in a full database. */
+  allows(proposal: Partial<InternalRaftRequest>): boolean {
+    return growthBytes(proposal) < Math.max(1, this.limitBytes - this.sizeBytes());
   }
 }
 
-export const LEASE_COST_BYTES = LEASE_OVERHEAD_BYTES;
-
-export function putCostBytes(request: PutRequest): number {
-  return KEY_VALUE_OVERHEAD_BYTES + request.key.length + request.value.length;
+/** The most that a proposal adds, whichever branches it takes. */
+export function growthBytes({ put, txn, leaseGrant }: Partial<InternalRaftRequest>): number {
+  return leaseGrant === undefined ? heaviestPath(put, txn) : LEASE_BYTES;
 }
 
-export function txnCostBytes(request: TxnRequest): number {
-  return Math.max(branchCostBytes(request.success), branchCostBytes(request.failure));
+function heaviestPath(put: PutRequest | undefined, txn: TxnRequest | undefined): number {
+  if (put !== undefined) return RECORD_BYTES + put.key.length + put.value.length;
+  return txn === undefined ? 0 : Math.max(txn.success.reduce(plus, 0), txn.failure.reduce(plus, 0));
 }
 
-function branchCostBytes(operations: readonly RequestOp[]): number {
-  let cost = 0;
-  for (const op of operations) {
-    if (op.requestPut !== undefined) cost += putCostBytes(op.requestPut);
-    else if (op.requestTxn !== undefined) cost += txnCostBytes(op.requestTxn);
-  }
-  return cost;
-}
+const plus = (bytes: number, op: RequestOp): number =>
+  bytes + heaviestPath(op.requestPut, op.requestTxn);

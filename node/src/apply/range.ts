@@ -1,15 +1,9 @@
-// Executes range requests, with limits, filters and sorting (etcd: server/etcdserver/txn/range.go).
-import {
-  EMPTY_BYTES,
-  EtcdError,
-  runToCompletion,
-  compareBytes,
-  present,
-  type Steps,
-} from '../base/index.ts';
+// Executes range requests, with limits, filters and sorting.
+import { EMPTY_BYTES, EtcdError, runToCompletion, present, type Steps } from '../base/index.ts';
 import type { RangeOptions } from '../storage/index.ts';
 import type { KeyValue } from '../wire/gen/kv.ts';
 import { RangeResponse, SortOrder, SortTarget, type RangeRequest } from '../wire/gen/rpc.ts';
+import { ascendingBy } from './compare.ts';
 import { headerAt } from './header.ts';
 import type { ReadView } from './store-view.ts';
 
@@ -29,9 +23,9 @@ export function* rangeInSteps(view: ReadView, request: RangeRequest): Steps<Rang
   const { countOnly, keysOnly } = request;
   const usesIndexOnly = !needsAllValues(request);
   const options = { limit: pushedDownLimit(request), countOnly, keysOnly: usesIndexOnly };
-  const found: KeyValue[] = [];
-  const { count, revision } = yield* eachKeyValue(view, request, options, (kv) => found.push(kv));
-  const { kvs, more } = arrange(found, request);
+  const found = new Selection(request);
+  const { count, revision } = yield* eachKeyValue(view, request, options, (kv) => found.offer(kv));
+  const { kvs, more } = found.finish();
   if (usesIndexOnly && !keysOnly) {
     const pinned = { revision: request.revision > 0 ? request.revision : revision, isPart: true };
     for (const [at, { key }] of kvs.entries()) {
@@ -75,17 +69,44 @@ export function* eachKeyValue(
   }
 }
 
-/** Filters, sorts and limits the keys read from the store. */
-export function arrange(
-  found: KeyValue[],
-  request: RangeRequest,
-): { readonly kvs: KeyValue[]; readonly more: boolean } {
-  const kvs = hasRevisionFilters(request) ? found.filter((kv) => passes(kv, request)) : found;
-  sortKeyValues(kvs, request);
-  if (request.keysOnly) for (const kv of kvs) kv.value = EMPTY_BYTES;
-  const more = request.limit > 0 && kvs.length > request.limit;
-  return { kvs: more ? kvs.slice(0, request.limit) : kvs, more };
+/** Selects the keys of a response from those offered in key order. It holds O(limit) of them. */
+export class Selection {
+  readonly kvs: KeyValue[] = [];
+  more = false;
+  private readonly request: RangeRequest;
+
+  constructor(request: RangeRequest) {
+    this.request = request;
+  }
+
+  offer(kv: KeyValue): void {
+    const { request } = this;
+    if (!isWithin(kv.modRevision, request.minModRevision, request.maxModRevision)) return;
+    if (!isWithin(kv.createRevision, request.minCreateRevision, request.maxCreateRevision)) return;
+    this.kvs.push(kv);
+    if (request.limit > 0 && this.kvs.length > 2 * request.limit + STEP_KEYS) this.keepBest();
+  }
+
+  finish(): this {
+    this.keepBest();
+    if (this.request.keysOnly) for (const kv of this.kvs) kv.value = EMPTY_BYTES;
+    return this;
+  }
+
+  /** The sort is stable, so ties stay in key order however often this runs. */
+  private keepBest(): void {
+    const { sortOrder, sortTarget, limit } = this.request;
+    if (sortOrder === SortOrder.DESCEND) this.kvs.reverse().sort(ascendingBy(sortTarget)).reverse();
+    else if (sortTarget !== SortTarget.KEY) this.kvs.sort(ascendingBy(sortTarget));
+    if (limit <= 0 || this.kvs.length <= limit) return;
+    this.kvs.length = limit;
+    this.more = true;
+  }
 }
+
+/** A bound of 0 is absent. */
+const isWithin = (revision: number, min: number, max: number): boolean =>
+  revision >= min && (max === 0 || revision <= max);
 
 /**
  * False if the index alone provides the response, or can select the few keys whose values are
@@ -121,40 +142,6 @@ export function hasRevisionFilters(request: RangeRequest): boolean {
     request.minCreateRevision !== 0 ||
     request.maxCreateRevision !== 0
   );
-}
-
-function passes(kv: KeyValue, r: RangeRequest): boolean {
-  return (
-    (r.maxModRevision === 0 || kv.modRevision <= r.maxModRevision) &&
-    (r.minModRevision === 0 || kv.modRevision >= r.minModRevision) &&
-    (r.maxCreateRevision === 0 || kv.createRevision <= r.maxCreateRevision) &&
-    (r.minCreateRevision === 0 || kv.createRevision >= r.minCreateRevision)
-  );
-}
-
-/** Sorts in place. A target other than KEY defaults to ascending order. */
-function sortKeyValues(kvs: KeyValue[], request: RangeRequest): void {
-  let order = request.sortOrder;
-  if (request.sortTarget !== SortTarget.KEY && order === SortOrder.NONE) order = SortOrder.ASCEND;
-  if (order === SortOrder.NONE) return;
-  if (order === SortOrder.ASCEND && request.sortTarget === SortTarget.KEY) return;
-  const compare = comparison(request.sortTarget);
-  kvs.sort(order === SortOrder.DESCEND ? (a, b) => compare(b, a) : compare);
-}
-
-function comparison(target: number): (a: KeyValue, b: KeyValue) => number {
-  switch (target) {
-    case SortTarget.VERSION:
-      return (a, b) => a.version - b.version;
-    case SortTarget.CREATE:
-      return (a, b) => a.createRevision - b.createRevision;
-    case SortTarget.MOD:
-      return (a, b) => a.modRevision - b.modRevision;
-    case SortTarget.VALUE:
-      return (a, b) => compareBytes(a.value, b.value);
-    default:
-      return (a, b) => compareBytes(a.key, b.key);
-  }
 }
 
 /** @throws EtcdError if the request's revision cannot be read from `view` */

@@ -1,33 +1,27 @@
-// Executes Put, DeleteRange and Txn against the store (etcd: server/etcdserver/txn/).
-//
-// A transaction's branches are chosen before it executes. All comparisons, including nested ones,
-// see the state before it, and all validation happens before the first write. `Decided` holds the
-// chosen branches. Deletions and transactions run in steps, and the result does not depend on
-// whether the member pauses between them.
-import { EtcdError, NO_LEASE, assert, runToCompletion, type Steps } from '../base/index.ts';
-import type { KeyValue } from '../wire/gen/kv.ts';
-import {
-  ResponseOp,
-  type DeleteRangeRequest,
-  type DeleteRangeResponse,
-  type PutRequest,
-  type PutResponse,
-  type RangeRequest,
-  type RequestOp,
-  type TxnRequest,
-  type TxnResponse,
+// Executes Put, DeleteRange and the actions of a planned Txn. Deletions and transactions run in
+// steps, and the result does not depend on whether the member pauses between them.
+import { assert, present, runToCompletion, type Steps } from '../base/index.ts';
+import type {
+  DeleteRangeRequest,
+  DeleteRangeResponse,
+  PutRequest,
+  PutResponse,
+  RangeRequest,
+  RequestOp,
+  TxnRequest,
+  TxnResponse,
 } from '../wire/gen/rpc.ts';
-import { holdsForKey, holdsForRange } from './compare.ts';
 import { headerAt } from './header.ts';
-import { checkRange, executeRange, rangeInSteps } from './range.ts';
+import { executeRange, rangeInSteps } from './range.ts';
 import type { LeaseView, ReadView, Store, WriteView } from './store-view.ts';
+import { checkPut, planTxn, type Action } from './txn-plan.ts';
 
-/** @throws EtcdError LeaseNotFound, KeyNotFound (ignore_value or ignore_lease on a missing key) */
+/** @throws EtcdError LeaseNotFound, KeyNotFound */
 export function executePut(store: Store, leases: LeaseView, request: PutRequest): PutResponse {
-  checkLease(leases, request);
+  checkPut(store, leases, request);
   const txn = store.beginWrite();
   try {
-    return put(txn, request, checkedPrevious(txn, request));
+    return put(txn, request, request.prevKv);
   } finally {
     txn.end();
   }
@@ -69,15 +63,16 @@ export function* executeTxn(
   returnsKeys: boolean,
 ): Steps<TxnResponse> {
   const { revision } = store;
-  const decided = yield* decide(store, request);
-  check(store, leases, decided);
+  const { actions, response } = yield* planTxn(store, leases, request);
   assert(store.revision === revision, 'nothing is written between the comparisons and the branch');
   const txn = store.beginWrite();
-  const work = run(txn, decided, returnsKeys);
-  const responses = mayPause ? yield* withPauses(txn, work) : runToCompletion(work);
+  const work = run(txn, actions, returnsKeys);
+  if (mayPause) yield* withPauses(txn, work);
+  else runToCompletion(work);
   txn.end();
   assert(store.revision <= revision + 1, 'a transaction takes at most one revision');
-  return { header: headerAt(store.revision), succeeded: decided.succeeded, responses };
+  response.header = headerAt(store.revision);
+  return response;
 }
 
 /** Readers that run between steps do not see the uncommitted writes. */
@@ -96,11 +91,11 @@ export function executeReadOnlyTxn(
   leases: LeaseView,
   request: TxnRequest,
 ): TxnResponse {
-  const { succeeded, ranges } = decideReads(store, leases, request);
-  const responses = ranges.map((range) =>
-    ResponseOp.create({ responseRange: executeRange(store, range) }),
-  );
-  return { header: headerAt(store.revision), succeeded, responses };
+  const { actions, response } = runToCompletion(planTxn(store, leases, request));
+  for (const { op, slot } of actions)
+    slot.responseRange = op.requestRange && executeRange(store, op.requestRange);
+  response.header = headerAt(store.revision);
+  return response;
 }
 
 /**
@@ -112,10 +107,11 @@ export function decideReads(
   leases: LeaseView,
   request: TxnRequest,
 ): { readonly succeeded: boolean; readonly ranges: readonly RangeRequest[] } {
-  const decided = runToCompletion(decide(store, request));
-  check(store, leases, decided);
-  const ranges = decided.operations.flatMap(({ requestRange }) => requestRange ?? []);
-  return { succeeded: decided.succeeded, ranges };
+  const { actions, response } = runToCompletion(planTxn(store, leases, request));
+  return {
+    succeeded: response.succeeded,
+    ranges: actions.flatMap(({ op }) => op.requestRange ?? []),
+  };
 }
 
 /**
@@ -134,83 +130,27 @@ export function isSerializable(request: TxnRequest): boolean {
   return request.success.every(serializable) && request.failure.every(serializable);
 }
 
-/** A transaction reduced to its chosen branch, recursively. */
-interface Decided {
-  readonly succeeded: boolean;
-  readonly operations: readonly RequestOp[];
-  /** Parallel to `operations`. Set where the operation is a nested transaction. */
-  readonly nested: readonly (Decided | undefined)[];
-}
-
-function* decide(view: ReadView, request: TxnRequest): Steps<Decided> {
-  let succeeded = true;
-  for (let at = 0; succeeded && at < request.compare.length; at++) {
-    const compare = request.compare[at]!;
-    if (compare.rangeEnd.length === 0) succeeded = holdsForKey(view, compare);
-    else succeeded = yield* holdsForRange(view, compare);
+function* run(txn: WriteView, actions: readonly Action[], returnsKeys: boolean): Steps<void> {
+  for (let at = 0; at < actions.length; at++) {
     if (at > 0) yield;
-  }
-  const operations = succeeded ? request.success : request.failure;
-  const nested: (Decided | undefined)[] = [];
-  for (let at = 0; at < operations.length; at++) {
-    const { requestTxn } = operations[at]!;
-    if (requestTxn !== undefined) nested[at] = yield* decide(view, requestTxn);
-  }
-  return { succeeded, operations, nested };
-}
-
-/** Rejects a transaction that would fail partway through (etcd: checkTxn). */
-function check(view: ReadView, leases: LeaseView, decided: Decided): void {
-  decided.operations.forEach((op, i) => {
-    if (op.requestRange !== undefined) checkRange(view, op.requestRange);
-    else if (op.requestPut !== undefined) {
-      checkLease(leases, op.requestPut);
-      checkedPrevious(view, op.requestPut);
-    } else {
-      const nested = decided.nested[i];
-      if (nested !== undefined) check(view, leases, nested);
-    }
-  });
-}
-
-function* run(txn: WriteView, decided: Decided, returnsKeys: boolean): Steps<ResponseOp[]> {
-  const responses = decided.operations.map(() => ResponseOp.create());
-  for (let at = 0; at < decided.operations.length; at++) {
-    if (at > 0) yield;
-    const op = decided.operations[at]!;
-    const nested = decided.nested[at];
-    const response = responses[at]!;
+    const { op, slot } = actions[at]!;
     if (op.requestRange !== undefined) {
-      if (returnsKeys) response.responseRange = yield* rangeInSteps(txn, op.requestRange);
-    } else if (op.requestPut !== undefined) {
-      response.responsePut = put(txn, op.requestPut, previous(txn, op.requestPut));
-      if (!returnsKeys) response.responsePut.prevKv = undefined;
-    } else if (op.requestDeleteRange !== undefined)
-      response.responseDeleteRange = yield* deleteRange(txn, op.requestDeleteRange, returnsKeys);
-    else if (nested !== undefined) {
-      const { succeeded } = nested;
-      response.responseTxn = {
-        header: headerAt(0),
-        succeeded,
-        responses: yield* run(txn, nested, returnsKeys),
-      };
-    }
+      if (returnsKeys) slot.responseRange = yield* rangeInSteps(txn, op.requestRange);
+    } else if (op.requestPut !== undefined)
+      slot.responsePut = put(txn, op.requestPut, returnsKeys && op.requestPut.prevKv);
+    else if (op.requestDeleteRange !== undefined)
+      slot.responseDeleteRange = yield* deleteRange(txn, op.requestDeleteRange, returnsKeys);
   }
-  return responses;
 }
 
-function put(txn: WriteView, request: PutRequest, before: KeyValue | undefined): PutResponse {
-  let { value, lease } = request;
-  if (request.ignoreValue || request.ignoreLease) {
-    assert(before !== undefined, 'the key was checked to exist for ignore_value or ignore_lease');
-    if (request.ignoreValue) value = before.value;
-    if (request.ignoreLease) lease = before.lease;
-  }
-  const revision = txn.put(request.key, value, lease);
-  return {
-    header: headerAt(revision),
-    prevKv: request.prevKv ? before : undefined,
-  };
+function put(txn: WriteView, request: PutRequest, returnsPrevious: boolean): PutResponse {
+  const { key, ignoreValue, ignoreLease } = request;
+  const before =
+    returnsPrevious || ignoreValue || ignoreLease ? txn.range(key, undefined).kvs[0] : undefined;
+  const { value } = present(ignoreValue ? before : request, 'a key whose value is kept exists');
+  const { lease } = present(ignoreLease ? before : request, 'a key whose lease is kept exists');
+  const header = headerAt(txn.put(key, value, lease));
+  return { header, prevKv: returnsPrevious ? before : undefined };
 }
 
 /** Deletes a few hundred keys per step. */
@@ -237,23 +177,4 @@ function* deleteRange(
     'a deletion returns the previous value of each deleted key',
   );
   return response;
-}
-
-function checkLease(leases: LeaseView, request: PutRequest): void {
-  if (request.lease !== NO_LEASE && leases.lookup(request.lease) === undefined) {
-    throw new EtcdError('LeaseNotFound');
-  }
-}
-
-function checkedPrevious(view: ReadView, request: PutRequest): KeyValue | undefined {
-  const before = previous(view, request);
-  if ((request.ignoreValue || request.ignoreLease) && before === undefined) {
-    throw new EtcdError('KeyNotFound');
-  }
-  return before;
-}
-
-function previous(view: ReadView, request: PutRequest): KeyValue | undefined {
-  if (!request.ignoreValue && !request.ignoreLease && !request.prevKv) return undefined;
-  return view.range(request.key, undefined).kvs[0];
 }

@@ -14,7 +14,7 @@ import {
   TxnRequest,
 } from '../wire/gen/rpc.ts';
 import { Alarms } from './alarms.ts';
-import { DEFAULT_QUOTA_BYTES, Quota, putCostBytes, txnCostBytes } from './quota.ts';
+import { DEFAULT_QUOTA_BYTES, Quota, growthBytes } from './quota.ts';
 import { ApplierUnderTest } from './testing/applier-under-test.ts';
 import { txn as arbitraryTxn } from './testing/arbitrary-requests.ts';
 
@@ -146,7 +146,7 @@ describe('alarms', () => {
 
 describe('quota', () => {
   test('a request that exceeds it is still applied, but returns NoSpace', async () => {
-    const cost = putCostBytes(requestPut);
+    const cost = growthBytes({ put: requestPut });
     const applier = await ApplierUnderTest.start(1000);
     applier.sizeBytes = 1000 - cost - 1;
     expect(applier.outcome({ put: requestPut })).toBe('ok');
@@ -176,9 +176,10 @@ describe('quota', () => {
 
   test('0 means 2 GiB, and a negative size disables it', () => {
     expect(new Quota(0, () => 0).limitBytes).toBe(DEFAULT_QUOTA_BYTES);
-    expect(new Quota(0, () => DEFAULT_QUOTA_BYTES - 10).allows(10)).toBe(false);
-    expect(new Quota(0, () => DEFAULT_QUOTA_BYTES - 10).remainingBytes).toBe(10);
-    expect(new Quota(-1, () => 1e15).allows(1e15)).toBe(true);
+    const grant = { leaseGrant: { id: 1n, ttl: 5 } };
+    expect(new Quota(0, () => DEFAULT_QUOTA_BYTES - 64).allows(grant)).toBe(false);
+    expect(new Quota(0, () => DEFAULT_QUOTA_BYTES - 65).allows(grant)).toBe(true);
+    expect(new Quota(-1, () => 1e15).allows(grant)).toBe(true);
   });
 
   test('a transaction costs as much as its more expensive branch', () => {
@@ -193,7 +194,7 @@ describe('quota', () => {
       }, 0);
     fc.assert(
       fc.property(arbitraryTxn, (one) => {
-        expect(txnCostBytes(one)).toBe(Math.max(costOf(one.success), costOf(one.failure)));
+        expect(growthBytes({ txn: one })).toBe(Math.max(costOf(one.success), costOf(one.failure)));
       }),
     );
   });

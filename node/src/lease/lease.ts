@@ -7,11 +7,6 @@ export const NO_KEYS: readonly string[] = [];
 /** The expiry of every lease on a member that is not the primary. */
 export const FOREVER = Infinity;
 
-/**
- * How the wait on an expired lease ended: it was revoked, or this member is no longer the primary.
- */
-export type Settlement = 'revoked' | 'demoted';
-
 /** Times are monotonic milliseconds. */
 export class Lease {
   readonly id: LeaseId;
@@ -28,11 +23,6 @@ export class Lease {
   heapIndex = -1;
   /** Attached keys as latin1. Allocated when the first key is attached. */
   private keySet: LargeSet<string> | undefined = undefined;
-  /**
-   * Renewals that arrived after the expiry. They wait for the revocation or for this member's
-   * demotion.
-   */
-  private waiting: ((outcome: Settlement) => void)[] | undefined = undefined;
 
   constructor(id: LeaseId, ttlSeconds: number, remainingTtlSeconds: number) {
     this.id = id;
@@ -41,12 +31,8 @@ export class Lease {
   }
 
   /** The time from a renewal to the expiry. */
-  get effectiveTtlSeconds(): number {
-    return this.remainingTtlSeconds > 0 ? this.remainingTtlSeconds : this.ttlSeconds;
-  }
-
-  refresh(nowMs: number, extendMs: number): void {
-    this.expiryMs = nowMs + extendMs + this.effectiveTtlSeconds * 1000;
+  get durationMs(): number {
+    return 1000 * (this.remainingTtlSeconds > 0 ? this.remainingTtlSeconds : this.ttlSeconds);
   }
 
   attach(key: string): void {
@@ -71,18 +57,5 @@ export class Lease {
   sortedKeys(): string[] {
     // Latin1 strings sort by UTF-16 code unit, which equals the byte value.
     return this.keySet === undefined ? [] : [...this.keySet].sort();
-  }
-
-  /** Resolves at the next `settle`. */
-  settled(): Promise<Settlement> {
-    return new Promise((resolve) => {
-      (this.waiting ??= []).push(resolve);
-    });
-  }
-
-  settle(outcome: Settlement): void {
-    const waiting = this.waiting;
-    this.waiting = undefined;
-    if (waiting !== undefined) for (const resume of waiting) resume(outcome);
   }
 }

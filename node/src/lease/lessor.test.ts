@@ -76,12 +76,12 @@ describe('revoke', () => {
     const { lessor, backend } = setUp();
     lessor.grant(7n, 10);
     for (const key of ['b', 'a', '\xff', 'c']) lessor.attach(7n, key);
-    lessor.detach(7n, 'c');
+    lessor.attach(0n, 'c');
     let deleted: string[] = [];
     lessor.revoke(7n, (keys) => {
       deleted = keys;
       expect(backend.lease.entries.size).toBe(1);
-      for (const key of keys) lessor.detach(lessor.leaseOf(key), key);
+      for (const key of keys) lessor.attach(0n, key);
     });
     expect(deleted).toEqual(['a', 'b', '\xff']);
     expect(backend.lease.entries.size).toBe(0);
@@ -102,7 +102,7 @@ describe('revoke', () => {
       lessor.attach(id, `/a${id}`);
     }
     lessor.revoke(1n, () => {});
-    for (const key of ['/a2', '/b2']) lessor.detach(2n, key);
+    for (const key of ['/a2', '/b2']) lessor.attach(0n, key);
     lessor.revoke(2n, () => expect.unreachable(), ['/a2', '/b2']);
     expect(ended).toEqual([
       [1n, ['/a1', '/b1'], undefined],
@@ -247,11 +247,36 @@ describe('checkpoints', () => {
     expect(lessor.dueCheckpoints()).toEqual([]);
     clock.advance(1);
     expect(lessor.dueCheckpoints()).toEqual([{ id: 1n, remainingTtl: 240 }]);
-    expect(lessor.dueCheckpoints()).toEqual([]);
+    expect(lessor.dueCheckpoints(), 'the proposal was lost').toHaveLength(1);
     lessor.checkpoint(1n, 240);
+    expect(lessor.dueCheckpoints()).toEqual([]);
     lessor.demote();
     lessor.promote(0);
     expect(lessor.timeToLive(1n, true).ttl).toBe(240);
+  });
+
+  test('reach each of many leases once, in batches, except one that was renewed', () => {
+    const { lessor, clock } = withCheckpointer(true);
+    for (let id = 1n; id <= 2500n; id++) lessor.grant(id, 300);
+    clock.advance(60_000);
+    lessor.renewNow(7n);
+    for (const expected of [1000, 1000, 499, 0]) {
+      const due = lessor.dueCheckpoints();
+      expect(due).toHaveLength(expected);
+      for (const { id, remainingTtl } of due) lessor.checkpoint(id, remainingTtl);
+    }
+  });
+
+  test('a lease that expires while its checkpoint is cleared is not renewed', async () => {
+    const { lessor, clock } = withCheckpointer(true);
+    lessor.grant(1n, 300);
+    lessor.checkpoint(1n, 1);
+    const renewal = lessor.renew(1n);
+    clock.advance(300_000);
+    expect(lessor.expired()).toEqual([1n]);
+    await Promise.resolve();
+    lessor.revoke(1n, () => {});
+    await expect(renewal).rejects.toMatchObject({ code: 'LeaseNotFound' });
   });
 
   test('a renewal first clears the checkpoint through the log', async () => {

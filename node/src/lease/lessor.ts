@@ -1,7 +1,6 @@
-// The lessor grants, renews and revokes leases (etcd: server/lease/lessor.go). Every member applies
-// grants, revocations and checkpoints from the log. Only the primary, which is the raft leader,
-// tracks expiry and proposes revocations. A second primary during an election is harmless, because
-// its proposals cannot commit.
+// The replicated table of leases and their keys. It has no notion of time: deadlines belong to a
+// Countdown, which only the leader (the primary) has. A second primary during an election is
+// harmless, because its proposals cannot commit.
 import { assert } from '../base/assert.ts';
 import { Distribution, exponentialBounds } from '../base/distribution.ts';
 import { EtcdError, GrpcStatus, StatusError } from '../base/errors.ts';
@@ -10,18 +9,11 @@ import { LargeMap } from '../base/large-collections.ts';
 import type { Logger } from '../base/logger.ts';
 import type { Clock } from '../base/world.ts';
 import type { LeaseCheckpoint } from '../wire/gen/rpc.ts';
-import { CheckpointQueue } from './checkpoint-queue.ts';
+import { Countdown } from './countdown.ts';
 import { FOREVER, Lease, NO_KEYS } from './lease.ts';
 import { loadLeases, removeLease, storeLease, type LeaseBackend } from './lease-bucket.ts';
-import { spreadExpirations } from './promote.ts';
-import { WakeHeap } from './wake-heap.ts';
 
 export const MAX_LEASE_TTL_SECONDS = 9_000_000_000;
-/** How often the server calls `expired` and `dueCheckpoints`. */
-export const LEASE_POLL_INTERVAL_MS = 500;
-const REVOKES_PER_SECOND = 1000;
-const REVOKES_PER_POLL = REVOKES_PER_SECOND / 2;
-const REVOKE_RETRY_MS = 3000;
 const CHECKPOINT_INTERVAL_MS = 5 * 60_000;
 
 export interface LessorOptions {
@@ -76,30 +68,21 @@ export class Lessor {
   /** Set if audit logging is enabled. */
   journal: LeaseJournal | undefined = undefined;
   private backend: LeaseBackend;
-  private readonly clock: LessorOptions['clock'];
-  private readonly logger: Logger;
-  private readonly minTtlSeconds: number;
-  private readonly persistCheckpoints: () => boolean;
+  private readonly options: LessorOptions;
   private readonly byId = new LargeMap<LeaseId, Lease>();
   private readonly byKey = new LargeMap<string, Lease>();
-  private readonly wakes = new WakeHeap();
-  private readonly checkpoints: CheckpointQueue;
   private checkpointer: Checkpointer | undefined = undefined;
-  private primary = false;
+  private countdown: Countdown | undefined = undefined;
 
   /** Loads the leases from `backend`. mvcc attaches their keys when it opens. */
   constructor(backend: LeaseBackend, options: LessorOptions) {
     this.backend = backend;
-    this.clock = options.clock;
-    this.logger = options.logger;
-    this.minTtlSeconds = options.minTtlSeconds;
-    this.persistCheckpoints = options.persistCheckpoints ?? (() => true);
-    this.checkpoints = new CheckpointQueue(options.checkpointIntervalMs ?? CHECKPOINT_INTERVAL_MS);
+    this.options = options;
     this.recover(backend);
   }
 
   get isPrimary(): boolean {
-    return this.primary;
+    return this.countdown !== undefined;
   }
 
   /** Enables checkpoints (etcd's LeaseCheckpoint feature gate). */
@@ -113,14 +96,11 @@ export class Lessor {
    */
   recover(backend: LeaseBackend): void {
     this.backend = backend;
-    const before = [...this.byId.values()];
+    this.demote();
     this.byId.clear();
     this.byKey.clear();
-    this.wakes.clear();
-    this.checkpoints.clear();
-    for (const lease of before) lease.settle('demoted');
     loadLeases(backend, (stored) => {
-      const ttl = Math.max(stored.ttl, this.minTtlSeconds);
+      const ttl = Math.max(stored.ttl, this.options.minTtlSeconds);
       this.byId.set(stored.id, new Lease(stored.id, ttl, stored.remainingTtl));
     });
   }
@@ -133,12 +113,12 @@ export class Lessor {
     if (id === NO_LEASE) throw new EtcdError('LeaseNotFound');
     if (ttlSeconds > MAX_LEASE_TTL_SECONDS) throw new EtcdError('LeaseTTLTooLarge');
     if (this.byId.has(id)) throw new EtcdError('LeaseExist');
-    const lease = new Lease(id, Math.max(ttlSeconds, this.minTtlSeconds), 0);
+    const lease = new Lease(id, Math.max(ttlSeconds, this.options.minTtlSeconds), 0);
     this.grantedLeases++;
     this.grantedTtls.observe(lease.ttlSeconds);
     this.byId.set(id, lease);
     storeLease(this.backend, lease);
-    if (this.primary) this.refresh(lease, 0);
+    this.countdown?.start(lease, this.nowMs);
     return lease;
   }
 
@@ -157,10 +137,8 @@ export class Lessor {
     // Make sure that no key still points to this lease, even if its deletion did not detach it.
     for (const key of lease.keys) this.byKey.delete(key);
     this.byId.delete(id);
-    this.wakes.remove(lease);
-    assert(lease.heapIndex === -1, 'a revoked lease is no longer tracked');
+    this.countdown?.drop(lease);
     removeLease(this.backend, id);
-    lease.settle('revoked');
     this.journal?.ended(lease, keys.length > 0 ? keys : deleted);
   }
 
@@ -170,11 +148,8 @@ export class Lessor {
    * @throws NotPrimaryError, EtcdError LeaseNotFound
    */
   renew(id: LeaseId): number | Promise<number> {
-    if (!this.primary) throw new NotPrimaryError();
-    const lease = this.mustFind(id);
-    const ttlSeconds = this.renewNow(id);
-    if (ttlSeconds !== undefined) return ttlSeconds;
-    return this.hasExpired(lease) ? this.rejectExpired(lease) : this.renewCheckpointed(lease);
+    if (this.countdown === undefined) throw new NotPrimaryError();
+    return this.renewNow(id) ?? this.renewLater(this.mustFind(id), this.countdown);
   }
 
   /**
@@ -183,16 +158,11 @@ export class Lessor {
    */
   renewNow(id: LeaseId): number | undefined {
     const lease = this.byId.get(id);
-    if (!this.primary || lease === undefined) return undefined;
-    if (this.checkpointer !== undefined && lease.remainingTtlSeconds > 0) return undefined;
-    const nowMs = this.clock.monotonicMs();
-    if (lease.expiryMs <= nowMs) return undefined;
-    const ttlSeconds = this.renewed(lease, nowMs);
-    assert(
-      lease.expiryMs >= nowMs + lease.effectiveTtlSeconds * 1000,
-      'a renewed lease has its whole TTL left',
-    );
-    return ttlSeconds;
+    if (lease === undefined || (this.checkpointer && lease.remainingTtlSeconds > 0))
+      return undefined;
+    if (!this.restart(lease)) return undefined;
+    this.renewals++;
+    return lease.ttlSeconds;
   }
 
   /**
@@ -201,13 +171,11 @@ export class Lessor {
    */
   noteRenewal(id: LeaseId): void {
     const lease = this.byId.get(id);
-    if (!this.primary || lease === undefined || this.hasExpired(lease)) return;
-    lease.refresh(this.clock.monotonicMs(), 0);
-    this.wakes.schedule(lease, lease.expiryMs);
+    if (lease !== undefined) this.restart(lease);
   }
 
   hasExpired(lease: Lease): boolean {
-    return lease.expiryMs <= this.clock.monotonicMs();
+    return lease.expiryMs <= this.nowMs;
   }
 
   lookup(id: LeaseId): Lease | undefined {
@@ -217,7 +185,7 @@ export class Lessor {
   /** Lists all leases. On the primary, they are sorted by expiry. */
   leases(): Lease[] {
     const all = [...this.byId.values()];
-    return this.primary ? all.sort((a, b) => a.expiryMs - b.expiryMs) : all;
+    return this.isPrimary ? all.sort((a, b) => a.expiryMs - b.expiryMs) : all;
   }
 
   get leaseCount(): number {
@@ -235,29 +203,24 @@ export class Lessor {
   timeToLive(id: LeaseId, withKeys: boolean): LeaseTimeLeft {
     const lease = this.mustFind(id);
     if (lease.expiryMs === FOREVER) throw new EtcdError('LeaderChanged');
-    const ttl = Math.trunc((lease.expiryMs - this.clock.monotonicMs()) / 1000) + 0;
+    const ttl = Math.trunc((lease.expiryMs - this.nowMs) / 1000) + 0;
     return { ttl, grantedTtl: lease.ttlSeconds, keys: withKeys ? lease.sortedKeys() : [] };
   }
 
-  /** @throws EtcdError LeaseNotFound */
+  /** Moves a key to a lease, or to NO_LEASE. @throws EtcdError LeaseNotFound */
   attach(id: LeaseId, key: string): void {
-    const lease = this.mustFind(id);
-    const attached = this.byKey.size;
-    lease.attach(key);
-    this.byKey.set(key, lease);
-    assert(this.byKey.size === attached + 1, 'a key has at most one lease');
-  }
-
-  /** @throws EtcdError LeaseNotFound */
-  detach(id: LeaseId, key: string): void {
-    const lease = this.mustFind(id);
-    lease.detach(key);
-    this.byKey.delete(key);
+    const to = id === NO_LEASE ? undefined : this.mustFind(id);
+    // Looking up a string in a Map makes V8 intern it.
+    const from = this.byKey.size === 0 ? undefined : this.byKey.get(key);
+    if (from === to) return;
+    from?.detach(key);
+    to?.attach(key);
+    if (to === undefined) this.byKey.delete(key);
+    else this.byKey.set(key, to);
   }
 
   /** Returns the key's lease, or NO_LEASE. */
   leaseOf(key: string): LeaseId {
-    // Looking up a string in a Map makes V8 intern it.
     if (this.byKey.size === 0) return NO_LEASE;
     return this.byKey.get(key)?.id ?? NO_LEASE;
   }
@@ -267,46 +230,19 @@ export class Lessor {
    * timeout).
    */
   promote(extendMs: number): void {
-    this.primary = true;
-    const all = [...this.byId.values()];
-    for (const lease of all) this.refresh(lease, extendMs);
-    assert(
-      all.every(({ heapIndex }) => heapIndex >= 0),
-      'the primary tracks the expiry of every lease',
-    );
-    if (all.length < REVOKES_PER_SECOND) return;
-    spreadExpirations(all, REVOKES_PER_SECOND, this.clock.monotonicMs(), (lease, delayMs) =>
-      this.refresh(lease, delayMs + extendMs),
-    );
+    this.demote();
+    this.countdown = new Countdown(this.byId, this.nowMs + extendMs);
   }
 
   /** Call on losing leadership. Leases no longer expire on this member. */
   demote(): void {
-    this.primary = false;
-    this.wakes.clear();
-    this.checkpoints.clear();
-    for (const lease of this.byId.values()) {
-      lease.expiryMs = FOREVER;
-      lease.settle('demoted');
-    }
+    this.countdown?.end();
+    this.countdown = undefined;
   }
 
-  /**
-   * Returns up to 500 expired leases for the leader to revoke. A lease that still exists 3 s later
-   * is returned again.
-   */
+  /** The next leases for the leader to revoke. */
   expired(): LeaseId[] {
-    const due: LeaseId[] = [];
-    if (!this.primary) return due;
-    const now = this.clock.monotonicMs();
-    while (due.length < REVOKES_PER_POLL) {
-      const lease = this.wakes.peek();
-      if (lease === undefined || lease.wakeMs > now) break;
-      assert(this.byId.get(lease.id) === lease, 'only a lease that exists can expire');
-      this.wakes.schedule(lease, now + REVOKE_RETRY_MS);
-      if (lease.expiryMs <= now) due.push(lease.id);
-    }
-    return due;
+    return this.countdown?.expired(this.nowMs) ?? [];
   }
 
   /**
@@ -317,17 +253,14 @@ export class Lessor {
     const lease = this.byId.get(id);
     if (lease === undefined) return;
     lease.remainingTtlSeconds = remainingTtlSeconds;
-    if (this.persistCheckpoints()) storeLease(this.backend, lease);
-    if (this.primary) this.scheduleCheckpoint(lease);
+    if (this.options.persistCheckpoints?.() !== false) storeLease(this.backend, lease);
   }
 
-  /**
-   * Returns up to 1,000 checkpoints to propose. Call again if it returns that many. Empty if
-   * checkpoints are disabled.
-   */
+  /** The next checkpoints for the leader to propose, if they are enabled. */
   dueCheckpoints(): LeaseCheckpoint[] {
-    if (!this.primary || this.checkpointer === undefined) return [];
-    return this.checkpoints.due(this.clock.monotonicMs(), this.byId);
+    const { checkpointIntervalMs = CHECKPOINT_INTERVAL_MS } = this.options;
+    if (this.checkpointer === undefined) return [];
+    return this.countdown?.dueCheckpoints(this.nowMs, checkpointIntervalMs) ?? [];
   }
 
   /** @throws EtcdError LeaseNotFound */
@@ -337,40 +270,31 @@ export class Lessor {
     return lease;
   }
 
-  private refresh(lease: Lease, extendMs: number): void {
-    lease.refresh(this.clock.monotonicMs(), extendMs);
-    this.wakes.schedule(lease, lease.expiryMs);
-    this.scheduleCheckpoint(lease);
+  private get nowMs(): number {
+    return this.options.clock.monotonicMs();
   }
 
-  private scheduleCheckpoint(lease: Lease): void {
-    if (this.checkpointer !== undefined) this.checkpoints.plan(lease, this.clock.monotonicMs());
+  /** An expired lease is never restarted, because its revocation may already be in the log. */
+  private restart(lease: Lease): boolean {
+    const { countdown, nowMs } = this;
+    if (countdown === undefined || lease.expiryMs <= nowMs) return false;
+    countdown.start(lease, nowMs);
+    assert(lease.expiryMs >= nowMs + lease.durationMs, 'a renewed lease has its whole TTL left');
+    return true;
   }
 
-  /** Rejects once the lease is revoked or this member is demoted. */
-  private async rejectExpired(lease: Lease): Promise<never> {
-    this.logger.debug('renewal of an expired lease is waiting for its revocation', {
-      leaseId: formatId(lease.id),
-    });
-    const outcome = await lease.settled();
-    throw outcome === 'revoked' ? new EtcdError('LeaseNotFound') : new NotPrimaryError();
-  }
-
-  /**
-   * First clears the checkpoint on all members, which costs at most one entry per checkpoint
-   * interval.
-   */
-  private async renewCheckpointed({ id }: Lease): Promise<number> {
-    await this.checkpointer?.([{ id, remainingTtl: 0 }]);
-    const lease = this.mustFind(id);
-    if (!this.primary) throw new NotPrimaryError();
-    return this.renewed(lease, this.clock.monotonicMs());
-  }
-
-  private renewed(lease: Lease, nowMs: number): number {
-    this.renewals++;
-    lease.refresh(nowMs, 0);
-    this.wakes.schedule(lease, lease.expiryMs);
-    return lease.ttlSeconds;
+  /** Waits for the entry that decides the renewal: a cleared checkpoint, or the revocation. */
+  private async renewLater(lease: Lease, countdown: Countdown): Promise<number> {
+    const { id } = lease;
+    if (this.restart(lease)) await this.checkpointer?.([{ id, remainingTtl: 0 }]);
+    else {
+      this.options.logger.debug('renewal of an expired lease is waiting for its revocation', {
+        leaseId: formatId(id),
+      });
+      await countdown.untilDropped(lease);
+    }
+    if (this.countdown !== countdown) throw new NotPrimaryError();
+    if (this.byId.get(id) !== lease) throw new EtcdError('LeaseNotFound');
+    return this.renew(id);
   }
 }

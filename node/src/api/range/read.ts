@@ -1,7 +1,7 @@
 // Reads a range by having the store pass each key to the response builder. The same path serves one
 // key or a million, and the caller decides whether to yield between steps.
 import {
-  arrange,
+  Selection,
   eachKeyValue,
   hasRevisionFilters,
   needsAllValues,
@@ -75,11 +75,12 @@ function* readArranged(store: Store, request: RangeRequest): Steps<Omit<RangeRes
   if (!needsAllValues(request)) return yield* rangeInSteps(store, request);
   // A cursor bypasses the page cache for large scans, so it does not evict pages that other
   // requests need.
-  const found: KeyValue[] = [];
-  const add = (encoded: Uint8Array): void => void found.push(decode(KeyValue, copyBytes(encoded)));
+  const found = new Selection(request);
+  const add = (encoded: Uint8Array): void => found.offer(decode(KeyValue, copyBytes(encoded)));
   const all = { ...request, keysOnly: false, limit: pushedDownLimit(request) };
   const count = yield* readPlain(store, all, { add });
-  return { ...arrange(found, request), count };
+  const { kvs, more } = found.finish();
+  return { kvs, more, count };
 }
 
 /**

@@ -5,7 +5,6 @@ import { ClosedBy } from './closed-streams.ts';
 import type { Connection } from './connection.ts';
 import { readUint31, readUint32, type Frame } from './frame-reader.ts';
 import { SETTINGS_ACK, pingFrame, resetFrame } from './frames.ts';
-import { PingPolicy } from './ping-policy.ts';
 import {
   ConnectionError,
   ErrorCode,
@@ -24,6 +23,9 @@ export const DRAIN_PING = Buffer.from([1, 6, 1, 8, 0, 3, 3, 9]);
  * (bdp_estimator.go).
  */
 const BDP_PING = Buffer.from([2, 4, 16, 16, 9, 14, 7, 7]);
+/** gRPC's keepalive rules: the early pings allowed per response, and the interval without calls. */
+const SPARE_PINGS = 2;
+const IDLE_PING_INTERVAL_MS = 2 * 3600_000;
 
 /** Section 5.1.1: even stream IDs belong to the server, which opens none. */
 export const isIdle = ({ lastStreamId }: Connection, streamId: number): boolean =>
@@ -34,17 +36,18 @@ export class ControlFrames {
   sawSettings = false;
   private readonly connection: Connection;
   private readonly abuse: AbuseMeter;
-  private readonly pings: PingPolicy;
+  private pingedMs = -Infinity;
+  private sparePings = SPARE_PINGS;
 
   constructor(connection: Connection, abuse: AbuseMeter) {
     this.connection = connection;
     this.abuse = abuse;
-    this.pings = new PingPolicy(connection.options.keepaliveMinTimeMs);
   }
 
-  /** Sending HEADERS or DATA resets the ping strikes. */
+  /** Sending HEADERS or DATA renews the client's allowance of pings. */
   onResponseSent(): void {
-    this.pings.sentSomething();
+    this.pingedMs = -Infinity;
+    this.sparePings = SPARE_PINGS;
   }
 
   frame(frame: Frame): void {
@@ -153,7 +156,12 @@ export class ControlFrames {
     const nowMs = this.connection.options.clock.monotonicMs();
     this.abuse.charge(Cost.Small, nowMs, 'PING');
     // etcd serves TLS through Go's net/http, which does not limit pings.
-    if (!this.connection.peer.isSecure) this.pings.pinged(nowMs, this.connection.streams.size);
+    const { peer, streams, options } = this.connection;
+    if (peer.isSecure) return;
+    const intervalMs = streams.size > 0 ? options.keepaliveMinTimeMs : IDLE_PING_INTERVAL_MS;
+    if (nowMs - this.pingedMs < intervalMs && --this.sparePings < 0)
+      throw new ConnectionError(ErrorCode.EnhanceYourCalm, 'too_many_pings');
+    this.pingedMs = nowMs;
   }
 
   private windowUpdate({ streamId, bytes, start, end }: Frame): void {

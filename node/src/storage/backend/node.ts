@@ -203,28 +203,29 @@ export class Node {
     return size;
   }
 
-  /** The end index of the page that starts at element `from` (bbolt: node.splitTwo). */
-  splitAfter(from: number, pageBytes: number, fill: number): number {
-    const left = this.count - from;
-    if (left <= MIN_KEYS_PER_PAGE * 2 || this.fitsOnePage(from, pageBytes)) return this.count;
-    const threshold = Math.floor(pageBytes * fill);
-    let size = this.emptyBytes;
-    let index = from;
-    for (; index < this.count - MIN_KEYS_PER_PAGE; index++) {
-      const more = this.elementBytes(index);
-      if (index - from >= MIN_KEYS_PER_PAGE && size + more > threshold) break;
-      size += more;
-    }
-    return index;
+  /**
+   * The end index of the piece that starts at element `from`. A piece takes the pages that its first
+   * two elements need, and fills them. Unless keys are only appended, the last two pieces share
+   * their elements evenly, so that the next insertion does not split one again.
+   */
+  pieceEnd(from: number, pageBytes: number, isAppended: boolean): number {
+    const { count } = this;
+    const least = from + MIN_KEYS_PER_PAGE;
+    if (least >= count) return count;
+    let end = this.reach(from, Math.ceil(this.sizeOf(from, least) / pageBytes) * pageBytes);
+    if (!isAppended && end < count && this.reach(end, pageBytes) === count)
+      end = Math.max(least, Math.min(end, this.reach(from, this.sizeOf(from) / 2) + 1));
+    if (this.isLeaf || end !== count - 1) return end;
+    // bbolt cannot modify a branch with a single child.
+    return end > least ? end - 1 : count;
   }
 
-  private fitsOnePage(from: number, pageBytes: number): boolean {
-    let size = this.emptyBytes;
-    for (let i = from; i < this.count; i++) {
-      size += this.elementBytes(i);
-      if (size >= pageBytes) return false;
-    }
-    return true;
+  /** The end index of the elements that fit in `limitBytes`, starting at `from`. */
+  private reach(from: number, limitBytes: number): number {
+    let spareBytes = limitBytes - this.emptyBytes;
+    let end = from;
+    while (end < this.count && (spareBytes -= this.elementBytes(end)) >= 0) end++;
+    return end;
   }
 
   /**

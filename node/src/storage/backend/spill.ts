@@ -53,7 +53,7 @@ export class Spill {
     const pieces = noPieces();
     let from = 0;
     for (;;) {
-      const to = leaf.splitAfter(from, this.store.pageBytes, tree.fill);
+      const to = leaf.pieceEnd(from, this.store.pageBytes, tree.isAppended);
       if (to === leaf.count) break;
       this.piece(tree, leaf, from, to, pieces);
       from = to;
@@ -93,7 +93,7 @@ export class Spill {
     this.free(node);
     let from = 0;
     do {
-      const to = node.splitAfter(from, this.store.pageBytes, tree.fill);
+      const to = node.pieceEnd(from, this.store.pageBytes, tree.isAppended);
       this.piece(tree, node, from, to, pieces);
       from = to;
     } while (from < node.count);
@@ -198,12 +198,12 @@ export class Spill {
   }
 
   /**
-   * As in bbolt's node.rebalance: less than a quarter full at the default fill, or a branch with too
+   * As in bbolt's node.rebalance: less than a quarter full (more while appending), or a branch with too
    * few keys. Unlike there, a leaf with one large value is not small: merging would rewrite its
    * sibling and save nothing.
    */
   private isSmall(tree: Tree, node: Node): boolean {
-    const threshold = Math.floor(this.store.pageBytes * tree.fill) / 2;
+    const threshold = this.store.pageBytes * (tree.isAppended ? 0.45 : 0.25);
     return node.count <= (node.isLeaf ? 0 : 2) || node.sizeOf() <= threshold;
   }
 }

@@ -30,11 +30,6 @@ export interface LeafParent {
   depth: number;
 }
 
-/** bbolt's default fill factor, suited to keys in random order. */
-const RANDOM_FILL = 0.5;
-/** For keys that arrive in ascending order (etcd: batchTx.unsafePut). */
-const SEQUENTIAL_FILL = 0.9;
-
 export class Tree {
   readonly store: PageStore;
   /** True for the root tree. */
@@ -45,8 +40,8 @@ export class Tree {
   inline: Page | undefined;
   /** Set once the open batch has modified the tree. */
   root: Node | undefined;
-  /** The fill factor for pages that the commit splits. */
-  fill = RANDOM_FILL;
+  /** The open batch adds keys in ascending order, so its pages need no space for insertions. */
+  isAppended = false;
   /** Pages unlinked by the open batch, which its commit frees. */
   readonly unlinked: { readonly id: number; readonly pages: number }[] = [];
   private tail: Node | undefined;
@@ -142,7 +137,7 @@ export class Tree {
 
   /** Like put, but skips the search if `key` is greater than all others. */
   append(key: Uint8Array, value: Uint8Array): void {
-    this.fill = SEQUENTIAL_FILL;
+    this.isAppended = true;
     const tail = (this.tail ??= this.lastLeaf());
     const last = tail.keys[tail.count - 1];
     const isLast =
@@ -192,7 +187,7 @@ export class Tree {
     this.root = undefined;
     this.tail = undefined;
     this.leafDepth = 0;
-    this.fill = RANDOM_FILL;
+    this.isAppended = false;
     this.unlinked.length = 0;
   }
 

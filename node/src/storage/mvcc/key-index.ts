@@ -53,6 +53,11 @@ export class KeyIndex {
     return this.ordered.key;
   }
 
+  /** The newest record of `soughtKey`. */
+  get soughtRecord(): number {
+    return this.ordered.slot;
+  }
+
   /** Seeks to the key and returns its newest record, or NO_RECORD. */
   newest(key: string): number {
     return this.ordered.seek(key) ? this.ordered.slot : NO_RECORD;

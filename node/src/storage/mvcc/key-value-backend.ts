@@ -21,10 +21,8 @@ export interface KeyValueBackend {
 
 /** Keys are latin1 strings. */
 export interface LeaseAttacher {
-  /** @throws EtcdError LeaseNotFound */
+  /** Moves a key to a lease, or to NO_LEASE. @throws EtcdError LeaseNotFound */
   attach(leaseId: LeaseId, key: string): void;
-  /** @throws EtcdError LeaseNotFound */
-  detach(leaseId: LeaseId, key: string): void;
   /** Returns NO_LEASE if the key has no lease. */
   leaseOf(key: string): LeaseId;
 }

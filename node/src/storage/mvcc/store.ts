@@ -353,11 +353,10 @@ export class MvccStore {
 
   private newWriteContext(): WriteContext {
     const { state } = this;
-    const { lessor, logger } = this.options;
+    const { lessor } = this.options;
     return {
       state,
       lessor,
-      logger,
       paused: ({ changes }) => this.onChanges.emit(state.revision + 1, changes, true),
       ended: (txn) => this.endWrite(txn),
     };

@@ -18,8 +18,8 @@ const A = utf8FromText('a');
 const B = utf8FromText('b');
 const ALL = [new Uint8Array(0), Uint8Array.of(0)] as const;
 
-function open(lessor = new MemoryLessor(), logger = SILENT_LOGGER): Promise<MvccStore> {
-  return MvccStore.open(new MemoryBackend(), { clock: QUICK_CLOCK, logger, lessor });
+function open(lessor = new MemoryLessor()): Promise<MvccStore> {
+  return MvccStore.open(new MemoryBackend(), { clock: QUICK_CLOCK, logger: SILENT_LOGGER, lessor });
 }
 
 function readAll(cursor: RangeCursor): KeyValue[] {
@@ -80,24 +80,14 @@ test('a key’s lease follows its puts and is detached on deletion', async () =>
   expect(lessor.leases.size).toBe(0);
 });
 
-test('detaching from a missing lease is only logged', async () => {
-  class Forgetful extends MemoryLessor {
-    override detach(): void {
+test('a put with a missing lease is fatal, because the transaction is partly applied', async () => {
+  class Empty extends MemoryLessor {
+    override attach(): void {
       throw new EtcdError('LeaseNotFound');
     }
   }
-  const errors: string[] = [];
-  const store = await open(new Forgetful(), {
-    ...SILENT_LOGGER,
-    error: (message) => void errors.push(message),
-  });
-  for (const lease of [5n, 0n]) {
-    const txn = store.beginWrite();
-    txn.put(A, A, lease);
-    txn.end();
-  }
-  expect(errors).toEqual(['failed to detach old lease from a key']);
-  expect(store.range(A, undefined).kvs[0]?.lease).toBe(0n);
+  const store = await open(new Empty());
+  expect(() => store.beginWrite().put(A, A, 5n)).toThrow('the lease of a put exists');
 });
 
 test('a cursor reads the revision at which it was opened, until that is compacted', async () => {

@@ -1,15 +1,15 @@
-// A write transaction. Its changes share one main revision and have consecutive sub revisions
-// (etcd: storeTxnWrite in server/storage/mvcc/kvstore_txn.go).
+// A write transaction. Its changes share one main revision and have consecutive sub revisions. The
+// index decides a change's revisions and version, and everything else is derived from its record.
 import {
   assert,
-  AssertionError,
+  EMPTY_BYTES,
   bytesFromLatin1,
   latin1FromBytes,
   NO_LEASE,
 } from '../../base/index.ts';
-import type { LeaseId, Logger } from '../../base/index.ts';
-import { EventType, KeyValue } from '../../wire/gen/kv.ts';
-import type { Event } from '../../wire/gen/kv.ts';
+import type { LeaseId } from '../../base/index.ts';
+import { EventType } from '../../wire/gen/kv.ts';
+import type { Event, KeyValue } from '../../wire/gen/kv.ts';
 import { NO_RECORD } from './revision-pool.ts';
 import { keyRange } from './key-range.ts';
 import type { LeaseAttacher } from './key-value-backend.ts';
@@ -21,7 +21,6 @@ import type { StoreState } from './state.ts';
 export interface WriteContext {
   readonly state: StoreState;
   readonly lessor: LeaseAttacher | undefined;
-  readonly logger: Logger;
   /** Called before each pause, with the changes since the previous one. */
   paused(txn: WriteTxn): void;
   /** Called once at the end, even if there were no changes. */
@@ -73,32 +72,19 @@ export class WriteTxn {
    */
   put(key: Uint8Array, value: Uint8Array, leaseId: LeaseId): number {
     assert(this.open, 'put requires an open transaction');
-    const { state, lessor } = this.context;
-    const { index } = state;
+    const { index } = this.context.state;
     const name = latin1FromBytes(key);
-    const main = this.revision + 1;
-    const sub = this.changeCount;
     const newest = index.newest(name);
-    const existed = newest !== NO_RECORD && !index.pool.isTombstone(newest);
-    const oldLease = existed && lessor !== undefined ? lessor.leaseOf(name) : NO_LEASE;
-    const record = index.putSought(name, newest, main, sub);
-    const kv: KeyValue = {
-      key,
-      createRevision: index.pool.createdOf(record),
-      modRevision: main,
-      version: index.pool.versionOf(record),
-      value,
-      lease: leaseId,
-    };
+    const isNew = newest === NO_RECORD || index.pool.isTombstone(newest);
+    const record = index.putSought(name, newest, this.revision + 1, this.changeCount);
     assert(
-      existed || (kv.version === 1 && kv.createRevision === main),
+      !isNew || index.pool.versionOf(record) === 1,
       'a new or recreated key starts at version 1',
     );
-    index.recordSize(state.append(main, sub, kv));
-    state.changes?.add(name, index.pool, record, leaseId);
-    this.add({ type: EventType.PUT, kv, prevKv: undefined });
-    if (oldLease !== leaseId) this.moveLease(index.soughtKey, oldLease, leaseId);
-    return main;
+    // The lessor retains the key, so it gets the index's copy.
+    if (!isNew || leaseId !== NO_LEASE) this.setLease(index.soughtKey, leaseId);
+    this.publish(name, record, key, value, leaseId);
+    return this.revision + 1;
   }
 
   /** Returns the number of deleted keys and the resulting revision. */
@@ -108,7 +94,13 @@ export class WriteTxn {
   ): { deleted: number; revision: number } {
     assert(this.open, 'delete requires an open transaction');
     const names = this.namesIn(key, rangeEnd);
-    for (const name of names) this.delete(name);
+    const { index } = this.context.state;
+    for (const name of names) {
+      const existed = index.tombstone(name, this.revision + 1, this.changeCount);
+      assert(existed, 'only a key that exists is deleted');
+      this.setLease(name, NO_LEASE);
+      this.publish(name, index.soughtRecord, bytesFromLatin1(name), EMPTY_BYTES, NO_LEASE);
+    }
     const revision = this.changeCount === 0 ? this.revision : this.revision + 1;
     return { deleted: names.length, revision };
   }
@@ -141,11 +133,35 @@ export class WriteTxn {
     this.context.ended(this);
   }
 
-  /**
-   * Most transactions make one change, and a one-element literal is a fifth of the size that push
-   * allocates.
-   */
-  private add(event: Event): void {
+  /** Passes a new index record on to the bucket, the checkpoint and the watchers. */
+  private publish(
+    name: string,
+    record: number,
+    key: Uint8Array,
+    value: Uint8Array,
+    lease: LeaseId,
+  ): void {
+    const { state } = this.context;
+    const { pool } = state.index;
+    const isPut = !pool.isTombstone(record);
+    const main = this.revision + 1;
+    // A stored tombstone has only its key, but its event also has the revision.
+    const kv: KeyValue = {
+      key,
+      createRevision: isPut ? pool.createdOf(record) : 0,
+      modRevision: isPut ? main : 0,
+      version: isPut ? pool.versionOf(record) : 0,
+      value,
+      lease,
+    };
+    const sub = this.changeCount;
+    state.index.recordSize(
+      isPut ? state.append(main, sub, kv) : state.appendTombstone(main, sub, kv),
+    );
+    state.changes?.add(name, pool, record, lease);
+    kv.modRevision = main;
+    const event = { type: isPut ? EventType.PUT : EventType.DELETE, kv, prevKv: undefined };
+    // Most transactions make one change, and push would allocate five times as much.
     if (this.unreported.length === 0) this.unreported = [event];
     else this.unreported.push(event);
   }
@@ -163,43 +179,14 @@ export class WriteTxn {
     return names;
   }
 
-  private delete(name: string): void {
-    const { state, lessor } = this.context;
-    const main = this.revision + 1;
-    const sub = this.changeCount;
-    const kv = KeyValue.create();
-    kv.key = bytesFromLatin1(name);
-    const bytes = state.appendTombstone(main, sub, kv);
-    const existed = state.index.tombstone(name, main, sub);
-    assert(existed, 'only a key that exists is deleted');
-    state.index.recordSize(bytes);
-    state.changes?.add(name, state.index.pool, state.index.newest(name), NO_LEASE);
-    kv.modRevision = main; // only for the event; not stored
-    this.add({ type: EventType.DELETE, kv, prevKv: undefined });
-    const leaseId = lessor === undefined ? NO_LEASE : lessor.leaseOf(name);
-    if (leaseId !== NO_LEASE) this.detach(leaseId, name);
-  }
-
-  private moveLease(name: string, from: LeaseId, to: LeaseId): void {
+  private setLease(name: string, id: LeaseId): void {
     const { lessor } = this.context;
-    if (from !== NO_LEASE) this.detach(from, name);
-    if (to === NO_LEASE) return;
-    assert(lessor !== undefined, 'a store whose keys have leases has a lessor');
+    assert(lessor !== undefined || id === NO_LEASE, 'a store whose keys have leases has a lessor');
     try {
-      lessor.attach(to, name);
+      lessor?.attach(id, name);
     } catch (error) {
-      if (error instanceof AssertionError) throw error;
       // The put is half applied, so this must be fatal instead of a client error.
-      throw new AssertionError(`the lease of a put exists: ${String(error)}`);
-    }
-  }
-
-  private detach(leaseId: LeaseId, name: string): void {
-    try {
-      this.context.lessor?.detach(leaseId, name);
-    } catch (error) {
-      if (error instanceof AssertionError) throw error;
-      this.context.logger.error('failed to detach old lease from a key', { error: String(error) });
+      assert(false, `the lease of a put exists: ${String(error)}`);
     }
   }
 }

@@ -130,9 +130,9 @@ export const storageMutants: readonly Mutant[] = [
     bug: 'A transaction that reads a compacted revision fails only after it is partly applied.',
     like: 'etcd #18667',
     profiles: ['calm'],
-    file: 'apply/txn.ts',
-    find: 'if (op.requestRange !== undefined) checkRange(view, op.requestRange);',
-    replace: 'if (op.requestRange !== undefined) return;',
+    file: 'apply/txn-plan.ts',
+    find: 'checkRange(view, op.requestRange);',
+    replace: ';',
   },
   {
     name: 'recreated-key-keeps-version',
@@ -167,8 +167,16 @@ export const storageMutants: readonly Mutant[] = [
     like: 'textbook',
     profiles: ['calm'],
     file: 'apply/txn.ts',
-    find: '    const nested = decided.nested[at];\n',
-    replace: '    const nested = op.requestTxn && (yield* decide(txn, op.requestTxn));\n',
+    find: '  const work = run(txn, actions, returnsKeys);\n',
+    replace: `  const work = (function* () {
+    for (const [at, op] of (response.succeeded ? request.success : request.failure).entries()) {
+      const slot = response.responses[at];
+      const late = op.requestTxn && (yield* planTxn(txn, leases, op.requestTxn));
+      if (late) slot.responseTxn = { ...late.response, header: headerAt(0) };
+      yield* run(txn, late?.actions ?? [{ op, slot }], returnsKeys);
+    }
+  })();
+`,
   },
   {
     name: 'previous-value-is-the-new-one',
@@ -176,7 +184,7 @@ export const storageMutants: readonly Mutant[] = [
     like: 'textbook',
     profiles: ['calm'],
     file: 'apply/txn.ts',
-    find: '    prevKv: request.prevKv ? before : undefined,\n',
-    replace: '    prevKv: request.prevKv ? txn.range(request.key, undefined).kvs[0] : undefined,\n',
+    find: 'returnsPrevious ? before : undefined',
+    replace: 'returnsPrevious ? txn.range(key, undefined).kvs[0] : undefined',
   },
 ];

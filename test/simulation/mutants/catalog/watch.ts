@@ -93,8 +93,8 @@ export const leaseMutants: readonly Mutant[] = [
     like: 'textbook',
     profiles: ['calm'],
     file: 'storage/mvcc/write-txn.ts',
-    find: '    if (from !== NO_LEASE) this.detach(from, name);\n    if (to === NO_LEASE) return;',
-    replace: '    if (to === NO_LEASE) return;',
+    find: 'if (!isNew || leaseId !== NO_LEASE) this',
+    replace: 'if (isNew) this',
   },
   {
     name: 'revoke-deletes-one-key',
@@ -130,18 +130,16 @@ export const leaseMutants: readonly Mutant[] = [
     like: 'textbook',
     profiles: ['calm', 'clock'],
     file: 'lease/lessor.ts',
-    find: `    lease.refresh(nowMs, 0);
-    this.wakes.schedule(lease, lease.expiryMs);
-    return lease.ttlSeconds;`,
-    replace: '    return lease.ttlSeconds;',
+    find: '    countdown.start(lease, nowMs);\n',
+    replace: '',
   },
   {
     name: 'leases-live-forever-after-election',
     bug: 'A new leader does not start the lease timers.',
     like: 'textbook',
     profiles: ['clock', 'crash'],
-    file: 'lease/lessor.ts',
-    find: '    for (const lease of all) this.refresh(lease, extendMs);\n',
+    file: 'lease/countdown.ts',
+    find: '      this.start(lease, Math.max(startMs, slotMs - lease.durationMs));\n',
     replace: '',
   },
 ];
