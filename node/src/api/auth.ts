@@ -134,7 +134,7 @@ async function authenticate(
   for (;;) {
     const { hash, authRevision } = auth.passwordOf(name);
     if (!(await passwords.matches(password, hash, call))) {
-      logger.warn('invalid authentication was requested', { user: name });
+      logger.warn('rejected a login', { user: name });
       throw new EtcdError('AuthFailed');
     }
     const simpleToken = signedTokens === undefined ? tokenPrefix(random) : '';

@@ -72,7 +72,7 @@ async function health(
   const body = JSON.stringify({ health: reason === '' ? 'true' : 'false', reason });
   if (reason === '')
     return { status: 200, headers: { 'Content-Type': 'text/plain; charset=utf-8' }, body };
-  logger.warn('/health error', { output: body, 'status-code': 503 });
+  logger.warn('reported an unhealthy member at /health', { output: body, 'status-code': 503 });
   return text(503, `${body}\n`);
 }
 
@@ -163,7 +163,11 @@ async function runChecks(
     }
   }
   if (!ok) {
-    logger.warn('Health check error', { path, reason: report, 'status-code': 503 });
+    logger.warn('a liveness or readiness check failed', {
+      path,
+      reason: report,
+      'status-code': 503,
+    });
     return text(503, `${report}\n`);
   }
   return text(200, query.has('verbose') ? `${report}ok\n` : 'ok\n');

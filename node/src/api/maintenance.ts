@@ -44,7 +44,7 @@ export function maintenanceService(
     }),
     unary(MaintenanceService.defragment, async (_request, call) => {
       await access.requireRoot(call);
-      logger.info('starting defragment');
+      logger.info('a client requested defragmentation');
       defragmentation.started();
       try {
         await member.defragment();
@@ -125,7 +125,7 @@ async function sendSnapshot(
   const copy = await member.databaseCopy();
   const digest = member.newDigest();
   let remaining = copy.sizeBytes;
-  logger.info('sending database snapshot to client', {
+  logger.info('snapshot download started', {
     'total-bytes': remaining,
     'storage-version': version,
   });
@@ -149,5 +149,5 @@ async function sendSnapshot(
   } finally {
     await copy.close();
   }
-  logger.info('successfully sent database snapshot to client', { 'total-bytes': copy.sizeBytes });
+  logger.info('snapshot download finished', { 'total-bytes': copy.sizeBytes });
 }

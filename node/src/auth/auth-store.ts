@@ -60,7 +60,7 @@ export class AuthStore {
     if (!root.roles.includes(ROOT)) throw new EtcdError('RootRoleNotExist');
     this.records.isEnabled = true;
     this.isEnabled = true;
-    this.logger.info('enabled authentication');
+    this.logger.info('authentication is now required');
     this.notify();
   }
 
@@ -70,7 +70,7 @@ export class AuthStore {
     this.isEnabled = false;
     this.changed();
     this.tokens.clear();
-    this.logger.info('disabled authentication');
+    this.logger.info('authentication is no longer required');
   }
 
   /**

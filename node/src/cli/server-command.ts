@@ -157,7 +157,7 @@ class ProcessLifecycle {
     this.startedDamaged = existsSync(markerPath(dataPaths(config), 'unreadable'));
     for (const signal of ['SIGINT', 'SIGTERM'] as const) {
       process.on(signal, () => {
-        logger.info('received signal; shutting down', { signal: signal.toLowerCase() });
+        logger.info('stopping because of a signal', { signal: signal.toLowerCase() });
         this.end(signal);
       });
     }

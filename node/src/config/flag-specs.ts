@@ -9,7 +9,12 @@ export type { FlagSpec };
 
 export const FLAG_SPECS: readonly FlagSpec[] = [
   ...group('Member', [
-    ['name', 'string', 'default', 'Human-readable name for this member.'],
+    [
+      'name',
+      'string',
+      'default',
+      'Name that identifies this member in --initial-cluster and in member lists.',
+    ],
     ['data-dir', 'string', '', 'Path to the data directory (default: NAME.etcd).'],
     ['wal-dir', 'string', '', 'Path to a dedicated directory for the write-ahead log (WAL).'],
     [
@@ -37,7 +42,12 @@ export const FLAG_SPECS: readonly FlagSpec[] = [
       'true',
       'Fast-forward the election timer at startup for a faster first election.',
     ],
-    ['listen-peer-urls', 'list', 'http://localhost:2380', 'URLs to listen on for peer traffic.'],
+    [
+      'listen-peer-urls',
+      'list',
+      'http://localhost:2380',
+      'URLs at which this member accepts connections from its peers.',
+    ],
     [
       'listen-client-urls',
       'list',
@@ -48,15 +58,15 @@ export const FLAG_SPECS: readonly FlagSpec[] = [
       'listen-client-http-urls',
       'list',
       '',
-      'Additional URLs to listen on for HTTP client traffic.',
+      'Separate URLs at which this member serves HTTP requests from clients.',
     ],
     [
       'max-snapshots',
       'number',
       '5',
-      'Maximum number of snapshot files to retain (0 is unlimited).',
+      'Delete the oldest snapshot files beyond this count (0 keeps all).',
     ],
-    ['max-wals', 'number', '5', 'Maximum number of WAL files to retain (0 is unlimited).'],
+    ['max-wals', 'number', '5', 'Delete the oldest WAL files beyond this count (0 keeps all).'],
     ['memory-mlock', 'bool', 'false', 'Lock the database in memory.', 'inert'],
     [
       'quota-backend-bytes',

@@ -1,5 +1,4 @@
-// etcd's own cases (TestLogRotation in server/embed/config_test.go), and Go's encoding/json errors
-// for other input.
+// The errors were recorded from etcd 3.7.3, except that for a negative size.
 import { expect, test } from 'vitest';
 import { FlagReader } from './flag-reader.ts';
 import { logRotation } from './log-rotation-config.ts';
@@ -33,7 +32,7 @@ test('settings match etcd’s', () => {
   });
 });
 
-test.each(['default', 'stderr', '/logs/m1,/logs/m2'])('%s cannot be rotated', (outputs) => {
+test.each(['stdout', 'stderr,a.log,b.log'])('%s cannot be rotated', (outputs) => {
   expect(() => parse(outputs)).toThrow(
     '--log-outputs requires a single file path when --log-rotate-config-json is defined',
   );
@@ -41,12 +40,15 @@ test.each(['default', 'stderr', '/logs/m1,/logs/m2'])('%s cannot be rotated', (o
 
 const FIELD = 'Go struct field logRotationConfig.Logger';
 test.each([
-  ['{"maxsize": true', 'improperly formatted log rotation config: unexpected end of JSON input'],
-  ['{"maxsize" 1}', 'improperly formatted log rotation config: '],
-  ['{"maxsize": true}', `cannot unmarshal bool into ${FIELD}.maxsize of type int`],
-  ['{"maxage": 1.5}', `cannot unmarshal number 1.5 into ${FIELD}.maxage of type int`],
-  ['{"localtime": 1}', `cannot unmarshal number into ${FIELD}.localtime of type bool`],
-  ['[]', 'cannot unmarshal array into Go value of type embed.logRotationConfig'],
+  [
+    '{"maxbackups":4,"compress":',
+    'improperly formatted log rotation config: unexpected end of JSON input',
+  ],
+  ['{compress}', 'improperly formatted log rotation config: '],
+  ['{"maxbackups":"four"}', `cannot unmarshal string into ${FIELD}.maxbackups of type int`],
+  ['{"MaxAge":0.25}', `cannot unmarshal number 0.25 into ${FIELD}.maxage of type int`],
+  ['{"compress":0}', `cannot unmarshal number into ${FIELD}.compress of type bool`],
+  ['"daily"', 'cannot unmarshal string into Go value of type embed.logRotationConfig'],
   ['{"maxsize": -1}', 'maxsize must be a non-negative number of megabytes'],
 ])('%s is rejected', (json, reason) => {
   expect(() => parse('/logs/m1', json)).toThrow(reason);

@@ -139,14 +139,14 @@ export async function publish(
     try {
       await member.caughtUp();
       await member.propose(attributesOf(member, clientUrls()));
-      logger.info('published local member to cluster through raft', {
+      logger.info('announced the name and client URLs of this member', {
         'local-member-id': formatId(localId),
         'cluster-id': formatId(member.membership.clusterId),
       });
       return;
     } catch (error) {
       if (stopping()) return;
-      logger.warn('failed to publish local member to cluster through raft', {
+      logger.warn('could not announce the name and client URLs of this member', {
         'local-member-id': formatId(localId),
         error: String(error),
       });

@@ -5,11 +5,7 @@ import { boolFlag, textFlag, type FlagSpec, type Flags } from '../../command-lin
 
 export const DISCOVERY_FLAGS: readonly FlagSpec[] = [
   {
-    ...textFlag(
-      'discovery-srv',
-      '',
-      'Domain name to query for SRV records that list the endpoints.',
-    ),
+    ...textFlag('discovery-srv', '', 'Find the endpoints in the SRV records of this domain.'),
     short: 'd',
   },
   textFlag('discovery-srv-name', '', 'Service name suffix to use in the SRV query.'),

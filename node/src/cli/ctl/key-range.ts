@@ -5,7 +5,7 @@ import { UsageError } from '../../command-line/errors.ts';
 import { boolFlag, type FlagSpec, type Flags } from '../../command-line/flags.ts';
 
 export const PREFIX = boolFlag('prefix', 'Select all keys with the given prefix.');
-const FROM_KEY = boolFlag('from-key', 'Select all keys greater than or equal to the given key.');
+const FROM_KEY = boolFlag('from-key', 'Select the given key and every key that sorts after it.');
 /** The flags that `keyRangeOf` reads. */
 export const RANGE_FLAGS: readonly FlagSpec[] = [PREFIX, FROM_KEY];
 

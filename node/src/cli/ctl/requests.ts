@@ -31,11 +31,11 @@ export const GET_FLAGS: readonly FlagSpec[] = [
   intFlag('limit', '0', 'Maximum number of results. 0 means no limit.'),
   { ...textFlag('order', '', 'Sort order: ASCEND or DESCEND.'), choices: ['ASCEND', 'DESCEND'] },
   {
-    ...textFlag('sort-by', '', 'Sort target: CREATE, KEY, MODIFY, VALUE or VERSION.'),
+    ...textFlag('sort-by', '', 'Field to sort by: CREATE, KEY, MODIFY, VALUE or VERSION.'),
     choices: ['CREATE', 'KEY', 'MODIFY', 'VALUE', 'VERSION'],
   },
   CONSISTENCY,
-  boolFlag('keys-only', 'Get only the keys.'),
+  boolFlag('keys-only', 'Omit the values.'),
   boolFlag('count-only', 'Get only the number of keys.'),
   boolFlag('print-value-only', 'Print only the values.'),
   intFlag('min-create-rev', '0', 'Return only keys created at or after this revision.'),

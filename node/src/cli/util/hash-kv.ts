@@ -89,6 +89,5 @@ function readOnlyBucket(file: ReadOnlyBackend, name: string): Bucket {
 /** The hash does not depend on which leases exist. */
 const NO_LEASES: LeaseAttacher = {
   attach: () => {},
-  detach: () => {},
   leaseOf: () => NO_LEASE,
 };

@@ -1,4 +1,5 @@
-// Samples from Kubernetes' own encoding fixtures. node/proto/kubernetes.ts checks all of them.
+// Each .pb file is a value that kube-apiserver 1.36 stored in etcd. The .json file is its response
+// for that object, without the resourceVersion, which is not stored.
 import { readFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';

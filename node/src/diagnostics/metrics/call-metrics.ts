@@ -31,27 +31,19 @@ type MethodLabel = (typeof METHOD_LABELS)[number];
 const CODES = Object.keys(GrpcStatus);
 
 const BY_METHOD = [
-  ['grpc_server_started_total', 'Total number of RPCs started on the server.', 'startedCalls'],
-  [
-    'grpc_server_msg_received_total',
-    'Total number of RPC stream messages received on the server.',
-    'receivedMessages',
-  ],
-  [
-    'grpc_server_msg_sent_total',
-    'Total number of gRPC stream messages sent by the server.',
-    'sentMessages',
-  ],
+  ['grpc_server_started_total', 'gRPC calls that clients have started.', 'startedCalls'],
+  ['grpc_server_msg_received_total', 'Request messages read from gRPC calls.', 'receivedMessages'],
+  ['grpc_server_msg_sent_total', 'Response messages written to gRPC calls.', 'sentMessages'],
 ] as const;
 const BYTES = [
   [
     'etcd_network_client_grpc_received_bytes_total',
-    'The total number of bytes received from grpc clients.',
+    'Size of all gRPC request messages, in bytes.',
     'receivedBytes',
   ],
   [
     'etcd_network_client_grpc_sent_bytes_total',
-    'The total number of bytes sent to grpc clients.',
+    'Size of all gRPC response messages, in bytes.',
     'sentBytes',
   ],
 ] as const;
@@ -95,7 +87,7 @@ export class CallMetrics {
     registerCounterVec(
       registry,
       'grpc_server_handled_total',
-      'Total number of RPCs completed on the server, regardless of success or failure.',
+      'Finished gRPC calls, by status code.',
       ['grpc_code', ...METHOD_LABELS],
       () => all().flatMap(handledOf),
     );
@@ -126,7 +118,7 @@ export class CallMetrics {
     registerCounterVec(
       this.registry,
       'etcd_server_client_requests_total',
-      'The total number of client requests per client version.',
+      'Calls by kind and by the API version that the client reports.',
       ['type', 'client_api_version'],
       () =>
         [...this.clients.calls()].flatMap(({ version, unary, streams }) =>
@@ -145,7 +137,7 @@ export class CallMetrics {
     registerHistogram(
       this.registry,
       'etcd_server_request_duration_seconds',
-      'Response latency distribution in seconds for each type.',
+      'Time to serve a request, by request type.',
       ['type', 'success'],
       () =>
         [...this.methods.values()].flatMap(({ path, kind, succeeded, failed }) => {
@@ -163,7 +155,7 @@ export class CallMetrics {
     registerHistogram(
       this.registry,
       'grpc_server_handling_seconds',
-      'Histogram of response latency (seconds) of gRPC that had been application-level handled by the server.',
+      'Time from the start of a gRPC call to its final status.',
       METHOD_LABELS,
       () =>
         [...this.methods.values()].map(({ path, kind, succeeded, failed }) => ({

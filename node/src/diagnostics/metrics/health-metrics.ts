@@ -6,23 +6,23 @@ export function healthMetrics(registry: Registry): HealthObserver {
   const registers = [registry];
   const successes = new Counter({
     name: 'etcd_server_health_success',
-    help: 'The total number of successful health checks',
+    help: 'Requests to /health that found the member healthy.',
     registers,
   });
   const failures = new Counter({
     name: 'etcd_server_health_failures',
-    help: 'The total number of failed health checks',
+    help: 'Requests to /health that found the member unhealthy.',
     registers,
   });
   const results = new Gauge({
     name: 'etcd_server_healthcheck',
-    help: 'The result of each kind of healthcheck.',
+    help: '1 if the named check passed when it last ran, otherwise 0.',
     labelNames: ['type', 'name'],
     registers,
   });
   const checks = new Counter({
     name: 'etcd_server_healthchecks_total',
-    help: 'The total number of each kind of healthcheck.',
+    help: 'Runs of the named check, by outcome.',
     labelNames: ['type', 'name', 'status'],
     registers,
   });

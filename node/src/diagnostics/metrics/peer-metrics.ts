@@ -11,29 +11,29 @@ export function peerMetrics(registry: Registry, local: () => string): PeerMetric
     new Counter({ name, help, labelNames, registers });
   const sentFailures = counter(
     'etcd_network_peer_sent_failures_total',
-    'The total number of send failures from peers.',
+    'Errors while sending to each peer.',
     'To',
   );
   const receivedFailures = counter(
     'etcd_network_peer_received_failures_total',
-    'The total number of receive failures from peers.',
+    'Errors while receiving from each peer.',
     'From',
   );
   const disconnected = counter(
     'etcd_network_disconnected_peers_total',
-    'The total number of disconnected peers.',
+    'Times that this member lost contact with each peer.',
     'Local',
     'Remote',
   );
   const active = new Gauge({
     name: 'etcd_network_active_peers',
-    help: 'The current number of active peer connections.',
+    help: '1 for each peer that this member is in contact with.',
     labelNames: ['Local', 'Remote'],
     registers,
   });
   const roundTrip = new Histogram({
     name: 'etcd_network_peer_round_trip_time_seconds',
-    help: 'Round-Trip-Time histogram between peers',
+    help: 'Time for a peer to respond to a probe.',
     labelNames: ['To'],
     buckets: exponentialBounds(0.0001, 16),
     registers,
@@ -42,13 +42,13 @@ export function peerMetrics(registry: Registry, local: () => string): PeerMetric
     sentBytes: bytesByMember(
       registry,
       'etcd_network_peer_sent_bytes_total',
-      'The total number of bytes sent to peers.',
+      'Outgoing Raft traffic to each peer, in bytes.',
       'To',
     ),
     receivedBytes: bytesByMember(
       registry,
       'etcd_network_peer_received_bytes_total',
-      'The total number of bytes received from peers.',
+      'Incoming Raft traffic from each peer, in bytes.',
       'From',
     ),
     sentFailure: (id) => sentFailures.inc({ To: formatId(id) }),
@@ -87,24 +87,24 @@ function snapshotMetrics(
   const common = { labelNames: [label], registers: [registry] };
   const inflights = new Gauge({
     name: `${prefix}_inflights_total`,
-    help: `Total number of inflight snapshot ${way}s`,
+    help: `Database snapshot ${way}s in progress.`,
     ...common,
   });
   const successes = new Counter({
     name: `${prefix}_success`,
-    help: `Total number of successful snapshot ${way}s`,
+    help: `Database snapshot ${way}s that completed.`,
     ...common,
   });
   const failures = new Counter({
     name: `${prefix}_failures`,
-    help: `Total number of snapshot ${way} failures`,
+    help: `Database snapshot ${way}s that failed.`,
     ...common,
   });
   const seconds = new Map<string, Distribution>();
   registerHistogram(
     registry,
     `${prefix}_total_duration_seconds`,
-    `Total latency distributions of v3 snapshot ${way}s`,
+    `Time to ${way} a database snapshot.`,
     [label],
     () => [...seconds].map(([id, each]) => ({ ...each, labels: { [label]: id } })),
   );

@@ -13,12 +13,12 @@ const NEVER_MS = 2 ** 31 - 1;
 const SERIES_OF_LAG = ['min', 'max', 'mean', 'stddev', 'p50', 'p90', 'p99'];
 
 /**
- * etcd's name and help text, and the prom-client metric with the same value, which exists only on
+ * etcd's name, a help text, and the prom-client metric with the same value, which exists only on
  * Linux.
  */
 const FILES = [
-  ['os_fd_used', 'The number of used file descriptors.', 'process_open_fds'],
-  ['os_fd_limit', 'The file descriptor limit.', 'process_max_fds'],
+  ['os_fd_used', 'File descriptors that the process has open.', 'process_open_fds'],
+  ['os_fd_limit', 'File descriptors that the process may have open.', 'process_max_fds'],
 ] as const;
 
 function registerFileDescriptors(registry: Registry): void {

@@ -11,7 +11,7 @@ export async function prepareProfiles(config: ServerConfig, logger: Logger): Pro
   if (!config.enablePprof) return;
   const { openThreads } = await import('./pages.ts');
   await openThreads();
-  logger.info('pprof is enabled', { path: PREFIX });
+  logger.info('serving profiles', { path: PREFIX });
 }
 
 /**

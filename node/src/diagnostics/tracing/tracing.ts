@@ -39,7 +39,7 @@ export class Tracing {
       'Total number of spans that could not be delivered to the trace collector.',
       () => queue.dropped,
     );
-    logger.info('distributed tracing setup enabled', {
+    logger.info('exporting traces', {
       address,
       'service-name': serviceName,
       'service-instance-id': instanceId,

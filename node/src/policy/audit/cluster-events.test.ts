@@ -113,7 +113,7 @@ test('in blocking mode, a membership change that cannot be recorded is not made'
 function lease(ttlSeconds: number, keys: readonly string[] = []): Lease {
   const granted = new Lease(0x77n, ttlSeconds, 0);
   for (const key of keys) granted.attach(key);
-  granted.refresh(clock.monotonicMs(), 0);
+  granted.expiryMs = clock.monotonicMs() + granted.durationMs;
   return granted;
 }
 

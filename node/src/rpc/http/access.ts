@@ -21,7 +21,9 @@ export function withAccessControl(
     const { origin = '' } = request.headers;
     if (!isHostAllowed(request, access)) {
       const hostname = hostnameOf(request);
-      logger.warn('rejecting HTTP request to prevent DNS rebinding attacks', { host: hostname });
+      logger.warn('denied an HTTP request whose Host header is not in --host-whitelist', {
+        host: hostname,
+      });
       responder.respond(421, TEXT, unknownHost(hostname));
       return undefined;
     }

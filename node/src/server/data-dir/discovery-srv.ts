@@ -52,6 +52,6 @@ export async function clusterFromSrv(
       `--discovery-srv ${config.discoverySrv}: no members found (${problems.join('; ')})`,
     );
   }
-  logger.info('got bootstrap from DNS for etcd-server', { members: found });
+  logger.info('discovered members in SRV records', { members: found });
   return found.join(',');
 }

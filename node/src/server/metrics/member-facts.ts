@@ -32,7 +32,7 @@ function versions({ membership }: Member): MemberFact[] {
   return [
     [
       'etcd_server_version',
-      "Which version is running. 1 for 'server_version' label with current version.",
+      'Always 1. The label is the etcd version that this member implements.',
       ['server_version'],
       () => [{ server_version: ETCD_VERSION }],
     ],
@@ -44,7 +44,7 @@ function versions({ membership }: Member): MemberFact[] {
     ],
     [
       'etcd_cluster_version',
-      "Which version is running. 1 for 'cluster_version' label with current cluster version",
+      'Always 1. The label is the version that the cluster has agreed on.',
       ['cluster_version'],
       () => {
         const version = membership.clusterVersion;
@@ -60,19 +60,19 @@ function cluster({ localId, membership, state }: Member): MemberFact[] {
   return [
     [
       'etcd_server_id',
-      "Server or member ID in hexadecimal format. 1 for 'server_id' label with current ID.",
+      'Always 1. The label is the ID of this member, in hexadecimal.',
       ['server_id'],
       () => [{ server_id: local }],
     ],
     [
       'etcd_network_known_peers',
-      'The current number of known peers.',
+      '1 for each member in the local member list.',
       ['Local', 'Remote'],
       () => membership.list().map(({ id }) => ({ Local: local, Remote: formatId(id) })),
     ],
     [
       'etcd_debugging_server_alarms',
-      "Alarms for every member in cluster. 1 for 'server_id' label with current ID. 2 for 'alarm_type' label with type of this alarm",
+      '1 for each active alarm, by member and alarm type.',
       ['server_id', 'alarm_type'],
       () =>
         state.alarms.list().map(({ memberId, alarm }) => ({
@@ -86,7 +86,7 @@ function cluster({ localId, membership, state }: Member): MemberFact[] {
 function registerFeatureGates(registry: Registry, gates: FeatureGates): void {
   const gauge = new Gauge({
     name: 'etcd_server_feature_enabled',
-    help: 'Whether or not a feature is enabled. 1 is enabled, 0 is not.',
+    help: '1 if the feature gate is on, otherwise 0.',
     labelNames: ['name', 'stage'],
     registers: [registry],
   });
@@ -98,7 +98,7 @@ function registerFailedPromotions(registry: Registry, { reconfiguration }: Membe
   registerCounterVec(
     registry,
     'etcd_server_learner_promote_failures',
-    'The total number of failed learner promotions (likely learner not ready) while this member is leader.',
+    'Learner promotions that this member rejected as leader, by reason.',
     ['Reason'],
     () => [...reconfiguration.failedPromotions].map(([Reason, count]) => [{ Reason }, count]),
   );

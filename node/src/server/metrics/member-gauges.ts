@@ -11,12 +11,12 @@ export function raftGauges(member: Member): MemberGauge[] {
   return [
     [
       'etcd_server_has_leader',
-      'Whether or not a leader exists. 1 is existence, 0 is not.',
+      '1 if this member knows a leader, otherwise 0.',
       () => Number(member.leader !== NO_MEMBER),
     ],
     [
       'etcd_server_is_leader',
-      'Whether or not this member is a leader. 1 if is, 0 otherwise.',
+      '1 on the leader, and 0 on other members.',
       () => Number(member.isLeader),
     ],
     [
@@ -31,27 +31,27 @@ export function raftGauges(member: Member): MemberGauge[] {
     ],
     [
       'etcd_server_is_learner',
-      'Whether or not this member is a learner. 1 if is, 0 otherwise.',
+      '1 on a learner, and 0 on a voting member.',
       () => Number(member.membership.isLocalLearner),
     ],
     [
       'etcd_server_proposals_committed_total',
-      'The total number of consensus proposals committed.',
+      'Index of the last log entry that this member knows to be committed.',
       () => member.raft().commitIndex,
     ],
     [
       'etcd_server_proposals_applied_total',
-      'The total number of consensus proposals applied.',
+      'Index of the last log entry that this member has applied.',
       () => member.raft().appliedIndex,
     ],
     [
       'etcd_server_proposals_pending',
-      'The current number of pending proposals to commit.',
+      'Proposals of this member that are waiting for their result.',
       () => member.waiters.size,
     ],
     [
       'etcd_server_snapshot_apply_in_progress_total',
-      '1 if the server is applying the incoming snapshot. 0 if none.',
+      '1 while this member installs a snapshot from the leader, otherwise 0.',
       () => Number(member.snapshots.isInstalling),
     ],
   ];
@@ -61,17 +61,17 @@ export function raftCounters(member: Member): MemberGauge[] {
   return [
     [
       'etcd_server_leader_changes_seen_total',
-      'The number of leader changes seen.',
+      'Times that this member has learned of a new leader.',
       () => member.leadership.changes,
     ],
     [
       'etcd_server_proposals_failed_total',
-      'The total number of failed proposals seen.',
+      'Proposals of this member that ended without a result.',
       () => member.waiters.failed,
     ],
     [
       'etcd_server_heartbeat_send_failures_total',
-      'The total number of leader heartbeat send failures (likely overloaded from slow disk).',
+      'Heartbeats that this member sent late as leader.',
       () => member.lateHeartbeats,
     ],
     [
@@ -81,17 +81,17 @@ export function raftCounters(member: Member): MemberGauge[] {
     ],
     [
       'etcd_server_read_indexes_failed_total',
-      'The total number of failed read indexes seen.',
+      'Attempts to confirm a linearizable read that failed.',
       () => member.reads.failed,
     ],
     [
       'etcd_server_slow_read_indexes_total',
-      "The total number of pending read indexes not in sync with leader's or timed out read index requests.",
+      'Confirmations of linearizable reads that arrived late or timed out.',
       () => member.reads.slow,
     ],
     [
       'etcd_server_learner_promote_successes',
-      'The total number of successful learner promotions while this member is leader.',
+      'Learners that this member promoted as leader.',
       () => member.reconfiguration.promotions,
     ],
   ];
@@ -99,59 +99,47 @@ export function raftCounters(member: Member): MemberGauge[] {
 
 export function storeCounters({ state, hub }: Member): MemberGauge[] {
   return [
-    [
-      'etcd_mvcc_put_total',
-      'Total number of puts seen by this member.',
-      () => state.store.totals.puts,
-    ],
+    ['etcd_mvcc_put_total', 'Keys written to the local store.', () => state.store.totals.puts],
     [
       'etcd_mvcc_delete_total',
-      'Total number of deletes seen by this member.',
+      'Keys deleted from the local store.',
       () => state.store.totals.deletes,
     ],
-    [
-      'etcd_mvcc_range_total',
-      'Total number of ranges seen by this member.',
-      () => state.store.totals.ranges,
-    ],
+    ['etcd_mvcc_range_total', 'Range reads from the local store.', () => state.store.totals.ranges],
     [
       'etcd_mvcc_txn_total',
-      'Total number of txns seen by this member.',
+      'Transactions that changed the local store.',
       () => state.store.totals.txns,
     ],
-    [
-      'etcd_debugging_mvcc_events_total',
-      'Total number of events sent by this member.',
-      () => hub.sentEvents,
-    ],
+    ['etcd_debugging_mvcc_events_total', 'Events delivered to watchers.', () => hub.sentEvents],
     [
       'etcd_debugging_mvcc_db_compaction_keys_total',
-      'Total number of db keys compacted.',
+      'Revisions that compaction has removed from the database.',
       () => state.store.times.compactedRevisions,
     ],
     [
       'etcd_debugging_lease_granted_total',
-      'The total number of granted leases.',
+      'Lease grants that this member has applied.',
       () => state.lessor.grantedLeases,
     ],
     [
       'etcd_debugging_lease_revoked_total',
-      'The total number of revoked leases.',
+      'Lease revocations that this member has applied, including expiries.',
       () => state.lessor.revokedLeases,
     ],
     [
       'etcd_debugging_lease_renewed_total',
-      'The number of renewed leases seen by the leader.',
+      'Lease renewals that this member served as leader.',
       () => state.lessor.renewals,
     ],
     [
       'etcd_debugging_server_lease_expired_total',
-      'The total number of expired leases.',
+      'Leases that this member revoked as leader because their TTL ran out.',
       () => state.lessor.expiredLeases,
     ],
     [
       'etcd_server_slow_apply_total',
-      'The total number of slow apply requests (likely overloaded from slow disk).',
+      'Requests that took longer to apply than the warning threshold.',
       () => state.slowApplies,
     ],
   ];
@@ -161,27 +149,27 @@ export function databaseGauges({ state }: Member): MemberGauge[] {
   return [
     [
       'etcd_server_quota_backend_bytes',
-      'Current backend storage quota size in bytes.',
+      'Database size at which the NOSPACE alarm is raised, in bytes.',
       () => state.quota.limitBytes,
     ],
     [
       'etcd_mvcc_db_total_size_in_bytes',
-      'Total size of the underlying database physically allocated in bytes.',
+      'Size of the database including its free pages, in bytes. The quota applies to it.',
       () => state.backend.sizeBytes,
     ],
     [
       'etcd_mvcc_db_total_size_in_use_in_bytes',
-      'Total size of the underlying database logically in use in bytes.',
+      'Size of the database without its free pages, in bytes.',
       () => state.backend.sizeInUseBytes,
     ],
     [
       'etcd_mvcc_db_open_read_transactions',
-      'The number of currently open read transactions',
+      'Readers that hold a point-in-time view of the database.',
       () => state.backend.openReads,
     ],
     [
       'etcd_disk_defrag_inflight',
-      'Whether or not defrag is active on the member. 1 means active, 0 means not.',
+      '1 while the database is being defragmented, otherwise 0.',
       () => Number(state.backend.isDefragmenting),
     ],
     [
@@ -217,34 +205,42 @@ export function storeGauges({ state, hub }: Member): MemberGauge[] {
   return [
     [
       'etcd_debugging_mvcc_db_compaction_last',
-      'The unix time of the last db compaction. Resets to 0 on start.',
+      'When the latest compaction finished, as Unix time. 0 if none has since startup.',
       () => Math.floor(state.store.times.lastCompactionMs / 1000),
     ],
     [
       'etcd_debugging_mvcc_total_put_size_in_bytes',
-      'The total size of put kv pairs seen by this member.',
+      'Size of all records that puts have stored, in bytes.',
       () => state.store.totals.putBytes,
     ],
-    ['etcd_debugging_mvcc_keys_total', 'Total number of keys.', () => state.store.keysTotal],
+    [
+      'etcd_debugging_mvcc_keys_total',
+      'Keys that exist at the latest revision.',
+      () => state.store.keysTotal,
+    ],
     [
       'etcd_debugging_mvcc_current_revision',
-      'The current revision of store.',
+      'Latest revision in the local store.',
       () => state.store.revision,
     ],
     [
       'etcd_debugging_mvcc_compact_revision',
-      'The revision of the last compaction in store.',
+      'Revision up to which history has been compacted.',
       () => state.store.compactRevision,
     ],
-    ['etcd_debugging_mvcc_watcher_total', 'Total number of watchers.', () => hub.watcherCount],
+    [
+      'etcd_debugging_mvcc_watcher_total',
+      'Watchers that this member serves.',
+      () => hub.watcherCount,
+    ],
     [
       'etcd_debugging_mvcc_slow_watcher_total',
-      'Total number of unsynced slow watchers.',
+      'Watchers that have not caught up with the latest revision.',
       () => hub.slowWatcherCount,
     ],
     [
       'etcd_debugging_mvcc_watch_stream_total',
-      'Total number of watch streams.',
+      'Open Watch calls. Each can carry many watchers.',
       () => hub.streamCount,
     ],
     [
@@ -260,7 +256,7 @@ export function storeGauges({ state, hub }: Member): MemberGauge[] {
     ['etcd_debugging_lease_total', 'Number of leases.', () => state.lessor.leaseCount],
     [
       'etcd_debugging_auth_revision',
-      'The current revision of auth store.',
+      'Auth revision, which increases with each change to users, roles or permissions.',
       () => state.auth.revision,
     ],
   ];
@@ -300,7 +296,7 @@ export function diskGauges({ wal }: Bootstrapped): MemberGauge[] {
   return [
     [
       'etcd_disk_wal_write_bytes_total',
-      'Total number of bytes written in WAL.',
+      'Data appended to the write-ahead log, in bytes.',
       () => wal.writtenBytes,
     ],
   ];

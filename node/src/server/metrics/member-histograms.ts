@@ -18,7 +18,7 @@ export function registerMemberHistograms(
   registerHistogram(
     registry,
     'etcd_server_apply_duration_seconds',
-    'The latency distributions of v2 apply called by backend.',
+    'Time to apply a committed request, by operation.',
     ['version', 'op', 'success'],
     () =>
       [...member.state.applyTimes.byOperation].flatMap(([op, { succeeded, failed }]) => [
@@ -32,32 +32,32 @@ function diskHistograms({ wal, files }: Bootstrapped): MemberHistogram[] {
   return [
     [
       'etcd_disk_wal_write_duration_seconds',
-      'The latency distributions of write called by WAL.',
+      'Time to write a batch to the write-ahead log, without its sync.',
       () => wal.writeSeconds,
     ],
     [
       'etcd_snap_fsync_duration_seconds',
-      'The latency distributions of fsync called by snap.',
+      'Time to sync a Raft snapshot file.',
       () => files.times.sync,
     ],
     [
       'etcd_snap_db_fsync_duration_seconds',
-      'The latency distributions of fsyncing .snap.db file',
+      'Time to sync a database received from the leader.',
       () => files.times.databaseSync,
     ],
     [
       'etcd_snap_db_save_total_duration_seconds',
-      'The total latency distributions of v3 snapshot save',
+      'Time to store a database received from the leader.',
       () => files.times.databaseSave,
     ],
     [
       'etcd_debugging_snap_save_marshalling_duration_seconds',
-      'The marshalling cost distributions of save called by snapshot.',
+      'Time to encode a Raft snapshot file.',
       () => files.times.encoding,
     ],
     [
       'etcd_debugging_snap_save_total_duration_seconds',
-      'The total latency distributions of save called by snapshot.',
+      'Time to encode, write and sync a Raft snapshot file.',
       () => files.times.save,
     ],
   ];
@@ -67,12 +67,12 @@ function databaseHistograms({ state }: Member): MemberHistogram[] {
   return [
     [
       'etcd_disk_backend_defrag_duration_seconds',
-      'The latency distribution of backend defragmentation.',
+      'Time to defragment the database.',
       () => state.backend.times.defragmentation,
     ],
     [
       'etcd_disk_backend_snapshot_duration_seconds',
-      'The latency distribution of backend snapshots.',
+      'Time for which a snapshot of the database was open.',
       () => state.backend.times.snapshot,
     ],
   ];
@@ -83,27 +83,27 @@ function storeHistograms({ state }: Member): MemberHistogram[] {
   return [
     [
       'etcd_mvcc_hash_duration_seconds',
-      'The latency distribution of storage hash operation.',
+      'Time to hash the whole database for a Hash call.',
       () => times.hashSeconds,
     ],
     [
       'etcd_mvcc_hash_rev_duration_seconds',
-      'The latency distribution of storage hash by revision operation.',
+      'Time to hash the key history for a HashKV call.',
       () => times.hashByRevisionSeconds,
     ],
     [
       'etcd_debugging_mvcc_db_compaction_total_duration_milliseconds',
-      'Bucketed histogram of db compaction total duration.',
+      'Time from the start of a compaction to its end, including pauses.',
       () => times.compactionMs,
     ],
     [
       'etcd_debugging_mvcc_db_compaction_pause_duration_milliseconds',
-      'Bucketed histogram of db compaction pause duration.',
+      'Time for which one slice of a compaction delayed requests.',
       () => times.compactionSliceMs,
     ],
     [
       'etcd_debugging_lease_ttl_total',
-      'Bucketed histogram of lease TTLs.',
+      'TTL of each granted lease, in seconds.',
       () => state.lessor.grantedTtls,
     ],
   ];

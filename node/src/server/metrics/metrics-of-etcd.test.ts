@@ -173,7 +173,6 @@ async function ask(url: string): Promise<void> {
 
 interface Family {
   readonly type: string;
-  readonly help: string;
   /** The label names of the exported series. */
   readonly labels: string[];
 }
@@ -187,12 +186,10 @@ interface Shown {
 function read(text: string): Shown {
   const families = new Map<string, Family>();
   const values = new Map<string, number>();
-  let help = '';
-  let family: Family = { type: '', help, labels: [] };
+  let family: Family = { type: '', labels: [] };
   for (const line of text.split('\n')) {
-    const [, about, name = '', rest = ''] = /^# (HELP|TYPE) (\S+) (.*)$/.exec(line) ?? [];
-    if (about === 'HELP') help = rest;
-    if (about === 'TYPE') families.set(name, (family = { type: rest, help, labels: [] }));
+    const [, about, name = '', rest = ''] = /^# (TYPE) (\S+) (.*)$/.exec(line) ?? [];
+    if (about === 'TYPE') families.set(name, (family = { type: rest, labels: [] }));
     const sample = /^([a-z_]+)(?:\{(.*)\})? (\S+)$/.exec(line);
     if (sample === null) continue;
     const labels = [...(sample[2] ?? '').matchAll(/(\w+)="(?:[^"\\]|\\.)*"/g)];

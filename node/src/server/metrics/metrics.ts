@@ -1,4 +1,4 @@
-// The metrics registry, with etcd's names, types and help texts (server/etcdserver/metrics.go,
+// The metrics registry, with etcd's names, types and labels (server/etcdserver/metrics.go,
 // storage/…/metrics.go). Components keep plain counters, which are read at scrape time. etcd
 // metrics that do not apply to Binnacle are omitted.
 import { Registry } from 'prom-client';
@@ -46,14 +46,14 @@ export class Metrics {
     registerHistogram(
       this.registry,
       'etcd_disk_wal_fsync_duration_seconds',
-      'The latency distributions of fsync called by WAL.',
+      'Time to sync the write-ahead log.',
       [],
       () => [this.walSyncSeconds],
     );
     registerHistogram(
       this.registry,
       'etcd_disk_backend_commit_duration_seconds',
-      'The latency distributions of commit called by backend.',
+      'Time to commit a batch of changes to the database.',
       [],
       () => [this.commitSeconds],
     );

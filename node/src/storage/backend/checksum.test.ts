@@ -20,7 +20,7 @@ function worldWith(file?: Uint8Array) {
 async function sample(value = 'value'): Promise<Uint8Array> {
   const world = worldWith();
   const backend = await openBackend(world);
-  for (let i = 0; i < 900; i++) backend.bucket('key').append(numbered(i), bytes(`${value} ${i}`));
+  for (let i = 0; i < 1200; i++) backend.bucket('key').append(numbered(i), bytes(`${value} ${i}`));
   for (let i = 0; i < 40; i++) backend.bucket('lease').put(numbered(i), bytes('x'.repeat(40)));
   backend.bucket('key').put(numbered(500), bytes('y'.repeat(5000)));
   backend.bucket('meta').put(bytes('term'), bytes('3'));

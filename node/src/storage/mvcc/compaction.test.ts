@@ -71,7 +71,7 @@ test('logs its completion as etcd does', async () => {
   await store.compact(4);
   const hash = store.hashes()[0]?.hash;
   expect(logger.lines.slice(1)).toEqual([
-    ['compact tree index', { revision: 4 }],
+    ['compaction started', { revision: 4 }],
     [
       'finished scheduled compaction',
       {
@@ -119,7 +119,7 @@ test('an interrupted compaction resumes on open', async () => {
   await settle();
   expect(pairs(crashed)).toBe(1);
   expect(logger.lines).toContainEqual([
-    'resume scheduled compaction',
+    'continuing an interrupted compaction',
     { 'scheduled-compact-revision': 11 },
   ]);
   expect(again.hashes()).toEqual([]);

@@ -72,7 +72,7 @@ export class Compactor {
         throw error;
       });
     this.tail = done.catch((error: unknown) => {
-      this.options.logger.warn('Failed compaction', { error: String(error) });
+      this.options.logger.warn('compaction did not finish', { error: String(error) });
     });
     return done;
   }
@@ -106,7 +106,7 @@ export class Compactor {
     const { clock, logger, hashesUpToBytes } = this.options;
     const { state, revision, previous, storeHash } = job;
     if (state.compactionFailure !== undefined) throw state.compactionFailure;
-    logger.info('compact tree index', { revision });
+    logger.info('compaction started', { revision });
     const startedMs = clock.monotonicMs();
     // The compaction request must be durable before any revision is removed.
     await state.backend.commitNow();

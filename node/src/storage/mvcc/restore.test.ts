@@ -74,7 +74,7 @@ test('a key whose lease is missing is kept, and the error is logged', async () =
   expect(store.keysTotal).toBe(1);
   const error = 'EtcdError: etcdserver: requested lease not found';
   const fields = { 'lease-id': '00000000000000ff', error };
-  expect(errors).toEqual([['failed to attach a lease', fields]]);
+  expect(errors).toEqual([['a stored key has a lease that does not exist', fields]]);
 });
 
 test('a tombstone that follows a tombstone is skipped with a warning', async () => {
@@ -89,6 +89,6 @@ test('a tombstone that follows a tombstone is skipped with a warning', async () 
   const warnings: string[] = [];
   const logger = { ...SILENT_LOGGER, warn: (message: string) => void warnings.push(message) };
   const again = await open(backend.copy(), new MemoryLessor(), { logger });
-  expect(warnings).toEqual(['tombstone encountered error']);
+  expect(warnings).toEqual(['skipped deletions of keys that were already deleted']);
   expect([again.revision, again.keysTotal]).toEqual([4, 0]);
 });

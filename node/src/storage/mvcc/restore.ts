@@ -32,8 +32,7 @@ export async function restoreState(
   const finished = state.finishedCompaction;
   if (finished !== undefined) {
     state.compactRevision = finished;
-    logger.info('restored last compact revision', {
-      'meta-bucket-name-key': 'finishedCompactRev',
+    logger.info('history is compacted', {
       'restored-compact-revision': finished,
     });
   }
@@ -42,7 +41,7 @@ export async function restoreState(
   // record of the current revision (etcd-io/etcd#17780).
   state.revision = Math.max(state.revision, state.compactRevision, state.scheduledCompaction ?? 0);
   await attachLeases(leases, options);
-  logger.info('kvstore restored', { 'current-rev': state.revision });
+  logger.info('loaded the key index', { 'current-rev': state.revision });
   return state;
 }
 
@@ -124,8 +123,10 @@ async function restoreIndex(
     if (from === undefined || loader.isFull) loader.flush();
     if (from !== undefined) await options.clock.yieldNow();
   }
-  for (let i = 0; i < loader.strayTombstones; i++)
-    options.logger.warn('tombstone encountered error', { error: 'mvcc: revision not found' });
+  if (loader.strayTombstones > 0)
+    options.logger.warn('skipped deletions of keys that were already deleted', {
+      count: loader.strayTombstones,
+    });
   return loader.leases;
 }
 
@@ -141,7 +142,7 @@ async function attachLeases(
     try {
       lessor.attach(leaseId, key);
     } catch (error) {
-      options.logger.error('failed to attach a lease', {
+      options.logger.error('a stored key has a lease that does not exist', {
         'lease-id': formatId(leaseId).padStart(16, '0'),
         error: String(error),
       });

@@ -374,7 +374,7 @@ export class MvccStore {
     const scheduled = this.state.scheduledCompaction;
     if (scheduled === undefined || scheduled <= this.state.compactRevision) return;
     void this.compact(scheduled).catch(() => undefined);
-    this.options.logger.info('resume scheduled compaction', {
+    this.options.logger.info('continuing an interrupted compaction', {
       'scheduled-compact-revision': scheduled,
     });
   }

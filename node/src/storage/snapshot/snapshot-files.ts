@@ -110,7 +110,7 @@ export class SnapshotFiles {
     else await this.disk.rename(temporary, path);
     await this.disk.syncDirectory(this.directory);
     this.observe(this.times.databaseSave, beganMs);
-    this.logger.info('saved database snapshot to disk', { path, bytes: position });
+    this.logger.info('stored the database received from the leader', { path, bytes: position });
     return position;
   }
 
@@ -129,7 +129,7 @@ export class SnapshotFiles {
     for (const name of await this.disk.list(this.directory)) {
       const found = databaseIndexOf(name);
       if (found === undefined || found >= index) continue;
-      this.logger.info('found orphaned .snap.db file; deleting', { path: name });
+      this.logger.info('deleting an outdated database received from a leader', { path: name });
       // The purger may have deleted it already, and a leftover file is harmless.
       await this.disk.remove(this.pathOf(name)).catch((error: unknown) => {
         this.logger.warn('failed to delete orphaned .snap.db file', { path: name, error });
@@ -177,7 +177,7 @@ export class SnapshotFiles {
       this.observe(syncSeconds, filledMs);
       await file.close();
     } catch (error) {
-      this.logger.warn('failed to write a snap file', { path, error });
+      this.logger.warn('could not store a Raft snapshot', { path, error });
       await file.close().catch(() => {}); // report the original error
       await this.disk.remove(path).catch(() => {});
       throw error;

@@ -124,7 +124,7 @@ export class SegmentPipeline {
     next.fillTo(this.wantedBytes).catch((error: unknown) => {
       if (this.next !== next || this.wantedBytes === Infinity) return; // already taken or logged
       this.wantedBytes = Infinity;
-      this.logger.error('failed to preallocate space when creating a new WAL', {
+      this.logger.error('could not prepare the next WAL segment', {
         size: this.segmentBytes,
         error,
       });

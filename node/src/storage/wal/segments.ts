@@ -42,7 +42,7 @@ export async function listSegments(
     const segment = parseSegmentName(name);
     if (segment !== undefined) segments.push(segment);
     else if (!name.endsWith('.tmp') && !name.endsWith('.broken'))
-      logger.warn('ignored file in WAL directory', { path: `${directory}/${name}` });
+      logger.warn('skipped a file that is not a WAL segment', { path: `${directory}/${name}` });
   }
   return segments;
 }

@@ -322,7 +322,7 @@ test('leftover and unrelated files are ignored, and an existing WAL is not overw
     '0000000000000000-0000000000000000.wal',
     'notes.txt',
   ]);
-  expect(warnings).toEqual(['ignored file in WAL directory']);
+  expect(warnings).toEqual(['skipped a file that is not a WAL segment']);
   await expect(Wal.create(disk, DIRECTORY, METADATA, options)).rejects.toThrow('already exists');
   await expect(opened.wal.save(state(2), [], true)).rejects.toThrow('is closed');
 });

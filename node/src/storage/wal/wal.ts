@@ -410,7 +410,7 @@ export class Wal {
     await this.disk.syncDirectory(this.directory);
     this.segments.push(next);
     await full.file.close();
-    this.options.logger.info('created a new WAL segment', {
+    this.options.logger.info('continuing the WAL in a new segment', {
       path: `${this.directory}/${next.name}`,
     });
   }
