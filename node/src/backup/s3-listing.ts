@@ -10,10 +10,12 @@ export type ListPage = (request: {
   readonly token: string | undefined;
 }) => Promise<{ objects: StoredObject[]; token: string | undefined }>;
 
-export function s3Listing(listPage: ListPage): Listing {
-  /** Set if one page holds everything, or if the server does not sort, as S3 Express One Zone does not. */
-  let all: StoredObject[] | undefined;
+/** @param canSeek false if the server rejects StartAfter; everything is then listed once */
+export function s3Listing(listPage: ListPage, canSeek = true): Listing {
+  /** Set if one page holds everything, or if the server does not sort. */
+  let all: readonly StoredObject[] | undefined;
   return async (after, limit) => {
+    if (!canSeek) all ??= await s3Listing(listPage)('', Infinity);
     if (all !== undefined) return all.filter(({ name }) => name > after).slice(0, limit);
     const objects: StoredObject[] = [];
     let isSorted = true;

@@ -31,9 +31,9 @@ afterEach(() => {
   server.close();
 });
 
-function open(silenceTimeoutMs?: number): S3Destination {
+function open(silenceTimeoutMs?: number, bucket = 'backups'): S3Destination {
   const { port } = server.address() as AddressInfo; // it listens on TCP
-  const place = parseS3Url(`s3://backups/shop?endpoint=http://127.0.0.1:${port}&partSizeMiB=5`);
+  const place = parseS3Url(`s3://${bucket}/shop?endpoint=http://127.0.0.1:${port}&partSizeMiB=5`);
   return (destination = new S3Destination(place, silenceTimeoutMs));
 }
 
@@ -208,4 +208,22 @@ test('an unknown CA suggests NODE_EXTRA_CA_CERTS rather than a Node option', () 
   );
   expect(message).toContain('set NODE_EXTRA_CA_CERTS to the CA file');
   expect(message).not.toContain('--use-system-ca');
+});
+
+test('a directory bucket is listed in order, without the parameters that it rejects', async () => {
+  vi.stubEnv('AWS_S3_DISABLE_EXPRESS_SESSION_AUTH', 'true');
+  respond = ({ url = '', headers, method }, response) => {
+    if (url.includes('start-after') || 'content-md5' in headers) response.statusCode = 501;
+    const isFirst = !url.includes('continuation-token');
+    const rows = [...(isFirst ? 'cd' : 'ba')].map(
+      (key) => `<Contents><Key>shop/${key}</Key></Contents>`,
+    );
+    const more = `<IsTruncated>${isFirst}</IsTruncated><NextContinuationToken>2</NextContinuationToken>`;
+    response.end(
+      method === 'GET' ? `<ListBucketResult>${more}${rows.join('')}</ListBucketResult>` : '',
+    );
+  };
+  const bucket = open(undefined, 'backups--use1-az4--x-s3');
+  await bucket.put('a', Buffer.from('manifest'));
+  expect((await bucket.openListing()('a', 2)).map(({ name }) => name)).toEqual(['b', 'c']);
 });

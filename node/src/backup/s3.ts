@@ -53,7 +53,7 @@ export class S3Destination implements Destination {
     this.label = s3UrlOf(place);
     this.transport = new S3Transport(silenceTimeoutMs);
     this.client = new S3Client(configOf(place, this.transport));
-    sendMd5(this.client);
+    if (!isDirectoryBucket(place)) sendMd5(this.client);
     addRetries(this.client, outageMs);
   }
 
@@ -77,7 +77,7 @@ export class S3Destination implements Destination {
         modifiedAtMs: LastModified?.getTime() ?? 0,
       }));
       return { objects, token: page.IsTruncated === true ? page.NextContinuationToken : undefined };
-    });
+    }, !isDirectoryBucket(this.place));
     return (after, limit) => this.attempt('list', () => listing(after, limit));
   }
 
@@ -279,6 +279,11 @@ function configuredRegion(): () => Promise<string> {
     },
     { preferredFile: 'credentials' },
   );
+}
+
+/** AWS reserves these suffixes for directory buckets and their access points, which support neither StartAfter nor Content-MD5. */
+function isDirectoryBucket({ bucket }: S3Location): boolean {
+  return /--xa?-s3$/.test(bucket);
 }
 
 /**

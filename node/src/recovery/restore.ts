@@ -16,7 +16,8 @@ export async function restore(request: RestoreRequest, operator: Operator): Prom
   const point = await selectPoint(request, catalog);
   const selected = { source, catalog, point, isPlanOnly, operator };
   if (target.kind === 'new-cluster') return restoreNewCluster(selected, target);
-  if (target.kind === 'prefix') return restorePrefix(selected, target);
+  if (target.kind === 'prefix')
+    return restorePrefix(selected, target, { ...choice, owner: choice.owner ?? request.owner });
   return restoreOverCluster(selected, target);
 }
 

@@ -1,6 +1,7 @@
 // An event shared by any number of watchers. It is encoded at most once with prev_kv and once
 // without.
 import { present } from '../base/assert.ts';
+import { DataLossError } from '../base/errors.ts';
 import { Event, EventType, type KeyValue } from '../wire/gen/kv.ts';
 import { Writer, delimitedSize } from '../wire/writer.ts';
 import type { WatchableStore } from './store.ts';
@@ -44,7 +45,7 @@ export class SharedEvent {
 
   /**
    * Encodes the event as a WatchResponse `events` field. With `prevKv`, it includes the previous
-   * value unless that is compacted. The result is cached and shared.
+   * value unless that is compacted or damaged. The result is cached and shared.
    */
   encoded(prevKv: boolean): Uint8Array {
     if (prevKv) return (this.withPrevious ??= this.encodeWithPrevious());
@@ -58,10 +59,14 @@ export class SharedEvent {
 
   private encodeWithPrevious(): Uint8Array {
     const isCreation = !this.isDelete && this.kv.createRevision === this.kv.modRevision;
-    const previous = isCreation
-      ? undefined
-      : this.store.encodedAt(this.kv.key, this.kv.modRevision - 1);
-    return this.encode(previous ?? NOTHING);
+    if (isCreation) return this.encode(NOTHING);
+    try {
+      return this.encode(this.store.encodedAt(this.kv.key, this.kv.modRevision - 1) ?? NOTHING);
+    } catch (error) {
+      // Clients already handle a missing prev_kv: kube-apiserver lists the objects again.
+      if (error instanceof DataLossError) return this.encode(NOTHING);
+      throw error;
+    }
   }
 
   /** @param previous an encoded KeyValue, or empty */

@@ -21,7 +21,7 @@ export function planText(
   const rows: Row[] = [
     ...pointRows(subject),
     ...stateRows(subject),
-    ['now', `revision ${plan.now.revision}, ${plan.now.keys} keys`],
+    ['now', `revision ${plan.now.revision}, ${plan.now.keys ?? 'an unknown number of'} keys`],
     ['lost', lostText(plan, subject)],
     ['afterwards', afterwardsText(plan)],
     ['members', `${names}: each restarts on the restored data and keeps a copy of its old data`],

@@ -30,11 +30,6 @@ const LEASE_OUTCOMES: Readonly<Record<WritePolicy['expiredLeases'], string>> = {
   detach: 'they are restored without a lease',
 };
 
-const TERMINATING = {
-  then: 'was already being deleted at that point, so Kubernetes will delete it again. Choose an earlier point',
-  now: 'is still being deleted, so Kubernetes may delete the restored objects. Wait until it is gone',
-};
-
 export function prefixPlanText(plan: PrefixPlan): string {
   const { selection, difference, policy, needsChoice } = plan;
   const toWrite = new Set(keysToWrite(difference.keys, policy));
@@ -53,10 +48,6 @@ export function prefixPlanText(plan: PrefixPlan): string {
       'leases',
       `the lease of ${countText(expired, 'key')} no longer exists: ${LEASE_OUTCOMES[policy.expiredLeases]}`,
     ],
-    ...difference.terminating.map(({ name, when }): Row => [
-      'warning',
-      `namespace ${name} ${TERMINATING[when]}`,
-    ]),
     needsChoice
       ? [
           'conflicts',

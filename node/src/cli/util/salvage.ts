@@ -1,8 +1,9 @@
 // `binnacle util salvage`: saves what is readable in damaged data directories as a snapshot file.
-import { createHash } from 'node:crypto';
+import { createHash, randomBytes } from 'node:crypto';
 import { createReadStream } from 'node:fs';
-import { appendFile, rename, rm } from 'node:fs/promises';
+import { appendFile, rename, rm, writeFile } from 'node:fs/promises';
 import { printable } from '../../base/index.ts';
+import { Passwords } from '../../platform/index.ts';
 import { salvage, type Salvage } from '../../recovery/salvage/salvage.ts';
 import type { Command } from '../../command-line/commands.ts';
 import { UsageError } from '../../command-line/errors.ts';
@@ -39,7 +40,8 @@ export const SALVAGE: Command = {
     const partial = `${output}.part`;
     await rm(partial, { force: true });
     try {
-      const result = await salvage(utility, members, partial);
+      const newRootPassword = () => saveNewPassword(`${output}.root-password`);
+      const result = await salvage({ ...utility, newRootPassword }, members, partial);
       await appendDigest(partial);
       await rename(partial, output);
       process.stdout.write(`${reportLines(result, output).join('\n')}\n`);
@@ -48,6 +50,15 @@ export const SALVAGE: Command = {
     }
   },
 };
+
+/** Returns its hash. */
+async function saveNewPassword(path: string): Promise<Uint8Array> {
+  const password = randomBytes(24).toString('base64url');
+  await rm(path, { force: true });
+  await writeFile(path, password, { mode: 0o600, flag: 'wx', flush: true });
+  process.stdout.write(`Saved a new password for the user root to ${path}.\n`);
+  return new Passwords().hash(password);
+}
 
 async function appendDigest(path: string): Promise<void> {
   const sha256 = createHash('sha256');

@@ -4,8 +4,9 @@ import type { ClusterAccess } from '../../backup/access.ts';
 import { BackupError } from '../../backup/errors.ts';
 import type { Manifest } from '../../backup/manifest.ts';
 import { isOwnedBy } from '../../backup/owner.ts';
+import { isEtcdError } from '../../client/index.ts';
 import { PeerPort, type Survey } from '../peer-port.ts';
-import { contentMark, openClient, surveyMembers } from '../../backup/source.ts';
+import { openClient, surveyMembers } from '../../backup/source.ts';
 
 export interface Participant {
   readonly name: string;
@@ -23,8 +24,8 @@ export interface RestorePlan {
   readonly participants: readonly Participant[];
   /** Unreachable members, with the reason. */
   readonly absent: readonly { readonly name: string; readonly reason: string }[];
-  /** The current state. The key count comes from one member. */
-  readonly now: { readonly revision: number; readonly keys: number };
+  /** The current state. The key count comes from one member's index, and is unknown during a CORRUPT alarm. */
+  readonly now: { readonly revision: number; readonly keys: number | undefined };
   /** Lower bound of the revision after the restore. */
   readonly revisionAfter: number;
   /** Added by each member to the backup's newest revision. */
@@ -103,7 +104,7 @@ interface KnownMember {
 
 async function membersAndContent(
   access: ClusterAccess,
-): Promise<{ members: KnownMember[]; now: { revision: number; keys: number } }> {
+): Promise<{ members: KnownMember[]; now: RestorePlan['now'] }> {
   const client = openClient(access);
   try {
     const responding = await surveyMembers(client);
@@ -112,7 +113,12 @@ async function membersAndContent(
     const { endpoint } = first;
     // Use a serializable read, because the cluster may have lost quorum.
     const { members } = await client.cluster.list({ endpoint, serializable: true });
-    const { revision, keys } = await contentMark(client, endpoint);
+    const { revision } = first.status.header;
+    const all = { prefix: true, serializable: true, endpoint, timeoutMs: 60_000 };
+    const keys = await client.count('', all).catch((error: unknown) => {
+      if (isEtcdError(error, 'Corrupt')) return undefined;
+      throw error;
+    });
     const known = members.map(({ id, name, peerUrls }) => ({
       name: name || formatId(id),
       peerUrls,

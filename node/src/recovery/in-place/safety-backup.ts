@@ -1,9 +1,10 @@
 // The safety backup of an in-place restore. Every acknowledged write ends up either in this backup
 // or in the cluster that keeps running.
+import { messageOf } from '../../base/index.ts';
 import type { ClusterAccess } from '../../backup/access.ts';
 import type { Destination } from '../../backup/destination.ts';
 import type { SealingKey } from '../../backup/encryption.ts';
-import { BackupError } from '../../backup/errors.ts';
+import { BackupError, isBackupError } from '../../backup/errors.ts';
 import { HeldWrites } from './held-writes.ts';
 import type { Manifest } from '../../backup/manifest.ts';
 import type { RestorePlan } from './plan.ts';
@@ -58,7 +59,12 @@ export async function saveForSafety(
     }
   } catch (error) {
     await held.end();
-    throw error;
+    if (!isBackupError(error, 'Source')) throw error;
+    throw new BackupError(
+      'Source',
+      `the safety backup failed: ${messageOf(error)}. If no member has intact data, add --no-safety-backup; each member still keeps a copy of its old data`,
+      { cause: error },
+    );
   }
 }
 

@@ -9,10 +9,9 @@ import {
 } from '../../base/index.ts';
 import type { Client, KeyValue } from '../../client/index.ts';
 import type { Replay } from '../../server/index.ts';
-import { metadataOf, ownersFirst, type ObjectMetadata } from './kubernetes-objects.ts';
+import { isEncrypted, metadataOf, ownersFirst, type ObjectMetadata } from './kubernetes-objects.ts';
 import {
   kubernetesRoot,
-  namespaceKeys,
   rangesOf,
   type FirstKey,
   type SelectedRange,
@@ -31,19 +30,21 @@ export interface KeyDifference {
   readonly modRevision: number;
   /** The key had a lease that no longer exists. */
   readonly hasExpiredLease: boolean;
+  /** Of a Kubernetes object at the restore point. */
+  readonly metadata: ObjectMetadata | undefined;
+  readonly isEncrypted: boolean;
 }
 
 export interface Difference {
   /** In the order in which they are to be written. */
   readonly keys: readonly KeyDifference[];
   readonly unchanged: number;
-  /** Selected Kubernetes namespaces that were being deleted at the restore point, or are now. */
-  readonly terminating: readonly { readonly name: string; readonly when: 'then' | 'now' }[];
 }
 
 interface Sortable extends KeyDifference {
   readonly createRevision: number;
-  readonly metadata: ObjectMetadata | undefined;
+  /** Its last change before the restore point. */
+  readonly pastRevision: number;
 }
 
 const PAGE_KEYS = 500;
@@ -59,9 +60,8 @@ export async function differenceOf(
   for (const range of await rangesOf(selection, [firstKeyIn(past), firstKeyAt(client)]))
     await comparison.add(range);
   return {
-    keys: writeOrder(comparison.found, `${kubernetesRoot(selection)}namespaces/`),
+    keys: writeOrder(comparison.found, kubernetesRoot(selection)),
     unchanged: comparison.unchanged,
-    terminating: await terminatingNamespaces(past, client, selection),
   };
 }
 
@@ -107,7 +107,9 @@ class Comparison {
       modRevision,
       hasExpiredLease: false,
       createRevision: Number.MAX_SAFE_INTEGER,
+      pastRevision: 0,
       metadata: undefined,
+      isEncrypted: false,
     });
   }
 
@@ -126,6 +128,8 @@ class Comparison {
       modRevision: now?.modRevision ?? 0,
       hasExpiredLease,
       createRevision: then.createRevision,
+      pastRevision: then.modRevision,
+      isEncrypted: isEncrypted(then.value),
       metadata: key.startsWith(this.kubernetesRoot) ? metadataOf(then.value) : undefined,
     });
   }
@@ -138,30 +142,24 @@ class Comparison {
 }
 
 /**
- * Namespaces, then the order of creation. That keeps the queues of locks, and puts owners first even where encryption at rest
- * hides the owner references.
+ * Namespaces, then the order of creation, which keeps the queues of locks. Encryption at rest hides owner references. An encrypted
+ * Secret or ConfigMap may have been adopted, so it follows everything that existed at its last change. Other kinds may be owners.
  */
-function writeOrder(keys: Sortable[], namespacePrefix: string): KeyDifference[] {
-  const rank = ({ key, change, createRevision }: Sortable): number =>
-    change !== 'created' && key.startsWith(namespacePrefix) ? 0 : createRevision;
-  return ownersFirst(keys.sort((a, b) => rank(a) - rank(b)));
-}
-
-async function terminatingNamespaces(
-  past: PastState,
-  client: Client,
-  selection: KeySelection,
-): Promise<Difference['terminating']> {
-  const found: Difference['terminating'][number][] = [];
-  for (const [i, key] of namespaceKeys(selection).entries()) {
-    const now = await client.get(bytesFromLatin1(key));
-    for (const when of ['then', 'now'] as const) {
-      const value = (when === 'now' ? now : pastValue(past, key))?.value;
-      if (value !== undefined && metadataOf(value)?.isTerminating === true)
-        found.push({ name: selection.namespaces[i]!, when });
-    }
+function writeOrder(keys: Sortable[], root: string): KeyDifference[] {
+  const isIn = ({ key }: Sortable, resource: string): boolean =>
+    key.startsWith(`${root}${resource}/`);
+  const rank = (one: Sortable): number =>
+    one.change !== 'created' && isIn(one, 'namespaces') ? 0 : one.createRevision;
+  const mayBeAdopted = (one: Sortable): boolean =>
+    one.isEncrypted && (isIn(one, 'secrets') || isIn(one, 'configmaps'));
+  const waiting = keys.filter(mayBeAdopted).sort((a, b) => a.pastRevision - b.pastRevision);
+  const others = keys.filter((one) => !mayBeAdopted(one)).sort((a, b) => rank(a) - rank(b));
+  const reversed: Sortable[] = [];
+  for (const one of ownersFirst(others).reverse()) {
+    while ((waiting.at(-1)?.pastRevision ?? -1) >= rank(one)) reversed.push(waiting.pop()!);
+    reversed.push(one);
   }
-  return found;
+  return [...waiting, ...reversed.reverse()];
 }
 
 function firstKeyIn({ store }: PastState): FirstKey {

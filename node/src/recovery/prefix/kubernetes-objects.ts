@@ -1,5 +1,5 @@
 // The metadata of objects that kube-apiserver stores, and the order in which its controllers can accept them.
-import { latin1FromRange, textFromUtf8 } from '../../base/index.ts';
+import { latin1FromBytes, latin1FromRange, textFromUtf8 } from '../../base/index.ts';
 import { Reader } from '../../wire/index.ts';
 
 export interface ObjectMetadata {
@@ -9,54 +9,58 @@ export interface ObjectMetadata {
   readonly isTerminating: boolean;
 }
 
+/** A path through an object: each field's JSON name, and its protobuf number in k8s.io/api. */
+type FieldPath = Readonly<Record<string, number>>;
+
 const PROTOBUF_MAGIC = 'k8s\0';
-/** Field numbers in k8s.io/apimachinery. */
-const FIELD = { raw: 2, metadata: 1, uid: 5, deletionTimestamp: 9, owners: 13, ownerUid: 4 };
-const LENGTH_DELIMITED = 2;
-const OPENING_BRACE = 0x7b;
+/** The field of the envelope that holds the object. */
+const RAW = 2;
+const [VARINT, LENGTH_DELIMITED] = [0, 2];
+
+const startsWith = (value: Uint8Array, text: string): boolean =>
+  latin1FromRange(value, 0, Math.min(value.length, text.length)) === text;
+
+export const isEncrypted = (value: Uint8Array): boolean => startsWith(value, 'k8s:enc:');
 
 /** Undefined for anything else, including objects that are encrypted at rest. */
 export function metadataOf(value: Uint8Array): ObjectMetadata | undefined {
+  const [uid] = fieldValues(value, { metadata: 1, uid: 5 });
+  if (uid === undefined) return undefined;
+  return {
+    uid,
+    ownerUids: fieldValues(value, { metadata: 1, ownerReferences: 13, uid: 4 }),
+    isTerminating: fieldValues(value, { metadata: 1, deletionTimestamp: 9 }).length > 0,
+  };
+}
+
+/** The values at a path that are not empty or zero, as text. An unreadable object has none. */
+export function fieldValues(value: Uint8Array, path: FieldPath): string[] {
+  let found: unknown[] = [];
   try {
-    if (value[0] === OPENING_BRACE) return jsonMetadata(value);
-    const magic = latin1FromRange(value, 0, Math.min(value.length, PROTOBUF_MAGIC.length));
-    return magic === PROTOBUF_MAGIC ? protobufMetadata(value.subarray(magic.length)) : undefined;
+    if (startsWith(value, '{')) {
+      found = [JSON.parse(textFromUtf8(value) ?? '')];
+      for (const name of Object.keys(path))
+        found = found.flatMap((one) => Reflect.get(Object(one) as object, name) as unknown);
+    } else if (startsWith(value, PROTOBUF_MAGIC)) {
+      found = [value.subarray(PROTOBUF_MAGIC.length)];
+      for (const number of [RAW, ...Object.values(path)])
+        found = found.flatMap((one) => (one instanceof Uint8Array ? fields(one, number) : []));
+    }
+    const plain = found.map((one) => (one instanceof Uint8Array ? latin1FromBytes(one) : one));
+    return plain.filter(Boolean).map(String);
   } catch {
-    return undefined;
+    return [];
   }
 }
 
-function jsonMetadata(value: Uint8Array): ObjectMetadata | undefined {
-  const { metadata } = JSON.parse(textFromUtf8(value) ?? '') as {
-    metadata?: { uid?: unknown; deletionTimestamp?: unknown; ownerReferences?: { uid: unknown }[] };
-  };
-  if (typeof metadata?.uid !== 'string') return undefined;
-  return {
-    uid: metadata.uid,
-    ownerUids: (metadata.ownerReferences ?? []).map(({ uid }) => String(uid)),
-    isTerminating: typeof metadata.deletionTimestamp === 'string',
-  };
-}
-
-function protobufMetadata(envelope: Uint8Array): ObjectMetadata | undefined {
-  const [metadata] = fields(envelope, FIELD.raw).flatMap((raw) => fields(raw, FIELD.metadata));
-  if (metadata === undefined) return undefined;
-  const textOf = (bytes: Uint8Array): string => textFromUtf8(bytes) ?? '';
-  const owners = fields(metadata, FIELD.owners);
-  return {
-    uid: fields(metadata, FIELD.uid).map(textOf).join(''),
-    ownerUids: owners.flatMap((owner) => fields(owner, FIELD.ownerUid)).map(textOf),
-    isTerminating: fields(metadata, FIELD.deletionTimestamp).some(({ length }) => length > 0),
-  };
-}
-
-/** Every occurrence of a length-delimited field. @throws DecodeError */
-function fields(message: Uint8Array, number: number): Uint8Array[] {
-  const found: Uint8Array[] = [];
+/** Every occurrence of a field. @throws DecodeError */
+function fields(message: Uint8Array, number: number): (Uint8Array | number)[] {
+  const found: (Uint8Array | number)[] = [];
   const reader = new Reader(message);
   while (reader.position < message.length) {
     const tag = reader.tag();
-    if (tag >>> 3 === number && (tag & 7) === LENGTH_DELIMITED) found.push(reader.view());
+    if (tag === ((number << 3) | LENGTH_DELIMITED)) found.push(reader.view());
+    else if (tag === ((number << 3) | VARINT)) found.push(reader.int32());
     else reader.skip(tag);
   }
   return found;

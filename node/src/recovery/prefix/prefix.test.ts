@@ -2,6 +2,8 @@ import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { Client, GrpcStatus, StatusError, Txn } from '../../client/index.ts';
 import { TestServer } from '../../testing/index.ts';
 import { ArchivedCluster } from '../testing/archived-cluster.ts';
+import { rewriteCollected } from './collected.ts';
+import { kubernetesWarnings } from './kubernetes-warnings.ts';
 import { differenceOf } from './difference.ts';
 import { matcherOf, type KeySelection } from './selection.ts';
 import { writeBack, type WritePolicy } from './write-back.ts';
@@ -157,10 +159,10 @@ describe('a Kubernetes namespace', () => {
     const { keys } = await differenceOf(past.state, client, SHOP);
     expect(keys.map(({ key }) => key.slice('/registry/'.length))).toEqual([
       'namespaces/shop',
-      'secrets/shop/encrypted',
       'example.com/apps/shop/web',
       'replicasets/shop/web',
       'pods/shop/adopted',
+      'secrets/shop/encrypted',
       'example.com/a/shop/cycle-1',
       'example.com/a/shop/cycle-2',
     ]);
@@ -171,7 +173,74 @@ describe('a Kubernetes namespace', () => {
       '/registry/namespaces/shop',
       '{"metadata":{"uid":"ns","deletionTimestamp":"2026-01-01T00:00:00Z"}}',
     );
-    const { terminating } = await differenceOf(past.state, client, SHOP);
-    expect(terminating).toEqual([{ name: 'shop', when: 'then' }]);
+    expect(await warningsFor()).toEqual([
+      expect.stringContaining('shop was already being deleted'),
+    ]);
   });
+
+  async function warningsFor(selection = SHOP): Promise<string[]> {
+    const { keys } = await differenceOf(past.state, client, selection);
+    return kubernetesWarnings(past.state, client, selection, keys);
+  }
+
+  test('is reported if a volume or definition is gone, unless that is restored too', async () => {
+    const definition = '/registry/apiextensions.k8s.io/customresourcedefinitions/apps.example.com';
+    for (const key of [definition, '/registry/example.com/apps/shop/web']) past.put(key, json(key));
+    const boundTo = (uid: string) => JSON.stringify({ spec: { claimRef: { uid } } });
+    for (const name of ['gone', 'kept', 'taken']) {
+      const claim = field(1, field(5, name)) + field(2, field(3, `pv-${name}`));
+      past.put(`/registry/persistentvolumeclaims/shop/${name}`, `k8s\0${field(2, claim)}`);
+      past.put(`/registry/persistentvolumes/pv-${name}`, boundTo(name));
+    }
+    await client.put('/registry/persistentvolumes/pv-kept', boundTo('kept'));
+    await client.put('/registry/persistentvolumes/pv-taken', boundTo('other'));
+    const taken = expect.stringContaining('pv-taken is bound to another claim');
+    const prefixes = ['/registry/persistentvolumes/pv-gone', definition];
+    const [volume, kind] = prefixes.map((key) => expect.stringContaining(`--prefix ${key}`));
+    expect(await warningsFor()).toEqual([volume, taken, kind]);
+    expect(await warningsFor({ ...SHOP, prefixes })).toEqual([taken]);
+  });
+
+  test('is reported if another Service has taken an address or a node port', async () => {
+    // An unset node port is stored as 0.
+    const service = (ip: string, port = 0) =>
+      `k8s\0${field(2, field(2, field(1, String.fromCharCode(5 << 3, port)) + field(3, ip)))}`;
+    past.put('/registry/services/specs/shop/web', service('10.0.0.7', 99));
+    past.put('/registry/services/specs/shop/headless', service('None'));
+    const others = { a: service('10.0.0.7'), b: service('10.0.0.8', 99), c: service('None') };
+    for (const [name, value] of Object.entries(others))
+      await client.put(`/registry/services/specs/default/${name}`, value);
+    expect((await warningsFor()).map((warning) => warning.split(',')[0])).toEqual([
+      'the cluster IP 10.0.0.7 of the Service shop/web now belongs to default/a',
+      'the node port 99 of the Service shop/web now belongs to default/b',
+    ]);
+  });
+
+  const SECRET = '/registry/secrets/shop/password';
+
+  test('has an encrypted Secret written directly after whatever may have adopted it', async () => {
+    const [owner, later] = ['/registry/example.com/apps/shop/db', '/registry/pods/shop/later'];
+    past.put(SECRET, 'k8s:enc:unowned');
+    past.put(owner, json('db'));
+    past.put(SECRET, 'k8s:enc:adopted');
+    past.put(later, json('later'));
+    const { keys } = await differenceOf(past.state, client, SHOP);
+    expect(keys.map(({ key }) => key)).toEqual([owner, SECRET, later]);
+  });
+
+  test.each([1, Infinity])(
+    'has an object that is collected %d times restored or reported',
+    async (times) => {
+      past.put(SECRET, 'k8s:enc:adopted');
+      const { keys } = await differenceOf(past.state, client, SHOP);
+      const write = (some: typeof keys) => writeBack(past.state, client, some, DEFAULTS);
+      await write(keys);
+      let rounds = 0;
+      const collect = async () => rounds++ < times && client.delete(SECRET);
+      const reported = await rewriteCollected(client, keys, write, collect);
+      expect([reported, Object.keys(await current())]).toEqual(
+        times === 1 ? [[], [SECRET]] : [[SECRET], []],
+      );
+    },
+  );
 });

@@ -1,30 +1,73 @@
 // A restore of selected keys: compares them with the running cluster, and writes them back as transactions.
 import { openClient, surveyMembers } from '../../backup/index.ts';
+import { bytesFromLatin1, printable } from '../../base/index.ts';
+import type { Client } from '../../client/index.ts';
+import type { PointChoice, RestorePoint } from '../point-in-time/restore-point.ts';
 import { withStateAt } from '../point-in-time/restored-state.ts';
 import type { Outcome, PrefixTarget, Restore, Stopped } from '../request.ts';
+import { isActive, pointBeforeDeletion } from './before-deletion.ts';
+import { rewriteCollected } from './collected.ts';
 import { differenceOf, type Difference } from './difference.ts';
+import { kubernetesWarnings } from './kubernetes-warnings.ts';
+import { namespaceKeys } from './selection.ts';
 import { keysToWrite, writeBack } from './write-back.ts';
 
-export async function restorePrefix(restore: Restore, target: PrefixTarget): Promise<Outcome> {
-  const { source, point, operator } = restore;
+export async function restorePrefix(
+  restore: Restore,
+  target: PrefixTarget,
+  choice: PointChoice,
+): Promise<Outcome> {
+  const { source, operator } = restore;
   const { access, selection, policy } = target;
   const client = openClient(access);
   try {
     // A replay can take minutes, so fail first if the cluster is unreachable.
     await surveyMembers(client);
+    const point = await pointFor(restore, choice, client, namespaceKeys(selection));
     return await withStateAt(source, point, async (past): Promise<Outcome> => {
       const difference = await differenceOf(past, client, selection);
-      const stopped = await reviewPlan(restore, target, difference);
+      const writes = keysToWrite(difference.keys, policy);
+      const warnings = [
+        ...point.warnings,
+        ...(await kubernetesWarnings(past, client, selection, writes)),
+      ];
+      const stopped = await reviewPlan(
+        { ...restore, point: { ...point, warnings } },
+        target,
+        difference,
+      );
       if (stopped !== undefined) return stopped;
       const report = await writeBack(past, client, difference.keys, {
         ...policy,
         onProgress: (done, total) => operator.onKeysWritten(done, total),
       });
+      const written = writes.filter(({ key }) => !report.skipped.includes(key));
+      const collected = await rewriteCollected(client, written, (keys) =>
+        writeBack(past, client, keys, policy),
+      );
+      if (collected.length > 0)
+        throw new Error(
+          `${report.written} keys were restored, but Kubernetes keeps deleting these, probably because their owners are missing: ${printable(collected.join(', '))}. Add the owners with --prefix, and run the command again`,
+        );
       return { kind: 'prefix', point: { ...point, revision: past.revision }, report, policy };
     });
   } finally {
     client.close();
   }
+}
+
+/** The latest point is of no use for a namespace that has been deleted. */
+async function pointFor(
+  { source, point }: Restore,
+  choice: PointChoice,
+  client: Client,
+  namespaces: readonly string[],
+): Promise<RestorePoint> {
+  if ((choice.name ?? choice.time ?? choice.revision) !== undefined) return point;
+  const deleted: string[] = [];
+  for (const key of namespaces)
+    if (!isActive((await client.get(bytesFromLatin1(key)))?.value)) deleted.push(key);
+  return deleted.length === 0 ? point : pointBeforeDeletion(source, choice, point, deleted);
 }
 
 /** Shows the plan, and returns undefined to proceed. @throws Error if conflicts need a choice */

@@ -1,5 +1,5 @@
 // Combines the intact pages of several databases of one cluster. A record never changes once it is
-// written, so any member can supply it. The other buckets are taken whole, from one commit.
+// written, so any member can supply it. In the other buckets, another commit may have other values.
 import { compareBytes, equalBytes, utf8FromText } from '../../base/index.ts';
 import {
   mainOf,
@@ -9,9 +9,13 @@ import {
   type Pair,
 } from '../../storage/index.ts';
 import { positionIn } from '../../server/index.ts';
+import { decode } from '../../wire/index.ts';
+import { KeyValue } from '../../wire/gen/kv.ts';
 
 /** What a client can observe besides the keys. A restore replaces the member list. */
 const STATE_BUCKETS = ['meta', 'lease', 'auth', 'authUsers', 'authRoles', 'alarm', 'cluster'];
+const ACCOUNT_BUCKETS = ['authUsers', 'authRoles'];
+const ALL: Gap = { after: undefined, before: undefined, remains: [] };
 const COMPACTION_KEYS = ['scheduledCompactRev', 'finishedCompactRev'].map(utf8FromText);
 
 /** One commit of one database. */
@@ -21,11 +25,16 @@ export class Source {
   readonly index: number | undefined;
   /** The scheduled and the finished compaction. */
   readonly compactions: readonly number[];
+  /** Equal in commits with the same users and roles; undefined if that is lost. */
+  readonly authState: string | undefined;
 
   constructor(file: DamagedFile) {
     this.file = file;
     const meta = this.whole('meta');
     const get = (wanted: Uint8Array) => meta?.find(({ key }) => equalBytes(key, wanted))?.value;
+    this.authState = this.whole('auth')
+      ?.map(({ value }) => value)
+      .join(' ');
     this.index = meta && positionIn(get).index;
     this.compactions = COMPACTION_KEYS.map(get).map((value) => (value ? mainOf(value) : 0));
   }
@@ -34,6 +43,32 @@ export class Source {
   whole(bucket: string): Pair[] | undefined {
     const items = [...this.file.read(bucket)];
     return items.every((item) => 'key' in item) ? items : undefined;
+  }
+
+  /** The intact pairs within `gap`, and the smaller gaps that remain between them. */
+  *within(bucket: string, gap: Gap): Generator<Pair | Gap> {
+    const { before, remains } = gap;
+    let { after } = gap;
+    let lost: readonly Pair[] | undefined;
+    for (const item of this.file.read(bucket, gap)) {
+      if (!('key' in item)) lost = [...(lost ?? remains), ...item.remains];
+      else if (after !== undefined && compareBytes(item.key, after) <= 0) lost = undefined;
+      else if (before !== undefined && compareBytes(item.key, before) >= 0) break;
+      else {
+        if (lost !== undefined) yield { after, before: item.key, remains: lost };
+        lost = undefined;
+        yield item;
+        after = item.key;
+      }
+    }
+    if (lost !== undefined) yield { after, before, remains: lost };
+  }
+
+  /** Whether an intact record shows that this commit had reached the revision `key`. */
+  reaches(key: Uint8Array): boolean {
+    for (const item of this.file.read('key', { after: key, before: undefined }))
+      if ('key' in item && compareBytes(item.key, key) >= 0) return true;
+    return false;
   }
 
   /** Whether the log can continue from here without anything that another commit must supply. */
@@ -45,20 +80,24 @@ export class Source {
   }
 }
 
-/** No database has the records between two revisions. */
+/** Records may be missing between two keys of a bucket. */
 export interface Gap extends KeyBounds {
   readonly remains: readonly Pair[];
 }
 
 export class Merge {
   readonly base: Source;
+  /** The commits that records were taken from. */
+  readonly used = new Set<Source>();
   readonly gaps: Gap[] = [];
-  /** Buckets that no commit has intact. */
-  readonly lostBuckets: string[] = [];
-  /** Buckets that come from a commit at another index. */
-  readonly foreignBuckets: string[] = [];
+  /** The incomplete buckets, with the missing records that their damaged pages appear to hold. */
+  readonly lostRecords = new Map<string, readonly Pair[]>();
+  /** Buckets with records from a commit at another index. */
+  readonly foreignBuckets = new Set<string>();
   /** Records came from a database that had compacted others, so a deleted key may reappear. */
   mixesCompactions = false;
+  /** The leases that keys refer to, if the lease bucket is incomplete. */
+  readonly usedLeases = new Set<bigint>();
   private readonly others: readonly Source[];
 
   /** @param sources at least one */
@@ -74,57 +113,61 @@ export class Merge {
     for (const name of names) this.copyBucket(name, target);
     target.createBucket('key');
     const keys = target.bucket('key');
-    const all = { after: undefined, before: undefined };
-    for (const { key, value } of this.records([this.base, ...this.others], all, [])) {
+    for (const { key, value } of this.records([this.base, ...this.others], ALL)) {
       keys.append(key, value);
+      if (this.lostRecords.has('lease')) this.usedLeases.add(decode(KeyValue, value).lease);
       await target.backpressure();
     }
   }
 
   private copyBucket(name: string, target: Backend): void {
+    const { base, others } = this;
     target.createBucket(name);
-    const sameIndex = this.others.filter(({ index }) => index === this.base.index);
-    for (const source of [this.base, ...sameIndex, ...this.others]) {
-      const pairs = source.whole(name);
-      if (pairs === undefined) continue;
-      if (source.index !== this.base.index && STATE_BUCKETS.includes(name))
-        this.foreignBuckets.push(name);
-      for (const { key, value } of pairs) target.bucket(name).put(key, value);
-      return;
+    const bucket = target.bucket(name);
+    const isAccounts = ACCOUNT_BUCKETS.includes(name) && base.authState !== undefined;
+    const same = others.filter((one) =>
+      isAccounts ? one.authState === base.authState : one.index === base.index,
+    );
+    // Accounts from another moment could bring back a revoked password or permission.
+    const foreign = isAccounts ? [] : others.filter((one) => !same.includes(one));
+    let gaps = [ALL];
+    for (const source of [base, ...same, ...foreign]) {
+      const found = gaps.flatMap((gap) => [...source.within(name, gap)]);
+      gaps = found.filter((item) => 'remains' in item);
+      for (const item of found) if ('key' in item) bucket.put(item.key, item.value);
+      const hasHelped = gaps.length === 0 || gaps.length < found.length;
+      if (hasHelped) this.used.add(source);
+      if (hasHelped && foreign.includes(source) && STATE_BUCKETS.includes(name))
+        this.foreignBuckets.add(name);
+      if (gaps.length === 0) return;
     }
-    if (STATE_BUCKETS.includes(name)) this.lostBuckets.push(name);
+    const lost = gaps
+      .flatMap(({ remains }) => remains)
+      .filter(({ key }) => bucket.get(key) === undefined);
+    if (STATE_BUCKETS.includes(name)) this.lostRecords.set(name, lost);
   }
 
-  /** The records within `bounds`. What the first source lacks comes from the following ones. */
-  private *records(
-    [source, ...rest]: readonly Source[],
-    bounds: KeyBounds,
-    remains: readonly Pair[],
-  ): Generator<Pair> {
-    if (source === undefined) return void this.gaps.push({ ...bounds, remains });
-    const { before } = bounds;
+  /** The records within `gap`. What the first source lacks comes from the following ones. */
+  private *records([source, ...rest]: readonly Source[], gap: Gap): Generator<Pair> {
+    if (source === undefined) return void this.gaps.push(gap);
+    const { before } = gap;
     const lead = source === this.base ? 0 : (source.index ?? -1) - (this.base.index ?? Infinity);
     // Only a commit at the same index shows where the base ends.
-    if (before === undefined && lead !== 0) return yield* this.records(rest, bounds, remains);
-    let { after } = bounds;
-    let lost: readonly Pair[] | undefined;
-    let hasReachedEnd = lead >= 0;
-    for (const item of source.file.read('key', bounds)) {
-      if (!('key' in item)) lost = [...(lost ?? remains), ...item.remains];
-      else if (after !== undefined && compareBytes(item.key, after) <= 0) lost = undefined;
-      else if (before !== undefined && compareBytes(item.key, before) >= 0) {
-        hasReachedEnd = true;
-        break;
-      } else {
-        if (lost !== undefined) yield* this.records(rest, { after, before: item.key }, lost);
-        lost = undefined;
+    if (before === undefined && lead !== 0) return yield* this.records(rest, gap);
+    let { after } = gap;
+    for (const item of source.within('key', gap)) {
+      if ('key' in item) {
+        this.used.add(source);
         if (source !== this.base) this.noteCompaction(source, item.key);
         yield item;
         after = item.key;
+      } else {
+        yield* this.records(rest, item);
+        if (item.before === before) return;
       }
     }
-    if (lost !== undefined || !hasReachedEnd)
-      yield* this.records(rest, { after, before }, lost ?? remains);
+    if (before !== undefined && lead < 0 && !source.reaches(before))
+      yield* this.records(rest, { ...gap, after });
   }
 
   private noteCompaction(source: Source, key: Uint8Array): void {

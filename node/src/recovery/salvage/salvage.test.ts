@@ -1,11 +1,13 @@
 // A salvage never invents data: every key has its true value, or is listed as lost.
 import fc from 'fast-check';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { SILENT_LOGGER, bytesFromLatin1 as bytes, latin1FromBytes } from '../../base/index.ts';
 import { FakeClock } from '../../base/testing/fake-clock.ts';
 import { MemoryDisk } from '../../base/testing/memory-disk.ts';
 import { usedPages } from '../../storage/backend/testing/raw-file.ts';
 import { Backend, CheckpointTotals, MvccStore, Wal } from '../../storage/index.ts';
+import { decodeMeta, encodeMeta } from '../../storage/backend/meta.ts';
+import { NO_CHECKSUM } from '../../storage/backend/checksum.ts';
 import { encode } from '../../wire/index.ts';
 import { Metadata } from '../../wire/gen/etcdserver.ts';
 import { InternalRaftRequest } from '../../wire/gen/raft-internal.ts';
@@ -15,6 +17,7 @@ import { salvage } from './salvage.ts';
 
 const logger = SILENT_LOGGER;
 const MEMBERS = ['/a', '/b', '/c'].map((dataDir) => dataPaths({ dataDir, walDir: '' }));
+const newRootPassword = async () => bytes('new hash');
 const EXPECTED = new Map<string, string>();
 
 const ENTRIES = Array.from({ length: 240 }, (_, i) => {
@@ -77,7 +80,7 @@ async function salvaged(count: number, harm: Harm, without = '') {
     if (member >= 0) harm(usedPages(content), member);
     if (path !== without) world.disk.setContent(path, content);
   }
-  const result = await salvage({ world, logger }, MEMBERS.slice(0, count), '/out');
+  const result = await salvage({ world, logger, newRootPassword }, MEMBERS.slice(0, count), '/out');
   const replay = await Replay.open(world, '/out', logger);
   const { kvs: keyValues } = replay.store.range(bytes('key'), bytes('kez'));
   const keys = new Map(keyValues.map((kv) => [latin1FromBytes(kv.key), latin1FromBytes(kv.value)]));
@@ -146,4 +149,81 @@ test('whatever is damaged on three members, data differs only if a loss is repor
     }),
     { numRuns: 30 },
   );
+});
+
+/** Salvages a member with authentication, 200 users and 400 leases, whose last two commits share those pages. */
+async function salvagedState(harm: (content: Uint8Array) => void) {
+  const world = worldOf(new MemoryDisk());
+  const { snapDir, database } = MEMBERS[0]!;
+  await world.disk.makeDirectory(snapDir);
+  const original = await Replay.open(world, database, logger);
+  const { users } = original.auth.records;
+  for (const name of ['root', ...Array.from({ length: 199 }, (_, i) => `app-${100 + i}`)])
+    users.set(name, { ...users.blank(name), password: bytes('x'.repeat(60)), roles: [name] });
+  original.auth.enable();
+  const write = original.store.beginWrite();
+  for (let id = 1n; id <= 400n; id++)
+    write.put(bytes(`k${id}`), bytes('v'), original.lessor.grant(id, 60).id);
+  write.end();
+  await original.close();
+  for (const end of [1, 2]) {
+    const replay = await Replay.open(world, database, logger);
+    await replay.apply(ENTRIES.slice(0, end));
+    await replay.close();
+  }
+  const content = world.disk.contentOf(database).slice();
+  harm(content);
+  world.disk.setContent(database, content);
+  const { warnings } = await salvage({ world, logger, newRootPassword }, [MEMBERS[0]!], '/out');
+  const replay = await Replay.open(world, '/out', logger);
+  onTestFinished(() => replay.close());
+  return { auth: replay.auth, lessor: replay.lessor, warnings: warnings.join('\n') };
+}
+
+const damageLeaf = (name: string, at: number) => (content: Uint8Array) => {
+  const leaves = usedPages(content).filter(({ page, bucket }) => page.isLeaf && bucket === name);
+  leaves.at(at)!.page.value(0).fill(88);
+};
+
+test.each([
+  ['other users', 0, 'x'.repeat(60)],
+  ['root', -1, 'new hash'],
+])('a damaged page with %s loses only its users, and root can log in', async (_, at, hash) => {
+  const { auth, warnings } = await salvagedState(damageLeaf('authUsers', at));
+  expect(auth.isEnabled).toBe(true);
+  expect(latin1FromBytes(auth.passwordOf('root').hash)).toBe(hash);
+  expect(auth.hasRole('root', 'root')).toBe(true);
+  const named = warnings.match(/app-\d+/g) ?? [];
+  expect(named.length).toBeLessThan(50);
+  expect(new Set([...named, ...auth.usernames()]).size).toBe(200);
+});
+
+test('the keys of a lost lease still have a lease', async () => {
+  const { lessor, warnings } = await salvagedState(damageLeaf('lease', 0));
+  expect(lessor.leaseCount).toBe(400);
+  expect([1n, 400n].map((id) => lessor.lookup(id)?.ttlSeconds)).toEqual([3_600, 60]);
+  expect(warnings).toContain('granted again');
+});
+
+test('authentication stays enabled if its setting is lost', async () => {
+  const { auth, warnings } = await salvagedState((content) => {
+    for (const { index } of latin1FromBytes(content).matchAll(/authEnabled/g))
+      content.fill(88, index, index + 12);
+  });
+  expect(warnings).toContain('the authentication setting is lost');
+  expect([auth.isEnabled, auth.usernames().length]).toEqual([true, 200]);
+});
+
+test('a page without a checksum is reported as unverified', async () => {
+  const { warnings } = await salvagedState((content) => {
+    for (const id of [0, 1]) {
+      const meta = decodeMeta(content.subarray(id * 4096));
+      if (typeof meta === 'string') throw new Error(meta);
+      content.set(
+        encodeMeta({ ...meta, root: { ...meta.root, checksum: NO_CHECKSUM } }, id),
+        id * 4096,
+      );
+    }
+  });
+  expect(warnings).toContain('pages have no checksum');
 });

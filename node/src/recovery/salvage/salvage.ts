@@ -13,11 +13,14 @@ import { decode } from '../../wire/index.ts';
 import { Metadata } from '../../wire/gen/etcdserver.ts';
 import { Replay, type DataPaths } from '../../server/index.ts';
 import { lostKeys, type LostKeys } from './lost-keys.ts';
+import { replaceLostState } from './lost-state.ts';
 import { Merge, Source } from './merge.ts';
 
 interface SalvageDeps {
   readonly world: World;
   readonly logger: Logger;
+  /** Called if the user root is lost. Returns the hash of its new password. */
+  readonly newRootPassword: () => Promise<Uint8Array>;
 }
 
 export interface Salvage {
@@ -56,7 +59,10 @@ export async function salvage(
     const warnings: string[] = [];
     const log = await newestLog(deps, members, merge.base.index, warnings);
     const target = await Backend.open(world, output, { logger });
-    await merge.writeTo(target).finally(() => target.close());
+    const losses = await merge
+      .writeTo(target)
+      .then(() => replaceLostState(merge, target, deps.newRootPassword))
+      .finally(() => target.close());
     const replay = await Replay.open(world, output, logger);
     try {
       await replay.apply(log?.entries ?? []);
@@ -70,7 +76,7 @@ export async function salvage(
           to: before && mainOf(before),
         })),
         lost: await lostKeys(world.disk, checkpoints, merge.gaps, replay.store),
-        warnings: [...warningsOf(merge), ...warnings],
+        warnings: [...losses, ...warningsOf(merge), ...warnings],
       };
     } finally {
       await replay.close();
@@ -80,13 +86,17 @@ export async function salvage(
   }
 }
 
-function warningsOf({ lostBuckets, foreignBuckets, mixesCompactions }: Merge): string[] {
+function warningsOf({ used, foreignBuckets, mixesCompactions }: Merge): string[] {
+  const unverified = [...used].reduce((sum, { file }) => sum + file.unverified.size, 0);
   return [
-    ...lostBuckets.map((name) => `the bucket "${name}" is lost, and is empty in the result`),
-    ...foreignBuckets.map(
-      (name) => `the bucket "${name}" is from a different moment than the keys`,
+    ...[...foreignBuckets].map(
+      (name) => `the bucket "${name}" has records from a different moment than the keys`,
     ),
-    ...(lostBuckets.includes('auth') ? ['authentication is disabled in the result'] : []),
+    ...(unverified > 0
+      ? [
+          `${unverified} pages have no checksum, because etcd or an older version wrote them. Damage to their keys and values cannot be detected, and is copied`,
+        ]
+      : []),
     ...(mixesCompactions
       ? ['the databases were compacted at different revisions, so a deleted key may reappear']
       : []),

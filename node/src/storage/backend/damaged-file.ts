@@ -36,6 +36,8 @@ const isInvalid = (error: unknown): boolean =>
 export class DamagedFile {
   /** The pages in which the checksum located a single flipped bit. */
   readonly corrected = new Set<number>();
+  /** The pages that were used without a checksum. */
+  readonly unverified = new Set<number>();
   private readonly store: PageStore;
   /** A bucket's header is `isTrusted` unless its page is damaged. */
   private readonly headers = new Map<string, { value: Uint8Array; isTrusted: boolean }>();
@@ -128,6 +130,7 @@ export class DamagedFile {
       this.store.checkHeader(ref.id, page);
       const checked = this.store.checked(ref, page, holdsBuckets);
       if (isMismatch) this.corrected.add(ref.id);
+      if (ref.checksum === NO_CHECKSUM) this.unverified.add(ref.id);
       return checked;
     } catch (error) {
       if (isInvalid(error)) return undefined;
