@@ -141,9 +141,10 @@ test(
     await client.put('still', 'writable');
     expect(logOf(member)).toMatch(/newest backup or archive point.*binnacle util salvage/);
     const blocks = manualBlocks(['data-corruption.md']);
-    expect(blocks).toHaveLength(2);
     const values = { '/var/lib/binnacle': member.dataDir };
-    const [doctor = '', salvage = ''] = blocks.map(({ commands }) => withValues(commands, values));
+    const [doctor = '', , salvage = ''] = blocks.map(({ commands }) =>
+      withValues(commands, values),
+    );
     const shell = shellFor(cluster);
     const findings = await runInShell(doctor, shell);
     expect(findings.stdout).toMatch(/m1 has a damaged database[^]*binnacle util salvage/);

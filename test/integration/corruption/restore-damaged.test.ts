@@ -1,0 +1,73 @@
+// Follows docs/tasks/data-corruption.md on a single member with authentication.
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { Client } from '../../../node/src/client/index.ts';
+import { eventually } from '../../../node/src/platform/testing/waiting.ts';
+import { manualBlocks, withValues } from '../../conformance/lib/manual.ts';
+import { replaceText } from '../support/damage.ts';
+import { runInShell, shellFor } from '../support/shell.ts';
+import { DamagedCluster, GOOD, TIMEOUT, damageStopped } from './damaged-cluster.ts';
+
+test(
+  'a damaged member serves watches, and is restored from a backup and from a salvage',
+  TIMEOUT,
+  async () => {
+    const it = await DamagedCluster.start({ members: 1, flags: ['--bcrypt-cost=4'] });
+    onTestFinished(() => it.stop());
+    const { cluster } = it;
+    const member = cluster.member(0);
+    const login = (password: string) =>
+      new Client({ endpoints: cluster.endpoints, user: 'root', password });
+    // These users give the bucket pages of its own. The last one shares its page with root.
+    for (let i = 10; i < 50; i++) await it.client.auth.addUser(`application-${i}`, 'secret');
+    await it.client.auth.addUser('root', 'secret');
+    await it.client.auth.grantRole('root', 'root');
+    await it.client.auth.enable();
+    using client = login('secret');
+    const shell = shellFor(cluster, { ETCDCTL_USER: 'root:secret' });
+    const run = async (command: string): Promise<string> => {
+      const { code, stdout, stderr } = await runInShell(command, shell);
+      expect(code, stderr).toBe(0);
+      return stdout;
+    };
+    const [, restore = '', salvage = '', save = ''] = manualBlocks(['data-corruption.md']).map(
+      ({ commands }) =>
+        withValues(commands, {
+          '/var/lib/binnacle': member.dataDir,
+          '--in-place': '--in-place --yes=binnacle',
+        }).trim(),
+    );
+
+    // The hash that this compaction keeps differs from a fresh one, which must not fail the backup.
+    await client.compact((await client.put('filler/19', 'new')).revision, { physical: true });
+    await run('binnacle backup run backups');
+    const { revision } = await client.put('account', 'later');
+    await damageStopped(member, GOOD, 'DAMAGED');
+    await it.untilMetric(member, 'database_damaged');
+    for await (const event of client.watch('account', { startRevision: revision, prevKv: true })) {
+      expect([event.kv.text(), event.prevKv]).toEqual(['later', undefined]);
+      break;
+    }
+
+    const { stderr } = await runInShell(restore.replace('--no-safety-backup', ''), shell);
+    expect(stderr).toMatch(/nothing has changed.*add --no-safety-backup/);
+    await run(restore);
+    expect((await client.get('account'))?.text()).toBe(GOOD);
+    await it.untilMetric(member, 'database_damaged', 0);
+
+    await client.put('account', 'salvaged');
+    await member.stop();
+    replaceText(member.dataDir, 'application-49', 'DAMAGED-USER-X');
+    expect(await run(salvage)).toContain('the user root was lost');
+    replaceText(member.dataDir, 'DAMAGED-USER-X', 'application-49');
+    member.start();
+    const [name] = /\d{8}T\d{6}Z-\w+/.exec(await run(save)) ?? [];
+    await cluster.untilHealthy();
+    await client.maintenance.raiseAlarm();
+    await run(`${restore} --name ${name}`);
+    using root = login(readFileSync(join(cluster.directory, 'salvaged.db.root-password'), 'utf8'));
+    expect((await eventually('a read', () => root.get('account')))?.text()).toBe('salvaged');
+    await expect(it.valueAt(member)).rejects.toThrow('user name is empty');
+  },
+);
