@@ -26,7 +26,7 @@ export { prune } from './prune.ts';
 export { readSnapshot } from './read-backup.ts';
 export type { Retention } from './retention.ts';
 export { run } from './run.ts';
-export { save } from './save.ts';
+export { importSnapshot, save } from './save.ts';
 export { openClient, surveyMembers } from './source.ts';
 export { kubernetesStatus, statusFile } from './status.ts';
 export { withTemporaryDirectory } from './temporary-directory.ts';

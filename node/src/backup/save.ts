@@ -1,4 +1,5 @@
 // `binnacle backup save`: streams a member's snapshot to a destination, then writes the manifest.
+import { createReadStream } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { formatId, messageOf } from '../base/index.ts';
 import type { Client } from '../client/index.ts';
@@ -16,8 +17,15 @@ import {
 } from './manifest.ts';
 import { Meter } from './pieces.ts';
 import { replacedBackup } from './replaced.ts';
-import { pinnedSnapshot } from './snapshot-stream.ts';
-import { chooseMember, openClient, surveyMembers, type SourceMember } from './source.ts';
+import { pinnedSnapshot, type PinnedSnapshot } from './snapshot-stream.ts';
+import {
+  chooseMember,
+  contentMark,
+  openClient,
+  surveyMembers,
+  type SourceMember,
+} from './source.ts';
+import { withTemporaryMember } from './temporary-member.ts';
 
 /** If a member fails during the copy, another one is tried. */
 const MAX_ATTEMPTS = 3;
@@ -26,7 +34,7 @@ const LAG_TIMEOUT_MS = 30_000;
 const LAG_PAUSE_MS = 50;
 
 export interface SaveOptions {
-  /** `manual`, `scheduled`, `archive` or `before-restore`. */
+  /** `manual`, `scheduled`, `archive`, `imported` or `before-restore`. */
   readonly reason: string;
   readonly restore?: Manifest['restore'];
   /** Encrypts the data before it leaves this process. */
@@ -69,7 +77,11 @@ async function saveFromAny(
       `copying ${member.name} (${member.role}, revision ${member.status.header.revision})`,
     );
     try {
-      return await copy(client, member, access, destination, options);
+      const replaces = await replacedBackup(client, destination, access);
+      if (replaces)
+        options.note?.(`warning: this cluster lacks the data of the earlier backup ${replaces}`);
+      const pin = () => pinnedSnapshot(client, member);
+      return await copy(pin, member, access, destination, { ...options, replaces });
     } catch (error) {
       // The destination has already done its own retries.
       if (isBackupError(error) || attempt === MAX_ATTEMPTS) throw asBackupError(error, member);
@@ -97,19 +109,41 @@ async function membersWith(
   }
 }
 
+/** Saves a snapshot file as a backup. It is unverified, so a restore uses it only by name. @throws BackupError */
+export async function importSnapshot(
+  path: string,
+  access: ClusterAccess,
+  destination: Destination,
+  options: Omit<SaveOptions, 'reason'>,
+): Promise<Manifest> {
+  await destination.prepare();
+  const read = async function* (): AsyncGenerator<Uint8Array> {
+    yield* createReadStream(path);
+  };
+  return withTemporaryMember(read(), async ({ client, endpoint }) => {
+    const [member] = await surveyMembers(client);
+    const content = await contentMark(client, endpoint);
+    const pin = async () => ({
+      content,
+      newestRevision: content.revision,
+      bytes: read(),
+      cancel() {},
+    });
+    return copy(pin, member!, access, destination, { ...options, reason: 'imported' });
+  });
+}
+
 async function copy(
-  client: Client,
+  pin: () => Promise<PinnedSnapshot>,
   member: SourceMember,
   access: ClusterAccess,
   destination: Destination,
-  { key, reason, restore, note }: SaveOptions,
+  { key, reason, restore, note, replaces }: SaveOptions & { replaces?: string | undefined },
 ): Promise<Manifest> {
-  const replaces = await replacedBackup(client, destination, access);
-  if (replaces) note?.(`warning: this cluster lacks the data of the earlier backup ${replaces}`);
   const now = new Date();
   const name = newBackupName(now);
   const object = dataObject(name, key !== undefined);
-  const pinned = await pinnedSnapshot(client, member);
+  const pinned = await pin();
   const plain = new Meter();
   const stored = key === undefined ? plain : new Meter();
   try {

@@ -9,6 +9,7 @@ import {
   openClient,
   openDestination,
   choose,
+  importSnapshot,
   isOwnedBy,
   prune,
   readSnapshot,
@@ -73,7 +74,10 @@ const COMMANDS: readonly Command[] = [
       'binnacle backup save /var/backups/binnacle',
       "binnacle backup save 's3://backups/prod?region=eu-west-1' --encryption-key-file backup.key",
     ],
-    flags: [KEY_FILE],
+    flags: [
+      KEY_FILE,
+      textFlag('snapshot-file', '', 'Import this snapshot file instead, to restore it by name.'),
+    ],
     run: (args, flags) => runSave(destinationArgument(args), flags),
   },
   {
@@ -197,7 +201,11 @@ async function runSave(given: string, flags: Flags): Promise<void> {
   const access = await accessOf(flags, kit);
   const key = await keyOf(flags, kit);
   await withDestination(given, kit, async (destination) => {
-    const saved = await save(access, destination, { reason: 'manual', key, note });
+    const file = flags.text('snapshot-file');
+    const saved =
+      file === ''
+        ? await save(access, destination, { reason: 'manual', key, note })
+        : await importSnapshot(file, access, destination, { key, note });
     printBackups(flags, [saved]);
   });
 }

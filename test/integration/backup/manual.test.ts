@@ -20,7 +20,11 @@ import { BUCKET, CREDENTIALS, startVersitygw, versitygw } from './versitygw.ts';
 
 const TIMEOUT_MS = 900_000;
 const WAIT_MS = 180_000;
-const GOOD = { '/config/flags': 'on', '/registry/configmaps/shop/web': 'v1' };
+const GOOD = {
+  '/config/flags': 'on',
+  '/registry/configmaps/shop/web': 'v1',
+  '/registry/namespaces/shop': 'v1',
+};
 const ARCHIVE_HEADINGS = ['Archive continuously', 'Check the archive', 'Check the archive'];
 
 const canRun = versitygw !== undefined && hasTerminal();

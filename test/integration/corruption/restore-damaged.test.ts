@@ -45,8 +45,11 @@ test(
     const { revision } = await client.put('account', 'later');
     await damageStopped(member, GOOD, 'DAMAGED');
     await it.untilMetric(member, 'database_damaged');
-    for await (const event of client.watch('account', { startRevision: revision, prevKv: true })) {
-      expect([event.kv.text(), event.prevKv]).toEqual(['later', undefined]);
+    for await (const { events } of client.watch('account', {
+      startRevision: revision,
+      prevKv: true,
+    })) {
+      expect(events.map(({ kv, prevKv }) => [kv.text(), prevKv])).toEqual([['later', undefined]]);
       break;
     }
 
@@ -64,7 +67,15 @@ test(
     member.start();
     const [name] = /\d{8}T\d{6}Z-\w+/.exec(await run(save)) ?? [];
     await cluster.untilHealthy();
-    await client.maintenance.raiseAlarm();
+    const post = async (path: string, body: object, authorization = '') => {
+      const init = { method: 'POST', headers: { authorization }, body: JSON.stringify(body) };
+      return (await fetch(`${member.clientUrl}/v3/${path}`, init)).json() as Promise<{
+        token: string;
+      }>;
+    };
+    const { token } = await post('auth/authenticate', { name: 'root', password: 'secret' });
+    await post('maintenance/alarm', { action: 'ACTIVATE', alarm: 'CORRUPT' }, token);
+    await expect(client.put('account', 'rejected')).rejects.toThrow('corrupt cluster');
     await run(`${restore} --name ${name}`);
     using root = login(readFileSync(join(cluster.directory, 'salvaged.db.root-password'), 'utf8'));
     expect((await eventually('a read', () => root.get('account')))?.text()).toBe('salvaged');

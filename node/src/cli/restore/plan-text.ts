@@ -81,6 +81,7 @@ function lostText(
 ): string {
   const { revision } = state ?? point;
   const what = point.log === undefined ? 'the backup' : 'that point';
+  if (backup.reason === 'imported') return 'everything that the imported snapshot does not contain';
   if (backup.cluster.id !== clusterId && isOwnBackup) {
     return `all changes since ${what}, which predates an earlier restore of this cluster or comes from another cluster named ${cluster}`;
   }

@@ -3,7 +3,6 @@ import { createHash, randomBytes } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { appendFile, rename, rm, writeFile } from 'node:fs/promises';
 import { printable } from '../../base/index.ts';
-import { Passwords } from '../../platform/index.ts';
 import { salvage, type Salvage } from '../../recovery/salvage/salvage.ts';
 import type { Command } from '../../command-line/commands.ts';
 import { UsageError } from '../../command-line/errors.ts';
@@ -57,7 +56,8 @@ async function saveNewPassword(path: string): Promise<Uint8Array> {
   await rm(path, { force: true });
   await writeFile(path, password, { mode: 0o600, flag: 'wx', flush: true });
   process.stdout.write(`Saved a new password for the user root to ${path}.\n`);
-  return new Passwords().hash(password);
+  const { hashSync } = await import('bcryptjs');
+  return Buffer.from(hashSync(password));
 }
 
 async function appendDigest(path: string): Promise<void> {
