@@ -141,11 +141,6 @@ const EXCEPTIONS: { path: string; may: readonly Impurity[]; because: string }[] 
     because: 'the deadline of a dial belongs to its socket',
   },
   {
-    path: 'node/src/peer/reports.ts',
-    may: ['turn'],
-    because: 'a report must not reach raft in the middle of its own step',
-  },
-  {
     path: 'node/src/rpc/header-trace.ts',
     may: ['output'],
     because: 'it shows header fields on stderr as Go’s server does',

@@ -11,6 +11,8 @@ export interface LeaderWatch {
    * api/v3rpc/interceptor.go). Returns a function that unsubscribes.
    */
   onLeaderLost(lost: () => void): () => void;
+  /** Calls `end` if the stream should move to another member. */
+  onUnavailable?: ((call: CallContext, end: (error: Error) => void) => () => void) | undefined;
 }
 
 export interface WatchDependencies extends LeaderWatch {

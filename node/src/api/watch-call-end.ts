@@ -27,6 +27,7 @@ export function listenForEnd(
   const releases: (() => void)[] = [];
   const ended = new Promise<never>((_resolve, reject) => {
     releases.push(call.onCancel(() => reject(new EtcdError(canceledCode))));
+    if (leader.onUnavailable) releases.push(leader.onUnavailable(call, reject));
     if (withLeader) releases.push(leader.onLeaderLost(() => reject(new EtcdError('NoLeader'))));
   });
   // The promise may reject after the caller has stopped waiting for it.

@@ -100,6 +100,8 @@ export class Transport implements Caller {
     const token = await unlessAborted(this.#tokens.current(Date.now() + this.timeoutMs), signal);
     const metadata = metadataWith(token);
     metadata.set('hasleader', 'true');
+    // Lets a member that is cut off end the stream sooner.
+    metadata.set('binnacle-reopens', 'true');
     const call = endpoint.grpc.makeBidiStreamRequest(
       method.path,
       serializer(method.request),

@@ -1,58 +1,56 @@
-// State shared within one transport and within one peer.
+// The settings and services that all parts of one transport share.
 import { AssertionError } from '../base/assert.ts';
-import { formatId, type MemberId } from '../base/ids.ts';
-import type { LogFields, Logger } from '../base/logger.ts';
-import type { Clock } from '../base/world.ts';
+import { formatId, type LogFields, type MemberId } from '../base/index.ts';
 import type { Message } from '../wire/gen/raft.ts';
-import type { PeerAgent } from './http-client.ts';
-import type { Identity } from './headers.ts';
-import type { LogLimiter } from './log-limiter.ts';
-import type { PeerHandlers, PeerMetrics, PeerTls } from './options.ts';
-import type { PeerStatus } from './peer-status.ts';
-import type { UrlPicker } from './url-picker.ts';
+import { identityHeaders, ROUTER_HEADER, type Identity } from './headers.ts';
+import { createPeerAgent } from './http-client.ts';
+import { DIAL_TIMEOUT_MS, LINK_TIMEOUT_MS, MIN_CLUSTER_VERSION } from './limits.ts';
+import { LogLimiter } from './log-limiter.ts';
+import type { PeerTransportOptions } from './options.ts';
 
-export interface TransportContext {
-  readonly identity: Identity;
-  readonly handlers: PeerHandlers;
-  readonly logger: Logger;
-  readonly limiter: LogLimiter;
-  readonly clock: Clock;
-  readonly metrics: PeerMetrics;
-  readonly tls: PeerTls | undefined;
-  readonly agent: PeerAgent;
-  /** Maps a member's advertised URLs to the URLs to dial now. */
-  readonly dialUrls: (urls: readonly string[]) => readonly string[];
-  readonly dialTimeoutMs: number;
-  readonly linkTimeoutMs: number;
-  readonly writeTimeoutMs: number;
-  readonly probeIntervalMs: number;
-  /** Notifies the member asynchronously, coalescing repeated reports. */
-  reportUnreachable(id: MemberId): void;
-  reportSnapshot(id: MemberId, ok: boolean): void;
-  /**
-   * The message was definitely not sent. Only proposals are reported, because raft recovers from
-   * other losses.
-   */
-  reportUnsent(message: Message): void;
-  /** A peer reported that this member has been removed. */
-  reportSelfRemoved(): void;
-  /** Keeps the messages that are addressed to this member and whose sender has not been removed. */
-  admit(messages: readonly Message[]): readonly Message[];
-}
+export type TransportContext = ReturnType<typeof newContext>;
 
-export interface PeerContext {
-  readonly context: TransportContext;
-  readonly peerId: MemberId;
-  readonly picker: UrlPicker;
-  readonly status: PeerStatus;
-}
-
-/** Common log fields for a peer. */
-export function linkFields(link: PeerContext, more?: LogFields): LogFields {
+export function newContext(options: PeerTransportOptions) {
+  const { clock, logger, handlers, tls, memberId, metrics = {} } = options;
+  const { dialTimeoutMs = DIAL_TIMEOUT_MS, linkTimeoutMs = LINK_TIMEOUT_MS } = options;
+  const limiter = new LogLimiter(clock);
+  const identity = (): Identity => ({
+    memberId,
+    clusterId: options.clusterId,
+    urls: options.urls(),
+    serverVersion: options.serverVersion,
+    minClusterVersion: MIN_CLUSTER_VERSION,
+  });
+  let isRemoved = false;
   return {
-    'local-member-id': formatId(link.context.identity.memberId),
-    'remote-peer-id': formatId(link.peerId),
-    ...more,
+    ...options,
+    tls,
+    metrics,
+    limiter,
+    identity,
+    dialTimeoutMs,
+    linkTimeoutMs,
+    writeTimeoutMs: options.writeTimeoutMs ?? linkTimeoutMs,
+    agent: createPeerAgent(tls, dialTimeoutMs),
+    headersFor: (to: MemberId): Record<string, string> => ({
+      ...identityHeaders(identity()),
+      'X-Raft-To': formatId(to),
+      [ROUTER_HEADER]: '1',
+    }),
+    /** Whether a message is addressed to this member, and its sender has not been removed. */
+    admits: ({ from, to }: Message): boolean => to === memberId && !handlers.isIdRemoved(from),
+    /** Logs a warning that can recur many times a second. */
+    warn(text: string, peer: MemberId, fields?: LogFields): void {
+      limiter.log(`${text} ${peer}`, (suppressed) =>
+        logger.warn(text, { 'remote-peer-id': formatId(peer), ...fields, suppressed }),
+      );
+    },
+    selfRemoved(): void {
+      if (isRemoved) return;
+      isRemoved = true;
+      logger.error('the member has been permanently removed from the cluster');
+      clock.soon(() => handlers.selfRemoved?.());
+    },
   };
 }
 

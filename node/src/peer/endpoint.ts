@@ -24,3 +24,10 @@ export interface Endpoint {
 export function plain(status: number, text: string): EndpointResponse {
   return { status, type: 'text/plain; charset=utf-8', body: utf8FromText(text) };
 }
+
+/** Finds `path`, or else the longest entry that ends in a slash and contains it. */
+export function routeFor<T>(table: Readonly<Record<string, T>>, path: string): T | undefined {
+  if (Object.hasOwn(table, path)) return table[path];
+  const parents = Object.keys(table).filter((one) => one.endsWith('/') && path.startsWith(one));
+  return table[parents.sort().at(-1) ?? ''];
+}

@@ -32,7 +32,7 @@ afterEach(async () => {
 function follow(member: TestMember, message: Message): void {
   const respond = (type: number, more: Partial<Message> = {}): void => {
     const { from, to, term } = message;
-    member.transport.send([Message.create({ type, from: to, to: from, term, ...more })]);
+    member.send([Message.create({ type, from: to, to: from, term, ...more })]);
   };
   if (message.type === MessageType.MsgPreVote) respond(MessageType.MsgPreVoteResp);
   if (message.type === MessageType.MsgVote) respond(MessageType.MsgVoteResp);
@@ -111,9 +111,9 @@ async function replicate(both: Cluster): Promise<void> {
   const entries = [...entriesOf(follower)].toSorted((a, b) => a[0] - b[0]);
   expect(entries.map(([index]) => index)).toEqual(entries.map((_, i) => i + 1));
   expect(entries.filter(([, size]) => size > 180_000).length).toBe(1);
-  expect(follower.transport.activePeers()).toBe(1);
+  expect(follower.isConnected).toBe(true);
   expect(both.etcd.log).not.toMatch(/rejected|panic|dropped|lost TCP/);
-  expect(follower.logger.count('lost TCP')).toBe(0);
+  expect(follower.logger.count('became inactive')).toBe(0);
 }
 
 describe.skipIf(missing)('with etcd as the leader', () => {
@@ -140,7 +140,6 @@ describe.skipIf(missing)('with etcd as the leader', () => {
     const times: number[] = [];
     const both = await cluster('https', 2, flags, {
       tls: tlsOptions({ pair }, authority, { allowedCommonName: 'peer' }),
-      probeIntervalMs: 100,
       metrics: { roundTripSeconds: (_to, seconds) => void times.push(seconds) },
     });
     await replicate(both);
@@ -187,7 +186,7 @@ describe.skipIf(missing)('with etcd as the leader', () => {
     expect(message?.snapshot?.metadata?.index).toBeGreaterThan(10);
     expect(message?.snapshot?.metadata?.confState?.voters.length).toBe(3);
     const saved = late.logger.lines.find((line) => line.message.startsWith('received and saved'));
-    expect(saved?.fields?.['incoming-snapshot-size-bytes']).toBeGreaterThan(1_500_000);
+    expect(saved?.fields?.['bytes']).toBeGreaterThan(1_500_000);
     await until(() => both.etcd.log.includes('sent database snapshot'), 'etcd saw our answer');
   });
 
@@ -195,7 +194,7 @@ describe.skipIf(missing)('with etcd as the leader', () => {
     const both = await cluster('http', 2, []);
     const [follower] = both.followers as [TestMember];
     await both.join(follower);
-    await until(() => follower.transport.activePeers() === 1, 'streams are up');
+    await until(() => follower.isConnected, 'streams are up');
     async function* database(): AsyncGenerator<Uint8Array> {
       for (let i = 0; i < 100; i++) yield new Uint8Array(64 * 1024).fill(i);
     }

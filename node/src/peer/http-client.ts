@@ -1,4 +1,4 @@
-// HTTP client for peer ports, used by the pipeline, the prober and the server.
+// HTTP client for peer ports.
 import type { Agent, ClientRequest, ClientRequestArgs, IncomingHttpHeaders } from 'node:http';
 import https from 'node:https';
 import { codeOf } from '../base/index.ts';
@@ -65,6 +65,8 @@ export interface PeerRequestOptions {
    * The request must be delivered at most once, so it uses its own connection and is never retried.
    */
   readonly isOnce?: boolean;
+  /** False to fail instead of retrying when a reused connection turns out to be closed. */
+  readonly mayRetry?: boolean;
   /** Body of a GET request, which etcd's /members/hashkv expects. */
   readonly body?: Uint8Array;
 }
@@ -111,7 +113,8 @@ async function exchange(
       } catch (error) {
         // Retry if the server had already closed a reused connection.
         const isClosed = codeOf(error) === 'ECONNRESET' || codeOf(error) === 'EPIPE';
-        if (!request.reusedSocket || again >= 2 || !isClosed) throw error;
+        if (!request.reusedSocket || again >= 2 || !isClosed || options.mayRetry === false)
+          throw error;
       }
     }
   } finally {

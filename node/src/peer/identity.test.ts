@@ -2,7 +2,7 @@ import { afterEach, expect, test } from 'vitest';
 import { Message, MessageType } from '../wire/gen/raft.ts';
 import { encode } from '../wire/index.ts';
 import { createPeerAgent, peerGet, peerPost } from './http-client.ts';
-import { PROBE_INTERVAL_MS } from './limits.ts';
+import { IDLE_CONNECTION_TIMEOUT_MS, PROBE_INTERVAL_MS } from './limits.ts';
 import type { PeerRoute } from './options.ts';
 import {
   CLUSTER,
@@ -38,15 +38,12 @@ test('a member of another cluster is rejected with 412, and both sides log it on
   const stranger = new TestMember(2n, { clusterId: 0xbadn });
   await listening(a, stranger);
   for (const member of members) introduce(member, members);
-  await until(() => a.logger.count('request cluster ID mismatch') > 0, 'a noticed');
-  await until(
-    () => stranger.logger.count('due to cluster ID mismatch') > 0,
-    'the stranger was told',
-  );
+  await until(() => a.logger.count('request: cluster ID mismatch') > 0, 'a noticed');
+  await until(() => stranger.logger.count('failed to connect') > 0, 'the stranger was told');
   await new Promise((resolve) => setTimeout(resolve, 350));
-  expect(a.logger.count('request cluster ID mismatch')).toBe(1);
-  expect(stranger.logger.count('due to cluster ID mismatch')).toBe(1);
-  expect(a.transport.activePeers()).toBe(0);
+  expect(a.logger.count('request: cluster ID mismatch')).toBe(1);
+  expect(stranger.logger.count('failed to connect')).toBe(1);
+  expect(a.transport.activeSince(2n)).toBe(0);
   const response = await peerGet(a.url, '/raft/stream/message/2', {
     headers: { ...headers, 'X-Etcd-Cluster-ID': 'bad' },
   });
@@ -88,7 +85,7 @@ test('an unknown sender becomes a remote and is reached through the pipeline', a
     headers: { ...headers, 'X-PeerURLs': b.url },
   });
   expect([response.status, text(response.body)]).toEqual([404, 'error sender not found\n']);
-  a.transport.send([heartbeat(1n, 2n, 3)]);
+  a.send([heartbeat(1n, 2n, 3)]);
   await until(() => b.received.length === 1, 'b was answered');
   expect(b.received).toEqual([heartbeat(1n, 2n, 3)]);
 });
@@ -136,24 +133,26 @@ test('posted messages are processed, or rejected as in etcd', async () => {
 });
 
 test('a failing handler responds with 500, and the sender reports the message as lost', async () => {
-  const process = (): Promise<void> => Promise.reject(new Error('raft is stopped'));
+  const process = (): void => {
+    throw new Error('raft is stopped');
+  };
   const [a, b] = [new TestMember(1n), new TestMember(2n, {}, { process })];
   await listening(a, b);
   // b does not know a, so no stream is established and the message is posted.
   a.transport.addPeer(2n, [b.url]);
-  a.transport.send([heartbeat(1n, 2n)]);
+  a.send([heartbeat(1n, 2n)]);
   await until(() => a.unreachable.length === 1, 'reported');
-  expect(b.logger.count('failed to process Raft message')).toBe(1);
+  expect(b.logger.count('error processing raft message')).toBe(1);
 });
 
 test('messages to an unreachable member are reported, and the queue is bounded', async () => {
   const a = new TestMember(1n);
   await listening(a);
   a.transport.addPeer(2n, ['http://127.0.0.1:1']);
-  a.transport.send(Array.from({ length: 200 }, () => heartbeat(1n, 2n)));
+  a.send(Array.from({ length: 200 }, () => heartbeat(1n, 2n)));
   expect(a.unreachable).toEqual([]);
   await until(() => a.unreachable.includes(2n), 'reported');
-  expect(a.logger.count('sending buffer is full')).toBe(1);
+  expect(a.logger.count('does not keep up')).toBe(1);
 });
 
 test('serves additional routes by exact path, or by subtree for a trailing slash', async () => {
@@ -177,11 +176,9 @@ test('serves additional routes by exact path, or by subtree for a trailing slash
 });
 
 test('responds to probes, and probes its peers', async () => {
-  // The peer has a quarter of the interval to respond before it is reported as unhealthy.
-  const options = { probeIntervalMs: 800 };
   const times: number[] = [];
   const metrics = { roundTripSeconds: (_to: bigint, seconds: number) => void times.push(seconds) };
-  const [a, b] = [new TestMember(1n, { ...options, metrics }), new TestMember(2n, options)];
+  const [a, b] = [new TestMember(1n, { metrics }), new TestMember(2n)];
   await listening(a, b);
   const beforeMs = Date.now();
   const response = await peerGet(a.url, '/raft/probing');
@@ -189,27 +186,24 @@ test('responds to probes, and probes its peers', async () => {
   expect(health.OK).toBe(true);
   expect(Date.parse(health.Now)).toBeGreaterThanOrEqual(beforeMs);
   expect(Date.parse(health.Now)).toBeLessThanOrEqual(Date.now());
-  a.transport.addPeer(2n, [b.url]);
+  for (const member of members) introduce(member, members);
   await until(() => times.length > 0, 'a reported the round trip');
   expect(times[0]).toBeGreaterThan(0);
-  expect(times[0]).toBeLessThan(1);
-  expect(a.logger.count('prober detected')).toBe(0);
+  expect(a.logger.count('clock drift')).toBe(0);
 });
 
-test('warns about a peer with clock drift, and about one that does not respond to probes', async () => {
-  const a = new TestMember(1n, { probeIntervalMs: 80 });
+test('warns about a peer with clock drift', async () => {
+  const a = new TestMember(1n);
   const { testClock } = await import('./testing/harness.ts');
   const late = new TestMember(2n, {
     clock: { ...testClock, wallMs: () => Date.now() - 60_000 },
   });
   await listening(a, late);
-  a.transport.addPeer(2n, [late.url]);
-  a.transport.addPeer(3n, ['http://127.0.0.1:1']);
-  await until(() => a.logger.count('prober found high clock drift') > 0, 'drift was noticed');
-  await until(() => a.logger.count('prober detected unhealthy status') > 0, 'silence was noticed');
+  for (const member of members) introduce(member, members);
+  await until(() => a.logger.count('high clock drift') > 0, 'drift was noticed');
 });
 
-test('consecutive probes reuse the connection', { timeout: 15_000 }, async () => {
+test('consecutive probes reuse the connection', async () => {
   const ports = new Set<number | undefined>();
   const a = new TestMember(1n, {
     routes: {
@@ -222,10 +216,11 @@ test('consecutive probes reuse the connection', { timeout: 15_000 }, async () =>
   await listening(a);
   const agent = createPeerAgent(undefined);
   await peerGet(a.url, '/port', { agent });
-  await new Promise((resolve) => setTimeout(resolve, PROBE_INTERVAL_MS + 200));
+  await new Promise((resolve) => setImmediate(resolve));
   await peerGet(a.url, '/port', { agent });
   agent.close();
   expect(ports.size).toBe(1);
+  expect(PROBE_INTERVAL_MS).toBeLessThanOrEqual(IDLE_CONNECTION_TIMEOUT_MS / 2);
 });
 
 test('requests fail on a timeout or an oversized response', async () => {

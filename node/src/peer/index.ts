@@ -10,8 +10,9 @@ export {
   type PeerRequestOptions,
 } from './http-client.ts';
 export { listenAddress, type ListenAddress } from './listen-address.ts';
-export { PeerLinks } from './link.ts';
-export type { LinkResponse, LinkRoutes } from './link-server.ts';
+export { Router } from './routing/router.ts';
+export type { DirectTransport } from './routing/deps.ts';
+export { isPacket, PacketType, type Lane } from './routing/packets.ts';
 export type {
   OutgoingSnapshot,
   PeerHandlers,
@@ -21,4 +22,10 @@ export type {
   PeerTransportOptions,
   SnapshotOutcome,
 } from './options.ts';
-export { plain, type Endpoint, type EndpointRequest, type EndpointResponse } from './endpoint.ts';
+export {
+  plain,
+  routeFor,
+  type Endpoint,
+  type EndpointRequest,
+  type EndpointResponse,
+} from './endpoint.ts';

@@ -1,5 +1,4 @@
-// Constants of etcd's peer protocol (rafthttp/peer.go, pipeline.go, msg_codec.go, http.go) and
-// additional limits.
+// The timeouts and size limits of the peer transport.
 
 /**
  * A connection that is idle or stalled for this long is considered dead. Link heartbeats are sent
@@ -21,11 +20,8 @@ export const TLS_HANDSHAKE_TIMEOUT_MS = 10_000;
 /** Time allowed for receiving a request's headers. */
 export const HEADERS_TIMEOUT_MS = 10_000;
 
-/** Maximum number of queued messages per stream. */
-export const STREAM_QUEUE_LENGTH = 4_096;
-/** Maximum numbers of queued and concurrent pipeline messages. */
-export const PIPELINE_QUEUE_LENGTH = 64;
-export const PIPELINE_IN_FLIGHT = 4;
+/** Maximum number of messages that wait for one connection. */
+export const QUEUE_LENGTH = 4_096;
 /** A stream stops writing while its socket buffers more than this. */
 export const SOCKET_HIGH_WATER_BYTES = 2 * 1024 * 1024;
 /** Soft limit on one write, so that a long queue does not become one huge buffer. */
@@ -33,9 +29,9 @@ export const BATCH_BYTES = 512 * 1024;
 
 /** Maximum announced size of a message or entry on a stream. */
 export const FRAME_LIMIT_BYTES = 512 * 1024 * 1024;
-/** Maximum size of the raft message in a snapshot or pipeline request. */
+/** Maximum size of the raft message in a POST request. */
 export const ENVELOPE_LIMIT_BYTES = 64 * 1024 * 1024;
-/** Responses to pipeline, stream and probe requests are short. */
+/** Responses to raft and probe requests are short. */
 export const RESPONSE_LIMIT_BYTES = 64 * 1024;
 
 export const MAX_CONNECTIONS = 1_024;
@@ -45,10 +41,7 @@ export const SNAPSHOT_STALL_TIMEOUT_MS = 30_000;
 /** The receiver syncs the whole database to disk before it responds. */
 export const SNAPSHOT_RESPONSE_TIMEOUT_MS = 600_000;
 
-export const PROBE_INTERVAL_MS = 4_000;
-export const PROBE_REPORT_INTERVAL_MS = 30_000;
-/** An unreachable peer is logged every this many probe intervals (5 s). */
-export const PROBE_ALARM_FACTOR = 1.25;
+export const PROBE_INTERVAL_MS = 15_000;
 
 /** The oldest cluster version etcd 3.7 can join. */
 export const MIN_CLUSTER_VERSION = '3.0.0';

@@ -20,7 +20,6 @@ import {
   TLS_HANDSHAKE_TIMEOUT_MS,
 } from './limits.ts';
 import { destinationOf } from './destination.ts';
-import { LinkServer, type LinkRoutes } from './link-server.ts';
 import { listenAddress } from './listen-address.ts';
 import type { LogLimiter } from './log-limiter.ts';
 import type { PeerRoute, PeerTls } from './options.ts';
@@ -40,13 +39,11 @@ export class PeerListener {
   readonly url: string;
   private readonly server: Server;
   private readonly gate: Gate;
-  private readonly links: LinkServer;
 
-  private constructor(url: string, server: Server, gate: Gate, links: LinkServer) {
+  private constructor(url: string, server: Server, gate: Gate) {
     this.url = url;
     this.server = server;
     this.gate = gate;
-    this.links = links;
   }
 
   /**
@@ -57,7 +54,6 @@ export class PeerListener {
     url: string,
     route: PeerRoute,
     context: ListenerContext,
-    linkRoutes: LinkRoutes = {},
   ): Promise<PeerListener> {
     const parsed = new URL(url);
     const { isSecure, socketPath } = destinationOf(parsed);
@@ -71,8 +67,7 @@ export class PeerListener {
         { 'peer-url': url },
       );
     }
-    const links = new LinkServer(linkRoutes);
-    const server = createServer(route, links);
+    const server = createServer(route);
     const accepts = (): Accepts => peerTls?.accepts?.() ?? (isSecure ? 'tls' : 'plain');
     const gate = new Gate(
       server,
@@ -88,7 +83,7 @@ export class PeerListener {
     if (typeof address === 'object' && address !== null) parsed.port = String(address.port);
     const bound = parsed.href.replace(/\/$/, '');
     context.logger.info('serving peer traffic', { address: bound });
-    return new PeerListener(bound, server, gate, links);
+    return new PeerListener(bound, server, gate);
   }
 
   /** If only TLS is accepted now, closes the plaintext connections that remain after `graceMs`. */
@@ -103,7 +98,6 @@ export class PeerListener {
   async close(graceMs: number, clock: Clock): Promise<void> {
     const closed = new Promise<void>((resolve) => this.server.close(() => resolve()));
     this.server.closeIdleConnections();
-    this.links.close();
     const timer = clock.after(graceMs, () => {
       this.gate.closeAll();
     });
@@ -118,7 +112,7 @@ function withoutSanCheck(context: ListenerContext): ListenerContext {
   return { ...context, tls: peerTls && { ...peerTls, skipClientSanVerification: true } };
 }
 
-function createServer(route: PeerRoute, links: LinkServer): Server {
+function createServer(route: PeerRoute): Server {
   const server = http.createServer({
     headersTimeout: HEADERS_TIMEOUT_MS,
     // Snapshots can take a long time. The routes time out stalled bodies themselves.
@@ -128,9 +122,7 @@ function createServer(route: PeerRoute, links: LinkServer): Server {
     noDelay: true,
     keepAlive: true,
     keepAliveInitialDelay: 30_000,
-    shouldUpgradeCallback: links.accepts,
   });
-  links.attach(server);
   server.maxConnections = MAX_CONNECTIONS;
   server.on('request', route);
   return server;

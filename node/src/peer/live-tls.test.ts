@@ -5,7 +5,6 @@ import { peerGet } from './http-client.ts';
 import type { PeerTls } from './options.ts';
 import { TestCa, type KeyPair, tlsOptions } from './testing/certificates.ts';
 import { append, startMembers, stopMembers, type TestMember, until } from './testing/harness.ts';
-import { UrlPicker } from './url-picker.ts';
 
 type Accepts = 'plain' | 'both' | 'tls';
 
@@ -64,7 +63,7 @@ test('no message is lost and no peer is reported unreachable while streams switc
   const [a, b] = members as [TestMember, TestMember];
   let sent = 0;
   const sending = setInterval(() => {
-    for (let i = 0; i < 20; i++) a.transport.send([append(1n, 2n, sent++, 1, 2_000)]);
+    for (let i = 0; i < 20; i++) a.send([append(1n, 2n, sent++, 1, 2_000)]);
   }, 1);
   for (const [next, scheme] of [
     ['both', 'http'],
@@ -139,7 +138,7 @@ test('a member with an outdated scheme for a peer still connects, and switches o
   const [a, b] = members as [TestMember, TestMember];
   expect(a.url).toMatch(/^http:/);
   await until(() => allDialed('https'), 'streams by the way out');
-  a.transport.send([append(1n, 2n, 0, 1)]);
+  a.send([append(1n, 2n, 0, 1)]);
   await until(() => b.received.length === 1, 'it arrived');
   advertise('https');
   await until(() => allDialed('https'), 'streams by the right URL');
@@ -154,22 +153,4 @@ test('a stream established through the fallback URL returns to the preferred URL
   expect(allDialed('http')).toBe(true);
   port = 'both';
   await until(() => allDialed('https'), 'streams by the right URL');
-});
-
-test('the picker resolves dial URLs on every pick, and leaves a URL only after it fails', () => {
-  let scheme = 'http';
-  const picker = new UrlPicker(['http://a:1', 'http://b:1'], (urls) =>
-    urls.map((url) => withScheme(url, scheme)),
-  );
-  picker.unreachable('http://x:1');
-  expect(picker.pick()).toBe('http://a:1');
-  picker.unreachable('http://a:1');
-  expect(picker.pick()).toBe('http://b:1');
-  scheme = 'https';
-  expect(picker.pick()).toBe('https://b:1');
-  expect(picker.isOwn(picker.pick())).toBe(false);
-  picker.unreachable('http://b:1');
-  expect(picker.pick()).toBe('https://b:1');
-  picker.reset();
-  expect(picker.pick()).toBe('https://a:1');
 });

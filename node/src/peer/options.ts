@@ -7,20 +7,18 @@ import type { ClusterId, MemberId } from '../base/ids.ts';
 import type { Logger } from '../base/logger.ts';
 import type { Clock } from '../base/world.ts';
 import type { Message } from '../wire/gen/raft.ts';
-import type { LinkRoutes } from './link-server.ts';
+import type { Lane } from './routing/packets.ts';
 
 /**
  * Callbacks into the member that owns the transport. They are never called synchronously from
- * `PeerTransport.send`.
+ * `PeerTransport.transmit`.
  */
 export interface PeerHandlers {
   /**
    * Receives all raft messages from one network read, in order and from one sender. Their byte
-   * fields are views into buffers that are never reused. Returning a promise pauses reading from
-   * that connection. For a pipeline message or snapshot, the response is sent when the promise
-   * settles, and is an error if it rejects.
+   * fields are views into buffers that are never reused.
    */
-  process(messages: readonly Message[]): Promise<void> | void;
+  process(messages: readonly Message[], from: MemberId, lane: Lane): void;
   /** True if the member has been permanently removed from the cluster. */
   isIdRemoved(id: MemberId): boolean;
   /**
@@ -99,7 +97,7 @@ export interface PeerTls {
   readonly allowedHostname?: string | readonly string[];
 }
 
-/** Hooks for etcd's peer metrics (rafthttp/metrics.go). */
+/** Hooks for etcd's peer metrics. */
 export interface PeerMetrics {
   sentBytes?(to: MemberId, bytes: number): void;
   receivedBytes?(from: MemberId, bytes: number): void;
@@ -126,14 +124,11 @@ export interface PeerTransportOptions {
   readonly clock: Clock;
   /** The etcd version that this member reports, as `major.minor.patch`. */
   readonly serverVersion: string;
-  readonly minClusterVersion?: string;
   /**
    * Additional routes on the peer port. A path that ends in `/` matches its whole subtree, as in
    * Go's ServeMux.
    */
   readonly routes?: Readonly<Record<string, PeerRoute>>;
-  /** Paths that are also served over links. */
-  readonly links?: LinkRoutes;
   readonly metrics?: PeerMetrics;
   /** Default: 2 s. etcd uses 1 s plus the election timeout. */
   readonly dialTimeoutMs?: number;
@@ -144,7 +139,6 @@ export interface PeerTransportOptions {
    * linkTimeoutMs.
    */
   readonly writeTimeoutMs?: number;
-  readonly probeIntervalMs?: number;
 }
 
 /** A MsgSnap and the database that goes with it. */

@@ -1,196 +1,187 @@
-// Routes under /raft (etcd: rafthttp/http.go), plus those that the server registers.
+// Serves the peer port. A raft route rejects a request by throwing a Rejection, with the status and
+// text that an etcd peer expects.
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { messageOf } from '../base/index.ts';
-import { formatId, parseId, type MemberId } from '../base/ids.ts';
+import { formatId, messageOf, NO_MEMBER, parseId, type MemberId } from '../base/index.ts';
 import { readBody } from '../platform/http.ts';
-import { Message } from '../wire/gen/raft.ts';
+import { Message, MessageType } from '../wire/gen/raft.ts';
 import { decode } from '../wire/index.ts';
+import type { Channel } from './channel.ts';
+import { MessageDecoder } from './codec/message.ts';
 import { escalate, type TransportContext } from './context.ts';
-import { findIncompatibility, headerOf } from './headers.ts';
+import { routeFor } from './endpoint.ts';
+import { findIncompatibility, headerOf, ROUTER_HEADER } from './headers.ts';
 import { allowMethod, sendJson, sendText } from './http-responses.ts';
-import { ENVELOPE_LIMIT_BYTES, LINK_TIMEOUT_MS } from './limits.ts';
+import { ENVELOPE_LIMIT_BYTES, MAX_INCOMING_SNAPSHOTS } from './limits.ts';
 import type { PeerRoute } from './options.ts';
-import type { Peer } from './peer.ts';
-import { admitPosted, SnapshotReceiver } from './snapshot-receiver.ts';
+import { SnapshotBody } from './snapshot-body.ts';
+import { observeReceive } from './snapshot-events.ts';
 import {
-  parseStreamPath,
+  PACKETS_PATH,
   PROBING_PATH,
   RAFT_PATH,
   SNAPSHOT_PATH,
+  STREAM_KINDS,
   STREAM_PREFIX,
 } from './stream-kind.ts';
 
-export interface PeerDirectory {
-  peer(id: MemberId): Peer | undefined;
-  /** Registers an unknown sender so that it can be reached through the pipeline. */
-  addRemote(id: MemberId, urls: readonly string[]): void;
+/** Returns the sender's channel. An unknown sender gets one if it has URLs. */
+type ChannelOf = (id: MemberId, urls: readonly string[]) => Channel | undefined;
+type Serve = (request: IncomingMessage, from: MemberId, response: ServerResponse) => Promise<void>;
+
+class Rejection extends Error {
+  readonly status: number;
+
+  constructor(status: number, text: string, cause?: unknown) {
+    super(text, { cause });
+    this.status = status;
+  }
 }
 
 export class Routes {
   private readonly context: TransportContext;
-  private readonly directory: PeerDirectory;
-  private readonly extra: Readonly<Record<string, PeerRoute>>;
-  private readonly snapshots: SnapshotReceiver;
+  private readonly channelOf: ChannelOf;
+  private readonly table: Readonly<Record<string, PeerRoute>>;
+  private snapshots = 0;
 
-  constructor(
-    context: TransportContext,
-    directory: PeerDirectory,
-    extra: Readonly<Record<string, PeerRoute>>,
-  ) {
+  constructor(context: TransportContext, channelOf: ChannelOf) {
     this.context = context;
-    this.directory = directory;
-    this.extra = extra;
-    this.snapshots = new SnapshotReceiver(context);
+    this.channelOf = channelOf;
+    this.table = {
+      ...context.routes,
+      [STREAM_PREFIX]: this.raftRoute('GET', async (request, _from, response) =>
+        this.openStream(request, response),
+      ),
+      [RAFT_PATH]: this.raftRoute('POST', (request, from) =>
+        this.receive(request, from, (body, messages) => messages.push(decode(Message, body))),
+      ),
+      [PACKETS_PATH]: this.raftRoute('POST', (request, from) =>
+        this.receive(request, from, (body, messages) => new MessageDecoder().push(body, messages)),
+      ),
+      [SNAPSHOT_PATH]: this.raftRoute('POST', (...args) => this.receiveSnapshot(...args)),
+      [PROBING_PATH]: (_request, response) =>
+        sendJson(response, 200, { OK: true, Now: new Date(context.clock.wallMs()).toISOString() }),
+    };
   }
 
-  readonly serve = (request: IncomingMessage, response: ServerResponse): void => {
-    const path = (request.url ?? '').replace(/\?.*$/s, '');
+  readonly serve: PeerRoute = (request, response) => {
     request.on('error', () => {}); // handled by whoever reads the body
-    if (path === RAFT_PATH) this.run(this.servePipeline(request, response), response);
-    else if (path === SNAPSHOT_PATH) this.run(this.serveSnapshot(request, response), response);
-    else if (path === PROBING_PATH) this.serveProbe(response);
-    else if (path.startsWith(STREAM_PREFIX)) this.serveStream(path, request, response);
-    else this.serveExtra(path, request, response);
-  };
-
-  private run(work: Promise<void>, response: ServerResponse): void {
-    work.catch((error: unknown) => {
-      this.context.logger.warn('failed to serve peer request', { error: messageOf(error) });
-      response.destroy();
-    });
-  }
-
-  private serveProbe(response: ServerResponse): void {
-    sendJson(response, 200, {
-      OK: true,
-      Now: new Date(this.context.clock.wallMs()).toISOString(),
-    });
-  }
-
-  private serveExtra(path: string, request: IncomingMessage, response: ServerResponse): void {
-    let route = this.extra[path];
-    let longest = 0;
-    for (const prefix in this.extra) {
-      if (route !== undefined && longest === 0) break; // an exact path wins
-      if (!prefix.endsWith('/') || !path.startsWith(prefix) || prefix.length <= longest) continue;
-      longest = prefix.length;
-      route = this.extra[prefix];
-    }
+    const route = routeFor(this.table, pathOf(request));
     if (route === undefined) sendText(response, 404, '404 page not found');
     else route(request, response);
+  };
+
+  private raftRoute(method: 'GET' | 'POST', serve: Serve): PeerRoute {
+    const { context } = this;
+    const run: Serve = async (request, from, response) => {
+      const problem = findIncompatibility(request.headers, context.identity());
+      if (problem !== undefined) throw new Rejection(412, problem.text, problem.detail);
+      const urls = headerOf(request.headers, 'x-peerurls').split(',').filter(isPeerUrl);
+      if (from !== NO_MEMBER && !context.handlers.isIdRemoved(from)) this.channelOf(from, urls);
+      await serve(request, from, response);
+      if (method === 'POST') response.writeHead(204).end();
+    };
+    return (request, response) => {
+      if (!allowMethod(request, response, method)) return;
+      const from = parseId(headerOf(request.headers, 'x-server-from')) ?? NO_MEMBER;
+      response.setHeader('X-Server-Version', context.serverVersion);
+      response.setHeader('X-Etcd-Cluster-ID', formatId(context.clusterId));
+      run(request, from, response).catch((error: unknown) => {
+        escalate(error);
+        const { status, message, cause } = error instanceof Rejection ? error : notProcessed(error);
+        const fields = { path: request.url, error: messageOf(cause ?? message) };
+        context.warn(`rejected a peer request: ${message}`, from, fields);
+        if (status === 400) context.metrics.receivedFailure?.(request.socket.remoteAddress ?? '');
+        if (status === 403) sendJson(response, status, { message });
+        // The sender logs why a snapshot failed, such as a full disk.
+        else if (request.url === SNAPSHOT_PATH && status !== 412 && cause instanceof Error)
+          sendText(response, status, `${message} (${cause.message})`);
+        else sendText(response, status, message);
+      });
+    };
   }
 
-  /** Validates the identity headers. On failure, responds with 412 and returns false. */
-  private identify(request: IncomingMessage, response: ServerResponse): boolean {
-    const { identity, limiter, logger } = this.context;
-    response.setHeader('X-Etcd-Cluster-ID', formatId(identity.clusterId));
-    const problem = findIncompatibility(request.headers, identity);
-    if (problem === undefined) return true;
-    limiter.log(`${problem.logMessage} ${headerOf(request.headers, 'x-server-from')}`, () => {
-      logger.warn(problem.logMessage, problem.fields);
-    });
-    sendText(response, 412, problem.responseBody);
-    return false;
+  private openStream(request: IncomingMessage, response: ServerResponse): void {
+    const [name, id = '', ...rest] = pathOf(request).slice(STREAM_PREFIX.length).split('/');
+    const kind = STREAM_KINDS.find((one) => one === name);
+    const from = parseId(id);
+    if (kind === undefined || rest.length > 0) throw new Rejection(404, 'invalid path');
+    if (from === undefined) throw new Rejection(404, 'invalid from');
+    if (this.context.handlers.isIdRemoved(from)) throw new Rejection(410, 'removed member');
+    const channel = this.channelOf(from, []);
+    if (channel?.isMember !== true) throw new Rejection(404, 'error sender not found');
+    const to = headerOf(request.headers, 'x-raft-to');
+    if (to !== formatId(this.context.memberId))
+      throw new Rejection(412, 'to field mismatch', `the stream is meant for member ${to}`);
+    if (request.httpVersion !== '1.1') throw new Rejection(505, 'HTTP/1.1 is required');
+    response.writeHead(200, { 'Transfer-Encoding': 'chunked' });
+    response.flushHeaders();
+    // From here on, the stream does the chunk framing and bypasses node:http.
+    channel.attach(kind, request.socket, headerOf(request.headers, ROUTER_HEADER) === '1');
   }
 
-  private addSender(request: IncomingMessage): void {
-    const from = parseId(headerOf(request.headers, 'x-server-from'));
-    if (from !== undefined) this.addRemote(from, request);
-  }
-
-  private addRemote(from: MemberId, request: IncomingMessage): void {
-    const urls = headerOf(request.headers, 'x-peerurls');
-    if (urls === '') return;
-    const list = urls
-      .split(',')
-      .filter((url) => /^(http|unix)s?:$/.test(URL.parse(url)?.protocol ?? ''));
-    if (list.length > 0) this.directory.addRemote(from, list);
-  }
-
-  private async servePipeline(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    if (!allowMethod(request, response, 'POST') || !this.identify(request, response)) return;
-    this.addSender(request);
-    const { clock, handlers, logger, metrics, identity } = this.context;
-    const timer = clock.after(LINK_TIMEOUT_MS, () => request.destroy());
-    let message: Message;
+  private async receive(
+    request: IncomingMessage,
+    from: MemberId,
+    parse: (body: Uint8Array, messages: Message[]) => unknown,
+  ): Promise<void> {
+    const { clock, handlers, metrics, linkTimeoutMs } = this.context;
+    const timer = clock.after(linkTimeoutMs, () => request.destroy());
+    const messages: Message[] = [];
     try {
       const body = await readBody(request, ENVELOPE_LIMIT_BYTES);
-      message = decode(Message, body);
-      metrics.receivedBytes?.(message.from, body.length);
+      parse(body, messages);
+      metrics.receivedBytes?.(from, body.length);
     } catch (error) {
-      const local = formatId(identity.memberId);
-      logger.warn('failed to read Raft message', {
-        'local-member-id': local,
-        error: messageOf(error),
-      });
-      metrics.receivedFailure?.(request.socket.remoteAddress ?? '');
-      sendText(response, 400, 'error unmarshalling raft message');
-      return;
+      throw new Rejection(400, 'error unmarshalling raft message', error);
     } finally {
       timer.cancel();
     }
-    if (!admitPosted(this.context, message, response)) return;
+    for (const message of messages) this.admit(message);
+    handlers.process(messages, from, 'post');
+  }
+
+  private async receiveSnapshot(
+    request: IncomingMessage,
+    from: MemberId,
+    response: ServerResponse,
+  ) {
+    const { context } = this;
+    if (this.snapshots >= MAX_INCOMING_SNAPSHOTS)
+      throw new Rejection(503, 'too many snapshots are being received');
+    this.snapshots++;
+    const body = new SnapshotBody(request, context.clock);
     try {
-      await handlers.process([message]);
-    } catch (error) {
-      escalate(error);
-      logger.warn('failed to process Raft message', { error: messageOf(error) });
-      sendText(response, 500, 'error processing raft message');
-      return;
-    }
-    response.writeHead(204).end();
-  }
-
-  private async serveSnapshot(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    if (!allowMethod(request, response, 'POST') || !this.identify(request, response)) return;
-    this.addSender(request);
-    await this.snapshots.serve(request, response);
-  }
-
-  private serveStream(path: string, request: IncomingMessage, response: ServerResponse): void {
-    const { identity, handlers } = this.context;
-    if (!allowMethod(request, response, 'GET')) return;
-    response.setHeader('X-Server-Version', identity.serverVersion);
-    if (!this.identify(request, response)) return;
-    const { kind, from: fromText } = parseStreamPath(path);
-    if (kind === undefined) return sendText(response, 404, 'invalid path');
-    const from = parseId(fromText);
-    if (from === undefined) return sendText(response, 404, 'invalid from');
-    const refuse = (status: number, text: string, reason: string): void => {
-      this.logRefusedStream(reason, from, request);
-      sendText(response, status, text);
-    };
-    if (handlers.isIdRemoved(from)) {
-      return refuse(
-        410,
-        'removed member',
-        'rejected stream from remote peer because it was removed',
-      );
-    }
-    const peer = this.directory.peer(from);
-    if (peer === undefined) {
-      this.addRemote(from, request);
-      return refuse(404, 'error sender not found', 'failed to find remote peer in cluster');
-    }
-    if (headerOf(request.headers, 'x-raft-to') !== formatId(identity.memberId)) {
-      return refuse(412, 'to field mismatch', 'ignored streaming request; ID mismatch');
-    }
-    if (request.httpVersion !== '1.1') return sendText(response, 505, 'HTTP/1.1 is required');
-    response.writeHead(200, { 'Transfer-Encoding': 'chunked' });
-    response.flushHeaders();
-    // From here on, the stream writer does the chunk framing and bypasses node:http.
-    peer.attach(kind, request.socket);
-  }
-
-  private logRefusedStream(reason: string, from: MemberId, request: IncomingMessage): void {
-    const { limiter, logger, identity } = this.context;
-    limiter.log(`${reason} ${from}`, () => {
-      logger.warn(reason, {
-        'local-member-id': formatId(identity.memberId),
-        'remote-peer-id-from': formatId(from),
-        'remote-peer-id-header': headerOf(request.headers, 'x-raft-to'),
-        'cluster-id': formatId(identity.clusterId),
+      const message = await body.message().catch((error: unknown) => {
+        throw new Rejection(400, 'failed to decode raft message', error);
       });
-    });
+      const index = message.snapshot?.metadata?.index;
+      if (message.type !== MessageType.MsgSnap || index === undefined)
+        throw new Rejection(400, 'wrong raft message type');
+      this.admit(message);
+      await observeReceive(context, message, async () => {
+        await context.handlers.saveDatabaseSnapshot(message.from, body.rest(), index);
+        body.assertEnded();
+        return body.receivedBytes;
+      });
+      context.metrics.receivedBytes?.(message.from, body.receivedBytes);
+      context.handlers.process([message], from, 'post');
+    } finally {
+      this.snapshots--;
+      body.close();
+      // After an early rejection the sender may still be writing.
+      if (!request.complete) response.once('finish', () => request.destroy());
+    }
+  }
+
+  /** 403 stops the sender permanently, so only a removed member gets it. */
+  private admit(message: Message): void {
+    if (this.context.handlers.isIdRemoved(message.from))
+      throw new Rejection(403, 'cannot process message from removed member');
+    if (!this.context.admits(message))
+      throw notProcessed(`the message is meant for member ${formatId(message.to)}`);
   }
 }
+
+const notProcessed = (cause: unknown) => new Rejection(500, 'error processing raft message', cause);
+const pathOf = ({ url = '' }: IncomingMessage): string => url.replace(/\?.*$/s, '');
+const isPeerUrl = (url: string): boolean => /^(http|unix)s?:$/.test(URL.parse(url)?.protocol ?? '');

@@ -1,13 +1,9 @@
-// Sends the database to a member that is too far behind to catch up from the log (etcd:
-// rafthttp/snapshot_sender.go).
+// Sends the database to a member that is too far behind to catch up from the log.
 //   POST /raft/snapshot   | 8 bytes: length | raftpb.Message (MsgSnap) | the database file |
 import type { ClientRequest } from 'node:http';
-import { messageOf } from '../base/index.ts';
 import { freeBytes } from '../base/bytes.ts';
 import { readBody, responseTo } from '../platform/http.ts';
-import { linkFields, type PeerContext } from './context.ts';
 import { encodeMessageFrame } from './codec/message.ts';
-import { identityHeaders } from './headers.ts';
 import { openRequest, type PeerResponse } from './http-client.ts';
 import {
   RESPONSE_LIMIT_BYTES,
@@ -15,68 +11,37 @@ import {
   SNAPSHOT_STALL_TIMEOUT_MS,
 } from './limits.ts';
 import type { OutgoingSnapshot } from './options.ts';
-import { checkResponse, MemberRemovedError } from './pipeline.ts';
+import type { PeerAddress } from './peer-address.ts';
+import { observeSend } from './snapshot-events.ts';
 import { SNAPSHOT_PATH } from './stream-kind.ts';
 
 export class SnapshotSender {
-  private readonly link: PeerContext;
+  private readonly peer: PeerAddress;
   private readonly requests = new Set<ClientRequest>();
-  private stopped = false;
 
-  constructor(link: PeerContext) {
-    this.link = link;
+  constructor(peer: PeerAddress) {
+    this.peer = peer;
   }
 
-  /** Sends the snapshot, reports the outcome and resolves to true on success. Never rejects. */
+  /** Resolves to true on success. Never rejects. */
   async send(snapshot: OutgoingSnapshot): Promise<boolean> {
-    const { context, picker, status, peerId } = this.link;
-    const startMs = context.clock.monotonicMs();
-    const seconds = (): number => (context.clock.monotonicMs() - startMs) / 1000;
-    const url = picker.pick();
-    const fields = {
-      'snapshot-index': snapshot.message.snapshot?.metadata?.index ?? 0,
-      ...linkFields(this.link),
-      bytes: snapshot.sizeBytes,
-    };
-    context.logger.info('sending database snapshot', fields);
-    context.metrics.snapshotSend?.(peerId, 'started', 0);
-    try {
-      checkResponse(this.link, await this.post(url, snapshot));
-      status.activate();
-      context.reportSnapshot(peerId, true);
-      context.logger.info('sent database snapshot', { ...fields, took: `${seconds()}s` });
-      context.metrics.sentBytes?.(peerId, snapshot.sizeBytes);
-      context.metrics.snapshotSend?.(peerId, 'success', seconds());
-      return true;
-    } catch (error) {
-      context.logger.warn('failed to send database snapshot', {
-        ...fields,
-        error: messageOf(error),
-      });
-      picker.unreachable(url);
-      status.deactivate('sendMsgSnap', 'post', messageOf(error), startMs);
-      if (error instanceof MemberRemovedError) context.reportSelfRemoved();
-      context.reportUnreachable(peerId);
-      context.reportSnapshot(peerId, false);
-      context.metrics.sentFailure?.(peerId);
-      context.metrics.snapshotSend?.(peerId, 'failure', seconds());
-      return false;
-    }
+    const { context, id } = this.peer;
+    const isSent = await observeSend(context, snapshot, () =>
+      this.peer.deliver((url) => this.post(url, snapshot)),
+    );
+    if (isSent) context.metrics.sentBytes?.(id, snapshot.sizeBytes);
+    else context.metrics.sentFailure?.(id);
+    return isSent;
   }
 
-  stop(): void {
-    this.stopped = true;
-    for (const request of this.requests) request.destroy(new Error('stopped'));
+  cancel(reason: string): void {
+    for (const request of this.requests) request.destroy(new Error(reason));
   }
 
   private async post(url: string, snapshot: OutgoingSnapshot): Promise<PeerResponse> {
-    if (this.stopped) throw new Error('stopped');
-    const { identity, agent } = this.link.context;
-    const headers = {
-      ...identityHeaders(identity),
-      'Content-Type': 'application/octet-stream',
-    };
-    const request = openRequest('POST', url, SNAPSHOT_PATH, headers, agent);
+    const { context, id } = this.peer;
+    const headers = { ...context.headersFor(id), 'Content-Type': 'application/octet-stream' };
+    const request = openRequest('POST', url, SNAPSHOT_PATH, headers, context.agent);
     this.requests.add(request);
     const responded = responseTo(request);
     responded.catch(() => {}); // awaited below, after the body is written
@@ -120,7 +85,7 @@ export class SnapshotSender {
   }
 
   private async within<T>(timeoutMs: number, request: ClientRequest, work: Promise<T>): Promise<T> {
-    const timer = this.link.context.clock.after(timeoutMs, () => {
+    const timer = this.peer.context.clock.after(timeoutMs, () => {
       request.destroy(new Error('snapshot transfer timed out'));
     });
     try {

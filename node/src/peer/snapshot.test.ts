@@ -199,7 +199,7 @@ test('rejects an oversized envelope, a wrong message type, random bytes and a wr
     return [response.status, Buffer.from(response.body).toString().trim()];
   };
   const heartbeat = Message.create({ type: MessageType.MsgHeartbeat, from: 1n, to: 2n });
-  expect((await post(Uint8Array.of(0, 0, 0, 1, 0, 0, 0, 0)))[1]).toContain('limit exceeded');
+  expect((await post(Uint8Array.of(0, 0, 0, 1, 0, 0, 0, 0)))[1]).toContain('too large');
   expect((await post(Uint8Array.of(1, 2)))[1]).toContain('unexpected EOF');
   expect((await post(new Uint8Array(40).fill(9)))[0]).toBe(400);
   expect(await post(encodeMessageFrame(heartbeat))).toEqual([

@@ -22,19 +22,19 @@ export interface StreamDial {
   readonly clock: Clock;
   readonly dialTimeoutMs: number;
   /** The stream is considered dead after receiving nothing for this long. */
-  readonly readTimeoutMs: number;
+  readonly linkTimeoutMs: number;
 }
 
 export interface StreamEvents {
-  /** The status is 200 and the body follows. Throwing StreamFormatError closes the stream. */
-  opened(head: ResponseHead): void;
+  /** The status is 200 and the body follows. */
+  opened(): void;
   /**
    * Receives the next chunk of the body, and returns true if it retains a reference to the bytes.
    * Throwing StreamFormatError or DecodeError closes the stream.
    */
   received(payload: Uint8Array): boolean;
   /** The status is not 200. `closed` follows. */
-  rejected(head: ResponseHead, text: string): void;
+  rejected(status: number): void;
   /** Always the last event. `reason` is undefined if the peer ended the stream cleanly. */
   closed(reason: Error | undefined): void;
 }
@@ -72,31 +72,19 @@ export class StreamConnection {
     this.socket.destroy();
   }
 
-  /** Stops reading until `resume`, which applies TCP backpressure to the sender. */
-  hold(): void {
-    this.socket.pause();
-  }
-
-  resume(): void {
-    this.lastReadMs = this.dial.clock.monotonicMs();
-    this.socket.resume();
-  }
-
   private request(): void {
     const { url, path, headers } = this.dial;
     let text = `GET ${path} HTTP/1.1\r\nHost: ${url.host}\r\n`;
     for (const name in headers) text += `${name}: ${headers[name]}\r\n`;
     this.socket.write(`${text}\r\n`, 'latin1');
     this.lastReadMs = this.dial.clock.monotonicMs();
-    this.watch(this.dial.readTimeoutMs, false);
+    this.watch(this.dial.linkTimeoutMs, false);
   }
 
   private watch(delayMs: number, warned: boolean): void {
     this.timer = this.dial.clock.after(delayMs, () => {
       const silentMs = this.dial.clock.monotonicMs() - this.lastReadMs;
-      const leftMs = this.socket.isPaused()
-        ? this.dial.readTimeoutMs
-        : this.dial.readTimeoutMs - silentMs;
+      const leftMs = this.dial.linkTimeoutMs - silentMs;
       if (leftMs > 0) this.watch(leftMs, false);
       else if (!warned) this.watch(GRACE_MS, true);
       else this.close(new Error('read: i/o timeout'));
@@ -126,7 +114,7 @@ export class StreamConnection {
     const rest = this.pending.subarray(head.length);
     this.pending = EMPTY_BYTES;
     if (head.headers.get('transfer-encoding') === 'chunked') this.chunks = new ChunkedDecoder();
-    if (head.status === 200) this.events.opened(head);
+    if (head.status === 200) this.events.opened();
     this.onBody(head, rest);
   }
 
@@ -148,8 +136,8 @@ export class StreamConnection {
   /** Reports a non-200 response. */
   private reportRejection(head: ResponseHead): void {
     if (this.reason !== undefined) return;
-    this.reason = new Error(`unhandled http status ${head.status}`);
-    this.events.rejected(head, latin1FromBytes(this.pending).trim());
+    this.reason = new Error(`status ${head.status}: ${latin1FromBytes(this.pending).trim()}`);
+    this.events.rejected(head.status);
     this.socket.destroy();
   }
 

@@ -32,13 +32,12 @@ test('streams, snapshots and probes work under mutual TLS', async () => {
   const times: number[] = [];
   const options = {
     tls: tlsOptions({ pair }, authority),
-    probeIntervalMs: 50,
     metrics: { roundTripSeconds: (_to: bigint, seconds: number) => void times.push(seconds) },
   };
   members = await startMembers(2, options, 'https');
   const [a, b] = members as [TestMember, TestMember];
   const messages = Array.from({ length: 20 }, (_, i) => append(1n, 2n, i, 1, 50_000));
-  a.transport.send(messages);
+  a.send(messages);
   await until(() => b.received.length === 20, 'all arrived');
   expect(b.received.map((message) => message.index)).toEqual(messages.map((m) => m.index));
   const snapshot = Snapshot.create({ metadata: SnapshotMetadata.create({ index: 9, term: 1 }) });
@@ -155,7 +154,7 @@ test('plaintext connections, random bytes and scans neither disrupt a TLS port n
     socket.on('error', () => {}).end(i % 2 === 0 ? 'GET / HTTP/1.1\r\n\r\n' : Buffer.alloc(50, i));
     await new Promise((resolve) => socket.once('close', resolve));
   }
-  a.transport.send([append(1n, 2n, 0, 1)]);
+  a.send([append(1n, 2n, 0, 1)]);
   await until(() => b.received.length === 1, 'peers go on');
   const warnings = a.logger.lines.filter((line) => line.level === 'warn');
   expect(warnings.length).toBeGreaterThan(0);
@@ -176,7 +175,7 @@ test('a TLS member’s streams reconnect after a restart', async () => {
   const [a, b] = members as [TestMember, TestMember];
   await b.restart();
   introduce(b, members);
-  await until(() => a.logger.count('set message encoder') >= 4, 'b dialed again');
-  a.transport.send([append(1n, 2n, 4, 2)]);
+  await until(() => b.isConnected, 'b dialed again');
+  a.send([append(1n, 2n, 4, 2)]);
   await until(() => b.received.length === 1, 'messages arrive again');
 });

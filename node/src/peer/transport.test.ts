@@ -1,7 +1,8 @@
 import { once } from 'node:events';
 import net, { type AddressInfo } from 'node:net';
 import { afterEach, expect, test } from 'vitest';
-import { type Message, MessageType } from '../wire/gen/raft.ts';
+import { Message, MessageType } from '../wire/gen/raft.ts';
+import { PacketType } from './routing/packets.ts';
 import {
   append,
   CLUSTER,
@@ -24,21 +25,20 @@ test('three members exchange messages over their streams, in order', async () =>
   members = await startMembers(3);
   const [a, b, c] = members as [TestMember, TestMember, TestMember];
   const appends = Array.from({ length: 200 }, (_, i) => append(1n, 2n, i * 3, 3));
-  a.transport.send([...appends, heartbeat(1n, 3n, 7), heartbeat(1n, 2n, 9)]);
-  c.transport.send([heartbeat(3n, 1n, 5)]);
+  a.send([...appends, heartbeat(1n, 3n, 7), heartbeat(1n, 2n, 9)]);
+  c.send([heartbeat(3n, 1n, 5)]);
   await until(() => b.received.length === 201 && c.received.length === 1, 'all arrived');
   await until(() => a.received.length === 1, 'answer arrived');
   expect(b.received.filter((m) => m.type === MessageType.MsgApp)).toEqual(appends);
   expect(c.received).toEqual([heartbeat(1n, 3n, 7)]);
   expect(a.received).toEqual([heartbeat(3n, 1n, 5)]);
   expect(a.transport.activeSince(2n)).toBeGreaterThan(0);
-  expect(a.transport.activePeers()).toBe(2);
 });
 
 test('messages sent in one event-loop iteration are delivered as one batch', async () => {
   members = await startMembers(2);
   const [a, b] = members as Pair;
-  for (let i = 0; i < 50; i++) a.transport.send([heartbeat(1n, 2n, i)]);
+  for (let i = 0; i < 50; i++) a.send([heartbeat(1n, 2n, i)]);
   await until(() => b.received.length === 50, 'all arrived');
   expect(b.batches).toEqual([50]);
 });
@@ -47,7 +47,7 @@ test('multi-megabyte entries arrive intact', async () => {
   members = await startMembers(2);
   const [a, b] = members as Pair;
   const appends = Array.from({ length: 12 }, (_, i) => append(1n, 2n, i, 1, 1_500_000));
-  a.transport.send(appends);
+  a.send(appends);
   await until(() => b.received.length === 12, 'all arrived');
   for (const [i, message] of b.received.entries()) {
     expect(message.index).toBe(i);
@@ -62,10 +62,8 @@ test('streams reconnect after a member restarts', async () => {
   await b.restart();
   await until(() => a.transport.activeSince(2n) === 0, 'a sees that b is gone');
   introduce(b, members);
-  const count = b.logger.count('set message encoder') + 2;
-  await until(() => b.logger.count('set message encoder') >= count, 'a dialed again');
-  await until(() => a.logger.count('set message encoder') >= 4, 'b dialed again');
-  a.transport.send([append(1n, 2n, 4, 2), heartbeat(1n, 2n)]);
+  await until(() => a.isConnected && b.isConnected, 'both dialed again');
+  a.send([append(1n, 2n, 4, 2), heartbeat(1n, 2n)]);
   await until(() => b.received.length === 2, 'messages arrive again');
   expect(a.transport.activeSince(2n)).toBeGreaterThan(0);
 });
@@ -95,10 +93,11 @@ test('a failure from before a member reconnected does not mark it inactive', asy
   const [a, b] = members as Pair;
   for (const member of members) await member.listen();
   a.transport.addPeer(2n, [`http://127.0.0.1:${port}`]);
-  a.transport.send([heartbeat(1n, 2n)]);
+  a.send([heartbeat(1n, 2n)]);
+  a.transport.flush();
   introduce(b, members);
   a.transport.updatePeer(2n, [b.url]);
-  await until(() => a.logger.count('established TCP streaming connection') === 4, 'b is back');
+  await until(() => a.isConnected && b.isConnected, 'b is back');
   expect(a.unreachable).not.toContain(2n);
   await until(() => a.unreachable.includes(2n), 'the message is given up');
   expect(a.transport.activeSince(2n)).toBeGreaterThan(0);
@@ -109,19 +108,18 @@ test('a removed peer gets no messages and does not count as active', async () =>
   members = await startMembers(2);
   const [a, b] = members as Pair;
   a.transport.removePeer(2n);
-  a.transport.send([heartbeat(1n, 2n)]);
+  a.send([heartbeat(1n, 2n)]);
   a.transport.removePeer(2n);
   await new Promise((resolve) => setTimeout(resolve, 50));
   expect(b.received).toEqual([]);
   expect(a.transport.activeSince(2n)).toBe(0);
-  expect(a.logger.count('skipped removing already removed peer')).toBe(1);
 });
 
 test('messages sent before a peer is removed still arrive, so that it learns of its removal', async () => {
   members = await startMembers(2);
   const [a, b] = members as Pair;
   const appends = Array.from({ length: 5 }, (_, i) => append(1n, 2n, i, 1, 100_000));
-  a.transport.send([...appends, heartbeat(1n, 2n, 5)]);
+  a.send([...appends, heartbeat(1n, 2n, 5)]);
   a.transport.removePeer(2n);
   await until(() => b.received.length === 6, 'all arrived');
 });
@@ -137,7 +135,7 @@ test.each([
   a.transport.addPeer(2n, [url]);
   b.transport.addPeer(1n, [a.url]);
   a.transport.updatePeer(2n, [b.url]);
-  await until(() => b.logger.count('set message encoder') === 2, 'a dialed the new URL');
+  await until(() => a.isConnected, 'a dialed the new URL');
 });
 
 test('a member that can dial but cannot be dialed still receives messages', async () => {
@@ -149,11 +147,9 @@ test('a member that can dial but cannot be dialed still receives messages', asyn
   expect(a.transport.canSend(2n)).toBe(false);
   b.transport.addPeer(1n, [a.url]);
   await until(() => a.transport.canSend(2n), 'b has dialed');
-  // Outgoing dials keep failing.
-  const failed = a.logger.count('peer deactivated again') + 2;
-  await until(() => a.logger.count('peer deactivated again') >= failed, 'a has tried again');
+  await until(() => a.logger.count('failed to connect') > 0, 'a has failed to dial');
   expect(a.transport.canSend(2n)).toBe(true);
-  a.transport.send([heartbeat(1n, 2n, 3)]);
+  a.send([heartbeat(1n, 2n, 3)]);
   await until(() => b.received.length === 1, 'the message arrived');
   b.transport.removePeer(1n);
   await until(() => !a.transport.canSend(2n), 'b is gone');
@@ -165,7 +161,7 @@ test('a reachable URL is chosen from several', async () => {
   await b.listen();
   b.transport.addPeer(1n, ['http://127.0.0.1:1']);
   a.transport.addPeer(2n, ['http://127.0.0.1:1', b.url]);
-  await until(() => b.logger.count('set message encoder') === 2, 'a dialed the second URL');
+  await until(() => a.isConnected, 'a dialed the second URL');
 });
 
 /** Dials a stream of `to` as member 2, and never reads from it. */
@@ -180,7 +176,7 @@ function dialAndIgnore(to: TestMember, path: string): net.Socket {
     'X-Raft-To: 1',
   ];
   socket.write(`GET ${path} HTTP/1.1\r\n${headers.join('\r\n')}\r\n\r\n`);
-  socket.pause();
+  socket.once('data', () => socket.pause());
   return socket;
 }
 
@@ -190,15 +186,15 @@ test('the queue for a stalled peer is bounded, and overflow is dropped and repor
   await a.listen();
   a.transport.addPeer(2n, ['http://127.0.0.1:1']);
   const socket = dialAndIgnore(a, '/raft/stream/msgapp/2');
-  await until(() => a.logger.count('set message encoder') === 1, 'stream is up');
+  await until(() => socket.bytesRead > 0, 'stream is up');
   const message = append(1n, 2n, 0, 1, 4_000);
   for (let i = 0; i < 40; i++) {
-    a.transport.send(Array.from({ length: 500 }, () => message));
+    a.send(Array.from({ length: 500 }, () => message));
     await new Promise((resolve) => setImmediate(resolve));
   }
   expect(a.unreachable.length).toBeGreaterThan(0);
   expect(a.unreachable.length).toBeLessThan(40);
-  expect(a.logger.count('sending buffer is full')).toBe(1);
+  expect(a.logger.count('does not keep up')).toBe(1);
   socket.destroy();
 });
 
@@ -209,29 +205,29 @@ test('a connection with stalled writes is closed after the link timeout', async 
   a.transport.addPeer(2n, ['http://127.0.0.1:1']);
   const socket = dialAndIgnore(a, '/raft/stream/message/2');
   socket.on('error', () => {});
-  await until(() => a.logger.count('set message encoder') === 1, 'stream is up');
-  a.transport.send([append(1n, 2n, 0, 1, 30_000_000)]);
-  await until(() => a.logger.count('lost TCP streaming connection') === 1, 'given up');
-  const lost = a.logger.lines.find((line) => line.message.startsWith('lost TCP'));
-  expect(lost?.fields?.['error']).toBe('write: i/o timeout');
+  await until(() => socket.bytesRead > 0, 'stream is up');
+  a.send([append(1n, 2n, 0, 1, 30_000_000)]);
+  await until(() => !a.transport.canSend(2n), 'given up');
+  expect(a.logger.count('stopped reading')).toBe(1);
   socket.destroy();
 });
 
 test('an idle stream is closed after the link timeout, unless it carries heartbeats', async () => {
+  let dials = 0;
   const silent = net.createServer((socket) => {
+    dials++;
     const head = 'HTTP/1.1 200 OK\r\nX-Server-Version: 3.7.3\r\nTransfer-Encoding: chunked\r\n\r\n';
     socket.on('error', () => {}).once('data', () => socket.write(head));
   });
   await new Promise<void>((resolve) => silent.listen(0, '127.0.0.1', resolve));
   const { port } = silent.address() as net.AddressInfo;
-  members = await startMembers(2, { linkTimeoutMs: 200 });
+  members = await startMembers(2, { linkTimeoutMs: 600 });
   const [a, b] = members as Pair;
+  const sinceMs = a.transport.activeSince(2n);
   a.transport.addPeer(9n, [`http://127.0.0.1:${port}`]);
-  await until(() => a.logger.count('lost TCP streaming connection') >= 2, 'silence was noticed');
-  const lost = a.logger.lines.filter((line) => line.message.startsWith('lost TCP'));
-  expect(new Set(lost.map((line) => line.fields?.['remote-peer-id']))).toEqual(new Set(['9']));
-  expect(lost[0]?.fields?.['error']).toBe('read: i/o timeout');
-  expect(b.logger.count('lost TCP')).toBe(0);
+  await until(() => dials >= 6, 'silence was noticed twice');
+  expect(a.transport.activeSince(2n)).toBe(sinceMs);
+  expect(b.logger.count('became inactive')).toBe(0);
   silent.close();
 });
 
@@ -254,25 +250,29 @@ test('a peer that responds with garbage is redialed', async () => {
   noisy.close();
 });
 
-test('a promise from process applies backpressure without losing messages', async () => {
-  let release = (): void => {};
-  const seen: number[] = [];
-  const process = (messages: readonly Message[]): Promise<void> => {
-    for (const message of messages) seen.push(message.commit);
-    return new Promise((resolve) => (release = resolve));
-  };
-  const slow = new TestMember(2n, {}, { process });
-  const a = new TestMember(1n);
-  members = [a, slow];
-  for (const member of members) await member.listen();
-  for (const member of members) introduce(member, members);
-  await until(() => a.logger.count('set message encoder') === 2, 'streams are up');
-  a.transport.send([heartbeat(1n, 2n, 1)]);
-  await until(() => seen.length === 1, 'first arrived');
-  a.transport.send([heartbeat(1n, 2n, 2)]);
-  await new Promise((resolve) => setTimeout(resolve, 50));
-  expect(seen).toEqual([1]);
-  release();
-  await until(() => seen.length === 2, 'second arrived');
-  release();
+test('packets go over either lane, but never on a stream to a peer without a router', async () => {
+  const packet = (index: number) =>
+    Message.create({ type: PacketType.Report, from: 1n, to: 2n, index });
+  members = await startMembers(2);
+  const [a, b] = members as Pair;
+  a.transport.transmit(packet(1), 'stream');
+  await until(() => b.received.length === 1, 'the streamed packet arrived');
+  for (const index of [2, 3, 4]) a.transport.transmit(packet(index), 'post');
+  await until(() => b.received.length === 4, 'the posted packets arrived');
+  expect(b.received).toEqual([1, 2, 3, 4].map(packet));
+  expect(a.transport.lacksRouter(2n)).toBe(false);
+
+  await b.transport.stop(0);
+  const socket = dialAndIgnore(a, '/raft/stream/message/2');
+  await until(() => socket.bytesRead > 0, 'etcd has replaced the peer');
+  expect(a.transport.lacksRouter(2n)).toBe(true);
+  let text = '';
+  socket.on('data', (bytes) => (text += String(bytes))).resume();
+  a.send([
+    { ...packet(5), context: Buffer.from('packet') },
+    { ...heartbeat(1n, 2n), context: Buffer.from('raft') },
+  ]);
+  await until(() => text.includes('raft'), 'the heartbeat arrived');
+  expect(text).not.toContain('packet');
+  socket.destroy();
 });

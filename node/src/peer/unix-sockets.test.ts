@@ -36,12 +36,12 @@ async function startPair(scheme: string, options: Partial<PeerTransportOptions>)
 /** Sends a pipeline message, a stream message and a snapshot. */
 async function speak(a: TestMember, b: TestMember): Promise<void> {
   a.transport.addPeer(b.id, [b.url]);
-  a.transport.send([heartbeat(1n, 2n)]);
+  a.send([heartbeat(1n, 2n)]);
   await until(() => b.received.length === 1, 'the posted message');
   introduce(b, members);
-  await until(() => a.logger.count('set message encoder') === 2, 'streams are up');
+  await until(() => b.isConnected, 'streams are up');
   const large = append(1n, 2n, 0, 10, 200_000);
-  a.transport.send([large]);
+  a.send([large]);
   await until(() => b.received.length === 2, 'entries');
   expect(b.received[1]).toEqual(large);
   const database = (async function* () {
@@ -54,7 +54,6 @@ async function speak(a: TestMember, b: TestMember): Promise<void> {
 test('messages, streams, snapshots and probes work over Unix sockets', async () => {
   const times: number[] = [];
   const { a, b } = await startPair('unix', {
-    probeIntervalMs: 20,
     metrics: { roundTripSeconds: (_to, seconds) => void times.push(seconds) },
   });
   await speak(a, b);

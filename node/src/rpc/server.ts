@@ -257,6 +257,12 @@ export class RpcServer {
     });
   }
 
+  /** Sends GOAWAY to one connection, or to all. Running calls continue. */
+  drain(remoteAddress?: string): void {
+    for (const one of this.connections)
+      if (remoteAddress === undefined || one.peer.remoteAddress === remoteAddress) one.drain();
+  }
+
   private request(stream: Stream): void {
     this.options.onRequestFields?.(stream.head.fields);
     const isGrpc = stream.head.contentType?.startsWith('application/grpc') === true;

@@ -34,6 +34,8 @@ export {
   type ClusterPlan,
   type BootstrapPlan,
 } from './data-dir/bootstrap-plan.ts';
+export { Failover } from './ports/failover.ts';
+export { newRouter } from './peer-api/routing.ts';
 export { LeaseForwarder } from './peer-api/lease-forwarder.ts';
 export { learnerGuard } from './member/learner-guard.ts';
 export type { Member } from './member/member.ts';

@@ -3,7 +3,7 @@ import { formatId, type Logger, type World } from '../base/index.ts';
 import type { ClusterMember } from '../apply/index.ts';
 import { healthService, HealthStatus } from '../api/index.ts';
 import type { EventReason } from '../kubernetes/index.ts';
-import { PeerTransport, type PeerRoute } from '../peer/index.ts';
+import { PeerTransport, type PeerRoute, type Router } from '../peer/index.ts';
 import type { HttpHandler } from '../rpc/index.ts';
 import { realWorld, notifyServiceManager } from '../platform/index.ts';
 import { Wal } from '../storage/index.ts';
@@ -30,13 +30,17 @@ import { configOnNode } from './data-dir/kubeadm-node.ts';
 import { LeaseForwarder } from './peer-api/lease-forwarder.ts';
 import { BackgroundTasks } from './background/background-tasks.ts';
 import type { Member } from './member/member.ts';
+import { registerRoutingMetrics } from './metrics/routing-metrics.ts';
 import { Metrics } from './metrics/metrics.ts';
 import { assertNoOldPeers } from './migration/old-peers.ts';
 import { migrationService } from './migration/service.ts';
 import { openMember, publish, type MemberExitHooks } from './open-member.ts';
 import { OwnUrls, advertisedUrls } from './tls/own-urls.ts';
 import { PeerCalls, httpRequester } from './peer-api/peer-calls.ts';
-import { peerLinks, peerRoutes } from './peer-api/peer-routes.ts';
+import { peerEndpoints } from './peer-api/peer-endpoints.ts';
+import { peerRoutes } from './peer-api/peer-routes.ts';
+import { newRouter } from './peer-api/routing.ts';
+import { Failover } from './ports/failover.ts';
 import { assertPortsFree } from './ports/port-check.ts';
 import { restoreRoutes } from './restore/routes.ts';
 import { spaceEndpoints } from './space/endpoints.ts';
@@ -52,6 +56,7 @@ const TLS_POLICY_GRACE_MS = 30_000;
 
 export interface RunningMember {
   readonly member: Member;
+  readonly router: Router;
   readonly metrics: Metrics;
   /**
    * Whether clients are being served. That starts once the member has applied everything committed
@@ -136,7 +141,7 @@ async function run(args: Omit<StartArgs, 'onCopyReady'>): Promise<RunningMember>
     running.stop().then(end.onQuarantined, end.onFatal);
   };
   const components = await openComponents({ ...args, onCopyReady });
-  const { member, tasks, calls, metrics, transport, tracing, audit, lock } = components;
+  const { member, tasks, calls, metrics, transport, router, tracing, audit, lock } = components;
   await transport.listen(config.listenPeerUrls);
   await tasks.checkBeforeServing();
   await defragmentAtStart(member);
@@ -144,7 +149,7 @@ async function run(args: Omit<StartArgs, 'onCopyReady'>): Promise<RunningMember>
   const ports = clientPorts(components, args, health);
   ports.register(archiveService(member, tasks.archiving));
   await ports.start();
-  member.start(transport);
+  member.start(router);
   startup.member = member;
   tasks.start();
   const ownUrls = watchTlsPolicy(components, ports, certificates);
@@ -156,6 +161,7 @@ async function run(args: Omit<StartArgs, 'onCopyReady'>): Promise<RunningMember>
     ownUrls?.stop();
     const ending = member.stop(transferLeadership);
     await Promise.all([startup.port.close(), ports.close(), ending]);
+    router.stop();
     await Promise.all([transport.stop(100), tracing?.close()]);
     await audit?.close();
     calls.close();
@@ -165,6 +171,7 @@ async function run(args: Omit<StartArgs, 'onCopyReady'>): Promise<RunningMember>
   let isServing = false;
   const running: RunningMember = {
     member,
+    router,
     metrics,
     get isServing() {
       return isServing;
@@ -195,13 +202,16 @@ async function run(args: Omit<StartArgs, 'onCopyReady'>): Promise<RunningMember>
 }
 
 function clientPorts(
-  { member, calls, metrics, transport, tracing, audit, stages }: Components,
+  { member, calls, metrics, transport, router, tracing, audit, stages }: Components,
   { certificates, startup }: Pick<StartArgs, 'certificates' | 'startup'>,
   health: HealthStatus,
 ): ClientPorts {
   const { config, logger } = member;
   const usage = new Usage(member, stages);
+  const failover = new Failover(member, router);
+  registerRoutingMetrics(metrics.registry, { member, router, failover });
   const ports = new ClientPorts({
+    failover,
     config,
     logger,
     member,
@@ -254,6 +264,7 @@ interface Components {
   readonly calls: PeerCalls;
   readonly metrics: Metrics;
   readonly transport: PeerTransport;
+  readonly router: Router;
   readonly stages: RequestStages;
   readonly tracing: Tracing | undefined;
   readonly audit: Audit | undefined;
@@ -277,10 +288,7 @@ async function openComponents(args: StartArgs): Promise<Components> {
   await assertPortsFree(allListenUrls(config));
   const isNew = !(await Wal.exists(world.disk, dataPaths(config).walDir));
   const peerTls = peerTlsOf(config, certificates, isNew);
-  const calls = new PeerCalls(
-    httpRequester(peerTls, world.clock),
-    5_000 + 2 * config.electionTimeoutMs,
-  );
+  const calls = new PeerCalls(httpRequester(peerTls), 5_000 + 2 * config.electionTimeoutMs);
   args.startup.calls = calls;
   const metrics = new Metrics(config.metrics);
   const stages = new RequestStages(world.clock);
@@ -317,15 +325,21 @@ async function openComponents(args: StartArgs): Promise<Components> {
     onNoMajority: (reason) => extras.report?.('DataNoMajority', reason),
     onFatal: end.onFatal,
   });
+  const peers = connectPeers({ ...args, member, boot, tasks, calls, metrics, audit, tls: peerTls });
   if (config.autoDefragment)
     tasks.add(
-      new SpaceManager({ member, calls, registry: metrics.registry, report: extras.report }),
+      new SpaceManager({
+        ...peers,
+        member,
+        calls,
+        registry: metrics.registry,
+        report: extras.report,
+      }),
     );
   registerArchiveMetrics(metrics.registry, tasks.archiving);
   if (tasks.integrity) registerDataCheckMetrics(metrics.registry, member, tasks.integrity);
-  const transport = newTransport({ ...args, member, boot, tasks, metrics, audit, tls: peerTls });
   const tracing = await openTracing(config, world, logger, metrics);
-  return { ...opened, tasks, stages, calls, metrics, transport, tracing, audit };
+  return { ...opened, ...peers, tasks, stages, calls, metrics, tracing, audit };
 }
 
 /** Loads the tracing code only if tracing is enabled. */
@@ -350,13 +364,14 @@ async function openAudit(member: Member, { registry }: Metrics): Promise<Audit |
 interface TransportDeps extends StartArgs {
   readonly member: Member;
   readonly boot: Bootstrapped;
+  readonly calls: PeerCalls;
   readonly tasks: BackgroundTasks;
   readonly metrics: Metrics;
   readonly audit: Audit | undefined;
   readonly tls: ReturnType<typeof peerTlsOf>;
 }
 
-function newTransport(deps: TransportDeps): PeerTransport {
+function connectPeers(deps: TransportDeps): Pick<Components, 'transport' | 'router'> {
   const { member, boot, metrics, audit, certificates, tls, end, extras } = deps;
   const { config, logger, world } = member;
   // Pods also use these endpoints to recognize the leader's version.
@@ -366,7 +381,7 @@ function newTransport(deps: TransportDeps): PeerTransport {
     ...restoreRoutes({ member, boot, restart: end.onRestore }),
     ...extras.peerRoutes?.(member),
   };
-  return new PeerTransport({
+  const transport = new PeerTransport({
     memberId: boot.localId,
     clusterId: boot.clusterId,
     urls: () => advertisedUrls(config, certificates.live).peer,
@@ -375,13 +390,13 @@ function newTransport(deps: TransportDeps): PeerTransport {
     clock: world.clock,
     serverVersion: ETCD_VERSION,
     routes: audit?.routes(routes) ?? routes,
-    links: peerLinks(member),
     metrics: metrics.peer,
     dialTimeoutMs: 1_000 + config.electionTimeoutMs,
     linkTimeoutMs: config.raftReadTimeoutMs,
     writeTimeoutMs: config.raftWriteTimeoutMs,
     handlers: {
-      process: (messages) => member.receive(messages),
+      process: (messages, from, lane) => router.receive(messages, from, lane),
+      peerDown: (id) => router.peerDown(id),
       isIdRemoved: (id) => boot.membership.isRemoved(id),
       reportUnreachable: (id) => member.reportUnreachable(id),
       peerDown: (id) => member.peerDown(id),
@@ -391,6 +406,14 @@ function newTransport(deps: TransportDeps): PeerTransport {
       selfRemoved: () => end.onRemoved(),
     },
   });
+  const router: Router = newRouter({
+    member,
+    calls: deps.calls,
+    direct: transport,
+    endpoints: peerEndpoints(member),
+    metrics: metrics.peer,
+  });
+  return { transport, router };
 }
 
 function logStart(config: ServerConfig, logger: Logger): void {

@@ -5,8 +5,7 @@ import { EtcdError } from '../../../node/src/base/errors.ts';
 import type { Logger } from '../../../node/src/base/logger.ts';
 import { FakeClock } from '../../../node/src/base/testing/fake-clock.ts';
 import { encodeMessageFrame } from '../../../node/src/peer/codec/message.ts';
-import type { TransportContext } from '../../../node/src/peer/context.ts';
-import { LogLimiter } from '../../../node/src/peer/log-limiter.ts';
+import { newContext } from '../../../node/src/peer/context.ts';
 import { Routes } from '../../../node/src/peer/routes.ts';
 import type { Member } from '../../../node/src/server/member/member.ts';
 import { peerRoutes } from '../../../node/src/server/peer-api/peer-routes.ts';
@@ -68,6 +67,7 @@ const member = {
   },
   state: {
     lessor: {
+      isPrimary: true,
       lookup: (id: bigint) => (id === 7n ? {} : undefined),
       noteRenewal() {},
       renewNow: () => 10,
@@ -92,22 +92,22 @@ class World {
       debug() {},
       info() {},
       warn: (message, fields) => {
-        if (message === 'failed to serve peer request') {
-          this.unexpected.push(String(fields?.['error']));
-        }
+        const error = String(fields?.['error']);
+        if (message.endsWith('processing raft message') && !/meant for|EOF|abort/.test(error))
+          this.unexpected.push(error);
       },
       error: (message) => void this.unexpected.push(message),
     };
-    const context = {
-      identity: {
-        memberId: LOCAL,
-        clusterId: CLUSTER,
-        urls: [],
-        serverVersion: '3.7.3',
-        minClusterVersion: '3.0.0',
-      },
+    const context = newContext({
+      memberId: LOCAL,
+      clusterId: CLUSTER,
+      urls: () => [],
+      serverVersion: '3.7.3',
+      routes: peerRoutes(member),
       handlers: {
         process: (messages: readonly Message[]) => void this.processed.push(...messages),
+        reportUnreachable() {},
+        reportSnapshot() {},
         isIdRemoved: (id: bigint) => id === REMOVED,
         saveDatabaseSnapshot: async (_from: bigint, database: AsyncIterable<Uint8Array>) => {
           const chunks: Uint8Array[] = [];
@@ -117,13 +117,8 @@ class World {
       },
       logger,
       clock,
-      metrics: {},
-      limiter: new LogLimiter(clock),
-      admit: (messages: readonly Message[]) =>
-        messages.filter(({ to, from }) => to === LOCAL && from !== REMOVED),
-    } as unknown as TransportContext; // serving uses no more of it
-    const directory = { peer: () => undefined, addRemote: () => {} };
-    this.routes = new Routes(context, directory, peerRoutes(member));
+    });
+    this.routes = new Routes(context, () => undefined);
   }
 }
 
@@ -189,6 +184,7 @@ function seeds(): Uint8Array[] {
     request(3, '/raft', versions, heartbeat.subarray(0, 3), heartbeat.subarray(3)),
     request(3, '/raft/snapshot', versions, sent, Buffer.from('database'), Buffer.from('!')),
     request(1, '/raft/stream/msgapp/b2', `${versions}\nx-raft-to:a1\nx-peerurls:http://b:1,x`),
+    request(3, '/binnacle/packets', versions, sent, sent),
     request(0, '/raft/probing?x', ''),
     request(0, '/members', ''),
     request(2, '/members/promote/177', ''),

@@ -2,6 +2,12 @@
 // simulated network, and reports unreachable peers as the real transport does.
 import { assert, concatBytes, type MemberId } from '../../../node/src/base/index.ts';
 import type { MemberTransport, Member } from '../../../node/src/server/index.ts';
+import {
+  isPacket,
+  PacketType,
+  type DirectTransport,
+  type Lane,
+} from '../../../node/src/peer/index.ts';
 import { decode, encode } from '../../../node/src/wire/index.ts';
 import { Message, MessageType } from '../../../node/src/wire/gen/raft.ts';
 import type { ProcessClock } from '../world/clock.ts';
@@ -24,8 +30,7 @@ export interface TransportParts {
   /** A connection is considered lost after this much silence. */
   readonly linkTimeoutMs: number;
   saveDatabase(index: number, database: AsyncIterable<Uint8Array>): Promise<unknown>;
-  /** Called with each outgoing message. */
-  sent(message: Message): void;
+  received(message: Message, from: MemberId, lane: Lane): void;
   selfRemoved(): void;
   /** True while snapshot transfers should be interrupted. */
   interruptsSnapshots(): boolean;
@@ -38,7 +43,7 @@ interface Peer {
   lastHeardMs: number;
 }
 
-export class SimTransport implements MemberTransport {
+export class SimTransport implements DirectTransport {
   private readonly parts: TransportParts;
   private readonly peers = new Map<MemberId, Peer>();
   private readonly remotes = new Map<MemberId, Peer>();
@@ -54,20 +59,22 @@ export class SimTransport implements MemberTransport {
     // Messages are sent immediately, so there is nothing to flush.
   }
 
-  send(messages: readonly Message[]): void {
-    for (const message of messages) {
-      const peer = this.peers.get(message.to) ?? this.remotes.get(message.to);
-      if (peer === undefined) continue;
-      this.parts.sent(message);
-      if (peer.activeSinceMs === 0) {
-        this.reportUnreachable(peer.id);
-        if (message.type === MessageType.MsgProp && this.peers.has(peer.id))
+  transmit(message: Message, lane: Lane): void {
+    const peer = this.peers.get(message.to) ?? this.remotes.get(message.to);
+    if (peer === undefined) return;
+    if (peer.activeSinceMs === 0 && !isPacket(message)) {
+      this.reportUnreachable(peer.id);
+      if (message.type === MessageType.MsgProp) {
+        if (this.peers.has(peer.id))
           this.parts.clock.soon(() => this.parts.member.proposalUnsent(message));
-        if (message.type !== MessageType.MsgProp) this.post(peer, message);
-        continue;
+        return;
       }
-      this.post(peer, message);
     }
+    this.post(peer, message, lane);
+  }
+
+  lacksRouter(): boolean {
+    return false;
   }
 
   addRemote(id: MemberId, urls: readonly string[]): void {
@@ -105,7 +112,6 @@ export class SimTransport implements MemberTransport {
     let isSaved = false;
     try {
       if (peer !== undefined) {
-        this.parts.sent(message);
         isSaved = await this.transfer(peer, message, database);
       }
     } catch {
@@ -118,12 +124,11 @@ export class SimTransport implements MemberTransport {
   }
 
   /** Receives one encoded raft message. */
-  receive(fromHost: string, clusterId: bigint, bytes: Uint8Array, urls: readonly string[]): void {
-    const { member } = this.parts;
+  receive({ host, clusterId, member }: TransportParts, bytes: Uint8Array, lane: Lane): void {
     if (clusterId !== this.parts.clusterId) return;
     const message = decode(Message, bytes);
-    if (!this.admits(fromHost, message, urls)) return;
-    member.receive([message]);
+    if (this.admits(host, message, member.config.advertisePeerUrls))
+      this.parts.received(message, member.localId, lane);
   }
 
   /** Receives a snapshot and its database. Resolves once it is saved and passed to raft. */
@@ -166,20 +171,20 @@ export class SimTransport implements MemberTransport {
     return true;
   }
 
-  private post(peer: Peer, message: Message): void {
-    const { network, host, directory, clusterId, member } = this.parts;
+  private post(peer: Peer, message: Message, lane: Lane): void {
+    const { network, host, directory } = this.parts;
     const to = peer.host;
     if (to === undefined) return;
-    const urls = member.config.advertisePeerUrls;
     const bytes = encode(Message, message);
     const deliver = (): void => {
       const receiver = directory.endpoint(to);
       if (receiver === undefined) return;
-      receiver.clock.enter(() => receiver.transport?.receive(host, clusterId, bytes, urls));
+      receiver.clock.enter(() => receiver.transport?.receive(this.parts, bytes, lane));
     };
     // Raft tolerates a lost proposal but would append a duplicate twice. etcd's streams send it at
     // most once.
-    network.send(host, to, deliver, message.type === MessageType.MsgProp);
+    const { type } = message.type === PacketType.Envelope ? message.responses[0]! : message;
+    network.send(host, to, deliver, type === MessageType.MsgProp || type === PacketType.Request);
   }
 
   private async transfer(

@@ -6,13 +6,21 @@ import {
   type Logger,
   type World,
 } from '../../../node/src/base/index.ts';
-import { HealthStatus, healthService, type Registration } from '../../../node/src/api/index.ts';
+import {
+  HealthStatus,
+  healthService,
+  interceptMethod,
+  type Registration,
+} from '../../../node/src/api/index.ts';
+import { isPacket, type Router } from '../../../node/src/peer/index.ts';
 import { Passwords } from '../../../node/src/platform/index.ts';
 import {
   archiveService,
   clientServices,
   BackgroundTasks,
+  Failover,
   LeaseForwarder,
+  newRouter,
   learnerGuard,
   dataPaths,
   markerPath,
@@ -79,6 +87,7 @@ export class SimProcess implements Endpoint {
   readonly clock: ProcessClock;
   clusterId = 0n;
   transport: SimTransport | undefined;
+  router: Router | undefined;
   questions: Readonly<Record<string, PeerEndpoint>> = {};
   isServing = false;
   durable: DurableState | undefined;
@@ -168,21 +177,9 @@ export class SimProcess implements Endpoint {
     this.archiving = duties.archiving;
     this.questions = { ...peerEndpoints(member, this.parts.version), ...duties.endpoints };
     await duties.checkBeforeServing();
-    this.serve(opened, calls);
-    this.transport = new SimTransport({
-      host,
-      clock,
-      network,
-      directory,
-      member,
-      clusterId: boot.clusterId,
-      linkTimeoutMs: config.raftReadTimeoutMs,
-      saveDatabase: (index, database) => member.snapshots.receive(index, database),
-      sent: spy.sent,
-      selfRemoved: () => this.finish('stop', 'told that it was removed from the cluster'),
-      interruptsSnapshots: () => this.parts.interruptsSnapshots(),
-    });
-    member.start(this.transport);
+    const router = this.connect(opened, calls, spy.sent);
+    this.serve(opened, calls, new Failover(member, router));
+    member.start(router);
     duties.start();
     await publish(
       member,
@@ -192,17 +189,52 @@ export class SimProcess implements Endpoint {
     this.isServing = !clock.hasEnded;
   }
 
-  private serve({ member }: OpenedMember, calls: PeerCalls): void {
+  private connect(
+    { member, boot }: OpenedMember,
+    calls: PeerCalls,
+    sent: ReturnType<typeof watchMember>['sent'],
+  ): Router {
+    this.transport = new SimTransport({
+      ...this.parts,
+      clock: this.clock,
+      member,
+      clusterId: boot.clusterId,
+      linkTimeoutMs: member.config.raftReadTimeoutMs,
+      saveDatabase: (index, database) => member.snapshots.receive(index, database),
+      received: (message, from, lane) => router.receive([message], from, lane),
+      selfRemoved: () => this.finish('stop', 'told that it was removed from the cluster'),
+    });
+    const endpoints = peerEndpoints(member, this.parts.version);
+    const router = newRouter({ member, calls, endpoints, direct: this.transport });
+    const [send, sendSnapshot] = [router.send.bind(router), router.sendSnapshot.bind(router)];
+    router.send = (messages) => {
+      for (const message of messages) if (!isPacket(message)) sent(message);
+      send(messages);
+    };
+    router.sendSnapshot = (snapshot) => {
+      sent(snapshot.message);
+      return sendSnapshot(snapshot);
+    };
+    return (this.router = router);
+  }
+
+  private serve({ member }: OpenedMember, calls: PeerCalls, failover: Failover): void {
     const health = new HealthStatus(member.config.featureGates.stopGrpcServiceOnDefrag);
     const leases = new LeaseForwarder(member, calls);
     // No user has a password here, so no real thread is started.
     const passwords = new Passwords(member.config.bcryptCost);
-    const services = clientServices({ member, leases, health, passwords });
+    const services = clientServices({ member, leases, health, passwords, failover });
     services.push(healthService(health));
     if (this.archiving !== undefined) services.push(archiveService(member, this.archiving));
-    this.methods = new Map(services.flat().map((one) => [one.path, one]));
     const guard = learnerGuard(member);
-    this.guard = (call) => (this.parts.isRotten() ? new EtcdError('Stopped') : guard(call));
+    const checkRole = (call: CallContext): undefined => {
+      const rejection = guard(call);
+      if (rejection !== undefined) throw rejection;
+    };
+    const guarded = (one: Registration) =>
+      interceptMethod(interceptMethod(one, checkRole), failover.admit);
+    this.methods = new Map(services.flat().map((one) => [one.path, guarded(one)]));
+    this.guard = () => (this.parts.isRotten() ? new EtcdError('Stopped') : undefined);
   }
 
   private dataCheckHooks(): DataCheckHooks {

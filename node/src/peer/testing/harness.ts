@@ -93,6 +93,15 @@ export class TestMember {
     };
   }
 
+  send(messages: readonly Message[]): void {
+    for (const message of messages) this.transport.transmit(message, 'stream');
+  }
+
+  /** Whether the streams that this member dials are established. */
+  get isConnected(): boolean {
+    return ![...this.transport.dialedUrls().values()].includes(undefined);
+  }
+
   async listen(url = 'http://127.0.0.1:0'): Promise<void> {
     const [bound = ''] = await this.transport.listen([url]);
     this.url = bound;
@@ -115,10 +124,7 @@ export async function startMembers(
   const members = Array.from({ length: count }, (_, i) => new TestMember(BigInt(i + 1), options));
   for (const member of members) await member.listen(`${scheme}://127.0.0.1:0`);
   for (const member of members) introduce(member, members);
-  const streams = 2 * (count - 1);
-  for (const member of members) {
-    await until(() => member.logger.count('set message encoder') >= streams, 'streams are up');
-  }
+  await until(() => members.every((member) => member.isConnected), 'streams are up');
   return members;
 }
 

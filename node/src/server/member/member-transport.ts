@@ -1,9 +1,9 @@
 // The part of the peer transport that a member uses. The simulation provides its own
 // implementation.
-import type { PeerTransport } from '../../peer/index.ts';
+import type { Router } from '../../peer/index.ts';
 
 export type MemberTransport = Pick<
-  PeerTransport,
+  Router,
   | 'send'
   | 'flush'
   | 'sendSnapshot'

@@ -36,11 +36,13 @@ function setUp() {
     get isConfirmedLeader() {
       return is.isCertain;
     },
+    onFirstCommit() {},
     confirmLeadership: () => is.confirm(),
     caughtUp: async () => void happened.push('caught up'),
     state: {
       lessor: {
         lookup: () => (is.isKnown ? {} : undefined),
+        isPrimary: true,
         noteRenewal() {},
         renew: () => is.renew(),
         renewNow: () => (is.isKnown ? 30 : undefined),

@@ -1,5 +1,4 @@
-// Only the leader tracks lease expiry, so followers forward renewals and TTL queries to it (etcd:
-// LeaseRenew, LeaseTimeToLive in server/etcdserver/v3_server.go).
+// Only the leader tracks lease expiry, so followers forward renewals and TTL queries to it.
 import { EtcdError, NO_MEMBER, latin1FromBytes, type LeaseId, pause } from '../../base/index.ts';
 import { NotPrimaryError } from '../../lease/index.ts';
 import type { LeaseTimes } from '../../api/index.ts';
@@ -14,6 +13,8 @@ export class LeaseForwarder {
   private readonly member: Member;
   private readonly calls: PeerCalls;
   private readonly renewals: Renewals;
+  /** Rejects the requests that wait for the leader. Undefined until a term has had one. */
+  private forwarded: Set<(error: Error) => void> | undefined;
 
   constructor(member: Member, calls: PeerCalls) {
     this.member = member;
@@ -46,6 +47,7 @@ export class LeaseForwarder {
     return this.onLeader(
       async () => {
         await this.member.caughtUp();
+        if (!this.member.state.lessor.isPrimary) throw new NotPrimaryError();
         return this.member.state.lessor.timeToLive(id, keys);
       },
       async (leader) => {
@@ -57,6 +59,21 @@ export class LeaseForwarder {
         return { ttl, grantedTtl, keys: attached.map(latin1FromBytes) };
       },
     );
+  }
+
+  /** A leader that has lost power never responds, so stop waiting when its successor is ready. */
+  private withinTerm<T>(request: Promise<T>): Promise<T> {
+    const forwarded = this.forwarded ?? new Set();
+    if (this.forwarded === undefined)
+      this.member.onFirstCommit(() => {
+        this.forwarded = undefined;
+        for (const reject of forwarded) reject(new EtcdError('LeaderChanged'));
+      });
+    this.forwarded = forwarded;
+    return new Promise((resolve, reject) => {
+      forwarded.add(reject);
+      void request.then(resolve, reject).then(() => forwarded.delete(reject));
+    });
   }
 
   /** Runs locally on the leader and forwards otherwise. Retries while there is no known leader. */
@@ -72,7 +89,7 @@ export class LeaseForwarder {
         if (member.isLeader) return await runLocally();
         const leader =
           member.leader === NO_MEMBER ? undefined : member.membership.get(member.leader);
-        if (leader !== undefined) return await forward(leader);
+        if (leader !== undefined) return await this.withinTerm(forward(leader));
       } catch (error) {
         if (error instanceof EtcdError && error.code !== 'LeaderChanged') throw error;
         if (error instanceof NotPrimaryError && member.isLeader) {

@@ -5,13 +5,12 @@ import {
   parseId,
   textFromUtf8,
   utf8FromText,
-  type Clock,
   type ClusterId,
   type LeaseId,
   type MemberId,
 } from '../../base/index.ts';
 import { promotionError, type ClusterMember } from '../../apply/index.ts';
-import { PeerLinks, createPeerAgent, peerGet, peerPost, type PeerTls } from '../../peer/index.ts';
+import { createPeerAgent, peerGet, peerPost, type PeerTls } from '../../peer/index.ts';
 import { decode, encode } from '../../wire/index.ts';
 import { LeaseInternalRequest, LeaseInternalResponse } from '../../wire/gen/lease.ts';
 import {
@@ -45,8 +44,10 @@ export interface PeerCall {
   readonly body: Uint8Array | undefined;
   /** Covers both the request and the response. */
   readonly timeoutMs: number;
-  /** Use a peer link instead of HTTP. Worthwhile for frequent requests. */
-  readonly preferLink?: boolean;
+  /** The member at `url`, if the caller knows it. */
+  readonly to?: MemberId;
+  /** Use the raft streams even if HTTP works, because that costs less. */
+  readonly isFrequent?: boolean;
   /** The request is not idempotent and must not be resent. */
   readonly isOnce?: boolean;
   /** Defaults to 64 KiB. */
@@ -69,17 +70,12 @@ export interface PeerRequester {
   close(): void;
 }
 
-/** The production requester, which uses the peer module's HTTP agent and links. */
-export function httpRequester(tls: PeerTls | undefined, clock: Clock): PeerRequester {
+/** The production requester, which uses the peer module's HTTP agent. */
+export function httpRequester(tls: PeerTls | undefined): PeerRequester {
   const agent = createPeerAgent(tls);
-  const links = new PeerLinks(agent, clock);
   return {
     request(call) {
-      const { method, url, path, headers, body, timeoutMs, preferLink, isOnce = false } = call;
-      if (preferLink === true) {
-        const response = links.request(url, path, body ?? new Uint8Array(0), timeoutMs);
-        if (response !== undefined) return response.then((given) => ({ ...given, headers: {} }));
-      }
+      const { method, url, path, headers, body, timeoutMs, isOnce = false } = call;
       const { maxBodyBytes } = call;
       const options = { agent, timeoutMs, headers, ...(maxBodyBytes && { maxBodyBytes }) };
       if (method === 'GET')
@@ -89,14 +85,14 @@ export function httpRequester(tls: PeerTls | undefined, clock: Clock): PeerReque
     },
     dialUrls: (urls) => tls?.dialUrls?.(urls) ?? urls,
     close() {
-      links.close();
       agent.close();
     },
   };
 }
 
 export class PeerCalls {
-  private readonly requester: PeerRequester;
+  /** Replaced when the member gets its router. */
+  requester: PeerRequester;
   private readonly timeoutMs: number;
 
   constructor(requester: PeerRequester, timeoutMs: number) {
@@ -230,7 +226,7 @@ export class PeerCalls {
   ): Promise<readonly number[] | undefined> {
     const body = bytesFromIds(ids);
     const type = 'application/octet-stream';
-    const response = await this.post(leader, RENEWALS_PATH, body, type, { preferLink: true });
+    const response = await this.post(leader, RENEWALS_PATH, body, type, { isFrequent: true });
     if (response.status === 404) return undefined;
     if (response.status !== 200)
       throw new Error(`lease renewals returned status ${response.status}: ${textOf(response)}`);
@@ -301,12 +297,21 @@ export class PeerCalls {
     path: string,
     body: Uint8Array,
     contentType: string,
-    how: Pick<PeerCall, 'preferLink' | 'isOnce'> = {},
+    how: Pick<PeerCall, 'isFrequent' | 'isOnce'> = {},
   ): Promise<PeerReply> {
     const headers = { 'Content-Type': contentType };
     const { timeoutMs } = this;
     return this.first(member.peerUrls, (url) =>
-      this.requester.request({ method: 'POST', url, path, headers, body, timeoutMs, ...how }),
+      this.requester.request({
+        method: 'POST',
+        to: member.id,
+        url,
+        path,
+        headers,
+        body,
+        timeoutMs,
+        ...how,
+      }),
     );
   }
 

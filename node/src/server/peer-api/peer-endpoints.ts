@@ -194,7 +194,8 @@ async function renewAll(member: Member, request: EndpointRequest): Promise<Endpo
   const { lessor } = member.state;
   for (const id of ids) lessor.noteRenewal(id);
   await member.caughtUp();
-  if (!(await member.confirmLeadership())) throw new NotPrimaryError();
+  // Until a new leader has applied the previous term's entries, it may not know every lease.
+  if (!(await member.confirmLeadership()) || !lessor.isPrimary) throw new NotPrimaryError();
   const ttls = ids.map((id) => {
     if (lessor.lookup(id) === undefined) return LEASE_NOT_FOUND;
     return lessor.renewNow(id) ?? RENEW_INDIVIDUALLY;
@@ -207,6 +208,7 @@ async function timeToLive(member: Member, request: EndpointRequest): Promise<End
   if (leaseTimeToLiveRequest === undefined) return plain(400, 'error unmarshalling request\n');
   await member.caughtUp();
   const { lessor } = member.state;
+  if (!lessor.isPrimary) throw new EtcdError('LeaderChanged');
   const { id, keys } = leaseTimeToLiveRequest;
   const left = lessor.timeToLive(id, keys);
   const response = LeaseTimeToLiveResponse.create({

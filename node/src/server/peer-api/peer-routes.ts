@@ -1,7 +1,7 @@
-// Serves the non-raft peer endpoints over HTTP and peer links.
+// Serves the non-raft peer endpoints over HTTP.
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { EtcdError, formatId, present } from '../../base/index.ts';
-import type { LinkRoutes, PeerRoute } from '../../peer/index.ts';
+import { EtcdError, formatId } from '../../base/index.ts';
+import type { PeerRoute } from '../../peer/index.ts';
 import type { Member } from '../member/member.ts';
 import {
   peerEndpoints,
@@ -10,7 +10,6 @@ import {
   type Endpoint,
   type EndpointRequest,
 } from './peer-endpoints.ts';
-import { RENEWALS_PATH } from './renewal-body.ts';
 
 const MAX_BODY_BYTES = 64 * 1024;
 
@@ -20,15 +19,6 @@ export function peerRoutes(
 ): Record<string, PeerRoute> {
   const endpoints = Object.entries({ ...peerEndpoints(member), ...more });
   return Object.fromEntries(endpoints.map(([path, one]) => [path, routeOf(member, one)]));
-}
-
-/** Endpoints that are called so often that HTTP overhead would exceed the cost of handling them. */
-export function peerLinks(member: Member): LinkRoutes {
-  const { handle } = present(peerEndpoints(member)[RENEWALS_PATH], 'the renewal endpoint exists');
-  return {
-    [RENEWALS_PATH]: (body) =>
-      handle({ path: RENEWALS_PATH, header: () => undefined, body: () => Promise.resolve(body) }),
-  };
 }
 
 function routeOf(member: Member, { method, handle }: Endpoint): PeerRoute {

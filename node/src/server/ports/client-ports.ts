@@ -23,6 +23,7 @@ import { clientServices } from './client-services.ts';
 import { ETCD_VERSION, clientAddresses, isSecure, type ServerConfig } from '../../config/index.ts';
 import type { LeaseForwarder } from '../peer-api/lease-forwarder.ts';
 import { debugVars } from './debug-vars.ts';
+import type { Failover } from './failover.ts';
 import type { Member } from '../member/member.ts';
 import type { Metrics } from '../metrics/metrics.ts';
 import { MetricsPage } from './metrics-page.ts';
@@ -43,6 +44,7 @@ export interface ClientPortsDeps {
   readonly logger: Logger;
   readonly member: Member;
   readonly leases: LeaseForwarder;
+  readonly failover: Failover;
   readonly health: HealthStatus;
   readonly metrics: Metrics;
   readonly certificates: Certificates;
@@ -85,6 +87,8 @@ export class ClientPorts {
     this.metricsServer = this.newServer((request, responder) =>
       this.serveProbe(request, responder),
     );
+    if (deps.config.kubernetes !== undefined)
+      deps.failover.reconnect = (address) => this.server.drain(address);
     deps.usage.held = () => this.server.holds();
     this.passwords = new Passwords(deps.config.bcryptCost);
     this.limits = new ClientLimits(deps.member, deps.config.enforceLimits);

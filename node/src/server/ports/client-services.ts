@@ -14,12 +14,14 @@ import {
 import type { Passwords } from '../../platform/index.ts';
 import type { ClientLimits, Usage } from '../../policy/index.ts';
 import type { LeaseForwarder } from '../peer-api/lease-forwarder.ts';
+import type { Failover } from './failover.ts';
 import type { Member } from '../member/member.ts';
 import { ETCD_VERSION } from '../../config/index.ts';
 
 export interface ServiceDeps {
   readonly member: Member;
   readonly leases: LeaseForwarder;
+  readonly failover?: Failover;
   readonly health: HealthStatus;
   readonly usage?: Pick<Usage, 'renewed'>;
   readonly passwords: Pick<Passwords, 'hash' | 'matches'>;
@@ -43,6 +45,7 @@ export function clientServices(deps: ServiceDeps): Registration[][] {
       logger,
       progressNotifyIntervalMs: config.watchProgressNotifyIntervalMs,
       onLeaderLost,
+      onUnavailable: deps.failover?.onUnavailable,
       authorizeRange: (call, key, rangeEnd) =>
         access.isEnabled ? access.requireRange(call, 'read', key, rangeEnd) : undefined,
       admitWatcher: (call, user, options, open) =>
@@ -52,6 +55,7 @@ export function clientServices(deps: ServiceDeps): Registration[][] {
       lessor: member.state.lessor,
       random,
       onLeaderLost,
+      onUnavailable: deps.failover?.onUnavailable,
       renewLease: (id) => {
         usage?.renewed(id);
         return leases.renew(id);

@@ -3,23 +3,27 @@ import { interceptMethod, type Interceptor, type Registration } from '../../api/
 import type { Tracing } from '../../diagnostics/index.ts';
 import { withPipeline, type PipelineDeps } from '../../policy/index.ts';
 import { learnerGuard } from '../member/learner-guard.ts';
+import type { Failover } from './failover.ts';
 import type { Member } from '../member/member.ts';
 
 export interface RequestPathDeps extends Omit<PipelineDeps, 'access'> {
   readonly member: Member;
+  readonly failover: Failover;
   readonly tracing: Tracing | undefined;
 }
 
 /** Wraps a method's handler once, when the method is registered. */
 type Wrapper = (method: Registration) => Registration;
 
-export function requestPath({ member, tracing, usage, audit, limits }: RequestPathDeps): Wrapper {
+export function requestPath(deps: RequestPathDeps): Wrapper {
+  const { member, failover, tracing, usage, audit, limits } = deps;
   const policy = { access: member.access, usage, audit, limits };
   /** A call passes through these from top to bottom. */
   const interceptors: readonly Wrapper[] = [
     // Usage statistics, the audit log, then rate limits and quotas.
     (method) => withPipeline(method, policy),
     (method) => tracing?.method(method) ?? method,
+    (method) => interceptMethod(method, failover.admit),
     (method) => interceptMethod(method, checkRole(member)),
   ];
   return (method) => interceptors.reduceRight((inner, wrap) => wrap(inner), method);

@@ -5,6 +5,7 @@ import { EtcdError, formatId, sizeText, type MemberId, type Timer } from '../../
 import type { ClusterMember } from '../../apply/index.ts';
 import type { EventReason } from '../../kubernetes/index.ts';
 import { AlarmAction, AlarmRequest, AlarmType, CompactionRequest } from '../../wire/gen/rpc.ts';
+import type { Router } from '../../peer/index.ts';
 import type { Member } from '../member/member.ts';
 import type { PeerCalls } from '../peer-api/peer-calls.ts';
 import { beginDefragmentation, spaceOf } from './endpoints.ts';
@@ -22,6 +23,7 @@ const WARNING_INTERVAL_MS = 60_000;
 
 export interface SpaceManagerDeps {
   readonly member: Member;
+  readonly router: Pick<Router, 'isImpaired'>;
   readonly calls: Pick<PeerCalls, 'space' | 'defragment'>;
   readonly registry: Registry;
   /** Receives actions and problems, which are also logged. */
@@ -96,10 +98,10 @@ export class SpaceManager {
     };
   }
 
-  /** Undefined if the member is down, runs etcd, or has automatic defragmentation turned off. */
+  /** Undefined if the member is down or impaired, runs etcd, or does not defragment automatically. */
   private async spaceOfPeer(peer: ClusterMember) {
-    const { member, calls } = this.deps;
-    if (member.activeSinceMs(peer.id) === 0) return undefined;
+    const { member, calls, router } = this.deps;
+    if (member.activeSinceMs(peer.id) === 0 || router.isImpaired(peer.id)) return undefined;
     const space = await calls.space(peer).catch(() => undefined);
     return space && { ...space, id: peer.id };
   }
@@ -148,7 +150,7 @@ export class SpaceManager {
       case 'blocked':
         return this.warn(
           'SpaceRecoveryBlocked',
-          `the database is full (NOSPACE) and writes are rejected. Automatic recovery is waiting for ${this.unreachable.join(', ')}, which must be running Binnacle with --auto-defragment. Bring the missing members back, or compact, defragment and disarm the alarm manually`,
+          `the database is full (NOSPACE) and writes are rejected. Automatic recovery is waiting for ${this.unreachable.join(', ')}, which must be running Binnacle with --auto-defragment, with a working disk and working peer links. Bring the missing members back, or compact, defragment and disarm the alarm manually`,
         );
       case 'give-up':
         return this.giveUp(step.id);

@@ -1,0 +1,23 @@
+// Measures the round-trip time to a peer, and warns if its clock differs.
+import { textFromUtf8 } from '../base/index.ts';
+import { peerGet } from './http-client.ts';
+import type { PeerAddress } from './peer-address.ts';
+import { PROBING_PATH } from './stream-kind.ts';
+
+const MAX_DRIFT_MS = 1_000;
+
+export async function checkClock({ context, id, best }: PeerAddress): Promise<void> {
+  const { clock, agent, metrics, linkTimeoutMs: timeoutMs } = context;
+  const startMs = clock.monotonicMs();
+  const response = await peerGet(best, PROBING_PATH, { agent, timeoutMs }).catch(() => undefined);
+  if (response?.status !== 200) return;
+  const roundTripMs = clock.monotonicMs() - startMs;
+  metrics.roundTripSeconds?.(id, roundTripMs / 1000);
+  const theirMs = Date.parse(/"Now":"([^"]+)"/.exec(textFromUtf8(response.body) ?? '')?.[1] ?? '');
+  // The peer read its clock during the round trip, so only the distance from that period counts.
+  const driftMs = Math.max(theirMs - clock.wallMs(), clock.wallMs() - roundTripMs - theirMs);
+  if (driftMs > MAX_DRIFT_MS)
+    context.warn('high clock drift between members; check time synchronization', id, {
+      'clock-drift': `${Math.round(driftMs)}ms`,
+    });
+}

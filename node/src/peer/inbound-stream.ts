@@ -1,0 +1,127 @@
+// Keeps one stream from a peer open, at the right URL. A replacement is established before the old
+// connection closes, so moving to another URL loses no messages.
+import { codeOf, type Timer } from '../base/index.ts';
+import type { Message } from '../wire/gen/raft.ts';
+import type { FrameDecoder } from './codec/frames.ts';
+import { MessageDecoder } from './codec/message.ts';
+import { MsgAppV2Decoder } from './codec/msg-app-v2.ts';
+import { DIAL_INTERVAL_MS, REPLACE_INTERVAL_MS } from './limits.ts';
+import type { PeerAddress } from './peer-address.ts';
+import { StreamConnection } from './stream-connection.ts';
+import { streamPath, type StreamKind } from './stream-kind.ts';
+
+/** How a dial fails when the host is up and the process is not. */
+const GONE = new Set(['ECONNREFUSED', 'ECONNRESET', 'EPIPE', 'ENOENT', 'unexpected EOF']);
+
+export class InboundStream {
+  private readonly peer: PeerAddress;
+  private readonly kind: StreamKind;
+  private readonly changed: (error?: string) => void;
+  /** Includes replaced connections, which the peer closes after flushing them. */
+  private readonly connections = new Set<StreamConnection>();
+  private established: { connection: StreamConnection; url: string } | undefined;
+  private dialing: StreamConnection | undefined;
+  private dialedMs = -Infinity;
+  private timer: Timer | undefined;
+  private wasLost = false;
+
+  /** @param changed called when the stream is established, and with the reason when it is lost */
+  constructor(peer: PeerAddress, kind: StreamKind, changed: (error?: string) => void) {
+    this.peer = peer;
+    this.kind = kind;
+    this.changed = changed;
+  }
+
+  /** Undefined while the stream is down. */
+  get url(): string | undefined {
+    return this.established?.url;
+  }
+
+  /** Dials now, unless the stream is where it should be. */
+  maintain(): void {
+    this.timer?.cancel();
+    const { advertised, urls, best } = this.peer;
+    const { url } = this;
+    if (this.dialing !== undefined) return;
+    if (url === undefined) return this.dial(best);
+    // Leave a URL that is no longer valid, or that is only the fallback to the other scheme.
+    const wanted = urls.filter((one, i) => i === 0 || advertised.includes(one));
+    if (!wanted.includes(url)) this.dial(wanted.includes(best) ? best : (wanted[0] ?? best));
+  }
+
+  close(): void {
+    this.timer?.cancel();
+    this.established = this.dialing = undefined;
+    for (const connection of this.connections) connection.close(new Error('stopped'));
+  }
+
+  private dial(url: string): void {
+    const { context, id } = this.peer;
+    const decoder =
+      this.kind === 'message' ? new MessageDecoder() : new MsgAppV2Decoder(context.memberId, id);
+    const path = streamPath(this.kind, context.memberId);
+    const connection: StreamConnection = new StreamConnection(
+      { ...context, url: new URL(url), path, headers: context.headersFor(id) },
+      {
+        opened: () => {
+          this.established = { connection, url };
+          this.dialEnded(url, undefined);
+          this.changed();
+        },
+        received: (payload) => this.deliver(decoder, payload),
+        rejected: (status) => status === 410 && context.selfRemoved(),
+        closed: (reason = new Error('closed by the peer')) => {
+          this.connections.delete(connection);
+          if (connection === this.dialing) this.dialEnded(url, reason);
+          else if (connection === this.established?.connection) this.lost(reason);
+        },
+      },
+    );
+    this.connections.add(connection);
+    this.dialing = connection;
+    this.dialedMs = context.clock.monotonicMs();
+  }
+
+  /** Returns true if the messages reference the payload. */
+  private deliver(decoder: FrameDecoder, payload: Uint8Array): boolean {
+    const { context, id } = this.peer;
+    let messages: Message[] = [];
+    const isViewed = decoder.push(payload, messages);
+    context.metrics.receivedBytes?.(id, payload.length);
+    if (!messages.every(context.admits)) {
+      context.warn('dropped raft messages from a removed member or for another member', id);
+      messages = messages.filter(context.admits);
+    }
+    if (messages.length > 0) context.handlers.process(messages, id, 'stream');
+    return isViewed;
+  }
+
+  private dialEnded(url: string, error: Error | undefined): void {
+    const { context, id } = this.peer;
+    const { wasLost } = this;
+    this.dialing = undefined;
+    this.wasLost = false;
+    this.peer.record(url, error === undefined);
+    this.maintainLater();
+    if (error === undefined || this.kind !== 'message') return;
+    if (wasLost && GONE.has(codeOf(error) ?? error.message)) context.handlers.peerDown?.(id);
+    context.warn('failed to connect to peer', id, { url, error: error.message });
+  }
+
+  private lost(reason: Error): void {
+    this.established = undefined;
+    // The peer ends a stream when it accepts the replacement, and either can be noticed first.
+    if (this.dialing !== undefined) return;
+    this.wasLost = true;
+    this.changed(reason.message);
+    this.maintainLater();
+  }
+
+  private maintainLater(): void {
+    const { clock } = this.peer.context;
+    const intervalMs = this.url === undefined ? DIAL_INTERVAL_MS : REPLACE_INTERVAL_MS;
+    const delayMs = Math.max(0, this.dialedMs + intervalMs - clock.monotonicMs());
+    this.timer?.cancel();
+    this.timer = clock.after(delayMs, () => this.maintain());
+  }
+}

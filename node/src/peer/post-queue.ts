@@ -1,0 +1,106 @@
+// Sends over connections that this member dials. Packets are posted in batches, in order. etcd's
+// route takes only one raft message per request, so several of those run at once.
+import { concatBytes, messageOf } from '../base/index.ts';
+import { Message, MessageType } from '../wire/gen/raft.ts';
+import { encode } from '../wire/index.ts';
+import { encodeMessageFrame } from './codec/message.ts';
+import { isDialError } from './connect.ts';
+import { peerPost } from './http-client.ts';
+import { BATCH_BYTES, QUEUE_LENGTH } from './limits.ts';
+import type { PeerAddress } from './peer-address.ts';
+import { isPacket } from './routing/packets.ts';
+import { PACKETS_PATH, RAFT_PATH } from './stream-kind.ts';
+
+const MAX_SINGLE_POSTS = 4;
+const MAX_WAITING_SINGLES = 64;
+
+interface PostEvents {
+  /** @param isUnsent the messages certainly did not leave this process */
+  lost(messages: readonly Message[], isUnsent: boolean): void;
+  /** The outcome of posting a raft message. */
+  finished(error: string | undefined): void;
+}
+
+export class PostQueue {
+  private readonly peer: PeerAddress;
+  private readonly events: PostEvents;
+  private readonly closing = new AbortController();
+  private readonly singles: Message[] = [];
+  private readonly packets: Message[] = [];
+  private singlePosts = 0;
+  private isPostingPackets = false;
+
+  constructor(peer: PeerAddress, events: PostEvents) {
+    this.peer = peer;
+    this.events = events;
+  }
+
+  /** Returns false if the queue is full. */
+  offer(message: Message): boolean {
+    const queue = isPacket(message) ? this.packets : this.singles;
+    if (queue.length >= (isPacket(message) ? QUEUE_LENGTH : MAX_WAITING_SINGLES)) return false;
+    queue.push(message);
+    return true;
+  }
+
+  flush(): void {
+    if (this.packets.length > 0 && !this.isPostingPackets) void this.postPackets();
+    if (this.singles.length === 0) return;
+    for (const message of this.singles.splice(0, MAX_SINGLE_POSTS - this.singlePosts))
+      void this.postSingle(message);
+  }
+
+  close(): void {
+    this.packets.length = 0;
+    this.events.lost(this.singles.splice(0), true);
+    this.closing.abort();
+  }
+
+  private async postPackets(): Promise<void> {
+    const frames: Uint8Array[] = [];
+    let size = 0;
+    for (const packet of this.packets) {
+      const frame = encodeMessageFrame(packet);
+      frames.push(frame);
+      size += frame.length;
+      if (size >= BATCH_BYTES) break;
+    }
+    this.packets.splice(0, frames.length);
+    this.isPostingPackets = true;
+    // Whatever waited for a failed request is outdated, and its sender repeats it if necessary.
+    await this.post(PACKETS_PATH, concatBytes(frames), false).catch(() => this.packets.splice(0));
+    this.isPostingPackets = false;
+    this.flush();
+  }
+
+  private async postSingle(message: Message): Promise<void> {
+    this.singlePosts++;
+    let failure: string | undefined;
+    try {
+      // On a new connection, a failure to connect proves that a proposal was not sent.
+      await this.post(RAFT_PATH, encode(Message, message), message.type === MessageType.MsgProp);
+    } catch (error) {
+      failure = messageOf(error);
+      this.events.lost([message], isDialError(error));
+    }
+    this.singlePosts--;
+    if (!this.closing.signal.aborted) this.events.finished(failure);
+    this.flush();
+  }
+
+  private async post(path: string, body: Uint8Array, isOnce: boolean): Promise<void> {
+    const { context, id } = this.peer;
+    await this.peer.deliver((url) =>
+      peerPost(url, path, body, 'application/protobuf', {
+        agent: context.agent,
+        headers: context.headersFor(id),
+        timeoutMs: context.linkTimeoutMs,
+        signal: this.closing.signal,
+        isOnce,
+        // A packet can contain a proposal, which would be applied twice.
+        mayRetry: path === RAFT_PATH,
+      }),
+    );
+    context.metrics.sentBytes?.(id, body.length);
+  }
+}

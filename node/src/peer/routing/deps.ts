@@ -1,0 +1,57 @@
+// What the router needs. The simulation provides the same interfaces as a real process.
+import type { Clock, Logger, MemberId, Random } from '../../base/index.ts';
+import type { Message } from '../../wire/gen/raft.ts';
+import type { OutgoingSnapshot, PeerMetrics } from '../options.ts';
+import type { Timing } from './neighbor.ts';
+import type { Lane } from './packets.ts';
+
+/** Direct connections to each peer. Delivery is best effort, and a proposal is never repeated. */
+export interface DirectTransport {
+  /** Must drop a packet rather than deliver it to a peer that has no router. */
+  transmit(message: Message, lane: Lane): void;
+  flush(): void;
+  sendSnapshot(snapshot: OutgoingSnapshot): Promise<boolean>;
+  cancelSnapshots?(id: MemberId): void;
+  addRemote(id: MemberId, urls: readonly string[]): void;
+  addPeer(id: MemberId, urls: readonly string[]): void;
+  updatePeer(id: MemberId, urls: readonly string[]): void;
+  removePeer(id: MemberId): void;
+  activeSince(id: MemberId): number;
+  canSend(id: MemberId): boolean;
+  /** Whether the peer is connected and is known to have no router. */
+  lacksRouter(id: MemberId): boolean;
+}
+
+export interface RoutedMember {
+  readonly localId: MemberId;
+  readonly leader: MemberId;
+  readonly config: Timing;
+  readonly world: { readonly clock: Clock; readonly random: Random };
+  readonly logger: Logger;
+  readonly disk: { readonly isStalled: boolean };
+  readonly membership: { isRemoved(id: MemberId): boolean };
+  readonly snapshots: {
+    receive(index: number, database: AsyncIterable<Uint8Array>): Promise<unknown>;
+  };
+  receive(messages: readonly Message[]): void;
+  reportUnreachable(id: MemberId): void;
+  reportSnapshot(id: MemberId, ok: boolean): void;
+}
+
+export interface RoutedRequest {
+  readonly path: string;
+  readonly body: Uint8Array;
+}
+
+export interface RoutedResponse {
+  readonly status: number;
+  readonly body: Uint8Array;
+}
+
+export interface RouterDeps {
+  readonly member: RoutedMember;
+  readonly direct: DirectTransport;
+  readonly metrics?: PeerMetrics | undefined;
+  /** Serves a request from another member. */
+  serve(request: RoutedRequest): Promise<RoutedResponse>;
+}

@@ -1,0 +1,147 @@
+// What a router knows about one other member. Time is counted in the router's ticks, so a pause of
+// this process is never mistaken for the silence of a peer.
+import type { MemberId } from '../../base/index.ts';
+import { Condition, type LinkReport, type Reception } from './packets.ts';
+
+export interface Timing {
+  readonly heartbeatIntervalMs: number;
+  readonly electionTimeoutMs: number;
+}
+
+/** One post is preferred to two streams, and a relay to a lane that has just recovered. */
+export const STREAM_COST = 2;
+const POST_COST = 3;
+const RECOVERY_COST = 8;
+/** The silence after which a lane is down, if it is watched and otherwise. */
+const WATCHED_HEARTBEATS = 1.5;
+const UNWATCHED_ELECTIONS = 3;
+/**
+ * A lane is avoided for a multiple of the time that it was down. That damps flapping, and gives the
+ * other connections on the link time to recover from TCP's backoff.
+ */
+const RECOVERY_FACTOR = 4;
+const MAX_RECOVERY_ELECTIONS = 5;
+const BROKEN_ELECTIONS = 3;
+
+/** Whether anything arrives by one way. */
+class Pulse {
+  isUp = false;
+  recoveryMs = 0;
+  /** The part of the silence during which something was due at every heartbeat. */
+  overdueMs = 0;
+  private silentMs = 0;
+  private hasArrived = false;
+
+  /** Returns true if it was down. */
+  arrived(): boolean {
+    const wasDown = !this.isUp;
+    this.isUp = this.hasArrived = true;
+    return wasDown;
+  }
+
+  advance(stepMs: number, isWatched: boolean, timing: Timing): void {
+    this.silentMs = this.hasArrived ? 0 : this.silentMs + stepMs;
+    // A peer needs time to learn that it is being watched.
+    if (!isWatched) this.overdueMs = -timing.heartbeatIntervalMs;
+    else this.overdueMs = this.hasArrived ? 0 : this.overdueMs + stepMs;
+    this.hasArrived = false;
+    this.recoveryMs = Math.max(0, this.recoveryMs - stepMs);
+    this.isUp &&=
+      this.overdueMs < WATCHED_HEARTBEATS * timing.heartbeatIntervalMs &&
+      this.silentMs < UNWATCHED_ELECTIONS * timing.electionTimeoutMs;
+  }
+
+  penalize(stepMs: number, { electionTimeoutMs }: Timing): void {
+    const limitMs = MAX_RECOVERY_ELECTIONS * electionTimeoutMs;
+    this.recoveryMs = Math.min(limitMs, this.recoveryMs + RECOVERY_FACTOR * stepMs);
+  }
+
+  cost(base: number): number {
+    if (!this.isUp) return Infinity;
+    return this.recoveryMs > 0 ? base + RECOVERY_COST : base;
+  }
+}
+
+export class Neighbor {
+  readonly id: MemberId;
+  /** False until its addition has been applied locally. */
+  isMember = false;
+  readonly stream = new Pulse();
+  readonly post = new Pulse();
+  /** Its reports, as forwarded by others. */
+  readonly relay = new Pulse();
+  /** Its latest report. Undefined if it has sent none, as etcd never does. */
+  report: LinkReport | undefined = undefined;
+  /** How it receives from this member, if it does. */
+  outbound: Reception | undefined = undefined;
+  /** The path to it, unless that is its own stream or there is none. */
+  detour: readonly MemberId[] | undefined = undefined;
+  /** Since when there has been a path in both directions; 0 if there is none. */
+  reachableSinceMs = 0;
+  arrivesByDetour = false;
+  /** Something other than an append was sent on its stream in this heartbeat interval. */
+  wasSentTo = false;
+  /** How long it has been running while this member could not connect to it. */
+  undialableMs = 0;
+  private degradedMs = 0;
+  private readonly timing: Timing;
+
+  constructor(id: MemberId, timing: Timing) {
+    this.id = id;
+    this.timing = timing;
+  }
+
+  get isAlive(): boolean {
+    return this.report !== undefined && (this.stream.isUp || this.post.isUp || this.relay.isUp);
+  }
+
+  /** Whether a connection that this member opens to it is known to work. */
+  get isDialable(): boolean {
+    return this.outbound !== undefined && (this.outbound.lane === 'post' || this.stream.isUp);
+  }
+
+  get isSteady(): boolean {
+    return this.stream.cost(STREAM_COST) === STREAM_COST;
+  }
+
+  get inbound(): Reception {
+    const [stream, post] = [this.stream.cost(STREAM_COST), this.post.cost(POST_COST)];
+    const cost = Math.min(stream, post);
+    return {
+      from: this.id,
+      cost: cost === Infinity ? 0 : cost,
+      lane: post < stream ? 'post' : 'stream',
+      isBroken: this.degradedMs >= BROKEN_ELECTIONS * this.timing.electionTimeoutMs,
+    };
+  }
+
+  has(condition: number): boolean {
+    return this.isAlive && ((this.report?.conditions ?? 0) & condition) !== 0;
+  }
+
+  receptionOf(id: MemberId): Reception | undefined {
+    return this.report?.receptions.find(({ from, cost }) => from === id && cost > 0);
+  }
+
+  advance(stepMs: number, isWatched: boolean): void {
+    const { stream, post, relay, timing } = this;
+    // A link is at fault only while both of its ends are running.
+    const isJudged = this.isAlive && this.isMember && !this.has(Condition.Joining);
+    if (isJudged && !stream.isUp) {
+      stream.penalize(stepMs, timing);
+      if (!post.isUp) post.penalize(stepMs, timing);
+    }
+    if (this.isSteady) this.degradedMs = 0;
+    else if (isJudged) this.degradedMs += stepMs;
+    if (this.isDialable) this.undialableMs = 0;
+    else if (this.isAlive) this.undialableMs += stepMs;
+    stream.advance(stepMs, isWatched, timing);
+    post.advance(stepMs, true, timing);
+    relay.advance(stepMs, true, timing);
+  }
+
+  /** Its process seems to be gone. The next report from it corrects a mistake. */
+  lose(): void {
+    this.stream.isUp = this.post.isUp = this.relay.isUp = false;
+  }
+}

@@ -1,0 +1,223 @@
+// The transport that a member uses. It sends directly while that works, and otherwise by the
+// cheapest path in the link map. It is deterministic, so the simulation runs it unchanged.
+import { atNextPeriod, type MemberId, type Timer } from '../../base/index.ts';
+import { MessageType, type Message } from '../../wire/gen/raft.ts';
+import type { OutgoingSnapshot } from '../options.ts';
+import type { DirectTransport, RoutedMember, RouterDeps } from './deps.ts';
+import { LinkMap, type BrokenLink } from './link-map.ts';
+import { Neighbor } from './neighbor.ts';
+import { Condition, envelope, isPacket, PacketType, routeIn, type Lane } from './packets.ts';
+import { RoutedCalls } from './routed-calls.ts';
+import { RoutedSnapshots } from './routed-snapshots.ts';
+
+export class Router {
+  readonly calls: RoutedCalls;
+  /** Called after each heartbeat interval. */
+  readonly onBeat = new Set<() => void>();
+  /** The number of messages that this member has forwarded for others. */
+  relayedMessages = 0;
+  private readonly member: RoutedMember;
+  private readonly direct: DirectTransport;
+  private readonly map: LinkMap;
+  private readonly snapshots: RoutedSnapshots;
+  private timer: Timer | undefined;
+  private stopped = false;
+
+  constructor(deps: RouterDeps) {
+    this.member = deps.member;
+    this.direct = deps.direct;
+    this.map = new LinkMap(deps, (id) => this.pathChanged(id));
+    this.calls = new RoutedCalls(deps.member, {
+      send: (packet) => this.send([packet]),
+      serve: (request, from) => this.snapshots.serve(request, from) ?? deps.serve(request),
+    });
+    this.snapshots = new RoutedSnapshots(deps, this.calls);
+  }
+
+  stop(): void {
+    this.stopped = true;
+    this.timer?.cancel();
+    this.calls.stop();
+  }
+
+  /** Messages must not be modified afterwards. */
+  send(messages: readonly Message[]): void {
+    for (const message of messages) {
+      const to = this.map.neighbors.get(message.to);
+      if (to?.detour !== undefined) {
+        this.forward(envelope(message, to.detour), to.detour[1]);
+        continue;
+      }
+      if (to !== undefined && message.type !== MessageType.MsgApp) to.wasSentTo = true;
+      this.direct.transmit(message, 'stream');
+    }
+  }
+
+  flush(): void {
+    this.direct.flush();
+  }
+
+  /** Takes the messages of one read from the connection with `from`. */
+  receive(messages: readonly Message[], from: MemberId, lane: Lane): void {
+    const sender = this.map.neighbors.get(from);
+    const pulse = lane === 'stream' ? sender?.stream : sender?.post;
+    // Appends have their own connection, which proves nothing about the one for everything else.
+    if (messages[0]?.type !== MessageType.MsgApp && pulse?.arrived() === true) this.map.update();
+    if (!messages.some(isPacket)) {
+      if (sender !== undefined) sender.arrivesByDetour = false;
+      return this.member.receive(messages);
+    }
+    for (const message of messages) {
+      if (!isPacket(message)) this.member.receive([message]);
+      else if (sender !== undefined && !this.stopped) this.receivePacket(message, from);
+    }
+  }
+
+  sendSnapshot(snapshot: OutgoingSnapshot): Promise<boolean> {
+    const to = this.map.neighbors.get(snapshot.message.to);
+    return to !== undefined && this.isBlocked(to)
+      ? this.snapshots.send(snapshot)
+      : this.direct.sendSnapshot(snapshot);
+  }
+
+  addRemote(id: MemberId, urls: readonly string[]): void {
+    this.direct.addRemote(id, urls);
+    if (id !== this.member.localId) this.neighborOf(id);
+  }
+
+  addPeer(id: MemberId, urls: readonly string[]): void {
+    this.direct.addPeer(id, urls);
+    this.neighborOf(id).isMember = true;
+  }
+
+  updatePeer(id: MemberId, urls: readonly string[]): void {
+    this.direct.updatePeer(id, urls);
+  }
+
+  removePeer(id: MemberId): void {
+    this.direct.removePeer(id);
+    if (this.map.neighbors.delete(id)) this.map.update();
+  }
+
+  peerDown(id: MemberId): void {
+    this.map.neighbors.get(id)?.lose();
+    this.map.update();
+  }
+
+  /** When the peer became reachable by any path, on the monotonic clock; 0 if it is not. */
+  activeSince(id: MemberId): number {
+    return this.direct.activeSince(id) || (this.map.neighbors.get(id)?.reachableSinceMs ?? 0);
+  }
+
+  /** Unlike `activeSince`, this turns false within three heartbeats if the peer has a router. */
+  canSend(id: MemberId): boolean {
+    const to = this.map.neighbors.get(id);
+    return to?.report === undefined ? this.direct.canSend(id) : to.reachableSinceMs !== 0;
+  }
+
+  /** Whether `calls` can reach the peer. */
+  canCall(id: MemberId): boolean {
+    return (this.map.neighbors.get(id)?.reachableSinceMs ?? 0) !== 0;
+  }
+
+  /** Whether `calls` can reach the peer, but an HTTP request probably cannot. */
+  mustCall(id: MemberId): boolean {
+    return this.canCall(id) && this.map.neighbors.get(id)?.isDialable === false;
+  }
+
+  /** In the whole cluster, as far as this member knows. */
+  brokenLinks(): BrokenLink[] {
+    return this.map.brokenLinks();
+  }
+
+  /** Whether a member has a fault that the cluster is working around. */
+  isImpaired(id: MemberId): boolean {
+    const { localId, disk } = this.member;
+    const isStalled =
+      id === localId ? disk.isStalled : this.map.neighbors.get(id)?.has(Condition.DiskStalled);
+    return (
+      isStalled === true || this.brokenLinks().some(({ from, to }) => from === id || to === id)
+    );
+  }
+
+  private neighborOf(id: MemberId): Neighbor {
+    const neighbor = this.map.neighbors.get(id) ?? new Neighbor(id, this.member.config);
+    this.map.neighbors.set(id, neighbor);
+    if (this.timer === undefined) this.schedule(false);
+    return neighbor;
+  }
+
+  private receivePacket(packet: Message, from: MemberId): void {
+    if (packet.type >= PacketType.Request) return this.calls.receive(packet, from);
+    const { localId, membership } = this.member;
+    const route = routeIn(packet);
+    const author = this.map.neighbors.get(route[0] ?? localId);
+    const position = route.indexOf(localId);
+    if (author === undefined) return;
+    if (packet.type === PacketType.Report) {
+      if (position < 0 && route.at(-1) === from) this.map.receive(packet, author, route);
+      return;
+    }
+    if (route[position - 1] !== from) return;
+    if (position < route.length - 1) {
+      this.relayedMessages++;
+      return this.forward(packet, route[position + 1]);
+    }
+    const [message] = packet.responses;
+    if (message?.to !== localId || membership.isRemoved(message.from)) return;
+    // Its responses on the direct link may have been lost.
+    if (!author.arrivesByDetour) this.pathChanged(author.id);
+    author.arrivesByDetour = true;
+    if (isPacket(message)) this.calls.receive(message, author.id);
+    else if (message.type !== MessageType.MsgSnap) this.member.receive([message]);
+  }
+
+  private forward(packet: Message, to: MemberId | undefined): void {
+    const next = to === undefined ? undefined : this.map.neighbors.get(to);
+    if (next === undefined) return;
+    const addressed = { ...packet, from: this.member.localId, to: next.id };
+    this.direct.transmit(addressed, next.outbound?.lane ?? 'stream');
+  }
+
+  private pathChanged(id: MemberId): void {
+    this.member.world.clock.soon(() => {
+      if (this.stopped) return;
+      this.member.reportUnreachable(id);
+      this.calls.resendTo(id);
+    });
+  }
+
+  /** A direct transfer is much faster, so a brief doubt about the link does not count. */
+  private isBlocked({ id, undialableMs }: Neighbor): boolean {
+    return undialableMs >= this.member.config.electionTimeoutMs && this.canCall(id);
+  }
+
+  /** Ticks together with raft, so an idle process wakes no more often, and halfway when in doubt. */
+  private schedule(isHalfway: boolean): void {
+    if (this.stopped) return;
+    const { clock } = this.member.world;
+    const { heartbeatIntervalMs } = this.member.config;
+    const toHalfway = !isHalfway && this.map.isSuspicious;
+    const stepMs = isHalfway || toHalfway ? heartbeatIntervalMs / 2 : heartbeatIntervalMs;
+    const startMs = clock.monotonicMs();
+    const tick = (): void => {
+      const elapsedMs = clock.monotonicMs() - startMs;
+      // After a late tick, the next point of the grid can be close.
+      const countedMs = elapsedMs < 0.75 * stepMs ? elapsedMs : stepMs;
+      this.map.advance(countedMs, elapsedMs > stepMs + heartbeatIntervalMs / 2);
+      if (!toHalfway) this.beat();
+      this.schedule(toHalfway);
+    };
+    this.timer = toHalfway
+      ? clock.after(stepMs, tick)
+      : atNextPeriod(clock, heartbeatIntervalMs, tick);
+  }
+
+  private beat(): void {
+    this.map.beat();
+    this.calls.beat();
+    for (const one of this.map.neighbors.values())
+      if (this.isBlocked(one)) this.direct.cancelSnapshots?.(one.id);
+    for (const listener of this.onBeat) listener();
+  }
+}
