@@ -86,6 +86,14 @@ function leadership(params: AlertParams): Alert[] {
         'Only {{ $value }} members are reachable; the cluster cannot tolerate another failure.',
     },
     {
+      alert: 'BinnaclePeerLinkBroken',
+      runbook: 'peer-link-broken',
+      severity: 'warning',
+      for: '2m',
+      expr: `max by (from, to) (binnacle_peer_link_broken${selector(params)}) == 1`,
+      summary: 'The link from {{ $labels.from }} to {{ $labels.to }} is broken.',
+    },
+    {
       alert: 'BinnacleLeaderChanges',
       runbook: 'leader-changes',
       severity: 'warning',
@@ -144,6 +152,14 @@ function disk(params: AlertParams): Alert[] {
       expr: `kubelet_volume_stats_available_bytes${claims} / kubelet_volume_stats_capacity_bytes${claims} < ${VOLUME_LEFT}`,
       summary:
         'Volume {{ $labels.persistentvolumeclaim }} has only {{ $value | humanizePercentage }} free space.',
+    },
+    {
+      alert: 'BinnacleDiskStalled',
+      runbook: 'disk-stalled',
+      severity: 'critical',
+      for: '1m',
+      expr: `binnacle_disk_stalled${selector(params)} == 1`,
+      summary: 'The disk of {{ $labels.pod }} has stopped completing writes.',
     },
     {
       alert: 'BinnacleSlowFsync',

@@ -60,9 +60,9 @@ export class PeerTransport implements DirectTransport {
     const isSent = await this.channels.get(to)?.snapshots.send(snapshot);
     if (isSent === undefined) await snapshot.database[Symbol.asyncIterator]().return?.();
     clock.soon(() => {
- if (isSent === false) handlers.reportUnreachable(to);
- handlers.reportSnapshot(to, isSent === true);
-});
+      if (isSent === false) handlers.reportUnreachable(to);
+      handlers.reportSnapshot(to, isSent === true);
+    });
     return isSent === true;
   }
 

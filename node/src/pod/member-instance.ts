@@ -99,6 +99,10 @@ export class MemberInstance {
     return this.running.serveProbe;
   }
 
+  get router(): RunningMember['router'] {
+    return this.running.router;
+  }
+
   get member(): Member {
     return this.running.member;
   }
@@ -131,6 +135,7 @@ export class MemberInstance {
     await prepareShutdown({
       ...this.deps,
       member,
+      router: this.router,
       isRemoved: this.isRemoved,
       warn: (code, reason) => this.deps.reporter.warn(code, reason),
     });

@@ -98,7 +98,11 @@ export class PodMember {
     this.ready ??= await this.open();
     if (this.ready === undefined) return;
     if (this.rollouts === undefined) {
-      this.rollouts = new RolloutGuard({ ...this.ready, member: () => this.instance?.member });
+      this.rollouts = new RolloutGuard({
+        ...this.ready,
+        member: () => this.instance?.member,
+        isImpaired: (id) => this.instance?.router.isImpaired(id) === true,
+      });
       this.rollouts.start();
     }
     const deps = { ...this.ready, config: this.ready.configNow() };

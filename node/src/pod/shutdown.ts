@@ -11,6 +11,7 @@ import {
 import type { KubernetesApi, EventReason } from '../kubernetes/index.ts';
 import type { Member } from '../server/index.ts';
 import type { Volume } from './disk.ts';
+import type { Router } from '../peer/index.ts';
 import type { PeerClient } from './peer-client.ts';
 import type { Pods } from './pods.ts';
 import { isScaledBelow, wantedMembers, type Scale } from './stateful-set.ts';
@@ -24,6 +25,7 @@ const TRANSFER_TIMEOUT_MS = 2_500;
 
 export interface ShutdownDeps {
   readonly member: Member;
+  readonly router: Pick<Router, 'isImpaired'>;
   readonly api: KubernetesApi;
   readonly pods: Pods;
   readonly client: PeerClient;
@@ -120,6 +122,7 @@ async function leave(deps: ShutdownDeps, replicas: number): Promise<string | und
  */
 async function removeSelf(deps: ShutdownDeps): Promise<void> {
   const { member, isRemoved } = deps;
+  assertHealthyQuorumStays(deps);
   let isOver = false;
   const untilRejected = async (): Promise<void> => {
     while (!isOver && !isRemoved()) await pause(member.world.clock, POLL_MS);
@@ -131,6 +134,23 @@ async function removeSelf(deps: ShutdownDeps): Promise<void> {
   } finally {
     isOver = true;
   }
+}
+
+/** The pod stops in any case, but while it is a member, scaling up again restores the quorum. */
+export function assertHealthyQuorumStays({
+  member,
+  router,
+}: Pick<ShutdownDeps, 'member' | 'router'>): void {
+  const others = member.membership.voters().filter(({ id }) => id !== member.localId);
+  const impaired = others.filter(({ id }) => router.isImpaired(id, member.localId));
+  const healthy = others.filter(
+    (one) => !impaired.includes(one) && member.activeSinceMs(one.id) !== 0,
+  );
+  if (impaired.length === 0 || healthy.length > others.length / 2) return;
+  const names = impaired.map(({ name }) => name).join(' and ');
+  throw new Error(
+    `the remaining quorum would depend on ${names}, with a stalled disk or a broken peer link`,
+  );
 }
 
 /**

@@ -7,6 +7,7 @@ import { backupFindings } from './backups.ts';
 import { clockFindings } from './clocks.ts';
 import { dataCheckFindings } from './data-check.ts';
 import { diskFindings } from './disks.ts';
+import { linkFindings } from './links.ts';
 import { MAX_UNAPPLIED_ENTRIES, stateFindings, stopOf } from './member-states.ts';
 import { isMembers, nameOf, titleOf } from './names.ts';
 import type { EndpointObservation, Observation } from './observation.ts';
@@ -39,6 +40,7 @@ export function diagnose(seen: Observation): Finding[] {
     ...(isListRejected
       ? [...leaderless(seen), ...unreachable(seen)]
       : [...quorum(seen), ...membership(seen)]),
+    ...linkFindings(seen),
     ...contents(responded),
     ...seen.endpoints.flatMap((one) =>
       dataCheckFindings(

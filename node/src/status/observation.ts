@@ -20,6 +20,7 @@ export interface EndpointObservation {
   readonly needsLogin?: boolean;
   /** Set while the member cannot write its audit log. */
   readonly audit?: AuditFailure | undefined;
+  readonly brokenLinks?: readonly { readonly from: string; readonly to: string }[];
   readonly disk?: DiskProblem | undefined;
   readonly dataCheck?: DataCheckState;
   readonly rejections?: Rejections | undefined;

@@ -16,6 +16,7 @@ import { serverNameOf } from '../platform/x509/trust.ts';
 import { observeBackup, observeNode } from './backups.ts';
 import { readMetrics, readStates } from './metric.ts';
 import { statusFromMetrics } from './poll.ts';
+import { brokenLinksIn } from './links.ts';
 import { memberNodes } from './member-nodes.ts';
 import type { CertificateObservation, EndpointObservation, Observation } from './observation.ts';
 
@@ -124,6 +125,7 @@ async function observeEndpoint(
     ...seen,
     progress: statusFromMetrics(metrics),
     audit: auditFailureIn(metrics),
+    brokenLinks: brokenLinksIn(metrics),
     disk: diskProblemIn(metrics),
     rejections: rejectionsIn(metrics),
     ...states,

@@ -132,7 +132,7 @@ export const STATES = {
   ),
   'disk-stalled': warning(
     'has a stalled disk: a sync has not finished, so it is not ready and does not count toward the quorum',
-    'check the disk and what else writes to it, or replace the member; see docs/tasks/slow-disks.md',
+    'check the disk and what else writes to it, or replace the member; see docs/tasks/member-failures.md',
   ),
   'audit-blocking': critical(
     'rejects audited requests in blocking mode',

@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest';
 import { messageOf, utf8FromText, type CallContext } from '../../../node/src/base/index.ts';
 import { NOT_CONNECTED } from '../../../node/src/base/resend.ts';
+import { assertHealthyQuorumStays } from '../../../node/src/pod/shutdown.ts';
 import * as rpc from '../../../node/src/wire/gen/rpc.ts';
 import { memberOn, Story } from '../testing/story.ts';
 import type { Host } from './host.ts';
@@ -132,6 +133,16 @@ test('an idle cluster adds only one report per second between followers, which f
     true,
     true,
   ]);
+});
+
+test('a scale-down can remove an end of a broken link, but not the relay', async () => {
+  const { story, hosts, cut } = await started(3);
+  cut('01 10');
+  await story.forMs(4_000);
+  const leave = (host: Host) => () =>
+    assertHealthyQuorumStays({ member: memberOn(host), router: routerOn(host) });
+  expect(leave(hosts[1])).not.toThrow();
+  expect(leave(hosts[2])).toThrow('broken peer link');
 });
 
 test('a flapping link is not used while it is up', async () => {

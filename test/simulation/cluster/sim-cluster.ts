@@ -26,12 +26,14 @@ const WALL_ERROR_MS = 2_000;
 
 export class SimCluster implements Directory {
   readonly hosts: readonly Host[];
+  readonly network: Network;
   /** While true, snapshot transfers are interrupted. */
   interruptsSnapshots = false;
   diskRates: DiskRates;
 
   constructor(parts: ClusterParts) {
     const { scenario, random } = parts;
+    this.network = parts.network;
     this.diskRates = scenario.disk;
     const around: Surroundings = {
       ...parts,

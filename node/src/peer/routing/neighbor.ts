@@ -111,7 +111,8 @@ export class Neighbor {
       from: this.id,
       cost: cost === Infinity ? 0 : cost,
       lane: post < stream ? 'post' : 'stream',
-      isBroken: this.degradedMs >= BROKEN_ELECTIONS * this.timing.electionTimeoutMs,
+      isBroken:
+        !this.isSteady && this.degradedMs >= BROKEN_ELECTIONS * this.timing.electionTimeoutMs,
     };
   }
 

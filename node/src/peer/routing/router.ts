@@ -130,13 +130,16 @@ export class Router {
     return this.map.brokenLinks();
   }
 
-  /** Whether a member has a fault that the cluster is working around. */
-  isImpaired(id: MemberId): boolean {
+  /** Whether a member has a fault that is being worked around. Links to `ignored` do not count. */
+  isImpaired(id: MemberId, ignored?: MemberId): boolean {
     const { localId, disk } = this.member;
     const isStalled =
       id === localId ? disk.isStalled : this.map.neighbors.get(id)?.has(Condition.DiskStalled);
     return (
-      isStalled === true || this.brokenLinks().some(({ from, to }) => from === id || to === id)
+      isStalled === true ||
+      this.brokenLinks().some(
+        ({ from, to }) => (from === id && to !== ignored) || (to === id && from !== ignored),
+      )
     );
   }
 

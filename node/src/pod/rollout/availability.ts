@@ -1,5 +1,5 @@
-// Tracks which members cannot vote, and since when, from the leader's point of view.
-import type { World } from '../../base/index.ts';
+// Tracks which members cannot vote or are impaired, and since when, from the leader's point of view.
+import type { MemberId, World } from '../../base/index.ts';
 import type { PeerClient } from '../peer-client.ts';
 import type { Pods } from '../pods.ts';
 import type { Member } from '../../server/index.ts';
@@ -11,6 +11,7 @@ export interface AvailabilityDeps {
   readonly world: Pick<World, 'clock'>;
   readonly pods: Pods;
   readonly client: Pick<PeerClient, 'membership'>;
+  readonly isImpaired: (id: MemberId) => boolean;
 }
 
 type Leader = Pick<Member, 'membership' | 'localId' | 'activeSinceMs' | 'raft'>;
@@ -60,6 +61,7 @@ export class UnavailableMembers {
       .some(
         (voter) =>
           this.deps.pods.ordinalOf(voter) === ordinal &&
+          !this.deps.isImpaired(voter.id) &&
           (voter.id === leader.localId || leader.activeSinceMs(voter.id) !== 0),
       );
   }

@@ -63,7 +63,9 @@ function putPod(ordinal: number, revision: string, isReady = true): void {
 const strategy = () =>
   (fake.peek('statefulsets', 'shop', 'b')!['spec'] as { updateStrategy: object }).updateStrategy;
 
+let impaired: bigint[];
 beforeEach(async () => {
+  impaired = [];
   fake = new FakeApi();
   api = KubernetesApi.fromOptions({ server: await fake.start() });
   clock = new FakeClock();
@@ -94,6 +96,7 @@ beforeEach(async () => {
     },
     reporter: { info: async (code) => void told.push(code) },
     member: () => member,
+    isImpaired: (id) => impaired.includes(id),
   });
   putSet('v1');
   for (const i of [0, 1, 2]) putPod(i, 'v1');
@@ -130,6 +133,17 @@ test('the hold needs no patch when a member goes down', async () => {
   away.add(0);
   await pass(2);
   expect(fake.seen.filter(({ method }) => method !== 'GET')).toEqual([]);
+});
+
+test('no member is stopped while the cluster works around a fault', async () => {
+  impaired = [1n, 2n];
+  putSet('v2', 'v1');
+  await pass(12);
+  expect(fake.seen.filter(({ method }) => method !== 'GET')).toEqual([]);
+  expect(told).toEqual(['RolloutHeld']);
+  impaired = [];
+  await pass(1);
+  expect(strategy()).toEqual(partition(2));
 });
 
 test('pods are replaced one at a time, and the gate opens after the last one', async () => {

@@ -21,7 +21,7 @@ import type { StatusReporter } from '../status-reporter.ts';
 import type { PeerClient } from '../peer-client.ts';
 import type { Pods } from '../pods.ts';
 import type { Member } from '../../server/index.ts';
-import { UnavailableMembers } from './availability.ts';
+import { UnavailableMembers, type AvailabilityDeps } from './availability.ts';
 import { gateOf, isRolledOut, openGate } from './gate.ts';
 import { planRollout, type RolloutPod } from './plan.ts';
 import { FollowerFallback } from './follower-fallback.ts';
@@ -36,7 +36,7 @@ const GATE_INTERVAL_MS = 10_000;
 /** How long pod deletion may take beyond the grace period. */
 const TERMINATION_SLACK_MS = 15_000;
 
-export interface RolloutDeps {
+export interface RolloutDeps extends AvailabilityDeps {
   readonly world: World;
   readonly logger: Logger;
   readonly api: KubernetesApi;
@@ -199,7 +199,7 @@ export class RolloutGuard {
       );
     await reporter.info(
       'RolloutHeld',
-      `the rollout is paused: running members are not replaced while ${this.unavailable.names.join(' and ')} cannot vote`,
+      `the rollout is paused: running members are not replaced while ${this.unavailable.names.join(' and ')} cannot vote or cannot reach every peer`,
     );
   }
 
