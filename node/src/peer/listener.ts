@@ -8,7 +8,7 @@ import { assert } from '../base/assert.ts';
 import { FirstBytes } from '../base/first-bytes.ts';
 import type { Logger } from '../base/logger.ts';
 import type { Clock } from '../base/world.ts';
-import { http } from '../platform/http.ts';
+import { http, LISTEN_BACKLOG } from '../platform/http.ts';
 import { canonicalIp } from '../platform/ip-address.ts';
 import { TlsRefusal } from '../platform/tls-refusal.ts';
 import { parseNames } from '../platform/x509/names.ts';
@@ -77,7 +77,7 @@ export class PeerListener {
     const place = socketPath === undefined ? await listenAddress(parsed) : { path: socketPath };
     await new Promise<void>((resolve, reject) => {
       server.once('error', reject);
-      server.listen(place, resolve);
+      server.listen({ ...place, backlog: LISTEN_BACKLOG }, resolve);
     });
     const address = server.address();
     if (typeof address === 'object' && address !== null) parsed.port = String(address.port);

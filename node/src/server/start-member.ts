@@ -399,7 +399,6 @@ function connectPeers(deps: TransportDeps): Pick<Components, 'transport' | 'rout
       peerDown: (id) => router.peerDown(id),
       isIdRemoved: (id) => boot.membership.isRemoved(id),
       reportUnreachable: (id) => member.reportUnreachable(id),
-      peerDown: (id) => member.peerDown(id),
       proposalUnsent: (message) => member.proposalUnsent(message),
       reportSnapshot: (id, ok) => member.reportSnapshot(id, ok),
       saveDatabaseSnapshot: (_from, database, index) => member.snapshots.receive(index, database),

@@ -62,7 +62,10 @@ export class SimTransport implements DirectTransport {
   transmit(message: Message, lane: Lane): void {
     const peer = this.peers.get(message.to) ?? this.remotes.get(message.to);
     if (peer === undefined) return;
-    if (peer.activeSinceMs === 0 && !isPacket(message)) {
+    const { network, host } = this.parts;
+    // The outbound stream survives a cut in the other direction.
+    const isOneWay = (to = ''): boolean => network.isCut(to, host) && !network.isCut(host, to);
+    if (peer.activeSinceMs === 0 && !isPacket(message) && !isOneWay(peer.host)) {
       this.reportUnreachable(peer.id);
       if (message.type === MessageType.MsgProp) {
         if (this.peers.has(peer.id))

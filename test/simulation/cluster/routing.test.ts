@@ -95,11 +95,11 @@ test.each([
   const { story, hosts, cut, within, network } = await started(members);
   await story.result(grant(hosts[0]));
   const { term } = memberOn(hosts[0]).raft();
-  cut(links);
-  const inFlight = Promise.all(hosts.map(useLease));
-  await story.forMs(limitMs);
   const useAll = () => Promise.all(hosts.flatMap((host) => [put(host), get(host), useLease(host)]));
-  expect(await within(150, Promise.all([inFlight, useAll()]))).toBe('ok');
+  cut(links);
+  const inFlight = useAll();
+  await story.forMs(limitMs);
+  expect(await within(250, Promise.all([inFlight, useAll()]))).toBe('ok');
 
   await story.forMs(8_000);
   expect(await within(50, useAll())).toBe('ok');
@@ -124,8 +124,8 @@ test('an idle cluster adds only one report per second between followers, which f
   const { story, hosts, cut, network } = await started(3);
   const before = network.messages;
   await story.forMs(10_000);
-  // Raft sends 400 heartbeats and responses.
-  expect(network.messages - before).toBeLessThan(450);
+  // Raft sends 400 heartbeats and responses, and the leader polls the versions.
+  expect(network.messages - before).toBeLessThan(480);
   cut('12');
   await story.forMs(8_000);
   expect(hosts.map((host) => routerOn(hosts[0]).isImpaired(memberOn(host).localId))).toEqual([
@@ -190,7 +190,9 @@ test.each([
   const host = hosts[position]!;
   const open = watch(host, GO_CLIENT);
   cut(links);
+  const read = get(host).catch(messageOf);
   expect(await within(1_200, open)).toBe(NOT_CONNECTED);
+  expect(await story.result(read)).toBe(NOT_CONNECTED);
   await story.forMs(10_000);
   for (const send of [put, get]) expect(await within(60, send(host))).toBe(NOT_CONNECTED);
   expect(await within(1, watch(host, GO_CLIENT))).toBe(NOT_CONNECTED);

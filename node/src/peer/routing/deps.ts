@@ -28,12 +28,13 @@ export interface RoutedMember {
   readonly config: Timing;
   readonly world: { readonly clock: Clock; readonly random: Random };
   readonly logger: Logger;
-  readonly disk: { readonly isStalled: boolean };
+  readonly diskStalledMs: number;
   readonly membership: { isRemoved(id: MemberId): boolean };
   readonly snapshots: {
     receive(index: number, database: AsyncIterable<Uint8Array>): Promise<unknown>;
   };
   receive(messages: readonly Message[]): void;
+  peerDown(id: MemberId): void;
   reportUnreachable(id: MemberId): void;
   reportSnapshot(id: MemberId, ok: boolean): void;
 }

@@ -126,7 +126,7 @@ export class LinkMap {
   }
 
   private conditions(): number {
-    let conditions = this.member.disk.isStalled ? Condition.DiskStalled : 0;
+    let conditions = this.member.diskStalledMs > 0 ? Condition.DiskStalled : 0;
     if (this.member.leader === NO_MEMBER) conditions |= Condition.Searching;
     for (const one of this.neighbors.values()) {
       if (!one.isMember) conditions |= Condition.Joining;

@@ -102,6 +102,7 @@ export class Router {
   peerDown(id: MemberId): void {
     this.map.neighbors.get(id)?.lose();
     this.map.update();
+    this.member.peerDown(id);
   }
 
   /** When the peer became reachable by any path, on the monotonic clock; 0 if it is not. */
@@ -132,9 +133,9 @@ export class Router {
 
   /** Whether a member has a fault that is being worked around. Links to `ignored` do not count. */
   isImpaired(id: MemberId, ignored?: MemberId): boolean {
-    const { localId, disk } = this.member;
+    const { localId, diskStalledMs } = this.member;
     const isStalled =
-      id === localId ? disk.isStalled : this.map.neighbors.get(id)?.has(Condition.DiskStalled);
+      id === localId ? diskStalledMs > 0 : this.map.neighbors.get(id)?.has(Condition.DiskStalled);
     return (
       isStalled === true ||
       this.brokenLinks().some(

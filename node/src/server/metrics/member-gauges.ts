@@ -3,6 +3,7 @@
 import { NO_MEMBER } from '../../base/index.ts';
 import { AlarmType } from '../../wire/gen/rpc.ts';
 import type { Bootstrapped } from '../member/member-deps.ts';
+import { STALL_MS } from '../member/disk-monitor.ts';
 import type { Member } from '../member/member.ts';
 
 export type MemberGauge = readonly [name: string, help: string, read: () => number];
@@ -26,8 +27,8 @@ export function raftGauges(member: Member): MemberGauge[] {
     ],
     [
       'binnacle_disk_stalled',
-      'Whether a sync of the Raft log has been in progress for more than 5 seconds.',
-      () => Number(member.disk.isStalled),
+      'Whether a sync of the Raft log has been in progress for more than 5 seconds, or a commit of the database for more than 10.',
+      () => Number(member.diskStalledMs >= STALL_MS),
     ],
     [
       'etcd_server_is_learner',

@@ -17,8 +17,6 @@ import type { Member } from '../member/member.ts';
 
 /** With the router's own delay, this is longer than a pause of half an election timeout. */
 const CUT_OFF_ELECTIONS = 0.5;
-/** How long a call that requires a leader waits for an election that can succeed. */
-const ELECTION_WAIT_ELECTIONS = 2;
 /** etcd ends streams with "no leader" after this long without one. */
 const NO_LEADER_ELECTIONS = 3;
 /**
@@ -61,16 +59,17 @@ export class Failover {
 
   /** An interceptor. It runs before the check for a leader. */
   readonly admit = (call: CallContext, request: unknown): Promise<undefined> | undefined => {
-    const hasLeader = this.member.leader !== NO_MEMBER;
-    if (this.reason === undefined)
-      return hasLeader || !requiresLeader(call) ? undefined : this.afterElection(call, request);
+    if (this.reason === undefined) return undefined;
     if (!MOVABLE.test(call.path) || isLocalRead(call.path, request)) return undefined;
     const isStream = call.path === WATCH || (call.path === KEEP_ALIVE && requiresLeader(call));
-    if (isStream ? !isMovable(call) : !hasLeader && requiresLeader(call)) return undefined;
+    if (isStream ? !isMovable(call) : this.member.isLeaderless && requiresLeader(call))
+      return undefined;
     const count = this.countReturn(call);
     if (!isStream) return this.rejectSoon();
     // A stream that was open before the failure must not get "no leader" sooner than from etcd.
-    const isEarly = this.moved.has(this.keyOf(call)) && !this.isLeaderlessFor(NO_LEADER_ELECTIONS);
+    const isEarly =
+      this.moved.has(this.keyOf(call)) &&
+      this.leaderlessMs < NO_LEADER_ELECTIONS * this.member.config.electionTimeoutMs;
     if (count <= MAX_RETURNS || isEarly) throw notConnected();
     return undefined;
   };
@@ -96,6 +95,7 @@ export class Failover {
     }
     logger.warn('cannot serve client requests; sending clients to other members', { reason });
     this.reconnect?.();
+    this.member.abandonWaiting(notConnected());
     for (const [call, end] of this.streams) {
       if (!isMovable(call)) continue;
       this.moved.add(this.keyOf(call));
@@ -104,10 +104,12 @@ export class Failover {
   }
 
   private findReason(): string | undefined {
-    const { config, membership } = this.member;
-    if (this.cutOffMs <= CUT_OFF_ELECTIONS * config.electionTimeoutMs) return undefined;
-    // With fewer voters, no other member can serve either.
-    return membership.voters().length > 2 ? 'the member cannot reach a quorum' : undefined;
+    const { config, membership, isBacklogFull } = this.member;
+    if (!isBacklogFull && this.cutOffMs <= CUT_OFF_ELECTIONS * config.electionTimeoutMs)
+      return undefined;
+    // The other voters must be a quorum without this member.
+    if (membership.voters().length < 3) return undefined;
+    return isBacklogFull ? 'the disk is stalled' : 'the member cannot reach a quorum';
   }
 
   private get isCutOff(): boolean {
@@ -116,22 +118,6 @@ export class Failover {
     const voters = membership.voters();
     const reachable = voters.filter(({ id }) => id === localId || this.router.canSend(id));
     return reachable.length <= voters.length / 2;
-  }
-
-  private isLeaderlessFor(elections: number): boolean {
-    return this.leaderlessMs >= elections * this.member.config.electionTimeoutMs;
-  }
-
-  private async afterElection(call: CallContext, request: unknown): Promise<undefined> {
-    const { member } = this;
-    const { clock } = member.world;
-    const limitMs = ELECTION_WAIT_ELECTIONS * member.config.electionTimeoutMs;
-    const deadlineMs = clock.monotonicMs() + limitMs - this.leaderlessMs;
-    while (member.leader === NO_MEMBER && !call.canceled && clock.monotonicMs() < deadlineMs) {
-      if (this.reason !== undefined) return this.admit(call, request);
-      await pause(clock, member.config.heartbeatIntervalMs / 4);
-    }
-    return undefined;
   }
 
   private async rejectSoon(): Promise<undefined> {
