@@ -23,7 +23,9 @@ const HOUR_MS = 3_600_000;
 const shown = new Set(
   fs
     .readdirSync(at('../../node/src'), { recursive: true, encoding: 'utf8' })
-    .filter((path) => /^(server|pod|policy|diagnostics|tls)\/.*(?<!\.test)\.ts$/.test(path))
+    .filter((path) =>
+      /^(server|integrity|pod|policy|diagnostics|tls)\/.*(?<!\.test)\.ts$/.test(path),
+    )
     .flatMap((path) => text(`../../node/src/${path}`).match(/'(etcd|binnacle|grpc)_\w+'/g) ?? [])
     .map((name) => name.slice(1, -1)),
 );

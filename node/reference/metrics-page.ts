@@ -32,10 +32,13 @@ interface Section {
 
 /** A metric is listed in the first section that matches its name. */
 const SECTIONS: readonly Section[] = [
-  { title: 'Server and raft', names: /^(etcd_(server|cluster)_|binnacle_(version|\w+_alarm)$)/ },
+  {
+    title: 'Server and raft',
+    names: /^(etcd_(server|cluster)_|binnacle_(version|server_\w+|\w+_alarm)$)/,
+  },
   { title: 'Disk', names: /^(etcd_(disk|snap)|binnacle_(disk|slow))_/ },
   { title: 'Key-value store', names: /^(etcd_mvcc|binnacle_index)_/ },
-  { title: 'Network', names: /^etcd_network_/ },
+  { title: 'Network', names: /^(etcd_network|binnacle_peer)_/ },
   {
     title: 'gRPC',
     names: /^grpc_/,
