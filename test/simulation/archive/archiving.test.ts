@@ -164,6 +164,8 @@ story('members keep the log through an outage and a restart, and report the lag'
   const s = await Story.archived();
   s.archiving.bucket.isDown = true;
   await s.put(100, { bytes: 4_000 });
+  // A single member remembers the archive only through a timestamp entry after its last snapshot.
+  await s.put(2, { pauseMs: 200 });
   s.host.kill('power');
   await s.boot();
   await s.wait(MINUTE_MS);

@@ -120,7 +120,7 @@ test.each(SEEDS)('leadership stays when all disks are slow (seed %i)', async (se
 });
 
 test.each(SEEDS)('leadership stays when the load saturates all disks (seed %i)', async (seed) => {
-  // Some syncs take more than a second, and the leader sends no heartbeats meanwhile.
+  // Some syncs take more than a second, which would count as a stall.
   const flags = { 'election-timeout': '3000' };
   const { random, cluster, leader, runFor, leaderChanges } = await idleCluster(seed, 3, flags);
   const changes = leaderChanges();

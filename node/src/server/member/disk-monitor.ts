@@ -1,7 +1,7 @@
 // Detects a slow or stalled disk from the time that the Raft log takes to sync.
 import { durationText, type Clock, type Logger } from '../../base/index.ts';
 
-export const SLOW_SYNC_MS = 100;
+const SLOW_SYNC_MS = 100;
 /** Slow syncs add their duration to a score, fast ones subtract SLOW_SYNC_MS, and this much means slow. */
 const SLOW_SCORE_MS = 3_000;
 /** One long sync is not a trend. */
@@ -11,6 +11,8 @@ const FORGET_AFTER_MS = 60_000;
 export const STALL_MS = 5_000;
 
 export class DiskMonitor {
+  slowSyncs = 0;
+  lastSlowMs = 0;
   private readonly clock: Clock;
   private readonly logger: Logger;
   private scoreMs = 0;
@@ -51,8 +53,7 @@ export class DiskMonitor {
     this.startedMs = this.clock.monotonicMs();
   }
 
-  /** Returns the duration of the sync. */
-  syncFinished(): number {
+  syncFinished(): void {
     const tookMs = this.sinceStartMs;
     this.isSyncing = false;
     if (this.hasLoggedStall) {
@@ -61,7 +62,6 @@ export class DiskMonitor {
     }
     if (tookMs >= SLOW_SYNC_MS) this.countSlow(tookMs);
     else if (this.scoreMs > 0) this.countFast();
-    return tookMs;
   }
 
   /** Call periodically: a sync that never finishes cannot report itself. */
@@ -78,6 +78,8 @@ export class DiskMonitor {
   }
 
   private countSlow(tookMs: number): void {
+    this.slowSyncs++;
+    this.lastSlowMs = tookMs;
     this.scoreMs = Math.min(SLOW_SCORE_MS, this.scoreMs + Math.min(tookMs, MAX_SCORE_PER_SYNC_MS));
     if (this.wasSlow || this.scoreMs < SLOW_SCORE_MS) return;
     this.wasSlow = true;

@@ -336,6 +336,7 @@ export class Member extends MemberServices implements MemberApi, StateEvents {
         if (this.leadership.update()) this.onLeaderChanged();
         this.proposer.flush();
         this.reads.gather();
+        this.slowLeader.observe();
       },
       send: (messages) => this.send(messages),
       apply: (entries) => this.history.beforeApply(entries) ?? state.applyEntries(entries),
@@ -351,7 +352,7 @@ export class Member extends MemberServices implements MemberApi, StateEvents {
         if (!this.proposer.isEmpty) this.driver.wake();
         if (boot.log.applied >= boot.log.base.index) this.snapshots.afterApply();
       },
-      syncs: this.slowLeader,
+      syncs: this.disk,
       hasConcurrentWriters: () => this.waiters.size > 1,
       onFatal,
     });

@@ -19,7 +19,7 @@ export interface ReplicaDriverDeps {
   readonly apply: (entries: readonly Entry[]) => Promise<void> | undefined;
   readonly install: (snapshot: Snapshot) => Promise<void>;
   readonly onApplied: () => void;
-  readonly syncs: { syncStarted(lastIndex: number): void; syncFinished(): void };
+  readonly syncs: { syncStarted(): void; syncFinished(): void };
   readonly hasConcurrentWriters: () => boolean;
   readonly onFatal: (error: unknown) => void;
 }
@@ -111,7 +111,7 @@ export class ReplicaDriver {
     // A blocking call is cheaper, but a member with peers can serve while its disk hangs.
     wal.writesMayBlock = replica.isLeader && voters.size + learners.size === 1;
     const syncMayBlock = wal.writesMayBlock && entries.length === 1 && !hasConcurrentWriters();
-    syncs.syncStarted(entries.length === 0 ? 0 : replica.log.written);
+    syncs.syncStarted();
     if (snapshot !== undefined) {
       const record = present(snapshot.metadata, 'a snapshot has metadata');
       this.recordedIndex = record.index;

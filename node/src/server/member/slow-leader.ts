@@ -1,11 +1,10 @@
 // A leader with a slow disk needs one more follower for each commit, so it hands over to a faster one.
 //
-// The leader sends entries before it syncs them, and a follower acknowledges them only after its own
-// sync. An acknowledgement that arrives long before the leader's sync finishes therefore proves a
-// faster disk. When all disks are slow, or all are busy with the same load, there is none.
-import { formatId, type Clock, type Logger, type MemberId, type Timer } from '../../base/index.ts';
+// A follower acknowledges a new entry only after its own sync. Doing so in a fraction of the time that
+// the leader's syncs take proves a faster disk. When all disks are slow or busy, none does.
+import { formatId, type Clock, type Logger, type MemberId } from '../../base/index.ts';
 import type { Replica } from '../../raft/index.ts';
-import { SLOW_SYNC_MS, type DiskMonitor } from './disk-monitor.ts';
+import type { DiskMonitor } from './disk-monitor.ts';
 
 /**
  * How many times faster a follower must be, and in how many consecutive syncs. It need not be the
@@ -28,10 +27,8 @@ export interface SlowLeaderDeps {
 export class SlowLeader {
   transfers = 0;
   private readonly deps: SlowLeaderDeps;
-  private lastSyncMs = 0;
-  private timer: Timer | undefined;
-  /** The follower that had acknowledged the current write when the timer fired. */
-  private early: { readonly id: MemberId; readonly afterMs: number } | undefined;
+  private seenIndex = 0;
+  private racedSync = 0;
   private wins = 0;
   private notBeforeMs = -Infinity;
 
@@ -39,34 +36,21 @@ export class SlowLeader {
     this.deps = deps;
   }
 
-  /** @param lastIndex of the entries being synced; 0 if there are none */
-  syncStarted(lastIndex: number): void {
-    const { disk, replica } = this.deps;
-    disk.syncStarted();
-    if (disk.isSuspect && lastIndex > 0 && replica.isLeader) this.startRace(lastIndex);
-  }
-
-  syncFinished(): void {
-    const tookMs = this.deps.disk.syncFinished();
-    if (tookMs >= SLOW_SYNC_MS) this.lastSyncMs = tookMs;
-    if (this.timer === undefined) return;
-    const { early } = this;
-    this.timer.cancel();
-    this.timer = this.early = undefined;
-    if (early === undefined || tookMs < Math.max(SLOW_SYNC_MS, early.afterMs * MIN_SPEEDUP)) {
-      this.wins = 0;
-      return;
-    }
-    if (++this.wins >= MIN_WINS && this.mayTransfer()) void this.transfer(early.id);
-  }
-
-  private startRace(lastIndex: number): void {
-    const { clock, replica } = this.deps;
-    const startedMs = clock.monotonicMs();
-    this.timer = clock.after(this.lastSyncMs / (MIN_SPEEDUP + 1), () => {
-      const id = [...replica.status.voters].find((one) => replica.matchOf(one) >= lastIndex);
-      // Measured, because a busy event loop delays this timer as much as it delays the sync.
-      if (id !== undefined) this.early = { id, afterMs: clock.monotonicMs() - startedMs };
+  /** Call whenever the log may have grown. It times one new entry for each slow sync. */
+  observe(): void {
+    const { clock, disk, replica } = this.deps;
+    const index = replica.log.lastIndex;
+    if (index === this.seenIndex) return;
+    this.seenIndex = index;
+    if (!disk.isSuspect || !replica.isLeader || this.racedSync === disk.slowSyncs) return;
+    this.racedSync = disk.slowSyncs;
+    // Checked, because a busy event loop delays this timer as much as it delays the sync.
+    const deadlineMs = clock.monotonicMs() + disk.lastSlowMs / MIN_SPEEDUP;
+    clock.after(disk.lastSlowMs / (MIN_SPEEDUP + 1), () => {
+      const winner = [...replica.status.voters].find((id) => replica.matchOf(id) >= index);
+      const isLate = replica.log.durable >= index || clock.monotonicMs() > deadlineMs;
+      if (winner === undefined || isLate) this.wins = 0;
+      else if (++this.wins >= MIN_WINS && this.mayTransfer()) void this.transfer(winner);
     });
   }
 
