@@ -69,6 +69,7 @@ export class Channel {
     this.address.set(urls);
     const changed = (error?: string): void => {
       if (error !== undefined) this.postedMs = -Infinity;
+      else for (const one of this.inbound) one.hurry();
       this.assess(error);
     };
     if (!this.isMember)
@@ -92,7 +93,7 @@ export class Channel {
     if (kind === 'message') this.hasRouter = hasRouter;
     for (const message of queued) this.transmit(message, 'stream');
     this.flush();
-    if (this.activeSinceMs === 0) this.redial();
+    for (const one of this.inbound) one.hurry();
   }
 
   /** `flush` must follow. */

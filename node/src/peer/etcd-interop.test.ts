@@ -1,30 +1,33 @@
 // Binnacle's transport in a cluster with a real etcd leader.
 import fs from 'node:fs';
+import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { afterEach, beforeEach, describe, expect, onTestFinished, test } from 'vitest';
+import { eventually } from '../platform/testing/waiting.ts';
 import { ConfState, Message, MessageType, Snapshot, SnapshotMetadata } from '../wire/gen/raft.ts';
 import { encode } from '../wire/index.ts';
 import { identityHeaders } from './headers.ts';
 import { peerGet, peerPost } from './http-client.ts';
 import type { PeerTransportOptions } from './options.ts';
-import { TestCa, tlsOptions } from './testing/certificates.ts';
-import { clusterIdOf, etcdBinary, EtcdMember, freePorts, memberIdOf } from './testing/etcd.ts';
-import { stopMembers, TestMember, until } from './testing/harness.ts';
+import { freePorts } from '../platform/testing/ports.ts';
+import { Authority } from '../platform/testing/certificates.ts';
+import { tlsOptions } from './testing/certificates.ts';
+import { clusterIdOf, etcdBinary, EtcdMember, memberIdOf } from './testing/etcd.ts';
+import { stopMembers, TestMember } from './testing/harness.ts';
 
 const missing = !fs.existsSync(etcdBinary);
 if (missing)
   console.warn(`skipped: ${etcdBinary} is not there (test/conformance/build-oracles.sh)`);
 
-let authority: TestCa;
+let authority: Authority;
 let members: TestMember[] = [];
 let etcd: EtcdMember | undefined;
-beforeEach(() => {
-  authority = new TestCa('interop');
+beforeEach(async () => {
+  authority = await Authority.create('interop');
 });
 afterEach(async () => {
   await stopMembers(members);
   await etcd?.stop();
-  authority.remove();
   members = [];
 });
 
@@ -106,7 +109,7 @@ function entriesOf(follower: TestMember): Map<number, number> {
 async function replicate(both: Cluster): Promise<void> {
   const [follower] = both.followers as [TestMember];
   await both.join(follower);
-  await until(() => both.etcd.log.includes('ready to serve client requests'), 'etcd leads');
+  await eventually('etcd leads', () => both.etcd.log.includes('ready to serve client requests'));
   for (let i = 0; i < 10; i++) await both.etcd.put(`key${i}`, 'x'.repeat(i * 20_000));
   const entries = [...entriesOf(follower)].toSorted((a, b) => a[0] - b[0]);
   expect(entries.map(([index]) => index)).toEqual(entries.map((_, i) => i + 1));
@@ -125,14 +128,16 @@ describe.skipIf(missing)('with etcd as the leader', () => {
   });
 
   test('streams and probes work under mutual TLS', async () => {
-    const pair = authority.issue('peer', 'IP:127.0.0.1');
+    const directory = fs.mkdtempSync(path.join(tmpdir(), 'peer-certificates-'));
+    onTestFinished(() => fs.rmSync(directory, { recursive: true }));
+    const pair = await authority.issueServer('peer', ['ip:127.0.0.1']);
     const file = (name: string, content: string): string => {
-      const target = path.join(authority.directory, name);
+      const target = path.join(directory, name);
       fs.writeFileSync(target, content);
       return target;
     };
     const flags = [
-      `--peer-cert-file=${file('peer.crt', pair.cert)}`,
+      `--peer-cert-file=${file('peer.crt', pair.certificate)}`,
       `--peer-key-file=${file('peer.key', pair.key)}`,
       `--peer-trusted-ca-file=${file('trusted.crt', authority.pem)}`,
       ...['--peer-client-cert-auth', '--peer-cert-allowed-cn=peer'],
@@ -144,14 +149,14 @@ describe.skipIf(missing)('with etcd as the leader', () => {
     });
     await replicate(both);
     const [follower] = both.followers as [TestMember];
-    await until(() => times.some((seconds) => seconds > 0), 'etcd answered a probe');
+    await eventually('etcd answered a probe', () => times.some((seconds) => seconds > 0));
     expect(follower.logger.count('clock drift')).toBe(0);
   });
 
   test('etcd accepts pipeline messages while there is no stream', async () => {
     const both = await cluster('http', 2, []);
     const [follower] = both.followers as [TestMember];
-    await until(() => both.etcd.log.includes('serving peer traffic'), 'etcd is up');
+    await eventually('etcd is up', () => both.etcd.log.includes('serving peer traffic'));
     const [from, to] = [follower.id, both.etcdId];
     const vote = Message.create({ type: MessageType.MsgPreVoteResp, from, to, term: 1 });
     const headers = identityHeaders({
@@ -177,24 +182,24 @@ describe.skipIf(missing)('with etcd as the leader', () => {
     const both = await cluster('http', 3, ['--snapshot-count=5', '--snapshot-catchup-entries=2']);
     const [follower, late] = both.followers as [TestMember, TestMember];
     await both.join(follower);
-    await until(() => both.etcd.log.includes('ready to serve client requests'), 'etcd leads');
+    await eventually('etcd leads', () => both.etcd.log.includes('ready to serve client requests'));
     for (let i = 0; i < 30; i++) await both.etcd.put(`key${i}`, 'v'.repeat(50_000));
     await both.join(late);
     const isSnapshot = (message: Message): boolean => message.type === MessageType.MsgSnap;
-    await until(() => late.received.some(isSnapshot), 'snapshot arrived');
+    await eventually('snapshot arrived', () => late.received.some(isSnapshot));
     const message = late.received.find(isSnapshot);
     expect(message?.snapshot?.metadata?.index).toBeGreaterThan(10);
     expect(message?.snapshot?.metadata?.confState?.voters.length).toBe(3);
     const saved = late.logger.lines.find((line) => line.message.startsWith('received and saved'));
     expect(saved?.fields?.['bytes']).toBeGreaterThan(1_500_000);
-    await until(() => both.etcd.log.includes('sent database snapshot'), 'etcd saw our answer');
+    await eventually('etcd saw our answer', () => both.etcd.log.includes('sent database snapshot'));
   });
 
   test('etcd saves a snapshot sent by Binnacle', async () => {
     const both = await cluster('http', 2, []);
     const [follower] = both.followers as [TestMember];
     await both.join(follower);
-    await until(() => follower.isConnected, 'streams are up');
+    await eventually('streams are up', () => follower.isConnected);
     async function* database(): AsyncGenerator<Uint8Array> {
       for (let i = 0; i < 100; i++) yield new Uint8Array(64 * 1024).fill(i);
     }
@@ -212,7 +217,7 @@ describe.skipIf(missing)('with etcd as the leader', () => {
       database: database(),
       sizeBytes: 100 * 64 * 1024,
     });
-    await until(() => follower.snapshots.length === 1, 'reported');
+    await eventually('reported', () => follower.snapshots.length === 1);
     expect(follower.snapshots).toEqual([{ id: both.etcdId, ok: true }]);
     expect(both.etcd.log).toContain('"incoming-snapshot-size-bytes":6553600');
   });

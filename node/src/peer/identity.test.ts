@@ -1,17 +1,11 @@
 import { afterEach, expect, test } from 'vitest';
+import { eventually } from '../platform/testing/waiting.ts';
 import { Message, MessageType } from '../wire/gen/raft.ts';
 import { encode } from '../wire/index.ts';
 import { createPeerAgent, peerGet, peerPost } from './http-client.ts';
 import { IDLE_CONNECTION_TIMEOUT_MS, PROBE_INTERVAL_MS } from './limits.ts';
 import type { PeerRoute } from './options.ts';
-import {
-  CLUSTER,
-  heartbeat,
-  introduce,
-  stopMembers,
-  TestMember,
-  until,
-} from './testing/harness.ts';
+import { CLUSTER, heartbeat, introduce, stopMembers, TestMember } from './testing/harness.ts';
 
 let members: TestMember[] = [];
 afterEach(async () => {
@@ -38,8 +32,8 @@ test('a member of another cluster is rejected with 412, and both sides log it on
   const stranger = new TestMember(2n, { clusterId: 0xbadn });
   await listening(a, stranger);
   for (const member of members) introduce(member, members);
-  await until(() => a.logger.count('request: cluster ID mismatch') > 0, 'a noticed');
-  await until(() => stranger.logger.count('failed to connect') > 0, 'the stranger was told');
+  await eventually('a noticed', () => a.logger.count('request: cluster ID mismatch') > 0);
+  await eventually('the stranger was told', () => stranger.logger.count('failed to connect') > 0);
   await new Promise((resolve) => setTimeout(resolve, 350));
   expect(a.logger.count('request: cluster ID mismatch')).toBe(1);
   expect(stranger.logger.count('failed to connect')).toBe(1);
@@ -71,7 +65,7 @@ test('a removed member gets 410 and is told to stop once', async () => {
   await listening(a, b);
   a.removed.add(2n);
   b.transport.addPeer(1n, [a.url]);
-  await until(() => b.selfRemoved > 0, 'b knows');
+  await eventually('b knows', () => b.selfRemoved > 0);
   await new Promise((resolve) => setTimeout(resolve, 250));
   expect(b.selfRemoved).toBe(1);
   expect(b.logger.count('permanently removed')).toBe(1);
@@ -86,7 +80,7 @@ test('an unknown sender becomes a remote and is reached through the pipeline', a
   });
   expect([response.status, text(response.body)]).toEqual([404, 'error sender not found\n']);
   a.send([heartbeat(1n, 2n, 3)]);
-  await until(() => b.received.length === 1, 'b was answered');
+  await eventually('b was answered', () => b.received.length === 1);
   expect(b.received).toEqual([heartbeat(1n, 2n, 3)]);
 });
 
@@ -141,7 +135,7 @@ test('a failing handler responds with 500, and the sender reports the message as
   // b does not know a, so no stream is established and the message is posted.
   a.transport.addPeer(2n, [b.url]);
   a.send([heartbeat(1n, 2n)]);
-  await until(() => a.unreachable.length === 1, 'reported');
+  await eventually('reported', () => a.unreachable.length === 1);
   expect(b.logger.count('error processing raft message')).toBe(1);
 });
 
@@ -151,7 +145,7 @@ test('messages to an unreachable member are reported, and the queue is bounded',
   a.transport.addPeer(2n, ['http://127.0.0.1:1']);
   a.send(Array.from({ length: 200 }, () => heartbeat(1n, 2n)));
   expect(a.unreachable).toEqual([]);
-  await until(() => a.unreachable.includes(2n), 'reported');
+  await eventually('reported', () => a.unreachable.includes(2n));
   expect(a.logger.count('does not keep up')).toBe(1);
 });
 
@@ -187,7 +181,7 @@ test('responds to probes, and probes its peers', async () => {
   expect(Date.parse(health.Now)).toBeGreaterThanOrEqual(beforeMs);
   expect(Date.parse(health.Now)).toBeLessThanOrEqual(Date.now());
   for (const member of members) introduce(member, members);
-  await until(() => times.length > 0, 'a reported the round trip');
+  await eventually('a reported the round trip', () => times.length > 0);
   expect(times[0]).toBeGreaterThan(0);
   expect(a.logger.count('clock drift')).toBe(0);
 });
@@ -200,7 +194,7 @@ test('warns about a peer with clock drift', async () => {
   });
   await listening(a, late);
   for (const member of members) introduce(member, members);
-  await until(() => a.logger.count('high clock drift') > 0, 'drift was noticed');
+  await eventually('drift was noticed', () => a.logger.count('high clock drift') > 0);
 });
 
 test('consecutive probes reuse the connection', async () => {

@@ -49,6 +49,17 @@ export class InboundStream {
     if (!wanted.includes(url)) this.dial(wanted.includes(best) ? best : (wanted[0] ?? best));
   }
 
+  /** The peer has shown that it is back. A dial from before would wait for TCP's backoff. */
+  hurry(): void {
+    if (this.established !== undefined) return;
+    const { clock, dialTimeoutMs } = this.peer.context;
+    if (this.dialing?.isConnecting && clock.monotonicMs() - this.dialedMs > dialTimeoutMs / 8) {
+      this.dialing.close();
+      this.dialing = undefined;
+    }
+    this.maintain();
+  }
+
   close(): void {
     this.timer?.cancel();
     this.established = this.dialing = undefined;

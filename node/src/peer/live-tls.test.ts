@@ -1,23 +1,24 @@
 // Peers that switch between plaintext and TLS while exchanging messages.
-import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest';
+import { afterEach, beforeAll, beforeEach, expect, test } from 'vitest';
+import { eventually } from '../platform/testing/waiting.ts';
 import { connect } from 'node:net';
 import { peerGet } from './http-client.ts';
 import type { PeerTls } from './options.ts';
-import { TestCa, type KeyPair, tlsOptions } from './testing/certificates.ts';
-import { append, startMembers, stopMembers, type TestMember, until } from './testing/harness.ts';
+import { Authority, type PemPair } from '../platform/testing/certificates.ts';
+import { tlsOptions } from './testing/certificates.ts';
+import { append, startMembers, stopMembers, type TestMember } from './testing/harness.ts';
 
 type Accepts = 'plain' | 'both' | 'tls';
 
-let authority: TestCa;
-let pair: KeyPair;
+let authority: Authority;
+let pair: PemPair;
 let accepts: Accepts;
 let members: TestMember[] = [];
 
-beforeAll(() => {
-  authority = new TestCa('peers');
-  pair = authority.issue('member', 'IP:127.0.0.1');
+beforeAll(async () => {
+  authority = await Authority.create('peers');
+  pair = await authority.issueServer('member', ['ip:127.0.0.1']);
 });
-afterAll(() => authority.remove());
 beforeEach(() => void (accepts = 'plain'));
 afterEach(async () => {
   await stopMembers(members);
@@ -76,12 +77,12 @@ test('no message is lost and no peer is reported unreachable while streams switc
     accepts = next;
     advertise(scheme);
     reconsider(60_000);
-    await until(() => allDialed(scheme), `streams by ${scheme}`);
+    await eventually(`streams by ${scheme}`, () => allDialed(scheme));
     const before = sent;
-    await until(() => sent > before + 200, 'more was sent');
+    await eventually('more was sent', () => sent > before + 200);
   }
   clearInterval(sending);
-  await until(() => b.received.length === sent, 'all arrived');
+  await eventually('all arrived', () => b.received.length === sent);
   const indexes = b.received.map((message) => message.index).sort((x, y) => x - y);
   expect(indexes).toEqual(Array.from({ length: sent }, (_, i) => i));
   expect(members.flatMap((member) => member.unreachable)).toEqual([]);
@@ -99,7 +100,7 @@ test('plaintext connections are closed after the grace period once only TLS is a
   accepts = 'tls';
   reconsider(50);
   await cut;
-  await until(() => allDialed('https'), 'streams moved');
+  await eventually('streams moved', () => allDialed('https'));
 });
 
 test('in mixed mode, an untrusted certificate or wrong common name is rejected while plaintext still works', async () => {
@@ -111,14 +112,13 @@ test('in mixed mode, an untrusted certificate or wrong common name is rejected w
       ({ status }) => status,
       () => 0,
     );
-  const named = (commonName: string): PeerTls =>
-    tlsOptions({ pair: authority.issue(commonName, 'IP:127.0.0.1') }, authority);
+  const named = async (commonName: string): Promise<PeerTls> =>
+    tlsOptions({ pair: await authority.issueServer(commonName, ['ip:127.0.0.1']) }, authority);
   expect(await probe('http')).toBe(200);
-  expect(await probe('https', named('member'))).toBe(200);
-  expect(await probe('https', named('client'))).toBe(0);
-  const strangers = new TestCa('strangers');
-  const stranger = strangers.issue('member', 'IP:127.0.0.1');
-  strangers.remove();
+  expect(await probe('https', await named('member'))).toBe(200);
+  expect(await probe('https', await named('client'))).toBe(0);
+  const strangers = await Authority.create('strangers');
+  const stranger = await strangers.issueServer('member', ['ip:127.0.0.1']);
   expect(await probe('https', tlsOptions({ pair: stranger }, authority))).toBe(0);
 });
 
@@ -137,11 +137,11 @@ test('a member with an outdated scheme for a peer still connects, and switches o
   members = await startMembers(2, { tls: liveTls({ accepts: () => 'tls' }) });
   const [a, b] = members as [TestMember, TestMember];
   expect(a.url).toMatch(/^http:/);
-  await until(() => allDialed('https'), 'streams by the way out');
+  await eventually('streams by the way out', () => allDialed('https'));
   a.send([append(1n, 2n, 0, 1)]);
-  await until(() => b.received.length === 1, 'it arrived');
+  await eventually('it arrived', () => b.received.length === 1);
   advertise('https');
-  await until(() => allDialed('https'), 'streams by the right URL');
+  await eventually('streams by the right URL', () => allDialed('https'));
 });
 
 test('a stream established through the fallback URL returns to the preferred URL', async () => {
@@ -152,5 +152,5 @@ test('a stream established through the fallback URL returns to the preferred URL
   await new Promise((resolve) => setTimeout(resolve, 200));
   expect(allDialed('http')).toBe(true);
   port = 'both';
-  await until(() => allDialed('https'), 'streams by the right URL');
+  await eventually('streams by the right URL', () => allDialed('https'));
 });

@@ -1,12 +1,13 @@
 import { createHash } from 'node:crypto';
 import { createServer, type AddressInfo } from 'node:net';
 import { afterEach, expect, test } from 'vitest';
+import { eventually } from '../platform/testing/waiting.ts';
 import { Message, MessageType } from '../wire/gen/raft.ts';
 import { concatBytes } from '../base/bytes.ts';
 import { encodeMessageFrame } from './codec/message.ts';
 import { peerPost } from './http-client.ts';
 import type { PeerHandlers } from './options.ts';
-import { CLUSTER, snapshotMessage, stopMembers, TestMember, until } from './testing/harness.ts';
+import { CLUSTER, snapshotMessage, stopMembers, TestMember } from './testing/harness.ts';
 
 let members: TestMember[] = [];
 afterEach(async () => {
@@ -56,7 +57,7 @@ test('a 50 MB database arrives intact, before its message, in bounded memory', a
     sizeBytes: pieces * PIECE_BYTES,
   });
   expect(hasArrived).toBe(true);
-  await until(() => a.snapshots.length === 1, 'reported');
+  await eventually('reported', () => a.snapshots.length === 1);
   expect(calls).toEqual([{ from: 1n, index: 77 }, snapshotMessage(77)]);
   expect(saved.digest('hex')).toBe(sent.digest('hex'));
   expect(a.snapshots).toEqual([{ id: 2n, ok: true }]);
@@ -84,7 +85,7 @@ test('a snapshot that cannot be saved is reported as failed and its message not 
     sizeBytes: 1e12,
   });
   expect(hasArrived).toBe(false);
-  await until(() => a.snapshots.length === 1, 'reported');
+  await eventually('reported', () => a.snapshots.length === 1);
   expect(a.snapshots).toEqual([{ id: 2n, ok: false }]);
   expect(a.unreachable).toEqual([2n]);
   expect(closed).toBe(true);
@@ -112,8 +113,8 @@ test('a truncated database is never accepted as complete', async () => {
     database: database(),
     sizeBytes: 99,
   });
-  await until(() => outcome !== 'none', 'the receiver noticed');
-  await until(() => a.snapshots.length === 1, 'reported');
+  await eventually('the receiver noticed', () => outcome !== 'none');
+  await eventually('reported', () => a.snapshots.length === 1);
   expect(outcome).toBe('failed');
   expect(a.snapshots).toEqual([{ id: 2n, ok: false }]);
   expect(b.received).toEqual([]);
@@ -180,7 +181,7 @@ test('a snapshot for an unknown member fails immediately', async () => {
     yield new Uint8Array(1);
   }
   await a.transport.sendSnapshot({ message, database: database(), sizeBytes: 1 });
-  await until(() => a.snapshots.length === 1, 'reported');
+  await eventually('reported', () => a.snapshots.length === 1);
   expect(a.snapshots).toEqual([{ id: 9n, ok: false }]);
 });
 

@@ -66,6 +66,10 @@ export class StreamConnection {
     this.socket.once('close', () => this.onClose());
   }
 
+  get isConnecting(): boolean {
+    return this.socket.connecting;
+  }
+
   /** `closed` follows. */
   close(reason?: Error): void {
     if (reason !== undefined) this.reason ??= reason;

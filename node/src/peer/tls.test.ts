@@ -1,26 +1,19 @@
 import net from 'node:net';
 import tls from 'node:tls';
-import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
+import { afterEach, beforeAll, expect, test } from 'vitest';
+import { eventually } from '../platform/testing/waiting.ts';
 import { Message, MessageType, Snapshot, SnapshotMetadata } from '../wire/gen/raft.ts';
 import { peerGet } from './http-client.ts';
-import { TestCa, type KeyPair, tlsOptions } from './testing/certificates.ts';
-import {
-  append,
-  introduce,
-  startMembers,
-  stopMembers,
-  TestMember,
-  until,
-} from './testing/harness.ts';
+import { Authority, type PemPair } from '../platform/testing/certificates.ts';
+import { tlsOptions } from './testing/certificates.ts';
+import { append, introduce, startMembers, stopMembers, TestMember } from './testing/harness.ts';
 
-let authority: TestCa;
-let pair: KeyPair;
-beforeAll(() => {
-  authority = new TestCa('peers');
-  pair = authority.issue('member', 'IP:127.0.0.1');
+let authority: Authority;
+let pair: PemPair;
+beforeAll(async () => {
+  authority = await Authority.create('peers');
+  pair = await authority.issueServer('member', ['ip:127.0.0.1']);
 });
-
-afterAll(() => authority.remove());
 
 let members: TestMember[] = [];
 afterEach(async () => {
@@ -38,7 +31,7 @@ test('streams, snapshots and probes work under mutual TLS', async () => {
   const [a, b] = members as [TestMember, TestMember];
   const messages = Array.from({ length: 20 }, (_, i) => append(1n, 2n, i, 1, 50_000));
   a.send(messages);
-  await until(() => b.received.length === 20, 'all arrived');
+  await eventually('all arrived', () => b.received.length === 20);
   expect(b.received.map((message) => message.index)).toEqual(messages.map((m) => m.index));
   const snapshot = Snapshot.create({ metadata: SnapshotMetadata.create({ index: 9, term: 1 }) });
   async function* database(): AsyncGenerator<Uint8Array> {
@@ -49,9 +42,9 @@ test('streams, snapshots and probes work under mutual TLS', async () => {
     database: database(),
     sizeBytes: 5_000_000,
   });
-  await until(() => a.snapshots.length === 1, 'snapshot reported');
+  await eventually('snapshot reported', () => a.snapshots.length === 1);
   expect(a.snapshots).toEqual([{ id: 2n, ok: true }]);
-  await until(() => times.some((seconds) => seconds > 0), 'a probe was answered');
+  await eventually('a probe was answered', () => times.some((seconds) => seconds > 0));
 });
 
 async function listening(tlsSettings: ReturnType<typeof tlsOptions>): Promise<TestMember> {
@@ -77,24 +70,30 @@ test('a client without a certificate from the cluster’s CA is rejected', async
   expect(await probe(member, { ...good, clientOptions: () => ({ secureContext: bare }) })).toBe(
     'refused',
   );
-  const other = new TestCa('strangers');
-  const stranger = other.issue('member', 'IP:127.0.0.1');
-  other.remove();
-  const foreign = tls.createSecureContext({ ...stranger, ca: authority.pem });
+  const other = await Authority.create('strangers');
+  const stranger = await other.issueServer('member', ['ip:127.0.0.1']);
+  const foreign = tls.createSecureContext({
+    cert: stranger.certificate,
+    key: stranger.key,
+    ca: authority.pem,
+  });
   expect(await probe(member, { ...good, clientOptions: () => ({ secureContext: foreign }) })).toBe(
     'refused',
   );
-  await until(() => member.logger.count('rejected connection on peer endpoint') >= 2, 'logged');
+  await eventually(
+    'logged',
+    () => member.logger.count('rejected connection on peer endpoint') >= 2,
+  );
 });
 
 test('a server whose certificate does not match its address is rejected', async () => {
-  const elsewhere = authority.issue('member', 'DNS:member.invalid');
+  const elsewhere = await authority.issueServer('member', ['dns:member.invalid']);
   const member = await listening(tlsOptions({ pair: elsewhere }, authority));
   expect(await probe(member, tlsOptions({ pair }, authority))).toBe('refused');
 });
 
 test('a client whose certificate is for another address is rejected unless SAN verification is skipped', async () => {
-  const away = authority.issue('member', 'IP:127.0.0.9');
+  const away = await authority.issueServer('member', ['ip:127.0.0.9']);
   const client = tlsOptions({ pair: away }, authority);
   const strict = await listening(tlsOptions({ pair }, authority));
   expect(await probe(strict, client)).toBe('refused');
@@ -105,7 +104,7 @@ test('a client whose certificate is for another address is rejected unless SAN v
 });
 
 test('a client certificate with a DNS name is verified by lookup', async () => {
-  const local = authority.issue('member', 'DNS:localhost');
+  const local = await authority.issueServer('member', ['dns:localhost']);
   const member = await listening(tlsOptions({ pair }, authority));
   expect(await probe(member, tlsOptions({ pair: local }, authority))).toBe('200');
 });
@@ -141,7 +140,7 @@ test('reloaded certificates apply to the next connection', async () => {
       socket.on('error', reject);
     });
   const before = await serial();
-  current.pair = authority.issue('member', 'IP:127.0.0.1');
+  current.pair = await authority.issueServer('member', ['ip:127.0.0.1']);
   expect(await serial()).not.toBe(before);
 });
 
@@ -155,7 +154,7 @@ test('plaintext connections, random bytes and scans neither disrupt a TLS port n
     await new Promise((resolve) => socket.once('close', resolve));
   }
   a.send([append(1n, 2n, 0, 1)]);
-  await until(() => b.received.length === 1, 'peers go on');
+  await eventually('peers go on', () => b.received.length === 1);
   const warnings = a.logger.lines.filter((line) => line.level === 'warn');
   expect(warnings.length).toBeGreaterThan(0);
   expect(warnings.length).toBeLessThan(6);
@@ -175,7 +174,7 @@ test('a TLS member’s streams reconnect after a restart', async () => {
   const [a, b] = members as [TestMember, TestMember];
   await b.restart();
   introduce(b, members);
-  await until(() => b.isConnected, 'b dialed again');
+  await eventually('b dialed again', () => b.isConnected);
   a.send([append(1n, 2n, 4, 2)]);
-  await until(() => b.received.length === 1, 'messages arrive again');
+  await eventually('messages arrive again', () => b.received.length === 1);
 });

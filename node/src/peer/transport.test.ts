@@ -1,6 +1,7 @@
 import { once } from 'node:events';
 import net, { type AddressInfo } from 'node:net';
 import { afterEach, expect, test } from 'vitest';
+import { eventually } from '../platform/testing/waiting.ts';
 import { Message, MessageType } from '../wire/gen/raft.ts';
 import { PacketType } from './routing/packets.ts';
 import {
@@ -11,7 +12,6 @@ import {
   startMembers,
   stopMembers,
   TestMember,
-  until,
 } from './testing/harness.ts';
 
 type Pair = [TestMember, TestMember];
@@ -27,8 +27,8 @@ test('three members exchange messages over their streams, in order', async () =>
   const appends = Array.from({ length: 200 }, (_, i) => append(1n, 2n, i * 3, 3));
   a.send([...appends, heartbeat(1n, 3n, 7), heartbeat(1n, 2n, 9)]);
   c.send([heartbeat(3n, 1n, 5)]);
-  await until(() => b.received.length === 201 && c.received.length === 1, 'all arrived');
-  await until(() => a.received.length === 1, 'answer arrived');
+  await eventually('all arrived', () => b.received.length === 201 && c.received.length === 1);
+  await eventually('answer arrived', () => a.received.length === 1);
   expect(b.received.filter((m) => m.type === MessageType.MsgApp)).toEqual(appends);
   expect(c.received).toEqual([heartbeat(1n, 3n, 7)]);
   expect(a.received).toEqual([heartbeat(3n, 1n, 5)]);
@@ -39,7 +39,7 @@ test('messages sent in one event-loop iteration are delivered as one batch', asy
   members = await startMembers(2);
   const [a, b] = members as Pair;
   for (let i = 0; i < 50; i++) a.send([heartbeat(1n, 2n, i)]);
-  await until(() => b.received.length === 50, 'all arrived');
+  await eventually('all arrived', () => b.received.length === 50);
   expect(b.batches).toEqual([50]);
 });
 
@@ -48,7 +48,7 @@ test('multi-megabyte entries arrive intact', async () => {
   const [a, b] = members as Pair;
   const appends = Array.from({ length: 12 }, (_, i) => append(1n, 2n, i, 1, 1_500_000));
   a.send(appends);
-  await until(() => b.received.length === 12, 'all arrived');
+  await eventually('all arrived', () => b.received.length === 12);
   for (const [i, message] of b.received.entries()) {
     expect(message.index).toBe(i);
     expect(Buffer.compare(message.entries[0]!.data, appends[i]!.entries[0]!.data)).toBe(0);
@@ -60,11 +60,11 @@ test('streams reconnect after a member restarts', async () => {
   members = await startMembers(2);
   const [a, b] = members as Pair;
   await b.restart();
-  await until(() => a.transport.activeSince(2n) === 0, 'a sees that b is gone');
+  await eventually('a sees that b is gone', () => a.transport.activeSince(2n) === 0);
   introduce(b, members);
-  await until(() => a.isConnected && b.isConnected, 'both dialed again');
+  await eventually('both dialed again', () => a.isConnected && b.isConnected);
   a.send([append(1n, 2n, 4, 2), heartbeat(1n, 2n)]);
-  await until(() => b.received.length === 2, 'messages arrive again');
+  await eventually('messages arrive again', () => b.received.length === 2);
   expect(a.transport.activeSince(2n)).toBeGreaterThan(0);
 });
 
@@ -74,10 +74,10 @@ test('a peer whose port has closed is reported as down', async () => {
   const [a, b] = members as Pair;
   for (const member of members) await member.listen();
   for (const member of members) introduce(member, members);
-  await until(() => a.transport.dialedUrls().get(2n) === b.url, 'streams are up');
+  await eventually('streams are up', () => a.transport.dialedUrls().get(2n) === b.url);
   expect(down).toEqual([]);
   await b.transport.stop(0);
-  await until(() => down.includes(2n), 'b is reported');
+  await eventually('b is reported', () => down.includes(2n));
 });
 
 test('a failure from before a member reconnected does not mark it inactive', async () => {
@@ -97,9 +97,9 @@ test('a failure from before a member reconnected does not mark it inactive', asy
   a.transport.flush();
   introduce(b, members);
   a.transport.updatePeer(2n, [b.url]);
-  await until(() => a.isConnected && b.isConnected, 'b is back');
+  await eventually('b is back', () => a.isConnected && b.isConnected);
   expect(a.unreachable).not.toContain(2n);
-  await until(() => a.unreachable.includes(2n), 'the message is given up');
+  await eventually('the message is given up', () => a.unreachable.includes(2n));
   expect(a.transport.activeSince(2n)).toBeGreaterThan(0);
   former.close();
 });
@@ -121,7 +121,7 @@ test('messages sent before a peer is removed still arrive, so that it learns of 
   const appends = Array.from({ length: 5 }, (_, i) => append(1n, 2n, i, 1, 100_000));
   a.send([...appends, heartbeat(1n, 2n, 5)]);
   a.transport.removePeer(2n);
-  await until(() => b.received.length === 6, 'all arrived');
+  await eventually('all arrived', () => b.received.length === 6);
 });
 
 test.each([
@@ -135,7 +135,7 @@ test.each([
   a.transport.addPeer(2n, [url]);
   b.transport.addPeer(1n, [a.url]);
   a.transport.updatePeer(2n, [b.url]);
-  await until(() => a.isConnected, 'a dialed the new URL');
+  await eventually('a dialed the new URL', () => a.isConnected);
 });
 
 test('a member that can dial but cannot be dialed still receives messages', async () => {
@@ -146,13 +146,13 @@ test('a member that can dial but cannot be dialed still receives messages', asyn
   a.transport.addPeer(2n, ['http://127.0.0.1:1']);
   expect(a.transport.canSend(2n)).toBe(false);
   b.transport.addPeer(1n, [a.url]);
-  await until(() => a.transport.canSend(2n), 'b has dialed');
-  await until(() => a.logger.count('failed to connect') > 0, 'a has failed to dial');
+  await eventually('b has dialed', () => a.transport.canSend(2n));
+  await eventually('a has failed to dial', () => a.logger.count('failed to connect') > 0);
   expect(a.transport.canSend(2n)).toBe(true);
   a.send([heartbeat(1n, 2n, 3)]);
-  await until(() => b.received.length === 1, 'the message arrived');
+  await eventually('the message arrived', () => b.received.length === 1);
   b.transport.removePeer(1n);
-  await until(() => !a.transport.canSend(2n), 'b is gone');
+  await eventually('b is gone', () => !a.transport.canSend(2n));
 });
 
 test('a reachable URL is chosen from several', async () => {
@@ -161,7 +161,7 @@ test('a reachable URL is chosen from several', async () => {
   await b.listen();
   b.transport.addPeer(1n, ['http://127.0.0.1:1']);
   a.transport.addPeer(2n, ['http://127.0.0.1:1', b.url]);
-  await until(() => a.isConnected, 'a dialed the second URL');
+  await eventually('a dialed the second URL', () => a.isConnected);
 });
 
 /** Dials a stream of `to` as member 2, and never reads from it. */
@@ -186,7 +186,7 @@ test('the queue for a stalled peer is bounded, and overflow is dropped and repor
   await a.listen();
   a.transport.addPeer(2n, ['http://127.0.0.1:1']);
   const socket = dialAndIgnore(a, '/raft/stream/msgapp/2');
-  await until(() => socket.bytesRead > 0, 'stream is up');
+  await eventually('stream is up', () => socket.bytesRead > 0);
   const message = append(1n, 2n, 0, 1, 4_000);
   for (let i = 0; i < 40; i++) {
     a.send(Array.from({ length: 500 }, () => message));
@@ -205,9 +205,9 @@ test('a connection with stalled writes is closed after the link timeout', async 
   a.transport.addPeer(2n, ['http://127.0.0.1:1']);
   const socket = dialAndIgnore(a, '/raft/stream/message/2');
   socket.on('error', () => {});
-  await until(() => socket.bytesRead > 0, 'stream is up');
+  await eventually('stream is up', () => socket.bytesRead > 0);
   a.send([append(1n, 2n, 0, 1, 30_000_000)]);
-  await until(() => !a.transport.canSend(2n), 'given up');
+  await eventually('given up', () => !a.transport.canSend(2n));
   expect(a.logger.count('stopped reading')).toBe(1);
   socket.destroy();
 });
@@ -225,7 +225,7 @@ test('an idle stream is closed after the link timeout, unless it carries heartbe
   const [a, b] = members as Pair;
   const sinceMs = a.transport.activeSince(2n);
   a.transport.addPeer(9n, [`http://127.0.0.1:${port}`]);
-  await until(() => dials >= 6, 'silence was noticed twice');
+  await eventually('silence was noticed twice', () => dials >= 6);
   expect(a.transport.activeSince(2n)).toBe(sinceMs);
   expect(b.logger.count('became inactive')).toBe(0);
   silent.close();
@@ -245,7 +245,7 @@ test('a peer that responds with garbage is redialed', async () => {
   members = [new TestMember(1n)];
   const [a] = members as [TestMember];
   a.transport.addPeer(9n, [`http://127.0.0.1:${(noisy.address() as net.AddressInfo).port}`]);
-  await until(() => dials >= 6, 'dialed again and again');
+  await eventually('dialed again and again', () => dials >= 6);
   expect(a.received).toEqual([]);
   noisy.close();
 });
@@ -256,15 +256,15 @@ test('packets go over either lane, but never on a stream to a peer without a rou
   members = await startMembers(2);
   const [a, b] = members as Pair;
   a.transport.transmit(packet(1), 'stream');
-  await until(() => b.received.length === 1, 'the streamed packet arrived');
+  await eventually('the streamed packet arrived', () => b.received.length === 1);
   for (const index of [2, 3, 4]) a.transport.transmit(packet(index), 'post');
-  await until(() => b.received.length === 4, 'the posted packets arrived');
+  await eventually('the posted packets arrived', () => b.received.length === 4);
   expect(b.received).toEqual([1, 2, 3, 4].map(packet));
   expect(a.transport.lacksRouter(2n)).toBe(false);
 
   await b.transport.stop(0);
   const socket = dialAndIgnore(a, '/raft/stream/message/2');
-  await until(() => socket.bytesRead > 0, 'etcd has replaced the peer');
+  await eventually('etcd has replaced the peer', () => socket.bytesRead > 0);
   expect(a.transport.lacksRouter(2n)).toBe(true);
   let text = '';
   socket.on('data', (bytes) => (text += String(bytes))).resume();
@@ -272,7 +272,7 @@ test('packets go over either lane, but never on a stream to a peer without a rou
     { ...packet(5), context: Buffer.from('packet') },
     { ...heartbeat(1n, 2n), context: Buffer.from('raft') },
   ]);
-  await until(() => text.includes('raft'), 'the heartbeat arrived');
+  await eventually('the heartbeat arrived', () => text.includes('raft'));
   expect(text).not.toContain('packet');
   socket.destroy();
 });

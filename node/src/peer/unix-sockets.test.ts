@@ -2,10 +2,12 @@ import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { eventually } from '../platform/testing/waiting.ts';
 import { destinationOf } from './destination.ts';
 import { peerGet } from './http-client.ts';
 import type { PeerTransportOptions } from './options.ts';
-import { TestCa, tlsOptions } from './testing/certificates.ts';
+import { Authority } from '../platform/testing/certificates.ts';
+import { tlsOptions } from './testing/certificates.ts';
 import {
   append,
   heartbeat,
@@ -13,7 +15,6 @@ import {
   snapshotMessage,
   stopMembers,
   TestMember,
-  until,
 } from './testing/harness.ts';
 
 let directory: string;
@@ -37,12 +38,12 @@ async function startPair(scheme: string, options: Partial<PeerTransportOptions>)
 async function speak(a: TestMember, b: TestMember): Promise<void> {
   a.transport.addPeer(b.id, [b.url]);
   a.send([heartbeat(1n, 2n)]);
-  await until(() => b.received.length === 1, 'the posted message');
+  await eventually('the posted message', () => b.received.length === 1);
   introduce(b, members);
-  await until(() => b.isConnected, 'streams are up');
+  await eventually('streams are up', () => b.isConnected);
   const large = append(1n, 2n, 0, 10, 200_000);
   a.send([large]);
-  await until(() => b.received.length === 2, 'entries');
+  await eventually('entries', () => b.received.length === 2);
   expect(b.received[1]).toEqual(large);
   const database = (async function* () {
     yield await Promise.resolve(new Uint8Array(1_000_000));
@@ -57,15 +58,17 @@ test('messages, streams, snapshots and probes work over Unix sockets', async () 
     metrics: { roundTripSeconds: (_to, seconds) => void times.push(seconds) },
   });
   await speak(a, b);
-  await until(() => times.length > 0, 'an answered probe');
+  await eventually('an answered probe', () => times.length > 0);
   await stopMembers(members);
   expect(existsSync(`${directory}/1.sock`)).toBe(false);
 });
 
 test('unixs uses mutual TLS: a certificate is required, but the address is not checked', async () => {
-  const authority = new TestCa('sockets');
-  const tls = tlsOptions({ pair: authority.issue('peer', 'DNS:localhost') }, authority);
-  authority.remove();
+  const authority = await Authority.create('sockets');
+  const tls = tlsOptions(
+    { pair: await authority.issueServer('peer', ['dns:localhost']) },
+    authority,
+  );
   const { a, b } = await startPair('unixs', { tls });
   await speak(a, b);
   const stranger = { ...tls, clientOptions: () => ({ rejectUnauthorized: false }) };

@@ -178,11 +178,15 @@ describe.skipIf(!hasOracles)('a put during a failure', () => {
     // In etcd, gRPC's timer and the request's own race at the deadline.
     expect(both.etcd.deadline.ending).toMatch(new RegExp(`^${RESET_CANCEL}$|${TIMED_OUT.source}`));
     expect(both.binnacle.deadline.ending).toBe('status 14: etcdserver: request timed out');
+    expect(both.etcd.leaderless).toEqual({ ending: DEADLINE_EXCEEDED, applied: 0 });
+    expect(both.binnacle.leaderless).toEqual({
+      ending: 'status 14: there is no connection available',
+      applied: 0,
+    });
     for (const outcomes of Object.values(both)) {
       expect(outcomes.timeout.ending).toMatch(TIMED_OUT);
       expect(outcomes.json.ending).toMatch(/^HTTP 50[34]$/);
       expect(outcomes.required).toEqual({ ending: 'status 14: etcdserver: no leader', applied: 0 });
-      expect(outcomes.leaderless).toEqual({ ending: DEADLINE_EXCEEDED, applied: 0 });
       for (const { applied } of Object.values(outcomes)) expect(applied).toBeLessThanOrEqual(1);
     }
   });

@@ -1,7 +1,9 @@
 // Lost volumes and a lost cluster state ConfigMap, in each of the ways that clusters run by other
 // operators have lost data. All tests share one cluster, and each except the last leaves it
 // healthy.
+import { once } from 'node:events';
 import { readdirSync } from 'node:fs';
+import { connect } from 'node:http2';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { Client } from '../../../node/src/client/index.ts';
 import { TestStatefulSet } from '../support/pods.ts';
@@ -189,8 +191,15 @@ test('a learner whose cluster loses its quorum joins the recovered member', asyn
 });
 
 test('a lost quorum is not replaced without the surviving member until an operator requests it', async () => {
-  await set.pod(1).stop('SIGKILL');
-  await set.pod(2).stop('SIGKILL');
+  // A pod that loses its peers asks clients to reconnect, so the Service can give them another.
+  const session = connect(set.pod(0).clientUrl).on('error', () => {});
+  await once(session, 'remoteSettings');
+  await Promise.all([
+    once(session, 'goaway'),
+    set.pod(1).stop('SIGKILL'),
+    set.pod(2).stop('SIGKILL'),
+  ]);
+  session.destroy();
   set.pod(1).wipe();
   set.pod(2).wipe();
   set.pod(1).start();

@@ -145,6 +145,19 @@ test('a scale-down can remove an end of a broken link, but not the relay', async
   expect(leave(hosts[2])).toThrow('broken peer link');
 });
 
+test('members with different heartbeat intervals do not suspect each other', async () => {
+  const slow = { 'heartbeat-interval': '500', 'election-timeout': '5000' };
+  const story = new Story({ members: 3, flags: [{}, {}, slow] });
+  const { hosts } = story.cluster;
+  await story.start(hosts);
+  await story.forMs(6_000);
+  for (let i = 0; i < 120; i++) {
+    await story.forMs(100);
+    for (const host of hosts.slice(0, 2))
+      expect(routerOn(host).canSend(memberOn(hosts[2]!).localId)).toBe(true);
+  }
+});
+
 test('a flapping link is not used while it is up', async () => {
   const { story, hosts, cut, within, network } = await started(3);
   for (let round = 0; round < 8; round++) {

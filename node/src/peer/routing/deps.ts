@@ -2,8 +2,7 @@
 import type { Clock, Logger, MemberId, Random } from '../../base/index.ts';
 import type { Message } from '../../wire/gen/raft.ts';
 import type { OutgoingSnapshot, PeerMetrics } from '../options.ts';
-import type { Timing } from './neighbor.ts';
-import type { Lane } from './packets.ts';
+import type { Lane, Timing } from './packets.ts';
 
 /** Direct connections to each peer. Delivery is best effort, and a proposal is never repeated. */
 export interface DirectTransport {

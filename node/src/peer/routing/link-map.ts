@@ -5,7 +5,14 @@ import { formatId, NO_MEMBER, type MemberId } from '../../base/index.ts';
 import type { Message } from '../../wire/gen/raft.ts';
 import type { DirectTransport, RoutedMember, RouterDeps } from './deps.ts';
 import { STREAM_COST, type Neighbor } from './neighbor.ts';
-import { Condition, contentOf, reportIn, reportPacket, type LinkReport } from './packets.ts';
+import {
+  Condition,
+  contentOf,
+  reportIn,
+  reportPacket,
+  type Lane,
+  type LinkReport,
+} from './packets.ts';
 import { cheapestPaths } from './paths.ts';
 
 /** Reports stay frequent for this long after a search, until every peer knows that it has ended. */
@@ -33,7 +40,7 @@ export class LinkMap {
     this.direct = direct;
     this.onPathChanged = onPathChanged;
     const process = member.world.random.uint32();
-    this.own = { process, sequence: 0, conditions: 0, receptions: [] };
+    this.own = { process, sequence: 0, conditions: 0, timing: member.config, receptions: [] };
   }
 
   /** Whether a stream has missed a heartbeat, so that it should be checked again soon. */
@@ -109,14 +116,15 @@ export class LinkMap {
     const report = reportIn(packet);
     const known = author.report;
     if (known?.process === report.process && known.sequence >= report.sequence) return;
-    author.report = report;
+    author.accept(report);
     const isChanged = known === undefined || contentOf(known) !== contentOf(report);
     const isBack = route.length > 1 && author.relay.arrived();
     if (isChanged || isBack) this.update();
     for (const one of this.neighbors.values()) {
       const hasIt = one.isAlive && one.receptionOf(author.id)?.cost === STREAM_COST;
       if (route.includes(one.id) || (hasIt && !isChanged)) continue;
-      this.sendTo(one, reportPacket(report, [...route, this.member.localId]));
+      const forwarded = reportPacket(report, [...route, this.member.localId]);
+      this.sendTo(one, forwarded, one.outbound?.lane ?? 'stream');
     }
   }
 
@@ -139,15 +147,16 @@ export class LinkMap {
   private sendReport(recipients: Iterable<Neighbor>): void {
     this.own = { ...this.own, sequence: this.own.sequence + 1 };
     const packet = reportPacket(this.own, [this.member.localId]);
-    for (const one of recipients) this.sendTo(one, packet);
+    for (const one of recipients) {
+      this.sendTo(one, packet, 'stream');
+      // Reports double as probes, so they use both lanes of a link that is in doubt.
+      if (!one.isAlive || one.outbound?.cost !== STREAM_COST) this.sendTo(one, packet, 'post');
+    }
   }
 
-  /** Reports double as probes, so they use both lanes of a link that is in doubt. */
-  private sendTo(one: Neighbor, packet: Message): void {
-    if (this.direct.lacksRouter(one.id)) return;
-    const addressed = { ...packet, from: this.member.localId, to: one.id };
-    this.direct.transmit(addressed, 'stream');
-    if (!one.isAlive || one.outbound?.cost !== STREAM_COST) this.direct.transmit(addressed, 'post');
+  private sendTo({ id }: Neighbor, packet: Message, lane: Lane): void {
+    if (!this.direct.lacksRouter(id))
+      this.direct.transmit({ ...packet, from: this.member.localId, to: id }, lane);
   }
 
   private choosePaths(): void {

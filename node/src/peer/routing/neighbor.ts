@@ -1,12 +1,7 @@
 // What a router knows about one other member. Time is counted in the router's ticks, so a pause of
 // this process is never mistaken for the silence of a peer.
 import type { MemberId } from '../../base/index.ts';
-import { Condition, type LinkReport, type Reception } from './packets.ts';
-
-export interface Timing {
-  readonly heartbeatIntervalMs: number;
-  readonly electionTimeoutMs: number;
-}
+import { Condition, type LinkReport, type Reception, type Timing } from './packets.ts';
 
 /** One post is preferred to two streams, and a relay to a lane that has just recovered. */
 export const STREAM_COST = 2;
@@ -84,11 +79,14 @@ export class Neighbor {
   /** How long it has been running while this member could not connect to it. */
   undialableMs = 0;
   private degradedMs = 0;
-  private readonly timing: Timing;
+  private reportAgeMs = 0;
+  private readonly ownTiming: Timing;
+  /** The slower of its settings and this member's. */
+  private timing: Timing;
 
   constructor(id: MemberId, timing: Timing) {
     this.id = id;
-    this.timing = timing;
+    this.timing = this.ownTiming = timing;
   }
 
   get isAlive(): boolean {
@@ -116,6 +114,16 @@ export class Neighbor {
     };
   }
 
+  accept(report: LinkReport): void {
+    const slower = (name: keyof Timing) => Math.max(this.ownTiming[name], report.timing[name]);
+    this.timing = {
+      heartbeatIntervalMs: slower('heartbeatIntervalMs'),
+      electionTimeoutMs: slower('electionTimeoutMs'),
+    };
+    this.report = report;
+    this.reportAgeMs = 0;
+  }
+
   has(condition: number): boolean {
     return this.isAlive && ((this.report?.conditions ?? 0) & condition) !== 0;
   }
@@ -129,13 +137,16 @@ export class Neighbor {
     // A link is at fault only while both of its ends are running.
     const isJudged = this.isAlive && this.isMember && !this.has(Condition.Joining);
     if (isJudged && !stream.isUp) {
+      this.degradedMs += stepMs;
       stream.penalize(stepMs, timing);
       if (!post.isUp) post.penalize(stepMs, timing);
     }
     if (this.isSteady) this.degradedMs = 0;
-    else if (isJudged) this.degradedMs += stepMs;
     if (this.isDialable) this.undialableMs = 0;
     else if (this.isAlive) this.undialableMs += stepMs;
+    // A member that needs a detour reports constantly, unless it was rolled back to have no router.
+    if (this.detour !== undefined) this.reportAgeMs += stepMs;
+    if (this.reportAgeMs > UNWATCHED_ELECTIONS * timing.electionTimeoutMs) this.report = undefined;
     stream.advance(stepMs, isWatched, timing);
     post.advance(stepMs, true, timing);
     relay.advance(stepMs, true, timing);

@@ -28,6 +28,11 @@ export const Condition = {
   Joining: 4,
 } as const;
 
+export interface Timing {
+  readonly heartbeatIntervalMs: number;
+  readonly electionTimeoutMs: number;
+}
+
 /** What a member tells all others about itself. */
 export interface LinkReport {
   /** Random for each process. Sequence numbers are comparable only within one. */
@@ -35,6 +40,8 @@ export interface LinkReport {
   readonly sequence: number;
   /** A set of `Condition` bits. */
   readonly conditions: number;
+  /** Its flags, which set how often it sends. They differ while a change is rolled out. */
+  readonly timing: Timing;
   readonly receptions: readonly Reception[];
 }
 
@@ -46,6 +53,8 @@ export function reportPacket(report: LinkReport, route: readonly MemberId[]): Me
     term: report.process,
     index: report.sequence,
     commit: report.conditions,
+    logTerm: report.timing.heartbeatIntervalMs,
+    rejectHint: report.timing.electionTimeoutMs,
     responses: report.receptions.map(({ from, cost, lane, isBroken }) =>
       Message.create({ from, index: cost, commit: Number(lane === 'post'), reject: isBroken }),
     ),
@@ -57,6 +66,7 @@ export function reportIn(packet: Message): LinkReport {
     process: packet.term,
     sequence: packet.index,
     conditions: packet.commit,
+    timing: { heartbeatIntervalMs: packet.logTerm, electionTimeoutMs: packet.rejectHint },
     receptions: packet.responses.map(({ from, index, commit, reject }) => ({
       from,
       cost: index,

@@ -1,10 +1,11 @@
 // Whole clusters are tested in test/simulation/cluster/routing.test.ts.
 import fc from 'fast-check';
 import { afterEach, expect, test, vi } from 'vitest';
+import { eventually } from '../../platform/testing/waiting.ts';
 import { concatBytes } from '../../base/index.ts';
 import { realWorld } from '../../platform/index.ts';
 import { Message } from '../../wire/gen/raft.ts';
-import { heartbeat, snapshotMessage, stopMembers, TestMember, until } from '../testing/harness.ts';
+import { heartbeat, snapshotMessage, stopMembers, TestMember } from '../testing/harness.ts';
 import { envelope, PacketType } from './packets.ts';
 import { Router } from './router.ts';
 
@@ -56,7 +57,7 @@ test.each([
     for (const { id, url } of nodes.map((other) => other.port).filter((other) => other !== port))
       router.addPeer(id, [blockedDials.includes(`${port.id}${id}`) ? CLOSED_PORT : url]);
   const reported = () => a.router.brokenLinks().map(({ from, to }) => `${from}${to}`);
-  await until(() => reported().sort().join() === broken.join(), 'the links are reported');
+  await eventually('the links are reported', () => reported().sort().join() === broken.join());
   const bytes = Uint8Array.from({ length: 700_000 }, (_, i) => i % 251);
   const database = ReadableStream.from([bytes.slice()]);
   const message = snapshotMessage(5);

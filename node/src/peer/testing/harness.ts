@@ -1,6 +1,7 @@
 // Test members: a transport on a loopback port with handlers that record their calls.
 import type { LogFields, Logger } from '../../base/logger.ts';
 import type { Clock } from '../../base/world.ts';
+import { eventually } from '../../platform/testing/waiting.ts';
 import { Message, MessageType, Snapshot, SnapshotMetadata } from '../../wire/gen/raft.ts';
 import type { PeerHandlers, PeerTransportOptions } from '../options.ts';
 import { PeerTransport } from '../transport.ts';
@@ -124,7 +125,7 @@ export async function startMembers(
   const members = Array.from({ length: count }, (_, i) => new TestMember(BigInt(i + 1), options));
   for (const member of members) await member.listen(`${scheme}://127.0.0.1:0`);
   for (const member of members) introduce(member, members);
-  await until(() => members.every((member) => member.isConnected), 'streams are up');
+  await eventually('streams are up', () => members.every((member) => member.isConnected));
   return members;
 }
 
@@ -136,18 +137,6 @@ export function introduce(member: TestMember, all: readonly TestMember[]): void 
 
 export async function stopMembers(members: readonly TestMember[]): Promise<void> {
   await Promise.all(members.map((member) => member.transport.stop(0)));
-}
-
-export async function until(
-  condition: () => boolean,
-  what: string,
-  timeoutMs = 8_000,
-): Promise<void> {
-  const endMs = performance.now() + timeoutMs;
-  while (!condition()) {
-    if (performance.now() > endMs) throw new Error(`timed out waiting until ${what}`);
-    await new Promise((resolve) => setTimeout(resolve, 5));
-  }
 }
 
 export function heartbeat(from: bigint, to: bigint, commit = 0): Message {

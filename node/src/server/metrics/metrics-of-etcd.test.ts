@@ -7,7 +7,8 @@ import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { SILENT_LOGGER } from '../../base/index.ts';
-import { EtcdMember, etcdBinary, freePorts } from '../../peer/testing/etcd.ts';
+import { EtcdMember, etcdBinary } from '../../peer/testing/etcd.ts';
+import { freePorts } from '../../platform/testing/ports.ts';
 import { startMember } from '../start-member.ts';
 import { buildConfig } from '../../config/build-config.ts';
 

@@ -2,6 +2,7 @@
 // but retry every unary call and reopen every stream that fails with NOT_CONNECTED. See
 // docs/tasks/member-failures.md.
 import {
+  EtcdError,
   GrpcStatus,
   NO_MEMBER,
   pause,
@@ -62,9 +63,10 @@ export class Failover {
     if (this.reason === undefined) return undefined;
     if (!MOVABLE.test(call.path) || isLocalRead(call.path, request)) return undefined;
     const isStream = call.path === WATCH || (call.path === KEEP_ALIVE && requiresLeader(call));
-    if (isStream ? !isMovable(call) : this.member.isLeaderless && requiresLeader(call))
-      return undefined;
     const count = this.countReturn(call);
+    if (isStream && !isMovable(call)) return undefined;
+    if (!isStream && requiresLeader(call) && this.member.leader === NO_MEMBER)
+      throw new EtcdError('NoLeader');
     if (!isStream) return this.rejectSoon();
     // A stream that was open before the failure must not get "no leader" sooner than from etcd.
     const isEarly =
