@@ -2,11 +2,12 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { IMAGE_SBOM, compressedBytes, readImageArchive } from './archive.ts';
-import { prepareContext } from './context.ts';
+import { imageContents } from './contents.ts';
+import { writeContext } from './context.ts';
 import { ownArchitecture, type Architecture } from './architecture.ts';
 import { etcdImageTag, worksWithKubeadm } from './etcd/name.ts';
 import { IMAGE, readOptions, type Options } from './options.ts';
-import { OUTPUT } from './paths.ts';
+import { OUTPUT, PROJECT } from './paths.ts';
 import { Problem } from './problem.ts';
 import { runScript } from './script.ts';
 import { sourceOf, type Source } from './source.ts';
@@ -28,13 +29,13 @@ async function main(options: Options): Promise<void> {
   const context = mkdtempSync(join(OUTPUT, 'context-'));
   const tags: string[] = [];
   try {
-    await prepareContext({
+    writeContext(await imageContents(options.asEtcd), {
+      root: PROJECT,
       directory: context,
       sourceDateEpoch: source.epochSeconds,
       architectures: options.architectures,
       version: source.version,
       buildArchitecture: ownArchitecture(),
-      asEtcd: options.asEtcd,
     });
     for (const architecture of options.architectures) {
       const tag = tagFor(options, architecture);

@@ -14,12 +14,23 @@ import {
 } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { Architecture } from './architecture.ts';
-import { PROGRAM, bundle } from './bundle.ts';
-import { nodeBinary, nodeVersion } from './node-binary.ts';
-import { ETCD_SOURCES, PROJECT, SOURCES } from './paths.ts';
-import { sbomTemplate } from './sbom.ts';
+import { nodeBinary, type LockedNode } from './node-binary.ts';
+import { sbomTemplate, type Component } from './sbom.ts';
+
+const PROGRAM = 'lib/binnacle/binnacle.mjs';
+
+/** The parts that are the same for every architecture. The npm package includes them as JSON. */
+export interface ImageContents {
+  readonly dockerfile: string;
+  /** Text by path in the context. */
+  readonly files: Readonly<Record<string, string>>;
+  readonly packages: readonly Component[];
+  readonly nodes: Readonly<Record<Architecture, LockedNode>>;
+}
 
 export interface ContextRequest {
+  /** The clone or the installed package. */
+  readonly root: string;
   /** Emptied first. */
   readonly directory: string;
   readonly architectures: readonly Architecture[];
@@ -33,48 +44,41 @@ export interface ContextRequest {
    * The host architecture. Docker's legacy builder, buildah before 1.29 and podman before 4.4 do
    * not set the platform arguments.
    */
-  readonly buildArchitecture: Architecture;
-  /** Makes the drop-in replacement for etcd's image the result of the Dockerfile. */
-  readonly asEtcd?: boolean;
+  readonly buildArchitecture?: Architecture;
 }
 
 /** Creates the context for `docker build`, `podman build` or `buildah build`. */
-export async function prepareContext(request: ContextRequest): Promise<void> {
+export function writeContext(
+  { dockerfile, files, packages, nodes }: ImageContents,
+  request: ContextRequest,
+): void {
   const { directory, architectures, version, sourceDateEpoch, buildArchitecture } = request;
   rmSync(directory, { recursive: true, force: true });
-  const { files, packages } = await bundle();
   const nodeHashes: string[] = [];
   for (const architecture of architectures) {
-    const binary = nodeBinary(architecture);
+    const binary = nodeBinary(nodes[architecture], request.root);
     nodeHashes.push(createHash('sha256').update(readFileSync(binary)).digest('hex'));
     copyProgram(binary, join(directory, `node-${architecture}`));
   }
   const application = join(directory, 'application');
-  for (const [name, contents] of files)
-    write(join(application, 'usr/lib/binnacle', name), contents, name === PROGRAM ? 0o755 : 0o644);
-  for (const name of ['LICENSE', 'NOTICE'])
-    write(join(application, 'usr/share/doc/binnacle', name), readFileSync(join(PROJECT, name)));
+  for (const [path, text] of Object.entries(files))
+    write(join(directory, path), text, path.endsWith(PROGRAM) ? 0o755 : 0o644);
   mkdirSync(join(application, 'usr/local/bin'), { recursive: true });
-  symlinkSync(`../../lib/binnacle/${PROGRAM}`, join(application, 'usr/local/bin/binnacle'));
-  const sbom = sbomTemplate({ version, nodeVersion: nodeVersion(), nodeHashes, packages });
+  symlinkSync(`../../${PROGRAM}`, join(application, 'usr/local/bin/binnacle'));
+  const sbom = sbomTemplate({ version, nodeVersion: nodes.amd64.version, nodeHashes, packages });
   write(join(directory, 'sbom.json'), sbom);
-  const sources = request.asEtcd === true ? [SOURCES, ETCD_SOURCES] : [SOURCES];
-  const dockerfile = sources
-    .map((from) => readFileSync(join(from, 'Dockerfile'), 'utf8'))
-    .join('\n');
   write(
     join(directory, 'Dockerfile'),
-    dockerfile
-      .replace('$BUILDPLATFORM', `linux/${buildArchitecture}`)
-      .replaceAll('${TARGETARCH}', `\${TARGETARCH:-${buildArchitecture}}`),
+    buildArchitecture === undefined
+      ? dockerfile
+      : dockerfile
+          .replace('$BUILDPLATFORM', `linux/${buildArchitecture}`)
+          .replaceAll('${TARGETARCH}', `\${TARGETARCH:-${buildArchitecture}}`),
   );
-  for (const from of sources)
-    for (const script of readdirSync(from).filter((name) => name.endsWith('.sh')))
-      write(join(directory, script), readFileSync(join(from, script)));
   settle(directory, sourceDateEpoch);
 }
 
-function write(path: string, contents: string | Uint8Array, mode = 0o644): void {
+function write(path: string, contents: string, mode = 0o644): void {
   mkdirSync(dirname(path), { recursive: true });
   writeFileSync(path, contents);
   chmodSync(path, mode);

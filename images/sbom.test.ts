@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
-import { LIBRARIES_MARK, sbomTemplate, type Component } from './sbom.ts';
+import { LIBRARIES_MARK, packageComponents, sbomTemplate, type Component } from './sbom.ts';
 
 const input = { version: '1.0.0', nodeVersion: '26.0.0', nodeHashes: ['ab'], packages: [] };
 const parse = (text: string): { serialNumber: string; components: Component[] } =>
   JSON.parse(text.replace(LIBRARIES_MARK, '')) as never; // the fields that are read here
 
 test('lists each bundled package with its locked version and hash', () => {
-  const packages = ['node_modules/@peculiar/x509', 'node_modules/bcryptjs'];
+  const packages = packageComponents(['node_modules/@peculiar/x509', 'node_modules/bcryptjs']);
   const { components } = parse(sbomTemplate({ ...input, packages }));
   const bcryptjs = components.find(({ name }) => name === 'bcryptjs');
   expect(bcryptjs?.purl).toMatch(/^pkg:npm\/bcryptjs@\d+\.\d+\.\d+$/);
@@ -25,7 +25,7 @@ test('the serial number depends only on the contents', () => {
 });
 
 test('rejects a package that is not in the lock file', () => {
-  expect(() => sbomTemplate({ ...input, packages: ['node_modules/stray'] })).toThrow(
+  expect(() => packageComponents(['node_modules/stray'])).toThrow(
     /package-lock\.json has no node_modules\/stray/,
   );
 });

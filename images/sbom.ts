@@ -33,17 +33,12 @@ export interface SbomInput {
   readonly nodeVersion: string;
   /** SHA-256 of the Node.js binary for each architecture. */
   readonly nodeHashes: readonly string[];
-  /** See `Bundle.packages`. */
-  readonly packages: readonly string[];
+  readonly packages: readonly Component[];
 }
 
 /** Returns a template that is valid JSON once the placeholder line is replaced. */
 export function sbomTemplate(input: SbomInput): string {
-  const lock = JSON.parse(readFileSync(join(PROJECT, 'package-lock.json'), 'utf8')) as LockFile;
-  const components = [
-    nodeComponent(input),
-    ...input.packages.map((directory) => packageComponent(directory, lock.packages[directory])),
-  ];
+  const components = [nodeComponent(input), ...input.packages];
   const head = {
     $schema: 'http://cyclonedx.org/schema/bom-1.6.schema.json',
     bomFormat: 'CycloneDX',
@@ -74,6 +69,12 @@ function nodeComponent({ nodeVersion, nodeHashes }: SbomInput): Component {
     licenses: [{ license: { name: 'MIT' } }],
     hashes: nodeHashes.map((content) => ({ alg: 'SHA-256', content })),
   };
+}
+
+/** @param directories see `Bundle.packages` */
+export function packageComponents(directories: readonly string[]): Component[] {
+  const lock = JSON.parse(readFileSync(join(PROJECT, 'package-lock.json'), 'utf8')) as LockFile;
+  return directories.map((directory) => packageComponent(directory, lock.packages[directory]));
 }
 
 /** @throws Error if a bundled package is not in the lock file */

@@ -5,8 +5,11 @@ config:
     enabled: true
     kindCluster: binnacle
   binnacle:resources:
-    requests: { cpu: 50m, memory: 128Mi }
-    limits: { memory: 1Gi }
+    requests:
+      cpu: 50m
+      memory: 128Mi
+    limits:
+      memory: 1Gi
   binnacle:storage:
     size: 2Gi
     quota: 512MiB

@@ -1,11 +1,14 @@
 name: binnacle
 description: Binnacle, an etcd-compatible key-value store, on Kubernetes
-# Compiled by `npm ci` and `npm run build:infra`, because Pulumi's TypeScript loader does not support TypeScript 7.
+# Compiled by `npm ci` and at each run, because Pulumi's TypeScript loader does not support TypeScript 7.
 runtime:
   name: nodejs
   options:
     typescript: false
-main: dist/program.mjs
+main: dist/launcher.mjs
+options:
+  # The provider does not record an interrupted update, so the state alone can hide a difference.
+  refresh: always
 # Pulumi validates these keys. The program validates the nested ones (tls, storage, backup, …), which
 # helm/binnacle/README.md lists.
 config:

@@ -1,13 +1,20 @@
 // Builds the npm package's contents into dist/: the server and the libraries. `npm ci` runs this.
-import { rmSync } from 'node:fs';
+import { rmSync, writeFileSync } from 'node:fs';
+import { brotliCompressSync, constants } from 'node:zlib';
+import { imageContents } from '../contents.ts';
 import { writeClientPackage } from './client-package.ts';
 import { writeDeclarations } from './declarations.ts';
 import { writeLibrary } from './library.ts';
 import { writeNodePackages } from './node-packages.ts';
-import { LIBRARY, SERVER } from './paths.ts';
+import { IMAGE_CONTENTS, LIBRARY, SERVER } from './paths.ts';
 import { writeServer } from './server-files.ts';
 
 rmSync(LIBRARY, { recursive: true, force: true });
 await Promise.all([writeServer(SERVER), writeLibrary(), writeDeclarations()]);
 writeNodePackages();
 writeClientPackage();
+const params = { [constants.BROTLI_PARAM_QUALITY]: 5, [constants.BROTLI_PARAM_LGWIN]: 24 };
+writeFileSync(
+  IMAGE_CONTENTS,
+  brotliCompressSync(JSON.stringify(await imageContents()), { params }),
+);

@@ -10,6 +10,8 @@ export const SERVER = at('../../dist/server');
 export const LIBRARY = at('../../dist/lib');
 /** Tells node/bin/node which Node.js version to download. */
 export const NODE_PACKAGES = at('../../dist/node-packages.txt');
+/** What the BinnacleImage component builds the image from. */
+export const IMAGE_CONTENTS = at('../../dist/lib/image.json.br');
 /** The package `binnacle-client`. */
 export const CLIENT_PACKAGE = at('../../dist/client');
 

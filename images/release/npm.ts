@@ -4,7 +4,7 @@ import { basename, join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { bundle } from '../bundle.ts';
 import { nodeVersion } from '../node-binary.ts';
-import { LIBRARIES_MARK, sbomTemplate } from '../sbom.ts';
+import { LIBRARIES_MARK, packageComponents, sbomTemplate } from '../sbom.ts';
 import { tarEntries } from '../tar.ts';
 import { normalized } from './archive.ts';
 import { run } from './command.ts';
@@ -46,7 +46,7 @@ function billOf(archivePath: string, source: Source, serverPackages: readonly st
     version: source.version,
     nodeVersion: nodeVersion(),
     nodeHashes: [],
-    packages: [...packages].sort(),
+    packages: packageComponents([...packages].sort()),
   });
   const bill = JSON.parse(template.replace(LIBRARIES_MARK, '')) as Bill;
   bill.metadata.component.type = 'library';

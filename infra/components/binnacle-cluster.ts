@@ -3,9 +3,10 @@ import * as pulumi from '@pulumi/pulumi';
 import { CLIENT_PORT, podHosts, serviceHost } from '../../node/src/kubernetes/addresses.ts';
 import { warningsOf } from '../config.ts';
 import { namesOf, releaseOf } from '../objects/names.ts';
-import type { Kit } from '../objects/index.ts';
+import { IMAGE_CHECK, type Kit } from '../objects/index.ts';
 import type { ClusterArgs } from './args.ts';
 import { Backup } from './backup.ts';
+import { BinnacleImage } from './binnacle-image.ts';
 import { CertificateAuthority } from './certificate-authority.ts';
 import { Monitoring } from './monitoring.ts';
 import {
@@ -16,10 +17,10 @@ import {
   warnOfClass,
   withStorageLabel,
 } from './existing.ts';
-import { endDeployment } from './abort.ts';
-import { knownValue } from './known-value.ts';
-import { afterCheck, register } from './register.ts';
+import { afterCheck, register, type Precondition } from './register.ts';
 import { resolveCluster, splitOff, type PendingObject } from './resolve.ts';
+import { failDeploymentWith, knownValue } from './sdk-workarounds.ts';
+import { claimName } from './unique-name.ts';
 
 /**
  * Cluster settings and namespace. All are optional; the default is three members with mutual TLS.
@@ -30,6 +31,11 @@ export interface BinnacleClusterArgs extends ClusterArgs {
    * data. Default: default.
    */
   namespace?: pulumi.Input<string>;
+  /**
+   * Runs the image in a Job before the members are changed, so that the update stops if the nodes
+   * cannot pull or execute it. Default: true if `image` is a BinnacleImage.
+   */
+  verifyImage?: boolean;
 }
 
 /**
@@ -60,18 +66,18 @@ export class BinnacleCluster extends pulumi.ComponentResource {
     args: BinnacleClusterArgs = {},
     opts?: pulumi.ComponentResourceOptions,
   ) {
-    const { namespace = 'default', ...cluster } = args;
-    const { structure, kit, groups } = resolveCluster(cluster, namespace);
+    const { namespace = 'default', verifyImage, ...cluster } = withPlainImage(args);
+    const { structure, kit, groups, objectsOf } = resolveCluster(cluster, namespace);
     super('binnacle:index:BinnacleCluster', name, {}, opts);
     kit.apply(({ config }) => warningsOf(config).map((text) => void pulumi.log.warn(text, this)));
     // Waiting for the validation delays the resources without making them depend on every argument.
     const validated = knownValue(kit).then(() => undefined);
-    validated.catch(() => endDeployment(name));
 
     const where = pulumi.output(namespace).apply((known) => `${known}/${structure.name}`);
     const { config, checked } = registerMembers(this, name, groups.cluster, {
       validated,
       where,
+      imageChecks: verifyImage === true ? objectsOf(IMAGE_CHECK) : [],
       isEphemeral: structure.storage.ephemeral,
     });
     const part = { namespace, cluster };
@@ -104,11 +110,17 @@ export class BinnacleCluster extends pulumi.ComponentResource {
   }
 }
 
+function withPlainImage(args: BinnacleClusterArgs): BinnacleClusterArgs {
+  if (!(args.image instanceof BinnacleImage)) return args;
+  const { repository, tag, digest } = args.image;
+  return { ...args, image: { repository, tag, digest }, verifyImage: args.verifyImage ?? true };
+}
+
 interface Members {
   /** The ConfigMap that the jobs read. */
   readonly config: pulumi.Resource;
   /** Rejects if the configuration is invalid or does not fit the existing cluster. */
-  readonly checked: Promise<void>;
+  readonly checked: Precondition;
 }
 
 interface Preconditions {
@@ -116,6 +128,7 @@ interface Preconditions {
   readonly validated: Promise<void>;
   /** `namespace/name` of the cluster. */
   readonly where: pulumi.Output<string>;
+  readonly imageChecks: readonly PendingObject[];
   readonly isEphemeral: boolean;
 }
 
@@ -123,28 +136,34 @@ function registerMembers(
   parent: pulumi.ComponentResource,
   name: string,
   objects: readonly PendingObject[],
-  { validated, where, isEphemeral }: Preconditions,
+  { validated, where, imageChecks, isEphemeral }: Preconditions,
 ): Members {
-  const { main: account, others: rest } = splitOff(objects, ({ key }) => key === 'service-account');
-  const { main, others } = splitOff(rest, ({ key }) => key === 'stateful-set');
-  const { main: client, others: early } = splitOff(others, ({ key }) => key === 'service');
+  const { main: account, others: rest } = splitOff(objects, 'ServiceAccount');
+  const { main, others } = splitOff(rest, 'StatefulSet');
+  const { main: client, others: early } = splitOff(others, 'Service', 'service');
+  // The account's provider, because a transformation can assign it.
+  const claimed: Promise<void> = validated.then(() =>
+    claimName(parent, first.getProvider('kubernetes:core:ServiceAccount'), where),
+  );
   // It records how the cluster was first deployed. Nothing else changes until that has been checked.
   const first = register(withStorageLabel(account, isEphemeral), {
     parent,
     name,
-    after: validated,
+    after: claimed,
     ignoreChanges: RECORDED_FIELDS,
   });
-  const after = validated
-    .then(() => sameCluster(name, first, where))
-    .then(() => sameStorage(name, first, isEphemeral));
+  const fits = claimed
+    .then(() => sameCluster(first, where))
+    .then(() => sameStorage(first, isEphemeral));
+  const jobs = imageChecks.map((pending) => register(pending, { parent, name, after: fits }));
+  const after = fits.then(() => jobs);
   const before = early.map((pending) => register(pending, { parent, name, after }));
   const members = register(main, { parent, name, dependsOn: [first, ...before] });
   warnOfClass(members, main, 'storage.class');
-  // A rejection is unhandled on purpose, which fails the program.
-  void sameVolumes(name, members, isEphemeral);
+  const keepsVolumes = fits.then(() => sameVolumes(members, isEphemeral));
+  failDeploymentWith(name, keepsVolumes);
   // Pulumi waits for a Service's endpoints, which exist only once members are ready.
-  register(client, { parent, name, dependsOn: [members] });
+  register(client, { parent, name, dependsOn: [members], after: keepsVolumes });
   const config = before[early.findIndex(({ key }) => key === 'config-map-config')]!;
   return { config, checked: after };
 }

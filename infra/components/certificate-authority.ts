@@ -5,9 +5,9 @@ import { kitClientsOf } from '../config/clients.ts';
 import { namesOf } from '../objects/names.ts';
 import type { ClusterArgs } from './args.ts';
 import { countingJobs, withUniqueName } from './job-name.ts';
-import { knownValue } from './known-value.ts';
 import { register, registerInOrder, type RegisterOptions } from './register.ts';
 import { resolveCluster, splitOff, type PendingObject } from './resolve.ts';
+import { knownValue } from './sdk-workarounds.ts';
 
 /** Arguments for the CertificateAuthority component. */
 export interface CertificateAuthorityArgs {
@@ -66,8 +66,8 @@ function registerJobs(
   objects: readonly PendingObject[],
   options: RegisterOptions,
 ): kubernetes.batch.v1.Job {
-  const { main: job, others: rest } = splitOff(objects, ({ outline }) => outline.kind === 'Job');
-  const { main: cronJob, others } = splitOff(rest, ({ outline }) => outline.kind === 'CronJob');
+  const { main: job, others: rest } = splitOff(objects, 'Job');
+  const { main: cronJob, others } = splitOff(rest, 'CronJob');
   const dependsOn = registerInOrder(others, options).map(({ resource }) => resource);
   const counter = register(countingJobs(cronJob, job), { ...options, dependsOn });
   return register(withUniqueName(job, counter), {

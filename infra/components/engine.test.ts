@@ -5,15 +5,20 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import kubernetes from '@pulumi/kubernetes';
 import * as pulumi from '@pulumi/pulumi';
-import { LocalWorkspace } from '@pulumi/pulumi/automation/index.js';
+import { LocalWorkspace, PulumiCommand } from '@pulumi/pulumi/automation/index.js';
 import { afterAll, beforeEach, describe, expect, test } from 'vitest';
 import { STORAGE_LABEL } from './existing.ts';
 import { BinnacleCluster, type BinnacleClusterArgs } from './index.ts';
-import { engine, engineEnvironment, hasEngine, HOW_TO_BUILD } from './testing/engine.ts';
+import {
+  ENGINE_LOCATION,
+  engineEnvironment,
+  hasEngine,
+  HOW_TO_GET_ENGINE,
+} from './testing/engine.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'binnacle-engine-'));
 afterAll(() => rmSync(root, { recursive: true }));
-beforeEach(({ skip }) => skip(!hasEngine(), `not deployed: ${HOW_TO_BUILD}`));
+beforeEach(({ skip }) => skip(!hasEngine(), `not deployed: ${HOW_TO_GET_ENGINE}`));
 
 function application(cluster: BinnacleCluster) {
   const labels = { app: 'web' };
@@ -28,7 +33,7 @@ async function deployed(initial: BinnacleClusterArgs, opts?: pulumi.ComponentRes
   mkdirSync(state);
   const stack = await LocalWorkspace.createStack(
     { projectName: 'binnacle', stackName: 'test', program: () => Promise.resolve() },
-    { envVars: engineEnvironment(state), pulumiCommand: await engine() },
+    { envVars: engineEnvironment(state), pulumiCommand: await PulumiCommand.get(ENGINE_LOCATION) },
   );
   const up = (args: BinnacleClusterArgs, options?: pulumi.ComponentResourceOptions) =>
     stack.up({
@@ -73,7 +78,9 @@ describe('a cluster with persistent volumes', () => {
   ])('rejects %s and changes nothing', async ([, args, reason]) => {
     const { up, manifests } = await (shared ??= deployed({}));
     const before = manifests();
-    await expect(up({ ...args, ...RESTART })).rejects.toThrow(reason);
+    const error = await up({ ...args, ...RESTART }).then(() => 'accepted', String);
+    expect(error).toContain(reason);
+    if ('ResourceHook' in pulumi) expect(error).not.toContain('unrecognized resource type');
     expect(manifests()).toEqual(before);
   });
 });

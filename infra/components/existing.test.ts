@@ -1,4 +1,5 @@
 // Updating an existing deployment must not lose, orphan or replace anything.
+import kubernetes from '@pulumi/kubernetes';
 import * as pulumi from '@pulumi/pulumi';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { clusterSchema, type ClusterConfigInput } from '../config.ts';
@@ -88,6 +89,26 @@ describe('an existing cluster', () => {
       expect(await warnings('slow', 'slow')).toEqual([]);
       expect(await warnings(undefined, 'slow')).toEqual([]);
     });
+  });
+});
+
+describe('two components', () => {
+  const both = (args: BinnacleClusterArgs, hasOwnProvider = false) =>
+    capture(() => {
+      new BinnacleCluster('orders', { namespace: 'db' });
+      const opts = hasOwnProvider ? { provider: new kubernetes.Provider('other') } : {};
+      new BinnacleCluster('payments', { namespace: 'db', ...args }, opts);
+    });
+
+  it.each([{}, { namespace: pulumi.output('db') }])('cannot share a cluster', async (args) => {
+    await expect(both(args)).rejects.toThrow('orders and payments would both manage');
+  });
+
+  it('can differ in name, namespace or provider', async () => {
+    for (const args of [[{ name: 'b' }], [{ namespace: 'b' }], [{}, true]] as const) {
+      const { resources } = await both(args[0], args[1]);
+      expect(resources.filter(({ type }) => type.endsWith(':StatefulSet'))).toHaveLength(2);
+    }
   });
 });
 

@@ -3,9 +3,8 @@
 import type kubernetes from '@pulumi/kubernetes';
 import * as pulumi from '@pulumi/pulumi';
 import { volumesProblem } from '../config/store.ts';
-import { abort } from './abort.ts';
-import { knownValue } from './known-value.ts';
 import type { PendingObject } from './resolve.ts';
+import { knownValue, rejection } from './sdk-workarounds.ts';
 
 export const STORAGE_LABEL = 'binnacle.dev/storage';
 
@@ -20,7 +19,7 @@ export const RECORDED_FIELDS = [
 /** Labels the ServiceAccount with the kind of storage, for `sameStorage`. */
 export function withStorageLabel(account: PendingObject, isEphemeral: boolean): PendingObject {
   const label = { [STORAGE_LABEL]: isEphemeral ? 'ephemeral' : 'persistent' };
-  const object = pulumi.output(account.object).apply((known) => ({
+  const object = account.object.apply((known) => ({
     ...known,
     metadata: { ...known.metadata, labels: { ...known.metadata.labels, ...label } },
   }));
@@ -30,21 +29,18 @@ export function withStorageLabel(account: PendingObject, isEphemeral: boolean): 
 /**
  * Resolves if the program still describes the deployed cluster. Uses only Pulumi's state, so it
  * also works in a preview.
- * @param name the component name
  * @param account the members' ServiceAccount, which keeps the cluster's original name
  * @param where the `namespace/name` that the program now specifies
  * @throws pulumi.RunError if the program would abandon the cluster and create an empty one
  */
 export async function sameCluster(
-  name: string,
   account: pulumi.CustomResource,
   where: pulumi.Output<string>,
 ): Promise<void> {
   const [found = '', wanted] = await Promise.all([knownValue(account.id), knownValue(where)]);
   if (!found.includes('/') || wanted === undefined || found === wanted) return;
   const [[namespace, cluster], [otherNamespace, other]] = [found.split('/'), wanted.split('/')];
-  abort(
-    name,
+  throw rejection(
     `This stack manages cluster ${cluster} in namespace ${namespace}. The change would abandon it and its data, and create an empty cluster ${other} in namespace ${otherNamespace}. ` +
       `Restore name: ${cluster} and namespace: ${namespace}, deploy the new cluster from another stack, or run pulumi destroy first (the volumes are kept).`,
   );
@@ -52,11 +48,9 @@ export async function sameCluster(
 
 /**
  * Resolves if storage.ephemeral has the value that the cluster was created with.
- * @param name the component name
  * @throws pulumi.RunError if it differs
  */
 export async function sameStorage(
-  name: string,
   account: pulumi.CustomResource,
   isEphemeral: boolean,
 ): Promise<void> {
@@ -64,7 +58,7 @@ export async function sameStorage(
   const recorded = metadata?.labels?.[STORAGE_LABEL];
   if (recorded === undefined) return;
   const problem = volumesProblem(recorded === 'persistent', isEphemeral);
-  if (problem !== undefined) abort(name, problem);
+  if (problem !== undefined) throw rejection(problem);
 }
 
 interface Claim {
@@ -87,7 +81,7 @@ export function warnOfClass(
   wanted: PendingObject,
   key: string,
 ): void {
-  const object = pulumi.output(wanted.object).apply((each) => each['spec'] as unknown as Spec); // see Spec
+  const object = wanted.object.apply((each) => (each as { spec: Spec }).spec); // see Spec
   pulumi.all([specOf(resource), object]).apply((specs) => {
     const [now, then] = specs.map(
       (spec) => (spec?.volumeClaimTemplates?.[0]?.spec ?? spec)?.storageClassName,
@@ -103,16 +97,14 @@ export function warnOfClass(
 /**
  * Checks storage.ephemeral against the StatefulSet, for stacks that were created without the storage
  * label. This fails a preview, but an update without a preview has already changed the StatefulSet.
- * @param name the component name
  * @throws pulumi.RunError if they differ
  */
 export async function sameVolumes(
-  name: string,
   members: pulumi.CustomResource,
   isEphemeral: boolean,
 ): Promise<void> {
   const spec = await knownValue(specOf(members));
   if (spec === undefined) return;
   const problem = volumesProblem((spec.volumeClaimTemplates ?? []).length > 0, isEphemeral);
-  if (problem !== undefined) abort(name, problem);
+  if (problem !== undefined) throw rejection(problem);
 }

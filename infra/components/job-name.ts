@@ -3,19 +3,22 @@
 // first: in stacks from 0.2.0, Pulumi would also delete everything that uses clientSecretName.
 import type kubernetes from '@pulumi/kubernetes';
 import * as pulumi from '@pulumi/pulumi';
-import type { JsonObject, Manifest } from '../objects/index.ts';
 import { withJobName } from '../objects/jobs.ts';
 import { jobHash } from '../objects/kit-json.ts';
-import { knownValue } from './known-value.ts';
 import type { PendingObject } from './resolve.ts';
+import { knownValue } from './sdk-workarounds.ts';
 
 export const JOB_ANNOTATION = 'binnacle.dev/reconcile-job';
 
 /** Puts the Job's name into the CronJob's spec, so that its generation counts the Jobs. */
-export function countingJobs(cronJob: PendingObject, job: PendingObject): PendingObject {
-  const object = pulumi.output(cronJob.object).apply(async (known) => {
-    const name = (await knownValue(pulumi.output(job.object)))?.metadata.name ?? pulumi.unknown;
-    const spec = known['spec'] as unknown as { readonly jobTemplate: JsonObject }; // a CronJob's spec
+export function countingJobs(
+  cronJob: PendingObject<'CronJob'>,
+  job: PendingObject<'Job'>,
+): PendingObject {
+  const object = cronJob.object.apply(async (known) => {
+    const name =
+      (await knownValue(job.object))?.metadata.name ?? (pulumi.unknown as unknown as string);
+    const { spec } = known;
     const metadata = { annotations: { [JOB_ANNOTATION]: name } };
     return { ...known, spec: { ...spec, jobTemplate: { ...spec.jobTemplate, metadata } } };
   });
@@ -23,15 +26,18 @@ export function countingJobs(cronJob: PendingObject, job: PendingObject): Pendin
 }
 
 /** Mixes the CronJob's generation, which a preview also reports, into the hash in the Job's name. */
-export function withUniqueName(job: PendingObject, cronJob: pulumi.CustomResource): PendingObject {
-  const object = pulumi.output(job.object).apply(async (known) => {
+export function withUniqueName(
+  job: PendingObject<'Job'>,
+  cronJob: pulumi.CustomResource,
+): PendingObject {
+  const object = job.object.apply(async (known) => {
     const metadata = await knownValue((cronJob as kubernetes.batch.v1.CronJob).metadata);
     const generation = metadata?.generation ?? 1;
     if (generation === 1) return known;
     const name = known.metadata.name.replace(/[0-9a-f]{8}$/, (hash) =>
       jobHash({ hash, generation }),
     );
-    return withJobName(known as unknown as Manifest<'Job'>, name);
+    return withJobName(known, name);
   });
   return { ...job, object };
 }

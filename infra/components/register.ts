@@ -75,15 +75,17 @@ const KINDS: Readonly<Record<string, KindOptions>> = {
  * Objects with a hash in their name. A failed update would otherwise leave the previous one in
  * place, and reverting to it would fail with "already exists". See job-name.ts for the reconcile Job.
  */
-const DELETED_FIRST = new Set(['deployment-rollout', 'job-backup-bind']);
+const DELETED_FIRST = new Set(['deployment-rollout', 'job-backup-bind', 'job-image']);
+
+/** Delays a resource until it resolves, with further dependencies if there are any. */
+export type Precondition = Promise<readonly pulumi.Resource[] | void>;
 
 export interface RegisterOptions {
   readonly parent: pulumi.ComponentResource;
   /** The component name, which prefixes the resource names. */
   readonly name: string;
   readonly dependsOn?: readonly pulumi.Resource[];
-  /** Resources are created only after this promise resolves. */
-  readonly after?: Promise<void>;
+  readonly after?: Precondition;
   readonly ignoreChanges?: readonly string[];
 }
 
@@ -95,7 +97,7 @@ export function register(
   const { key, outline } = pending;
   const { kind, apiVersion } = outline;
   const special = KINDS[kind] ?? {};
-  const body = pulumi.output(pending.object).apply((object) => annotated(object, special));
+  const body = pending.object.apply((object) => annotated(object, special));
   const args = sectionsOf(pending, body);
   const options: pulumi.CustomResourceOptions = {
     parent,
@@ -120,10 +122,12 @@ export function register(
 
 /** The SDK waits for a promise of dependencies before it registers the dependent resource. */
 export function afterCheck(
-  after: Promise<void> | undefined,
+  after: Precondition | undefined,
   dependsOn: readonly pulumi.Resource[],
 ): pulumi.Resource[] | Promise<pulumi.Resource[]> {
-  return after === undefined ? [...dependsOn] : after.then(() => [...dependsOn]);
+  return after === undefined
+    ? [...dependsOn]
+    : after.then((more) => [...dependsOn, ...(more ?? [])]);
 }
 
 /** Registers workloads after the accounts, RBAC objects and volumes that they use. */

@@ -4,23 +4,17 @@ import * as pulumi from '@pulumi/pulumi';
 import type { z } from 'zod';
 import { checkKubernetesConfig, type ClusterConfig } from '../config.ts';
 import { problemsOf } from '../config/problems.ts';
-import {
-  keyOf,
-  makersOf,
-  type Groups,
-  type Kit,
-  type KubernetesObject,
-  type Maker,
-} from '../objects/index.ts';
+import { keyOf, makersOf, type Groups, type Kit, type Maker } from '../objects/index.ts';
+import type { Kind, Manifest } from '../objects/manifest.ts';
 import type { ClusterArgs } from './args.ts';
 import { clusterShape } from '../config/shape.ts';
 
 /** An object whose contents may not be known yet. */
-export interface PendingObject {
+export interface PendingObject<Of extends Kind = Kind> {
   readonly key: string;
   /** The parts that are already known: kind, name and top-level fields. */
-  readonly outline: KubernetesObject;
-  readonly object: pulumi.Input<KubernetesObject>;
+  readonly outline: Manifest<Of>;
+  readonly object: pulumi.OutputInstance<Manifest<Of>>;
 }
 
 export interface ResolvedCluster {
@@ -28,9 +22,10 @@ export interface ResolvedCluster {
   readonly structure: ClusterConfig;
   readonly kit: pulumi.Output<Kit>;
   readonly groups: Groups<PendingObject>;
+  readonly objectsOf: (maker: Maker) => PendingObject[];
 }
 
-export const DEFAULT_NAMESPACE = 'default';
+const DEFAULT_NAMESPACE = 'default';
 
 /**
  * @throws pulumi.InputPropertiesError listing all invalid plain values. An invalid Output fails the
@@ -40,60 +35,38 @@ export function resolveCluster(
   args: ClusterArgs,
   namespace: pulumi.Input<string> = DEFAULT_NAMESPACE,
 ): ResolvedCluster {
-  if (!hasOutput(args) && !hasOutput(namespace)) {
-    const kit = checkedKit(args, namespace as string); // not an Output, so a string
-    const groups = mapMakers(kit, (make) => pendingOf(kit, make(kit)));
-    return { structure: kit.config, kit: pulumi.output(kit), groups };
-  }
-  const structure = parseShape(withoutOutputs(args));
+  const isPlain = !hasOutput(args) && typeof namespace === 'string';
+  const plain = withoutOutputs(args) as object; // an object stays an object
+  const outline = isPlain
+    ? checkedKit(args, namespace)
+    : kitOf(parseShape(plain), DEFAULT_NAMESPACE);
   const kit = pulumi
     .all([pulumi.output(args), namespace])
-    .apply(([plain, where]) => checkedKit(plain, where));
-  const outline = kitOf(structure, DEFAULT_NAMESPACE);
-  const groups = mapMakers(outline, (make) => deferredObjects(outline, make, args, namespace));
-  return { structure, kit, groups };
+    .apply(([known, where]) => checkedKit(known, where));
+  // Only the sections that it reads, so that the members are not replaced with a backup bucket, for example.
+  const objectsOf = ({ make, reads }: Maker): PendingObject[] => {
+    const part = Object.entries(args).filter(([key]) => reads.some((read) => read === key));
+    const made = pulumi
+      .all([pulumi.output({ ...plain, ...Object.fromEntries(part) }), namespace])
+      .apply(([known, where]) => make(kitOf(parseShape(known), where)));
+    return make(outline).map((object, index) => ({
+      key: keyOf(object, outline.config.name),
+      outline: object,
+      object: made.apply((each) => each[index]!),
+    }));
+  };
+  return { structure: outline.config, kit, groups: mapMakers(outline, objectsOf), objectsOf };
 }
 
 /** Separates a required object from the others. */
-export function splitOff(
+export function splitOff<Of extends Kind>(
   objects: readonly PendingObject[],
-  isMain: (pending: PendingObject) => boolean,
-): { readonly main: PendingObject; readonly others: PendingObject[] } {
-  const main = objects.find(isMain);
-  if (main === undefined) throw new Error('a required cluster object is missing');
-  return { main, others: objects.filter((each) => each !== main) };
-}
-
-function pendingOf({ config }: Kit, objects: readonly KubernetesObject[]): PendingObject[] {
-  return objects.map((object) => ({ key: keyOf(object, config.name), outline: object, object }));
-}
-
-/**
- * Makes each object depend only on the configuration sections that it reads. For example, the
- * members must not depend on a backup bucket or be replaced with it.
- */
-function deferredObjects(
-  outline: Kit,
-  make: Maker,
-  args: ClusterArgs,
-  namespace: pulumi.Input<string>,
-): PendingObject[] {
-  const used = new Set<string>();
-  const watched = new Proxy(outline.config, {
-    get: (config, section: keyof ClusterConfig) => {
-      used.add(section);
-      return config[section];
-    },
-  });
-  const objects = make({ ...outline, config: watched });
-  const part = Object.fromEntries(Object.entries(args).filter(([section]) => used.has(section)));
-  const made = pulumi
-    .all([pulumi.output(part), namespace])
-    .apply(([plain, where]) => make(kitOf(parseShape(plain), where)));
-  return pendingOf(outline, objects).map((pending, index) => ({
-    ...pending,
-    object: made.apply((each) => each[index]!),
-  }));
+  kind: Of,
+  key?: string,
+): { readonly main: PendingObject<Of>; readonly others: PendingObject[] } {
+  const main = objects.find((each) => each.outline.kind === kind && each.key === (key ?? each.key));
+  if (main === undefined) throw new Error(`the cluster has no ${kind}`);
+  return { main: main as PendingObject<Of>, others: objects.filter((each) => each !== main) };
 }
 
 function kitOf(config: ClusterConfig, namespace: string): Kit {

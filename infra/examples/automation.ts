@@ -20,5 +20,6 @@ export async function deployCluster(
     stackName,
     program: clusterProgram(args),
   });
-  return stack.up({ onOutput: (text) => process.stdout.write(text) });
+  // Without a refresh, Pulumi would not see what an interrupted update has changed.
+  return stack.up({ refresh: true, onOutput: (text) => process.stdout.write(text) });
 }

@@ -117,7 +117,7 @@ const FLAGS: readonly FlagSpec[] = [
     ...textFlag(
       'engine',
       'pulumi',
-      'Deployment tool. kubectl applies the same objects as Pulumi but keeps no state. For kind, kubectl is the default if Pulumi is not installed.',
+      'Deployment tool. kubectl applies the same objects as Pulumi but keeps no state. For kind, kubectl is the default if Pulumi is not installed or not logged in.',
     ),
     choices: ENGINES,
   },

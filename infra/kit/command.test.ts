@@ -56,13 +56,12 @@ test('an unreachable cluster is an error if the command would change something',
   const { status, stderr } = kit(programs, ['up', '--yes'], { FAKE_DOWN: '1' });
   expect(status).toBe(1);
   expect(stderr).toContain('is unreachable: connection refused');
-  expect(programs.calls).toEqual(['pulumi version']);
+  expect(programs.calls).toEqual(['pulumi version', 'pulumi whoami --json --non-interactive']);
 });
 
 test('it runs Pulumi after the confirmation', () => {
   const programs = new Programs(directory, ['kubectl', 'pulumi', 'npm']);
-  const calls = () =>
-    programs.calls.filter((call) => call.startsWith('pulumi ') && call !== 'pulumi version');
+  const calls = () => programs.calls.filter((call) => /^pulumi (?!version|whoami)/.test(call));
   const select = 'pulumi stack select --create test --cwd ';
   const asked = kit(programs, ['up']);
   expect(asked.status).toBe(1);
@@ -80,7 +79,6 @@ test('it runs Pulumi after the confirmation', () => {
   expect(calls().slice(6)).toEqual([
     select,
     'pulumi destroy --preview-only --stack test --cwd  --config-file Pulumi.test.yaml',
-    select,
     'pulumi destroy --yes --skip-preview --stack test --cwd  --config-file Pulumi.test.yaml',
   ]);
   expect(stdout).toContain('The data was kept.');

@@ -40,18 +40,18 @@ export async function deploy(args: Arguments, screen: Screen): Promise<number> {
   const stopped = stoppedNodesText(place.nodes);
   if (stopped !== undefined) throw new Problem(`Nothing was changed: ${stopped}`);
   await checkClientNamespaces(configured, place);
-  const image = configured.build.enabled ? await planImage(configured, place) : undefined;
-  const settings = image?.settings ?? configured;
-  const deployment = {
-    ...deploymentOf(args, file, settings, place, screen),
-    mayBeStale: args.target === 'kind' && !isDeployed,
-  };
-  const needsImage = image !== undefined && !image.isLoaded;
-  if (needsImage) screen.line(`  image ${image.name} will be built and loaded into the nodes\n`);
+  await engine.prepare(file, args);
   // Pulumi builds the image as one of its resources.
-  const buildsImage = needsImage && args.engine === 'kubectl';
+  const isOwnBuild = args.engine === 'kubectl' && configured.build.enabled;
+  const image = isOwnBuild ? await planImage(configured, place) : undefined;
+  const settings = image?.settings ?? configured;
+  const deployment = deploymentOf(args, file, settings, place, screen);
+  const buildsImage = image !== undefined && !image.isLoaded;
+  if (buildsImage) screen.line(`  image ${image.name} will be built and loaded into the nodes\n`);
   const isChange =
-    !place.exists || (await preview(engine, deployment, file, !isDeployed)) || buildsImage;
+    !place.exists ||
+    (await preview(engine, deployment, wantedFile(args), !isDeployed)) ||
+    buildsImage;
   if (!isChange) screen.line('  No changes: the cluster matches the configuration.');
   else if (isDeployed)
     screen.line(
@@ -95,7 +95,7 @@ async function explain(
     ...(hasNamespace ? await planWarnings(config, kubectl) : []),
   ];
   if (deployed === undefined && args.engine === 'kubectl' && !args.isEngineGiven)
-    notes.push('Pulumi is not installed, so the objects are applied with kubectl');
+    notes.push('Pulumi is not installed or not logged in, so the objects are applied with kubectl');
   for (const note of notes) screen.line(`note: ${note}`);
   screen.line(`${paint(config.name, 'bold', screen.color)}  ${place.text}\n`);
   const summary = summarizeChange(deployed, kitFileOf(kitOf(settings)), kept);

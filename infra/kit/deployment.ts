@@ -23,7 +23,7 @@ export const ENGINES: Readonly<Record<Arguments['engine'], Engine>> = {
 
 /**
  * For kind without --engine, uses the engine that deployed the cluster. A new cluster uses Pulumi
- * if it is installed, and kubectl otherwise.
+ * if it is installed and logged in, and kubectl otherwise.
  */
 export async function withEngine(args: Arguments): Promise<Arguments> {
   if (args.target !== 'kind' || args.isEngineGiven || !hasKind()) return args;
@@ -68,8 +68,11 @@ export function wantedFile(args: Arguments): SettingsFile {
       `${file.path}: Pulumi reads only keys under \`config:\` with the prefix \`binnacle:\`, such as binnacle:members: 3. Convert the file, or add --engine kubectl.`,
     );
   if (args.base !== '') {
-    if (!file.read().build.enabled)
-      throw new Problem(`--base has no effect: ${file.path} does not set build.enabled.`);
+    const { enabled, registry } = file.read().build;
+    if (!enabled && registry === '')
+      throw new Problem(
+        `--base has no effect: ${file.path} does not set build.enabled or build.registry.`,
+      );
     file.set('build.base', args.base);
   }
   if (args.command === 'scale') file.set('members', args.members);
@@ -105,5 +108,5 @@ export function deploymentOf(
 ): Deployment {
   const wanted = kitObjects(settings.config, kitOf(settings));
   const print = (line: string): void => screen.line(`  ${line}`);
-  return { settings, settingsPath: path, stack, kubectl, wanted, print, mayBeStale: false };
+  return { settings, settingsPath: path, stack, kubectl, wanted, print };
 }

@@ -27,6 +27,7 @@ export async function takeDown(args: Arguments, screen: Screen): Promise<number>
   }
   const deployment = deploymentOf(args, file, settings, place, screen);
   screen.line(`${paint(name, 'bold', screen.color)}  ${place.text}\n`);
+  await engine.prepare(file, args);
   await engine.previewDown(deployment);
   screen.line(
     '\n  The cluster will stop serving. Volumes, certificates, the cluster state ConfigMap and backups are kept.\n',

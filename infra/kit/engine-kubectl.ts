@@ -17,6 +17,13 @@ export const kubectlEngine: Engine = {
       ? undefined
       : 'kubectl is not on PATH; see kubernetes.io/docs/tasks/tools to install it',
 
+  async prepare(file, { command }) {
+    if (command !== 'down' && file.read().build.registry !== '')
+      throw new Problem(
+        `${file.path}: build.registry requires Pulumi. With kubectl, push the image with \`npm run image\`, and set image.registry instead.`,
+      );
+  },
+
   async preview({ kubectl, wanted, settings, print }) {
     const live = await existingObjects(kubectl, wanted);
     const made = wanted.filter((object) => !live.has(keyOfObject(object)));

@@ -4,41 +4,49 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { Deployment, Engine } from './engine.ts';
 import { isInstalled, runVisibly } from './kubectl.ts';
+import { backendUrl, unlockStack } from './pulumi-login.ts';
 
 const PROGRAM = fileURLToPath(new URL('..', import.meta.url));
 const PROJECT = fileURLToPath(new URL('../..', import.meta.url));
 
-export const HOW_TO_GET_PULUMI = [
-  'Pulumi is not on PATH. Install it (pulumi.com/docs/install or `brew install pulumi`) and choose a state backend:',
+const HOW_TO_LOG_IN = [
   '`pulumi login --local` for this machine, or `pulumi login` for a team. Then run the command again.',
   'To deploy without Pulumi, add --engine kubectl, which applies the same objects but keeps no state.',
 ].join('\n');
 
 export const pulumiEngine: Engine = {
-  missing: () => (isInstalled('pulumi') ? undefined : HOW_TO_GET_PULUMI),
+  missing() {
+    if (!isInstalled('pulumi'))
+      return `Pulumi is not on PATH. Install it (pulumi.com/docs/install or \`brew install pulumi\`) and choose a state backend:\n${HOW_TO_LOG_IN}`;
+    return backendUrl() === undefined
+      ? `Pulumi is not logged in, or its backend is unreachable (see \`pulumi whoami\`). Choose a state backend:\n${HOW_TO_LOG_IN}`
+      : undefined;
+  },
+
+  async prepare(file, { stack, target }) {
+    await unlockStack(file, target === 'kind');
+    await run('npm', ['run', '--silent', 'build:infra']);
+    await run('pulumi', ['stack', 'select', '--create', stack, '--cwd', PROGRAM]);
+  },
 
   async preview(deployment, isNew) {
-    await prepare(deployment);
     // The same event log that Pulumi's Automation API reads. The directory is temporary.
     const events = join(dirname(deployment.settingsPath), 'events');
-    const flags = [...refresh(deployment), ...(isNew ? [] : ['--diff']), '--event-log', events];
+    const flags = [...(isNew ? [] : ['--diff']), '--event-log', events];
     await pulumi(deployment, ['preview', ...flags]);
     return !existsSync(events) || hasChanges(readFileSync(events, 'utf8'));
   },
 
   async up(deployment) {
-    await prepare(deployment);
     // The plan was already confirmed.
-    await pulumi(deployment, ['up', ...refresh(deployment), '--yes', '--skip-preview']);
+    await pulumi(deployment, ['up', '--yes', '--skip-preview']);
   },
 
   async previewDown(deployment) {
-    await select(deployment);
     await pulumi(deployment, ['destroy', '--preview-only']);
   },
 
   async down(deployment) {
-    await select(deployment);
     await pulumi(deployment, ['destroy', '--yes', '--skip-preview']);
   },
 };
@@ -53,17 +61,6 @@ export function hasChanges(events: string): boolean {
   const changes = Object.entries(summaryEvent.resourceChanges ?? {});
   return changes.some(([operation, count]) => operation !== 'same' && count > 0);
 }
-
-const refresh = ({ mayBeStale }: Deployment): string[] => (mayBeStale ? ['--refresh'] : []);
-
-/** Compiles the program. */
-async function prepare(deployment: Deployment): Promise<void> {
-  await run('npm', ['run', '--silent', 'build:infra']);
-  await select(deployment);
-}
-
-const select = ({ stack }: Deployment): Promise<void> =>
-  run('pulumi', ['stack', 'select', '--create', stack, '--cwd', PROGRAM]);
 
 function pulumi({ stack, settingsPath }: Deployment, args: readonly string[]): Promise<void> {
   const where = ['--stack', stack, '--cwd', PROGRAM, '--config-file', settingsPath];

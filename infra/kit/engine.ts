@@ -1,7 +1,8 @@
 // The interface of a deployment engine, which previews and applies changes to a cluster's objects.
 import type { KubernetesObject } from '../objects/index.ts';
+import type { Arguments } from './arguments.ts';
 import type { Kubectl } from './kubectl.ts';
-import type { Settings } from './settings.ts';
+import type { Settings, SettingsFile } from './settings.ts';
 
 export interface Deployment {
   readonly settings: Settings;
@@ -9,15 +10,15 @@ export interface Deployment {
   readonly stack: string;
   readonly kubectl: Kubectl;
   readonly wanted: readonly KubernetesObject[];
-  /** The engine's state may list objects of a kind cluster that has been deleted. */
-  readonly mayBeStale: boolean;
   /** Prints a line. */
   readonly print: (line: string) => void;
 }
 
 export interface Engine {
-  /** Installation instructions if a required program is missing, otherwise undefined. */
+  /** What to install or set up before the engine can run, or undefined if it can. */
   missing(): string | undefined;
+  /** Runs once, before anything is changed. @throws Problem */
+  prepare(file: SettingsFile, args: Arguments): Promise<void>;
   /**
    * Prints what `up` would change.
    * @param isNew whether the cluster does not exist yet

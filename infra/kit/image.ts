@@ -1,23 +1,22 @@
-// Prepares the build context of the kind image for both engines. For the kubectl engine, also
-// builds and loads the image.
+// Builds the image and loads it into kind, for the kubectl engine. Pulumi does this with BinnacleImage.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Problem as BuildProblem } from '../../images/problem.ts';
 import { build, chooseTool, save } from '../../images/tool.ts';
+import { prepareBuild, type ImageBuild } from '../components/image-context.ts';
 import { Problem } from '../local/problem.ts';
-import { contextProblem, localImage, type LocalImage } from '../stack/local-image.ts';
+import { buildArgsOf, pullPolicyOnKind } from '../stack/keys.ts';
 import { hasImage, loadArchive } from './kind.ts';
 import type { Place } from './place.ts';
 import type { Settings } from './settings.ts';
 
 /** Pulumi's working directory, which build.context is relative to. */
 const PROGRAM_DIRECTORY = fileURLToPath(new URL('../dist', import.meta.url));
-const OWN_CONTEXT = join(PROGRAM_DIRECTORY, 'image');
 
-export interface PlannedImage extends LocalImage {
-  readonly context: string;
+export interface PlannedImage extends ImageBuild {
+  readonly name: string;
   /** The settings with this image in place of the configured one. */
   readonly settings: Settings;
   /** Whether every node already has the image. */
@@ -26,20 +25,16 @@ export interface PlannedImage extends LocalImage {
 
 /** Bundles the sources to compute the image name. This takes a few seconds. */
 export async function planImage(settings: Settings, { nodes }: Place): Promise<PlannedImage> {
-  const { config, build: wanted } = settings;
-  const context = resolve(PROGRAM_DIRECTORY, wanted.context);
-  // Imported lazily, because other commands do not need esbuild.
-  const { prepareImage } = await import('../build.ts');
-  if (context === OWN_CONTEXT) await asProblem(() => prepareImage(context, wanted.platform));
-  const problem = contextProblem({ ...wanted, context });
-  if (problem !== undefined) throw new Problem(problem);
-  const image = localImage({ ...wanted, context }, config.image);
-  return {
-    ...image,
-    context,
-    settings: { ...settings, config: { ...config, image: { ...config.image, ...image.values } } },
-    isLoaded: await hasImage(nodes, image.name),
-  };
+  const { config } = settings;
+  const wanted = buildArgsOf(settings);
+  const directory = resolve(PROGRAM_DIRECTORY, settings.build.context);
+  const request = { ...wanted, directory, ...('context' in wanted && { context: directory }) };
+  const built = await asProblem(async () => prepareBuild(request));
+  const name = `localhost/binnacle:${built.tag}`;
+  const loaded = { registry: 'localhost', repository: 'binnacle', tag: built.tag, digest: '' };
+  const image = { ...config.image, ...loaded, pullPolicy: pullPolicyOnKind(config) } as const;
+  const isLoaded = await hasImage(nodes, name);
+  return { ...built, name, settings: { ...settings, config: { ...config, image } }, isLoaded };
 }
 
 export async function buildImage(
@@ -77,9 +72,9 @@ export async function loadImage(
   }
 }
 
-async function asProblem(work: () => Promise<void>): Promise<void> {
+async function asProblem<T>(work: () => Promise<T>): Promise<T> {
   try {
-    await work();
+    return await work();
   } catch (error) {
     throw error instanceof BuildProblem ? new Problem(error.message) : error;
   }

@@ -1,4 +1,4 @@
-// The kit's decisions on kind, with stand-ins for the programs. test/kubernetes/kind runs it on the real ones, but without Pulumi.
+// The kit's decisions on kind, with stand-ins for the programs. test/kubernetes/kind runs it on the real ones.
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -38,13 +38,29 @@ test('without Pulumi the objects are applied with kubectl, unless Pulumi was req
   expect(programs.objects).toHaveProperty(['statefulset/binnacle']);
 });
 
-test("Pulumi's state is refreshed when the kind cluster does not have the deployment, and only then", () => {
-  const programs = installed('pulumi', 'npm');
-  kit(programs, 'up', '--plan');
-  expect(programs.calls.at(-1)).toContain('preview --refresh');
-  kit(programs, 'up', '--yes', '--engine', 'kubectl');
-  kit(programs, 'up', '--plan', '--engine', 'pulumi');
-  expect(programs.calls.at(-1)).toContain('preview --diff');
+test('a Pulumi that is not logged in is not used, and is explained if it was requested', () => {
+  const programs = installed();
+  writeFileSync(join(directory, 'bin/pulumi'), '#!/bin/sh\n[ "$1" = version ]\n', { mode: 0o755 });
+  const { status, stdout } = kit(programs, 'up', '--yes', '--engine', 'pulumi');
+  expect([status, programs.objects]).toEqual([2, {}]);
+  expect(stdout).toContain('pulumi login --local');
+  expect(kit(programs, 'up', '--yes').stdout).toContain('applied with kubectl');
+});
+
+test('a new stack needs no passphrase, and one that has a passphrase requires it first', () => {
+  const programs = installed('npm');
+  const script = `#!/bin/sh\necho '{"url": "file://~"}' "$1 with [\${PULUMI_CONFIG_PASSPHRASE-unset}]"\n`;
+  writeFileSync(join(directory, 'bin/pulumi'), script, { mode: 0o755 });
+  expect(kit(programs, 'up', '--plan').stdout).toContain('preview with []');
+  // As Pulumi wrote it for the passphrase `right`.
+  const salt = 'v1:8I1ObEUWuRo=:v1:4fKxqXeax0bLKbH3:1nBpudxhR/ffB+gQxbkhm8HfoCTFgQ==';
+  writeFileSync(join(directory, 'Pulumi.test.yaml'), `encryptionsalt: ${salt}\n`);
+  expect(kit(programs, 'up', '--yes').stderr).toContain('Set PULUMI_CONFIG_PASSPHRASE');
+  programs.environment['PULUMI_CONFIG_PASSPHRASE'] = 'wrong';
+  expect(kit(programs, 'up', '--yes').stderr).toContain('passphrase does not match');
+  expect(programs.objects).toEqual({});
+  programs.environment['PULUMI_CONFIG_PASSPHRASE'] = 'right';
+  expect(kit(programs, 'up', '--plan').stdout).toContain('preview with [right]');
 });
 
 test('--base is rejected where no image is built', () => {

@@ -90,6 +90,15 @@ export class SettingsFile {
     return { config, namespace, context, build };
   }
 
+  /** How Pulumi encrypts the stack's secrets. Both are empty for a new stack and with Pulumi Cloud. */
+  get encryption(): { readonly salt: string; readonly provider: string } {
+    const { encryptionsalt = '', secretsprovider = '' } = this.document.toJS() as Record<
+      string,
+      string
+    >; // written by Pulumi
+    return { salt: encryptionsalt, provider: secretsprovider };
+  }
+
   /** Sets a key such as `tls.caGeneration`, in memory only. */
   set(path: string, value: number | string): void {
     const [first = '', ...rest] = path.split('.');

@@ -10,6 +10,7 @@ import {
   backupClaim,
   backupCronJob,
   hasOwnBackupClaim,
+  imageCheckJob,
   reconcileCronJob,
   reconcileJob,
 } from './jobs.ts';
@@ -26,8 +27,14 @@ import type { Deployment, Kit, KubernetesObject } from './types.ts';
 export type { Manifest } from './manifest.ts';
 export type { Deployment, JsonObject, Kit, KubernetesObject } from './types.ts';
 
+type Section = keyof ClusterConfig;
+
 /** Builds a set of related objects. */
-export type Maker = (kit: Kit) => readonly Manifest[];
+export interface Maker {
+  readonly make: (kit: Kit) => readonly Manifest[];
+  /** The sections that it reads. In Pulumi, its objects depend only on the outputs in these. */
+  readonly reads: readonly Section[];
+}
 
 /** One group per Pulumi component. */
 export interface Groups<Member> {
@@ -37,9 +44,20 @@ export interface Groups<Member> {
   readonly monitoring: readonly Member[];
 }
 
-const one =
-  (make: (kit: Kit) => Manifest): Maker =>
-  (kit) => [make(kit)];
+const maker = (make: (kit: Kit) => Manifest | Manifest[], ...reads: Section[]): Maker => ({
+  make: (kit) => [make(kit)].flat(),
+  reads: ['name', 'tls', ...reads],
+});
+
+const EXTRAS = ['extraEnv', 'extraVolumes', 'extraVolumeMounts'] as const;
+const POD = ['image', 'placement', 'podAnnotations', 'podSecurityContext', ...EXTRAS] as const;
+const DATA_POD = [...POD, 'resources', 'storage'] as const;
+const FLAGS = ['audit', 'autoCompaction', 'extraFlags'] as const;
+const MEMBER = [...DATA_POD, ...FLAGS, 'initContainers', 'sidecars'] as const;
+const KIT_FILE = ['backup', 'bootstrap', 'clients', 'members', 'storage'] as const;
+
+/** Only Pulumi can hold the other objects back until this one has succeeded. */
+export const IMAGE_CHECK = maker(imageCheckJob, ...POD, 'reconcile');
 
 /** Selects the objects to create. Reads only structural keys, which are never Pulumi Outputs. */
 export function makersOf(config: ClusterConfig): Groups<Maker> {
@@ -47,39 +65,49 @@ export function makersOf(config: ClusterConfig): Groups<Maker> {
   const isScraped = monitoring.serviceMonitor.enabled || monitoring.scrapedOtherwise;
   // Decided here, so that in Pulumi the members do not depend on outputs in bootstrap.from.
   const isBootstrapped = hasBootstrap(config);
-  const backupAccount: Maker = (kit) => backupAccess(kit, isBootstrapped);
+  const backupAccount = maker((kit) => backupAccess(kit, isBootstrapped), 'serviceAccount');
   return {
     cluster: [
-      (kit) => memberAccess(kit, isBootstrapped),
-      one(kitConfigMap),
-      one(headlessService),
-      ...(policy.enabled ? [one(networkPolicy)] : []),
-      ...(budget.enabled ? [one(disruptionBudget)] : []),
-      one(isBootstrapped ? bootstrappedStatefulSet : statefulSet),
-      one(rolloutGate),
-      one(clientService),
-      ...(config.memberServices.enabled ? [memberServices] : []),
+      maker((kit) => memberAccess(kit, isBootstrapped), ...MEMBER, 'serviceAccount'),
+      maker(kitConfigMap, ...KIT_FILE, 'audit'),
+      maker(headlessService, 'service'),
+      ...(policy.enabled ? [maker(networkPolicy, 'clients', 'networkPolicy')] : []),
+      ...(budget.enabled ? [maker(disruptionBudget, 'disruptionBudget')] : []),
+      maker(isBootstrapped ? bootstrappedStatefulSet : statefulSet, ...MEMBER, 'members'),
+      maker(rolloutGate, ...MEMBER),
+      maker(clientService, 'service'),
+      ...(config.memberServices.enabled
+        ? [maker(memberServices, 'memberServices', 'members', 'service')]
+        : []),
     ],
     certificates: [
-      reconcileAccess,
-      ...(tls.issuer === 'cert-manager' ? [certManagerObjects] : []),
-      ...(hasClients(config) ? [clientAccess, one(clientsDeployment)] : []),
-      one(reconcileJob),
-      one(reconcileCronJob),
+      maker(reconcileAccess, 'clients', 'serviceAccount'),
+      ...(tls.issuer === 'cert-manager' ? [maker(certManagerObjects, 'clients')] : []),
+      ...(hasClients(config)
+        ? [maker(clientAccess, 'clients'), maker(clientsDeployment, ...POD, 'reconcile')]
+        : []),
+      maker(reconcileJob, ...MEMBER, ...KIT_FILE, 'reconcile'),
+      maker(reconcileCronJob, ...POD, 'reconcile'),
     ],
     backup: [
       ...(backup.enabled || isBootstrapped ? [backupAccount] : []),
       ...(backup.enabled && hasOwnBackupClaim(backup)
-        ? [one(backupClaim), one(backupBindingJob)]
+        ? [maker(backupClaim, 'backup'), maker(backupBindingJob, ...POD, 'reconcile')]
         : []),
-      ...(backup.enabled ? [one(backupCronJob)] : []),
-      ...(backup.enabled && backup.continuous ? [one(archiveDeployment)] : []),
-      ...(isBootstrapped ? [one(bootstrapDeployment)] : []),
+      ...(backup.enabled ? [maker(backupCronJob, ...DATA_POD, 'backup')] : []),
+      ...(backup.enabled && backup.continuous
+        ? [maker(archiveDeployment, ...DATA_POD, ...KIT_FILE)]
+        : []),
+      ...(isBootstrapped ? [maker(bootstrapDeployment, ...DATA_POD, ...KIT_FILE)] : []),
     ],
     monitoring: [
-      ...(monitoring.serviceMonitor.enabled ? [one(serviceMonitor)] : []),
-      ...(isScraped && monitoring.prometheusRule.enabled ? [one(prometheusRule)] : []),
-      ...(isScraped && monitoring.dashboard.enabled ? [one(dashboardConfigMap)] : []),
+      ...(monitoring.serviceMonitor.enabled ? [maker(serviceMonitor, 'monitoring')] : []),
+      ...(isScraped && monitoring.prometheusRule.enabled
+        ? [maker(prometheusRule, 'backup', 'members', 'monitoring')]
+        : []),
+      ...(isScraped && monitoring.dashboard.enabled
+        ? [maker(dashboardConfigMap, 'monitoring')]
+        : []),
     ],
   };
 }
@@ -88,7 +116,7 @@ export function makersOf(config: ClusterConfig): Groups<Maker> {
 export function kitObjects(config: ClusterConfig, deployment: Deployment): Manifest[] {
   const { cluster, certificates, backup, monitoring } = makersOf(config);
   const makers = [...cluster, ...certificates, ...backup, ...monitoring];
-  return makers.flatMap((make) => make({ config, ...deployment }));
+  return makers.flatMap(({ make }) => make({ config, ...deployment }));
 }
 
 /**

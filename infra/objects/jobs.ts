@@ -25,6 +25,8 @@ const FAILED_BACKUPS_KEPT = 3;
 /** A backup that runs longer than this for each step of the quota is considered stuck. */
 const BACKUP_DEADLINE_SECONDS = 6 * 3600;
 const BACKUP_STEP_GIB = 16;
+/** A pod that cannot pull its image never fails. This leaves an autoscaler time to add a node. */
+const IMAGE_CHECK_DEADLINE_SECONDS = 600;
 
 const reconcileJobSpec = (template: PodTemplate): JobSpec => ({ backoffLimit: 20, template });
 
@@ -153,6 +155,22 @@ export function backupBindingJob(kit: Kit): Manifest<'Job'> {
     ],
   });
   return job(metadataOf(kit, `${backup}-bind`, 'backup'), { template });
+}
+
+/** Runs the image once. It fails if the members' nodes cannot pull or execute it. */
+export function imageCheckJob(kit: Kit): Manifest<'Job'> {
+  const { name, placement, reconcile } = kit.config;
+  const { nodeAffinity } = placement.affinity as NonNullable<PodSpec['affinity']>;
+  const check = container(kit, 'check', { args: ['--version'], variables: [], mounts: [] });
+  const template = podTemplate(kit, 'image-check', {
+    ...podSpec(kit, namesOf(kit).members, []),
+    ...(nodeAffinity && { affinity: { nodeAffinity } }),
+    automountServiceAccountToken: false,
+    restartPolicy: 'Never',
+    containers: [{ ...check, ...resourcesOf(reconcile.resources) }],
+  });
+  const spec = { backoffLimit: 1, activeDeadlineSeconds: IMAGE_CHECK_DEADLINE_SECONDS, template };
+  return job(metadataOf(kit, `${name}-image`, 'image-check'), spec);
 }
 
 /** Whether to create `backupClaim`. */

@@ -7,7 +7,14 @@ import type { Kit } from './types.ts';
 
 /** `member` also covers objects that serve the whole cluster. */
 export type Component =
-  'member' | 'reconcile' | 'clients' | 'backup' | 'archive' | 'bootstrap' | 'rollout';
+  | 'member'
+  | 'reconcile'
+  | 'clients'
+  | 'backup'
+  | 'archive'
+  | 'bootstrap'
+  | 'rollout'
+  | 'image-check';
 
 /** The values that determine member addresses. */
 export const releaseOf = ({ config: { name, tls }, namespace }: Kit): Release => ({
@@ -73,13 +80,21 @@ export function metadataOf(kit: Kit, name: string, component: Component = 'membe
 /**
  * As in container runtimes, the first path segment is a registry if it contains a dot or a port.
  */
-const BEGINS_WITH_REGISTRY = /^(localhost|[^/]*[.:][^/]*)\//;
+export const BEGINS_WITH_REGISTRY = /^(localhost|[^/]*[.:][^/]*)\//;
+
+/** The image's name without a tag. */
+export function repositoryOf({
+  registry,
+  repository,
+}: Record<'registry' | 'repository', string>): string {
+  const isWhole = registry === 'localhost' && BEGINS_WITH_REGISTRY.test(repository);
+  const place = registry === '' || registry.endsWith('/') ? registry : `${registry}/`;
+  return isWhole ? repository : `${place}${repository}`;
+}
 
 /** The full image reference. A digest takes precedence over the tag. */
 export function imageOf({ config: { image } }: Kit): string {
-  const { registry, repository, tag, digest } = image;
-  const isWhole = registry === 'localhost' && BEGINS_WITH_REGISTRY.test(repository);
-  const place = registry === '' || registry.endsWith('/') ? registry : `${registry}/`;
-  const name = isWhole ? repository : `${place}${repository}`;
+  const { tag, digest } = image;
+  const name = repositoryOf(image);
   return digest === '' ? `${name}:${tag === '' ? VERSION : tag}` : `${name}@${digest}`;
 }

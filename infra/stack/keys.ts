@@ -5,16 +5,21 @@ import { architectureIn } from '../../images/architecture.ts';
 import type { ClusterArgs } from '../components/args.ts';
 import { checkKubernetesConfig, type ClusterConfig } from '../config.ts';
 import { flag, objectName, section, text, wholeNumber } from '../config/fields.ts';
+import { image } from '../config/pods.ts';
 import { problemsOf, suggestion, type ConfigProblem } from '../config/problems.ts';
 import { clusterShape } from '../config/shape.ts';
+
+const GENERATED_CONTEXT = 'image';
 
 /** Keys that exist only in a stack. */
 const stackShape = section({
   namespace: objectName('the name of a namespace').min(1).default('default'),
   /** The kubeconfig context. Empty uses the current one. */
   context: text('the name of a context').default(''),
-  /** Builds the image and loads it into a kind cluster. */
   build: section({
+    /** Builds the image and pushes it to this registry. Takes precedence over `enabled`. */
+    registry: image.shape.registry.unwrap().default(''),
+    /** Builds the image and loads it into a kind cluster. */
     enabled: flag().default(false),
     kindCluster: text('the name of a kind cluster').default('binnacle'),
     /** Worker nodes of a new kind cluster. With 0, pods run on the control plane. */
@@ -29,7 +34,7 @@ const stackShape = section({
      */
     base: text('an image, such as debian:bookworm-slim').default(''),
     /** Relative to the compiled program, which is Pulumi's working directory. */
-    context: text('a directory').default('image'),
+    context: text('a directory').default(GENERATED_CONTEXT),
   }).prefault({}),
 });
 
@@ -39,6 +44,24 @@ export interface StackSettings extends z.output<typeof stackShape> {
   /** With defaults applied. */
   readonly config: ClusterConfig;
 }
+
+/** What both engines pass to the build of the image. */
+export const buildArgsOf = ({
+  build: { platform, base, context },
+  config,
+}: Pick<StackSettings, 'build' | 'config'>) => ({
+  platform,
+  base,
+  tagPrefix: `${config.image.tag}`,
+  ...(context !== GENERATED_CONTEXT && { context }),
+});
+
+export const loadsIntoKind = ({ enabled, registry }: StackSettings['build']): boolean =>
+  enabled && registry === '';
+
+/** A loaded image is in no registry, so the nodes must not try to pull it. */
+export const pullPolicyOnKind = ({ image }: ClusterConfig) =>
+  image.pullPolicy === 'Never' ? 'Never' : 'IfNotPresent';
 
 /** `local` applies only to local clusters. */
 const CLUSTER_KEYS = Object.keys(clusterShape.shape).filter((key) => key !== 'local');

@@ -15,7 +15,7 @@ export function contextProblem(
   context: string,
   environment: Readonly<Record<string, string | undefined>>,
 ): string | undefined {
-  const files = kubeconfigFiles(environment).filter((path) => existsSync(path));
+  const files = kubeconfigFiles(environment);
   if (context === '' || files.length === 0) return undefined;
   const found = files.map(contextsOf);
   const names = found.flatMap((each) => each ?? []);
@@ -24,9 +24,14 @@ export function contextProblem(
   return `there is no context ${context} in ${files.join(', ')}; ${known}`;
 }
 
-function kubeconfigFiles({ KUBECONFIG, HOME }: Readonly<Record<string, string | undefined>>) {
+/** Those that exist. */
+export function kubeconfigFiles({
+  KUBECONFIG,
+  HOME,
+}: Readonly<Record<string, string | undefined>>) {
   const listed = (KUBECONFIG ?? '').split(delimiter).filter((path) => path !== '');
-  return listed.length > 0 ? listed : [join(HOME ?? homedir(), '.kube', 'config')];
+  const files = listed.length > 0 ? listed : [join(HOME ?? homedir(), '.kube', 'config')];
+  return files.filter((path) => existsSync(path));
 }
 
 /** Returns undefined if the file is unreadable, which the provider reports. */

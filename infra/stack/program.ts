@@ -1,9 +1,14 @@
 // The program that `pulumi up` runs: one cluster, from the stack configuration.
 import kubernetes from '@pulumi/kubernetes';
 import * as pulumi from '@pulumi/pulumi';
-import { BinnacleCluster, adoptRetained, type ClusterArgs } from '../components/index.ts';
-import { KindImage } from './kind-image.ts';
-import type { StackSettings } from './keys.ts';
+import {
+  BinnacleCluster,
+  BinnacleImage,
+  adoptRetained,
+  type BinnacleClusterArgs,
+} from '../components/index.ts';
+import { buildArgsOf, loadsIntoKind, pullPolicyOnKind, type StackSettings } from './keys.ts';
+import { checkClientNamespaces, platformOfNodes } from './live-checks.ts';
 import { readSettings } from './settings.ts';
 
 const OUTPUTS = [
@@ -19,6 +24,8 @@ const OUTPUTS = [
 /** Returns the stack outputs. */
 export function deploy(): Record<string, pulumi.Output<unknown>> {
   const settings = readSettings();
+  checkClientNamespaces(settings);
+  const built = builtImage(settings);
   const connection = {
     ...(settings.context === '' ? {} : { context: settings.context }),
     // Update these in place. Otherwise the provider replaces them and everything that depends on
@@ -31,20 +38,28 @@ export function deploy(): Record<string, pulumi.Output<unknown>> {
     ...connection,
     upsertExistingObjects: true,
   });
-  const { image, loaded } = imageOf(settings);
   const cluster = new BinnacleCluster(
     'binnacle',
-    { ...settings.cluster, ...(image && { image }), namespace: settings.namespace },
-    { provider, dependsOn: loaded, transformations: [adoptRetained(adopting)] },
+    { ...settings.cluster, ...built, namespace: settings.namespace },
+    { provider, transformations: [adoptRetained(adopting)] },
   );
   return Object.fromEntries(OUTPUTS.map((name) => [name, cluster[name]]));
 }
 
-function imageOf({ build, cluster, config }: StackSettings): {
-  readonly image: ClusterArgs['image'];
-  readonly loaded: pulumi.Resource[];
-} {
-  if (!build.enabled) return { image: cluster.image, loaded: [] };
-  const built = new KindImage('image', build, config.image);
-  return { image: { ...cluster.image, ...built.image }, loaded: [built.loaded] };
+/** The arguments that replace the configured image, if the stack builds one. */
+function builtImage(settings: StackSettings): BinnacleClusterArgs {
+  const { build, cluster, config } = settings;
+  const isKind = loadsIntoKind(build);
+  if (!isKind && build.registry === '') return {};
+  const target = isKind
+    ? { kindCluster: build.kindCluster }
+    : { registry: build.registry, repository: config.image.repository };
+  const { repository, tag, digest } = new BinnacleImage(
+    'image',
+    { ...target, ...buildArgsOf(settings), platform: platformOfNodes(settings) },
+    { aliases: [{ type: 'binnacle:stack:KindImage' }] },
+  );
+  const pullPolicy = isKind ? pullPolicyOnKind(config) : config.image.pullPolicy;
+  const image = { ...cluster.image, registry: '', repository, tag, digest, pullPolicy };
+  return { image, verifyImage: true };
 }

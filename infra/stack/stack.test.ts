@@ -30,6 +30,7 @@ beforeEach(() => {
   home = fs.mkdtempSync(join(tmpdir(), 'binnacle-stack-'));
   vi.stubEnv('KUBECONFIG', '');
   vi.stubEnv('HOME', home);
+  vi.stubEnv('PATH', home); // without the machine's kubectl and docker
 });
 afterEach(() => {
   vi.unstubAllEnvs();
@@ -249,6 +250,27 @@ describe('the image for kind', () => {
     );
     fs.rmSync(kind);
     expect(start('/nowhere').stderr).toContain('is it installed?');
+  });
+
+  it('keeps the names of the released stack', async () => {
+    const { resources } = await build();
+    expect(find(resources, 'binnacle:index:BinnacleImage', 'image').aliases).toHaveLength(1);
+    expect(find(resources, 'docker:index/image:Image').name).toBe('image');
+    expect(find(resources, LOADED).name).toBe('image-loaded');
+  });
+
+  it('is built for the architecture of the nodes, which must all have the same', async () => {
+    const nodes = (found: string) =>
+      fs.writeFileSync(join(home, 'kubectl'), `#!/bin/sh\necho ${found}\n`, { mode: 0o755 });
+    kubeconfig(['dev']);
+    fs.writeFileSync(join(directory, 'node-arm64'), '');
+    nodes('arm64 arm64');
+    expect(find((await build()).resources, 'docker:index/image:Image').inputs).toMatchObject({
+      build: { platform: 'linux/arm64' },
+    });
+    await expect(build(true, { platform: 'linux/amd64' })).rejects.toThrow('Set it to linux/arm64');
+    nodes('arm64 amd64');
+    await expect(build(true)).rejects.toThrow('the nodes are amd64 and arm64');
   });
 
   it('requires its build directory, and explains how to create it', async () => {

@@ -82,7 +82,7 @@ async function compile(
 /** Runs what a page prints, without Pulumi's engine: every resource is taken as it was asked for. */
 const UNDER_MOCKS = `
 const pulumi = require('@pulumi/pulumi');
-const newResource = ({ name, inputs }) => ({ id: name, state: inputs });
+const newResource = ({ name, inputs }) => ({ id: name, state: { ...inputs, repoDigest: 'image@sha256:' + '0'.repeat(64) } });
 const main = async () => {
   await pulumi.runtime.setMocks({ newResource, call: ({ inputs }) => inputs }, 'shop', 'test');
   await pulumi.runtime.runInPulumiStack(async () => {
@@ -97,6 +97,7 @@ export async function testComponent(report: Report, project: Project): Promise<v
   linkPulumi(project);
   writeFileSync(project.file('mocks.cjs'), UNDER_MOCKS);
   const examples = [
+    'README.md',
     'docs/getting-started/kubernetes.md',
     'docs/tasks/deploy-with-pulumi.md',
   ].flatMap(examplesOf);
@@ -134,6 +135,6 @@ function linkPulumi(project: Project): void {
   const directory = project.file('node_modules/@pulumi');
   if (existsSync(directory)) return;
   mkdirSync(directory);
-  for (const name of ['pulumi', 'kubernetes'])
+  for (const name of ['pulumi', 'kubernetes', 'docker'])
     symlinkSync(join(repositoryDirectory, 'node_modules/@pulumi', name), join(directory, name));
 }

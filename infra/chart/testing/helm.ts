@@ -6,12 +6,15 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { vi, type TestContext } from 'vitest';
 import { parseAllDocuments } from 'yaml';
+import { isInstalled } from '../../kit/kubectl.ts';
 import type { KubernetesObject } from '../../objects/index.ts';
 
 const cache =
   process.env['BINNACLE_CACHE'] ??
   join(process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache'), 'binnacle');
-const HELM = join(cache, 'bin/helm');
+const BUILT = join(cache, 'bin/helm');
+const HELM = existsSync(BUILT) ? BUILT : 'helm';
+const hasHelm = HELM === BUILT || isInstalled(HELM);
 
 export const CHART = fileURLToPath(new URL('../../../helm/binnacle', import.meta.url));
 export const NAMESPACE = 'shop';
@@ -19,8 +22,8 @@ export const RELEASE = 'binnacle';
 
 /** Skips the test if Helm is not installed. CI always has it. */
 export function needsHelm(test: TestContext): void {
-  if (existsSync(HELM)) return;
-  test.skip(`not rendered: ${HELM} does not exist (test/conformance/build-oracles.sh helm)`);
+  if (hasHelm) return;
+  test.skip('not rendered: helm is not on PATH (test/conformance/build-oracles.sh helm builds it)');
 }
 
 // Allows for a busy machine.

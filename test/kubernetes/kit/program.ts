@@ -3,13 +3,14 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import {
   LocalWorkspace,
+  PulumiCommand,
   type EngineEvent,
   type Stack,
   type StepEventMetadata,
 } from '@pulumi/pulumi/automation/index.js';
 import { stackConfig } from '../../../infra/components/testing/capture.ts';
 import { deploy } from '../../../infra/stack/program.ts';
-import { engine, engineEnvironment } from '../../../infra/components/testing/engine.ts';
+import { ENGINE_LOCATION, engineEnvironment } from '../../../infra/components/testing/engine.ts';
 import type { Config, Installation } from './installation.ts';
 import { RELEASE } from './kit.ts';
 import type { Kubectl } from './kubectl.ts';
@@ -37,7 +38,10 @@ export function program(kubectl: Kubectl, directory: string): Installation {
   const open = async (): Promise<Stack> =>
     LocalWorkspace.createOrSelectStack(
       { ...settings, program: () => Promise.resolve(deploy()) },
-      { envVars: engineEnvironment(state), pulumiCommand: await engine() },
+      {
+        envVars: engineEnvironment(state),
+        pulumiCommand: await PulumiCommand.get(ENGINE_LOCATION),
+      },
     );
   const stack = () => (known ??= open());
   return {

@@ -1,0 +1,95 @@
+// The build context, tag and build arguments of the image, for BinnacleImage and the kubectl engine.
+import { spawnSync } from 'node:child_process';
+import { createHash } from 'node:crypto';
+import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join, relative } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { brotliDecompressSync } from 'node:zlib';
+import { architectureIn, ownArchitecture, type Architecture } from '../../images/architecture.ts';
+import { writeContext, type ImageContents } from '../../images/context.ts';
+import { Problem } from '../../images/problem.ts';
+import { VERSION } from '../config/version.ts';
+
+/** The clone or the installed package. This file and each bundle of it are two levels down. */
+const ROOT = fileURLToPath(new URL('../..', import.meta.url));
+/** A tag has at most 128 characters, and the hash takes 13. */
+const MAX_TAG_PREFIX = 115;
+
+interface BuildRequest {
+  /** Where the context is written, unless `context` names an existing one. */
+  readonly directory: string;
+  readonly context?: string;
+  readonly platform?: string;
+  readonly base?: string;
+  readonly tagPrefix?: string;
+  /** Its tag must not depend on the machine that builds it. Requires BuildKit. */
+  readonly isPushed?: boolean;
+}
+
+export interface ImageBuild {
+  readonly context: string;
+  /** Ends in a hash of the contents, so that a source change becomes a rolling update. */
+  readonly tag: string;
+  readonly architecture: Architecture;
+  readonly buildArgs: Readonly<Record<string, string>>;
+}
+
+/** @throws Problem */
+export function prepareBuild(request: BuildRequest): ImageBuild {
+  const { directory, context = directory, platform = '', base = '', tagPrefix = '' } = request;
+  const architecture = architectureOf(platform);
+  if (request.context === undefined) {
+    writeContext(currentContents(), {
+      root: ROOT,
+      directory,
+      architectures: [architecture],
+      version: VERSION,
+      ...(request.isPushed !== true && { buildArchitecture: ownArchitecture() }),
+    });
+    writeFileSync(join(directory, '.gitignore'), '*\n');
+  }
+  for (const name of ['Dockerfile', `node-${architecture}`])
+    if (!existsSync(join(context, name)))
+      throw new Problem(
+        `the build context ${context} has no ${name}. Remove the context setting, or copy the context that \`npm run build:infra -- --image --platform linux/${architecture}\` writes to infra/dist/image.`,
+      );
+  const buildArgs = { VERSION, TARGETARCH: architecture, ...(base !== '' && { BASE: base }) };
+  const prefix = tagPrefix.replace(/@.*/, '').slice(0, MAX_TAG_PREFIX) || VERSION;
+  return { context, architecture, buildArgs, tag: `${prefix}-${contentHash(context, buildArgs)}` };
+}
+
+/** A clone bundles its sources each time, in a process that can run TypeScript. */
+function currentContents(): ImageContents {
+  const parse = (json: Buffer) => JSON.parse(json.toString()) as ImageContents; // from images/contents.ts
+  const runner = join(ROOT, 'images/npm/run.sh');
+  if (!existsSync(runner))
+    return parse(brotliDecompressSync(readFileSync(join(ROOT, 'dist/lib/image.json.br'))));
+  const { status, stdout, stderr } = spawnSync(runner, ['images/contents.ts'], {
+    maxBuffer: Infinity,
+  });
+  if (status !== 0) throw new Problem(`cannot bundle the sources in ${ROOT}:\n${String(stderr)}`);
+  return parse(stdout);
+}
+
+/** @param platform '' for the host platform */
+function architectureOf(platform: string): Architecture {
+  const architecture = platform === '' ? ownArchitecture() : architectureIn(platform);
+  if (architecture === undefined)
+    throw new Problem(`platform ${platform} is not supported: use linux/amd64 or linux/arm64`);
+  return architecture;
+}
+
+/** Skips the Node.js binaries, whose hashes are in sbom.json. */
+function contentHash(directory: string, buildArgs: object): string {
+  const hash = createHash('sha256').update(JSON.stringify(buildArgs));
+  const files = readdirSync(directory, { recursive: true, withFileTypes: true })
+    .filter((entry) => entry.isFile() && !/^node-(amd64|arm64)$/.test(entry.name))
+    .map((entry) => join(entry.parentPath, entry.name))
+    .sort();
+  for (const file of files)
+    hash
+      .update(`${relative(directory, file)}\n`)
+      .update(readFileSync(file))
+      .update('\n');
+  return hash.digest('hex').slice(0, 12);
+}

@@ -1,0 +1,50 @@
+// Checks the configuration against the Kubernetes cluster, so that a mismatch fails the preview.
+// Pulumi's provider cannot list objects, so this uses kubectl. Without kubectl or the permission,
+// the update itself fails on the mismatch.
+import { spawnSync } from 'node:child_process';
+import * as pulumi from '@pulumi/pulumi';
+import { architectureIn } from '../../images/architecture.ts';
+import { clientEntries } from '../config/clients.ts';
+import type { StackSettings } from './keys.ts';
+import { kubeconfigFiles } from './kubeconfig.ts';
+
+/** The words that `kubectl get` prints, or undefined if it fails. */
+function get({ context }: StackSettings, ...args: string[]): string[] | undefined {
+  if (kubeconfigFiles(process.env).length === 0) return undefined;
+  const all = [`--context=${context}`, 'get', ...args];
+  const { status, stdout } = spawnSync('kubectl', all, { encoding: 'utf8', timeout: 60_000 });
+  return status === 0 ? (stdout.match(/\S+/g) ?? []) : undefined;
+}
+
+/** @throws pulumi.RunError if the namespace of a client does not exist */
+export function checkClientNamespaces(settings: StackSettings): void {
+  for (const [name, { namespace }] of clientEntries(settings.config)) {
+    if (namespace === '' || namespace === settings.namespace) continue;
+    if (get(settings, 'namespace', namespace, '--ignore-not-found', '-o=name')?.length === 0)
+      throw new pulumi.RunError(
+        `binnacle:clients.${name}.namespace: the namespace ${namespace} does not exist; create it first`,
+      );
+  }
+}
+
+/**
+ * The platform to build for: build.platform, or that of the nodes. Empty if neither is known.
+ * @throws pulumi.RunError if the members could be scheduled on a node that cannot run it
+ */
+export function platformOfNodes(settings: StackSettings): string {
+  const { platform } = settings.build;
+  const labels = Object.entries(settings.config.placement.nodeSelector);
+  const selector = `--selector=${labels.map((label) => label.join('=')).join()}`;
+  const field = '-o=jsonpath={.items[*].status.nodeInfo.architecture}';
+  const [first, ...others] = new Set(get(settings, 'nodes', selector, field)?.sort());
+  if (first === undefined) return platform;
+  if (others.length > 0)
+    throw new pulumi.RunError(
+      `The image is built for one architecture, but the nodes are ${[first, ...others].join(' and ')}. Select one: pulumi config set --path 'placement.nodeSelector["kubernetes.io/arch"]' ${architectureIn(platform) ?? first}`,
+    );
+  if (platform !== '' && architectureIn(platform) !== first)
+    throw new pulumi.RunError(
+      `binnacle:build.platform: is ${platform}, but the nodes' architecture is ${first}, so they cannot run the image. Set it to linux/${first}, or remove it.`,
+    );
+  return `linux/${first}`;
+}
