@@ -4,13 +4,16 @@ import { defineConfig } from 'vitest/config';
 const PROCESS_TESTS = [
   'infra/local/{clients,cluster,run,supervisor}.test.ts',
   'infra/build.test.ts',
-  'infra/components/engine.test.ts',
   'infra/kit/{command,kind}.test.ts',
   'test/{integration,chaos,console}/**/*.test.ts',
 ];
 
 /** Process tests that mostly wait for members to start or time out, so two can run at once. */
 const WAITING_TESTS = ['infra/local/{clients,cluster}.test.ts', 'test/integration/**/*.test.ts'];
+
+/** Needs Pulumi. PULUMI_SDK names a directory in which another version of its SDK is installed. */
+const PULUMI_ENGINE = 'infra/components/engine.test.ts';
+const sdk = process.env['PULUMI_SDK'];
 
 /** The one process test in `npm test`: it starts a cluster and uses it end to end. */
 const WALK = 'test/walk/*.test.ts';
@@ -32,39 +35,30 @@ const SLOW_TESTS = [
   'infra/components/components.test.ts',
   'infra/stack/stack.test.ts',
   'node/src/api/range/ranges.test.ts',
-  'node/src/apply/applier.property.test.ts',
   'node/src/peer/etcd-interop.test.ts',
   'node/src/reconcile/{reconcile,simulation}.test.ts',
   'node/src/policy/audit/tampering.test.ts',
-  'node/src/storage/backend/{backend.property,corruption}.test.ts',
-  'node/src/storage/mvcc/{range-cursor,store.property}.test.ts',
-  'node/src/storage/wal/damage.test.ts',
   'test/bench/micro/micro.test.ts',
   'test/fuzz/{engine/engine,replay}.test.ts',
 ];
 
 /** Slow tests that only use simulated time, so CI can run them at idle priority. */
 const SIMULATED_TESTS = [
+  'node/src/apply/applier.property.test.ts',
+  'node/src/storage/backend/{backend.property,corruption}.test.ts',
+  'node/src/storage/mvcc/{range-cursor,store.property}.test.ts',
+  'node/src/storage/wal/damage.test.ts',
   'test/simulation/{archive,cluster,disk,regressions,search}/*.test.ts',
   'test/simulation/clients/workload/workload.test.ts',
 ];
 
-/**
- * Only `.ci/run --all` runs these. Some repeat a kind of scenario that the default run covers, and
- * others are left out only to save time. docs/design/testing.md lists what is omitted.
- */
+/** Only `.ci/run --all` and `npm run test:all` run these. Each repeats a kind of test that the default run has. */
 const REPETITIONS = [
-  'test/chaos/{kill,pause}.test.ts',
+  // The other console tests, against etcd.
+  'test/console/etcd.test.ts',
+  // More of doctor's advice, and the loss of a control plane's data on three nodes instead of one.
   'test/chaos/advice/{availability,data}.test.ts',
   'test/integration/control-plane/lost-nodes.test.ts',
-  'test/console/{etcd,large}.test.ts',
-  'test/integration/backup/{interrupted,point-in-time,writes-wait}.test.ts',
-  'test/integration/cli/download-node.test.ts',
-  'test/integration/corruption/{bit-flips,comparison,hostile}.test.ts',
-  'test/integration/migration/{bitnami,spellings}.test.ts',
-  'test/integration/pods/{api-server-away,orders,scaling}.test.ts',
-  'test/integration/tls/{certificate-parity,reload,rotation}.test.ts',
-  'test/simulation/disk/{damaged-start,follower-power}.test.ts',
 ];
 
 export default defineConfig({
@@ -83,6 +77,7 @@ export default defineConfig({
           exclude: [
             '**/node_modules/**',
             WALK,
+            PULUMI_ENGINE,
             ...ALONE,
             ...SLOW_TESTS,
             ...SIMULATED_TESTS,
@@ -93,6 +88,16 @@ export default defineConfig({
           isolate: false,
           maxWorkers: 2,
           sequence: { groupOrder: 0 },
+        },
+      },
+      {
+        extends: true,
+        resolve: { alias: sdk ? { '@pulumi': `${sdk}/node_modules/@pulumi` } : {} },
+        test: {
+          name: 'pulumi',
+          include: [PULUMI_ENGINE],
+          testTimeout: 600_000,
+          sequence: { groupOrder: 5 },
         },
       },
       { extends: true, test: { name: 'alone', include: ALONE, sequence: { groupOrder: 1 } } },

@@ -4,18 +4,25 @@
 # An optional function prepare_NAME downloads and builds what the phase needs, or skips the phase. It runs at idle priority
 # during earlier phases, so it must not write to the checkout.
 
-DEFAULT_PHASES=(unit processes conformance robustness kind kubeadm compat simulation fuzz)
-SLOW_PHASES=(bench kubernetes image package helm kit pulumi)
+DEFAULT_PHASES=(unit processes conformance robustness kubeadm compat kind pulumi simulation fuzz)
+SLOW_PHASES=(bench kubernetes image package helm kit)
 # These are deterministic, so they can run at idle priority while other phases wait for their members.
 IDLE_PHASES=(simulation fuzz)
 
 # Prints the phase that runs at the same time as this one. kubeadm mostly waits for the kubelet, and compat ends before
-# kubeadm's last scenario, the only one that measures time. With the repetitions it would not.
-companion_of() { if [ "$1" = kubeadm ] && ! repeats; then echo compat; fi; }
+# kubeadm's last scenario, the only one that measures time. With the repetitions it would not. kind and pulumi mostly wait
+# for pods, and measure no time.
+companion_of() {
+  repeats || case $1 in
+    kubeadm) echo compat ;;
+    kind) echo pulumi ;;
+  esac
+}
 
 # Optional scripts that build Docker, kind, Kubernetes and Pulumi for a machine without an image registry.
 shared=${BINNACLE_SHARED:-../shared}
 node=node_modules/.bin/node
+cache=${BINNACLE_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/binnacle}
 
 # Ends the current phase without failing it.
 skip() {
@@ -42,8 +49,13 @@ require_history() {
   [ "$(git rev-parse --is-shallow-repository 2>&1)" = false ] || skip "the released versions require the full Git history"
 }
 
-require_shared() { # DIRECTORY
-  [ -d "$shared/$1" ] || skip "$shared/$1 does not exist; set BINNACLE_SHARED"
+require() { for program; do has "$program" || skip "$program is not installed"; done; }
+require_root() { is_root || sudo -n true 2>/dev/null || skip "$1 requires root, or sudo without a password"; }
+as_root() { if is_root; then "$@"; else sudo -E env "PATH=$PATH" "$@"; fi; }
+
+has_shared() { # DIRECTORY
+  [ -d "$shared/$1" ] || return 1
+  require_go
   is_root || skip "the scripts in $shared/$1 require root"
 }
 
@@ -66,8 +78,6 @@ install_packages() {
 }
 
 install_kubernetes() {
-  require_go
-  require_shared kubernetes
   "$shared/kubernetes/install.sh" --etcd
   "$shared/kubernetes/base-image.sh"
 }
@@ -136,19 +146,12 @@ phase_compat() {
   return "$status"
 }
 
-# The script takes Kubernetes from conda-forge instead of compiling it.
-install_kind() {
-  require_go
-  require_shared kind
-  step "$shared/kind/install.sh"
-}
-
 prepare_kind() {
-  if [ -d "$shared/kind" ]; then
-    install_kind
+  if has_shared kind; then
+    step "$shared/kind/install.sh"
   else
     [ "$(uname)" = Linux ] || skip "the test connects to the kind nodes' addresses, which requires Linux"
-    for program in docker kind kubectl; do has "$program" || skip "$program is not installed"; done
+    require docker kind kubectl
     docker info >/dev/null 2>&1 || skip "the Docker engine is not reachable (docker info failed)"
   fi
 }
@@ -168,7 +171,8 @@ prepare_helm() {
 phase_helm() { "$node" test/kubernetes/kind/run.ts --chart; }
 
 prepare_kubeadm() {
-  install_kind
+  require_go
+  prepare_kind
   oracles etcd-last-release
 }
 
@@ -198,29 +202,73 @@ phase_bench() {
 }
 
 phase_kubernetes() {
-  install_kubernetes
+  if has_shared kubernetes; then install_kubernetes; else require kube-apiserver kubectl; fi
   "$node" test/kubernetes/encryption-at-rest.ts
   "$node" test/kubernetes/shared-store.ts
-  "$node" test/kubernetes/run.ts
+  if has_shared kubernetes; then
+    "$node" test/kubernetes/run.ts
+  else
+    echo "skipped: leader kills under a cluster with nodes, which requires the cluster scripts"
+  fi
 }
 
 phase_image() {
-  install_kubernetes
+  local flags=()
+  require_go
+  require buildah
+  require_root "running the image with runc"
+  has_shared kubernetes || flags=(--base "docker.io/library/$(sed -n 's/^ARG BASE=debian:[^@]*/debian/p' images/binnacle/Dockerfile)")
+  ! has_shared kubernetes || install_kubernetes
   oracles cosign registry
-  "$node" test/image/run.ts
+  as_root "$node" test/image/run.ts "${flags[@]}"
 }
 
 phase_package() { npm run --silent test:package; }
 
-phase_kit() {
-  install_kubernetes
-  env -u KUBECONFIG "$node" test/kubernetes/kit/run.ts --install chart
+kit_test() {
+  require_go
+  require_root "adding routes to the cluster's pods"
+  if has_shared kubernetes; then install_kubernetes; else prepare_kind; fi
+  env -u KUBECONFIG "$node" test/kubernetes/kit/run.ts "$@"
 }
 
-# Only the steps in which Pulumi differs from Helm: the kit phase tests the members.
+phase_kit() { kit_test --install chart; }
+
+# The ends of the peer range. The default run pins the newest, to be repeatable.
+pulumi_sdks() { if repeats; then echo 3.142.0 latest; else echo 3.142.0 3.280.0; fi; }
+
+# Building takes 25 minutes of an idle machine, so with cold caches it stops after the run's first hour.
+build_pulumi() {
+  local seconds=$((CI_BEGAN + 3600 - $(date +%s))) status=0
+  ! repeats || seconds=86400
+  step timeout $((seconds > 300 ? seconds : 300)) "$shared/pulumi/install.sh" || status=$?
+  [ "$status" != 124 ] || skip "Pulumi was not built within the first hour; '.ci/run pulumi' continues the build"
+  return "$status"
+}
+
+# Unpacked, because installing Debian's package would start a registry service.
+unpack_registry() {
+  has apt-get || skip "docker-registry is not installed"
+  mkdir -p "$cache/docker-registry"
+  (cd "$cache/docker-registry" && apt-get download -qq docker-registry && dpkg -x ./*.deb .)
+}
+
+prepare_pulumi() {
+  local version kubernetes
+  prepare_kind
+  if has_shared pulumi; then build_pulumi; else require pulumi; fi
+  has docker-registry || [ -x "$cache/docker-registry/usr/bin/docker-registry" ] || unpack_registry
+  kubernetes=$("$node" -p 'require("./package.json").devDependencies["@pulumi/kubernetes"]')
+  for version in $(pulumi_sdks); do
+    step npm install --prefix "$cache/pulumi-sdk-$version" --silent --no-audit --ignore-scripts --save-exact \
+      "@pulumi/pulumi@$version" "@pulumi/kubernetes@$kubernetes"
+  done
+}
+
 phase_pulumi() {
-  require_shared pulumi
-  install_kubernetes
-  "$shared/pulumi/install.sh"
-  env -u KUBECONFIG "$node" test/kubernetes/kit/run.ts --install program --only scale --only rotate --only again
+  local version
+  PATH=$PATH:$cache/docker-registry/usr/bin "$node" test/kubernetes/kind/run.ts --pulumi
+  for version in $(pulumi_sdks); do PULUMI_SDK=$cache/pulumi-sdk-$version step npx vitest run --project pulumi; done
+  # Only the steps in which Pulumi differs from Helm: the kit phase tests the members.
+  ! repeats || kit_test --install program --only scale --only rotate --only again
 }

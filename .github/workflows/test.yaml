@@ -25,6 +25,10 @@ jobs:
           - conformance robustness
           - compat package
           - kind
+          - pulumi
+          - kubeadm
+          - kit
+          - kubernetes image
     steps:
       - uses: actions/checkout@v5
         with:
@@ -38,5 +42,15 @@ jobs:
         with:
           go-version-file: test/conformance/go.mod
           cache-dependency-path: test/conformance/**/go.sum
-      # The runner image includes Docker, kind and kubectl.
+      # The pulumi phase runs the README's commands, here with Pulumi's own Docker provider.
+      - if: matrix.phases == 'pulumi'
+        uses: pulumi/actions@v6
+      - if: matrix.phases == 'pulumi'
+        run: sudo apt-get update -qq
+      - if: startsWith(matrix.phases, 'kubernetes')
+        name: Install kube-apiserver
+        run: |
+          curl -fsSLo "$RUNNER_TEMP/kube-apiserver" https://dl.k8s.io/v1.36.3/bin/linux/amd64/kube-apiserver
+          sudo install "$RUNNER_TEMP/kube-apiserver" /usr/local/bin
+      # The runner image includes Docker, Buildah, kind and kubectl.
       - run: .ci/run ${{ github.event_name == 'schedule' && '--all' || '' }} ${{ matrix.phases }}

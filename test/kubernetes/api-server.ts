@@ -1,8 +1,8 @@
-// A kube-apiserver without nodes or controllers, from KUBERNETES_CACHE. It needs no root.
+// A kube-apiserver without nodes or controllers, from KUBERNETES_CACHE or PATH. It needs no root.
 import { generateKeyPairSync, randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { cacheDirectory } from '../conformance/lib/paths.ts';
+import { cacheDirectory, findProgram } from '../conformance/lib/paths.ts';
 import { freePorts } from '../../node/src/platform/testing/ports.ts';
 import { Background, run } from '../conformance/lib/process.ts';
 import { eventually } from '../../node/src/platform/testing/waiting.ts';
@@ -13,8 +13,8 @@ const binDir = join(
 );
 
 export function exitWithoutApiServer(): void {
-  if (existsSync(join(binDir, 'kube-apiserver'))) return;
-  console.log(`skipped: ${binDir} has no kube-apiserver (set KUBERNETES_CACHE)`);
+  if (existsSync(findProgram('kube-apiserver', binDir))) return;
+  console.log(`skipped: kube-apiserver is neither on PATH nor in ${binDir}`);
   process.exit(0);
 }
 
@@ -54,7 +54,7 @@ export class ApiServer implements AsyncDisposable {
     ];
     const logFile = join(directory, 'kube-apiserver.log');
     const server = new ApiServer(
-      new Background(join(binDir, 'kube-apiserver'), args, { logFile }),
+      new Background(findProgram('kube-apiserver', binDir), args, { logFile }),
       [
         '--kubeconfig=/dev/null',
         `--cache-dir=${join(directory, 'kubectl')}`,
@@ -76,7 +76,11 @@ export class ApiServer implements AsyncDisposable {
   /** Returns stdout. @throws Error unless it exits with status 0 */
   async kubectl(args: readonly string[], input?: string): Promise<string> {
     const options = { timeoutMs: 120_000, ...(input !== undefined && { input }) };
-    const outcome = await run(join(binDir, 'kubectl'), [...this.#connection, ...args], options);
+    const outcome = await run(
+      findProgram('kubectl', binDir),
+      [...this.#connection, ...args],
+      options,
+    );
     if (outcome.code !== 0) throw new Error(`kubectl ${args.join(' ')}: ${outcome.stderr}`);
     return outcome.stdout;
   }

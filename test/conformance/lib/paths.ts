@@ -4,9 +4,9 @@
  *   BINNACLE_CACHE  the build and download cache (default ~/.cache/binnacle)
  *   BINNACLE_BIN    the server under test (default node_modules/.bin/binnacle); set it to etcd to validate the tests
  */
-import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { homedir, tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
+import { delimiter, join, resolve } from 'node:path';
 
 export const conformanceDirectory = resolve(import.meta.dirname, '..');
 export const repositoryDirectory = resolve(conformanceDirectory, '../..');
@@ -38,7 +38,15 @@ export function oracle(
     | 'cosign'
     | 'registry',
 ): string {
-  return join(cacheDirectory, 'bin', name);
+  const directory = join(cacheDirectory, 'bin');
+  // The others decide what is right, so they must have the pinned version.
+  return name === 'helm' ? findProgram(name, directory) : join(directory, name);
+}
+
+/** The program in `directory`, or else on PATH. If it is in neither, the path in `directory`. */
+export function findProgram(name: string, directory: string): string {
+  const paths = [directory, ...(process.env['PATH']?.split(delimiter) ?? [])].filter(Boolean);
+  return join(paths.find((each) => existsSync(join(each, name))) ?? directory, name);
 }
 
 /** Creates the directory if necessary. */

@@ -20,7 +20,11 @@ export async function succeed(
     ...options,
     timeoutMs: COMMAND_LIMIT_MS,
   });
-  assert.equal(code, 0, `${program} ${args.join(' ')}: ${stderr.slice(-2_000)}`);
+  assert.equal(
+    code,
+    0,
+    `${program} ${args.join(' ')}: ${stdout.slice(-1_800)}${stderr.slice(-1_800)}`,
+  );
   return stdout;
 }
 

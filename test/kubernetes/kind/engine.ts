@@ -7,7 +7,6 @@ import { repositoryDirectory, scratchDirectory } from '../../conformance/lib/pat
 import { run } from '../../conformance/lib/process.ts';
 
 const SCRIPTS = resolve(repositoryDirectory, process.env['BINNACLE_SHARED'] ?? '../shared', 'kind');
-const CLUSTER = 'binnacle';
 const LIMIT_MS = 45 * 60_000;
 
 export const hasEngineScripts = (): boolean => existsSync(SCRIPTS);
@@ -52,16 +51,16 @@ export async function runInEngineNetwork(
  * Keeps the test away from the user's clusters and kubeconfig.
  * @throws Error if a kind cluster has the name that the test uses
  */
-export async function isolateFromUser(keep: boolean): Promise<void> {
+export async function isolateFromUser(keep: boolean, cluster = 'binnacle'): Promise<void> {
   const { code, stdout, stderr } = await run('kind', ['get', 'clusters']);
   if (code !== 0) throw new Error(`kind cannot list its clusters: ${stderr.trim()}`);
-  if (stdout.split('\n').includes(CLUSTER))
+  if (stdout.split('\n').includes(cluster))
     throw new Error(
-      `a kind cluster named ${CLUSTER} exists, and this test would destroy it. If you do not need it, run: kind delete cluster --name ${CLUSTER}`,
+      `a kind cluster named ${cluster} exists, and this test would destroy it. If you do not need it, run: kind delete cluster --name ${cluster}`,
     );
   process.env['KUBECONFIG'] = join(scratchDirectory('kubeconfig'), 'config');
   if (!keep)
     process.prependListener('exit', () => {
-      spawnSync('kind', ['delete', 'cluster', '--name', CLUSTER]);
+      spawnSync('kind', ['delete', 'cluster', '--name', cluster]);
     });
 }

@@ -11,16 +11,16 @@ import { Writer } from './writer.ts';
 /** A restore continues this far after the backup's revision. */
 const REVISION_BUMP = 1_000_000_000;
 
-const SETTINGS = `config:
+export const SETTINGS = `config:
   # With the default, a rotation spends minutes waiting for clients.
   binnacle:tls: { clientGraceSeconds: 3 }
   # All nodes share one machine, where starting pods can stall the leader for over a second.
   binnacle:extraFlags: [--heartbeat-interval=500, --election-timeout=5000]
 `;
 
-const kubectl = new Kubectl('default');
-const members = () => kubectl.list<Pod>('pods', 'app.kubernetes.io/component=member');
-const binnacle = (pod: string, ...args: string[]) =>
+export const kubectl = new Kubectl('default');
+export const members = () => kubectl.list<Pod>('pods', 'app.kubernetes.io/component=member');
+export const binnacle = (pod: string, ...args: string[]) =>
   kubectl.run('exec', pod, '--', 'binnacle', ...args);
 
 interface Context {
@@ -95,6 +95,9 @@ const UNDER_LOAD: Steps = {
   },
 };
 
+/** ../pulumi/steps.ts runs these by default. */
+const REPETITIONS = new Set(['rotate the CA', 'scale to 5', 'scale to 3']);
+
 const SLOW_UNDER_LOAD: Steps = {
   async 'up after a source change rolls out a new image'({ checkout }) {
     // Of the same length: no file of the build context changes its size.
@@ -130,6 +133,7 @@ export async function runKitSteps(
   try {
     await writer.verify();
     for (const [title, step] of Object.entries(steps)) {
+      if (!withSlowSteps && REPETITIONS.has(title)) continue;
       const passed = await report.test(title, async () => {
         await step({ checkout, writer, clients });
         console.log(`       ${await writer.verify()}`);
@@ -154,13 +158,13 @@ export async function runKitSteps(
 
 export async function deploy(checkout: Checkout): Promise<void> {
   checkout.replace('infra/Pulumi.kind.yaml', 'config:\n', SETTINGS);
-  assert.match(await checkout.kit('up', '--yes'), /a new cluster of 3 members/);
+  assert.match(await checkout.kit('up', '--yes', '--engine=kubectl'), /a new cluster of 3 members/);
   const nodes = (await members()).map(({ spec }) => spec.nodeName ?? '');
   assert.deepEqual(nodes.sort(), ['binnacle-worker', 'binnacle-worker2', 'binnacle-worker3']);
   assert.equal(await binnacle('binnacle-0', 'ctl', 'put', 'greeting', 'hello'), 'OK');
 }
 
-async function assertVoters(count: number): Promise<void> {
+export async function assertVoters(count: number): Promise<void> {
   const listed = await binnacle('binnacle-0', 'ctl', 'member', 'list', '-w', 'json');
   const { members: all } = JSON.parse(listed) as { members: { isLearner?: boolean }[] }; // etcdctl's format
   assert.deepEqual(

@@ -45,8 +45,15 @@ export class Writer {
 
   /** @param directory for the client certificates */
   static async start(kubectl: Kubectl, directory: string): Promise<Writer> {
-    const address = 'jsonpath={.status.addresses[?(@.type=="InternalIP")].address}';
-    const node = await kubectl.run('get', 'node', 'binnacle-control-plane', '-o', address);
+    const address = 'jsonpath={.items[0].status.addresses[?(@.type=="InternalIP")].address}';
+    const node = await kubectl.run(
+      'get',
+      'nodes',
+      '-l',
+      'node-role.kubernetes.io/control-plane',
+      '-o',
+      address,
+    );
     await exposeOnNodes(kubectl);
     const access = new ApplicationAccess(kubectl, 'binnacle', directory, true);
     await access.start({ host: node, port: NODE_PORT });

@@ -2,7 +2,8 @@
 import { existsSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { run } from '../../conformance/lib/process.ts';
-import { environmentOf, script } from '../scripts.ts';
+import { environmentOf, hasScripts, script } from '../scripts.ts';
+import { startKindCluster } from './kind-cluster.ts';
 
 const OWN_CLUSTER = 'binnacle-kit';
 
@@ -16,8 +17,9 @@ export interface KubernetesCluster {
 }
 
 /** Sets KUBECONFIG and PATH of this process when it brings a cluster up. */
-export async function kubernetesCluster(): Promise<KubernetesCluster> {
+export async function kubernetesCluster(keep: boolean): Promise<KubernetesCluster> {
   const isOwn = process.env['KUBECONFIG'] === undefined;
+  if (isOwn && !hasScripts) return startKindCluster(OWN_CLUSTER, keep);
   if (isOwn) {
     await script('install.sh', ['--etcd'], 20 * 60_000);
     await script('down.sh', ['--name', OWN_CLUSTER], 120_000);

@@ -5,7 +5,7 @@
  *   run.ts [--install chart|program|helm4]... [--only GROUP]... [--keep] [--loaded]
  *
  * Works on the cluster that KUBECONFIG names; without it, one is brought up by the scripts of
- * ${BINNACLE_SHARED:-../shared}/kubernetes and taken down again. --only takes groups
+ * ${BINNACLE_SHARED:-../shared}/kubernetes, or else by kind, and taken down again. --only takes groups
  * of steps: scale restart drain volume kill rotate rollout upgrade copy backup refusal pitr helm4 tls again. --keep leaves the objects there; --loaded
  * takes the image that the nodes have from the last run.
  * The last line is `N passed, N failed`.
@@ -20,12 +20,13 @@ import {
 } from '../../conformance/lib/paths.ts';
 import { run } from '../../conformance/lib/process.ts';
 import { Report } from '../../conformance/lib/report.ts';
+import { hasScripts } from '../scripts.ts';
 import { testAdmission } from './admission.ts';
 import { chart, chartByHelm4, hasHelm4, HOW_TO_BUILD_HELM_4 } from './chart.ts';
 import { kubernetesCluster, type KubernetesCluster } from './cluster.ts';
 import { buildImage, tagAnew } from './image.ts';
 import type { Installation } from './installation.ts';
-import { HOW_TO_BUILD, hasEngine } from '../../../infra/components/testing/engine.ts';
+import { HOW_TO_GET_ENGINE, hasEngine } from '../../../infra/components/testing/engine.ts';
 import { Kit } from './kit.ts';
 import type { Kubectl } from './kubectl.ts';
 import { program } from './program.ts';
@@ -66,14 +67,14 @@ const options = parseArgs({
 
 const installations = options.install.filter((name) => name !== 'program' || hasEngine());
 if (installations.length < options.install.length)
-  console.log(`\n  THE PULUMI PROGRAM IS NOT TESTED: ${HOW_TO_BUILD}.\n`);
+  console.log(`\n  THE PULUMI PROGRAM IS NOT TESTED: ${HOW_TO_GET_ENGINE}.\n`);
 
 const report = new Report();
 if (installations.length === 0) process.exit(report.finish());
 const directory = scratchDirectory('kit');
 console.log(`  logs: ${directory}`);
 await report.part('the kit, end to end', async () => {
-  const cluster = await kubernetesCluster();
+  const cluster = await kubernetesCluster(options.keep);
   try {
     await prepare(cluster);
     await testAll(cluster);
@@ -108,13 +109,17 @@ async function prepare(cluster: KubernetesCluster): Promise<void> {
 async function testAll(cluster: KubernetesCluster): Promise<void> {
   const s3 = await startS3(directory, cluster.hostAddress);
   if (options.only.length === 0) await testAdmission(report, `${options.namespace}-admission`);
+  if (!hasScripts)
+    console.log(
+      '  skipped: volume expansion and a second control plane, which kind does not provide',
+    );
   const steps = [
     ...scaling,
     // Before `rollout restart`, whose annotation `helm --force` would remove: that restarts every member.
     ...rollouts,
     ...disruptions,
     ...recoveries,
-    ...growths,
+    ...(hasScripts ? growths : []),
     ...rotations,
     upgradeTo(NEXT_TAG),
     copied,
@@ -131,7 +136,10 @@ async function testAll(cluster: KubernetesCluster): Promise<void> {
     // Once, in an installation of its own.
     const [first] = installations.filter(isInstallation);
     if (first !== undefined)
-      await testInstallation(first, 'pitr', 'mutual', [...pointInTime(s3), clone(s3)]);
+      await testInstallation(first, 'pitr', 'mutual', [
+        ...pointInTime(s3),
+        ...(hasScripts ? [clone(s3)] : []),
+      ]);
     if (installations.includes('chart')) await testByHelm4();
   } finally {
     await s3.stop();

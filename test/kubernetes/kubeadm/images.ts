@@ -4,12 +4,18 @@ import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { ETCD_IMAGE_NAME, etcdImageTag } from '../../../images/etcd/name.ts';
 import { oracle, repositoryDirectory } from '../../conformance/lib/paths.ts';
+import { hasEngineScripts } from '../kind/engine.ts';
 import { succeed } from './node.ts';
 
 /** The name that the manual uses. */
 export const DROP_IN_IMAGE = `registry.example.com/${ETCD_IMAGE_NAME}:${etcdImageTag()}`;
-/** Created by the cluster scripts. */
-export const NODE_IMAGE = 'localhost/kind-node:1';
+/** Kubernetes 1.34, which uses etcd 3.6. The cluster scripts create their own image. */
+export const NODE_IMAGE = hasEngineScripts()
+  ? 'localhost/kind-node:1'
+  : 'localhost/binnacle-kind-node:1';
+/** Makes kind's image import the archives in /kind/images before the kubelet starts, as theirs does. */
+const NODE_DOCKERFILE = `FROM kindest/node:v1.34.0
+RUN printf '%s\\n' '[Service]' 'ExecStartPre=/usr/bin/find /kind/images -name *.tar -exec ctr -n k8s.io images import {} \\;' >/etc/systemd/system/kubelet.service.d/20-images.conf`;
 
 export interface Images {
   /** The archive of DROP_IN_IMAGE. */
@@ -21,6 +27,8 @@ export interface Images {
 }
 
 export async function buildImages(): Promise<Images> {
+  if (!hasEngineScripts())
+    await succeed('docker', ['build', '--tag', NODE_IMAGE, '-'], { input: NODE_DOCKERFILE });
   // In the engine's state, because nodes mount the archives for as long as they exist.
   const directory = join(dirname(process.env['KUBECONFIG']!), 'archives');
   mkdirSync(directory, { recursive: true });

@@ -6,10 +6,10 @@
  * Without --only, it runs all scenarios that are not slow. --keep leaves the clusters running, and
  * continues with those of an earlier --keep; a node keeps the image that it was created with.
  * Runs with different --engine names do not interfere. Requires root, etcd's tools from
- * test/conformance, and ${BINNACLE_SHARED:-../shared}/kind.
+ * test/conformance, and either Docker and kind or ${BINNACLE_SHARED:-../shared}/kind.
  */
 import { parseArgs } from 'node:util';
-import { removeScratchDirectories } from '../../conformance/lib/paths.ts';
+import { cacheSubdirectory, removeScratchDirectories } from '../../conformance/lib/paths.ts';
 import { Report } from '../../conformance/lib/report.ts';
 import { hasEngineScripts, runInEngineNetwork } from '../kind/engine.ts';
 import { Cluster, type ClusterSpec } from './cluster.ts';
@@ -30,8 +30,8 @@ const { only, keep, engine, inside } = parseArgs({
 const names = ['containers', ...SCENARIOS.map(({ name }) => name)];
 const unknown = only.find((name) => !names.includes(name));
 if (unknown !== undefined) fail(`--only ${unknown}: the scenarios are ${names.join(', ')}`);
-if (!hasEngineScripts()) fail('the cluster scripts for kind are missing; set BINNACLE_SHARED');
-if (!inside) {
+if (!hasEngineScripts()) process.env['KUBECONFIG'] = `${cacheSubdirectory(engine)}/kubeconfig`;
+else if (!inside) {
   const args = [import.meta.filename, '--inside', ...process.argv.slice(2)];
   process.exit(await runInEngineNetwork(args, keep, { name: engine, reuse: keep }));
 }

@@ -227,4 +227,4 @@ test('a member that receives a snapshot keeps what it acknowledged, whenever it 
       throw new Error(`interrupted at change ${i}, ${moment.operation}`, { cause: error });
     }
   }
-}, 60_000);
+});
