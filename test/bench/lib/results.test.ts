@@ -12,16 +12,19 @@ test('the figures in README.md are those of the results', () => {
   expect(readme, HINT).toBe(withFigures(readme, readResults()));
 });
 
-test('a ratio in README.md is the quotient of the figures in its row', () => {
-  const row = /^\|.*\| ([\d,.]+)( \S+|) \| ([\d,.]+)\2 \| ([\d.]+) \|$/gm;
-  const rows = [...readFileSync(readmeFile, 'utf8').matchAll(row)];
-  const numberOf = (cell = ''): number => Number(cell.replaceAll(',', ''));
-  expect(rows.length).toBeGreaterThan(5);
-  for (const [text, ours, , etcd, ratio] of rows)
-    expect(Math.abs(numberOf(ratio) - numberOf(ours) / numberOf(etcd)), text).toBeLessThan(
-      0.501 * 10 ** -(ratio?.split('.')[1]?.length ?? 0),
-    );
-});
+test.each([readmeFile, pageFile])(
+  'a ratio in %s is the quotient of the figures in its row',
+  (file) => {
+    const row = /^\|.*\| ([\d,.]+)( \S+|) \| ([\d,.]+)\2 \| ([\d.]+) \|$/gm;
+    const rows = [...readFileSync(file, 'utf8').matchAll(row)];
+    const numberOf = (cell = ''): number => Number(cell.replaceAll(',', ''));
+    expect(rows.length).toBeGreaterThan(5);
+    for (const [text, ours, , etcd, ratio] of rows)
+      expect(Math.abs(numberOf(ratio) - numberOf(ours) / numberOf(etcd)), text).toBeLessThan(
+        0.501 * 10 ** -(ratio?.split('.')[1]?.length ?? 0),
+      );
+  },
+);
 
 test('latest.md is generated from the results', () => {
   expect(readFileSync(pageFile, 'utf8'), HINT).toBe(page(readResults()));

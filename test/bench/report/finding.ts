@@ -11,6 +11,7 @@ export interface Finding {
   readonly measure: Measure;
   /** The rounds in which both servers have the figure. */
   readonly rounds: readonly Round[];
+  /** Its ratio is that of the medians as they are printed, so that readers can check it. */
   readonly comparison: Comparison | undefined;
   /** A server has a median even if the other one always failed. */
   readonly medians: Readonly<Record<Server, number>>;
@@ -35,10 +36,15 @@ export function findingOf(rows: readonly Row[], name: string, figure: string): F
     title: origin === undefined ? entry.title : `${entry.title} (${origin.commit.slice(0, 8)})`,
     measure,
     rounds: all.filter(({ ours, etcd }) => figure in ours && figure in etcd),
-    comparison,
+    comparison: comparison && { ...comparison, ratio: ratioAsShown(figure, comparison) },
     medians: { ours: medianOf('ours'), etcd: medianOf('etcd') },
     timedOut: { ours: hasTimedOut('ours'), etcd: hasTimedOut('etcd') },
   };
+}
+
+function ratioAsShown(figure: string, { ours, etcd }: Comparison): number {
+  const [mine, other] = [asShown(figure, ours), asShown(figure, etcd)];
+  return mine === other ? 1 : mine / other;
 }
 
 export function findingsOf(rows: readonly Row[], entries: readonly Entry[]): Finding[] {

@@ -50,9 +50,9 @@ test('etcd wins with a higher rate or a lower cost, but not by a small differenc
   ]);
 });
 
-test('a target is met, missed or not measured', () => {
+test('a target is met, missed, at the limit or not measured', () => {
   const cells = targetCells([
-    row('large-restart-sigterm', { startMs: 5000 }, { startMs: 20_000 }),
+    row('large-restart-sigterm', { startMs: 5010 }, { startMs: 20_000 }),
     row('large-restart-sigkill', { startMs: 6000 }, { startMs: 20_000 }),
     row('large-hashkv', { longestStallMs: 251 }, { longestStallMs: 3000 }),
     row('large-join-20-puts', { actionMs: 1, timedOut: 0 }, { actionMs: 2, timedOut: 1 }),
@@ -60,7 +60,7 @@ test('a target is met, missed or not measured', () => {
   ]);
   const measured = cells.slice(1).filter((line) => line.at(-1) !== 'Not measured');
   expect(measured.map((line) => line.slice(2).join(' | '))).toEqual([
-    '5.00 s | 20.0 s | 0.25 | ≤ 0.25 × etcd | Met',
+    '5.01 s | 20.0 s | 0.25 | ≤ 0.25 × etcd | At the limit',
     '6.00 s | 20.0 s | 0.30 | ≤ 0.25 × etcd | Missed',
     '251 ms | 3.00 s | 0.08 | ≤ 250 ms | Missed',
     '1.00 ms | timed out (2.00 ms) | – | Completes | Met',
@@ -84,20 +84,20 @@ test('the page and the README warn about a scaled or uncommitted run', () => {
 test('a workload from an earlier run names its commit', () => {
   const { rows: _, ...origin } = { ...resultsOf(), commit: '0123456789ab', date: '2025-05-05' };
   const results = resultsOf(
-    { ...row('large-compaction', { actionMs: 1 }, { actionMs: 2 }), origin },
-    row('large-restart-sigkill', { startMs: 1 }, { startMs: 2 }),
+    { ...row('apiserver-failover-3m', { gapMs: 1 }, { gapMs: 2 }), origin },
+    row('idle-1m-plain', { residentBytes: 1 }, { residentBytes: 2 }),
   );
   for (const text of [page(results), withFigures(readFileSync(readmeFile, 'utf8'), results)]) {
-    expect(text).toContain('| Compaction of 200,000 revisions, 10 GB (01234567) | Duration |');
-    expect(text).toContain('| Restart after `kill -9`, 10 GB | Time');
+    expect(text).toContain('| 500 nodes, leader killed (01234567) | Longest gap');
+    expect(text).toContain('| Idle member with 1,000 keys | Resident');
     expect(text).toContain('Workloads marked 01234567 are from a run on 2025-05-05');
   }
 });
 
 test('the README follows the results, and needs its markers', () => {
   const readme = readFileSync(readmeFile, 'utf8');
-  const results = resultsOf(row('large-compaction', { actionMs: 123 }, { actionMs: 246 }));
-  expect(withFigures(readme, results)).toContain('| Duration | 123 ms | 246 ms | 0.50 |');
+  const results = resultsOf(row('apiserver-failover-3m', { gapMs: 123 }, { gapMs: 246 }));
+  expect(withFigures(readme, results)).toContain('| 123 ms | 246 ms | 0.50 |');
   expect(() => withFigures('# Binnacle', results)).toThrow('README.md must contain');
 });
 

@@ -86,8 +86,8 @@ function introduction({ commit, date, machine, versions, rows }: Results): strin
     ].join('\n'),
     ...originsOf(rows),
     [
-      'Each figure is the median of the rounds. The ratio is Binnacle’s figure divided by etcd’s in the same round, so it can differ from the ratio of the two',
-      'medians. The range is the lowest and the highest ratio.',
+      'Each figure is the median of the rounds. The ratio is Binnacle’s figure divided by etcd’s. The range is the lowest and the highest ratio',
+      'within one round. A target is “At the limit” if the printed figure equals it.',
     ].join('\n'),
   ];
 }

@@ -1,26 +1,36 @@
 /** The performance targets, and whether a run meets them. */
 import type { Cells, Row } from '../lib/table.ts';
-import { findingOf, valueCells, withUnit, type Finding } from './finding.ts';
+import { asShown, findingOf, shortRatio, valueCells, withUnit, type Finding } from './finding.ts';
 
 interface Bound {
   describe(figure: string): string;
   /** Undefined if the figures that it needs are missing. */
   isMet(finding: Finding): boolean | undefined;
+  /** Whether the printed figure equals the limit, so that it shows neither result. */
+  isAtLimit?(finding: Finding): boolean;
 }
 
 const atMost = (limit: number): Bound => ({
   describe: (figure) => `≤ ${withUnit(figure, limit).replace(/\.0+(?!\d)/, '')}`,
   isMet: ({ medians }) => (Number.isNaN(medians.ours) ? undefined : medians.ours <= limit),
+  isAtLimit: ({ measure, medians }) => asShown(measure.figure, medians.ours) === limit,
 });
+
+const showsRatio =
+  (limit: number) =>
+  ({ comparison }: Finding) =>
+    shortRatio(comparison?.ratio ?? NaN) === shortRatio(limit);
 
 const timesEtcd = (limit: number): Bound => ({
   describe: () => (limit === 1 ? '≤ etcd' : `≤ ${limit} × etcd`),
   isMet: ({ comparison }) => (comparison === undefined ? undefined : comparison.ratio <= limit),
+  isAtLimit: showsRatio(limit),
 });
 
 const atLeastTimesEtcd = (limit: number): Bound => ({
   describe: () => `≥ ${limit} × etcd`,
   isMet: ({ comparison }) => (comparison === undefined ? undefined : comparison.ratio >= limit),
+  isAtLimit: showsRatio(limit),
 });
 
 const completes: Bound = {
@@ -83,7 +93,8 @@ export function targetCells(rows: readonly Row[]): Cells {
   const lines = TARGETS.map(([name, figure, bound]) => {
     const finding = findingOf(rows, name, figure);
     const isMet = bound.isMet(finding);
-    const verdict = isMet === undefined ? 'Not measured' : isMet ? 'Met' : 'Missed';
+    const result = isMet === undefined ? 'Not measured' : isMet ? 'Met' : 'Missed';
+    const verdict = bound.isAtLimit?.(finding) === true ? 'At the limit' : result;
     const { title, measure } = finding;
     return [title, measure.label, ...valueCells(finding), bound.describe(figure), verdict];
   });
