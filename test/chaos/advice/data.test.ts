@@ -9,6 +9,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
+import { buffer } from 'node:stream/consumers';
 import { test, vi } from 'vitest';
 import { withoutChecksums } from '../../../node/src/storage/backend/testing/raw-file.ts';
 import { replaceText } from '../../integration/support/damage.ts';
@@ -69,7 +70,7 @@ test('a damaged member whose peers are down', async () => {
     await client.get('account');
     await kill(m2, m3);
     replaceText(m1.dataDir, GOOD, BAD);
-    await Array.fromAsync(client.maintenance.snapshot({ endpoint: m1.clientUrl })).catch(() => {});
+    await buffer(client.maintenance.snapshot({ endpoint: m1.clientUrl })).catch(() => {});
   });
   await operator.sees('damaged', 'start any member that is down');
   start(m2, m3);
