@@ -35,7 +35,9 @@ function newNode(localId: bigint) {
       diskStalledMs: 0,
       membership: { isRemoved: (id) => id === 9n },
       snapshots: {
-        receive: async (_index, pieces) => database.push(...(await Array.fromAsync(pieces))),
+        receive: async (_index, pieces) => {
+          for await (const piece of pieces) database.push(piece);
+        },
       },
       receive: (messages) => port.received.push(...messages),
       peerDown() {},
