@@ -184,3 +184,18 @@ test.each(SEEDS)('a slow leader steps down under bursts of writes (seed %i)', as
   await runFor(RECOVERY_MS);
   expect(memberOf(leader).slowLeader.transfers).toBe(1);
 });
+
+test('a stalled member knows that it cannot serve once an entry needs its disk', async () => {
+  const { scheduler, leader, followers, runFor } = await busyCluster(1);
+  const stalled = memberOf(followers[0]!);
+  stalled.state.pace.largeKeys = 1;
+  followers[0]!.disk.stall(scheduler.nowMs + 5_000);
+  await runFor(3_000);
+  expect(stalled.isBacklogFull).toBe(false);
+  const all = Uint8Array.of(0);
+  void memberOf(leader).propose({ deleteRange: { key: all, rangeEnd: all, prevKv: false } });
+  await runFor(200);
+  expect(stalled.isBacklogFull).toBe(true);
+  await runFor(3_000);
+  expect(stalled.isBacklogFull).toBe(false);
+});

@@ -128,6 +128,11 @@ export class LinearizableReads {
     this.ticksUntilRetry = 0;
   }
 
+  /** Retries early, but at most once per tick, because a failed retry is reported in this way too. */
+  onPathChanged(): void {
+    if (this.ticksUntilRetry < RETRY_TICKS) this.ticksUntilRetry = 0;
+  }
+
   /** Fails every read that is waiting. */
   abandon(error: Error): void {
     const batches = [...this.confirmed.splice(0), ...this.requested.splice(0)];

@@ -169,9 +169,9 @@ export class Member extends MemberServices implements MemberApi, StateEvents {
     return waitingMs < this.config.electionTimeoutMs ? 0 : waitingMs;
   }
 
-  /** Whether a stalled disk has used up the memory that the member may fill meanwhile. */
+  /** Whether a stalled disk keeps the member from taking or applying any more entries. */
   get isBacklogFull(): boolean {
-    const isFull = this.replica.status.isBacklogFull || this.state.backend.isBacklogFull;
+    const isFull = this.replica.status.isBacklogFull || this.driver.isApplying;
     return isFull && this.diskStalledMs > 0;
   }
 
@@ -209,6 +209,7 @@ export class Member extends MemberServices implements MemberApi, StateEvents {
 
   reportUnreachable(id: MemberId): void {
     this.replica.unreachable(id);
+    if (id === this.leader) this.reads.onPathChanged();
     this.driver.wake();
   }
 

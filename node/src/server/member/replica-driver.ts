@@ -39,6 +39,11 @@ export class ReplicaDriver {
     this.recordedIndex = deps.replica.log.base.index;
   }
 
+  /** Whether a snapshot, a large entry or a full database batch holds up further entries. */
+  get isApplying(): boolean {
+    return this.applying !== undefined;
+  }
+
   /** Call after any event. Under load, all events of an event-loop iteration share one run. */
   readonly wake = (): void => {
     if (this.isScheduled) return;
