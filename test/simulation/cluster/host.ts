@@ -120,7 +120,7 @@ export class Host {
   /** kill -9, or the power fails. */
   kill(how: 'process' | 'power'): void {
     const { process } = this;
-    process?.end();
+    process?.end(how !== 'power');
     this.process = undefined;
     this.isPowered = how !== 'power';
     if (how === 'power') this.disk.powerFailed();

@@ -31,6 +31,7 @@ export interface TransportParts {
   readonly linkTimeoutMs: number;
   saveDatabase(index: number, database: AsyncIterable<Uint8Array>): Promise<unknown>;
   received(message: Message, from: MemberId, lane: Lane): void;
+  peerDown(id: MemberId): void;
   selfRemoved(): void;
   /** True while snapshot transfers should be interrupted. */
   interruptsSnapshots(): boolean;
@@ -150,6 +151,32 @@ export class SimTransport implements DirectTransport {
     return true;
   }
 
+  /** The process has exited, and its kernel closes the connections. Each peer then dials again. */
+  exited(): void {
+    const { network, directory, host } = this.parts;
+    for (const { host: to } of this.peers.values()) {
+      if (to === undefined) continue;
+      const there = directory.endpoint(to)?.transport;
+      const respond = (): void => {
+        const isRefused = directory.endpoint(host)?.transport === undefined;
+        network.sendReliably(host, to, () => there?.connectionClosed(host, isRefused));
+      };
+      network.sendReliably(host, to, () => network.sendReliably(to, host, respond));
+    }
+  }
+
+  /** @param isRefused the next attempt to connect has failed too */
+  connectionClosed(host: string, isRefused: boolean): void {
+    this.parts.clock.enter(() => {
+      for (const peer of this.peers.values()) {
+        if (peer.host !== host) continue;
+        peer.activeSinceMs = 0;
+        this.reportUnreachable(peer.id);
+        if (isRefused) this.parts.peerDown(peer.id);
+      }
+    });
+  }
+
   /** A peer reported that this member has been removed. */
   hearRemoved(): void {
     if (this.saidRemoved) return;
@@ -184,10 +211,14 @@ export class SimTransport implements DirectTransport {
       if (receiver === undefined) return;
       receiver.clock.enter(() => receiver.transport?.receive(this.parts, bytes, lane));
     };
-    // Raft tolerates a lost proposal but would append a duplicate twice. etcd's streams send it at
-    // most once.
-    const { type } = message.type === PacketType.Envelope ? message.responses[0]! : message;
-    network.send(host, to, deliver, type === MessageType.MsgProp || type === PacketType.Request);
+    // A proposal without a term would be appended twice. etcd's streams send it at most once.
+    const { type, term } = message.type === PacketType.Envelope ? message.responses[0]! : message;
+    network.send(
+      host,
+      to,
+      deliver,
+      (type === MessageType.MsgProp && term === 0) || type === PacketType.Request,
+    );
   }
 
   private async transfer(

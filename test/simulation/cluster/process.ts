@@ -120,7 +120,8 @@ export class SimProcess implements Endpoint {
   }
 
   /** Kills the process. */
-  end(): void {
+  end(isPowered = true): void {
+    if (isPowered) this.transport?.exited();
     this.clock.end();
     this.mount.end();
     this.transport = undefined;
@@ -202,6 +203,7 @@ export class SimProcess implements Endpoint {
       linkTimeoutMs: member.config.raftReadTimeoutMs,
       saveDatabase: (index, database) => member.snapshots.receive(index, database),
       received: (message, from, lane) => router.receive([message], from, lane),
+      peerDown: (id) => router.peerDown(id),
       selfRemoved: () => this.finish('stop', 'told that it was removed from the cluster'),
     });
     const endpoints = peerEndpoints(member, this.parts.version);

@@ -92,7 +92,7 @@ export class OperationQueue {
   bytesPerMs = Infinity;
   private flushedBytes = 0;
   private flushedAtMs = 0;
-  private stalledUntilMs = 0;
+  private readonly stalls: { readonly untilMs: number; readonly part: string }[] = [];
   private plan: CrashPlan | undefined;
 
   constructor(parts: OperationQueueParts) {
@@ -116,8 +116,8 @@ export class OperationQueue {
     });
   }
 
-  stall(untilMs: number): void {
-    this.stalledUntilMs = Math.max(this.stalledUntilMs, untilMs);
+  stall(untilMs: number, part: string): void {
+    this.stalls.push({ untilMs, part });
   }
 
   crashAt(
@@ -166,8 +166,11 @@ export class OperationQueue {
     const { scheduler, trace, name } = this.parts;
     const { operation } = flight;
     owner.inFlight.delete(flight);
-    if (scheduler.nowMs < this.stalledUntilMs) {
-      const leftMs = this.stalledUntilMs - scheduler.nowMs;
+    const stall = this.stalls.find(
+      ({ untilMs, part }) => scheduler.nowMs < untilMs && operation.path.includes(part),
+    );
+    if (stall !== undefined) {
+      const leftMs = stall.untilMs - scheduler.nowMs;
       this.schedule(owner, operation, flight.finish, leftMs);
       return;
     }

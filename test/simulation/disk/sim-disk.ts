@@ -153,9 +153,9 @@ export class SimDisk {
     this.capacityBytes = bytes;
   }
 
-  /** Delays all operations until that time, except synchronous reads (readAt). */
-  stall(untilMs: number): void {
-    this.queue.stall(untilMs);
+  /** Delays operations on paths that contain `part` until that time, except synchronous reads. */
+  stall(untilMs: number, part = ''): void {
+    this.queue.stall(untilMs, part);
   }
 
   delaySyncs(delayMs: number): void {

@@ -8,6 +8,7 @@ type DiskFault =
   | 'writeError'
   | 'diskFull'
   | 'stall'
+  | 'stallLog'
   | 'corrupt'
   | 'wipe'
   | 'rollback'
@@ -50,6 +51,23 @@ const stall: FaultMaker = (fault, nemesis) => {
   host.disk.stall(nemesis.parts.scheduler.nowMs + durationMs);
   nemesis.during(durationMs, () => {});
   return `${host.name} for ${durationMs} ms`;
+};
+
+/** Only the log's disk hangs, so the database gets far ahead of it. The power may then fail. */
+const stallLog: FaultMaker = (fault, nemesis) => {
+  const host = nemesis.target(fault);
+  if (host?.process === undefined) return undefined;
+  const { process } = host;
+  const { scheduler, random } = nemesis.parts;
+  const { durationMs = DEFAULT_MS } = fault;
+  const losesPower = random.onceIn(2);
+  host.disk.stall(scheduler.nowMs + durationMs + 1, '/wal');
+  nemesis.during(durationMs, () => {
+    if (!losesPower || nemesis.isCalm || host.process !== process) return;
+    host.kill('power');
+    nemesis.startLater(host, 200);
+  });
+  return `${host.name} for ${durationMs} ms${losesPower ? ', until a power failure' : ''}`;
 };
 
 /** Corrupts files while the machine is off. */
@@ -166,6 +184,7 @@ export const diskFaults: Readonly<Record<DiskFault, FaultMaker>> = {
   writeError: failNext('write'),
   diskFull,
   stall,
+  stallLog,
   corrupt,
   wipe,
   rollback,

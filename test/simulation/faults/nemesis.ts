@@ -14,6 +14,7 @@ import { machineFaults } from './machine-faults.ts';
 import { memberFaults } from './member-faults.ts';
 import { networkFaults } from './network-faults.ts';
 import type { Operator } from './operator.ts';
+import { outage } from './outages.ts';
 import { STRICT_VOUCHING } from './profiles.ts';
 import { rot } from './rot.ts';
 import { silentRot } from './silent-rot.ts';
@@ -69,6 +70,7 @@ const MAKERS: Readonly<Record<FaultKind, FaultMaker>> = {
   ...machineFaults,
   ...diskFaults,
   ...memberFaults,
+  outage,
   rot,
   silentRot,
   slowDisk,
@@ -82,6 +84,8 @@ export class Nemesis {
   damaged: Host | undefined;
   /** The number of active partitions, slow links and pauses. */
   disturbances = 0;
+  /** An outage must last for as long as it is being probed. */
+  probing: Promise<void> | undefined;
   private readonly excused = new Set<string>();
   private readonly refusals = new Map<string, number>();
   private calm = false;
@@ -105,6 +109,7 @@ export class Nemesis {
    */
   async endFaults(): Promise<void> {
     const { network, cluster, scheduler, operator } = this.parts;
+    await this.probing;
     this.calm = true;
     network.mendAll();
     cluster.interruptsSnapshots = false;

@@ -1,9 +1,19 @@
 // Partitioned and slow links between machines, including clients.
+import type { Host } from '../cluster/host.ts';
 import type { FaultKind } from '../scenario.ts';
 import type { FaultMaker, Nemesis } from './nemesis.ts';
 
 type NetworkFault =
-  'partition' | 'cut' | 'cutOneWay' | 'cutClients' | 'slowNetwork' | 'interruptSnapshots';
+  | 'partition'
+  | 'cut'
+  | 'cutOneWay'
+  | 'cutClients'
+  | 'slowNetwork'
+  | 'interruptSnapshots'
+  | 'flap'
+  | 'reset';
+
+export type Link = readonly [from: string, to: string];
 
 const DEFAULT_MS = 1_000;
 
@@ -17,7 +27,7 @@ const partition: FaultMaker = (fault, nemesis) => {
   const size = 1 + random.below(names.length - 1);
   const one = alone === undefined ? names.slice(0, size) : [alone.name];
   const other = names.filter((name) => !one.includes(name));
-  cutBetween(nemesis, one, other, durationMs);
+  cutFor(nemesis, linksBetween(one, other), durationMs);
   return `${one.join(' ')} | ${other.join(' ')} for ${durationMs} ms`;
 };
 
@@ -26,43 +36,37 @@ const cut: FaultMaker = (fault, nemesis) => {
   const pair = pairOf(fault, nemesis);
   if (pair === undefined) return undefined;
   const { durationMs = DEFAULT_MS } = fault;
-  cutBetween(nemesis, [pair.from], [pair.to], durationMs);
+  cutFor(nemesis, linksBetween([pair.from], [pair.to]), durationMs);
   return `${pair.from} | ${pair.to} for ${durationMs} ms`;
 };
 
 /** One machine cannot send or cannot receive, or one link works in only one direction. */
 const cutOneWay: FaultMaker = (fault, nemesis) => {
-  const { random, cluster, network } = nemesis.parts;
+  const { random, cluster } = nemesis.parts;
   const host = nemesis.target(fault);
   if (host === undefined || cluster.hosts.length < 2) return undefined;
   const { durationMs = DEFAULT_MS } = fault;
   const others = cluster.hosts.map(({ name }) => name).filter((name) => name !== host.name);
   const chosen = random.onceIn(2) ? others : [random.pick(others)];
   const isDeaf = random.onceIn(2);
-  const links = chosen.map((other) => (isDeaf ? [other, host.name] : [host.name, other]));
-  for (const [from = '', to = ''] of links) network.cut(from, to);
-  nemesis.during(durationMs, () => {
-    for (const [from = '', to = ''] of links) network.mend(from, to);
-  });
+  const links = chosen.map((other): Link => (isDeaf ? [other, host.name] : [host.name, other]));
+  cutFor(nemesis, links, durationMs);
   const way = isDeaf ? 'does not hear' : 'is not heard by';
   return `${host.name} ${way} ${chosen.join(' ')} for ${durationMs} ms`;
 };
 
 /** Cuts requests or responses between some clients and one member, leaving their calls pending. */
 const cutClients: FaultMaker = (fault, nemesis) => {
-  const { random, network, clients } = nemesis.parts;
+  const { random, clients } = nemesis.parts;
   const host = nemesis.target(fault);
   const chosen = clients.filter(() => random.onceIn(2));
   if (host === undefined || chosen.length === 0) return undefined;
   const { durationMs = DEFAULT_MS } = fault;
   const awaitsResponse = random.onceIn(2);
-  const links = chosen.map((client) =>
+  const links = chosen.map((client): Link =>
     awaitsResponse ? [host.name, client] : [client, host.name],
   );
-  for (const [from = '', to = ''] of links) network.cut(from, to);
-  nemesis.during(durationMs, () => {
-    for (const [from = '', to = ''] of links) network.mend(from, to);
-  });
+  cutFor(nemesis, links, durationMs);
   const way = awaitsResponse ? 'does not reach' : 'is not reached by';
   return `${host.name} ${way} ${chosen.join(' ')} for ${durationMs} ms`;
 };
@@ -86,14 +90,54 @@ const interruptSnapshots: FaultMaker = ({ durationMs = DEFAULT_MS }, nemesis) =>
   return `for ${durationMs} ms`;
 };
 
-function cutBetween(
-  nemesis: Nemesis,
-  one: readonly string[],
-  other: readonly string[],
-  durationMs: number,
-): void {
+/** One link fails and recovers repeatedly. */
+const flap: FaultMaker = (fault, nemesis) => {
+  const pair = pairOf(fault, nemesis);
+  if (pair === undefined) return undefined;
+  const { durationMs = DEFAULT_MS } = fault;
+  flapFor(nemesis, linksBetween([pair.from], [pair.to]), durationMs);
+  return `${pair.from} | ${pair.to} for ${durationMs} ms`;
+};
+
+/** Closes a running member's peer connections. A firewall may then reject new ones for a while. */
+const reset: FaultMaker = (fault, nemesis) => {
+  const host = nemesis.target(fault);
+  if (host === undefined) return undefined;
+  const rejectsMs = nemesis.parts.random.pick([0, fault.durationMs ?? DEFAULT_MS]);
+  closeConnections(nemesis, host, rejectsMs);
+  return `${host.name}, which seems to be gone for ${rejectsMs} ms`;
+};
+
+/** The messages in flight are lost. */
+export function closeConnections(nemesis: Nemesis, host: Host, rejectsMs = 0): void {
+  const { cluster, scenario } = nemesis.parts;
+  const { latencyMs, jitterMs } = scenario.network;
+  for (const other of cluster.hosts.filter((one) => one !== host)) {
+    cutFor(
+      nemesis,
+      linksBetween([host.name], [other.name]),
+      rejectsMs + 3 * (latencyMs + jitterMs),
+    );
+    other.process?.transport?.connectionClosed(host.name, rejectsMs > 0);
+    host.process?.transport?.connectionClosed(other.name, false);
+  }
+}
+
+export function flapFor(nemesis: Nemesis, links: readonly Link[], durationMs: number): void {
+  const { random } = nemesis.parts;
+  const periodMs = random.pick([60, 300, 1_300]);
+  for (let atMs = 0; atMs < durationMs; atMs += periodMs) {
+    const downMs = periodMs * (0.2 + 0.6 * random.fraction());
+    nemesis.during(atMs, () => nemesis.isCalm || cutFor(nemesis, links, downMs));
+  }
+}
+
+/** Both directions. */
+export const linksBetween = (one: readonly string[], other: readonly string[]): Link[] =>
+  one.flatMap((a) => other.flatMap((b) => [[a, b] as const, [b, a] as const]));
+
+export function cutFor(nemesis: Nemesis, links: readonly Link[], durationMs: number): void {
   const { network } = nemesis.parts;
-  const links = one.flatMap((a) => other.flatMap((b) => [[a, b] as const, [b, a] as const]));
   for (const [from, to] of links) network.cut(from, to);
   nemesis.during(durationMs, () => {
     for (const [from, to] of links) network.mend(from, to);
@@ -115,6 +159,8 @@ export const networkFaults: Readonly<Record<NetworkFault & FaultKind, FaultMaker
   cut,
   cutOneWay,
   cutClients,
+  flap,
+  reset,
   slowNetwork,
   interruptSnapshots,
 };

@@ -1,6 +1,7 @@
 // Profiles turn a seed into a scenario: the cluster size, the clients and the mix of faults.
 import type { ArchivePlan, ClientCounts, FaultKind, PlannedFault, Scenario } from '../scenario.ts';
 import { SimRandom } from '../world/random.ts';
+import { planned } from './planned.ts';
 
 /** The relative frequency of each kind of fault. */
 type Weights = Partial<Record<FaultKind, number>>;
@@ -22,6 +23,8 @@ interface Profile {
   readonly flags?: Readonly<Record<string, string>>;
   /** Flags that are set either on all members or on none. */
   readonly sharedFlags?: Readonly<Record<string, string>>;
+  /** Replaces what the seed has chosen. */
+  readonly fixed?: Partial<Scenario>;
   readonly lossy?: boolean;
   readonly archives?: boolean;
   readonly keepsCheckpoints?: boolean;
@@ -35,7 +38,15 @@ export const STRICT_VOUCHING = { 'vouch-timeout': '0s' } as const;
 export const LONG_LOG = { 'snapshot-count': '10000', 'snapshot-catchup-entries': '5000' } as const;
 
 const CRASHES: Weights = { kill: 4, power: 4, crashAt: 6 };
-const NETWORK: Weights = { partition: 4, cut: 3, cutOneWay: 3, cutClients: 2, slowNetwork: 2 };
+const NETWORK: Weights = {
+  partition: 4,
+  cut: 3,
+  cutOneWay: 3,
+  cutClients: 2,
+  slowNetwork: 2,
+  flap: 2,
+  reset: 2,
+};
 const DUTIES: Weights = { moveLeader: 1, defragment: 1 };
 
 export const PROFILES: readonly Profile[] = [
@@ -82,7 +93,16 @@ export const PROFILES: readonly Profile[] = [
     weight: 2,
     members: [3],
     spareHosts: 0,
-    faults: { fsyncError: 3, writeError: 2, diskFull: 2, stall: 3, power: 2, crashAt: 2 },
+    faults: {
+      fsyncError: 3,
+      writeError: 2,
+      diskFull: 2,
+      stall: 3,
+      stallLog: 4,
+      moveLeader: 1,
+      power: 2,
+      crashAt: 2,
+    },
     faultEveryMs: 2_000,
   },
   {
@@ -94,6 +114,21 @@ export const PROFILES: readonly Profile[] = [
     faults: { slowDisk: 1 },
     faultEveryMs: 500,
     clients: { pauseMs: 60, lease: 0, lock: 0 },
+  },
+  {
+    name: 'availability',
+    about: 'one failure at a time, during which every request must complete within a bound',
+    weight: 3,
+    members: [3, 3, 5],
+    spareHosts: 0,
+    faults: { outage: 1 },
+    faultEveryMs: 500,
+    flags: { ...LONG_LOG, 'pre-vote': 'true' },
+    clients: { pauseMs: 300, maintenance: 0 },
+    fixed: {
+      network: { latencyMs: 0.5, jitterMs: 1, lossOneIn: 0, duplicateOneIn: 0, reorderOneIn: 0 },
+      disk: { latencyMs: 0.1, syncLatencyMs: 2, slowOneIn: 0, slowMs: 0 },
+    },
   },
   {
     name: 'clock',
@@ -257,6 +292,7 @@ export const PROFILES: readonly Profile[] = [
       fsyncError: 1,
       diskFull: 1,
       stall: 2,
+      stallLog: 2,
       interruptSnapshots: 1,
       addMember: 1,
       addLearner: 1,
@@ -324,6 +360,7 @@ export function scenarioOf(seed: number, profileName?: string): Scenario {
     ...(profile.keepsCheckpoints === true && { checkpointFromBytes: random.pick([1, 16_384]) }),
     ...(profile.forksHistory === true && { forksHistory: true }),
     ...(profile.archives === true && { archive: planArchive(random) }),
+    ...profile.fixed,
   };
 }
 
@@ -388,77 +425,3 @@ function planFaults(random: SimRandom, profile: Profile, faultMs: number): Plann
     faults.push(planned(random, random.pick(kinds), atMs));
   }
 }
-
-const TARGETS = ['leader', 'follower', 'any', 'any'] as const;
-
-/** Generates the parameters for a fault of this kind. */
-function planned(random: SimRandom, kind: FaultKind, atMs: number): PlannedFault {
-  const target = random.pick(TARGETS);
-  const durationMs = random.pick([200, 1_000, 3_000, 6_000]);
-  switch (kind) {
-    case 'kill':
-      return { kind, atMs, target: random.onceIn(8) ? 'all' : target, durationMs };
-    case 'power':
-      return { kind, atMs, target: random.onceIn(4) ? 'all' : target, durationMs };
-    case 'crashAt': {
-      const how = random.pick(['process', 'power', 'power']);
-      const again = random.pick([0, 3, 10, 30]);
-      const crash = { kind, atMs, target, durationMs: 200, again, how };
-      if (!random.onceIn(3)) return { ...crash, count: 1 + random.below(40) };
-      // WAL operations are so much more frequent that a database operation would rarely be hit.
-      return { ...crash, count: 1 + random.below(12), where: 'db' };
-    }
-    case 'partition':
-      // Another member becomes leader without the old leader noticing.
-      return random.onceIn(2)
-        ? { kind, atMs, target: 'leader', durationMs }
-        : { kind, atMs, durationMs };
-    case 'defragment': {
-      // Half of the time, a member crashes during or just after it.
-      if (random.onceIn(2)) return { kind, atMs, target };
-      const how = random.pick(['process', 'power']);
-      return { kind, atMs, target, durationMs: 200, count: 1 + random.below(16), how };
-    }
-    case 'clockJump':
-      return { kind, atMs, target, count: random.pick([-60_000, -500, 500, 60_000, 3_600_000]) };
-    case 'corrupt': {
-      const where = random.pick(['wal', 'wal', 'snap', 'db'] as const);
-      const how = random.pick(CORRUPTIONS);
-      return { kind, atMs, target, durationMs: 200, where, how };
-    }
-    case 'spoilCheckpoint': {
-      const how = random.pick([...CORRUPTIONS, 'bitFlip', 'bitFlip', 'stale', 'stale', 'foreign']);
-      return { kind, atMs, target, durationMs: random.pick([200, 1_000]), how };
-    }
-    case 'slowDisk':
-      return { kind, atMs, how: random.pick(['slow', 'hung', 'all']) };
-    case 'rot': {
-      const how = random.pick([
-        ...CORRUPTIONS,
-        'value',
-        'value',
-        'value',
-        'lostWrites',
-        'lostWrites',
-      ]);
-      const stop = random.onceIn(2) && { durationMs };
-      const crash = random.onceIn(3) && { count: 1 + random.below(20) };
-      return { kind, atMs, target, how, ...stop, ...crash };
-    }
-    case 'silentRot':
-      return { kind, atMs, target, how: random.pick(['one', 'majority']) };
-    case 'restore':
-      return { kind, atMs, count: random.pick([0, 1_000, 1_000_000]) };
-    default:
-      return { kind, atMs, target, durationMs };
-  }
-}
-
-const CORRUPTIONS = [
-  'bitFlip',
-  'zeroedPage',
-  'misdirectedPage',
-  'tornSector',
-  'lostDirectoryEntry',
-  'truncated',
-];

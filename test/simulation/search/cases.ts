@@ -6,6 +6,7 @@ import type { Bounds, Opening } from './search.ts';
 const messages = ({ event }: Step): boolean => event.kind === 'receive';
 const appends = ({ event }: Step): boolean =>
   event.kind === 'receive' && event.message.type === MessageType.MsgApp;
+const secondDisk = ({ at, event }: Step): boolean => at === 1 && event.kind === 'sync';
 
 /** Member 1 leads term 2. */
 const LED: Opening = [[0, { kind: 'campaign' }]];
@@ -34,13 +35,14 @@ const FORWARDED: Opening = [
 /** The disk of member 2 hangs in the sync of an entry that member 3 has not received. */
 const HUNG: Opening = [
   ...LED,
-  [
-    0,
-    { kind: 'propose', value: 9 },
-    ({ at, event }) => at === 2 || (at === 1 && event.kind === 'sync'),
-  ],
+  [0, { kind: 'propose', value: 9 }, (step) => step.at === 2 || secondDisk(step)],
   [1, { kind: 'tick' }],
   [1, { kind: 'tick' }],
+];
+/** Member 2 has applied more than fits in its next write. */
+const BACKLOG: Opening = [
+  ...LED,
+  ...[5, 6, 7, 8, 9].map((value) => [0, { kind: 'proposeLarge', value }, secondDisk] as const),
 ];
 
 export const CASES: Readonly<Record<string, readonly [Opening, Bounds]>> = {
@@ -53,9 +55,9 @@ export const CASES: Readonly<Record<string, readonly [Opening, Bounds]>> = {
   forks: [FORKED, { campaign: 2, delay: 1 }],
   snapshots: [COMPACTED, { propose: 1, crash: 1, delay: 1 }],
   'late-snapshots': [COMPACTED, { propose: 1, campaign: 1, repeat: 1 }],
-  'slow-snapshots': [COMPACTED, { propose: 2, tick: 1, delay: 1 }],
-  compaction: [LED, { propose: 2, compact: 1, delay: 1 }],
-  receipts: [HUNG, { propose: 1, tick: 1, crash: 1, delay: 1 }],
+  backlog: [BACKLOG, { propose: 1, crash: 1, delay: 1 }],
+  compaction: [HUNG, { propose: 1, compact: 1, delay: 1 }],
+  receipts: [HUNG, { propose: 1, tick: 1, crash: 1 }],
   reads: [LED, { read: 1, propose: 1, campaign: 1 }],
   'stale-reads': [DEPOSED, { read: 2, delay: 1, repeat: 1 }],
   forwarding: [FORWARDED, { propose: 1, tick: 1, repeat: 1 }],

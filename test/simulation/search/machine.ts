@@ -97,7 +97,9 @@ export class Machine {
         const { message } = event;
         const isCurrent = message.term >= replica.status.term;
         assert(!isCurrent || !replica.gate.conflictIn(message), 'no history contradicts another');
-        return replica.receive(message);
+        const before = this.log.join();
+        replica.receive(message);
+        return assert(isCurrent || this.log.join() === before, 'a former leader changes no log');
       }
       case 'sync':
         this.persist('all');

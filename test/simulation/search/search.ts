@@ -24,7 +24,7 @@ type Choice = (typeof CHOICES)[number];
 /** How often each may occur in one execution. */
 export type Bounds = Readonly<Partial<Record<Choice, number>>>;
 
-/** An event on a member, and all that follows from it. Steps that `loses` matches do not occur. */
+/** An event on a member, and all that follows from it. `loses` drops messages and delays syncs. */
 export type Opening = readonly (readonly [
   at: number,
   event: Event,
@@ -73,6 +73,8 @@ class Search {
       for (let step; (step = cluster.queue[0]);) {
         cluster = { ...cluster, queue: cluster.queue.slice(1) };
         if (loses?.(step) !== true) cluster = this.after(cluster, step);
+        else if (step.event.kind !== 'receive')
+          cluster = { ...cluster, delayed: [...cluster.delayed, step] };
       }
     }
     return cluster;

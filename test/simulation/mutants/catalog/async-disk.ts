@@ -51,7 +51,7 @@ export const asyncDiskMutants: readonly Mutant[] = [
     name: 'commit-index-ahead-of-disk',
     bug: 'The stored commit index covers entries that have not been written.',
     like: 'Binnacle only',
-    profiles: ['search/slow-snapshots'],
+    profiles: ['search/backlog'],
     file: 'raft/state.ts',
     find: 'Math.min(this.log.committed, this.log.written)',
     replace: 'this.log.committed',
