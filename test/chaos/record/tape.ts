@@ -111,7 +111,8 @@ export class Tape {
     if (this.#isFrozen) return;
     if (wasNotExecuted(error) && !isRepeated) record.outcome = 'refused';
     else record.outcome = error instanceof EtcdError && !isRepeated ? 'error' : 'unknown';
-    if (error instanceof EtcdError || error instanceof StatusError) {
+    // After several attempts, the last error says nothing about the others.
+    if (!isRepeated && (error instanceof EtcdError || error instanceof StatusError)) {
       record.errorCode = error.status;
       record.errorText = error.message;
     }

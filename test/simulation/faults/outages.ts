@@ -1,9 +1,13 @@
 // Failures that leave a healthy quorum, one at a time, and how long each may delay a request. The
 // bounds are for the default timeouts, and for messages and syncs that take a few milliseconds.
+import { LARGE_KEYS } from '../../../node/src/apply/index.ts';
 import type { Host } from '../cluster/host.ts';
+import type { Scenario } from '../scenario.ts';
+import { memberOn } from '../testing/story.ts';
 import type { FaultMaker, Nemesis } from './nemesis.ts';
 import { closeConnections, cutFor, flapFor, linksBetween, type Link } from './network-faults.ts';
 import { Probes, type Expectation } from './probes.ts';
+import { scenarioOf } from './profiles.ts';
 
 /** Longer than any bound, so that waiting for the end of the outage does not meet it. */
 const OUTAGE_MS = 4_000;
@@ -79,7 +83,11 @@ const OUTAGES: Readonly<Record<string, (cast: Cast) => Outage>> = {
   hungDisk: ({ nemesis, victim, others }) => ({
     serving: [victim, ...others],
     boundMs: NO_TIMEOUT_MS,
-    start: () => victim.disk.stall(nemesis.parts.scheduler.nowMs + OUTAGE_MS),
+    start() {
+      // A large operation waits for the database, and some members treat every delete as large.
+      memberOn(victim).state.pace.largeKeys = LARGE_KEYS;
+      victim.disk.stall(nemesis.parts.scheduler.nowMs + OUTAGE_MS);
+    },
   }),
   closedConnections: ({ nemesis, victim, others }) => ({
     serving: [victim, ...others],
@@ -88,11 +96,29 @@ const OUTAGES: Readonly<Record<string, (cast: Cast) => Outage>> = {
   }),
 };
 
+export const OUTAGE_NAMES = Object.keys(OUTAGES);
+
+/** One kind of outage, first of the leader and then of a follower. */
+export function outageScenario(seed: number, how: string, members = 3): Scenario {
+  const laterMs = 2_000 + OUTAGE_MS + RECOVERY_MS;
+  const faults: Scenario['faults'] = [
+    { kind: 'outage', how, target: 'leader', atMs: 1_500 },
+    { kind: 'outage', how, target: 'follower', atMs: laterMs },
+  ];
+  return {
+    ...scenarioOf(seed, 'availability'),
+    members,
+    faults,
+    faultMs: laterMs + OUTAGE_MS,
+    calmMs: 4_000,
+  };
+}
+
 export const outage: FaultMaker = (fault, nemesis) => {
   const { cluster, random, scheduler } = nemesis.parts;
   const [leader, victim] = [cluster.leader(), nemesis.target(fault)];
   if (!leader || !victim || nemesis.disturbances > 0 || !nemesis.allServe()) return undefined;
-  const { how = random.pick(Object.keys(OUTAGES)) } = fault;
+  const { how = random.pick(OUTAGE_NAMES) } = fault;
   const others = [...new Set([leader, ...nemesis.memberHosts()])].filter((host) => host !== victim);
   const chosen = OUTAGES[how]?.({ nemesis, victim, others, isLeader: victim === leader });
   if (chosen === undefined) throw new Error(`unknown outage ${how}`);

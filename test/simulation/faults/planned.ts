@@ -42,6 +42,8 @@ export function planned(random: SimRandom, kind: FaultKind, atMs: number): Plann
       const how = random.pick([...CORRUPTIONS, 'bitFlip', 'bitFlip', 'stale', 'stale', 'foreign']);
       return { kind, atMs, target, durationMs: random.pick([200, 1_000]), how };
     }
+    case 'outage':
+      return { kind, atMs, target: random.pick(['leader', 'any'] as const) };
     case 'slowDisk':
       return { kind, atMs, how: random.pick(['slow', 'hung', 'all']) };
     case 'rot': {

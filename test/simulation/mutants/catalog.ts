@@ -1,6 +1,7 @@
 // All mutants.
 import { archiveMutants } from './catalog/archive.ts';
 import { asyncDiskMutants } from './catalog/async-disk.ts';
+import { availabilityMutants } from './catalog/availability.ts';
 import { dataCheckMutants } from './catalog/data-check.ts';
 import { historyMutants } from './catalog/history.ts';
 import { raftMutants } from './catalog/raft.ts';
@@ -13,6 +14,7 @@ import type { Mutant } from './mutant.ts';
 const GROUPS = [
   raftMutants,
   asyncDiskMutants,
+  availabilityMutants,
   serverMutants,
   storageMutants,
   watchMutants,

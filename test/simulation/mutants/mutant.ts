@@ -15,7 +15,8 @@ export interface Mutant {
   readonly replace: string;
   /**
    * Profiles, or scenario files relative to test/simulation, that can expose the bug, most likely
-   * first. Alternatively, `search/NAME` selects one exhaustive search. Default: all profiles.
+   * first. `outage/NAME` selects one kind of outage, and `search/NAME` one exhaustive search.
+   * Default: all profiles.
    */
   readonly profiles?: readonly string[] | undefined;
 }

@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { availableParallelism } from 'node:os';
 import { ChildPool } from '../cli/child-pool.ts';
+import { outageScenario } from '../faults/outages.ts';
 import { PROFILES, scenarioOf } from '../faults/profiles.ts';
 import type { Scenario } from '../scenario.ts';
 import { parseScenario } from '../shrink/regression.ts';
@@ -37,6 +38,7 @@ const FEWEST_AFTER_RECORDED = 50;
 const HANG_LIMIT_MS = 120_000;
 const ALL_PROFILES = PROFILES.map(({ name }) => name);
 const SEARCH = 'search/';
+const OUTAGE = 'outage/';
 const SIMULATION = new URL('../', import.meta.url);
 const PROGRAM = new URL('child.ts', import.meta.url);
 
@@ -112,6 +114,7 @@ function* placesFor(
 function scenarioAt({ seed, profile }: Place): Scenario {
   if (profile.startsWith(SEARCH))
     return { ...scenarioOf(seed, 'calm'), search: profile.slice(SEARCH.length) };
+  if (profile.startsWith(OUTAGE)) return outageScenario(seed, profile.slice(OUTAGE.length));
   if (!profile.endsWith('.json')) return scenarioOf(seed, profile);
   const kept = parseScenario(readFileSync(new URL(profile, SIMULATION), 'utf8'));
   return { ...kept, seed: kept.seed + seed - 1 };

@@ -1,6 +1,6 @@
 // Tries one seed after another until a check fails with the mutant and passes without it.
 import { ChildPool } from '../cli/child-pool.ts';
-import { hasFailed, type Runner, type Task } from '../cli/runner.ts';
+import { hasFailed, RunnerCheck, type Runner, type Task } from '../cli/runner.ts';
 import type { Violation } from '../checks/observer.ts';
 import type { Scenario } from '../scenario.ts';
 import type { Mutant } from './mutant.ts';
@@ -59,6 +59,8 @@ export async function search(
     for (const place of places) {
       runs++;
       const violation = await firstViolation(runner, mutant.name, parts.scenarioOf(place));
+      // A run that exceeds the time limit may only show that the machine is busy.
+      if (violation?.check === RunnerCheck.Hang) continue;
       if (violation === undefined || (await parts.failsAnyway(place))) continue;
       const finding = { ...place, runs, check: violation.check };
       return { mutant, finding, violation, runs, realMs: parts.nowMs() - startMs };

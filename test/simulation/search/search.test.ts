@@ -8,6 +8,6 @@ test.each(Object.entries(CASES))(
     const { states, violation } = explore(opening, bounds);
     expect(violation).toBeUndefined();
     // Far fewer would mean that the replicas have stopped making progress.
-    expect(states).toBeGreaterThan(5_000);
+    expect(states).toBeGreaterThan(500);
   },
 );

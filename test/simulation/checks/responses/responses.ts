@@ -2,6 +2,7 @@
 // reported revision, the content matches the model there, and it is no older than anything known
 // when it was requested.
 import { errorCodeFromText } from '../../../../node/src/base/index.ts';
+import { NOT_CONNECTED } from '../../../../node/src/base/resend.ts';
 import {
   KVService,
   LeaseService,
@@ -76,7 +77,9 @@ export class ResponseCheck {
     if (call === undefined || call.model !== this.context.model) return;
     if (record.outcome === 'ok') this.responded(record, call);
     else if (record.outcome === 'error') this.failed(record, call);
-    else if (record.outcome === 'refused' && call.text !== undefined) {
+    // Clients resend a write after NOT_CONNECTED, so it must never take effect.
+    const isResent = record.outcome === 'refused' || record.errorText === NOT_CONNECTED;
+    if (isResent && call.text !== undefined) {
       this.claims.failed(record, call.text);
     }
   }

@@ -105,9 +105,9 @@ export const raftMutants: readonly Mutant[] = [
   },
   {
     name: 'no-check-quorum',
-    bug: 'A partitioned leader never steps down, so its clients never learn that it has no quorum.',
+    bug: 'A leader that receives nothing never steps down, and its heartbeats prevent an election.',
     like: 'etcd #15247',
-    profiles: ['availability'],
+    profiles: ['outage/halfIsolated'],
     file: 'raft/elections.ts',
     find: "return this.resign('no quorum responds');",
     replace: 'return;',
