@@ -27,8 +27,8 @@ test(
     using client = login('secret');
     const shell = shellFor(cluster, { ETCDCTL_USER: 'root:secret' });
     const run = async (command: string): Promise<string> => {
-      const { code, stdout, stderr } = await runInShell(command, shell);
-      expect(code, stderr).toBe(0);
+      const { stdout, stderr } = await runInShell(`${command} && echo succeeded`, shell);
+      expect(stdout, stderr).toMatch(/^succeeded$/m);
       return stdout;
     };
     const [, restore = '', salvage = '', save = ''] = manualBlocks(['data-corruption.md']).map(
