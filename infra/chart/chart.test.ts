@@ -281,6 +281,18 @@ describe.concurrent('notes', () => {
     { tls: { caLifetimeDays: 30 } },
     { disruptionBudget: { maxUnavailable: 0 } },
     { image: { tag: 'latest' } },
+    {
+      tls: {
+        issuer: 'cert-manager',
+        certManager: { issuerName: 'all', issuerKind: 'ClusterIssuer' },
+      },
+    },
+    {
+      clients: {
+        a: { kubernetesApiServer: {}, enabled: false },
+        b: { permissions: [{ prefix: 'b', access: 'write' }], limits: { storedBytes: '1GiB' } },
+      },
+    },
   ])('warn in the words of the configuration: %j', async (values, test) => {
     needsHelm(test);
     const warnings = warningsOf(clusterSchema.parse(values));

@@ -270,6 +270,8 @@ export interface ProvidedArgs {
 
 /** An application that connects to the cluster. */
 export interface ClientArgs {
+  /** Set to false to remove the client and revoke its credentials. Default: true. */
+  enabled?: Input<boolean>;
   /** Existing namespace for the client's Secret. Empty uses the cluster's. */
   namespace?: Input<string>;
   /**
@@ -320,7 +322,10 @@ export interface ClientLimitsArgs {
   watchers?: Input<number>;
   /** Keys under each prefix that the client can write. */
   keys?: Input<number>;
-  /** Bytes, including history, under each prefix that the client can write. */
+  /**
+   * Bytes, including history, under each prefix that the client can write. Set autoCompaction
+   * too.
+   */
   storedBytes?: Input<string>;
 }
 
@@ -353,9 +358,9 @@ export interface ClientSecretKeysArgs {
   key?: Input<string>;
   /** Key of the client URL. Default: endpoints. */
   endpoints?: Input<string>;
-  /** Key of the user name, without mutual TLS. Default: username. */
+  /** Key of the user name. Default: username. */
   username?: Input<string>;
-  /** Key of the password, without mutual TLS. Default: password. */
+  /** Key of the password. Default: password. */
   password?: Input<string>;
 }
 

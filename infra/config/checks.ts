@@ -1,7 +1,7 @@
 // Checks that span several keys: errors for conflicts, and warnings for valid but risky settings.
 import type { ClusterConfig } from './shape.ts';
 import { backupProblems } from './backup-checks.ts';
-import { clientProblems } from './client-checks.ts';
+import { clientProblems, clientWarnings } from './client-checks.ts';
 import { portClash } from './local.ts';
 import { service as serviceShape } from './network.ts';
 import { autoMemory, quantityValue, quotaBytes } from './quantity.ts';
@@ -255,6 +255,12 @@ export function warningsOf(config: ClusterConfig): string[] {
     found.push(
       'tls.mode: plain allows any client that can reach the client port to read and write',
     );
+  const { issuerName, issuerKind } = tls.certManager;
+  if (tls.issuer === 'cert-manager' && issuerName !== '' && issuerKind.includes('Cluster'))
+    found.push(
+      `tls.certManager.issuerKind: anyone who can request a certificate from this ${issuerKind}, in any namespace, can request CN=root and gets full access; use an Issuer with a CA of its own`,
+    );
+  found.push(...clientWarnings(config));
   if (disruptionBudget.enabled && disruptionBudget.maxUnavailable === 0)
     found.push('disruptionBudget.maxUnavailable: 0 blocks draining any node that runs a member');
   for (const [index, { name }] of config.extraEnv.entries())

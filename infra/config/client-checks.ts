@@ -26,6 +26,17 @@ export function clientProblems(config: ClusterConfig, namespace: string): Proble
   );
 }
 
+export function clientWarnings(config: ClusterConfig): string[] {
+  const clients = kitClientsOf(config);
+  if (config.autoCompaction.mode !== 'none' || clients.some(({ compacts }) => compacts)) return [];
+  return clients
+    .filter(({ limits }) => limits.storedBytes !== undefined)
+    .map(
+      ({ name }) =>
+        `clients.${name}.limits.storedBytes: counts history, and autoCompaction.mode is none, so a client that reaches it cannot write until you compact; set autoCompaction to {mode: periodic, retention: 1h}`,
+    );
+}
+
 /** Names of the kit's users and roles, and the common names of members on Kubernetes and locally. */
 function isReserved(cluster: string, name: string): boolean {
   const own = ['binnacle-managed', 'binnacle-compaction', `${cluster}-server`, `${cluster}-peer`];

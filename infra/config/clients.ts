@@ -1,12 +1,21 @@
 // Applications that get their own credentials, permissions and limits.
 import { z } from 'zod';
 import { ACCESSES, type KitClient } from '../../node/src/kubernetes/kit-clients.ts';
-import { choice, labels, objectName, section, structural, text, wholeNumber } from './fields.ts';
+import {
+  choice,
+  flag,
+  labels,
+  objectName,
+  section,
+  structural,
+  text,
+  wholeNumber,
+} from './fields.ts';
 import { quantityValue } from './quantity.ts';
 
 const NAMESPACE = /^([a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?)?$/;
 const SECRET_KEY = /^\.?[\w-][\w.-]{0,251}$/;
-const BYTES = /^[1-9]\d{0,5}(Ki|Mi|Gi|k|M|G)$|^[1-9]\d{0,14}$/;
+const BYTES = /^[1-9]\d{0,5}(Ki|Mi|Gi|k|M|G)B?$|^[1-9]\d{0,14}$/;
 const MAX_COUNT = 1_000_000_000;
 
 const permission = section({
@@ -43,7 +52,9 @@ const limits = section({
     .describe('Keys under each prefix that the client can write.'),
   storedBytes: bytes('1Gi')
     .optional()
-    .describe('Bytes, including history, under each prefix that the client can write.'),
+    .describe(
+      'Bytes, including history, under each prefix that the client can write. Set autoCompaction too.',
+    ),
 }).meta({ argsName: 'ClientLimits' });
 
 const secretKey = (name: string, of: string) =>
@@ -57,8 +68,8 @@ const secretKeys = section({
   certificate: secretKey('tls.crt', 'the certificate'),
   key: secretKey('tls.key', 'the private key'),
   endpoints: secretKey('endpoints', 'the client URL'),
-  username: secretKey('username', 'the user name, without mutual TLS'),
-  password: secretKey('password', 'the password, without mutual TLS'),
+  username: secretKey('username', 'the user name'),
+  password: secretKey('password', 'the password'),
 }).meta({ argsName: 'ClientSecretKeys' });
 
 const secret = section({
@@ -82,6 +93,9 @@ const kubernetesApiServer = section({
 });
 
 const client = section({
+  enabled: flag()
+    .default(true)
+    .describe('Set to false to remove the client and revoke its credentials.'),
   namespace: text('the name of a namespace')
     .regex(NAMESPACE, {
       error: 'must be the name of a namespace: lowercase letters, digits and dashes',
@@ -132,11 +146,13 @@ interface WithClients {
 }
 
 export const hasClients = (config: Pick<WithClients, 'clients'>): boolean =>
-  Object.keys(config.clients).length > 0;
+  clientEntries(config).length > 0;
 
-/** Sorted by name, like the maps in Helm templates. */
+/** The enabled clients, sorted by name, like the maps in Helm templates. */
 export const clientEntries = (config: Pick<WithClients, 'clients'>): [string, ClientConfig][] =>
-  Object.entries(config.clients).sort(([a], [b]) => (a < b ? -1 : 1));
+  Object.entries(config.clients)
+    .filter(([, each]) => each.enabled)
+    .sort(([a], [b]) => (a < b ? -1 : 1));
 
 /** kube-apiserver appends a slash to its prefix. */
 export const apiServerPrefix = ({ prefix }: { readonly prefix: string }): string =>
@@ -147,7 +163,7 @@ export function kitClientsOf(config: WithClients): KitClient[] {
   return clientEntries(config).map(([name, each]) => {
     const { kubernetesApiServer: server } = each;
     const amounts = Object.entries(each.limits).flatMap(([key, amount]) =>
-      amount === undefined ? [] : [[key, quantityValue(amount)] as const],
+      amount === undefined ? [] : [[key, quantityValue(String(amount).replace(/B$/, ''))] as const],
     );
     return {
       name,

@@ -130,7 +130,7 @@ async function checkClientNamespaces({ config, namespace }: Settings, place: Pla
     if (own === '' || own === namespace) continue;
     if (place.exists && (await place.kubectl.within(own).hasNamespace())) continue;
     throw new Problem(
-      `Nothing was changed: clients.${name}.namespace: the namespace ${own} does not exist; create it first`,
+      `Nothing was changed: clients.${name}.namespace: the namespace ${own} does not exist; create it first, or set clients.${name}.enabled to false`,
     );
   }
 }

@@ -3,7 +3,7 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import type { KitClient } from '../../node/src/kubernetes/index.ts';
 import { issueLeaf, readAuthority, reasonToIssue, type Pair } from '../../node/src/pki/index.ts';
-import type { Account } from '../../node/src/reconcile/index.ts';
+import { secretEntries, type Account } from '../../node/src/reconcile/index.ts';
 import { PRIVATE_MODE, readIfThere, writeAtomically } from './files.ts';
 import type { ClientConnection } from './member-flags.ts';
 import type { Paths } from './paths.ts';
@@ -19,25 +19,14 @@ export interface ClientFiles {
 
 export async function writeClientFiles(wanted: ClientFiles): Promise<void> {
   const { paths, access, client, account } = wanted;
-  const { keys } = client.secret;
   const directory = paths.clientDir(client.name);
-  const files = new Map<string, string>();
-  const add = (key: string, variable: string, text: string, value = text): void =>
-    void files.set(key, text).set(`ETCDCTL_${variable}`, value);
-  const addFile = (key: string, variable: string, text: string): void =>
-    add(key, variable, text, join(directory, key));
-  if (access.caFile === undefined) {
-    add(keys.username, 'USER', account.user);
-    add(keys.password, 'PASSWORD', account.password);
-  } else {
-    const ca = fs.readFileSync(access.caFile, 'utf8');
-    const { certificate, key } = await certificateOf(wanted, ca);
-    addFile(keys.ca, 'CACERT', ca);
-    addFile(keys.key, 'KEY', key);
-    addFile(keys.certificate, 'CERT', certificate);
-  }
-  // Last, because readers take it as the sign that the directory is complete.
-  add(keys.endpoints, 'ENDPOINTS', access.endpoints.join(','));
+  const ca = access.caFile === undefined ? undefined : fs.readFileSync(access.caFile, 'utf8');
+  const files = secretEntries({ ...client.secret, mountPath: directory }, account, {
+    endpoints: access.endpoints.join(','),
+    ca,
+    ...(ca !== undefined && (await certificateOf(wanted, ca))),
+    logsIn: ca === undefined,
+  });
   fs.mkdirSync(directory, { recursive: true, mode: 0o700 });
   for (const [name, text] of files) {
     const path = join(directory, name);

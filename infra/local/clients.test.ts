@@ -86,6 +86,7 @@ it('gives each client a certificate that works until it is replaced or removed',
   await expect(watch[Symbol.asyncIterator]().next()).rejects.toMatchObject(DENIED);
   await expect(shop.get('/shop/a')).rejects.toMatchObject(DENIED);
   await expect.poll(() => isReady('web')).toBe(false);
+  await expect(other.cluster.list()).rejects.toMatchObject(DENIED);
   expect(certificate()).not.toBe(leaked);
   using replaced = connect('shop');
   expect((await replaced.get('/shop/a'))?.text()).toBe('1');
@@ -107,4 +108,24 @@ it('gives passwords without TLS, and its own tools keep working', async () => {
   await expect.poll(endpoints).toHaveLength(2);
   await expect.poll(() => readState(paths)?.members[1]?.phase).toBe('member');
   expect(log()).not.toContain(fs.readFileSync(join(paths.login, 'password'), 'utf8'));
+}, 300_000);
+
+it('restores a lost cluster from its backup and its configuration, without the old passwords', async () => {
+  const settings = {
+    name: 'demo',
+    tls: { mode: 'plain' },
+    clients: clientOf('shop', { limits: { storedBytes: '1GiB' } }),
+  };
+  configure(settings);
+  expect(await shell('"$BINNACLE" up --detach')).toContain('set autoCompaction');
+  using lost = connect('shop');
+  await lost.put('/shop/a', '1');
+  await shell('"$BINNACLE" backup run backups && "$BINNACLE" stop && rm -r .binnacle');
+  const destination = { kind: 'directory', path: join(directory, 'backups') };
+  configure({ ...settings, bootstrap: { from: { destination } } });
+  await shell('"$BINNACLE" up --detach');
+  await expect.poll(() => isReady('shop')).toBe(true);
+  using shop = connect('shop');
+  expect((await shop.get('/shop/a'))?.text()).toBe('1');
+  await expect(lost.get('/shop/a')).rejects.toMatchObject({ code: 'AuthFailed' });
 }, 300_000);

@@ -6,15 +6,20 @@ import { join } from 'node:path';
 import { isEtcdError, messageOf } from '../../node/src/base/index.ts';
 import type { ClientOptions } from '../../node/src/client/index.ts';
 import {
+  readClientState,
+  writeClientState,
+  type ClientState,
+  type KitClient,
+} from '../../node/src/kubernetes/index.ts';
+import {
   AccountKeeper,
   accountOf,
-  advance,
-  isInUse,
-  parseClientState,
+  assignUsers,
   passwordOf,
-  type ClientState,
+  withReport,
 } from '../../node/src/reconcile/index.ts';
 import type { ClusterConfig } from '../config.ts';
+import { clientWarnings } from '../config/client-checks.ts';
 import { kitClientsOf } from '../config/clients.ts';
 import { removeOthers, writeClientFiles } from './client-files.ts';
 import { PRIVATE_MODE, readIfThere, writeAtomically } from './files.ts';
@@ -52,6 +57,7 @@ export class LocalClients {
   poll(config: ClusterConfig, cluster: ClusterState): Promise<void> {
     if (this.running !== undefined) return this.running;
     if (config === this.config && Date.now() < this.nextMs) return Promise.resolve();
+    if (config !== this.config) for (const text of clientWarnings(config)) this.notices.warn(text);
     this.config = config;
     this.running = this.sync(config, cluster)
       .then(
@@ -74,34 +80,47 @@ export class LocalClients {
   }
 
   private async sync(config: ClusterConfig, cluster: ClusterState): Promise<readonly string[]> {
-    const { paths, notices } = this;
+    const { paths } = this;
     // Local certificates always come from the cluster's own CA.
     const clients = kitClientsOf(config).map((client) => ({ ...client, commonName: '' }));
-    const state = advance(parseClientState(readIfThere(paths.clientState)), clients);
-    if (!isInUse(state, clients) || this.isStopped) return [];
+    const stored = readClientState(paths.root);
+    const isInUse = clients.length + stored.ledger.size > 0 || fs.existsSync(paths.clientSeed);
+    if (!isInUse || this.isStopped) return [];
+    const state = { ...stored, ledger: assignUsers(stored.ledger, { clients }).ledger };
     this.save(state);
-    const seed = ensureFile(paths.clientSeed, randomBytes(32).toString('hex'));
-    const generated = passwordOf(seed, ROOT);
-    const usesPasswords = cluster.tls === 'plain';
-    if (usesPasswords) {
-      fs.mkdirSync(paths.login, { recursive: true, mode: 0o700 });
-      ensureFile(join(paths.login, 'username'), ROOT);
-      ensureFile(join(paths.login, 'password'), generated);
+    try {
+      const result = await this.provide(config, cluster, clients, state);
+      this.save(withReport({ ...state, ...result.state }, clients, result.problems, Date.now()));
+      return result.problems;
+    } catch (error) {
+      if (!this.isStopped)
+        this.save(withReport(state, clients, [`clients: ${explain(error)}`], Date.now()));
+      throw error;
     }
+  }
+
+  private async provide(
+    config: ClusterConfig,
+    cluster: ClusterState,
+    clients: readonly KitClient[],
+    state: ClientState,
+  ) {
+    const { paths, notices } = this;
+    const seed = ensurePasswords(paths, cluster);
+    const generated = passwordOf(seed, ROOT);
     const access = accessTo(paths, cluster);
     if (access.login?.password !== this.password) this.onLogin();
     this.password = access.login?.password;
     const { login = { user: ROOT, password: generated } } = access;
-    const targets = clients.map((client) => ({ client, account: accountOf(client, state, seed) }));
     const result = await this.keeper.sync({
       connection: connectionOf(access),
       state,
-      accounts: targets.map(({ account }) => account),
+      clients,
+      seed,
       admin: login.user,
       rootPassword: login.user === ROOT ? login.password : generated,
-      usesPasswords,
       checkAdmin: (isOwnRoot) => {
-        if (usesPasswords && !isOwnRoot && login.password === generated)
+        if (cluster.tls === 'plain' && !isOwnRoot && login.password === generated)
           throw new Error(`cannot enable authentication without root's password. ${LOGIN_ADVICE}`);
       },
       report: (changes, isDrift) => {
@@ -109,19 +128,34 @@ export class LocalClients {
         else notices.done(`clients: ${changes.join('; ')}`);
       },
     });
-    this.save(result.state);
-    const ready = targets.filter(({ client }) => Object.hasOwn(result.state.users, client.name));
+    const users = new Map(Object.entries(result.state.users));
     const lifetimeDays = config.tls.certificateLifetimeDays;
-    for (const each of ready) await writeClientFiles({ ...each, paths, access, lifetimeDays });
-    removeOthers(paths.clients, Object.keys(result.state.users));
-    return result.problems;
+    for (const client of clients) {
+      const user = users.get(client.name);
+      if (user === undefined) continue;
+      const account = accountOf(client, user, seed);
+      await writeClientFiles({ client, account, paths, access, lifetimeDays });
+    }
+    removeOthers(paths.clients, [...users.keys()]);
+    return result;
   }
 
   private save(state: ClientState): void {
-    const text = `${JSON.stringify(state)}\n`;
+    const text = `${writeClientState(state)}\n`;
     const { clientState } = this.paths;
     if (readIfThere(clientState) !== text) writeAtomically(clientState, text, PRIVATE_MODE);
   }
+}
+
+/** Creates the seed of generated passwords and, without TLS, the tools' login. @returns the seed */
+export function ensurePasswords(paths: Paths, { tls }: ClusterState): string {
+  const seed = ensureFile(paths.clientSeed, randomBytes(32).toString('hex'));
+  if (tls === 'plain') {
+    fs.mkdirSync(paths.login, { recursive: true, mode: 0o700 });
+    ensureFile(join(paths.login, 'username'), ROOT);
+    ensureFile(join(paths.login, 'password'), passwordOf(seed, ROOT));
+  }
+  return seed;
 }
 
 /** @returns the file's contents */

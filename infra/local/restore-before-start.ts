@@ -2,10 +2,14 @@
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { messageOf } from '../../node/src/base/index.ts';
+import { dataPaths } from '../../node/src/config/index.ts';
+import { readClientState } from '../../node/src/kubernetes/index.ts';
 import { runRestore } from '../../node/src/recovery/bootstrap-from/run-restore.ts';
 import type { ClusterConfig } from '../config.ts';
+import { hasClients } from '../config/clients.ts';
 import { ownLocation, sourceLocation } from './backup-location.ts';
-import { peerUrl } from './member-flags.ts';
+import { ensurePasswords } from './clients.ts';
+import { accessTo, peerUrl } from './member-flags.ts';
 import { childEnvironment } from './member-process.ts';
 import type { Notices } from './notices.ts';
 import { SERVER, type Paths } from './paths.ts';
@@ -56,6 +60,7 @@ export async function bootstrapCluster(
           notices.info(line);
       },
     });
+    await restoreAccess(paths, config, state, staging);
   } catch (error) {
     fs.rmSync(staging, { recursive: true, force: true });
     throw new Problem(
@@ -69,6 +74,25 @@ export async function bootstrapCluster(
     fs.renameSync(paths.members, join(paths.removed, `members-${Date.now()}`));
   }
   fs.renameSync(staging, paths.members);
+}
+
+async function restoreAccess(
+  paths: Paths,
+  config: ClusterConfig,
+  state: ClusterState,
+  staging: string,
+): Promise<void> {
+  const { accessEditor } = await import('../../node/src/recovery/access/restored-access.ts');
+  if (hasClients(config)) ensurePasswords(paths, state);
+  const edit = accessEditor({
+    hasClients: hasClients(config),
+    ledger: readClientState(paths.root).ledger,
+    isOwnBackup: false,
+    login: accessTo(paths, state).login,
+    certificateUser: state.tls === 'mutual' ? 'root' : undefined,
+  });
+  for (const { name } of state.members)
+    await edit(dataPaths({ dataDir: join(staging, name), walDir: '' }).database);
 }
 
 async function sourceFlags(

@@ -126,15 +126,11 @@ the range is empty; rangeEnd must sort after key
 {{- toJson $found }}
 {{- end }}
 
-{{- /* Helm would otherwise fail halfway through an upgrade. Without cluster access, no namespace is found at all. */}}
+{{- /* An upgrade only warns, because one client's deleted namespace must not block it. */}}
 {{- define "binnacle.checkClientNamespace" -}}
-{{- $release := (first .).Release }}
-{{- $namespace := (last .).namespace | default $release.Namespace }}
 {{- $found := list }}
-{{- if and (ne $namespace $release.Namespace) (not (lookup "v1" "Namespace" "" $namespace)) }}
-{{- if lookup "v1" "Namespace" "" "kube-system" }}
-{{- $found = append $found (printf ".namespace: the namespace %s does not exist; create it first" $namespace) }}
-{{- end }}
+{{- if and (first .).Release.IsInstall (include "binnacle.lacksNamespace" .) }}
+{{- $found = append $found (printf ".namespace: the namespace %s does not exist; create it first" (last .).namespace) }}
 {{- end }}
 {{- toJson $found }}
 {{- end }}

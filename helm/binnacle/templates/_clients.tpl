@@ -2,7 +2,7 @@
 {{- define "binnacle.clients" -}}
 {{- $clients := list }}
 {{- range $name, $client := .Values.clients }}
-{{- if kindIs "map" $client }}
+{{- if and (kindIs "map" $client) (ne (toString $client.enabled) "false") }}
 {{- $permissions := list }}
 {{- range $client.permissions }}
 {{- $permission := dict "access" "read" }}
@@ -16,7 +16,7 @@
 {{- end }}
 {{- $limits := dict }}
 {{- range $key, $amount := $client.limits }}
-{{- if $amount }}{{ $_ := set $limits $key (include "binnacle.amount" $amount | include "binnacle.quantity" | float64 | int64) }}{{ end }}
+{{- if $amount }}{{ $_ := set $limits $key (include "binnacle.amount" $amount | trimSuffix "B" | include "binnacle.quantity" | float64 | int64) }}{{ end }}
 {{- end }}
 {{- $secret := $client.secret | default dict }}
 {{- $keys := dict "ca" "ca.crt" "certificate" "tls.crt" "key" "tls.key" "endpoints" "endpoints" "username" "username" "password" "password" }}
@@ -47,4 +47,13 @@
 {{- $peers = append $peers $peer }}
 {{- end }}
 {{- toJson $peers }}
+{{- end }}
+
+{{- /* Non-empty if the client's namespace is missing or being deleted. Without cluster access, no namespace is found at all. (list $ CLIENT) */}}
+{{- define "binnacle.lacksNamespace" -}}
+{{- $namespace := (last .).namespace }}
+{{- if and $namespace (ne $namespace (first .).Release.Namespace) }}
+{{- $found := lookup "v1" "Namespace" "" $namespace }}
+{{- if $found }}{{ dig "metadata" "deletionTimestamp" "" $found }}{{ else if lookup "v1" "Namespace" "" "kube-system" }}true{{ end }}
+{{- end }}
 {{- end }}

@@ -40,6 +40,20 @@
 {{- if eq $tls.mode "plain" }}
 {{- $found = append $found "tls.mode: plain allows any client that can reach the client port to read and write" }}
 {{- end }}
+{{- if and (eq $tls.issuer "cert-manager") $tls.certManager.issuerName (contains "Cluster" $tls.certManager.issuerKind) }}
+{{- $found = append $found (printf "tls.certManager.issuerKind: anyone who can request a certificate from this %s, in any namespace, can request CN=root and gets full access; use an Issuer with a CA of its own" $tls.certManager.issuerKind) }}
+{{- end }}
+{{- $clients := include "binnacle.clients" . | fromJsonArray }}
+{{- $compacts := ne .Values.autoCompaction.mode "none" }}
+{{- range $clients }}{{ $compacts = or $compacts .compacts }}{{ end }}
+{{- range $clients }}
+{{- if and .limits.storedBytes (not $compacts) }}
+{{- $found = append $found (printf "clients.%s.limits.storedBytes: counts history, and autoCompaction.mode is none, so a client that reaches it cannot write until you compact; set autoCompaction to {mode: periodic, retention: 1h}" .name) }}
+{{- end }}
+{{- if include "binnacle.lacksNamespace" (list $ .) }}
+{{- $found = append $found (printf "clients.%s.namespace: the namespace %s does not exist, so the client gets no Secret; create it and upgrade again, or set enabled: false" .name .namespace) }}
+{{- end }}
+{{- end }}
 {{- if and .Values.disruptionBudget.enabled (eq (int .Values.disruptionBudget.maxUnavailable) 0) }}
 {{- $found = append $found "disruptionBudget.maxUnavailable: 0 blocks draining any node that runs a member" }}
 {{- end }}

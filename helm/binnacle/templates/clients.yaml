@@ -2,6 +2,7 @@
 {{- $name := include "binnacle.fullname" . }}
 {{- $clients := include "binnacle.clients" . | fromJsonArray }}
 {{- range $clients }}
+{{- if not (include "binnacle.lacksNamespace" (list $ .)) }}
 {{- $role := printf "%s-client-%s:%s:%s" $name .name $.Release.Namespace .secret.name }}
 {{- $metadata := include "binnacle.metadata" (list $ $role "clients") | fromYaml }}
 {{- $_ := set $metadata "namespace" (.namespace | default $.Release.Namespace) }}
@@ -28,6 +29,7 @@ subjects:
   - kind: ServiceAccount
     name: {{ $name }}-reconcile
     namespace: {{ $.Release.Namespace | quote }}
+{{- end }}
 {{- end }}
 {{- if $clients }}
 ---

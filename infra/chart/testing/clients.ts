@@ -30,7 +30,11 @@ export const CLIENTS: readonly ClusterConfigInput[] = [
       a: { permissions, kubernetesApiServer: { prefix: '/a/' } },
     },
   },
-  { tls: { issuer: 'cert-manager', mode: 'server' }, clients: { shop: { permissions } } },
+  {
+    tls: { issuer: 'cert-manager', mode: 'server' },
+    clients: { shop: { permissions, limits: { storedBytes: '1GiB' } }, web: { enabled: false } },
+  },
+  { clients: { shop: { permissions, enabled: false } } },
   { tls: { issuer: 'provided', provided }, clients: { shop: { permissions, commonName: 'a b' } } },
 ];
 
@@ -89,7 +93,7 @@ export const REFUSED_CLIENTS: Values = {
       namespace: 'Shop',
       permisions: [],
       permissions: [{ prefix: '/a/' }, { prefx: '/b/', access: 'all' }],
-      limits: { requestsPerSecond: 0, bytesPerSecond: '10MB' },
+      limits: { requestsPerSecond: 0, bytesPerSecond: '10 megs' },
       secret: { mountPath: 'tls', keys: { ca: '../ca' } },
       kubernetesApiServer: { prefix: '/' },
     },

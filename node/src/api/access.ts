@@ -90,11 +90,24 @@ export class AccessControl {
     return (this.signedTokens?.read(token)?.username ?? this.auth.tokens.use(token)) || '';
   }
 
-  /** @throws EtcdError UserEmpty if the client sent no credentials, InvalidAuthToken */
+  /**
+   * As in etcd, any trusted certificate passes, which health probes rely on, unless clients are declared.
+   * @throws EtcdError UserEmpty if the client sent no credentials, PermissionDenied, InvalidAuthToken
+   */
   async requireLogin(call: CallContext): Promise<Identity> {
     if (!this.isEnabled) return ANONYMOUS;
     const caller = await this.identify(call);
     if (caller === undefined) throw new EtcdError('UserEmpty');
+    if (!this.auth.hasUser(caller.username) && this.auth.isManaged)
+      throw new EtcdError('PermissionDenied');
+    return caller;
+  }
+
+  /** A certificate or a signed token outlives its user. @throws EtcdError as `requireLogin` */
+  async requireUser(call: CallContext): Promise<Identity> {
+    const caller = await this.requireLogin(call);
+    if (this.isEnabled && !this.auth.hasUser(caller.username))
+      throw new EtcdError('PermissionDenied');
     return caller;
   }
 

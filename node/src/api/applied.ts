@@ -74,9 +74,11 @@ async function submitAsUser(
   request: Partial<InternalRaftRequest>,
   outcome: CallOutcome,
 ): Promise<Applied> {
-  const caller = await member.access.identify(outcome.call);
+  const { access } = member;
   const isLeaseRequest = request.leaseGrant !== undefined || request.leaseRevoke !== undefined;
-  if (caller === undefined && isLeaseRequest) throw new EtcdError('UserEmpty');
+  const caller = await (isLeaseRequest
+    ? access.requireUser(outcome.call)
+    : access.identify(outcome.call));
   member.submit(request, outcome, caller);
   return outcome.promise;
 }

@@ -43,7 +43,7 @@ export function leaseService(member: MemberApi, dependencies: LeaseDependencies)
       timeToLive(member, dependencies, request, call),
     ),
     unary(LeaseService.leaseLeases, async (_request, call) => {
-      const caller = await member.access.requireLogin(call);
+      const caller = await member.access.requireUser(call);
       const leases = dependencies.lessor.leases();
       for (const { keys } of leases) checkKeys(member.access.auth, caller, keys, 'read');
       return LeaseLeasesResponse.create({
@@ -129,7 +129,7 @@ async function authorizedRenew(
   call: CallContext,
 ): Promise<number> {
   const { access, leases } = member;
-  checkLeaseKeys(access.auth, leases, await access.requireLogin(call), id, 'write');
+  checkLeaseKeys(access.auth, leases, await access.requireUser(call), id, 'write');
   return dependencies.renewLease(id, call);
 }
 
@@ -177,7 +177,7 @@ async function timeToLive(
 ): Promise<LeaseTimeToLiveResponse> {
   const { id } = request;
   const { access } = member;
-  const caller = await access.requireLogin(call);
+  const caller = await access.requireUser(call);
   if (request.keys) member.admitResult(sizeOfLeaseKeys(member.leases, id));
   try {
     const { ttl, grantedTtl, keys } = await dependencies.leaseTimeToLive(id, request.keys, call);

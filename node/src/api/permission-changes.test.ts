@@ -1,7 +1,7 @@
 // What happens to calls in progress when users, roles or permissions change.
 import { beforeEach, describe, expect, test, vi } from 'vitest';
 import { COMPACTION_ROLE } from '../auth/index.ts';
-import { utf8FromText as text } from '../base/index.ts';
+import { MANAGED_ROLE, utf8FromText as text } from '../base/index.ts';
 import { PermissionType } from '../wire/gen/auth.ts';
 import {
   CompactionRequest,
@@ -81,6 +81,13 @@ describe('a watch', () => {
     fake.auth.enable();
     const received = await watchBoth(callOf());
     fake.auth.apply({ authUserDelete: { name: 'alice' } });
+    expect(await received()).toEqual(['0 permission denied', '1 permission denied']);
+  });
+
+  test('of an anonymous caller ends when declared clients enable authentication', async () => {
+    const received = await watchBoth(new FakeCall());
+    fake.auth.apply({ authRoleAdd: { name: MANAGED_ROLE } });
+    fake.auth.enable();
     expect(await received()).toEqual(['0 permission denied', '1 permission denied']);
   });
 

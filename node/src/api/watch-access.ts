@@ -5,8 +5,8 @@ import { END_OF_KEYS, type WatchOptions } from '../watch/index.ts';
 import type { AccessControl } from './access.ts';
 
 /**
- * Whether a call may still read a range that it watches. An expired token does not end a watch, and
- * neither does enabling authentication for a caller that has no identity.
+ * Whether a call may still read a range that it watches. An expired token does not end a watch.
+ * Enabling authentication ends an anonymous one only if clients are declared, because etcd keeps it.
  * @param user the user that the watch was authorized for, or '' if authentication was disabled
  */
 export function mayStillWatch(
@@ -16,7 +16,7 @@ export function mayStillWatch(
   { key, end }: Pick<WatchOptions, 'key' | 'end'>,
 ): boolean {
   const name = user || access.certificateUser(call)?.username;
-  if (name === undefined) return true;
+  if (name === undefined) return !(access.isEnabled && access.auth.isManaged);
   const rangeEnd =
     end === undefined ? EMPTY_BYTES : bytesFromLatin1(end === END_OF_KEYS ? '\0' : end);
   return access.auth.mayRead(name, bytesFromLatin1(key), rangeEnd);

@@ -1,6 +1,6 @@
 // Decides what each user may do, from the replicated records. Users and roles change only through
 // `apply`, which keeps the auth revision, the cache and the tokens in step with them.
-import { EtcdError, type Logger } from '../base/index.ts';
+import { EtcdError, MANAGED_ROLE, type Logger } from '../base/index.ts';
 import type { User } from '../wire/gen/auth.ts';
 import { editsFor, noPasswordError, type AccountRequest } from './account-edits.ts';
 import { ANONYMOUS, ROOT, type Identity } from './identity.ts';
@@ -139,6 +139,15 @@ export class AuthStore {
    */
   isRoot({ username }: Identity): boolean {
     return this.accessOf(username) === ROOT;
+  }
+
+  hasUser(username: string): boolean {
+    return this.accessOf(username) !== undefined;
+  }
+
+  /** Whether a configuration declares the clients, or once did. Only known users then have any access. */
+  get isManaged(): boolean {
+    return this.roleNames().includes(MANAGED_ROLE);
   }
 
   hasRole(username: string, role: string): boolean {

@@ -23,5 +23,7 @@ export interface ClusterAccess extends Owner {
   readonly peerName?: string;
   /** Data directories by member name, if they are on this machine. */
   readonly dataDirs?: ReadonlyMap<string, string>;
+  /** The directory with clients.json, if the kit or the local supervisor manages the cluster. */
+  readonly stateDir?: string;
   readonly kind: 'endpoints' | 'local' | 'kubernetes';
 }

@@ -37,6 +37,7 @@ export function kitCluster(
   const login = readLogin(tlsDir);
   return {
     kind: 'kubernetes',
+    stateDir: tlsDir,
     name,
     namespace,
     endpoints: hosts.map((host) => `${scheme}://${host}:${CLIENT_PORT}`),

@@ -48,6 +48,7 @@ export async function localCluster(directory: string): Promise<ClusterAccess | u
   return {
     ...(login && { login }),
     kind: 'local',
+    stateDir: root,
     name: state.name,
     endpoints: state.members.map(({ clientPort }) => `${scheme}://${host}:${clientPort}`),
     // Members of a local cluster accept root's certificate on their peer port.

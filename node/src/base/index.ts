@@ -32,3 +32,4 @@ export * from './fair-queue.ts';
 export * from './world.ts';
 export * from './pause.ts';
 export * from './period.ts';
+export * from './managed-access.ts';

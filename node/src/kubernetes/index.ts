@@ -3,6 +3,7 @@ export * from './access.ts';
 export * from './addresses.ts';
 export * from './api.ts';
 export * from './bootstrap-deployment.ts';
+export * from './client-state.ts';
 export {
   RecordStore,
   awaitsRestore,

@@ -79,6 +79,9 @@ function timeProblem(certificate: X509Certificate, now: Date): string | undefine
   return undefined;
 }
 
+export const chainsTo = ({ certificate }: Pair, trusted: readonly X509Certificate[]): boolean =>
+  chainProblem(readableCertificates(certificate), trusted) === undefined;
+
 /** Follows the chain in tls.crt up to a CA in ca.crt. */
 function chainProblem(
   chain: readonly X509Certificate[],

@@ -6,8 +6,9 @@
  * others.
  */
 export { AccountKeeper } from './clients/keeper.ts';
-export { accountOf, advance, isInUse, parseClientState, passwordOf } from './clients/accounts.ts';
-export type { Account, ClientState } from './clients/accounts.ts';
+export { accountOf, assignUsers, passwordOf, withReport } from './clients/accounts.ts';
+export type { Account } from './clients/accounts.ts';
+export { secretEntries } from './clients/secret-contents.ts';
 export { reconcile, reconcileClients } from './reconcile.ts';
 export type { ReconcileOptions } from './reconcile.ts';
 export { ReconcileError } from './run.ts';

@@ -104,7 +104,7 @@ export async function observe(api: Api, kit: KitFile): Promise<Snapshot> {
   };
 }
 
-async function readPolicyMaps(api: Api, kit: KitFile): Promise<Snapshot['policyMaps']> {
+export async function readPolicyMaps(api: Api, kit: KitFile): Promise<Snapshot['policyMaps']> {
   const maps = new Map<string, ConfigMap | undefined>();
   const read = async (name: string) =>
     maps.set(name, await api.find(CONFIG_MAPS, { namespace: kit.namespace, name }));

@@ -79,6 +79,8 @@ export interface PointAndState {
   readonly point: RestorePoint;
   /** Known once the archive has been replayed. */
   readonly state?: RestoredState | undefined;
+  /** Of the restored cluster. Known for every restore over a cluster. */
+  readonly auth?: AuthSummary | undefined;
 }
 
 export type Plan = PointAndState &

@@ -8,6 +8,8 @@ import {
 } from '../../../node/src/client/index.ts';
 import {
   CONFIG_MAPS,
+  KubernetesError,
+  parseClientState,
   RBAC_ROLES,
   SECRETS,
   clientRoleName,
@@ -17,6 +19,7 @@ import {
 import { createAuthority, issueLeaf, readAuthority } from '../../../node/src/pki/index.ts';
 import { base64 } from '../../../node/src/reconcile/act.ts';
 import { ClientJob } from '../../../node/src/reconcile/clients/job.ts';
+import { settleClients } from '../../../node/src/reconcile/clients/loops.ts';
 import { textsOf } from '../../../node/src/reconcile/objects.ts';
 import { TlsJob } from '../../../node/src/reconcile/run.ts';
 import { START_MS, testClient, testKit } from '../../../node/src/reconcile/testing/kit.ts';
@@ -172,6 +175,50 @@ describe('with passwords', () => {
     expect(secret('shop')).toHaveProperty('password');
   });
 
+  test('a webhook that is down holds up neither other clients nor the Job, and is recorded', async () => {
+    await install(plain, shop, web);
+    const apply = cluster.api.apply.bind(cluster.api);
+    const failure = new KubernetesError(500, 'InternalError', 'failed calling webhook', 'patch');
+    cluster.api.apply = (of, object) =>
+      object.metadata.name === 'binnacle-shop' ? Promise.reject(failure) : apply(of, object);
+    expect(await settleClients(job, world(), OPTIONS)).toEqual([]);
+    expect(secret('web')).toHaveProperty('password');
+    expect(events.at(-1)).toMatch(/^ReconcileFailed: clients.shop: .*webhook/);
+    const { report } = parseClientState(
+      cluster.api.peek(CONFIG_MAPS, 'binnacle-tls')?.data?.['clients.json'],
+    );
+    expect(report?.clients).toEqual([
+      { name: 'shop', problem: expect.stringContaining('webhook') },
+      { name: 'web', problem: '' },
+    ]);
+  });
+
+  test('limits that were set by hand are kept alongside declared ones', async () => {
+    const key = '_binnacle/limits/prefix//shop/';
+    await install(plain, { ...shop, limits: { keys: 5 } });
+    using root = asRoot();
+    await root.put(key, '{"storedBytes":900}');
+    await job.sync();
+    expect((await root.get(key))?.text()).toBe('{"storedBytes":900,"keys":5}');
+    configure(plain, shop);
+    await job.sync();
+    expect((await root.get(key))?.text()).toBe('{"storedBytes":900}');
+  });
+
+  test('the store remembers revocations when both ConfigMaps are lost', async () => {
+    await install(plain, shop);
+    const userAt = async (credentialGeneration: number) => {
+      configure(plain, { ...shop, credentialGeneration });
+      for (const name of ['binnacle-tls', 'binnacle-tls-copy'])
+        cluster.api.remove(CONFIG_MAPS, name);
+      await runTlsJob();
+      await job.sync();
+      return secret('shop')['username'];
+    };
+    const users = [await userAt(1), await userAt(2), await userAt(1), await userAt(2)];
+    expect(users).toEqual(['shop', 'shop.2', 'shop.2', 'shop.3']);
+  });
+
   test("authentication is not enabled while root's password is unknown", async () => {
     using anonymous = connect({});
     await anonymous.auth.addUser('root', 'own');
@@ -226,13 +273,13 @@ describe('with certificates', () => {
     provision('shop');
     await job.syncSecrets();
     const entries = secret('shop');
-    expect(entries).not.toHaveProperty('password');
+    expect(entries).not.toHaveProperty('ETCDCTL_PASSWORD');
     expect(entries['ETCDCTL_CERT']).toBe('/tls/client.pem');
     const { tls } = optionsFromEnvironment(entries);
     expect(new X509Certificate(tls!.cert!).subject).toBe('CN=shop');
   });
 
-  test('those of cert-manager are copied, unless they name a revoked user', async () => {
+  test("those of cert-manager are copied, and reported if they are from another CA than the cluster's", async () => {
     await install({}, shop);
     configure({ issuer: 'cert-manager' }, shop);
     provision('shop');
@@ -246,19 +293,32 @@ describe('with certificates', () => {
       metadata: { name: 'binnacle-client-shop-tls' },
       data: base64(issued),
     });
-    expect(await job.syncSecrets()).toEqual([]);
+    expect(await job.syncSecrets()).toEqual([expect.stringContaining('the members reject its')]);
+    const data = base64({
+      ...secret('server-tls'),
+      'ca.crt': secret('server-tls')['ca.crt'] + ca.certificate,
+    });
+    cluster.api.put(SECRETS, { metadata: { name: 'binnacle-server-tls' }, data });
+    expect(await job.syncSecrets()).toEqual([
+      expect.stringContaining('cmctl renew -n c binnacle-client-shop-tls'),
+    ]);
     expect(secret('shop')['tls.crt']).toBe(pair.certificate);
     expect(secret('shop')['ca.crt']?.match(/BEGIN/g)).toHaveLength(2);
-    provision('shop.2', 2);
-    expect((await job.syncSecrets())[0]).toContain('generation 1 was revoked; set it to 2');
   });
 
-  test('a provided one stays with its owner, so the Secret has only the CA', async () => {
+  test('a provided one stays with its owner, so the Secret has no key', async () => {
     await install({}, shop);
     configure({ issuer: 'provided' }, { ...shop, commonName: 'shop.example.com' });
     provision('shop.example.com');
     expect(await job.syncSecrets()).toEqual([]);
     const keys = Object.keys(secret('shop')).sort();
-    expect(keys).toEqual(['ETCDCTL_CACERT', 'ETCDCTL_ENDPOINTS', 'ca.crt', 'endpoints']);
+    expect(keys).toEqual([
+      'ETCDCTL_CACERT',
+      'ETCDCTL_ENDPOINTS',
+      'ca.crt',
+      'endpoints',
+      'password',
+      'username',
+    ]);
   });
 });

@@ -2,8 +2,9 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Client } from '../../../node/src/client/index.ts';
-import type { KitClient } from '../../../node/src/kubernetes/index.ts';
-import { NO_STATE, accountOf, advance } from '../../../node/src/reconcile/clients/accounts.ts';
+import type { KitClient, Ledger } from '../../../node/src/kubernetes/index.ts';
+import { accountOf, assignUsers } from '../../../node/src/reconcile/clients/accounts.ts';
+import { Ownership } from '../../../node/src/reconcile/clients/ownership.ts';
 import { grantOf, type Grant } from '../../../node/src/reconcile/clients/permissions.ts';
 import { changeRole, grantsOf } from '../../../node/src/reconcile/clients/store.ts';
 import { syncAccounts } from '../../../node/src/reconcile/clients/sync-accounts.ts';
@@ -46,7 +47,10 @@ const MEDDLING: Record<string, Meddling> = {
   grantRoot: (root, user) => root.auth.grantRole(user, 'root'),
   grantManual: (root, user) => root.auth.grantRole(user, MANUAL),
   revokeRole: (root, user, role) => root.auth.revokeRole(user, role),
-  setLimit: (root, user) => root.put(`${LIMITS}user/${user}`, '{"watchers":99}'),
+  setLimit: async (root, user) => {
+    const key = `${LIMITS}user/${user}`;
+    if ((await root.get(key))?.text().includes('watchers')) await root.put(key, '{"watchers":99}');
+  },
   disable: (root) => root.auth.disable(),
 };
 
@@ -57,7 +61,7 @@ const round = fc.record({
     { maxLength: 2 },
   ),
   /** How many writes each interrupted run completes. */
-  interruptions: fc.array(fc.nat(8), { maxLength: 2 }),
+  interruptions: fc.array(fc.nat(12), { maxLength: 2 }),
   /** Otherwise the next configuration arrives first. */
   completes: fc.boolean(),
 });
@@ -96,7 +100,7 @@ function observed<T extends object>(target: T, after: () => Promise<void>): T {
 
 class Scenario {
   readonly root: Client;
-  state = NO_STATE;
+  ledger: Ledger = new Map();
   clients: readonly KitClient[] = [];
   /** Users whose credentials were revoked. */
   readonly retired = new Set<string>();
@@ -106,7 +110,9 @@ class Scenario {
   }
 
   get accounts() {
-    return this.clients.map((client) => accountOf(client, this.state, 'seed'));
+    return [...assignUsers(this.ledger, this).users].map(([client, user]) =>
+      accountOf(client, user, 'seed'),
+    );
   }
 
   get working() {
@@ -121,7 +127,7 @@ class Scenario {
 
   configure(clients: readonly KitClient[]): void {
     const before = this.working.map(({ user }) => user);
-    [this.clients, this.state] = [clients, advance(this.state, clients)];
+    [this.clients, this.ledger] = [clients, assignUsers(this.ledger, { clients }).ledger];
     for (const user of this.declared.keys()) expect(this.retired).not.toContain(user);
     for (const user of before) if (!this.declared.has(user)) this.retired.add(user);
   }
@@ -139,6 +145,9 @@ class Scenario {
     const changes: string[] = [];
     const problems = await syncAccounts({
       client: observed(this.root, check),
+      owned: await Ownership.read(observed(this.root, check)),
+      ledger: this.ledger,
+      hasClients: this.clients.length > 0,
       accounts: this.accounts,
       admin: 'root',
       rootPassword: 'secret',
@@ -159,10 +168,14 @@ class Scenario {
     const others = (await root.auth.roles()).filter((role) => !roles.has(role));
     expect(others.filter((role) => role !== 'binnacle-managed')).toEqual([MANUAL]);
     const { kvs } = await root.range(LIMITS, { prefix: true });
-    const limits = working.flatMap((account) => [...account.limits]).filter(([, value]) => value);
-    expect(new Map(kvs.map((kv) => [kv.keyText().slice(LIMITS.length), kv.text()]))).toEqual(
-      new Map([...limits, [`user/${MANUAL}`, '{"watchers":1}']]),
-    );
+    const limits = working
+      .flatMap((account) => [...account.limits])
+      .filter(([, value]) => 'watchers' in value);
+    expect(
+      new Map(
+        kvs.map((kv) => [kv.keyText().slice(LIMITS.length), JSON.parse(kv.text()) as unknown]),
+      ),
+    ).toEqual(new Map([...limits, [`user/${MANUAL}`, { watchers: 1 }]]));
     if (this.clients.length > 0) expect((await root.auth.status()).enabled).toBe(true);
     expect(await this.run()).toEqual([]);
   }

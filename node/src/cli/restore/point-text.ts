@@ -9,12 +9,17 @@ export interface PlanSubject {
   readonly point: RestorePoint;
   /** Known once the archive has been replayed. */
   readonly state?: RestoredState | undefined;
+  readonly auth?: AuthSummary | undefined;
   readonly currentAuth?: AuthSummary | undefined;
   readonly now: Date;
 }
 
 const LABEL_WIDTH = 12;
 const MAX_NAMES = 20;
+const AUTH_OFF: Row = [
+  'warning',
+  'this restore turns authentication off: every client that can connect has full access until you run "binnacle ctl auth enable"',
+];
 
 export function tableText(title: string, rows: readonly Row[]): string {
   return `${printable(title)}\n\n${rowsText(rows)}\n`;
@@ -53,15 +58,17 @@ export function pointRows({ point, state, now }: PlanSubject): Row[] {
   return [['point', `${when}${pointName(point, state)}`], backupRow, select, ...warnings];
 }
 
-export function stateRows({ point, state, currentAuth }: PlanSubject): Row[] {
+export function stateRows({ point, state, auth = state?.auth, currentAuth }: PlanSubject): Row[] {
   if (state === undefined) {
     const { revision, keys } = point.backup.content;
-    return point.log === undefined ? [['holds', `revision ${revision}, ${keys} keys`]] : [];
+    return point.log === undefined
+      ? [['holds', `revision ${revision}, ${keys} keys`], ...authRows(auth, currentAuth)]
+      : [];
   }
   const { revision, keys, leases, clearedAlarms } = state;
   return [
     ['holds', `revision ${revision}, ${countText(keys, 'key')}, ${countText(leases, 'lease')}`],
-    ...authRows(state.auth, currentAuth),
+    ...authRows(auth, currentAuth),
     ...clearedAlarms.map((name): Row => [
       'alarm',
       `${name} was active at that point; it is cleared`,
@@ -79,9 +86,24 @@ export function notArchivedText({ point, state }: PlanSubject): string {
   return `${countText(end.revision - revision, 'archived revision')}, and ${unarchived}`;
 }
 
-function authRows(then: AuthSummary, now: AuthSummary | undefined): Row[] {
-  if (then.users.length + then.roles.length === 0 && (now?.revision ?? 0) <= then.revision)
-    return [];
+function authRows(then: AuthSummary | undefined, now: AuthSummary | undefined): Row[] {
+  if (then === undefined) return [];
+  if (then.isManaged === true) {
+    const access =
+      now === undefined ? 'have no access until their next check' : 'keep their current access';
+    return [
+      [
+        'auth',
+        `authentication is enabled; declared clients ${access}, and other users are those of that point`,
+      ],
+      ['users', namesText(then.users, now?.users)],
+    ];
+  }
+  if (
+    then.users.length + then.roles.length + (now?.users.length ?? 0) + (now?.roles.length ?? 0) ===
+    0
+  )
+    return now === undefined ? [['auth', 'authentication is disabled']] : [];
   const status = `authentication is ${then.isEnabled ? 'enabled' : 'disabled'}`;
   if (now?.revision === then.revision && now.isEnabled === then.isEnabled)
     return [['auth', `${status}; users, passwords and roles have not changed since`]];
@@ -90,6 +112,7 @@ function authRows(then: AuthSummary, now: AuthSummary | undefined): Row[] {
     ['auth', `${status}${change}; passwords and permissions are those of that point`],
     ['users', namesText(then.users, now?.users)],
     ['roles', namesText(then.roles, now?.roles)],
+    ...(now?.isEnabled === true && !then.isEnabled ? [AUTH_OFF] : []),
   ];
 }
 

@@ -35,7 +35,7 @@ export function terminalOperator(flags: Flags, hasTime: boolean): Operator {
 }
 
 function textOf(plan: Plan, flags: Flags): string {
-  const subject = { point: plan.point, state: plan.state, now: new Date() };
+  const subject = { point: plan.point, state: plan.state, auth: plan.auth, now: new Date() };
   if (plan.kind === 'in-place')
     return planText(plan.plan, { ...subject, currentAuth: plan.currentAuth }, plan.safety);
   if (plan.kind === 'lost-cluster') return lostPlanText(plan.lost, subject, plan);

@@ -1,9 +1,16 @@
 // What the store must contain for each declared client, and which user each client currently has.
 import { createHash, createHmac } from 'node:crypto';
+import { isDeepStrictEqual } from 'node:util';
 import {
   PREFIX_LIMITS,
   RATE_LIMITS,
+  REPORT_INTERVAL_MS,
+  REVOKED,
   clientUser,
+  mergeLedgers,
+  splitClientUser,
+  type ClientState,
+  type Ledger,
   type KitClient,
   type KitLimits,
 } from '../../kubernetes/index.ts';
@@ -21,99 +28,97 @@ export interface Account {
   readonly password: string;
   /** Permissions by role. */
   readonly roles: ReadonlyMap<string, readonly Grant[]>;
-  /** JSON values by subject, such as `user/shop`. '' means no limits. */
-  readonly limits: ReadonlyMap<string, string>;
+  /** By subject, such as `user/shop`. */
+  readonly limits: ReadonlyMap<string, KitLimits>;
 }
 
-/** Kept outside the store, so that a restore cannot bring back revoked credentials. */
-export interface ClientState {
-  /** By client, including removed ones. */
-  readonly credentials: Readonly<Record<string, Credentials>>;
-  /** A digest of the accounts that were last applied. Later differences are drift. */
-  readonly applied: string;
-  /** By client: the user that was created for it. Only these get credentials. */
-  readonly users: Readonly<Record<string, string>>;
+export interface Declaration {
+  readonly clients: readonly KitClient[];
+  /** Whether the deployment tool names certificates after credentialGeneration, as it does for cert-manager. */
+  readonly isNamedByGeneration?: boolean;
 }
 
-interface Credentials {
-  /** Part of the user name. It never decreases, so a revoked name is not used again. */
-  readonly serial: number;
-  /** The highest credentialGeneration that was applied. */
-  readonly generation: number;
-  readonly isRemoved: boolean;
-}
-
-export const NO_STATE: ClientState = { credentials: {}, applied: '', users: {} };
-
-/** Unreadable entries are treated as missing. */
-export function parseClientState(text: string | undefined): ClientState {
-  try {
-    const { credentials, applied, users } = JSON.parse(text ?? '') as ClientState; // checked below
-    const entries = Object.entries(credentials).filter(
-      ([, each]) => Number.isSafeInteger(each.serial) && Number.isSafeInteger(each.generation),
-    );
-    return {
-      credentials: Object.fromEntries(entries),
-      applied: String(applied),
-      users: { ...users },
-    };
-  } catch {
-    return NO_STATE;
-  }
+export interface Assignment {
+  readonly ledger: Ledger;
+  /** A client whose only certificate is revoked has no user. */
+  readonly users: ReadonlyMap<KitClient, string>;
+  readonly problems: readonly string[];
 }
 
 /**
- * Gives a client a new user when its generation rises, or when it is declared again after its removal.
- * @param isNamedByGeneration whether the deployment tool names certificates after the generation
+ * Gives a client a new user when its generation rises, or when it is declared again after its removal,
+ * and revokes every user that no client has.
  */
-export function advance(
-  state: ClientState,
-  clients: readonly KitClient[],
-  isNamedByGeneration = false,
-): ClientState {
-  const before = new Map(Object.entries(state.credentials));
-  const after = new Map([...before].map(([name, each]) => [name, { ...each, isRemoved: true }]));
-  for (const { name, credentialGeneration: generation } of clients) {
-    const known = before.get(name) ?? { serial: generation, generation, isRemoved: false };
-    const isNew = known.isRemoved || (generation > known.generation && !isNamedByGeneration);
-    after.set(name, {
-      serial: Math.max(known.serial + Number(isNew), generation),
-      generation: known.isRemoved ? generation : Math.max(known.generation, generation),
-      isRemoved: false,
-    });
+export function assignUsers(
+  ledger: Ledger,
+  { clients, isNamedByGeneration }: Declaration,
+): Assignment {
+  const after = new Map([...ledger.keys()].map((user) => [user, REVOKED]));
+  const users = new Map<KitClient, string>();
+  const problems: string[] = [];
+  const known = [...ledger.keys()].map(splitClientUser);
+  for (const client of clients) {
+    const { name, commonName, credentialGeneration: generation } = client;
+    const newest = Math.max(
+      0,
+      ...known.flatMap((user) => (user.client === name ? user.serial : [])),
+    );
+    const isKept = (ledger.get(clientUser(name, newest)) ?? REVOKED) >= generation;
+    const serial = isKept ? newest : Math.max(newest + 1, generation);
+    const user = commonName || clientUser(name, serial);
+    if (ledger.get(user) === REVOKED) {
+      problems.push(
+        `clients.${name}: the certificates of ${user} were revoked; issue one with another common name, and set commonName to it`,
+      );
+      continue;
+    }
+    if (isNamedByGeneration === true && serial !== generation) {
+      problems.push(
+        `clients.${name}: the certificate of generation ${generation} was revoked; set credentialGeneration to ${newest + 1}`,
+      );
+      if (!isKept) continue;
+    }
+    users.set(client, user);
+    after.set(user, generation);
   }
-  return { ...state, credentials: Object.fromEntries(after) };
+  return { ledger: mergeLedgers(after), users, problems };
 }
 
-export const serialOf = (state: ClientState, client: KitClient): number =>
-  state.credentials[client.name]?.serial ?? client.credentialGeneration;
-
-/** Whether there is anything to manage, including users that a restore may bring back. */
-export const isInUse = (state: ClientState, clients: readonly KitClient[]): boolean =>
-  clients.length + Object.keys(state.credentials).length > 0;
+/** @param problems each starts with `clients.NAME: `, or with `clients: ` if it affects all */
+export function withReport(
+  state: ClientState,
+  declared: readonly KitClient[],
+  problems: readonly string[],
+  nowMs: number,
+): ClientState {
+  const clients = declared.map(({ name }) => {
+    const own = problems.find(
+      (text) => text.startsWith(`clients.${name}: `) || text.startsWith('clients: '),
+    );
+    return { name, problem: own?.slice(own.indexOf(' ') + 1) ?? '' };
+  });
+  const isRecent = Math.abs(nowMs - (state.report?.checkedAtMs ?? 0)) < REPORT_INTERVAL_MS;
+  if (isRecent && isDeepStrictEqual(clients, state.report?.clients)) return state;
+  return { ...state, report: { checkedAtMs: nowMs, clients } };
+}
 
 /** Passwords are derived, so that concurrent and interrupted runs agree on them. */
 export const passwordOf = (seed: string, user: string): string =>
   createHmac('sha256', seed).update(user).digest('hex').slice(0, 40);
 
-/** @param state already advanced to the client */
-export function accountOf(client: KitClient, state: ClientState, seed: string): Account {
+export function accountOf(client: KitClient, user: string, seed: string): Account {
   const { name, permissions, limits } = client;
-  const user = client.commonName || clientUser(name, serialOf(state, client));
   const roles = new Map([[name, permissions.map(grantOf)]]);
   if (client.compacts) roles.set(COMPACTION_ROLE, [COMPACTION_GRANT]);
-  const subjects = new Map([[`user/${user}`, limitsText(limits, RATE_LIMITS)]]);
-  const quota = limitsText(limits, PREFIX_LIMITS);
+  const subjects = new Map([[`user/${user}`, only(limits, RATE_LIMITS)]]);
   for (const { prefix, access } of permissions)
-    if (quota !== '' && prefix !== undefined && access !== 'read')
-      subjects.set(`prefix/${prefix}`, quota);
+    if (prefix !== undefined && access !== 'read')
+      subjects.set(`prefix/${prefix}`, only(limits, PREFIX_LIMITS));
   return { client: name, user, password: passwordOf(seed, user), roles, limits: subjects };
 }
 
-function limitsText(limits: KitLimits, names: readonly (keyof KitLimits)[]): string {
-  const set = names.flatMap((name) => (limits[name] === undefined ? [] : [[name, limits[name]]]));
-  return set.length === 0 ? '' : JSON.stringify(Object.fromEntries(set));
-}
+const only = (limits: KitLimits, names: readonly string[]): KitLimits =>
+  Object.fromEntries(Object.entries(limits).filter(([name]) => names.includes(name)));
 
 export function digestOf(accounts: readonly Account[]): string {
   const parts = accounts.map(({ user, roles, limits }) => [user, [...roles], [...limits]]);

@@ -1,31 +1,29 @@
 // One pass over the declared clients on Kubernetes: first the store, then the Secrets. A certificate
 // that was handed out before authentication is enabled would have access to everything.
 import { isDeepStrictEqual } from 'node:util';
-import { isEtcdError } from '../../base/index.ts';
+import { isEtcdError, messageOf } from '../../base/index.ts';
 import type { ClientOptions } from '../../client/index.ts';
-import { CONFIG_MAPS, type ConfigMap, type KitFile } from '../../kubernetes/index.ts';
-import { kitConfigMap, policyConfigMap, recordConfigMap } from '../names.ts';
-import { isPlaceholder, newestKit, observe } from '../objects.ts';
+import {
+  CLIENT_STATE_FILE,
+  CONFIG_MAPS,
+  mergeLedgers,
+  parseClientState,
+  writeClientState,
+  type ClientState,
+  type ConfigMap,
+  type KitFile,
+} from '../../kubernetes/index.ts';
+import { kitConfigMap, recordConfigMap } from '../names.ts';
+import { isPlaceholder, newestKit, observe, readPolicyMaps } from '../objects.ts';
 import type { Policy } from '../policy.ts';
 import { graceMs, type JobOptions, type JobWorld } from '../run.ts';
 import { readableCertificates, type StoredLeaf } from '../step.ts';
-import {
-  accountOf,
-  advance,
-  isInUse,
-  parseClientState,
-  passwordOf,
-  serialOf,
-  type ClientState,
-} from './accounts.ts';
+import { accountOf, assignUsers, passwordOf, withReport, type Declaration } from './accounts.ts';
 import { AccountKeeper, type KeeperPass } from './keeper.ts';
 import { ensureLogin, ensureSeed, loginSecret, type StoredLogin } from './passwords.ts';
 import { endpointOf, usesPasswords } from './secret-contents.ts';
 import { writeSecrets, type ClientApi } from './secrets.ts';
-import { ROOT } from './sync-accounts.ts';
-
-/** In the policy's ConfigMap, which the job can still write after the last client is removed. */
-const STATE_KEY = 'clients.json';
+import { ROOT } from './store.ts';
 
 export interface ClientWorld extends Omit<JobWorld, 'query'> {
   readonly api: ClientApi;
@@ -44,10 +42,9 @@ export class NotYet extends Error {
   }
 }
 
-interface Desired {
-  readonly kit: KitFile;
-  readonly map: ConfigMap | undefined;
-  readonly stored: ClientState;
+interface Stored {
+  /** The policy's ConfigMaps, which the job can still write after the last client is removed. */
+  readonly maps: readonly ConfigMap[];
   readonly state: ClientState;
 }
 
@@ -65,17 +62,21 @@ export class ClientJob {
 
   /** @returns the problems of individual clients @throws NotYet, or the store's or API server's error */
   async sync(): Promise<string[]> {
-    const desired = await this.read();
-    if (!isInUse(desired.state, desired.kit.clients ?? [])) return [];
-    let problems: readonly string[];
-    try {
-      problems = await this.syncStore(desired);
-    } catch (error) {
+    const { kit, ...stored } = await this.read();
+    if (kit.clients === undefined && stored.state.ledger.size === 0) return [];
+    const record = (problems: readonly string[]) =>
+      this.update((state) =>
+        withReport(state, kit.clients ?? [], problems, this.world.now().getTime()),
+      );
+    const ofStore = await this.syncStore(kit, stored).catch(async (error: unknown) => {
       // Certificates are renewed even while the store is down.
       await this.syncSecrets();
+      await record([`clients: ${messageOf(error)}`]);
       throw error;
-    }
-    return [...problems, ...(await this.syncSecrets())];
+    });
+    const problems = [...ofStore, ...(await this.syncSecrets())];
+    await record(problems);
+    return problems;
   }
 
   /** Writes the Secrets of the clients whose users exist. @returns the problems of individual clients */
@@ -84,15 +85,15 @@ export class ClientJob {
     const { kit, state } = await this.read();
     if (kit.clients === undefined) return [];
     const seed = await ensureSeed(api, kit);
-    const targets = kit.clients
-      .map((client) => ({ client, account: accountOf(client, state, seed) }))
-      .filter(({ client, account }) => state.users[client.name] === account.user);
+    const targets = [...assignUsers(state.ledger, declarationOf(kit)).users]
+      .filter(([client, user]) => state.users[client.name] === user)
+      .map(([client, user]) => ({ client, account: accountOf(client, user, seed) }));
     const { written, problems } = await writeSecrets(api, kit, targets, now());
     for (const message of written) {
       print(message);
       await emitEvent({ reason: 'ClientSecretWritten', message });
     }
-    return [...revokedNames(kit, state), ...problems];
+    return problems;
   }
 
   close(): void {
@@ -100,38 +101,60 @@ export class ClientJob {
   }
 
   /** Reads the state before the configuration, so that it is never advanced to an older one. */
-  private async read(): Promise<Desired> {
-    const { api } = this.world;
-    const { namespace } = this.mounted;
-    const map = await api.find(CONFIG_MAPS, { namespace, name: policyConfigMap(this.mounted) });
-    let kit = await newestKit(api, this.mounted);
+  private async read(): Promise<Stored & { kit: KitFile }> {
+    const stored = await this.readState();
+    const kit = await newestKit(this.world.api, this.mounted);
     // The configuration that this process started with may declare a client that was removed since.
-    if (kit === undefined && (this.mounted.clients ?? map?.data?.[STATE_KEY]) !== undefined)
+    if (kit === undefined && (this.mounted.clients !== undefined || stored.state.ledger.size > 0))
       throw new Error(
         `ConfigMap ${kitConfigMap(this.mounted)} is missing; apply the configuration again`,
       );
-    kit ??= this.mounted;
-    const stored = parseClientState(map?.data?.[STATE_KEY]);
-    return { kit, map, stored, state: advance(stored, kit.clients ?? [], isIssuedByName(kit)) };
+    return { ...stored, kit: kit ?? this.mounted };
   }
 
-  private async syncStore({ kit, map, stored, state }: Desired): Promise<readonly string[]> {
+  private async readState(): Promise<Stored> {
+    const maps = [...(await readPolicyMaps(this.world.api, this.mounted)).values()].flatMap(
+      (map) => map ?? [],
+    );
+    const texts = maps.flatMap((map) => map.data?.[CLIENT_STATE_FILE] ?? []);
+    const ledger = mergeLedgers(...texts.map((text) => parseClientState(text).ledger));
+    return { maps, state: { ...parseClientState(texts[0]), ledger } };
+  }
+
+  private async update(change: (state: ClientState) => Partial<ClientState>): Promise<void> {
+    const { maps, state } = await this.readState();
+    const changed = change(state);
+    const text = writeClientState({
+      ...state,
+      ...changed,
+      ledger: mergeLedgers(state.ledger, changed.ledger ?? []),
+    });
+    for (const map of maps.filter(({ data }) => data?.[CLIENT_STATE_FILE] !== text))
+      await this.world.api.replace(CONFIG_MAPS, {
+        ...map,
+        data: { ...map.data, [CLIENT_STATE_FILE]: text },
+      });
+  }
+
+  private async syncStore(kit: KitFile, { maps, state }: Stored): Promise<readonly string[]> {
     const { api, now } = this.world;
+    // A revocation is recorded even while the store is down.
+    const { ledger } = assignUsers(state.ledger, declarationOf(kit));
+    await this.update(() => ({ ledger }));
     const seed = await ensureSeed(api, kit);
-    const login = await ensureLogin(api, kit, seed, map && now());
+    const login = await ensureLogin(api, kit, seed, maps[0] && now());
     const { policy, leaves } = (await observe(api, kit)).observed;
-    if (map === undefined || policy === undefined) throw new NotYet('the TLS policy exists');
+    if (policy === undefined) throw new NotYet('the TLS policy exists');
     await this.checkBootstrapped(kit);
-    const saved = await this.save(map, stored, state);
     const byPassword = usesPasswords(kit, policy);
     const result = await this.keeper
       .sync({
         connection: this.connection(kit, policy, leaves.client, byPassword ? login : undefined),
-        state,
-        accounts: (kit.clients ?? []).map((client) => accountOf(client, state, seed)),
+        ...declarationOf(kit),
+        state: { ...state, ledger },
+        seed,
         admin: byPassword ? (login?.user ?? ROOT) : commonNameOf(leaves.client),
         rootPassword: login?.user === ROOT ? login.password : passwordOf(seed, ROOT),
-        usesPasswords: byPassword,
         checkAdmin: (isOwnRoot) => {
           if (byPassword) this.checkLogin(kit, login, isOwnRoot ? '' : passwordOf(seed, ROOT));
         },
@@ -142,7 +165,7 @@ export class ClientJob {
         if (!isEtcdError(error, 'AuthFailed') && !isEtcdError(error, 'UserEmpty')) throw error;
         throw new Error(`cannot log in: ${error.message}. ${loginAdvice(kit)}`, { cause: error });
       });
-    await this.save(saved, state, result.state);
+    await this.update(() => result.state);
     return result.problems;
   }
 
@@ -189,27 +212,12 @@ export class ClientJob {
     const reason = isDrift ? 'ClientDriftCorrected' : 'ClientsUpdated';
     await this.world.emitEvent({ reason, message: changes.join('; ') });
   };
-
-  private async save(map: ConfigMap, before: ClientState, after: ClientState): Promise<ConfigMap> {
-    if (isDeepStrictEqual(before, after)) return map;
-    const data = { ...map.data, [STATE_KEY]: JSON.stringify(after) };
-    return this.world.api.replace(CONFIG_MAPS, { ...map, data });
-  }
 }
 
-/** With cert-manager, the deployment tool puts credentialGeneration into the common name. */
-const isIssuedByName = ({ tls }: KitFile): boolean =>
-  tls.issuer === 'cert-manager' && tls.mode === 'mutual';
-
-function revokedNames(kit: KitFile, state: ClientState): string[] {
-  if (!isIssuedByName(kit)) return [];
-  return (kit.clients ?? [])
-    .filter((client) => serialOf(state, client) !== client.credentialGeneration)
-    .map(
-      (client) =>
-        `clients.${client.name}.credentialGeneration: the certificate of generation ${client.credentialGeneration} was revoked; set it to ${serialOf(state, client)}`,
-    );
-}
+const declarationOf = ({ clients = [], tls }: KitFile): Declaration => ({
+  clients,
+  isNamedByGeneration: tls.issuer === 'cert-manager' && tls.mode === 'mutual',
+});
 
 function commonNameOf(leaf: StoredLeaf | undefined): string {
   const [certificate] = readableCertificates(leaf?.pair.certificate ?? '');

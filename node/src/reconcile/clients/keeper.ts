@@ -1,15 +1,18 @@
 // Keeps a store's accounts in sync over many passes, and tells configuration changes from drift.
 import { isEtcdError } from '../../base/index.ts';
 import { Client, type ClientOptions } from '../../client/index.ts';
-import { digestOf, type Account, type ClientState } from './accounts.ts';
+import { mergeLedgers, type ClientState } from '../../kubernetes/index.ts';
+import { accountOf, assignUsers, digestOf, type Account, type Declaration } from './accounts.ts';
+import { Ownership } from './ownership.ts';
 import { LIMITS_PREFIX } from './store.ts';
 import { syncAccounts, type SyncOptions } from './sync-accounts.ts';
 
-export interface KeeperPass extends Omit<SyncOptions, 'client' | 'canLogIn' | 'onChange'> {
+export interface KeeperPass
+  extends Declaration, Pick<SyncOptions, 'admin' | 'rootPassword' | 'checkAdmin' | 'beforeChange'> {
   /** For an administrator. */
   readonly connection: ClientOptions;
   readonly state: ClientState;
-  readonly usesPasswords: boolean;
+  readonly seed: string;
   /** Called once if anything was changed, even if the pass then failed. */
   readonly report: (changes: readonly string[], isDrift: boolean) => Promise<void> | void;
 }
@@ -23,41 +26,26 @@ export interface KeeperResult {
 export class AccountKeeper {
   private open: { readonly key: string; readonly client: Client } | undefined;
   /** The last pass that found nothing to change. Reading users goes through Raft, so it is not repeated. */
-  private verified:
-    { readonly version: string; readonly problems: Map<string, string> } | undefined;
+  private verified: { readonly version: string; readonly result: KeeperResult } | undefined;
 
   /** @throws EtcdError, StatusError; Error if authentication cannot be enabled */
   async sync(pass: KeeperPass): Promise<KeeperResult> {
-    const { accounts, state } = pass;
     const client = this.connect(pass.connection);
     const changes: string[] = [];
-    let problems = this.verified?.problems ?? new Map<string, string>();
-    const working = () => accounts.filter((account) => !problems.has(account.client));
+    let result: KeeperResult | undefined;
     try {
       const version = await versionOf(client, pass);
-      if (version !== this.verified?.version) {
-        this.verified = undefined;
-        problems = await syncAccounts({
-          ...pass,
-          client,
-          canLogIn: pass.usesPasswords
-            ? (account) => canLogIn(pass.connection, account)
-            : undefined,
-          onChange: (change) => changes.push(change),
-        });
-        if (changes.length === 0) this.verified = { version, problems };
-      }
+      if (version === this.verified?.version) return this.verified.result;
+      result = await syncStore(client, pass, (change) => changes.push(change));
+      this.verified = changes.length === 0 ? { version, result } : undefined;
+      return result;
     } catch (error) {
       this.close();
       throw error;
     } finally {
-      if (changes.length > 0) await pass.report(changes, state.applied === digestOf(working()));
+      if (changes.length > 0)
+        await pass.report(changes, pass.state.applied === result?.state.applied);
     }
-    const users = Object.fromEntries(working().map((account) => [account.client, account.user]));
-    return {
-      state: { ...state, applied: digestOf(working()), users },
-      problems: [...problems].map(([name, problem]) => `clients.${name}: ${problem}`),
-    };
   }
 
   close(): void {
@@ -75,13 +63,46 @@ export class AccountKeeper {
   }
 }
 
+async function syncStore(
+  client: Client,
+  pass: KeeperPass,
+  onChange: SyncOptions['onChange'],
+): Promise<KeeperResult> {
+  const owned = await Ownership.read(client);
+  // Either copy may have been lost or rolled back.
+  const { ledger, users, problems } = assignUsers(
+    mergeLedgers(pass.state.ledger, owned.ledger),
+    pass,
+  );
+  const accounts = [...users].map(([declared, user]) => accountOf(declared, user, pass.seed));
+  const failed = await syncAccounts({
+    ...pass,
+    client,
+    owned,
+    accounts,
+    ledger,
+    onChange,
+    hasClients: pass.clients.length > 0,
+    canLogIn: (account) => canLogIn(pass.connection, account),
+  });
+  const working = accounts.filter((account) => !failed.has(account.client));
+  return {
+    state: {
+      ledger,
+      applied: digestOf(working),
+      users: Object.fromEntries(working.map((account) => [account.client, account.user])),
+    },
+    problems: [...problems, ...[...failed].map(([name, problem]) => `clients.${name}: ${problem}`)],
+  };
+}
+
 /** Changes whenever the store's users, roles or limits do, or the wanted ones. A restore changes the cluster ID. */
-async function versionOf(client: Client, { accounts, usesPasswords }: KeeperPass): Promise<string> {
+async function versionOf(client: Client, pass: KeeperPass): Promise<string> {
   const { enabled, authRevision } = await client.auth.status();
   const { header, kvs } = await client.range(LIMITS_PREFIX, { prefix: true, keysOnly: true });
   const limits = kvs.map((kv) => kv.modRevision);
-  const passwords = usesPasswords ? accounts.map((account) => account.password) : [];
-  return [header.clusterId, enabled, authRevision, limits, digestOf(accounts), passwords].join(' ');
+  const wanted = [pass.clients, pass.isNamedByGeneration, pass.seed, [...pass.state.ledger]];
+  return [header.clusterId, enabled, authRevision, limits, JSON.stringify(wanted)].join(' ');
 }
 
 async function canLogIn(connection: ClientOptions, { user, password }: Account): Promise<boolean> {

@@ -25,10 +25,13 @@ function attempt(job: ClientJob): Promise<Outcome> {
   );
 }
 
-/** @returns the problems that remain after a reasonable wait */
+/**
+ * One client's problem is only reported, because a failed Job would block the deployment for all.
+ * @returns the problems that affect all clients and remain after a reasonable wait
+ */
 export async function settleClients(
   job: ClientJob,
-  { now, sleep, print }: ClientWorld,
+  { now, sleep, print, emitEvent }: ClientWorld,
   { gateTimeoutMs }: JobOptions,
 ): Promise<readonly string[]> {
   let shown = '';
@@ -42,7 +45,11 @@ export async function settleClients(
     if (text === '' || (error instanceof NotYet && error.isOpenEnded)) return [];
     if (wasError && error === undefined) [sinceMs, wasError] = [now().getTime(), false];
     const limitMs = error === undefined ? PROBLEM_WAIT_MS : gateTimeoutMs;
-    if (now().getTime() - sinceMs > limitMs) return problems;
+    if (now().getTime() - sinceMs > limitMs) {
+      if (error !== undefined) return problems;
+      await emitEvent(failed(text));
+      return [];
+    }
     await sleep(RETRY_MS);
   }
 }

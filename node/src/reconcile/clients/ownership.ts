@@ -1,12 +1,19 @@
-// Records which users, roles and limits the configuration manages. The record is a role that nobody
-// holds, with one permission per entry: only root can change it, deleting keys does not affect it,
-// and a restore returns it to the same point as the users that it describes.
-import type { AdminClient } from './store.ts';
-
-export const RECORD_ROLE = 'binnacle-managed';
-const PREFIX = '_binnacle/managed/';
-
-export type OwnedKind = 'user' | 'role' | 'limits';
+// Reads and updates the store's record of the users, roles and limits that the configuration manages.
+import {
+  MANAGED_ROLE,
+  managedKey,
+  managedNames,
+  managedPairs,
+  type ManagedKind,
+} from '../../base/index.ts';
+import {
+  PREFIX_LIMITS,
+  RATE_LIMITS,
+  mergeLedgers,
+  splitClientUser,
+  type Ledger,
+} from '../../kubernetes/index.ts';
+import { ROOT, type AdminClient } from './store.ts';
 
 export class Ownership {
   private readonly client: AdminClient;
@@ -19,37 +26,57 @@ export class Ownership {
     this.exists = exists;
   }
 
-  /** @param roles all roles in the store */
-  static async read(client: AdminClient, roles: ReadonlySet<string>): Promise<Ownership> {
-    const exists = roles.has(RECORD_ROLE);
-    const permissions = exists ? await client.auth.permissionsOf(RECORD_ROLE) : [];
+  static async read(client: AdminClient): Promise<Ownership> {
+    const exists = (await client.auth.roles()).includes(MANAGED_ROLE);
+    const permissions = exists ? await client.auth.permissionsOf(MANAGED_ROLE) : [];
     const keys = permissions.map(({ key }) => Buffer.from(key).toString());
     return new Ownership(client, keys, exists);
   }
 
-  names(kind: OwnedKind): string[] {
-    const start = keyOf(kind, '');
-    return [...this.keys].flatMap((key) => (key.startsWith(start) ? key.slice(start.length) : []));
+  names(kind: ManagedKind): string[] {
+    return managedNames(this.keys, kind);
   }
 
-  has(kind: OwnedKind, name: string): boolean {
-    return this.keys.has(keyOf(kind, name));
+  /** Version 0.3 recorded only the users. A user's generation is at most the serial in its name. */
+  get ledger(): Ledger {
+    return mergeLedgers(
+      this.names('user')
+        .filter((user) => user !== ROOT)
+        .map((user) => [user, splitClientUser(user).serial] as const),
+      managedPairs(this.keys, 'credential').map(
+        ([generation, user]) => [user, Number(generation)] as const,
+      ),
+    );
+  }
+
+  /** Each as its name and its subject. */
+  get limits(): [string, string][] {
+    const whole = this.names('limits').flatMap((subject) =>
+      (subject.startsWith('user/') ? RATE_LIMITS : PREFIX_LIMITS).map((name): [string, string] => [
+        name,
+        subject,
+      ]),
+    );
+    return [...whole, ...managedPairs(this.keys, 'limit')];
+  }
+
+  has(kind: ManagedKind, name: string): boolean {
+    return this.keys.has(managedKey(kind, name));
   }
 
   /** Call before creating the object, so that an interrupted run leaves nothing unrecorded. */
-  async claim(kind: OwnedKind, name: string): Promise<void> {
+  async claim(kind: ManagedKind, name: string): Promise<void> {
     if (this.has(kind, name)) return;
-    if (!this.exists) await this.client.auth.addRole(RECORD_ROLE);
+    if (!this.exists) await this.client.auth.addRole(MANAGED_ROLE);
     this.exists = true;
-    await this.client.auth.grantPermission(RECORD_ROLE, 'read', keyOf(kind, name));
-    this.keys.add(keyOf(kind, name));
+    await this.client.auth.grantPermission(MANAGED_ROLE, 'read', managedKey(kind, name));
+    this.keys.add(managedKey(kind, name));
   }
 
   /** Call after deleting the object. */
-  async release(kind: OwnedKind, name: string): Promise<void> {
-    await this.client.auth.revokePermission(RECORD_ROLE, keyOf(kind, name));
-    this.keys.delete(keyOf(kind, name));
+  async release(kind: ManagedKind, name: string): Promise<void> {
+    if (!this.has(kind, name)) return;
+    await this.client.auth.revokePermission(MANAGED_ROLE, managedKey(kind, name));
+    this.keys.delete(managedKey(kind, name));
   }
 }
-
-const keyOf = (kind: OwnedKind, name: string): string => `${PREFIX}${kind}/${name}`;

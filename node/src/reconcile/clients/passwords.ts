@@ -5,7 +5,7 @@ import { SECRETS, isKubernetesError, type KitFile, type Secret } from '../../kub
 import { base64, metadataOf } from '../act.ts';
 import { WRITTEN_AT, textsOf, writtenAt, type Api } from '../objects.ts';
 import { passwordOf } from './accounts.ts';
-import { ROOT } from './sync-accounts.ts';
+import { ROOT } from './store.ts';
 
 export interface StoredLogin {
   readonly user: string;

@@ -2,7 +2,12 @@
 // and its certificate is reissued when that one is, by the same CA. A rotation therefore needs no
 // steps of its own for clients.
 import { posix } from 'node:path';
-import { CLIENT_PORT, type KitClient, type KitFile } from '../../kubernetes/index.ts';
+import {
+  CLIENT_PORT,
+  issuedSecretName,
+  type KitClient,
+  type KitFile,
+} from '../../kubernetes/index.ts';
 import {
   bundleOf,
   issueLeaf,
@@ -11,10 +16,17 @@ import {
   type Pair,
   type WantedLeaf,
 } from '../../pki/index.ts';
-import { canIssue, problemOf } from '../checks.ts';
+import { canIssue, chainsTo, problemOf } from '../checks.ts';
 import type { Policy } from '../policy.ts';
 import { leafFingerprint, readableCertificates, type Observed, type StoredLeaf } from '../step.ts';
 import type { Account } from './accounts.ts';
+
+/** etcdctl reads certificates only from files. */
+const FILE_VARIABLES = [
+  ['ca', 'ETCDCTL_CACERT'],
+  ['key', 'ETCDCTL_KEY'],
+  ['certificate', 'ETCDCTL_CERT'],
+] as const;
 
 /** A problem with one client, which must not stop the others or the cluster's own certificates. */
 export class ClientProblem extends Error {}
@@ -39,6 +51,8 @@ export interface Contents {
   readonly follows: string;
   /** Why a certificate was issued, if one was. */
   readonly reason: string | undefined;
+  /** The contents work now, but the operator must act. */
+  readonly problem: string | undefined;
 }
 
 /** A name that provided server certificates must have too. It does not change when the cluster scales. */
@@ -52,38 +66,54 @@ export const usesPasswords = ({ tls }: KitFile, { accept }: Policy): boolean =>
 /** @throws ClientProblem */
 export async function contentsOf(input: ContentsInput): Promise<Contents> {
   const { kit, client, account, policy, observed, issued } = input;
-  const { keys, mountPath } = client.secret;
-  const texts = new Map<string, string>();
-  const addValue = (key: string, variable: string, text: string): void =>
-    void texts.set(key, text).set(`ETCDCTL_${variable}`, text);
-  // etcdctl reads certificates only from files.
-  const addFile = (key: string, variable: string, text: string): void =>
-    void texts.set(key, text).set(`ETCDCTL_${variable}`, posix.join(mountPath, key));
-  addValue(keys.endpoints, 'ENDPOINTS', endpointOf(kit, policy));
-  if (usesPasswords(kit, policy)) {
-    addValue(keys.username, 'USER', account.user);
-    addValue(keys.password, 'PASSWORD', account.password);
-  }
+  let ca: string | undefined;
   let own: OwnCertificate | undefined;
   if (policy.accept !== 'plain') {
     const bundles = [observed.leaves.client?.bundle, issued?.bundle];
-    const trusted = bundles.flatMap((bundle) => readableCertificates(bundle ?? ''));
-    if (trusted.length === 0)
-      throw new ClientProblem(`Secret ${kit.tls.clientSecret} has no CA yet`);
-    addFile(keys.ca, 'CACERT', bundleOf(trusted));
+    ca = bundleOf(bundles.flatMap((bundle) => readableCertificates(bundle ?? '')));
+    if (ca === '') throw new ClientProblem(`Secret ${kit.tls.clientSecret} has no CA yet`);
     if (kit.tls.mode === 'mutual' || policy.accept === 'mutual') own = await certificateOf(input);
   }
-  if (own !== undefined) {
-    addFile(keys.certificate, 'CERT', own.pair.certificate);
-    addFile(keys.key, 'KEY', own.pair.key);
+  const connection = {
+    endpoints: endpointOf(kit, policy),
+    ca,
+    ...own?.pair,
+    logsIn: usesPasswords(kit, policy),
+  };
+  const texts = Object.fromEntries(secretEntries(client.secret, account, connection));
+  return { texts, follows: own?.follows ?? '', reason: own?.reason, problem: own?.problem };
+}
+
+export interface SecretConnection extends Partial<Pair> {
+  readonly endpoints: string;
+  readonly ca: string | undefined;
+  /** Whether gRPC clients need the password. JSON clients always do. */
+  readonly logsIn: boolean;
+}
+
+/** The endpoints are last, because readers of a directory take them as the sign that it is complete. */
+export function secretEntries(
+  { keys, mountPath }: KitClient['secret'],
+  { user, password }: Account,
+  connection: SecretConnection,
+): Map<string, string> {
+  const entries = new Map<string, string>().set(keys.username, user).set(keys.password, password);
+  if (connection.logsIn) entries.set('ETCDCTL_USER', user).set('ETCDCTL_PASSWORD', password);
+  for (const [item, variable] of FILE_VARIABLES) {
+    const text = connection[item];
+    if (text !== undefined)
+      entries.set(keys[item], text).set(variable, posix.join(mountPath, keys[item]));
   }
-  return { texts: Object.fromEntries(texts), follows: own?.follows ?? '', reason: own?.reason };
+  return entries
+    .set(keys.endpoints, connection.endpoints)
+    .set('ETCDCTL_ENDPOINTS', connection.endpoints);
 }
 
 interface OwnCertificate {
   readonly pair: Pair;
   readonly follows: string;
   readonly reason?: string;
+  readonly problem?: string;
 }
 
 async function certificateOf(input: ContentsInput): Promise<OwnCertificate | undefined> {
@@ -120,10 +150,29 @@ async function selfIssued(input: ContentsInput, wanted: WantedLeaf): Promise<Own
   return { pair: fresh, follows: current, ...(reason !== undefined && { reason }) };
 }
 
-function copied({ issued, now }: ContentsInput, wanted: WantedLeaf): OwnCertificate {
+function copied(
+  { kit, client, issued, observed, now }: ContentsInput,
+  wanted: WantedLeaf,
+): OwnCertificate {
   const problem = issued === undefined ? 'does not exist' : problemOf(issued, wanted, now);
-  if (issued !== undefined && problem === undefined) return { pair: issued.pair, follows: '' };
-  throw new ClientProblem(
-    `its Secret from cert-manager ${problem}. Check "kubectl describe certificates"`,
+  if (issued === undefined || problem !== undefined)
+    throw new ClientProblem(
+      `its Secret from cert-manager ${problem}. Check "kubectl describe certificates"`,
+    );
+  // cert-manager does not reissue certificates when its CA changes.
+  const advice = `renew it with "cmctl renew -n ${kit.namespace} ${issuedSecretName(kit.name, client.name)}"`;
+  const { server, client: root } = observed.leaves;
+  const issuers = readableCertificates(server?.bundle ?? '').filter((ca) =>
+    chainsTo(issued.pair, [ca]),
   );
+  if (issuers.length === 0)
+    throw new ClientProblem(
+      `the members reject its certificate, because the issuing CA is not in ca.crt of Secret ${kit.tls.serverSecret}; add that CA, or ${advice}`,
+    );
+  const own = { pair: issued.pair, follows: '' };
+  if (root === undefined || chainsTo(root.pair, issuers)) return own;
+  return {
+    ...own,
+    problem: `its certificate and the cluster's are from different CAs; before you remove the old CA, ${advice}`,
+  };
 }

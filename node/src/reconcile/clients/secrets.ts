@@ -1,5 +1,6 @@
 // Writes one client's Secret in its namespace.
 import { isDeepStrictEqual } from 'node:util';
+import { messageOf } from '../../base/index.ts';
 import {
   RBAC_ROLES,
   SECRETS,
@@ -22,8 +23,6 @@ export type ClientApi = Api & Pick<KubernetesApi, 'apply'>;
 
 const OWNER = 'binnacle.dev/client';
 const FOLLOWS = 'binnacle.dev/issued-with';
-/** Statuses that depend on the client's namespace, such as RBAC, quotas and admission policies. */
-const REJECTED = [400, 403, 404, 422];
 
 export interface SecretTarget {
   readonly client: KitClient;
@@ -58,20 +57,26 @@ export async function writeSecrets(
   const { observed } = await observe(api, kit);
   const { policy } = observed;
   if (policy === undefined) return result;
-  for (const [target, before] of found)
-    await attempt(target, async () => {
+  // Concurrently, because a webhook that is down can delay a write for 30 seconds.
+  const writes = [...found].map(([target, before]) =>
+    attempt(target, async () => {
       const held = before === undefined ? {} : textsOf(before);
       const follows = before?.metadata.annotations?.[FOLLOWS] ?? '';
       const issued = await issuedFor(api, kit, target.client);
       const input = { ...target, kit, policy, observed, held, follows, issued, now };
       const contents = await contentsOf(input);
+      if (contents.problem !== undefined)
+        result.problems.push(`clients.${target.client.name}: ${contents.problem}`);
       if (isDeepStrictEqual(contents.texts, held)) return;
       await save(api, kit, target.client, before, contents);
       const { namespace, name } = placeOf(kit, target.client);
       const reason = contents.reason ?? changedKeys(held, contents.texts);
       result.written.push(`wrote Secret ${namespace}/${name} (${reason})`);
-    });
-  return result;
+    }),
+  );
+  await Promise.allSettled(writes);
+  await Promise.all(writes);
+  return { written: result.written.sort(), problems: result.problems.sort() };
 }
 
 const placeOf = (kit: KitFile, { namespace, secret }: KitClient): ObjectName => ({
@@ -135,10 +140,10 @@ function changedKeys(before: Record<string, string>, after: Record<string, strin
   return `changed ${keys.sort().join(', ')}`;
 }
 
-/** @throws the error, unless it concerns only this client */
+/** @throws the error, if another run wrote first and the pass must be repeated */
 function problemText(kit: KitFile, client: KitClient, error: unknown): string {
   if (error instanceof ClientProblem) return error.message;
-  if (!isKubernetesError(error) || !REJECTED.includes(error.status)) throw error;
+  if (isKubernetesError(error, 'Conflict')) throw error;
   const { namespace, name } = placeOf(kit, client);
-  return `cannot write Secret ${namespace}/${name}: ${error.message}. Check that the namespace ${namespace} exists, then apply the configuration again`;
+  return `cannot write Secret ${namespace}/${name}: ${messageOf(error)}. Check that the namespace ${namespace} exists and admits the Secret, then apply the configuration again`;
 }

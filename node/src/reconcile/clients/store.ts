@@ -8,6 +8,7 @@ export interface AdminClient extends Pick<Client, 'get' | 'put' | 'delete'> {
   readonly auth: Omit<Client['auth'], 'disable'>;
 }
 
+export const ROOT = 'root';
 /** Where members read limits from (policy/limits/limit.ts). */
 export const LIMITS_PREFIX = '_binnacle/limits/';
 
@@ -29,4 +30,15 @@ export function changeRole(
   return kind === 'grant'
     ? auth.grantPermission(role, grant.access, key, range)
     : auth.revokePermission(role, key, range);
+}
+
+/** Members ignore all limits of a subject if one is invalid. */
+export function validLimits(text: string): { valid: Record<string, unknown>; isIntact: boolean } {
+  try {
+    const all = Object.entries(JSON.parse(text || '{}') as object); // each value is checked
+    const valid = all.filter(([, value]) => Number.isSafeInteger(value) && value > 0);
+    return { valid: Object.fromEntries(valid), isIntact: valid.length === all.length };
+  } catch {
+    return { valid: {}, isIntact: false };
+  }
 }

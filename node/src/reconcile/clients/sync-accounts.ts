@@ -1,18 +1,29 @@
 // Makes the store's users, roles and limits match the accounts. Access is revoked before any is
 // granted, and every write is safe to interrupt.
 import { bytesFromLatin1, printable } from '../../base/index.ts';
+import type { Ledger } from '../../kubernetes/index.ts';
 import type { Account } from './accounts.ts';
-import { Ownership } from './ownership.ts';
+import type { Ownership } from './ownership.ts';
 import { nextRoleChange, type Grant, type RoleChange } from './permissions.ts';
-import { LIMITS_PREFIX, changeRole, grantsOf, type AdminClient } from './store.ts';
+import {
+  LIMITS_PREFIX,
+  ROOT,
+  changeRole,
+  grantsOf,
+  validLimits,
+  type AdminClient,
+} from './store.ts';
 
-export const ROOT = 'root';
 /** More than any role needs for each of its old and new permissions. */
 const MAX_CHANGES_PER_GRANT = 8;
 
 export interface SyncOptions {
   readonly client: AdminClient;
+  readonly owned: Ownership;
   readonly accounts: readonly Account[];
+  readonly ledger: Ledger;
+  /** Includes clients that have no account. */
+  readonly hasClients: boolean;
   /** The user that the cluster's own jobs and tools authenticate as. */
   readonly admin: string;
   /** For the root user, if it does not exist. */
@@ -22,7 +33,7 @@ export interface SyncOptions {
    * @param isOwnRoot false if the root user was created by hand
    */
   readonly checkAdmin?: (isOwnRoot: boolean) => void;
-  /** Whether an account's password works. Undefined if clients use certificates. */
+  /** Whether an account's password works. */
   readonly canLogIn?: ((account: Account) => Promise<boolean>) | undefined;
   /** Called before each change. It can throw to stop the run. */
   readonly beforeChange?: () => Promise<void>;
@@ -36,8 +47,7 @@ export interface SyncOptions {
 export async function syncAccounts(options: SyncOptions): Promise<Map<string, string>> {
   const { auth } = options.client;
   const [users, roles] = [new Set(await auth.users()), new Set(await auth.roles())];
-  const owned = await Ownership.read(options.client, roles);
-  return new AccountSync(options, owned, users, roles).run();
+  return new AccountSync(options, users, roles).run();
 }
 
 class AccountSync {
@@ -47,10 +57,10 @@ class AccountSync {
   private readonly users: Set<string>;
   private readonly roles: Set<string>;
 
-  constructor(options: SyncOptions, owned: Ownership, users: Set<string>, roles: Set<string>) {
+  constructor(options: SyncOptions, users: Set<string>, roles: Set<string>) {
     this.options = options;
     this.client = options.client;
-    this.owned = owned;
+    this.owned = options.owned;
     this.users = users;
     this.roles = roles;
   }
@@ -63,6 +73,9 @@ class AccountSync {
       if (problem === undefined) accounts.push(account);
       else problems.set(account.client, problem);
     }
+    await this.options.beforeChange?.();
+    for (const [user, generation] of this.options.ledger)
+      await this.owned.claim('credential', `${generation}/${user}`);
     const known = this.owned.names('user').filter((user) => user !== ROOT);
     const wanted = new Map(this.options.accounts.map((account) => [account.user, account]));
     for (const user of known) await this.restrictUser(user, wanted.get(user));
@@ -70,13 +83,13 @@ class AccountSync {
     for (const role of this.owned.names('role')) await this.syncRole(role, roles.get(role));
     for (const account of accounts) await this.provide(account);
     // Without authentication, a removed client would have access to everything.
-    if (wanted.size + known.length > 0) await this.enable();
+    if (this.options.hasClients || known.length > 0) await this.enable();
     for (const user of known) if (!wanted.has(user)) await this.owned.release('user', user);
-    const limits = new Set(this.options.accounts.flatMap((each) => [...each.limits.keys()]));
-    for (const subject of this.owned.names('limits')) {
-      if (limits.has(subject)) continue;
-      await this.syncLimits(subject, '');
-      await this.owned.release('limits', subject);
+    await this.removeLimits();
+    if (this.options.hasClients && this.owned.has('password', ROOT)) {
+      if (this.users.has(ROOT))
+        await this.client.auth.changePassword(ROOT, this.options.rootPassword);
+      await this.owned.release('password', ROOT);
     }
     for (const account of accounts) await this.syncPassword(account);
     return problems;
@@ -134,10 +147,11 @@ class AccountSync {
   /** Limits come first, so that a new user never works without them. */
   private async provide({ user, password, roles, limits }: Account): Promise<void> {
     const { auth } = this.client;
-    for (const [subject, value] of limits) {
-      if (value !== '') await this.owned.claim('limits', subject);
-      await this.syncLimits(subject, value);
-    }
+    for (const [subject, values] of limits)
+      for (const [name, value] of Object.entries(values)) {
+        await this.owned.claim('limit', `${name}/${subject}`);
+        await this.syncLimit(subject, name, value);
+      }
     for (const [role, grants] of roles) {
       if (this.owned.has('role', role)) continue;
       await this.owned.claim('role', role);
@@ -152,14 +166,25 @@ class AccountSync {
         await this.change(`grant role ${role} to user ${user}`, () => auth.grantRole(user, role));
   }
 
-  private async syncLimits(subject: string, value: string): Promise<void> {
+  private async removeLimits(): Promise<void> {
+    for (const [name, subject] of this.owned.limits) {
+      if (this.options.accounts.some(({ limits }) => name in (limits.get(subject) ?? {}))) continue;
+      await this.syncLimit(subject, name, undefined);
+      await this.owned.release('limit', `${name}/${subject}`);
+    }
+    for (const subject of this.owned.names('limits')) await this.owned.release('limits', subject);
+  }
+
+  /** Keeps the subject's other limits, which may have been set by hand. */
+  private async syncLimit(subject: string, name: string, value: number | undefined): Promise<void> {
     const key = `${LIMITS_PREFIX}${subject}`;
-    if (((await this.client.get(key))?.text() ?? '') === value) return;
-    const name = subject.replace('/', ' ');
-    if (value === '')
-      await this.change(`remove the limits of ${name}`, () => this.client.delete(key));
-    else
-      await this.change(`set the limits of ${name} to ${value}`, () => this.client.put(key, value));
+    const held = validLimits((await this.client.get(key))?.text() ?? '');
+    if (held.valid[name] === value && held.isIntact) return;
+    const text = JSON.stringify({ ...held.valid, [name]: value });
+    const limit = `the limit ${name} of ${subject.replace('/', ' ')}`;
+    await this.change(value === undefined ? `remove ${limit}` : `set ${limit} to ${value}`, () =>
+      text === '{}' ? this.client.delete(key) : this.client.put(key, text),
+    );
   }
 
   private async enable(): Promise<void> {
@@ -177,7 +202,6 @@ class AccountSync {
     }
     if (isOwnRoot) {
       await this.owned.claim('user', ROOT);
-      // After a restore from another cluster, the existing user has that cluster's password.
       if (this.users.has(ROOT)) await auth.changePassword(ROOT, rootPassword);
       else await this.change('create user root', () => auth.addUser(ROOT, rootPassword));
       await auth.grantRole(ROOT, ROOT);

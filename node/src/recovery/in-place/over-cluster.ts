@@ -1,18 +1,21 @@
 // A restore over the running cluster: builds the data, plans, asks for confirmation, then stages and commits.
+import { X509Certificate } from 'node:crypto';
 import {
   highestRevision,
+  isOwnedBy,
   openClient,
   surveyMembers,
   type ClusterAccess,
 } from '../../backup/index.ts';
-import { KubernetesApi } from '../../kubernetes/index.ts';
+import { KubernetesApi, readClientState } from '../../kubernetes/index.ts';
+import { readPemFileSync } from '../../platform/user-files.ts';
 import {
-  rehearse,
-  withSnapshotFile,
-  type AuthSummary,
-  type RestoredState,
-  type SnapshotFile,
-} from '../point-in-time/restored-state.ts';
+  currentAccessOf,
+  requireNoRevocation,
+  type CurrentAccess,
+} from '../access/current-access.ts';
+import { accessEditor } from '../access/restored-access.ts';
+import { withSnapshotFile, type BuiltSnapshot } from '../point-in-time/restored-state.ts';
 import type { InPlaceTarget, Outcome, Plan, Restore } from '../request.ts';
 import { LostClusterRestore, bumpAfterLoss, type LostCluster } from './lost-cluster.ts';
 import { planRestore, type RestorePlan } from './plan.ts';
@@ -21,6 +24,7 @@ import { restoreInPlace } from './stage-and-commit.ts';
 
 interface Cluster extends InPlaceTarget {
   readonly record: RestoreRecord | undefined;
+  readonly current: CurrentAccess | undefined;
   /** Set when all volumes are empty. */
   readonly empty: { readonly rescue: LostClusterRestore; readonly lost: LostCluster } | undefined;
 }
@@ -35,7 +39,7 @@ export async function restoreOverCluster(
   restore: Restore,
   target: InPlaceTarget,
 ): Promise<Outcome> {
-  const { source, point, isPlanOnly } = restore;
+  const { source, point } = restore;
   const { access, kit } = target;
   const api = kit && KubernetesApi.forJob();
   try {
@@ -48,16 +52,20 @@ export async function restoreOverCluster(
         `nothing was restored: --if-empty is set, and ${access.name} is not a Kubernetes cluster without data`,
       );
     }
-    const cluster = { ...target, record, empty: rescue && lost && { rescue, lost } };
-    if (point.log === undefined && !isPlanOnly) return await planAndRestore(restore, cluster);
     // Reading the data can take minutes, so fail first if the cluster is unreachable.
     if (lost === undefined) await assertReachable(access);
-    if (point.log === undefined) {
-      await rehearse(source, point);
-      return await planAndRestore(restore, cluster);
-    }
-    return await withSnapshotFile(source, point, (snapshot, state) =>
-      planAndRestore(restore, cluster, snapshot, state),
+    const current = lost === undefined ? await currentAccessOf(access) : undefined;
+    const cluster = { ...target, record, current, empty: rescue && lost && { rescue, lost } };
+    const editAccess = accessEditor({
+      current,
+      hasClients: kit?.clients !== undefined,
+      ledger: access.stateDir === undefined ? undefined : readClientState(access.stateDir).ledger,
+      isOwnBackup: isOwnedBy(point.backup, access),
+      login: access.login,
+      certificateUser: certificateUserOf(target),
+    });
+    return await withSnapshotFile(source, point, editAccess, (built) =>
+      planAndRestore(restore, cluster, built),
     );
   } finally {
     api?.close();
@@ -67,12 +75,12 @@ export async function restoreOverCluster(
 async function planAndRestore(
   restore: Restore,
   cluster: Cluster,
-  snapshot?: SnapshotFile,
-  state?: RestoredState,
+  built: BuiltSnapshot,
 ): Promise<Outcome> {
   const { source, point, operator } = restore;
   const { access, record, empty } = cluster;
-  const proposal = await propose(restore, cluster, state);
+  const { snapshot, state } = built;
+  const proposal = await propose(restore, cluster, built);
   operator.showPlan(proposal.shown);
   if (restore.isPlanOnly) return { kind: 'planned' };
   if (!(await operator.confirm(access.name))) return { kind: 'declined' };
@@ -82,6 +90,7 @@ async function planAndRestore(
     destination: source.destination,
     key: source.key,
     snapshot,
+    checkCurrent: () => requireNoRevocation(access, cluster.current),
     isSafe: empty === undefined && cluster.takesSafetyBackup,
     record: record && ((restored) => record.write(restored, point.backup.name)),
     note: (line) => operator.note(line),
@@ -92,7 +101,7 @@ async function planAndRestore(
 async function propose(
   { source, catalog, point }: Restore,
   cluster: Cluster,
-  state: RestoredState | undefined,
+  { state, auth }: BuiltSnapshot,
 ): Promise<Proposal> {
   const { access, record, empty, revisionBump } = cluster;
   const { backup } = point;
@@ -102,7 +111,7 @@ async function propose(
     const { lost, rescue } = empty;
     const bump = bumpAfterLoss(lost, { restored, newest }, revisionBump);
     return {
-      shown: { kind: 'lost-cluster', point, state, cluster: access.name, lost, bump },
+      shown: { kind: 'lost-cluster', point, state, auth, cluster: access.name, lost, bump },
       prepare: () => rescue.prepare(lost, { access, backup, bump }),
     };
   }
@@ -113,10 +122,9 @@ async function propose(
     restoredRevision: restored,
     archivedRevision: catalog.timelines.length > 0 ? newest : 0,
   });
-  const currentAuth = state && (await currentAuthOf(access));
   const safety = cluster.takesSafetyBackup ? source.destination.label : undefined;
   return {
-    shown: { kind: 'in-place', point, state, plan, currentAuth, safety },
+    shown: { kind: 'in-place', point, state, auth, plan, currentAuth: cluster.current, safety },
     prepare: () => Promise.resolve(plan),
   };
 }
@@ -126,17 +134,9 @@ async function assertReachable(access: ClusterAccess): Promise<void> {
   await surveyMembers(client).finally(() => client.close());
 }
 
-/** Undefined without a quorum, which a restore does not need. */
-async function currentAuthOf(access: ClusterAccess): Promise<AuthSummary | undefined> {
-  const client = openClient(access);
-  const options = { timeoutMs: 3_000 };
-  try {
-    const { enabled, authRevision } = await client.auth.status(options);
-    const [users, roles] = [await client.auth.users(options), await client.auth.roles(options)];
-    return { isEnabled: enabled, revision: authRevision, users, roles };
-  } catch {
-    return undefined;
-  } finally {
-    client.close();
-  }
+function certificateUserOf({ access: { tls, login }, kit }: InPlaceTarget): string | undefined {
+  const logsIn = kit === undefined ? login === undefined : kit.tls.mode === 'mutual';
+  if (!logsIn || tls?.client.certFile === undefined) return undefined;
+  const certificate = new X509Certificate(readPemFileSync(tls.client.certFile, 'certificate'));
+  return certificate.toLegacyObject().subject.CN?.toString();
 }

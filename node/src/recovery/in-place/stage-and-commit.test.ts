@@ -1,4 +1,5 @@
 // In-place restores when members reject requests, are unreachable, or their responses are lost.
+import { readFileSync } from 'node:fs';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterEach, beforeEach, expect, test } from 'vitest';
@@ -10,7 +11,7 @@ import type { RestorePlan } from './plan.ts';
 import { MemoryDestination } from '../../backup/testing/memory-destination.ts';
 import { manifestAt, sha256Of } from '../../backup/testing/manifests.ts';
 
-const BYTES = Buffer.from('a snapshot');
+const BYTES = readFileSync(import.meta.filename);
 const ACCESS: ClusterAccess = {
   kind: 'endpoints',
   name: 'shop',
@@ -75,15 +76,7 @@ let destination: MemoryDestination;
 
 beforeEach(async () => {
   destination = new MemoryDestination();
-  const backup = manifestAt('2026-11-21T00:00:00Z', {
-    data: {
-      ...manifestAt('2026-11-21T00:00:00Z').data,
-      bytes: BYTES.length,
-      sha256: sha256Of(BYTES),
-    },
-    snapshot: { bytes: BYTES.length, sha256: sha256Of(BYTES) },
-  });
-  await destination.put(backup.data.object, BYTES);
+  const backup = manifestAt('2026-11-21T00:00:00Z');
   peers = [new FakePeer(), new FakePeer()];
   const urls = await Promise.all(peers.map((peer) => peer.start()));
   plan = {
@@ -136,6 +129,7 @@ const restore = (record = recorded) =>
     access: ACCESS,
     destination,
     key: undefined,
+    snapshot: { file: import.meta.filename, bytes: BYTES.length, sha256: sha256Of(BYTES) },
     record,
     commitTimeoutMs: 300,
     servingTimeoutMs: 300,
@@ -152,15 +146,6 @@ test('if one member cannot stage, all drop the staged data and nothing is record
   for (const { asked } of peers) expect(asked.at(-1)).toBe('DELETE /binnacle/restore/2');
   expect(peers.flatMap(({ asked }) => asked).some((one) => one.startsWith('POST'))).toBe(false);
   expect(events).toEqual([]);
-});
-
-test('a corrupt backup never reaches a member', async () => {
-  destination.objects.set(plan.backup.data.object, {
-    bytes: Buffer.from('b snapshot'),
-    modifiedAtMs: 0,
-  });
-  await expect(restore()).rejects.toThrow(/nothing has changed: .* SHA-256/);
-  expect(peers.flatMap(({ asked }) => asked).some((one) => one.startsWith('PUT'))).toBe(false);
 });
 
 test('a membership change during staging aborts the restore', async () => {

@@ -2,10 +2,6 @@
 // restored data next to its own. Only then do all members commit and restart on it. Until the first
 // commit, nothing has changed and the restore can be aborted.
 import { randomBytes } from 'node:crypto';
-import { createWriteStream } from 'node:fs';
-import { join } from 'node:path';
-import { Readable } from 'node:stream';
-import { pipeline } from 'node:stream/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { formatId, messageOf } from '../../base/index.ts';
 import { commitStaged } from '../../server/index.ts';
@@ -16,11 +12,9 @@ import { BackupError, isBackupError } from '../../backup/errors.ts';
 import type { HeldWrites } from './held-writes.ts';
 import { slowReadMs, type Staged, type Survey } from '../peer-port.ts';
 import type { SnapshotFile } from '../point-in-time/restored-state.ts';
-import { readSnapshot } from '../../backup/read-backup.ts';
 import type { Participant, RestorePlan } from './plan.ts';
 import { saveForSafety } from './safety-backup.ts';
 import { openClient, surveyMembers } from '../../backup/source.ts';
-import { withTemporaryDirectory } from '../../backup/temporary-directory.ts';
 
 const COMMIT_TIMEOUT_MS = 30_000;
 const COMMIT_PAUSE_MS = 250;
@@ -41,8 +35,9 @@ export interface InPlaceOptions {
    */
   readonly record: ((staged: Staged) => Promise<Undo>) | undefined;
   readonly note: (line: string) => void;
-  /** Restored instead of the plan's backup, which is then not downloaded. */
-  readonly snapshot?: SnapshotFile | undefined;
+  readonly snapshot: SnapshotFile;
+  /** Called after staging. @throws Error if the snapshot must no longer be restored */
+  readonly checkCurrent?: () => Promise<void>;
   /** Holds writes and takes a safety backup first. Without it, concurrent writes are lost. */
   readonly isSafe?: boolean;
   /** How long to retry the commit on an unreachable member. Default: 30 s. */
@@ -65,58 +60,38 @@ export async function restoreInPlace(
 ): Promise<InPlaceReport> {
   let undo: Undo | undefined;
   let held: HeldWrites | undefined;
-  let snapshotBytes = 0;
-  const staged = await withTemporaryDirectory('binnacle-restore-', async (directory) => {
-    try {
-      const snapshot =
-        options.snapshot ?? (await download(plan, options, join(directory, 'snapshot')));
-      snapshotBytes = snapshot.bytes;
-      const ready = await stageAll(plan, options, snapshot);
-      if (options.isSafe === true) held = await saveForSafety(plan, ready.clusterId, options);
-      await requireSameMembers(plan);
-      await held?.confirm();
-      undo = await options.record?.(ready);
-      return ready;
-    } catch (error) {
-      // If the request was recorded after all, the members may need their staged data.
-      if (isBackupError(error, 'Unclear')) {
-        held?.stop();
-        throw error;
-      }
-      await held?.end();
-      await dropAll(plan);
-      throw new BackupError('Member', `nothing has changed: ${messageOf(error)}`, { cause: error });
+  let staged: Staged;
+  try {
+    staged = await stageAll(plan, options);
+    await options.checkCurrent?.();
+    if (options.isSafe === true) held = await saveForSafety(plan, staged.clusterId, options);
+    await requireSameMembers(plan);
+    await held?.confirm();
+    undo = await options.record?.(staged);
+  } catch (error) {
+    // If the request was recorded after all, the members may need their staged data.
+    if (isBackupError(error, 'Unclear')) {
+      held?.stop();
+      throw error;
     }
-  });
+    await held?.end();
+    await dropAll(plan);
+    throw new BackupError('Member', `nothing has changed: ${messageOf(error)}`, { cause: error });
+  }
   const startedMs = performance.now();
   try {
     await commitAll(plan, options, { staged, undo, held });
   } finally {
     held?.stop();
   }
-  await untilServing(plan, options, staged.clusterId, snapshotBytes);
+  await untilServing(plan, options, staged.clusterId, options.snapshot.bytes);
   const pauseMs = Math.round(performance.now() - startedMs);
   return { clusterId: staged.clusterId, revision: staged.revision, pauseMs };
 }
 
-async function download(
-  { backup }: RestorePlan,
-  { destination, key, note }: InPlaceOptions,
-  file: string,
-): Promise<SnapshotFile> {
-  note(`fetching ${backup.name} (${backup.data.bytes} bytes)`);
-  // Download and verify the whole snapshot before sending it to any member.
-  await pipeline(
-    Readable.from(readSnapshot(destination, backup, key), { objectMode: false }),
-    createWriteStream(file, { mode: 0o600 }),
-  );
-  return { file, bytes: backup.snapshot.bytes, sha256: backup.snapshot.sha256 };
-}
-
 async function stageAll(
   { participants, generation, clusterId, revisionBump }: RestorePlan,
-  { note }: InPlaceOptions,
-  snapshot: SnapshotFile,
+  { note, snapshot }: InPlaceOptions,
 ): Promise<Staged> {
   note(`staging it on ${participants.map(({ name }) => name).join(', ')}`);
   const order = {

@@ -18,6 +18,8 @@ export interface AuthSummary {
   readonly revision: number;
   readonly users: readonly string[];
   readonly roles: readonly string[];
+  /** The access of declared clients was not rolled back. */
+  readonly isManaged?: boolean;
 }
 
 export interface RestoredState {
@@ -35,6 +37,12 @@ export interface SnapshotFile {
   readonly file: string;
   readonly bytes: number;
   readonly sha256: string;
+}
+
+export interface BuiltSnapshot {
+  readonly snapshot: SnapshotFile;
+  readonly state: RestoredState | undefined;
+  readonly auth: AuthSummary;
 }
 
 const ALL_KEYS = Uint8Array.of(0);
@@ -77,18 +85,20 @@ export function withStateAt<T>(
 export function withSnapshotFile<T>(
   source: ArchiveSource,
   point: RestorePoint,
-  work: (snapshot: SnapshotFile, state: RestoredState | undefined) => Promise<T>,
+  editAccess: (database: string) => Promise<AuthSummary>,
+  work: (built: BuiltSnapshot) => Promise<T>,
 ): Promise<T> {
   return withTemporaryDirectory('binnacle-restore-', async (directory) => {
     const file = join(directory, 'snapshot');
     const state = await buildDatabase(source, point, file);
+    const auth = await editAccess(file);
     const hash = createHash('sha256');
     for await (const chunk of createReadStream(file, { highWaterMark: HASH_CHUNK_BYTES }))
       hash.update(chunk as Buffer);
     const trailer = hash.copy().digest();
     await appendFile(file, trailer);
     const sha256 = hash.update(trailer).digest('hex');
-    return work({ file, bytes: (await stat(file)).size, sha256 }, state);
+    return work({ snapshot: { file, bytes: (await stat(file)).size, sha256 }, state, auth });
   });
 }
 

@@ -1,0 +1,30 @@
+// The store's record of what the configuration's `clients` manage: a role that nobody holds, with one
+// permission per entry. Only root can change it, deleting keys does not affect it, and backups contain it.
+
+export const MANAGED_ROLE = 'binnacle-managed';
+
+/**
+ * - `user`, `role`: was created from the configuration
+ * - `limit`: `NAME/SUBJECT`, one limit of a user or prefix; `limits`: all of a subject's, from version 0.3
+ * - `credential`: `GENERATION/USER`, an entry of the ledger of users
+ * - `password`: a restore has cleared this user's generated password
+ */
+export type ManagedKind = 'user' | 'role' | 'limit' | 'limits' | 'credential' | 'password';
+
+export const managedKey = (kind: ManagedKind, name: string): string =>
+  `_binnacle/managed/${kind}/${name}`;
+
+export function managedNames(keys: Iterable<string>, kind: ManagedKind): string[] {
+  const start = managedKey(kind, '');
+  return [...keys].flatMap((key) => (key.startsWith(start) ? key.slice(start.length) : []));
+}
+
+/** The entries of a kind whose names have two parts. */
+export const managedPairs = (
+  keys: Iterable<string>,
+  kind: 'limit' | 'credential',
+): [string, string][] =>
+  managedNames(keys, kind).map((name) => [
+    name.slice(0, name.indexOf('/')),
+    name.slice(name.indexOf('/') + 1),
+  ]);
