@@ -7,6 +7,8 @@
 import { createHash } from 'node:crypto';
 import { cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { freePortRange } from '../../node/src/platform/testing/ports.ts';
+import { eventually } from '../../node/src/platform/testing/waiting.ts';
 import { Cluster } from './lib/cluster.ts';
 import {
   cacheSubdirectory,
@@ -82,21 +84,55 @@ export async function clientTests(report: Report): Promise<void> {
   const cluster = await Cluster.start({ binary: serverBinary, members: 3, directory });
   try {
     for (const client of clients) {
-      await testClient(report, client, cluster).catch((error: unknown) => {
+      await testClient(report, client, clientEnvironment(cluster)).catch((error: unknown) => {
         report.fail(`${client.name}: the test itself`, error);
       });
     }
   } finally {
     await cluster.stop();
   }
+  await testDeclaredClient(report);
 }
 
-async function testClient(report: Report, client: Client, cluster: Cluster): Promise<void> {
+/** Patroni on a local cluster with the default TLS mode, configured as the manual shows. */
+async function testDeclaredClient(report: Report): Promise<void> {
+  const cwd = scratchDirectory('declared-client');
+  const binnacle = (...args: string[]) =>
+    run(join(conformanceDirectory, '../../node/bin/binnacle'), args, { cwd, timeoutMs: 180_000 });
+  const clientPort = await freePortRange(2);
+  const patroni = { permissions: [{ prefix: '/service/orders/', access: 'readwrite' }] };
+  const local = { clientPort, peerPort: clientPort + 1 };
+  writeFileSync(
+    join(cwd, 'cluster.yaml'),
+    JSON.stringify({ members: 1, local, clients: { patroni } }),
+  );
+  const file = (name: string) => join(cwd, '.binnacle/clients/patroni', name);
+  try {
+    const { code, stderr } = await binnacle('up', '--detach');
+    if (code !== 0) throw new Error(stderr);
+    await testClient(report, inPython('gateway'), {
+      ENDPOINTS: await eventually('the credentials', () => readFileSync(file('endpoints'), 'utf8')),
+      CA_FILE: file('ca.crt'),
+      CERT_FILE: file('tls.crt'),
+      KEY_FILE: file('tls.key'),
+      LOGIN_USER: readFileSync(file('username'), 'utf8'),
+      LOGIN_PASSWORD: readFileSync(file('password'), 'utf8'),
+    });
+  } finally {
+    await binnacle('stop');
+  }
+}
+
+async function testClient(
+  report: Report,
+  client: Client,
+  env: Record<string, string>,
+): Promise<void> {
   const directory = await install(client);
   const [command, ...args] = client.test(directory);
   const outcome = await run(command!, args, {
     timeoutMs: 180_000,
-    env: clientEnvironment(cluster),
+    env,
   });
   const failuresBefore = report.failures.length;
   for (const [, verdict, test, why] of outcome.stdout.matchAll(

@@ -100,7 +100,7 @@ const DIRECTORIES: Record<string, readonly string[]> = {
   'test/integration': [
     ...['test/conformance', 'client', 'base', 'wire', 'rpc', 'platform', 'kubernetes', 'backup'],
     ...['command-line', 'status'],
-    ...['cli', 'pki', 'reconcile', 'testing', 'config', 'server', 'apply', 'storage'],
+    ...['cli', 'pki', 'reconcile', 'recovery', 'testing', 'config', 'server', 'apply', 'storage'],
   ],
   'test/kubernetes': [
     'test/conformance',

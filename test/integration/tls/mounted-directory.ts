@@ -19,6 +19,7 @@ export interface Side {
 
 export interface MountedContent {
   readonly policy?: Policy | string | undefined;
+  readonly policyCopy?: string | undefined;
   readonly server?: Side | undefined;
   readonly peer?: Side | undefined;
   readonly client?: Side | undefined;
@@ -33,7 +34,7 @@ export class MountedDirectory {
   constructor(path: string) {
     this.path = path;
     mkdirSync(path, { recursive: true });
-    for (const name of ['server', 'peer', 'client', 'login', 'policy.json']) {
+    for (const name of ['server', 'peer', 'client', 'login', 'policy.json', 'policy-copy.json']) {
       symlinkSync(join('..data', name), join(path, name));
     }
     this.update({});
@@ -56,11 +57,19 @@ export class MountedDirectory {
   }
 }
 
-function filesOf({ policy, server, peer, client, login }: MountedContent): [string, string][] {
+function filesOf({
+  policy,
+  policyCopy,
+  server,
+  peer,
+  client,
+  login,
+}: MountedContent): [string, string][] {
   const files: [string, string][] = [];
   if (policy !== undefined) {
     files.push(['policy.json', typeof policy === 'string' ? policy : JSON.stringify(policy)]);
   }
+  if (policyCopy !== undefined) files.push(['policy-copy.json', policyCopy]);
   for (const [name, side] of Object.entries({ server, peer, client })) {
     if (side === undefined) continue;
     files.push([`${name}/tls.crt`, side.pair.certificate]);

@@ -76,6 +76,39 @@ export class Clients {
     assert.ok(await replaced.get('/billing/count'));
   }
 
+  /** Follows the manual after `replaceKey`. Members log every policy that they apply. */
+  async losePolicy(): Promise<void> {
+    const seen = async () => [
+      (await cluster.run('logs', 'binnacle-0')).match(/.*applied the TLS policy.*/g),
+      await asRoot('user', 'list'),
+    ];
+    const repair = async (job: string) => {
+      await cluster.run('create', 'job', '--from=cronjob/binnacle-reconcile', job);
+      await cluster.run('wait', '--for=condition=complete', `job/${job}`, '--timeout=180s');
+      assert.doesNotMatch(await cluster.run('logs', `job/${job}`), /accept both|create user/);
+      await cluster.run('delete', 'job', job);
+    };
+    const before = await seen();
+    await cluster.run('delete', 'configmap', 'binnacle-tls');
+    await repair('after-deletion');
+    const data = { 'policy.json': '{"accept":"plain","advertise":"http"}', 'clients.json': null };
+    await cluster.run('patch', 'configmap', 'binnacle-tls', '-p', JSON.stringify({ data }));
+    const isIgnored = async () => {
+      // Makes the kubelet refresh the mount.
+      await cluster.run(
+        'annotate',
+        '--overwrite',
+        'pod/binnacle-0',
+        `binnacle.dev/refresh=${Date.now()}`,
+      );
+      return (await cluster.run('logs', 'binnacle-0')).includes('differs from') || undefined;
+    };
+    await eventually('the member ignores the old policy', isIgnored, LIMIT_MS);
+    await repair('after-rollback');
+    assert.deepEqual(await seen(), before);
+    assert.match(await this.#checkout.kit('status'), /billing: ready \(user billing\.2\)/);
+  }
+
   async removeOne(): Promise<void> {
     const [shop, billing] = [this.#shop, this.#billing];
     using open = billing.connect();

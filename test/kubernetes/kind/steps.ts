@@ -64,6 +64,7 @@ const UNDER_LOAD: Steps = {
   },
 
   'replace the key of one client': ({ clients }) => clients.replaceKey(),
+  'a deleted or outdated TLS policy opens nothing': ({ clients }) => clients.losePolicy(),
   'remove that client, unnoticed by the other': ({ clients }) => clients.removeOne(),
   'a manual change to a role is reverted': ({ clients }) => clients.correctDrift(),
 

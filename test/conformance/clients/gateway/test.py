@@ -1,7 +1,7 @@
 """Clients that have only HTTP, over mTLS: Patroni, which keeps its PostgreSQL clusters in etcd, and OpenStack's etcd3gw.
 
 Prints `ok NAME` or `FAIL NAME: why` for each test. ENDPOINTS (comma-separated), CA_FILE, CERT_FILE and KEY_FILE are in the
-environment.
+environment. With LOGIN_USER and LOGIN_PASSWORD, only Patroni is tested, as that user.
 """
 
 import json
@@ -20,11 +20,12 @@ for variable in ("REQUESTS_CA_BUNDLE", "CURL_CA_BUNDLE"):
 
 ADDRESSES = [url.removeprefix("https://") for url in os.environ["ENDPOINTS"].split(",")]
 CA_FILE, CERT_FILE, KEY_FILE = (os.environ[name] for name in ("CA_FILE", "CERT_FILE", "KEY_FILE"))
+LOGIN = {"username": os.environ["LOGIN_USER"], "password": os.environ["LOGIN_PASSWORD"]} if "LOGIN_USER" in os.environ else {}
 
 
 def patroni(name):
     """Patroni's view of its store, as the node `name` has it."""
-    etcd3 = {"hosts": ADDRESSES, "protocol": "https", "cacert": CA_FILE, "cert": CERT_FILE, "key": KEY_FILE}
+    etcd3 = {"hosts": ADDRESSES, "protocol": "https", "cacert": CA_FILE, "cert": CERT_FILE, "key": KEY_FILE, **LOGIN}
     timing = {"ttl": 20, "loop_wait": 5, "retry_timeout": 5}
     return get_dcs({"scope": "orders", "name": name, "etcd3": etcd3, **timing})
 
@@ -129,6 +130,10 @@ TESTS = [
 failed = False
 for test in TESTS:
     name = test.__name__.replace("_", " ")
+    if LOGIN:
+        if not name.startswith("patroni"):
+            continue
+        name += " as a declared client"
     try:
         test()
         print(f"ok {name}", flush=True)

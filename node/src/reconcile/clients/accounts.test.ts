@@ -1,0 +1,58 @@
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { NO_CLIENT_STATE, parseClientState, writeClientState } from '../../kubernetes/index.ts';
+import { testClient } from '../testing/kit.ts';
+import { assignUsers } from './accounts.ts';
+
+/** Generation 0 removes the client. A generation that the job asks for follows the user. */
+test.each([
+  [false, [1, 2, 1, 2, 0, 1], 'shop, shop.2, shop.2, shop.3, , shop.4'],
+  [true, [1, 2, 1, 2, 3, 0, 3, 4], 'shop, shop.2, shop.2 3, 3, shop.3, , 4, shop.4'],
+])(
+  'every increase revokes, and no user returns (cert-manager: %s)',
+  (isNamedByGeneration, generations, expected) => {
+    let { ledger } = NO_CLIENT_STATE;
+    const seen = generations.map((credentialGeneration) => {
+      const clients =
+        credentialGeneration === 0 ? [] : [testClient({ name: 'shop', credentialGeneration })];
+      const result = assignUsers(ledger, { clients, isNamedByGeneration });
+      ledger = result.ledger;
+      expect(assignUsers(ledger, { clients, isNamedByGeneration })).toEqual(result);
+      return [...result.users.values(), ...result.problems.map((text) => text.at(-1))].join(' ');
+    });
+    expect(seen.join(', ')).toBe(expected);
+  },
+);
+
+test('the state of version 0.3 is read, and written for a downgrade', () => {
+  const credentials = {
+    shop: { serial: 3, generation: 2, isRemoved: false },
+    web: { serial: 1, generation: 1, isRemoved: true },
+  };
+  const state = parseClientState(
+    JSON.stringify({ credentials, applied: '', users: { shop: 'shop.3' } }),
+  );
+  const clients = [
+    testClient({ name: 'shop', credentialGeneration: 2 }),
+    testClient({ name: 'web' }),
+  ];
+  const { ledger, users } = assignUsers(state.ledger, { clients });
+  expect([...users.values()]).toEqual(['shop.3', 'web.2']);
+  expect(JSON.parse(writeClientState({ ...state, ledger }))).toMatchObject({
+    credentials: { ...credentials, web: { serial: 2, generation: 1, isRemoved: false } },
+  });
+});
+
+test('a damaged state is read as one that can be written and read again', () => {
+  const field = fc.oneof(fc.jsonValue(), fc.constant({}));
+  const stored = fc.record(
+    { ledger: field, credentials: field, users: field, report: field },
+    { requiredKeys: ['credentials'] },
+  );
+  fc.assert(
+    fc.property(stored, (value) => {
+      const text = writeClientState(parseClientState(JSON.stringify(value)));
+      expect(writeClientState(parseClientState(text))).toBe(text);
+    }),
+  );
+});

@@ -1,0 +1,230 @@
+// The reconcile job with a real member, real TLS and real restores. The API server is in memory, and
+// this file stands in for the kubelet, the deployment tool and external issuers.
+import { X509Certificate } from 'node:crypto';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { openDestination, save, type ClusterAccess } from '../../../node/src/backup/index.ts';
+import { kitCluster } from '../../../node/src/backup/kit-cluster.ts';
+import {
+  CONFIG_MAPS,
+  PODS,
+  RBAC_ROLES,
+  SECRETS,
+  STATEFUL_SETS,
+  clientRoleName,
+  clientUser,
+  type KitClient,
+  type KitFile,
+  type KitTls,
+} from '../../../node/src/kubernetes/index.ts';
+import { issueLeaf, readAuthority } from '../../../node/src/pki/index.ts';
+import { freePorts } from '../../../node/src/platform/testing/ports.ts';
+import { eventually, sleep } from '../../../node/src/platform/testing/waiting.ts';
+import { base64 } from '../../../node/src/reconcile/act.ts';
+import { ClientJob } from '../../../node/src/reconcile/clients/job.ts';
+import { parseReport } from '../../../node/src/reconcile/gates.ts';
+import { textsOf } from '../../../node/src/reconcile/objects.ts';
+import { TlsJob } from '../../../node/src/reconcile/run.ts';
+import { testKit } from '../../../node/src/reconcile/testing/kit.ts';
+import { MemoryApi } from '../../../node/src/reconcile/testing/memory-api.ts';
+import { restore } from '../../../node/src/recovery/index.ts';
+import { TestMember } from '../support/member.ts';
+import { MountedDirectory } from '../tls/mounted-directory.ts';
+
+const OPTIONS = { gateTimeoutMs: 120_000, clientGraceMs: 0 };
+const ignore = (): void => {};
+
+export type Entries = Readonly<Record<string, string>>;
+
+export class Installation {
+  readonly api = new MemoryApi();
+  readonly address: string;
+  kit: KitFile = testKit({ mode: 'plain' }, 1);
+  private readonly directory = mkdtempSync(join(tmpdir(), 'binnacle-access-'));
+  private readonly mount = new MountedDirectory(join(this.directory, 'tls'));
+  private readonly member: TestMember;
+  private readonly probeUrl: string;
+  /** Like the Deployment, it outlives the configuration that it started with. */
+  private clientJob: ClientJob | undefined;
+
+  private constructor(ports: readonly number[]) {
+    const [clientUrl = '', peerUrl = '', probeUrl = ''] = ports.map(
+      (port) => `http://127.0.0.1:${port}`,
+    );
+    const [name, dataDir, logFile] = [
+      'binnacle-0',
+      join(this.directory, 'data'),
+      join(this.directory, 'log'),
+    ];
+    this.address = new URL(clientUrl).host;
+    this.probeUrl = probeUrl;
+    this.member = new TestMember({ name, dataDir, logFile, clientUrl, peerUrl }, [
+      ...['--name', name, '--data-dir', dataDir, '--initial-cluster', `${name}=${peerUrl}`],
+      ...['--listen-client-urls', clientUrl, '--advertise-client-urls', clientUrl],
+      ...['--listen-peer-urls', peerUrl, '--initial-advertise-peer-urls', peerUrl],
+      ...['--listen-metrics-urls', probeUrl, '--tls-dir', this.mount.path],
+      ...['--peer-skip-client-san-verification', '--bcrypt-cost=4', '--unsafe-no-fsync'],
+    ]);
+    this.api.onWrite = () => this.remount();
+  }
+
+  /** Without TLS and clients. */
+  static async start(): Promise<Installation> {
+    const started = new Installation(await freePorts(3));
+    await started.deploy({}, []);
+    started.member.start();
+    await started.runTlsJob();
+    started.api.put(CONFIG_MAPS, { metadata: { name: 'binnacle-cluster' } });
+    return started;
+  }
+
+  async deploy(tls: Partial<KitTls>, clients: readonly KitClient[]): Promise<void> {
+    const { api } = this;
+    this.kit = {
+      ...testKit({ ...this.kit.tls, ...tls }, 1),
+      ...(clients.length > 0 && { clients }),
+    };
+    api.put(CONFIG_MAPS, {
+      metadata: { name: 'binnacle-config' },
+      data: { 'kit.json': JSON.stringify(this.kit) },
+    });
+    api.put(STATEFUL_SETS, { metadata: { name: 'binnacle' }, spec: { replicas: 1 } });
+    api.put(PODS, { metadata: { name: 'binnacle-0' }, status: { podIP: '127.0.0.1' } });
+    for (const client of clients) {
+      api.put(RBAC_ROLES, { metadata: { name: clientRoleName(this.kit, client) } });
+      if (this.kit.tls.issuer !== 'self') await this.issueExternally(client);
+    }
+  }
+
+  secret(suffix: string): Entries {
+    const found = this.api.peek(SECRETS, `binnacle-${suffix}`);
+    return found === undefined ? {} : textsOf(found);
+  }
+
+  /** What the application connects with. */
+  credentialsOf(client: string): Entries {
+    const own = this.kit.tls.issuer === 'provided' ? this.secret(`client-${client}-tls`) : {};
+    return { ...this.secret(client), ...own };
+  }
+
+  remount(): void {
+    const entry = (map: string, key: string) => this.api.peek(CONFIG_MAPS, map)?.data?.[key];
+    const side = (role: string) => {
+      const {
+        'tls.crt': certificate,
+        'tls.key': key = '',
+        'ca.crt': trust = '',
+      } = this.secret(`${role}-tls`);
+      return certificate === undefined ? undefined : { pair: { certificate, key }, trust };
+    };
+    const { username, password = '' } = this.secret('login');
+    this.mount.update({
+      policy: entry('binnacle-tls', 'policy.json'),
+      policyCopy: entry('binnacle-tls-copy', 'policy.json'),
+      server: side('server'),
+      peer: side('peer'),
+      client: side('client'),
+      login: username === undefined ? undefined : { username, password },
+    });
+  }
+
+  runTlsJob(): Promise<void> {
+    return new TlsJob(this.world, this.kit, OPTIONS).run();
+  }
+
+  /** One pass of the Deployment. @returns the problems of individual clients */
+  checkClients(): Promise<string[]> {
+    return (this.clientJob ??= new ClientJob(this.world, this.kit, OPTIONS)).sync();
+  }
+
+  async reconcile(): Promise<string[]> {
+    await this.runTlsJob();
+    return eventually('a pass over the clients', () => this.checkClients());
+  }
+
+  /** @returns the backup's name */
+  async backUp(): Promise<string> {
+    const destination = await this.destination();
+    return (
+      await eventually('a backup', () => save(this.access, destination, { reason: 'manual' }))
+    ).name;
+  }
+
+  /** @param beforeConfirming runs after the plan has been shown */
+  async restore(name: string, beforeConfirming?: () => Promise<unknown>): Promise<void> {
+    const { access } = this;
+    await restore(
+      {
+        source: { destination: await this.destination(), key: undefined },
+        choice: { name },
+        owner: access,
+        isPlanOnly: false,
+        target: {
+          kind: 'in-place',
+          access,
+          kit: undefined,
+          isUndo: false,
+          revisionBump: 1000,
+          takesSafetyBackup: false,
+          allowsAbsent: false,
+          requiresEmpty: false,
+        },
+      },
+      {
+        onCatalog: ignore,
+        showPlan: ignore,
+        note: ignore,
+        onKeysWritten: ignore,
+        confirm: async () => {
+          await beforeConfirming?.();
+          return true;
+        },
+      },
+    );
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.clientJob?.close();
+    await this.member.kill();
+    rmSync(this.directory, { recursive: true, force: true });
+  }
+
+  private destination() {
+    return openDestination(join(this.directory, 'backups'));
+  }
+
+  private get access(): ClusterAccess {
+    const tlsDir = this.mount.path;
+    const found = kitCluster(this.kit, { tlsDir, clientDir: join(tlsDir, 'client') });
+    return { ...found, endpoints: [this.world.endpoint] };
+  }
+
+  private get world() {
+    return {
+      api: this.api,
+      endpoint: `https://${this.address}`,
+      query: async () => parseReport(await (await fetch(`${this.probeUrl}/probe/tls`)).text()),
+      now: () => new Date(),
+      sleep: () => sleep(200),
+      print: ignore,
+      emitEvent: () => Promise.resolve(),
+    };
+  }
+
+  private async issueExternally(client: KitClient): Promise<void> {
+    const commonName = client.commonName || clientUser(client.name, client.credentialGeneration);
+    const suffix = `client-${client.name}-tls`;
+    const held = this.secret(suffix)['tls.crt'];
+    if (held !== undefined && new X509Certificate(held).subject === `CN=${commonName}`) return;
+    const { 'tls.crt': certificate = '', 'tls.key': key = '' } = this.secret('ca');
+    const wanted = { commonName, subjectNames: [], usages: ['client' as const], lifetimeDays: 9 };
+    const pair = await issueLeaf(await readAuthority({ certificate, key }), wanted, new Date());
+    const data = base64({
+      'tls.crt': pair.certificate,
+      'tls.key': pair.key,
+      'ca.crt': certificate,
+    });
+    this.api.put(SECRETS, { metadata: { name: `binnacle-${suffix}` }, data });
+  }
+}
