@@ -55,6 +55,25 @@ const LIVE_CHANGES: readonly Values[] = [
 ];
 
 describe.concurrent('an upgrade', () => {
+  it('leaves out the Roles of a disabled client, and of one whose namespace was deleted', async (test) => {
+    needsHelm(test);
+    const live = ['kube-system', 'shop', 'web'].map((name) => ({
+      apiVersion: 'v1',
+      kind: 'Namespace',
+      metadata: { name },
+    }));
+    const client = (namespace: string, enabled = true) => ({
+      namespace,
+      enabled,
+      permissions: [{ prefix: '/' }],
+    });
+    const clients = { bank: client('bank'), shop: client('shop'), web: client('web', false) };
+    const roles = (await upgradeOf(live, { clients })).filter(({ metadata }) =>
+      metadata.name.includes(':'),
+    );
+    expect(roles.map(({ metadata }) => metadata.namespace)).toEqual(['shop', 'shop']);
+  });
+
   it.for(LIVE_CHANGES.map((values) => [values] as const))(
     'restarts no member for %j',
     async ([values], test) => {

@@ -1,5 +1,7 @@
 // Collects the status of a cluster on Kubernetes from its objects and members.
 import { X509Certificate } from 'node:crypto';
+import { CLIENT_STATE_FILE, parseClientState } from '../../node/src/kubernetes/client-state.ts';
+import { clientStatuses } from '../../node/src/status/clients.ts';
 import type { Finding } from '../../node/src/status/finding.ts';
 import type { MemberNote } from '../../node/src/status/member-notes.ts';
 import { gatherArchiveState } from './archive-state.ts';
@@ -53,11 +55,12 @@ export async function gatherStatus(
   const set = await kubectl.get<StatefulSet>('statefulset', names.statefulSet);
   if (set === undefined) return undefined;
   const reachable = await reachablePod(kubectl, names.statefulSet);
-  const [pods, findings, jobs, policy, certificate, backup, archive] = await Promise.all([
+  const [pods, findings, jobs, policy, clients, certificate, backup, archive] = await Promise.all([
     kubectl.list<Pod>('pods', `${names.selector},app.kubernetes.io/component=member`),
     askMembers(kubectl, reachable),
     kubectl.list<Job>('jobs', `${names.selector},app.kubernetes.io/component=reconcile`),
     readData(kubectl, 'configmap', names.policy, 'policy.json'),
+    readData(kubectl, 'configmap', names.policy, CLIENT_STATE_FILE),
     readData(kubectl, 'secret', names.serverTls, 'tls.crt'),
     readData(kubectl, 'configmap', names.backupStatus, 'status.json'),
     gatherArchiveState(kubectl, names.statefulSet, reachable),
@@ -75,6 +78,9 @@ export async function gatherStatus(
     certificateNotAfter: notAfter(certificate),
     reconcile: reconcileState(jobs),
     archive,
+    ...(clients !== undefined && {
+      clients: clientStatuses(parseClientState(clients), Date.now()),
+    }),
     backup: backup === undefined ? undefined : (JSON.parse(backup) as BackupStatus), // written by the backup job
   };
 }

@@ -1,4 +1,5 @@
 // The data shown by `status` for a cluster on Kubernetes.
+import type { ClientStatus } from '../../node/src/status/clients.ts';
 import type { ArchiveState } from '../../node/src/status/archive-state.ts';
 
 /** The objects that status is read from, and the cluster's label selector. */
@@ -48,6 +49,7 @@ export interface StatusModel {
   readonly desired: number;
   readonly members: readonly MemberRow[];
   readonly alarms: readonly string[];
+  readonly clients?: readonly ClientStatus[];
   readonly policy: { readonly accept: string; readonly advertise: string } | undefined;
   readonly certificateNotAfter: Date | undefined;
   readonly reconcile:

@@ -56,7 +56,16 @@ function painted(line: string, { state, role }: MemberRow, color: boolean): stri
 }
 
 function upkeepLines(
-  { policy, certificateNotAfter, reconcile, backup, archive, alarms, members }: StatusModel,
+  {
+    policy,
+    certificateNotAfter,
+    reconcile,
+    backup,
+    archive,
+    alarms,
+    members,
+    clients = [],
+  }: StatusModel,
   now: Date,
 ): Line[] {
   const lines: Line[] = alarms.map((alarm) => [`! ${alarm}`, 'red']);
@@ -68,6 +77,8 @@ function upkeepLines(
       `jobs        ${reconcile.job}: ${reconcile.state}${reconcile.message === '' ? '' : `: ${reconcile.message}`}`,
       reconcile.state === 'failed' ? 'red' : 'yellow',
     ]);
+  for (const { state, summary } of clients)
+    lines.push([`client      ${summary}`, state === 'ready' ? undefined : 'red']);
   lines.push(...backupLines(backup, now));
   if (archive !== undefined)
     lines.push([`archive     ${archive.summary}`, archive.isHealthy ? undefined : 'red']);

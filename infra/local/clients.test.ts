@@ -60,8 +60,15 @@ it('gives each client a certificate that works until it is replaced or removed',
   } = accessTo(paths, readState(paths)!);
   using root = new Client({ endpoints, tls: { caFile, certFile, keyFile } });
   const web = clientOf('web', { limits: { keys: 1 } });
+  await root.auth.addUser('web');
   configure({ clients: { ...clientOf('shop'), ...web } });
+  await expect.poll(log).toContain('clients.web');
+  expect(await shell('! "$BINNACLE" doctor --command-timeout 60s')).toMatch(
+    /client shop: ready.*client web: the user web already exists.*delete it/s,
+  );
+  await root.auth.deleteUser('web');
   await expect.poll(() => isReady('web')).toBe(true);
+  expect(await shell('"$BINNACLE" status')).toContain('client web: ready (user web)');
   const asShop = 'eval "$("$BINNACLE" env --client shop)" && "$BINNACLE" ctl --command-timeout 60s';
   expect(await shell(`${asShop} put /shop/a 1`)).toBe('OK');
   await expect(shell('"$BINNACLE" env --client ../pki')).rejects.toThrow('credentials: shop, web');

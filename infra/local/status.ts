@@ -1,7 +1,9 @@
 // `npm run status`: prints the status as a table or as JSON.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { formatId } from '../../node/src/base/index.ts';
+import { formatId, printable } from '../../node/src/base/index.ts';
 import { commandLineFor } from '../../node/src/platform/index.ts';
+import { readClientState } from '../../node/src/kubernetes/client-state.ts';
+import { clientStatuses } from '../../node/src/status/clients.ts';
 import { localArchiveState } from './archiver.ts';
 import { parseLocalConfig } from './config-watch.ts';
 import { readConfigIfThere } from './files.ts';
@@ -41,14 +43,17 @@ export async function showStatus(paths: Paths, asJson: boolean): Promise<boolean
   const startedAt = supervisor === undefined ? undefined : run?.startedAt;
   const archive =
     supervisor !== undefined && isArchiving(paths) ? await localArchiveState() : undefined;
+  const clients =
+    supervisor === undefined ? [] : clientStatuses(readClientState(paths.root), Date.now());
   if (asJson)
     process.stdout.write(
-      `${JSON.stringify({ ...jsonStatus(paths, state, views), archive }, undefined, 2)}\n`,
+      `${JSON.stringify({ ...jsonStatus(paths, state, views), archive, ...(clients.length > 0 && { clients }) }, undefined, 2)}\n`,
     );
   else {
     const uptimeMs = startedAt === undefined ? undefined : Date.now() - Date.parse(startedAt);
     printTable(state, views, uptimeMs, supervisor);
     if (archive !== undefined) process.stdout.write(`archive: ${archive.summary}\n`);
+    for (const { summary } of clients) process.stdout.write(`client ${printable(summary)}\n`);
     if (supervisor !== undefined)
       process.stdout.write(`\n${shellLines(accessTo(paths, state)).join('\n')}\n`);
   }

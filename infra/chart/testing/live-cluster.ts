@@ -17,12 +17,13 @@ const resourcesWith = (groupVersion: string, ...kinds: string[]): object => ({
   resources: kinds.map((kind) => ({
     name: resourceOf(kind),
     kind,
-    namespaced: true,
+    namespaced: kind !== 'Namespace',
     verbs: ['get'],
   })),
 });
 
 function collectionOf(apiVersion: string, kind: string): string {
+  if (kind === 'Namespace') return '/api/v1/namespaces';
   const root = apiVersion.includes('/') ? '/apis' : '/api';
   return `${root}/${apiVersion}/namespaces/${NAMESPACE}/${resourceOf(kind)}`;
 }
@@ -42,7 +43,7 @@ function responds(live: readonly KubernetesObject[]): Record<string, unknown> {
     '/version': { major: '1', minor: '36', gitVersion: 'v1.36.0' },
     '/api': { kind: 'APIVersions', versions: ['v1'] },
     '/apis': { kind: 'APIGroupList', apiVersion: 'v1', groups: [group] },
-    '/api/v1': resourcesWith('v1', 'PersistentVolumeClaim'),
+    '/api/v1': resourcesWith('v1', 'Namespace', 'PersistentVolumeClaim'),
     '/apis/apps/v1': resourcesWith('apps/v1', 'StatefulSet', 'Deployment'),
     [collectionOf('apps/v1', 'StatefulSet')]: listOf('apps/v1', 'StatefulSet'),
     [collectionOf('apps/v1', 'Deployment')]: listOf('apps/v1', 'Deployment'),

@@ -6,6 +6,12 @@ import { localDefaults } from './local-cluster.ts';
 import { formatOf } from '../command-line/output.ts';
 import { ownMember } from './control-plane/defaults.ts';
 import { GLOBAL_FLAGS, endpointsOf, tlsOf, withClient } from './ctl/session.ts';
+import { localCluster } from '../backup/local-cluster.ts';
+import { readClientState } from '../kubernetes/client-state.ts';
+import { workingDirectory } from '../platform/process/invocation.ts';
+import { TLS_DIR_VARIABLE } from './ctl/pod-access.ts';
+import { clientFinding, clientStatuses, type ClientStatus } from '../status/clients.ts';
+import type { Observation } from '../status/observation.ts';
 import { diagnose } from '../status/diagnose.ts';
 import { memberNotes } from '../status/member-notes.ts';
 import { migrationLine, migrationNotes, observeMigration } from './doctor/migration.ts';
@@ -70,13 +76,32 @@ async function examine(flags: Flags): Promise<void> {
   });
   const migration = await observeMigration(flags, seen);
   const waiting = await podStartFinding(process.env);
-  const findings = [...(waiting === undefined ? [] : [waiting]), ...diagnose(seen)];
+  const clients = (await declaredClients(flags, seen)).map(clientFinding);
+  const ready = clients.filter(({ severity }) => severity === 'note');
+  const findings = [
+    ...(waiting === undefined ? [] : [waiting]),
+    ...diagnose(seen),
+    ...clients.filter((one) => !ready.includes(one)),
+  ];
   if (format === 'json')
     process.stdout.write(
       printableLines(
-        `${JSON.stringify([...findings, ...memberNotes(seen), ...migrationNotes(migration)], undefined, 2)}\n`,
+        `${JSON.stringify([...findings, ...ready, ...memberNotes(seen), ...migrationNotes(migration)], undefined, 2)}\n`,
       ),
     );
-  else process.stdout.write(migrationLine(migration) + report(seen, findings));
+  else process.stdout.write(migrationLine(migration) + report(seen, findings, ready));
   if (findings.some(({ severity }) => severity !== 'note')) process.exitCode = 1;
+}
+
+/** Known only for the pod's own cluster, or the local one. */
+async function declaredClients(
+  flags: Flags,
+  { endpoints, nowMs }: Observation,
+): Promise<ClientStatus[]> {
+  const local = await localCluster(workingDirectory());
+  const isLocal = endpoints.some(({ endpoint }) => local?.endpoints.includes(endpoint));
+  const directory = isLocal
+    ? local?.stateDir
+    : !flags.isGiven('endpoints') && process.env[TLS_DIR_VARIABLE];
+  return directory ? clientStatuses(readClientState(directory), nowMs) : [];
 }

@@ -17,6 +17,7 @@ const MARKS = {
 export function report(
   { endpoints, members, archive }: Observation,
   findings: readonly Finding[],
+  facts: readonly Finding[] = [],
 ): string {
   const responding = endpoints.filter(responds).length;
   const voters = members.filter((one) => !one.isLearner).length;
@@ -24,6 +25,7 @@ export function report(
   const lines = [
     `${responding} of ${endpoints.length} members responded${votes}.`,
     ...(archive === undefined ? [] : [`Archive: ${printable(archiveSummary(archive))}`]),
+    ...facts.map(({ what }) => printable(what)),
     ...findings.flatMap(findingLines),
   ];
   if (findings.length === 0) lines.push(styleText('green', NO_PROBLEMS));

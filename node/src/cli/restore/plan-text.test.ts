@@ -57,3 +57,13 @@ test.each([
 ])('the plan describes %s', (_, more, expected) => {
   expect(text(more)).toContain(expected);
 });
+
+test('warns if a plain backup turns authentication off', () => {
+  const auth = { isEnabled: false, revision: 1, users: [], roles: [] };
+  const currentAuth = { ...auth, isEnabled: true, users: ['root'] };
+  const subject = { point: POINT, now: NOW, auth };
+  expect(planText(plan(), { ...subject, currentAuth }, undefined)).toContain(
+    'turns authentication off',
+  );
+  expect(planText(plan(), subject, undefined)).toContain('authentication is disabled');
+});

@@ -1,0 +1,40 @@
+// The state of each declared client, as its last check recorded it.
+import { REPORT_INTERVAL_MS, type ClientState } from '../kubernetes/client-state.ts';
+import type { Finding } from './finding.ts';
+
+const STALE_MS = 3 * REPORT_INTERVAL_MS;
+
+export interface ClientStatus {
+  readonly name: string;
+  readonly state: 'ready' | 'failed' | 'unknown';
+  /** Starts with the name. */
+  readonly summary: string;
+}
+
+export function clientStatuses({ report, users }: ClientState, nowMs: number): ClientStatus[] {
+  const ageMs = nowMs - (report?.checkedAtMs ?? 0);
+  return (report?.clients ?? []).map(({ name, problem }) => {
+    if (ageMs > STALE_MS)
+      return {
+        name,
+        state: 'unknown',
+        summary: `${name}: not checked for ${Math.floor(ageMs / 60_000)} minutes`,
+      };
+    if (problem !== '') return { name, state: 'failed', summary: `${name}: ${problem}` };
+    return { name, state: 'ready', summary: `${name}: ready (user ${users[name]})` };
+  });
+}
+
+const ADVICE = {
+  ready: 'no action is needed',
+  failed:
+    'fix that cause. The check repeats every ten seconds, and a pod sees its result within 90 seconds',
+  unknown:
+    'read `kubectl logs -l app.kubernetes.io/component=clients` and apply the configuration again, or restart a local cluster',
+};
+
+export const clientFinding = ({ state, summary }: ClientStatus): Finding => ({
+  severity: state === 'ready' ? 'note' : 'warning',
+  what: `client ${summary}`,
+  advice: ADVICE[state],
+});
