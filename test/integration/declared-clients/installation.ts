@@ -206,7 +206,7 @@ export class Installation {
       endpoint: `https://${this.address}`,
       query: async () => parseReport(await (await fetch(`${this.probeUrl}/probe/tls`)).text()),
       now: () => new Date(),
-      sleep: () => sleep(200),
+      sleep: () => sleep(500),
       print: ignore,
       emitEvent: () => Promise.resolve(),
     };

@@ -98,7 +98,7 @@ class Story {
     const { cluster } = this;
     this.steps.push(`${kind} ${suffix}`);
     if (kind === 'restore') return cluster.restore(this.backups[Number(suffix)]!);
-    const versions = [...this.versions.get(suffix)!];
+    const versions = [...(this.versions.get(suffix) ?? [])];
     // The first version differs the most.
     const old = versions[pick % 4 === 3 ? pick % versions.length : 0]!;
     if (kind === 'delete') cluster.api.remove(resourceOf(suffix), `binnacle-${suffix}`);
