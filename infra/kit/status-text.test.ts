@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { archiveStateOf } from '../../node/src/status/archive-state.ts';
-import { agoText, statusLines } from './status-text.ts';
+import { statusLines } from './status-text.ts';
 import type { StatusModel } from './status-model.ts';
 
 const NOW = new Date('2026-11-21T12:00:00Z');
@@ -75,15 +75,6 @@ test.each<[Partial<StatusModel>, RegExp]>([
 test('color does not change the text', () => {
   const painted = statusLines(model, NOW, true).join('\n');
   expect(painted.replaceAll(/\x1b\[\d+m/g, '')).toBe(textOf({})); // eslint-disable-line no-control-regex -- colours are control characters
-});
-
-test('ages', () => {
-  expect([20_000, 60_000, 7_200_000, 90 * 3_600_000].map(agoText)).toEqual([
-    'less than a minute',
-    '1 minute',
-    '2 hours',
-    '4 days',
-  ]);
 });
 
 test('the archive is shown with its lag, also when it has not started or is unknown', () => {

@@ -2,6 +2,7 @@
 import { sizeText } from '../../node/src/base/humanize.ts';
 import { sharedNodeWarning } from '../../node/src/kubernetes/index.ts';
 import { paint, type Paint } from '../local/table.ts';
+import { ageText } from '../../node/src/base/index.ts';
 import type { MemberRow, StatusModel } from './status-model.ts';
 
 /** A footer line and its style. */
@@ -108,20 +109,12 @@ function backupLines(backup: StatusModel['backup'], now: Date): Line[] {
     lines.push(['backup      none verified yet', 'yellow']);
   else
     lines.push([
-      `backup      verified: ${lastVerified.name}, ${agoText(now.getTime() - Date.parse(lastVerifiedAt))} ago, revision ${lastVerified.revision.toLocaleString('en-US')}, ${keysText(lastVerified.keys)}, ${sizeText(lastVerified.bytes)} · ${verifiedBackups} in ${destination}`,
+      `backup      verified: ${lastVerified.name}, ${ageText(now.getTime() - Date.parse(lastVerifiedAt))} ago, revision ${lastVerified.revision.toLocaleString('en-US')}, ${keysText(lastVerified.keys)}, ${sizeText(lastVerified.bytes)} · ${verifiedBackups} in ${destination}`,
     ]);
   if (lastError !== '') lines.push([`            the last run failed: ${lastError}`, 'red']);
   if (lastWarning !== '')
     lines.push([`            warning from the last run: ${lastWarning}`, 'yellow']);
   return lines;
-}
-
-export function agoText(ms: number): string {
-  const minutes = Math.max(0, Math.round(ms / 60_000));
-  if (minutes < 1) return 'less than a minute';
-  if (minutes < 120) return `${minutes} ${minutes === 1 ? 'minute' : 'minutes'}`;
-  const hours = Math.round(minutes / 60);
-  return hours < 48 ? `${hours} hours` : `${Math.round(hours / 24)} days`;
 }
 
 const keysText = (keys: number): string =>

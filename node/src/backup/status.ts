@@ -1,8 +1,7 @@
 // Records the outcome of the last run for monitoring: in a file or, on Kubernetes, in the ConfigMap
 // RELEASE-backup-status and in Events. Members mount the ConfigMap and export it as metrics, and
 // `binnacle doctor` reads it.
-import { randomUUID } from 'node:crypto';
-import { readFile, rename, writeFile } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import { messageOf } from '../base/index.ts';
 import {
   CONFIG_MAPS,
@@ -14,6 +13,7 @@ import {
   runTimeMetadata,
   type KitFile,
 } from '../kubernetes/index.ts';
+import { writeAtomically } from '../platform/atomic-file.ts';
 import { loadCatalog } from './catalog.ts';
 import type { Destination } from './destination.ts';
 import type { Manifest } from './manifest.ts';
@@ -133,9 +133,7 @@ export function statusFile(path: string): StatusSink {
   return {
     read: async () => parse(await readFile(path, 'utf8').catch(() => undefined)),
     async write(status) {
-      const temporary = `${path}.tmp-${randomUUID()}`;
-      await writeFile(temporary, textOf(status), { mode: 0o644 });
-      await rename(temporary, path);
+      writeAtomically(path, textOf(status), 0o644);
     },
     emitEvent: () => Promise.resolve(),
     close: () => {},

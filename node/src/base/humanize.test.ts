@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { durationText, sizeText } from './humanize.ts';
+import { ageText, durationText, sizeText } from './humanize.ts';
 
 test('durations are formatted as in Go', () => {
   const cases = [0, 0.0005, 0.0125, 1.5, 999.999999, 1000, 2500, 60_000, 62_500, 3_661_000];
@@ -32,4 +32,15 @@ test('sizes are formatted as in go-humanize', () => {
     '1.0 MB',
     '8.6 GB',
   ]);
+});
+
+test.each([
+  [-5, '0 seconds', '0.0 s'],
+  [1400, '1 second', '1.4 s'],
+  [119_000, '119 seconds', '119 s'],
+  [3_600_000, '60 minutes', '60 min'],
+  [7_200_000, '2 hours', '2 h'],
+  [90 * 3_600_000, '4 days', '4 d'],
+])('an age of %d ms is %s or %s', (ms, long, short) => {
+  expect([ageText(ms), ageText(ms, 'short')]).toEqual([long, short]);
 });

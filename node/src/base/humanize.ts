@@ -31,3 +31,17 @@ function roundHalfToEven(value: number): number {
   const isHalf = value - below === 0.5;
   return isHalf ? below + (below % 2) : Math.round(value);
 }
+
+const AGE_UNITS = [
+  { long: 'day', short: 'd', ms: 86_400_000 },
+  { long: 'hour', short: 'h', ms: 3_600_000 },
+  { long: 'minute', short: 'min', ms: 60_000 },
+  { long: 'second', short: 's', ms: 1000 },
+] as const;
+
+/** Rounds to the largest unit that fits twice: `90 minutes`, or in short `90 min` and `0.4 s`. */
+export function ageText(ms: number, style: 'long' | 'short' = 'long'): string {
+  const unit = AGE_UNITS.find((one) => ms >= 2 * one.ms) ?? AGE_UNITS[3];
+  const count = (Math.max(ms, 0) / unit.ms).toFixed(style === 'short' && ms < 10_000 ? 1 : 0);
+  return `${count} ${unit[style]}${style === 'long' && count !== '1' ? 's' : ''}`;
+}

@@ -1,4 +1,5 @@
 // The archive's status in one line, for `status`, `doctor` and the console.
+import { ageText } from '../base/humanize.ts';
 import type { ArchiveStatus } from './archive.ts';
 
 /** An archiver reports every five seconds, but followers learn of it only every five minutes. */
@@ -9,7 +10,7 @@ export const REPLACED = 'this cluster started empty, and lacks the data of ';
 
 export function archiveSummary(status: Omit<ArchiveStatus, 'header'>): string {
   const { archivedMs, lagMs, sinceReportMs, timeline, error } = status;
-  const lag = lagMs === 0 ? 'up to date' : `${spanText(lagMs)} behind`;
+  const lag = lagMs === 0 ? 'up to date' : `${ageText(lagMs, 'short')} behind`;
   const point =
     archivedMs === 0
       ? error === ''
@@ -17,12 +18,8 @@ export function archiveSummary(status: Omit<ArchiveStatus, 'header'>): string {
         : 'not restorable'
       : `restorable until ${new Date(archivedMs).toISOString().replace(/\.\d+/, '')}`;
   const isSilent = status.isExpired || sinceReportMs > ARCHIVER_SILENCE_MS;
-  const silence = isSilent ? `; no archiver has reported for ${spanText(sinceReportMs)}` : '';
+  const silence = isSilent
+    ? `; no archiver has reported for ${ageText(sinceReportMs, 'short')}`
+    : '';
   return `${lag}, ${point} (timeline ${timeline})${silence}${error === '' ? '' : `; ${error}`}`;
-}
-
-export function spanText(ms: number): string {
-  if (ms < 120_000) return `${(ms / 1000).toFixed(ms < 10_000 ? 1 : 0)} s`;
-  if (ms >= 2 * 86_400_000) return `${Math.round(ms / 86_400_000)} days`;
-  return ms < 7_200_000 ? `${Math.round(ms / 60_000)} min` : `${Math.round(ms / 3_600_000)} h`;
 }

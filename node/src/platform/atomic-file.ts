@@ -1,10 +1,11 @@
 // Replaces small files for commands and jobs. A member must not block, and uses `writeSmallFile`.
+import { randomUUID } from 'node:crypto';
 import * as fs from 'node:fs';
 import { dirname } from 'node:path';
 
 /** Replaces the file through a temporary file. Durable on return. */
 export function writeAtomically(path: string, content: string, mode: number): void {
-  const temporary = `${path}.tmp-${process.pid}`;
+  const temporary = `${path}.tmp-${randomUUID()}`;
   try {
     const file = fs.openSync(temporary, 'w', mode);
     try {
@@ -13,7 +14,7 @@ export function writeAtomically(path: string, content: string, mode: number): vo
     } finally {
       fs.closeSync(file);
     }
-    fs.chmodSync(temporary, mode); // a umask or a leftover file can change the mode
+    fs.chmodSync(temporary, mode); // a umask can change the mode
     fs.renameSync(temporary, path);
   } catch (error) {
     fs.rmSync(temporary, { force: true }); // free the space, in case the disk is full

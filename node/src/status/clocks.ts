@@ -1,5 +1,5 @@
 // Findings about clocks that differ. Latency only widens the measured range, so it is never taken for skew.
-import { spanText } from '../client/archive-summary.ts';
+import { ageText } from '../base/humanize.ts';
 import type { Finding } from './finding.ts';
 import { nameOf } from './names.ts';
 import type { Observation } from './observation.ts';
@@ -28,5 +28,5 @@ function skewAmong(clocks: { name: string; minMs: number; maxMs: number }[], lim
     minMs + maxMs > latestMs + earliestMs;
   const names = (ahead: boolean): string =>
     clocks.flatMap((one) => (isAhead(one) === ahead ? one.name : [])).join(', ');
-  return `clock skew: the time on ${names(true)} is ${spanText(latestMs - earliestMs)} ahead of that on ${names(false)}`;
+  return `clock skew: the time on ${names(true)} is ${ageText(latestMs - earliestMs)} ahead of that on ${names(false)}`;
 }

@@ -117,7 +117,7 @@ test.each([
   [
     [-600_000, -600_000, -600_000],
     5,
-    ['clock skew: the time on this machine is 10 min ahead of that on m1, m2, m3'],
+    ['clock skew: the time on this machine is 10 minutes ahead of that on m1, m2, m3'],
   ],
   [[0, 0, 2_500], 2_000, []],
 ])('clock offsets of %j ms, measured within %d ms', (offsets, latencyMs, expected) => {
