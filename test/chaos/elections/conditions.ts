@@ -5,7 +5,7 @@ import { connect, createServer, type Socket } from 'node:net';
 import { present } from '../../../node/src/base/index.ts';
 import { freePorts } from '../../../node/src/platform/testing/ports.ts';
 import { sleep } from '../../../node/src/platform/testing/waiting.ts';
-import { Authority } from '../../integration/support/certificates.ts';
+import { Authority } from '../../../node/src/platform/testing/certificates.ts';
 import type { TestCluster } from '../../integration/support/cluster.ts';
 import type { TestMember } from '../../integration/support/member.ts';
 
