@@ -2,11 +2,18 @@
  * `npm run bench` runs etcd and Binnacle under the same load on the same machine. Only the ratios
  * within a round are meaningful, because machine speed varies (docs/design/performance.md).
  */
+import { isDeepStrictEqual } from 'node:util';
 import { removeScratchDirectories } from '../conformance/lib/paths.ts';
+import { failureWorkloads, noFaultInjection } from './failures/all.ts';
 import { growthCells } from './growth/check.ts';
 import { buildGenerators } from './lib/generator.ts';
 import { chosen, parseOptions, type Options } from './lib/options.ts';
-import { currentProvenance, startingResults, withMeasured } from './lib/provenance.ts';
+import {
+  checkCommitted,
+  currentProvenance,
+  startingResults,
+  withMeasured,
+} from './lib/provenance.ts';
 import { readResults, writeResults } from './lib/results.ts';
 import { Session, type SessionOptions } from './lib/session.ts';
 import { openTurn } from './lib/stage.ts';
@@ -14,6 +21,7 @@ import { asText, ownFigureCells, resultCells, type Row } from './lib/table.ts';
 import type { Workload } from './lib/workload.ts';
 import { RECOVERY_BENCHMARKS } from './recovery/all.ts';
 import { checkRegressions } from './regression/check.ts';
+import { failureCells } from './report/failures.ts';
 import { publishedWorkloads } from './report/published.ts';
 import { targetCells } from './report/targets.ts';
 import { allWorkloads } from './workloads/all.ts';
@@ -33,7 +41,7 @@ async function measure(
 ): Promise<Row[]> {
   const { rounds, longRounds, minutes, scale } = options;
   for (const dataset of new Set(workloads.map((each) => each.dataset))) dataset?.checkSpace(scale);
-  for (const setup of new Set(workloads.map((each) => each.setup))) setup?.check();
+  for (const check of new Set(workloads.map((each) => each.setup?.check))) check?.();
   const session = new Session({
     rounds,
     longRounds,
@@ -54,12 +62,33 @@ async function measure(
 async function publish(options: Options): Promise<void> {
   const start = startingResults(currentProvenance(options.scale), readResults(), options);
   const workloads = publishedWorkloads(allWorkloads(), options.isMainOnly);
+  const reason = options.isMainOnly ? 'use --failures' : noFaultInjection();
+  if (reason === undefined) workloads.push(...failureWorkloads());
+  else log(`skipped the failure table: ${reason}`);
   const rows = await measure(workloads, options, {
     earlier: start.rows.filter(({ origin }) => origin === undefined),
     save: (all) => writeResults(withMeasured(start, all)),
   });
   console.log(`\n${asText(targetCells(rows))}\n`);
   log('wrote test/bench/results and README.md. --resume repeats what failed or was skipped');
+}
+
+/** Adds rows to the stored results. If those are from another run, the new rows name their own. */
+async function publishFailures(options: Options): Promise<void> {
+  const [now, stored] = [currentProvenance(options.scale), readResults()];
+  checkCommitted(now, options);
+  const origin = isDeepStrictEqual({ ...stored, ...now }, stored) ? {} : { origin: now };
+  const rows = await measure(chosen(failureWorkloads(), options), options, {
+    save: (all) =>
+      writeResults(
+        withMeasured(
+          stored,
+          all.map((row) => ({ ...row, ...origin })),
+        ),
+      ),
+  });
+  console.log(`\n${asText(failureCells(rows))}\n`);
+  log('wrote test/bench/results and README.md');
 }
 
 async function measureSelection(workloads: readonly Workload[], options: Options): Promise<void> {
@@ -76,11 +105,15 @@ async function measureSelection(workloads: readonly Workload[], options: Options
 async function main(options: Options): Promise<void> {
   const workloads = chosen(allWorkloads(), options);
   if (options.isList) {
-    const published = publishedWorkloads(allWorkloads()).map(({ name }) => name);
+    const published = [...publishedWorkloads(allWorkloads()), ...failureWorkloads()].map(
+      ({ name }) => name,
+    );
     for (const { name } of workloads)
       console.log(published.includes(name) ? `${name} (published)` : name);
   } else if (options.isReport) {
     writeResults(readResults());
+  } else if (options.isFailuresOnly) {
+    await publishFailures(options);
   } else if (options.isRecovery) {
     for (const benchmark of RECOVERY_BENCHMARKS)
       console.log(`\n${asText(await benchmark(options.scale))}`);

@@ -4,6 +4,7 @@ import { generateKeyPairSync, randomBytes } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { connect, type ClientHttp2Session } from 'node:http2';
 import { dirname, join } from 'node:path';
+import { createInterface } from 'node:readline';
 import { freePorts } from '../../../node/src/platform/testing/ports.ts';
 import { Background } from '../../conformance/lib/process.ts';
 import { sleep } from '../../../node/src/platform/testing/waiting.ts';
@@ -35,6 +36,9 @@ export interface Request {
   readonly path: string;
   readonly body?: object;
   readonly contentType?: string;
+  /** Receives the response as it arrives, for a watch. */
+  readonly onLine?: (line: string) => void;
+  readonly signal?: AbortSignal;
 }
 
 export class ApiServer {
@@ -53,7 +57,6 @@ export class ApiServer {
     writeFileSync(tokenFile, `${this.#token},admin,admin,system:masters\n`);
     const tls = cluster.certificates;
     const args = [
-      `--etcd-servers=${cluster.endpoints.join(',')}`,
       `--etcd-cafile=${tls.caFile}`,
       `--etcd-certfile=${tls.clientCertFile}`,
       `--etcd-keyfile=${tls.clientKeyFile}`,
@@ -80,9 +83,16 @@ export class ApiServer {
   }
 
   /** Resolves when the API server is ready and has created its namespaces. */
-  static async start(cluster: Cluster, flags: readonly string[] = []): Promise<ApiServer> {
+  static async start(
+    cluster: Cluster,
+    flags: readonly string[] = [],
+    endpoints = cluster.endpoints,
+  ): Promise<ApiServer> {
     const [port] = await freePorts(1);
-    const server = new ApiServer(cluster, port!, flags);
+    const server = new ApiServer(cluster, port!, [
+      `--etcd-servers=${endpoints.join(',')}`,
+      ...flags,
+    ]);
     await server.untilServed('/readyz');
     for (const name of ['default', 'kube-node-lease'])
       await server.untilServed(`/api/v1/namespaces/${name}`);
@@ -105,17 +115,19 @@ export class ApiServer {
   }
 
   /** Returns the body of the response. @throws Error unless the status is 2xx */
-  send({ method, path, body, contentType = 'application/json' }: Request): Promise<string> {
+  send(request: Request): Promise<string> {
+    const { method, path, body, contentType = 'application/json', onLine, signal } = request;
     return new Promise((resolve, reject) => {
       const headers = { authorization: `Bearer ${this.#token}`, 'content-type': contentType };
       const stream = this.#connected().request(
         { ':method': method, ':path': path, ...headers },
-        { endStream: false },
+        { endStream: false, signal },
       );
       let [status, text] = [0, ''];
       stream.setEncoding('utf8');
       stream.on('response', (response) => (status = response[':status'] ?? 0));
       stream.on('data', (chunk: string) => (text += chunk));
+      if (onLine) createInterface(stream).on('line', onLine).on('error', reject);
       stream.on('error', reject);
       stream.on('close', () => {
         if (status >= 200 && status < 300) resolve(text);

@@ -6,6 +6,7 @@ export const RENEWAL_SECONDS = 10;
 const NODES_PER_POD_PER_SECOND = 250;
 const POD_UPDATES = 4;
 const POD_STEP_MS = 200;
+export const LEASES = '/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases';
 const PODS = '/api/v1/namespaces/default/pods';
 
 export interface Write {
@@ -51,33 +52,33 @@ export class NodeLoad {
 }
 
 /** Each job starts at a random point of its interval, so that two loads do not run in lockstep. */
-async function atRate(
+export async function atRate(
   perSecond: number,
   seconds: number,
-  job: () => Promise<unknown>,
+  job: (n: number) => Promise<unknown>,
 ): Promise<void> {
   const beganMs = performance.now();
   const jobs: Promise<unknown>[] = [];
   for (let n = 0; n < Math.floor(perSecond * seconds); n++) {
     const dueMs = beganMs + ((n + Math.random()) * 1000) / perSecond;
     await sleep(Math.max(0, dueMs - performance.now()));
-    jobs.push(job());
+    jobs.push(job(n));
   }
   await Promise.all(jobs);
 }
 
-function renewal(node: number): Request {
+export function renewal(node: number, holder?: string): Request {
   const name = `node-${node}`;
   const renewTime = new Date().toISOString().replace('Z', '000Z');
   return {
     method: 'PATCH',
-    path: `/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases/${name}?fieldManager=kubelet`,
+    path: `${LEASES}/${name}?fieldManager=kubelet`,
     contentType: 'application/apply-patch+yaml',
     body: {
       apiVersion: 'coordination.k8s.io/v1',
       kind: 'Lease',
       metadata: { name },
-      spec: { holderIdentity: name, leaseDurationSeconds: 40, renewTime },
+      spec: { holderIdentity: holder ?? name, leaseDurationSeconds: 40, renewTime },
     },
   };
 }

@@ -9,13 +9,15 @@ figures in README.md. The apiserver workloads run $KUBE_APISERVER, or kube-apise
 
   --main             measure only the main workloads, in two rounds and at most 20 minutes. The
                      other results are kept, with the commit that they were measured on
+  --failures         measure only the failure table, or the rows that --only names, and keep the
+                     other results. Requires root, gcc, strace and iptables
   --resume           measure only what the results of this commit lack, or what failed
   --restart          discard the results of this commit
   --allow-dirty      accept uncommitted changes, and list them in the results
   --minutes N        skip rounds that would end after N minutes (60; no limit for a selection).
                      The last 40% of that time are reserved for the large database
   --rounds N         how often both servers are measured (3)
-  --long-rounds N    the same for defragmentation and new members on the large database (1)
+  --long-rounds N    the same for failures, and for the slowest workloads on the large database (1)
   --scale X          multiply operations, durations and data sizes by X (1)
 
 A selection from all workloads is only printed:
@@ -37,6 +39,7 @@ const text = { type: 'string' } as const;
 const flag = { type: 'boolean', default: false } as const;
 const FLAGS = {
   main: flag,
+  failures: flag,
   resume: flag,
   restart: flag,
   'allow-dirty': flag,
@@ -76,6 +79,8 @@ function optionsOf(args: readonly string[]) {
   if (resume && restart) throw new Error('--resume and --restart cannot be combined');
   if (resume && isSelection) throw new Error('--resume cannot be combined with a selection');
   if (main && isSelection) throw new Error('--main cannot be combined with a selection');
+  if (values.failures && (main || short || resume || restart))
+    throw new Error('--failures cannot be combined with --main, --short, --resume or --restart');
   if (against !== undefined && !short) throw new Error('--against requires --short');
   if (short && (values.rounds ?? minutes) !== undefined)
     throw new Error('--short chooses its own rounds: omit --rounds and --minutes');
@@ -83,6 +88,7 @@ function optionsOf(args: readonly string[]) {
   return {
     isSelection,
     isMainOnly: main,
+    isFailuresOnly: values.failures,
     isShort: short,
     against,
     shouldResume: resume,

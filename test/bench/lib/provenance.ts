@@ -47,6 +47,13 @@ export function currentProvenance(scale: number): Provenance {
   };
 }
 
+export function checkCommitted(now: Provenance, options: Pick<Options, 'allowsDirty'>): void {
+  if (now.uncommitted.length > 0 && !options.allowsDirty) {
+    const files = now.uncommitted.join(', ');
+    throw new Error(`there are uncommitted changes in ${files}. Commit them, or use --allow-dirty`);
+  }
+}
+
 /**
  * Returns the results that a run starts with.
  * @throws Error if the run would mix different code or machines, or discard results by accident
@@ -56,10 +63,7 @@ export function startingResults(
   stored: Results,
   options: Pick<Options, 'allowsDirty' | 'shouldResume' | 'shouldRestart' | 'isMainOnly'>,
 ): Results {
-  if (now.uncommitted.length > 0 && !options.allowsDirty) {
-    const files = now.uncommitted.join(', ');
-    throw new Error(`there are uncommitted changes in ${files}. Commit them, or use --allow-dirty`);
-  }
+  checkCommitted(now, options);
   const difference = (['commit', 'scale', 'machine'] as const).find(
     (name) => now[name] !== stored[name],
   );

@@ -176,6 +176,8 @@ const SUMMARY = [
   'startMs',
   'actionMs',
   'gapMs',
+  'failedRequests',
+  'slowRequests',
   'perSecond',
   'p99Ms',
   'cpuUs',

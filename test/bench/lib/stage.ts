@@ -69,10 +69,13 @@ export async function openTurn(
 ): Promise<Turn> {
   const { members, tls, flags, dataset } = stage;
   const directory = scratchDirectory('bench');
+  const options = { binary, members, tls, flags, directory };
   const cluster = await (dataset?.open(binary, scale) ??
-    Cluster.start({ binary, members, tls, flags, directory }));
-  await stage.setup?.start(cluster, scale).catch((error: unknown) => {
+    stage.setup?.open?.(options) ??
+    Cluster.start(options));
+  await stage.setup?.start(cluster, scale).catch(async (error: unknown) => {
     killChildren();
+    await stage.setup?.stop?.(cluster);
     throw error;
   });
   let isBrokenIn = false;
@@ -95,6 +98,7 @@ export async function openTurn(
       for (const member of cluster.members) await member.process?.stop(signal, STOP_TIMEOUT_MS);
       // A load generator that failed to start may still be running.
       killChildren();
+      await stage.setup?.stop?.(cluster);
       rmSync(directory, { recursive: true, force: true });
     },
   };

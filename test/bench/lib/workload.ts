@@ -1,5 +1,5 @@
 /** A workload runs on etcd and on Binnacle, in clusters that differ only in the binary. */
-import type { Cluster } from '../../conformance/lib/cluster.ts';
+import type { Cluster, ClusterOptions } from '../../conformance/lib/cluster.ts';
 import type { Snapshot } from './measure.ts';
 
 export type { Cluster };
@@ -22,7 +22,11 @@ export interface Setup {
   /** Whether both servers are measured at the same time, so that a disturbance affects both. */
   readonly isSimultaneous: boolean;
   /** @throws Error if a required program is missing */
-  check(): void;
+  readonly check: () => void;
+  /** Starts the cluster, if it does not run on loopback. */
+  open?(options: ClusterOptions): Promise<Cluster>;
+  /** Releases what `open` created. */
+  stop?(cluster: Cluster): Promise<void>;
   /** The processes that this starts are killed with the cluster. */
   start(cluster: Cluster, scale: number): Promise<void>;
 }

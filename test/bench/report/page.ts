@@ -3,6 +3,7 @@ import type { Provenance } from '../lib/provenance.ts';
 import type { Results } from '../lib/results.ts';
 import { compare, hasFailed, isMeasured } from '../lib/statistics.ts';
 import { asMarkdown, type Row } from '../lib/table.ts';
+import { failureSection } from './failures.ts';
 import { findingsOf, shortRatio, valueCells, type Finding } from './finding.ts';
 import { ENTRIES, SECTIONS, type Entry } from './published.ts';
 import { targetCells } from './targets.ts';
@@ -23,6 +24,7 @@ export function page(results: Results): string {
     ...etcdWins(findingsOf(rows, ENTRIES)),
     '## Targets',
     asMarkdown(targetCells(rows), 2),
+    ...failureSection(rows),
     ...SECTIONS.flatMap(({ title, text, entries }) => [
       `## ${title}`,
       text,

@@ -2,6 +2,7 @@
 import type { Results } from '../lib/results.ts';
 import { asMarkdown } from '../lib/table.ts';
 import { findingOf } from './finding.ts';
+import { isMainFailure, mainFailures } from './failures.ts';
 import { findingCells, HEAD, originsOf, warningsOf } from './page.ts';
 
 const BEGIN = '<!-- Start of the figures that `npm run bench` generates. Do not edit. -->';
@@ -31,8 +32,13 @@ export function withFigures(readme: string, results: Results): string {
     BEGIN,
     ...warningsOf(results),
     asMarkdown([HEAD, ...measured.map(findingCells)], 2),
+    ...mainFailures(rows),
     `Binnacle ${versions.binnacle} (commit ${commit})${apiServer} and etcd ${versions.etcd}, on ${machine}.`,
-    ...originsOf(rows.filter(({ name }) => measured.some(({ entry }) => entry.name === name))),
+    ...originsOf(
+      rows.filter(
+        (row) => isMainFailure(row) || measured.some(({ entry }) => entry.name === row.name),
+      ),
+    ),
   ];
   return `${readme.slice(0, from)}${block.join('\n\n')}\n\n${readme.slice(to)}`;
 }

@@ -1,9 +1,6 @@
-/**
- * Each sync on the leader takes 800 ms, while clients write through the two followers. strace delays
- * the system calls, because a preloaded library has no effect on a Go program.
- */
-import { Background } from '../../conformance/lib/process.ts';
+/** Each sync on the leader takes 800 ms, while clients write through the two followers. */
 import { sleep } from '../../../node/src/platform/testing/waiting.ts';
+import { delaySyncs } from '../lib/delay-syncs.ts';
 import { leaderOf } from '../lib/leader.ts';
 import type { Workload } from '../lib/workload.ts';
 import { SteadyLoad } from './run-load.ts';
@@ -15,7 +12,6 @@ const PUTS = ['--rate', '100', '--put-percent', '100', '--before', '1s', '--afte
 
 export function slowDiskWorkload(): Workload {
   let load: SteadyLoad | undefined;
-  let strace: Background | undefined;
   return {
     name: 'slow-leader-disk-3m-plain',
     group: 'slow-disk',
@@ -27,22 +23,17 @@ export function slowDiskWorkload(): Workload {
       const leader = await leaderOf(cluster);
       const followers = cluster.endpoints.filter((url) => url !== leader.clientUrl);
       load = await SteadyLoad.connect(cluster, [...PUTS, '--endpoints', followers.join(',')]);
+      let endDelays: (() => Promise<void>) | undefined;
       const sample = await load.around(async () => {
-        strace = new Background('strace', [
-          ...['-f', '-o', '/dev/null', '-p', String(leader.process?.pid)],
-          ...['-e', 'trace=fsync,fdatasync'],
-          ...['-e', `inject=fsync,fdatasync:delay_enter=${SYNC_DELAY_MS}ms`],
-        ]);
+        endDelays = delaySyncs(leader, SYNC_DELAY_MS);
         await sleep(REACTION_MS);
       });
-      if (strace === undefined || strace.hasEnded || strace.pid < 0)
-        throw new Error('strace is not installed, or is not permitted to attach to the leader');
+      await endDelays?.();
       return sample;
     },
     finish: async () => {
-      await strace?.stop('SIGKILL');
       await load?.end();
-      load = strace = undefined;
+      load = undefined;
     },
   };
 }

@@ -1,6 +1,7 @@
 import type { Workload } from '../lib/workload.ts';
 import { controlPlaneWorkloads } from '../apiserver/control-plane.ts';
 import { apiServerStartWorkloads } from '../apiserver/start.ts';
+import { failureWorkloads } from '../failures/all.ts';
 import { growthWorkloads } from '../growth/all.ts';
 import { largeWorkloads } from '../large/all.ts';
 import { specialWorkloads } from '../special/all.ts';
@@ -20,6 +21,7 @@ export function allWorkloads(): Workload[] {
     ...leaseWorkloads(),
     ...controlPlaneWorkloads(),
     ...apiServerStartWorkloads(),
+    ...failureWorkloads(),
     ...specialWorkloads(),
     ...growthWorkloads(),
     ...largeWorkloads(),

@@ -6,7 +6,6 @@ import { once } from 'node:events';
 import { existsSync, readFileSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
 import { createInterface } from 'node:readline';
-import type { ClusterOptions } from '../../integration/support/cluster.ts';
 import { compile, noCompiler } from '../native/compile.ts';
 
 /** One end of a link: a member's index, or the clients. */
@@ -92,9 +91,9 @@ export class BadNetwork {
     return new BadNetwork(child, responses, prefix, namespaces);
   }
 
-  readonly place: NonNullable<ClusterOptions['place']> = (index) => ({
-    address: `${this.#prefix}.${index + 1}`,
-    launch: () => ({ command: this.#enter(index) }),
+  readonly place = (index: number) => ({
+    address: this.address(index),
+    launch: () => ({ command: this.enter(index) }),
   });
 
   /** Sets the rules for traffic from one side to the other. */
@@ -143,7 +142,7 @@ export class BadNetwork {
       kbits === undefined
         ? ['del', 'dev', 'eth0', 'root']
         : ['replace', 'dev', 'eth0', 'root', ...limit];
-    const [file = '', ...args] = [...this.#enter(index), 'tc', 'qdisc', ...change];
+    const [file = '', ...args] = [...this.enter(index), 'tc', 'qdisc', ...change];
     const { status, stderr } = spawnSync(file, args);
     if (status !== 0 && kbits !== undefined) throw new Error(`tc: ${stderr?.toString()}`);
   }
@@ -151,15 +150,7 @@ export class BadNetwork {
   /** Number of frames delayed by the token bucket since its rate was set. */
   heldBack(index: number): number {
     if (noTrafficControl() !== undefined) return 0;
-    const [file = '', ...args] = [
-      ...this.#enter(index),
-      'tc',
-      '-s',
-      'qdisc',
-      'show',
-      'dev',
-      'eth0',
-    ];
+    const [file = '', ...args] = [...this.enter(index), 'tc', '-s', 'qdisc', 'show', 'dev', 'eth0'];
     const { stdout } = spawnSync(file, args);
     return Number(/overlimits (\d+)/.exec(stdout?.toString() ?? '')?.[1] ?? 0);
   }
@@ -174,7 +165,12 @@ export class BadNetwork {
     await ended;
   }
 
-  #enter(index: number): string[] {
+  address(index: number): string {
+    return `${this.#prefix}.${index + 1}`;
+  }
+
+  /** The start of a command line that runs in a member's namespace. */
+  enter(index: number): string[] {
     return ['nsenter', `--net=${this.#namespaces[index]}`];
   }
 

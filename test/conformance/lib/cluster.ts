@@ -26,6 +26,8 @@ export interface ClusterOptions {
   /** Overrides `binary` per member. */
   readonly binaries?: readonly string[];
   readonly members: number;
+  /** Instead of loopback: each member's address, and the command that runs a program there. */
+  readonly hosts?: readonly { readonly address: string; readonly command: readonly string[] }[];
   readonly directory: string;
   /** False: plain HTTP for clients and peers (default true). */
   readonly tls?: boolean;
@@ -55,7 +57,8 @@ export class Cluster {
   static async start(options: ClusterOptions): Promise<Cluster> {
     const tls = join(options.directory, 'tls');
     const certificates = certificateFilesIn(tls);
-    if (!existsSync(certificates.clientKeyFile)) await makeCertificates(tls);
+    const addresses = options.hosts?.map(({ address }) => address);
+    if (!existsSync(certificates.clientKeyFile)) await makeCertificates(tls, undefined, addresses);
     const cluster = new Cluster(options, certificates);
     const names = Array.from({ length: options.members }, (_, index) => `m${index + 1}`);
     for (const name of names) await cluster.describeMember(name);
@@ -92,7 +95,8 @@ export class Cluster {
 
   /** Allocates ports for a new member without starting it. */
   async describeMember(name: string): Promise<Member> {
-    const { directory, inPlaceOf } = this.#options;
+    const { directory, inPlaceOf, hosts } = this.#options;
+    const address = hosts?.[this.members.length]?.address ?? '127.0.0.1';
     const former = inPlaceOf?.members.find((each) => each.name === name);
     const [clientPort, peerPort] = await freePorts(2);
     const scheme = this.#tls ? 'https' : 'http';
@@ -100,8 +104,8 @@ export class Cluster {
       name,
       dataDir: join(directory, name),
       logFile: join(directory, `${name}.log`),
-      clientUrl: former?.clientUrl ?? `${scheme}://127.0.0.1:${clientPort}`,
-      peerUrl: former?.peerUrl ?? `${scheme}://127.0.0.1:${peerPort}`,
+      clientUrl: former?.clientUrl ?? `${scheme}://${address}:${clientPort}`,
+      peerUrl: former?.peerUrl ?? `${scheme}://${address}:${peerPort}`,
       process: undefined,
     };
     mkdirSync(directory, { recursive: true });
@@ -115,9 +119,10 @@ export class Cluster {
       ...memberFlags(member, initial, state, this.#tls ? this.certificates : undefined),
       ...(this.#options.flags ?? []),
     ];
-    const { binary, binaries } = this.#options;
-    const own = binaries?.[this.members.indexOf(member)] ?? binary;
-    member.process = new Background(own, args, { logFile: member.logFile });
+    const { binary, binaries, hosts } = this.#options;
+    const index = this.members.indexOf(member);
+    const line = [...(hosts?.[index]?.command ?? []), binaries?.[index] ?? binary, ...args];
+    member.process = new Background(line[0]!, line.slice(1), { logFile: member.logFile });
   }
 
   async untilHealthy(timeoutMs = 30_000): Promise<void> {

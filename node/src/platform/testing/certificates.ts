@@ -67,15 +67,19 @@ export const certificateFilesIn = (directory: string): CertificateFiles => ({
 
 /**
  * Writes a new CA and its certificates to `directory`. The server certificate is valid for localhost,
- * 127.0.0.1 and ::1.
+ * 127.0.0.1, ::1 and `addresses`.
  */
 export async function makeCertificates(
   directory: string,
   authorityName = 'test-ca',
+  addresses: readonly string[] = [],
 ): Promise<CertificateFiles> {
   mkdirSync(directory, { recursive: true });
   const authority = await Authority.create(authorityName);
-  const server = await authority.issueServer();
+  const server = await authority.issueServer('server', [
+    ...LOOPBACK,
+    ...addresses.map((ip) => `ip:${ip}`),
+  ]);
   const client = await authority.issueClient();
   const files = certificateFilesIn(directory);
   const write = (path: string, text: string) => writeFileSync(path, text, { mode: 0o600 });

@@ -1,0 +1,17 @@
+/** Delays a member's syncs with strace, because a preloaded library has no effect on a Go program. */
+import type { Member } from '../../conformance/lib/cluster.ts';
+import { Background } from '../../conformance/lib/process.ts';
+
+/** Returns a function that ends the delays. It rejects if they were not in effect. */
+export function delaySyncs(member: Member, delayMs: number): () => Promise<void> {
+  const strace = new Background('strace', [
+    ...['-f', '-o', '/dev/null', '-p', String(member.process?.pid)],
+    ...['-e', 'trace=fsync,fdatasync'],
+    ...['-e', `inject=fsync,fdatasync:delay_enter=${delayMs}ms`],
+  ]);
+  return async () => {
+    if (strace.hasEnded || strace.pid < 0)
+      throw new Error(`strace is not installed, may not attach to ${member.name}, or saw it exit`);
+    await strace.stop('SIGKILL');
+  };
+}
