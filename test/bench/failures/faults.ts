@@ -49,7 +49,13 @@ export function blockPeerPort(index: number): Fault {
     const { port } = new URL(cluster.members[index]!.peerUrl);
     const rule = ['INPUT', '-p', 'tcp', '--dport', port, '-j', 'DROP'];
     const iptables = async (action: string): Promise<void> => {
-      const [program, ...args] = [...network.enter(index), 'iptables', '--wait', action, ...rule];
+      const [program = '', ...args] = [
+        ...network.enter(index),
+        'iptables',
+        '--wait',
+        action,
+        ...rule,
+      ];
       const { code, stderr } = await run(program, args);
       if (code !== 0) throw new Error(`iptables failed: ${stderr}`);
     };

@@ -49,7 +49,8 @@ export function originsOf(rows: readonly Row[]): string[] {
   const notes = rows.flatMap(({ origin }) => {
     if (origin === undefined) return [];
     const { commit, date, machine, versions } = origin;
-    const run = `Binnacle ${versions.binnacle} at that commit and etcd ${versions.etcd}, on ${machine}`;
+    const apiServer = versions.kubernetes ? `, kube-apiserver ${versions.kubernetes}` : '';
+    const run = `Binnacle ${versions.binnacle} at that commit${apiServer} and etcd ${versions.etcd}, on ${machine}`;
     const note = `Workloads marked ${commit.slice(0, 8)} are from a run on ${date}:\n${run}.`;
     return [[note, ...warningsOf(origin)].join('\n')];
   });
