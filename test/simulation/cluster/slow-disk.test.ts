@@ -188,7 +188,7 @@ test.each(SEEDS)('a slow leader steps down under bursts of writes (seed %i)', as
 test('a stalled member knows that it cannot serve once an entry needs its disk', async () => {
   const { scheduler, leader, followers, runFor } = await busyCluster(1);
   const stalled = memberOf(followers[0]!);
-  stalled.state.pace.largeKeys = 1;
+  stalled.state.pace.largeKeys = 0;
   followers[0]!.disk.stall(scheduler.nowMs + 5_000);
   await runFor(3_000);
   expect(stalled.isBacklogFull).toBe(false);
