@@ -81,10 +81,9 @@ export class CorruptionCheck {
     member.logger.info('compared the hash of the keys with the peers', { hashes: String(poll) });
   }
 
-  /** The majority is the reference. etcd's tests wait for the two log messages. */
+  /** The majority is the reference. etcd's tests wait for the log message. */
   private async *compactions(): ReturnType<Audit> {
     const { member, calls } = this;
-    member.logger.info('starting compact hash check');
     for (const own of member.store.hashes().toReversed()) {
       if (own.revision <= this.agreedRevision) break;
       const poll = await HashPoll.take(member, calls, own);

@@ -3,7 +3,7 @@
 // commit, nothing has changed and the restore can be aborted.
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { formatId, messageOf } from '../../base/index.ts';
+import { formatId, isEtcdError, messageOf } from '../../base/index.ts';
 import { commitStaged } from '../../server/index.ts';
 import type { ClusterAccess } from '../../backup/access.ts';
 import type { Destination } from '../../backup/destination.ts';
@@ -242,6 +242,11 @@ async function commitOne(
   }
 }
 
+function isRejectedLogin(error: unknown): boolean {
+  const cause = isBackupError(error) ? error.cause : error;
+  return isEtcdError(cause, 'AuthFailed') || isEtcdError(cause, 'UserEmpty');
+}
+
 async function untilServing(
   plan: RestorePlan,
   options: InPlaceOptions,
@@ -277,6 +282,11 @@ async function untilServing(
       }
     } catch (error) {
       problem = messageOf(error);
+      // The old cluster accepted these credentials, so it is the restored one that rejects them.
+      if (isRejectedLogin(error))
+        return note(
+          'the restored cluster rejects these credentials, so not every member was checked. Use those of the restored data',
+        );
     } finally {
       client.close();
     }
