@@ -68,7 +68,7 @@ export function printOutcome(outcome: Outcome): void {
     case 'in-place': {
       const { point, state, report, generation } = outcome;
       return print(
-        `Restored ${pointName(point, state)}: revision ${report.revision}, cluster ${report.clusterId}, generation ${generation}; the first read succeeded ${durationText(report.pauseMs)} after the commit`,
+        `Restored ${pointName(point, state)}: revision ${report.revision}, cluster ${report.clusterId}, generation ${generation}; the cluster responded ${durationText(report.pauseMs)} after the commit`,
       );
     }
     case 'new-cluster': {
