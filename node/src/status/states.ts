@@ -21,7 +21,7 @@ const note = (what: string, advice: string): State => ({ severity: 'note', what,
 
 const DIVERGED = 'see docs/tasks/diverged-member.md';
 const FREE_MEMORY =
-  'delete unneeded keys and run `binnacle ctl compaction REVISION`, or give the members more memory';
+  'delete unneeded keys, then one more key (a compaction keeps the latest deletions), and run `binnacle ctl compaction REVISION --physical`, or give the members more memory';
 
 /** States that members report themselves. */
 const REPORTED: Readonly<Record<ReportedCode, State>> = {

@@ -68,16 +68,25 @@ test('a learner starts on a slow disk', async ({ skip }) => {
 
 test('a disk stalls under load', async ({ skip }) => {
   skip(noCompiler() !== undefined, noCompiler());
-  const { operator, m1, delaySyncs } = await onSlowDisk([]);
-  delaySyncs(40);
-  await operator.on(m1, async (client) => {
-    for (let i = 0; i < 12; i++)
-      await Promise.all(Array.from({ length: 500 }, () => client.put('load', '')));
-  });
-  await Promise.all([
-    operator.sees('disk-stalled', 'check the disk'),
-    operator.sees('apply-backlog', 'check its disk'),
+  const { operator, m1, m3, delaySyncs } = await onSlowDisk([
+    '--snapshot-count=1000',
+    '--snapshot-catchup-entries=1',
   ]);
+  delaySyncs(20);
+  await operator.sees('disk-stalled', 'check the disk');
+  delaySyncs(0);
+  await operator.on(m3, (client) => client.get('account'));
+
+  // It falls so far behind that it needs a snapshot, which takes long to install.
+  m3.pause();
+  await operator.finds((all) => all.some(({ what }) => what.includes('m3 is unreachable')));
+  await operator.on(m1, async (client) => {
+    for (let i = 0; i < 70; i++)
+      await Promise.all(Array.from({ length: 100 }, () => client.put('load', '')));
+  });
+  delaySyncs(6);
+  m3.resume();
+  await operator.sees('apply-backlog', 'check its disk');
   delaySyncs(0);
   await operator.hasHealthyCluster();
 });
@@ -95,7 +104,7 @@ test('a member is cut off', async ({ skip }) => {
 });
 
 test('a member has less memory than its peers', async () => {
-  const env = { NODE_OPTIONS: '--max-old-space-size=96' };
+  const env = { NODE_OPTIONS: '--max-old-space-size=64' };
   const place = (index: number) => (index === 2 ? { launch: () => ({ env }) } : {});
   const { operator, m1, m3 } = await operate({ members: 3, place });
   for (const [via, error] of [
@@ -104,14 +113,17 @@ test('a member has less memory than its peers', async () => {
   ] as const) {
     await operator.on(via, async (client) => {
       const fill = async (): Promise<void> => {
-        for (let i = 0; ; i++) await client.put(`junk/${i}`.padEnd(20_000), '');
+        for (let i = 0; ; i++) await client.put(`junk/${i}`.padEnd(40_000), '');
       };
       await expect(fill()).rejects.toThrow(error);
     });
     const finding = await (via === m3
       ? operator.sees('memory-full', 'delete unneeded keys')
       : operator.sees('nospace-memory', 'delete unneeded keys'));
-    const { header } = await operator.on(m1, (client) => client.delete('junk/', { prefix: true }));
+    await operator.on(m1, (client) => client.delete('junk/', { prefix: true }));
+    const { header } = await operator.on(m1, (client) =>
+      client.delete(`filler/${via === m3 ? 0 : 1}`),
+    );
     await operator.follows(finding, header.revision);
     await operator.hasHealthyCluster();
   }
