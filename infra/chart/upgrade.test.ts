@@ -60,7 +60,7 @@ describe.concurrent('an upgrade', () => {
     const live = ['kube-system', 'shop', 'web'].map((name) => ({
       apiVersion: 'v1',
       kind: 'Namespace',
-      metadata: { name },
+      metadata: { name, namespace: '', labels: {} },
     }));
     const client = (namespace: string, enabled = true) => ({
       namespace,

@@ -27,7 +27,7 @@ if (noPartitions !== undefined)
   console.log(`skipped: partitions of mixed clusters: ${noPartitions}`);
 
 function placeOf(binary: string, index: number, network: BadNetwork | undefined): Place {
-  const place = network?.place(index, '');
+  const place = network?.place(index);
   const prefix = binary.endsWith('etcd-3.5') ? 'ETCD_EXPERIMENTAL' : 'ETCD';
   const env = { ...SETTINGS, [`${prefix}_SNAPSHOT_CATCHUP_ENTRIES`]: '20' };
   return { ...place, launch: () => ({ ...place?.launch?.(), binary, env }) };

@@ -4,7 +4,7 @@ import { eventSteps } from './scenarios/events.ts';
 import { lifecycleSteps } from './scenarios/lifecycle.ts';
 import { lostNodeSteps } from './scenarios/lost-nodes.ts';
 import { operatorSteps } from './scenarios/operators.ts';
-import { lostDataSteps, namespaceSteps, resetSteps } from './scenarios/protect.ts';
+import { lostDataSteps, namespaceSteps } from './scenarios/protect.ts';
 import { switchSteps } from './scenarios/switch.ts';
 import { threeNodeSteps } from './scenarios/three-nodes.ts';
 
@@ -32,7 +32,7 @@ export const SCENARIOS: readonly Scenario[] = [
   { name: 'events', cluster: ON_ETCD, isSlow: true, steps: eventSteps },
   { name: 'three-nodes', cluster: FOUR_NODES, isSlow: true, steps: threeNodeSteps },
   // In this order, the archive must survive a certificate renewal, an upgrade and a restored snapshot.
-  { name: 'namespace', cluster: ON_BINNACLE, steps: namespaceSteps, resetSteps },
+  { name: 'namespace', cluster: ON_BINNACLE, steps: namespaceSteps },
   { name: 'lifecycle', cluster: ON_BINNACLE, steps: lifecycleSteps },
   { name: 'lost-data', cluster: ON_BINNACLE, steps: lostDataSteps },
   { name: 'reset', cluster: ON_BINNACLE, isSlow: true, steps: resetSteps },
