@@ -28,7 +28,7 @@ export function rejection(message: string): Error {
  */
 export function failDeploymentWith(name: string, checked: Promise<unknown>): void {
   const isInline = (state as { getLocalStore?: () => unknown }).getLocalStore?.() !== undefined;
-  if (!isInline || !pulumi.runtime.hasEngine()) return;
+  if (!isInline || pulumi.runtime.getEngine() === undefined) return;
   // Not released after a failure, because the engine starts deleting when the program completes.
   const release = pulumi.runtime.rpcKeepAlive();
   void checked.then(release, () => failStep(name));
