@@ -107,8 +107,9 @@ test('a CORRUPT alarm', async () => {
   await operator.hasHealthyCluster();
 });
 
-test('a disk that was rolled back, and a log that has lost its end', async () => {
-  const { operator, m1, m2, m3 } = await operate({ members: 3 });
+test('a disk that was rolled back', async () => {
+  // The leader must keep its quorum, and with it the record of what m3 has acknowledged.
+  const { operator, m1, m2, m3 } = await operate({ members: 5 });
   await kill(m3);
   const rollBack = copyDisk(m3);
   start(m3);
@@ -120,7 +121,10 @@ test('a disk that was rolled back, and a log that has lost its end', async () =>
   await operator.sees('stale-disk', 'start those members');
   start(m2);
   await operator.hasHealthyCluster();
+});
 
+test('a log that has lost its end', async () => {
+  const { operator, m1, m2, m3 } = await operate({ members: 3 });
   await kill(m2);
   await commit(operator, m3, 'ACKNOWLEDGED');
   await kill(m1, m3);
