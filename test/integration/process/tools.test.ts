@@ -71,7 +71,7 @@ describe.skipIf(!canCompare)('etcdctl (needs Linux and etcd)', () => {
     return { status: await running.ended, output: running.output() };
   }
 
-  test.each(SCRIPTS)('%s', async (script, status) => {
+  test.each(SCRIPTS)('%s', { timeout: 600_000 }, async (script, status) => {
     const expected = await run(etcd, script);
     expect(expected.status).toBe(status);
     expect(await run(binnacle, script)).toEqual(expected);

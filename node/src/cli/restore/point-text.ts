@@ -1,7 +1,7 @@
 // The rows of a plan that describe the restore point.
 import { ownerText, timeText, type Manifest } from '../../backup/index.ts';
 import type { AuthSummary, RestorePoint, RestoredState } from '../../recovery/index.ts';
-import { printable } from '../../base/index.ts';
+import { ageText, printable } from '../../base/index.ts';
 
 export type Row = readonly [label: string, text: string];
 
@@ -138,12 +138,4 @@ function backupText({ name, savedAt, cluster, member, verified }: Manifest, now:
   const age = ageText(now.getTime() - Date.parse(savedAt));
   const state = verified === null ? 'NOT verified' : 'verified';
   return `${name}, saved ${age} ago from ${ownerText(cluster)}/${member.name}, ${state}`;
-}
-
-function ageText(ms: number): string {
-  const minutes = Math.round(ms / 60_000);
-  if (minutes < 2) return `${Math.max(Math.round(ms / 1000), 0)} seconds`;
-  if (minutes < 120) return `${minutes} minutes`;
-  const hours = Math.round(minutes / 60);
-  return hours < 48 ? `${hours} hours` : `${Math.round(hours / 24)} days`;
 }
