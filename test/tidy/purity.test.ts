@@ -116,9 +116,29 @@ const EXCEPTIONS: { path: string; may: readonly Impurity[]; because: string }[] 
     because: 'it is a tool of this repository',
   },
   {
-    path: 'node/src/backup/temporary-directory.ts',
-    may: ['exit'],
-    because: 'a signal still ends the process, behind its files',
+    path: 'infra/build.ts',
+    may: ['environment'],
+    because: 'it is both a module and a command',
+  },
+  {
+    path: 'infra/stack/live-checks.ts',
+    may: ['environment'],
+    because: 'the environment names the kubeconfig',
+  },
+  {
+    path: 'node/src/pki/self-signed.ts',
+    may: ['clock'],
+    because: 'certificates are valid in real time',
+  },
+  {
+    path: 'node/src/tls/tls-directory.ts',
+    may: ['timer'],
+    because: 'it polls real files',
+  },
+  {
+    path: 'test/simulation/search/main.ts',
+    may: ['output'],
+    because: 'it is a command',
   },
   {
     path: 'node/src/kubernetes/access.ts',
