@@ -66,6 +66,10 @@ function compare(name, before, after) {
       );
 }
 
+/** Each pod template has its own rollout gate, which holds no state, so a new image replaces it. */
+const withoutGateHash = (...args) =>
+  execFileSync(...args).replaceAll(/-rollout-[0-9a-f]{8}\b/g, '-rollout-hash');
+
 function helm() {
   const render = (checkout, file) => {
     const args = [
@@ -79,7 +83,7 @@ function helm() {
       '-f',
       file,
     ];
-    const text = execFileSync(`${process.env.CACHE}/bin/helm`, args, {
+    const text = withoutGateHash(`${process.env.CACHE}/bin/helm`, args, {
       encoding: 'utf8',
       stdio: ['ignore', 'pipe', 'pipe'],
       maxBuffer: 1e9,
@@ -124,7 +128,7 @@ const merged = (a, b) =>
 function pulumi() {
   const run = (checkout) =>
     JSON.parse(
-      execFileSync(
+      withoutGateHash(
         ['node/bin/node', 'node_modules/.bin/node']
           .map((path) => `${checkout}/${path}`)
           .find(fs.existsSync),
