@@ -1,15 +1,19 @@
 // The other servers that this version shares clusters with.
-import { spawnSync } from 'node:child_process';
+import { execFile } from 'node:child_process';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { promisify } from 'node:util';
 import { oracle } from '../integration/support/oracle.ts';
 
-const LAST_RELEASE = '3c3bd797';
+const COMPAT = join(import.meta.dirname, '../compat');
 
 /** Installs it on first use. Undefined without the full Git history. */
-export function lastRelease(): string | undefined {
-  const script = join(import.meta.dirname, '../compat/install.sh');
-  const { status, stdout } = spawnSync(script, [LAST_RELEASE], { encoding: 'utf8' });
-  return status === 0 ? join(stdout.trim(), 'node/bin/binnacle') : undefined;
+export function lastRelease(): Promise<string | undefined> {
+  const commit = readFileSync(join(COMPAT, 'releases.txt'), 'utf8').split(' ', 1);
+  return promisify(execFile)(join(COMPAT, 'install.sh'), commit).then(
+    ({ stdout }) => join(stdout.trim(), 'node/bin/binnacle'),
+    () => undefined,
+  );
 }
 
 /** Each returns the program's path, or undefined if it is not available. */

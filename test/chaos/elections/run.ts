@@ -35,7 +35,7 @@ async function countElections(binary: string): Promise<number[]> {
   }
 }
 
-const release = lastRelease();
+const release = await lastRelease();
 if (release === undefined)
   throw new Error('cannot install the last release; see test/compat/README.md');
 const [ours, theirs] = await Promise.all([countElections(BINARY), countElections(release)]);

@@ -37,7 +37,7 @@ test.for(Object.entries(OTHER_SERVERS))(
   `a cluster with %s stays linearizable (seed ${SEED})`,
   { timeout: 2 * TEST_TIMEOUT_MS },
   async ([name, find], { skip }) => {
-    const other = find();
+    const other = await find();
     if (other === undefined) return skip(`${name} is not installed`);
     const random = new SimRandom(SEED).fork(name);
     const binaries = [BINARY, other, random.pick([BINARY, other])];
