@@ -21,6 +21,7 @@ export async function readCommittedLog(dataDir: string, commitIndex: number): Pr
     if (type === RecordType.State) committed = decode(HardState, data).commit;
     if (type === RecordType.Entry) {
       const entry = decode(Entry, data.slice());
+      if (isV2Request(entry)) entry.data = new Uint8Array(0);
       entries.set(entry.index, entry); // the last entry for an index wins
     }
     if (type === RecordType.Snapshot && decode(Snapshot, data).index > committed) {
@@ -31,6 +32,12 @@ export async function readCommittedLog(dataDir: string, commitIndex: number): Pr
   return [...entries.values()]
     .filter((entry) => entry.index <= commitIndex)
     .sort((a, b) => a.index - b.index);
+}
+
+/** etcd 3.5 publishes member attributes and versions this way: an ID, then the method as field 2. */
+function isV2Request({ data }: Entry): boolean {
+  const afterId = data.findIndex((byte, at) => at > 0 && byte < 0x80) + 1;
+  return data[0] === 0x08 && data[afterId] === 0x12;
 }
 
 async function visitRecords(
