@@ -11,7 +11,11 @@ import { StreamConnection } from './stream-connection.ts';
 import { streamPath, type StreamKind } from './stream-kind.ts';
 
 /** How a dial fails when the host is up and the process is not. */
-const GONE = new Set(['ECONNREFUSED', 'ECONNRESET', 'EPIPE', 'ENOENT', 'unexpected EOF']);
+const GONE = new Set(['ECONNREFUSED', 'ENOENT']);
+/** How it fails while the process is exiting, or behind a proxy, which may be at fault itself. */
+const CLOSED = new Set(['ECONNRESET', 'EPIPE', 'unexpected EOF']);
+/** The second of these dials follows at once, and the others at the usual interval. */
+const CLOSED_DIALS = 4;
 
 export class InboundStream {
   private readonly peer: PeerAddress;
@@ -23,7 +27,8 @@ export class InboundStream {
   private dialing: StreamConnection | undefined;
   private dialedMs = -Infinity;
   private timer: Timer | undefined;
-  private wasLost = false;
+  /** The dials that were closed since the stream was lost; undefined once anything else happens. */
+  private closedDials: number | undefined;
 
   /** @param changed called when the stream is established, and with the reason when it is lost */
   constructor(peer: PeerAddress, kind: StreamKind, changed: (error?: string) => void) {
@@ -109,21 +114,25 @@ export class InboundStream {
 
   private dialEnded(url: string, error: Error | undefined): void {
     const { context, id } = this.peer;
-    const { wasLost } = this;
+    const { closedDials } = this;
     this.dialing = undefined;
-    this.wasLost = false;
+    this.closedDials = undefined;
     this.peer.record(url, error === undefined);
     this.maintainLater();
     if (error === undefined || this.kind !== 'message') return;
-    if (wasLost && GONE.has(codeOf(error) ?? error.message)) context.handlers.peerDown?.(id);
     context.warn('failed to connect to peer', id, { url, error: error.message });
+    if (closedDials === undefined) return;
+    const code = codeOf(error) ?? error.message;
+    if (CLOSED.has(code)) this.closedDials = closedDials + 1;
+    if (GONE.has(code) || this.closedDials === CLOSED_DIALS) context.handlers.peerDown?.(id);
+    else if (this.closedDials === 1) this.maintain();
   }
 
   private lost(reason: Error): void {
     this.established = undefined;
     // The peer ends a stream when it accepts the replacement, and either can be noticed first.
     if (this.dialing !== undefined) return;
-    this.wasLost = true;
+    this.closedDials = 0;
     this.changed(reason.message);
     this.maintainLater();
   }
