@@ -271,7 +271,7 @@ export interface ProvidedArgs {
 /** An application that connects to the cluster. */
 export interface ClientArgs {
   /** Set to false to remove the client and revoke its credentials. Default: true. */
-  enabled?: Input<boolean>;
+  enabled?: boolean;
   /** Existing namespace for the client's Secret. Empty uses the cluster's. */
   namespace?: Input<string>;
   /**

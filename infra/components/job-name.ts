@@ -16,6 +16,7 @@ export function countingJobs(
   job: PendingObject<'Job'>,
 ): PendingObject {
   const object = cronJob.object.apply(async (known) => {
+    // The SDK serializes this marker as an unknown value of any type.
     const name =
       (await knownValue(job.object))?.metadata.name ?? (pulumi.unknown as unknown as string);
     const { spec } = known;

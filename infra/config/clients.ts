@@ -95,7 +95,8 @@ const kubernetesApiServer = section({
 const client = section({
   enabled: flag()
     .default(true)
-    .describe('Set to false to remove the client and revoke its credentials.'),
+    .describe('Set to false to remove the client and revoke its credentials.')
+    .meta(structural),
   namespace: text('the name of a namespace')
     .regex(NAMESPACE, {
       error: 'must be the name of a namespace: lowercase letters, digits and dashes',

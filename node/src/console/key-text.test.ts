@@ -17,5 +17,5 @@ test('valid text is unchanged, and different keys have different texts', () => {
   expect(keyText(Buffer.from('grüße/😀'))).toBe('grüße/😀');
   expect(keyText(Uint8Array.of(0x61, 0xff, 0x62))).toBe('a\udcffb');
   // An encoded surrogate is not valid UTF-8.
-  expect(back(Uint8Array.of(0xed, 0xb2, 0x80))).toEqual(Buffer.from([0xed, 0xb2, 0x80]));
+  expect(back(Uint8Array.of(0xed, 0xb2, 0x80))).toEqual(Uint8Array.of(0xed, 0xb2, 0x80));
 });

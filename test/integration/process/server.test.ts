@@ -17,6 +17,8 @@ function backlogs({ child }: Member): string[] | undefined {
   return own.map((line) => line.split(/\s+/)[2]!);
 }
 
+if (!canCompare) console.log('skipped: comparing processes requires Linux and etcd');
+
 describe.skipIf(!canCompare).each(['etcd', 'binnacle'] as const)(
   '%s (needs Linux and etcd)',
   (kind) => {

@@ -47,6 +47,8 @@ const SCRIPTS: readonly (readonly [string, number])[] = [
   [`etcdctl get probe --endpoints 127.0.0.1:$CLOSED_PORT ${TIMEOUT}`, 0],
 ];
 
+if (!canCompare) console.log('skipped: comparing processes requires Linux and etcd');
+
 describe.skipIf(!canCompare)('etcdctl (needs Linux and etcd)', () => {
   let etcd: Installation, binnacle: Installation;
   let member: Member;
