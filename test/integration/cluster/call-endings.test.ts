@@ -191,7 +191,7 @@ describe.skipIf(!hasOracles)('a put during a failure', () => {
     }
   });
 
-  test('that was forwarded to a leader that is replaced times out as in etcd', async () => {
+  test('that was forwarded to a leader that is replaced is applied once, where etcd times out', async () => {
     const both = await onBoth(async (cluster) => {
       const { leader, followers } = await rolesIn(cluster);
       const call = await RawCall.connect(followers[0]!.clientUrl);
@@ -201,10 +201,8 @@ describe.skipIf(!hasOracles)('a put during a failure', () => {
       await cluster.untilHealthy();
       return { ending, applied: await timesApplied(cluster, 'forwarded') };
     });
-    for (const { ending, applied } of Object.values(both)) {
-      expect(ending).toMatch(TIMED_OUT);
-      expect(applied).toBeLessThanOrEqual(1);
-    }
+    expect(both.etcd.ending).toMatch(TIMED_OUT);
+    expect(both.binnacle).toEqual({ ending: 'status 0: ', applied: 1 });
   });
 
   test('that is pending at shutdown is covered by GOAWAY and has an unknown outcome', async () => {
