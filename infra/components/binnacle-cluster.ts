@@ -17,7 +17,7 @@ import {
   warnOfClass,
   withStorageLabel,
 } from './existing.ts';
-import { afterCheck, register, type Precondition } from './register.ts';
+import { afterCheck, GATE_KEY, register, type Precondition } from './register.ts';
 import { resolveCluster, splitOff, type PendingObject } from './resolve.ts';
 import { failDeploymentWith, knownValue } from './sdk-workarounds.ts';
 import { claimName } from './unique-name.ts';
@@ -140,7 +140,8 @@ function registerMembers(
 ): Members {
   const { main: account, others: rest } = splitOff(objects, 'ServiceAccount');
   const { main, others } = splitOff(rest, 'StatefulSet');
-  const { main: client, others: early } = splitOff(others, 'Service', 'service');
+  const { main: gate, others: ungated } = splitOff(others, 'Deployment', GATE_KEY);
+  const { main: client, others: early } = splitOff(ungated, 'Service', 'service');
   // The account's provider, because a transformation can assign it.
   const claimed: Promise<void> = validated.then(() =>
     claimName(parent, first.getProvider('kubernetes:core:ServiceAccount'), where),
@@ -162,6 +163,7 @@ function registerMembers(
   warnOfClass(members, main, 'storage.class');
   const keepsVolumes = fits.then(() => sameVolumes(members, isEphemeral));
   failDeploymentWith(name, keepsVolumes);
+  register(gate, { parent, name, dependsOn: [members], after: keepsVolumes });
   // Pulumi waits for a Service's endpoints, which exist only once members are ready.
   register(client, { parent, name, dependsOn: [members], after: keepsVolumes });
   const config = before[early.findIndex(({ key }) => key === 'config-map-config')]!;

@@ -157,6 +157,13 @@ describe('dependencies', () => {
     expect(namesOf(named(await run({}), 'db-service'))).toEqual(['db-stateful-set']);
   });
 
+  it('make the update wait for the rollout gate, which the members open', async () => {
+    const gate = named(await run({}), 'db-deployment-rollout');
+    expect(namesOf(gate)).toEqual(['db-stateful-set']);
+    expect(JSON.stringify(gate.inputs)).toContain('pulumi.com/waitFor');
+    expect(JSON.stringify(gate.inputs)).not.toContain('skipAwait');
+  });
+
   it('are not property dependencies, so a replacement does not cascade', async () => {
     for (const { propertyDependencies } of objectsOf(await run(ALL)))
       for (const urns of Object.values(propertyDependencies)) expect(urns).toEqual([]);

@@ -48,8 +48,7 @@ const KINDS: Readonly<Record<string, KindOptions>> = {
     // The configuration overrides manual changes, such as `kubectl scale`.
     annotations: { 'pulumi.com/patchForce': 'true' },
   },
-  // The rollout gate is for other tools. The provider waits for the StatefulSet's revision
-  // regardless of its partition.
+  // These pods wait for the members, and the bootstrap Deployment scales itself to zero.
   Deployment: { annotations: { 'pulumi.com/skipAwait': 'true' } },
   Job: {
     options: { customTimeouts: { create: '20m' } },
@@ -72,10 +71,20 @@ const KINDS: Readonly<Record<string, KindOptions>> = {
 };
 
 /**
+ * The provider can take a StatefulSet's status from before an update for its result. The leader scales
+ * the gate to zero only when the rollout has finished.
+ */
+export const GATE_KEY = 'deployment-rollout';
+const GATE: KindOptions = {
+  options: { customTimeouts: { create: '40m', update: '40m' } },
+  annotations: { 'pulumi.com/waitFor': 'jsonpath={.spec.replicas}=0' },
+};
+
+/**
  * Objects with a hash in their name. A failed update would otherwise leave the previous one in
  * place, and reverting to it would fail with "already exists". See job-name.ts for the reconcile Job.
  */
-const DELETED_FIRST = new Set(['deployment-rollout', 'job-backup-bind', 'job-image']);
+const DELETED_FIRST = new Set([GATE_KEY, 'job-backup-bind', 'job-image']);
 
 /** Delays a resource until it resolves, with further dependencies if there are any. */
 export type Precondition = Promise<readonly pulumi.Resource[] | void>;
@@ -96,7 +105,7 @@ export function register(
 ): pulumi.CustomResource {
   const { key, outline } = pending;
   const { kind, apiVersion } = outline;
-  const special = KINDS[kind] ?? {};
+  const special = key === GATE_KEY ? GATE : (KINDS[kind] ?? {});
   const body = pending.object.apply((object) => annotated(object, special));
   const args = sectionsOf(pending, body);
   const options: pulumi.CustomResourceOptions = {

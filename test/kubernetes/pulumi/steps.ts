@@ -87,6 +87,11 @@ const UNDER_LOAD: Record<string, (checkout: Checkout, shop: Application) => Prom
     await pulumi(...UP);
     assert.equal(await ofMembers('..containers[0].resources.requests.cpu'), '50m');
     assert.equal(await ofMembers('.status.readyReplicas'), '3');
+    const gates = ['deployments', '-l', 'app.kubernetes.io/component=rollout'];
+    assert.equal(
+      await kubectl.run('get', ...gates, '-o', 'jsonpath={.items[*].spec.replicas}'),
+      '0',
+    );
   },
 
   async 'the wrong architecture is rejected'() {
