@@ -104,6 +104,7 @@ describe('a member that joins', () => {
     await cluster.untilHealthy();
     expect(await countOf(second, true)).toBe(301);
     const revision = (await put(second, 'after')).header?.revision ?? 0;
+    expect(await countOf(first, false)).toBe(302);
     const [a, b] = await Promise.all(
       [first, second].map((one) => one.unary(MaintenanceService.hashKV, { revision })),
     );

@@ -6,7 +6,7 @@ import type { Entry, Message, Snapshot } from '../../wire/gen/raft.ts';
 import type { Snapshot as SnapshotRecord } from '../../wire/gen/record.ts';
 
 /** How long news that nobody is waiting for may wait for another message to carry it. */
-const DEFER_MS = 8;
+const DEFER_MS = 5;
 
 export interface ReplicaDriverDeps {
   readonly replica: Replica;
