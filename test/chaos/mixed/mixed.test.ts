@@ -37,6 +37,8 @@ test.for(Object.entries(OTHER_SERVERS))(
   `a cluster with %s stays linearizable (seed ${SEED})`,
   { timeout: 2 * TEST_TIMEOUT_MS },
   async ([name, find], { skip }) => {
+    const isRepetition = name === 'etcd 3.6' || name === 'etcd 3.7';
+    skip(isRepetition && process.env['REPETITIONS'] === '', 'the default CI run has etcd 3.5');
     const other = await find();
     if (other === undefined) return skip(`${name} is not installed`);
     const random = new SimRandom(SEED).fork(name);
