@@ -113,11 +113,11 @@ describe.skipIf(reason !== undefined)(`a bad network (${reason ?? `seed ${SEED}`
           const leader = await leaderOf(cluster);
           for (const index of [0, 1, 2]) network.limitRate(index, index === leader ? 128 : 256);
           await sleep(FAULT_MS[0]);
-          const dropped = [0, 1, 2].map((index) => network.heldBack(index));
-          console.log(
-            `${dropped.join(', ')} frames waited for tc, or ${noTrafficControl() ?? 'none'}`,
-          );
-          if (noTrafficControl() === undefined) expect(Math.max(...dropped)).toBeGreaterThan(0);
+          const reason = noTrafficControl();
+          if (reason !== undefined) return console.log(`skipped: low bandwidth: ${reason}`);
+          await expect
+            .poll(() => Math.max(...[0, 1, 2].map((index) => network.heldBack(index))))
+            .toBeGreaterThan(0);
         },
         async 'every other frame of the leader is lost'(network, cluster) {
           const leader = await leaderOf(cluster);

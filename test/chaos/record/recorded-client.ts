@@ -1,5 +1,6 @@
 // The typed client, with every message that it sends and receives recorded on a tape.
 import type { ClientDuplexStream } from '@grpc/grpc-js';
+import { wasNotExecuted } from '../../../node/src/client/retry.ts';
 import { KvClient } from '../../../node/src/client/kv.ts';
 import { LeaseClient } from '../../../node/src/client/lease.ts';
 import type { ClientOptions } from '../../../node/src/client/options.ts';
@@ -73,7 +74,9 @@ class RecordingTransport extends Transport {
       tape.responded(record, response);
       return response;
     } catch (error) {
-      tape.failed(record, error, options.retry === 'repeatable' && attempts.count > 1);
+      // A retry that finds no connection is not counted as an attempt.
+      const earlier = attempts.count - (wasNotExecuted(error) ? 0 : 1);
+      tape.failed(record, error, options.retry === 'repeatable' && earlier > 0);
       throw error;
     } finally {
       if (options.attempts !== undefined) {

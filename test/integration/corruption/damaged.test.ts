@@ -94,7 +94,8 @@ describe('the write-ahead log', () => {
   test('with a hole in the middle', async () => {
     dataDir = copy('wal-hole');
     const path = lastSegment(dataDir);
-    overwrite(path, Math.floor(usedBytes(path) / 2), new Uint8Array(2_000));
+    // Whole sectors, so that it looks like a torn write wherever the records begin.
+    overwrite(path, Math.floor(usedBytes(path) / 1_024) * 512, new Uint8Array(2_048));
     await expectRefused([/wal ends at index \d+/, /snap\/db\) is at index \d+/], [path]);
   });
 
