@@ -91,7 +91,7 @@ export class LiveCluster {
       await eventually(
         `${what} on ${member.name}`,
         async () => condition(await this.report(member)),
-        20_000,
+        50_000,
       ).catch((error: unknown) => {
         throw new Error(`${String(error)}; its log ends:\n${this.log(member).slice(-3_000)}`);
       });

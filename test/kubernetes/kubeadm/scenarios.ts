@@ -4,7 +4,7 @@ import { eventSteps } from './scenarios/events.ts';
 import { lifecycleSteps } from './scenarios/lifecycle.ts';
 import { lostNodeSteps } from './scenarios/lost-nodes.ts';
 import { operatorSteps } from './scenarios/operators.ts';
-import { lostDataSteps, namespaceSteps } from './scenarios/protect.ts';
+import { lostDataSteps, namespaceSteps, resetSteps } from './scenarios/protect.ts';
 import { switchSteps } from './scenarios/switch.ts';
 import { threeNodeSteps } from './scenarios/three-nodes.ts';
 
