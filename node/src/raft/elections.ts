@@ -124,7 +124,7 @@ export class Elections {
       this.withdraw();
       return this.restartTimer();
     }
-    state.send(MessageType.MsgVoteResp, from).reject = true;
+    this.reject('MsgVote', request);
     // The vote may be split. If so, exactly one of the rivals tries again early.
     if (this.role.kind === 'candidate' && state.options.preVote && this.role.outranks(request))
       this.remainingTicks = Math.min(this.remainingTicks, PRECEDENCE_TICKS);
@@ -137,7 +137,7 @@ export class Elections {
     // The sender may have ignored this member's request while it still trusted the leader.
     if (isPolling && role.outranks(request)) role.askAgain(from);
     if (term < state.term || !this.canVoteFor(request)) {
-      state.send(MessageType.MsgPreVoteResp, from).reject = true;
+      this.reject('MsgPreVote', request);
       // The sender has given up on the leader and cannot win, but this member may.
       if (role.kind === 'follower' && this.leader !== NO_MEMBER && !this.trustsLeader)
         this.campaign('pre-vote');
@@ -148,6 +148,17 @@ export class Elections {
       role.yields = true;
     }
     state.send(MessageType.MsgPreVoteResp, from, term);
+  }
+
+  private reject(type: 'MsgVote' | 'MsgPreVote', { from, index, logTerm }: Message): void {
+    const { state } = this;
+    state.send(MessageType[`${type}Resp`], from).reject = true;
+    state.options.logger.info(`rejected ${type}`, {
+      ...this.fields,
+      'remote-peer-id': formatId(from),
+      'remote-last-entry': { index, term: logTerm },
+      'local-last-entry': state.log.last,
+    });
   }
 
   private canVoteFor({ from, term, index, logTerm }: Message): boolean {
