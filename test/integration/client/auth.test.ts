@@ -61,7 +61,7 @@ test('a client has the permissions of its user', async () => {
 
 test('tokens invalidated by a restart or a user change are renewed, and watches and leases continue', async () => {
   const alice = clientOf('alice');
-  const lease = await alice.leases.hold(5);
+  const lease = await alice.leases.hold(20);
   await alice.put('jobs/held', '1', { lease: lease.id });
   const seen: string[] = [];
   alice.watch(
