@@ -29,6 +29,8 @@ export interface AccessDeps {
   readonly namesInCertificates: boolean;
   /** Resolves once the entry is applied locally. @throws EtcdError on timeout */
   readonly applied: (index: number) => Promise<void>;
+  /** @throws StatusError if the user is suspended, whatever the store permits */
+  readonly checkUser?: ((username: string) => void) | undefined;
 }
 
 /**
@@ -52,6 +54,11 @@ export class AccessControl {
   /** While authentication is disabled, callers can skip all other checks. */
   get isEnabled(): boolean {
     return this.auth.isEnabled;
+  }
+
+  /** Applies even while authentication is disabled. @throws StatusError if the user is suspended */
+  checkUser(username: string): void {
+    this.deps.checkUser?.(username);
   }
 
   /** Returns undefined if the client sent no credentials. @throws EtcdError InvalidAuthToken */
@@ -152,6 +159,7 @@ export class AccessControl {
     const identity =
       signedTokens === undefined ? await this.simpleTokenIdentity(token) : signedTokens.read(token);
     if (identity === undefined) throw new EtcdError('InvalidAuthToken');
+    this.checkUser(identity.username);
     return identity;
   }
 

@@ -137,6 +137,7 @@ async function authenticate(
       logger.warn('rejected a login', { user: name });
       throw new EtcdError('AuthFailed');
     }
+    member.access.checkUser(name);
     const simpleToken = signedTokens === undefined ? tokenPrefix(random) : '';
     const request = { authenticate: { name, password: '', simpleToken } };
     const response = await proposed<AuthenticateResponse>(member, request);

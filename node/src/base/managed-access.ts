@@ -8,8 +8,10 @@ export const MANAGED_ROLE = 'binnacle-managed';
  * - `limit`: `NAME/SUBJECT`, one limit of a user or prefix; `limits`: all of a subject's, from version 0.3
  * - `credential`: `GENERATION/USER`, an entry of the ledger of users
  * - `password`: a restore has cleared this user's generated password
+ * - `serial`: counts the changes of access that the store has received
  */
-export type ManagedKind = 'user' | 'role' | 'limit' | 'limits' | 'credential' | 'password';
+export type ManagedKind =
+  'user' | 'role' | 'limit' | 'limits' | 'credential' | 'password' | 'serial';
 
 export const managedKey = (kind: ManagedKind, name: string): string =>
   `_binnacle/managed/${kind}/${name}`;
@@ -18,6 +20,9 @@ export function managedNames(keys: Iterable<string>, kind: ManagedKind): string[
   const start = managedKey(kind, '');
   return [...keys].flatMap((key) => (key.startsWith(start) ? key.slice(start.length) : []));
 }
+
+export const managedSerial = (keys: Iterable<string>): number =>
+  Math.max(0, ...managedNames(keys, 'serial').map(Number).filter(Number.isSafeInteger));
 
 /** The entries of a kind whose names have two parts. */
 export const managedPairs = (

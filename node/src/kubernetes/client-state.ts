@@ -20,6 +20,8 @@ export interface ClientState {
   readonly ledger: Ledger;
   /** A digest of the accounts that were last applied. Later differences are drift. */
   readonly applied: string;
+  /** Increases when `applied` changes. The store records it too, so members notice older data. */
+  readonly serial: number;
   /** By client: the user that was created for it. Only these get credentials. */
   readonly users: Readonly<Record<string, string>>;
   readonly report?: ClientReport;
@@ -31,7 +33,12 @@ export interface ClientReport {
   readonly clients: readonly { readonly name: string; readonly problem: string }[];
 }
 
-export const NO_CLIENT_STATE: ClientState = { ledger: new Map(), applied: '', users: {} };
+export const NO_CLIENT_STATE: ClientState = {
+  ledger: new Map(),
+  applied: '',
+  serial: 0,
+  users: {},
+};
 
 export function mergeLedgers(...copies: Iterable<readonly [string, number]>[]): Ledger {
   const merged = new Map<string, number>();
@@ -50,7 +57,9 @@ interface StoredState extends Omit<ClientState, 'ledger'> {
 /** An unreadable copy is treated as missing. */
 export function parseClientState(text: string | undefined): ClientState {
   try {
-    const { ledger, credentials, applied, users, report } = JSON.parse(text ?? '') as StoredState; // checked below
+    const { ledger, credentials, applied, serial, users, report } = JSON.parse(
+      text ?? '',
+    ) as StoredState; // checked below
     const newest = Object.entries(credentials).map(([name, { serial, generation, isRemoved }]) => {
       const user = clientUser(name, serial);
       return [
@@ -65,6 +74,7 @@ export function parseClientState(text: string | undefined): ClientState {
     return {
       ledger: mergeLedgers(ledger ? Object.entries(ledger) : newest),
       applied: String(applied),
+      serial: Number.isSafeInteger(serial) ? serial : 0,
       users: { ...users },
       ...(clients && { report: { checkedAtMs: Number(report?.checkedAtMs) || 0, clients } }),
     };
@@ -73,7 +83,7 @@ export function parseClientState(text: string | undefined): ClientState {
   }
 }
 
-export function writeClientState({ ledger, applied, users, report }: ClientState): string {
+export function writeClientState({ ledger, applied, serial, users, report }: ClientState): string {
   const bySerial = [...ledger]
     .map(([user, generation]) => ({
       ...splitClientUser(user),
@@ -86,6 +96,7 @@ export function writeClientState({ ledger, applied, users, report }: ClientState
     ledger: Object.fromEntries(ledger),
     credentials,
     applied,
+    serial,
     users,
     report,
   });

@@ -1,7 +1,7 @@
 // The reconcile job with a real member, real TLS and real restores. The API server is in memory, and
 // this file stands in for the kubelet, the deployment tool and external issuers.
 import { X509Certificate } from 'node:crypto';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { openDestination, save, type ClusterAccess } from '../../../node/src/backup/index.ts';
@@ -75,8 +75,13 @@ export class Installation {
     await started.deploy({}, []);
     started.member.start();
     await started.runTlsJob();
-    started.api.put(CONFIG_MAPS, { metadata: { name: 'binnacle-cluster' } });
+    started.writeRecord();
     return started;
+  }
+
+  /** As the members do. */
+  writeRecord(): void {
+    this.api.put(CONFIG_MAPS, { metadata: { name: 'binnacle-cluster' } });
   }
 
   async deploy(tls: Partial<KitTls>, clients: readonly KitClient[]): Promise<void> {
@@ -122,6 +127,7 @@ export class Installation {
     this.mount.update({
       policy: entry('binnacle-tls', 'policy.json'),
       policyCopy: entry('binnacle-tls-copy', 'policy.json'),
+      clientState: entry('binnacle-tls', 'clients.json'),
       server: side('server'),
       peer: side('peer'),
       client: side('client'),
@@ -184,10 +190,29 @@ export class Installation {
     );
   }
 
+  /** Takes a volume snapshot. @returns a function that puts it back */
+  async copyVolume(): Promise<() => Promise<void>> {
+    const { dataDir } = this.member;
+    const copy = mkdtempSync(`${dataDir}-`);
+    await this.whileStopped(() => cpSync(dataDir, copy, { recursive: true }));
+    return () =>
+      this.whileStopped(() => {
+        rmSync(dataDir, { recursive: true });
+        cpSync(copy, dataDir, { recursive: true });
+      });
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
     this.clientJob?.close();
     await this.member.kill();
     rmSync(this.directory, { recursive: true, force: true });
+  }
+
+  private async whileStopped(work: () => void): Promise<void> {
+    await this.member.stop();
+    work();
+    this.member.start();
+    await eventually('the member', async () => (await fetch(`${this.probeUrl}/readyz`)).ok);
   }
 
   private destination() {

@@ -4,7 +4,10 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import {
   CONFIG_MAPS,
+  RBAC_ROLES,
   SECRETS,
+  STATEFUL_SETS,
+  clientRoleName,
   type KitClient,
   type KitTls,
   type KubernetesObject,
@@ -18,7 +21,7 @@ import { Installation, type Entries } from './installation.ts';
 /** Set BINNACLE_SIMULATION_RUNS=20 for more. */
 const RUNS = Number(process.env['BINNACLE_SIMULATION_RUNS'] ?? 1);
 const PREFIXES = ['/a/', '/b/'];
-const MAPS = ['tls', 'tls-copy', 'config'];
+const MAPS = ['tls', 'tls-copy', 'config', 'cluster'];
 /** How long a member would take to load these. On a slow machine, the check after the wait is only weaker. */
 const RELOAD_MS: Readonly<Record<string, number>> = {
   tls: 1_200,
@@ -26,7 +29,7 @@ const RELOAD_MS: Readonly<Record<string, number>> = {
   'server-tls': 2_700,
 };
 
-type Fault = readonly [kind: 'delete' | 'roll back' | 'restore', suffix: string];
+type Fault = readonly [kind: 'delete' | 'roll back' | 'restore' | 'revert volume', suffix: string];
 
 const CHANGES = ['raise', 'raise', 'remove', 'move', 'roll back', 'roll back', 'none'] as const;
 type Change = (typeof CHANGES)[number];
@@ -44,6 +47,7 @@ class Story {
   private readonly suffixes: readonly string[];
   private readonly versions = new Map<string, Set<KubernetesObject>>();
   private readonly backups: string[] = [];
+  private readonly volumes: (() => Promise<void>)[] = [];
   /** The configurations of the client so far. Undefined: it was not declared. */
   private readonly declared: (KitClient | undefined)[] = [undefined];
   private readonly valid = new Map<string, Entries>();
@@ -64,10 +68,12 @@ class Story {
     await cluster.deploy({ mode }, []);
     await cluster.runTlsJob();
     this.backups.push(await cluster.backUp());
+    this.volumes.push(await cluster.copyVolume());
     await cluster.deploy({ issuer }, []);
     await this.change('raise', 0);
     await this.settle();
     this.backups.push(await cluster.backUp());
+    this.volumes.push(await cluster.copyVolume());
     if (this.suffixes.includes('ca')) await cluster.deploy({ caGeneration: 2 }, []);
     await this.change('raise', 0);
     await this.settle();
@@ -98,6 +104,13 @@ class Story {
     const { cluster } = this;
     this.steps.push(`${kind} ${suffix}`);
     if (kind === 'restore') return cluster.restore(this.backups[Number(suffix)]!);
+    if (kind === 'revert volume') return this.volumes[Number(suffix)]!();
+    if (suffix === 'StatefulSet') return cluster.api.remove(STATEFUL_SETS, 'binnacle');
+    if (suffix === 'Role')
+      return cluster.api.remove(
+        RBAC_ROLES,
+        clientRoleName(cluster.kit, testClient({ name: 'shop' })),
+      );
     const versions = [...(this.versions.get(suffix) ?? [])];
     // The first version differs the most.
     const old = versions[pick % 4 === 3 ? pick % versions.length : 0]!;
@@ -112,6 +125,7 @@ class Story {
     const { cluster } = this;
     const client = this.declared.at(-1);
     await cluster.deploy({}, client ? [client] : []);
+    cluster.writeRecord();
     const [problem] = await cluster.reconcile();
     this.noteRevocations();
     await this.expectClosed();
@@ -213,10 +227,13 @@ test.concurrent.each([
     // A rollback of the configuration is one of the changes.
     const all: Fault[] = [
       ...faultsOf(suffixes),
-      ['delete', 'config'],
+      ...['config', 'cluster', 'StatefulSet', 'Role'].map((name): Fault => ['delete', name]),
       ['restore', '0'],
       ['restore', '1'],
+      ['revert volume', '1'],
     ];
+    // Only a certificate identifies a caller while authentication is disabled.
+    if (tls.mode === 'mutual') all.push(['revert volume', '0']);
     const length = { minLength: all.length, maxLength: all.length };
     const property = fc.asyncProperty(
       fc.shuffledSubarray(all, length),

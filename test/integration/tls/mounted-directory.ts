@@ -20,6 +20,7 @@ export interface Side {
 export interface MountedContent {
   readonly policy?: Policy | string | undefined;
   readonly policyCopy?: string | undefined;
+  readonly clientState?: string | undefined;
   readonly server?: Side | undefined;
   readonly peer?: Side | undefined;
   readonly client?: Side | undefined;
@@ -34,7 +35,15 @@ export class MountedDirectory {
   constructor(path: string) {
     this.path = path;
     mkdirSync(path, { recursive: true });
-    for (const name of ['server', 'peer', 'client', 'login', 'policy.json', 'policy-copy.json']) {
+    for (const name of [
+      'server',
+      'peer',
+      'client',
+      'login',
+      'policy.json',
+      'policy-copy.json',
+      'clients.json',
+    ]) {
       symlinkSync(join('..data', name), join(path, name));
     }
     this.update({});
@@ -60,6 +69,7 @@ export class MountedDirectory {
 function filesOf({
   policy,
   policyCopy,
+  clientState,
   server,
   peer,
   client,
@@ -70,6 +80,7 @@ function filesOf({
     files.push(['policy.json', typeof policy === 'string' ? policy : JSON.stringify(policy)]);
   }
   if (policyCopy !== undefined) files.push(['policy-copy.json', policyCopy]);
+  if (clientState !== undefined) files.push(['clients.json', clientState]);
   for (const [name, side] of Object.entries({ server, peer, client })) {
     if (side === undefined) continue;
     files.push([`${name}/tls.crt`, side.pair.certificate]);

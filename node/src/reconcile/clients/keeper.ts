@@ -83,6 +83,10 @@ async function syncStore(
     ledger,
     onChange,
     hasClients: pass.clients.length > 0,
+    onApplied: (applied) => {
+      const changes = digestOf(applied) === pass.state.applied ? 0 : 1;
+      return owned.setSerial(Math.max(pass.state.serial, owned.serial, 1) + changes);
+    },
     canLogIn: (account) => canLogIn(pass.connection, account),
   });
   const working = accounts.filter((account) => !failed.has(account.client));
@@ -90,6 +94,7 @@ async function syncStore(
     state: {
       ledger,
       applied: digestOf(working),
+      serial: owned.serial,
       users: Object.fromEntries(working.map((account) => [account.client, account.user])),
     },
     problems: [...problems, ...[...failed].map(([name, problem]) => `clients.${name}: ${problem}`)],
@@ -102,7 +107,14 @@ async function versionOf(client: Client, pass: KeeperPass): Promise<string> {
   const { header, kvs } = await client.range(LIMITS_PREFIX, { prefix: true, keysOnly: true });
   const limits = kvs.map((kv) => kv.modRevision);
   const wanted = [pass.clients, pass.isNamedByGeneration, pass.seed, [...pass.state.ledger]];
-  return [header.clusterId, enabled, authRevision, limits, JSON.stringify(wanted)].join(' ');
+  return [
+    header.clusterId,
+    enabled,
+    authRevision,
+    pass.state.serial,
+    limits,
+    JSON.stringify(wanted),
+  ].join(' ');
 }
 
 async function canLogIn(connection: ClientOptions, { user, password }: Account): Promise<boolean> {

@@ -4,6 +4,7 @@ import {
   managedKey,
   managedNames,
   managedPairs,
+  managedSerial,
   type ManagedKind,
 } from '../../base/index.ts';
 import {
@@ -58,6 +59,17 @@ export class Ownership {
       ]),
     );
     return [...whole, ...managedPairs(this.keys, 'limit')];
+  }
+
+  get serial(): number {
+    return managedSerial(this.keys);
+  }
+
+  async setSerial(serial: number): Promise<void> {
+    if (serial <= this.serial) return;
+    const earlier = this.names('serial');
+    await this.claim('serial', String(serial));
+    for (const name of earlier) await this.release('serial', name);
   }
 
   has(kind: ManagedKind, name: string): boolean {

@@ -37,6 +37,8 @@ export interface SyncOptions {
   readonly canLogIn?: ((account: Account) => Promise<boolean>) | undefined;
   /** Called before each change. It can throw to stop the run. */
   readonly beforeChange?: () => Promise<void>;
+  /** Called once only these accounts have access, before their passwords are tried. */
+  readonly onApplied?: (accounts: readonly Account[]) => Promise<void>;
   readonly onChange: (change: string) => void;
 }
 
@@ -86,6 +88,7 @@ class AccountSync {
     if (this.options.hasClients || known.length > 0) await this.enable();
     for (const user of known) if (!wanted.has(user)) await this.owned.release('user', user);
     await this.removeLimits();
+    await this.options.onApplied?.(accounts);
     if (this.options.hasClients && this.owned.has('password', ROOT)) {
       if (this.users.has(ROOT))
         await this.client.auth.changePassword(ROOT, this.options.rootPassword);

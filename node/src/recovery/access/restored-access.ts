@@ -85,6 +85,8 @@ function replaceClients(
   const hashes = new Map(former.map((user) => [user, records.users.get(user)?.password]));
   const credentials = managedPairs(current?.managed ?? [], 'credential');
   for (const entry of credentials) managed.add(managedKey('credential', entry.join('/')));
+  for (const serial of managedNames(current?.managed ?? [], 'serial'))
+    managed.add(managedKey('serial', serial));
   // A client's certificate would also log in a user of the same name that was once created by hand.
   const issued = [...credentials.map(([, user]) => user), ...(ledger?.keys() ?? [])];
   for (const user of [...former, ...issued.filter((one) => !current?.users.includes(one))])

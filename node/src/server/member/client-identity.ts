@@ -5,6 +5,7 @@ import { type Clock, EtcdError, messageOf } from '../../base/index.ts';
 import { JsonWebTokens, readBinaryFileSync, readPemFileSync } from '../../platform/index.ts';
 import { ConfigError, durationMs } from '../../config/index.ts';
 import type { MemberDeps } from './member-deps.ts';
+import { outdatedAccessCheck } from './outdated-access.ts';
 
 const DEFAULT_TTL = '5m';
 
@@ -14,7 +15,9 @@ export function accessOf(
 ): AccessControl {
   // A policy in --tls-dir can accept client certificates without --client-cert-auth being set.
   const namesInCertificates = config.clientTls.clientCertAuth || config.tlsDir !== '';
-  return new AccessControl({ auth: state.auth, signedTokens, namesInCertificates, applied });
+  const { auth } = state;
+  const checkUser = config.tlsDir === '' ? undefined : outdatedAccessCheck(config.tlsDir, auth);
+  return new AccessControl({ auth, signedTokens, namesInCertificates, applied, checkUser });
 }
 
 /**

@@ -24,15 +24,16 @@ export function requestPath(deps: RequestPathDeps): Wrapper {
     (method) => withPipeline(method, policy),
     (method) => tracing?.method(method) ?? method,
     (method) => interceptMethod(method, failover.admit),
-    (method) => interceptMethod(method, checkRole(member)),
+    (method) => interceptMethod(method, admit(member)),
   ];
   return (method) => interceptors.reduceRight((inner, wrap) => wrap(inner), method);
 }
 
-/** Rejects calls that a learner does not serve, and calls that require a leader if there is none. */
-function checkRole(member: Member): Interceptor {
+/** Rejects suspended clients, calls that a learner does not serve, and calls that require a leader if there is none. */
+function admit(member: Member): Interceptor {
   const guard = learnerGuard(member);
   return (call) => {
+    member.access.checkUser(call.certificateCommonName ?? '');
     const rejection = guard(call);
     if (rejection !== undefined) throw rejection;
     return undefined;
