@@ -64,11 +64,11 @@ test('tokens invalidated by a restart or a user change are renewed, and watches 
   const lease = await alice.leases.hold(20);
   await alice.put('jobs/held', '1', { lease: lease.id });
   const seen: string[] = [];
-  alice.watch(
+  await alice.watch(
     'jobs/',
     { prefix: true },
     { events: ({ events }) => void seen.push(...events.map(({ kv }) => kv.text())) },
-  );
+  ).created;
   await alice.put('jobs/2', 'before');
   await eventually('the first event', () => seen.includes('before'));
   await cluster.member(0).restart();

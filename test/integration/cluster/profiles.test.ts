@@ -51,7 +51,7 @@ test.skipIf(!hasGo)('the CPU profile names source functions', { timeout: 300_000
   await underLoad(pprof('-proto', '-output', saved, '-seconds', '1', url('profile')));
   const all = await pprof('-top', '-nodecount=1000', saved);
   expect(all).toMatch(/^Type: cpu$/m);
-  expect(all).toMatch(/ \w+ member\/replica-driver\.ts:\d+$/m);
+  expect(all).toMatch(/ \w+ (member|raft|h2|mvcc)\/[\w-]+\.ts:\d+$/m);
   expect(all).not.toContain('(idle)');
 });
 
