@@ -1,4 +1,6 @@
 // Reports what a member sends, persists and applies to the checkers.
+import { isDeepStrictEqual } from 'node:util';
+import { assert } from '../../../node/src/base/index.ts';
 import type { Member, OpenedMember } from '../../../node/src/server/index.ts';
 import {
   MessageType,
@@ -67,6 +69,11 @@ export function watchMember(parts: Spied): Spy {
     state.restore = async (backend, index, term) => {
       told.installed(host, incarnation, index, term);
       await restore(backend, index, term);
+      const voters = new Set(member.membership.voters().map(({ id }) => id));
+      assert(
+        isDeepStrictEqual(voters, member.replica.status.voters),
+        'the replica has the voters of the installed snapshot',
+      );
     };
   }
 }
