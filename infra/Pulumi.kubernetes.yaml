@@ -1,7 +1,5 @@
 # The Kubernetes cluster of the current context. Set build.registry to build and push the image,
 # or image.registry if it is already pushed.
 config:
-  binnacle:image:
-    registry: localhost
   binnacle:backup:
     enabled: true

@@ -7,6 +7,7 @@ import {
   adoptRetained,
   type BinnacleClusterArgs,
 } from '../components/index.ts';
+import { repositoryOf } from '../objects/names.ts';
 import { buildArgsOf, loadsIntoKind, pullPolicyOnKind, type StackSettings } from './keys.ts';
 import { checkClientNamespaces, platformOfNodes } from './live-checks.ts';
 import { readSettings } from './settings.ts';
@@ -20,6 +21,9 @@ const OUTPUTS = [
   'clientSecretName',
   'clientSecretNames',
 ] as const;
+
+const NO_IMAGE = `This stack neither builds the image nor names its registry, so the members start only if the nodes already have it.
+To build and push it, run: pulumi config set --path build.registry REGISTRY. On kind, set build.enabled to true. For a preloaded image, set image.registry to localhost.`;
 
 /** Returns the stack outputs. */
 export function deploy(): Record<string, pulumi.Output<unknown>> {
@@ -50,7 +54,14 @@ export function deploy(): Record<string, pulumi.Output<unknown>> {
 function builtImage(settings: StackSettings): BinnacleClusterArgs {
   const { build, cluster, config } = settings;
   const isKind = loadsIntoKind(build);
-  if (!isKind && build.registry === '') return {};
+  if (!isKind && build.registry === '') {
+    if (
+      cluster.image?.registry === undefined &&
+      repositoryOf(config.image).startsWith('localhost/')
+    )
+      void pulumi.log.warn(NO_IMAGE);
+    return {};
+  }
   const target = isKind
     ? { kindCluster: build.kindCluster }
     : { registry: build.registry, repository: config.image.repository };

@@ -80,6 +80,18 @@ describe('the stack’s configuration', () => {
     expect(pulumi.RunError.isInstance(error)).toBe(true);
   });
 
+  it.each([
+    ['members: 3', true],
+    ['image: {tag: mine}', true],
+    ['image: {registry: localhost}', false],
+    ['image: {registry: registry.example.com}', false],
+    ['image: {repository: registry.example.com/store}', false],
+  ])('%s warns that the image has no source: %s', async (text, isWarned) => {
+    using warn = vi.spyOn(console, 'warn').mockReturnValue(); // where Pulumi logs without an engine
+    await run(text);
+    expect(warn.mock.calls.join().includes('--path build.registry')).toBe(isWarned);
+  });
+
   it('uses the named context, and updates ConfigMaps in place', async () => {
     kubeconfig(['dev', 'prod']);
     const { resources } = await run('context: prod');
@@ -132,7 +144,7 @@ describe('the stack’s configuration', () => {
       value,
     ]);
     const own = Object.fromEntries(values) as Record<string, object>;
-    if (own['build'] !== undefined) own['build'] = { ...own['build'], enabled: false };
+    own['build'] = { ...own['build'], enabled: false, registry: '' };
     const { resources } = await run(JSON.stringify(own), { stack });
     expect(find(resources, 'kubernetes:apps/v1:StatefulSet')).toBeDefined();
   });
