@@ -2,7 +2,6 @@
 import kubernetes from '@pulumi/kubernetes';
 import * as pulumi from '@pulumi/pulumi';
 import type { KubernetesObject } from '../objects/index.ts';
-import { aliasesOf } from './aliases.ts';
 import type { PendingObject } from './resolve.ts';
 
 /** The constructors differ only in their argument types, which the API server validates. */
@@ -98,7 +97,7 @@ export interface RegisterOptions {
   readonly ignoreChanges?: readonly string[];
 }
 
-/** @returns the resource, whose name depends only on the component name and the object's key */
+/** The resource is named after the object's key, so a changed key needs an alias. A test pins the names. */
 export function register(
   pending: PendingObject,
   { parent, name, dependsOn = [], after, ignoreChanges }: RegisterOptions,
@@ -111,7 +110,6 @@ export function register(
   const options: pulumi.CustomResourceOptions = {
     parent,
     dependsOn: afterCheck(after, dependsOn),
-    aliases: aliasesOf(key, name),
     // Never false, which would override the provider's own choice.
     ...(DELETED_FIRST.has(key) && { deleteBeforeReplace: true }),
     ...special.options,
