@@ -6,6 +6,7 @@ import { repositoryDirectory } from '../../conformance/lib/paths.ts';
 import { Background, run, type Outcome, type RunOptions } from '../../conformance/lib/process.ts';
 
 export const COMMAND_LIMIT_MS = 15 * 60_000;
+export const STACK = 'infra/Pulumi.kind.yaml';
 
 const kitArgs = (args: readonly string[]): string[] =>
   ['run', '--silent', 'kit', '--'].concat(args, '--target', 'kind');
@@ -49,6 +50,9 @@ export class Checkout {
       if (lstatSync(from, { throwIfNoEntry: false }) !== undefined)
         cpSync(from, join(directory, path), { verbatimSymlinks: true });
     }
+    // Without what the README's commands have written to it: settings and a passphrase's salt.
+    const stack = await succeed('git', ['show', `:${STACK}`], { cwd: repositoryDirectory });
+    writeFileSync(join(directory, STACK), stack);
     for (const modules of ['node_modules', 'node/node_modules'])
       if (existsSync(join(repositoryDirectory, modules)))
         symlinkSync(join(repositoryDirectory, modules), join(directory, modules));

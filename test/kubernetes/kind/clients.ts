@@ -4,10 +4,9 @@ import { join } from 'node:path';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 import { Kubectl } from '../kit/kubectl.ts';
 import { Application } from './application.ts';
-import type { Checkout } from './checkout.ts';
+import { STACK, type Checkout } from './checkout.ts';
 import { ctlInPod } from './client-pod.ts';
 
-const STACK = 'infra/Pulumi.kind.yaml';
 const LIMIT_MS = 180_000;
 const DENIED = { code: 'PermissionDenied' };
 

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { run, type RunOptions } from '../../conformance/lib/process.ts';
 import type { Report } from '../../conformance/lib/report.ts';
 import { Kubectl, type Pod } from '../kit/kubectl.ts';
-import { succeed, type Checkout } from './checkout.ts';
+import { STACK, succeed, type Checkout } from './checkout.ts';
 import { Clients } from './clients.ts';
 import { Writer } from './writer.ts';
 
@@ -158,7 +158,7 @@ export async function runKitSteps(
 }
 
 export async function deploy(checkout: Checkout): Promise<void> {
-  checkout.replace('infra/Pulumi.kind.yaml', 'config:\n', SETTINGS);
+  checkout.replace(STACK, 'config:\n', SETTINGS);
   assert.match(await checkout.kit('up', '--yes', '--engine=kubectl'), /a new cluster of 3 members/);
   const nodes = (await members()).map(({ spec }) => spec.nodeName ?? '');
   assert.deepEqual(nodes.sort(), ['binnacle-worker', 'binnacle-worker2', 'binnacle-worker3']);

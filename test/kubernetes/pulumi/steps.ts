@@ -8,7 +8,7 @@ import { scratchDirectory } from '../../conformance/lib/paths.ts';
 import { Background, run } from '../../conformance/lib/process.ts';
 import type { Report } from '../../conformance/lib/report.ts';
 import { Application } from '../kind/application.ts';
-import { COMMAND_LIMIT_MS, succeed, type Checkout } from '../kind/checkout.ts';
+import { COMMAND_LIMIT_MS, STACK, succeed, type Checkout } from '../kind/checkout.ts';
 import { assertVoters, binnacle, kubectl, members, SETTINGS } from '../kind/steps.ts';
 import { Writer } from '../kind/writer.ts';
 import { usePulumi } from './cli.ts';
@@ -44,9 +44,9 @@ async function deploy(checkout: Checkout): Promise<void> {
   const create = ['create', 'cluster', '--name', KIND_CLUSTER, '--config', '-'];
   await succeed('kind', create, { input: KIND_CONFIG });
   await succeed('npm', ['run', 'build']); // as `npm ci` does
-  checkout.replace('infra/Pulumi.kind.yaml', 'config:\n', SETTINGS + CLIENT);
+  checkout.replace(STACK, 'config:\n', SETTINGS + CLIENT);
   for (const key of ['context: kind-', 'kindCluster: '])
-    checkout.replace('infra/Pulumi.kind.yaml', `${key}binnacle`, `${key}${KIND_CLUSTER}`);
+    checkout.replace(STACK, `${key}binnacle`, `${key}${KIND_CLUSTER}`);
   await fromReadme('pulumi stack init kind');
   await assertRejected(['preview'], /the namespace shop does not exist/);
   await kubectl.run('create', 'namespace', 'shop');
