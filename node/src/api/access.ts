@@ -29,8 +29,15 @@ export interface AccessDeps {
   readonly namesInCertificates: boolean;
   /** Resolves once the entry is applied locally. @throws EtcdError on timeout */
   readonly applied: (index: number) => Promise<void>;
-  /** @throws StatusError if the user is suspended, whatever the store permits */
-  readonly checkUser?: ((username: string) => void) | undefined;
+  readonly suspension?: Suspension | undefined;
+}
+
+/** Rejects callers whatever the store permits, even while authentication is disabled. */
+export interface Suspension {
+  /** @param user undefined if unknown @throws StatusError if the caller is suspended */
+  check(user: string | undefined, token?: string): void;
+  /** The token that callers need although authentication is disabled, if any. @throws as `check` */
+  logIn(user: string, password: string): string | undefined;
 }
 
 /**
@@ -42,6 +49,7 @@ const MAX_AWAITED_TOKENS = 100;
 export class AccessControl {
   readonly auth: AuthStore;
   readonly signedTokens: SignedTokens | undefined;
+  readonly suspension: Suspension | undefined;
   private readonly deps: AccessDeps;
   private awaitedTokens = 0;
 
@@ -49,6 +57,7 @@ export class AccessControl {
     this.deps = deps;
     this.auth = deps.auth;
     this.signedTokens = deps.signedTokens;
+    this.suspension = deps.suspension;
   }
 
   /** While authentication is disabled, callers can skip all other checks. */
@@ -56,9 +65,10 @@ export class AccessControl {
     return this.auth.isEnabled;
   }
 
-  /** Applies even while authentication is disabled. @throws StatusError if the user is suspended */
-  checkUser(username: string): void {
-    this.deps.checkUser?.(username);
+  /** @throws StatusError if the caller is suspended. A login is checked by its handler */
+  checkCaller(call: CallContext): void {
+    if (call.path !== '/etcdserverpb.Auth/Authenticate')
+      this.suspension?.check(call.certificateCommonName, tokenOf(call));
   }
 
   /** Returns undefined if the client sent no credentials. @throws EtcdError InvalidAuthToken */
@@ -159,7 +169,7 @@ export class AccessControl {
     const identity =
       signedTokens === undefined ? await this.simpleTokenIdentity(token) : signedTokens.read(token);
     if (identity === undefined) throw new EtcdError('InvalidAuthToken');
-    this.checkUser(identity.username);
+    this.suspension?.check(identity.username);
     return identity;
   }
 

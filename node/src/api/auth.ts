@@ -20,7 +20,7 @@ import {
 import type { InternalRaftRequest } from '../wire/gen/raft-internal.ts';
 import type { Method } from '../wire/index.ts';
 import { proposed } from './applied.ts';
-import type { MemberApi } from './member-api.ts';
+import { headerOf, type MemberApi } from './member-api.ts';
 import { unary, type Registration } from './registration.ts';
 
 export interface AuthDependencies {
@@ -129,15 +129,17 @@ async function authenticate(
   { name, password }: AuthenticateRequest,
   call: CallContext,
 ): Promise<AuthenticateResponse> {
-  const { auth, signedTokens } = member.access;
+  const { auth, signedTokens, suspension } = member.access;
   await member.linearizableRead();
+  const token = suspension?.logIn(name, password);
+  if (token !== undefined) return { header: headerOf(member), token };
   for (;;) {
     const { hash, authRevision } = auth.passwordOf(name);
     if (!(await passwords.matches(password, hash, call))) {
       logger.warn('rejected a login', { user: name });
       throw new EtcdError('AuthFailed');
     }
-    member.access.checkUser(name);
+    suspension?.check(name);
     const simpleToken = signedTokens === undefined ? tokenPrefix(random) : '';
     const request = { authenticate: { name, password: '', simpleToken } };
     const response = await proposed<AuthenticateResponse>(member, request);

@@ -230,10 +230,9 @@ test.concurrent.each([
       ...['config', 'cluster', 'StatefulSet', 'Role'].map((name): Fault => ['delete', name]),
       ['restore', '0'],
       ['restore', '1'],
+      ['revert volume', '0'],
       ['revert volume', '1'],
     ];
-    // Only a certificate identifies a caller while authentication is disabled.
-    if (tls.mode === 'mutual') all.push(['revert volume', '0']);
     const length = { minLength: all.length, maxLength: all.length };
     const property = fc.asyncProperty(
       fc.shuffledSubarray(all, length),

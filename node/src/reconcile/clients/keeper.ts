@@ -83,6 +83,7 @@ async function syncStore(
     ledger,
     onChange,
     hasClients: pass.clients.length > 0,
+    isOutdated: owned.serial < pass.state.serial,
     onApplied: (applied) => {
       const changes = digestOf(applied) === pass.state.applied ? 0 : 1;
       return owned.setSerial(Math.max(pass.state.serial, owned.serial, 1) + changes);

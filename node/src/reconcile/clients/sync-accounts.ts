@@ -24,6 +24,8 @@ export interface SyncOptions {
   readonly ledger: Ledger;
   /** Includes clients that have no account. */
   readonly hasClients: boolean;
+  /** The store was rolled back, so it may not know the users that were revoked. */
+  readonly isOutdated?: boolean;
   /** The user that the cluster's own jobs and tools authenticate as. */
   readonly admin: string;
   /** For the root user, if it does not exist. */
@@ -85,7 +87,7 @@ class AccountSync {
     for (const role of this.owned.names('role')) await this.syncRole(role, roles.get(role));
     for (const account of accounts) await this.provide(account);
     // Without authentication, a removed client would have access to everything.
-    if (this.options.hasClients || known.length > 0) await this.enable();
+    if (this.options.hasClients || this.options.isOutdated || known.length > 0) await this.enable();
     for (const user of known) if (!wanted.has(user)) await this.owned.release('user', user);
     await this.removeLimits();
     await this.options.onApplied?.(accounts);

@@ -41,7 +41,7 @@ export function accessEditor(target: TargetAccess): (database: string) => Promis
     try {
       const records = new AuthRecords(backend);
       const isManaged = hasDeclaredClients(records, target);
-      if (isManaged) edit(records, target, salt);
+      edit(records, target, salt, isManaged);
       const { isEnabled, revision, users, roles } = records;
       return { isEnabled, revision, users: users.names(), roles: roles.names(), isManaged };
     } finally {
@@ -61,17 +61,22 @@ function hasDeclaredClients(
   return current?.isEnabled !== false && generations.length + (current?.managed.length ?? 0) > 0;
 }
 
-function edit(records: AuthRecords, target: TargetAccess, salt: string): void {
+function edit(records: AuthRecords, target: TargetAccess, salt: string, isManaged: boolean): void {
   const managed = new Set(keysOf(records.roles.get(MANAGED_ROLE)?.keyPermission ?? []));
-  replaceClients(records, managed, target);
-  admitTools(records, managed, target, salt);
+  // Otherwise, members would take the restored data for a volume snapshot, and suspend access.
+  const serials = managedNames(target.current?.managed ?? [], 'serial');
+  for (const serial of serials) managed.add(managedKey('serial', serial));
+  if (isManaged) {
+    replaceClients(records, managed, target);
+    admitTools(records, managed, target, salt);
+    records.isEnabled = true;
+  } else if (serials.length === 0) return;
   const entries = [...managed].map((key) => Buffer.from(key)).sort((a, b) => a.compare(b));
   setRole(
     records,
     MANAGED_ROLE,
     entries.map((key) => Permission.create({ key })),
   );
-  records.isEnabled = true;
   // Invalidates signed tokens.
   records.revision = Math.max(records.revision, target.current?.revision ?? 0) + 1;
 }
@@ -85,8 +90,6 @@ function replaceClients(
   const hashes = new Map(former.map((user) => [user, records.users.get(user)?.password]));
   const credentials = managedPairs(current?.managed ?? [], 'credential');
   for (const entry of credentials) managed.add(managedKey('credential', entry.join('/')));
-  for (const serial of managedNames(current?.managed ?? [], 'serial'))
-    managed.add(managedKey('serial', serial));
   // A client's certificate would also log in a user of the same name that was once created by hand.
   const issued = [...credentials.map(([, user]) => user), ...(ledger?.keys() ?? [])];
   for (const user of [...former, ...issued.filter((one) => !current?.users.includes(one))])

@@ -5,7 +5,7 @@ import { type Clock, EtcdError, messageOf } from '../../base/index.ts';
 import { JsonWebTokens, readBinaryFileSync, readPemFileSync } from '../../platform/index.ts';
 import { ConfigError, durationMs } from '../../config/index.ts';
 import type { MemberDeps } from './member-deps.ts';
-import { outdatedAccessCheck } from './outdated-access.ts';
+import { outdatedAccess } from './outdated-access.ts';
 
 const DEFAULT_TTL = '5m';
 
@@ -16,8 +16,8 @@ export function accessOf(
   // A policy in --tls-dir can accept client certificates without --client-cert-auth being set.
   const namesInCertificates = config.clientTls.clientCertAuth || config.tlsDir !== '';
   const { auth } = state;
-  const checkUser = config.tlsDir === '' ? undefined : outdatedAccessCheck(config.tlsDir, auth);
-  return new AccessControl({ auth, signedTokens, namesInCertificates, applied, checkUser });
+  const suspension = config.tlsDir === '' ? undefined : outdatedAccess(config.tlsDir, auth);
+  return new AccessControl({ auth, signedTokens, namesInCertificates, applied, suspension });
 }
 
 /**

@@ -1,5 +1,7 @@
 // A volume snapshot, a quorum recovery or an empty cluster can bring back access that the configuration
 // has withdrawn. The store then has a lower serial than clients.json, until the clients are checked again.
+import { hash } from 'node:crypto';
+import type { Suspension } from '../../api/index.ts';
 import { ROOT, type AuthStore } from '../../auth/index.ts';
 import {
   GrpcStatus,
@@ -9,21 +11,38 @@ import {
   managedSerial,
 } from '../../base/index.ts';
 import { readClientState } from '../../kubernetes/client-state.ts';
+import { readLogin } from '../../kubernetes/login-secret.ts';
 
 const OUTDATED =
   "access is suspended: the store's users are older than the declared clients; it resumes when the Deployment or the reconcile job has checked them";
 
-/**
- * Returns a function that throws for the users of declared clients while the store is outdated. Data is
- * only rolled back while the member is stopped, so the file is read once.
- */
-export function outdatedAccessCheck(tlsDir: string, auth: AuthStore): (user: string) => void {
+/** Every member derives the same token, and none accepts it once authentication is enabled. */
+const tokenOf = (user: string, password: string): string => hash('sha256', `${user}\0${password}`);
+
+/** Data is only rolled back while the member is stopped, so clients.json is read once. */
+export function outdatedAccess(tlsDir: string, auth: AuthStore): Suspension {
   const { ledger, serial } = readClientState(tlsDir);
   let isCurrent = false;
-  return (user) => {
-    if (isCurrent || !ledger.has(user) || user === ROOT || auth.hasRole(user, ROOT)) return;
+  const isOutdated = (): boolean => {
+    if (isCurrent) return false;
     const entries = auth.records.roles.get(MANAGED_ROLE)?.keyPermission ?? [];
-    isCurrent = managedSerial(entries.map(({ key }) => latin1FromBytes(key))) >= serial;
-    if (!isCurrent) throw new StatusError(GrpcStatus.Unavailable, OUTDATED);
+    return !(isCurrent = managedSerial(entries.map(({ key }) => latin1FromBytes(key))) >= serial);
   };
+  const isAdmitted = (user: string | undefined, token = ''): boolean => {
+    if (user !== undefined) return !ledger.has(user) || user === ROOT || auth.hasRole(user, ROOT);
+    // Until the job has enabled authentication again, only its login tells it from a stranger.
+    const login = auth.isEnabled ? undefined : readLogin(tlsDir);
+    if (login === undefined) return auth.isEnabled;
+    return hash('sha256', token) === hash('sha256', tokenOf(login.user, login.password));
+  };
+  const check: Suspension['check'] = (user, token) => {
+    if (isOutdated() && !isAdmitted(user, token))
+      throw new StatusError(GrpcStatus.Unavailable, OUTDATED);
+  };
+  const logIn: Suspension['logIn'] = (user, password) => {
+    if (auth.isEnabled || !isOutdated()) return undefined;
+    check(undefined, tokenOf(user, password));
+    return tokenOf(user, password);
+  };
+  return { check, logIn };
 }

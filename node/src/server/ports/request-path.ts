@@ -33,7 +33,7 @@ export function requestPath(deps: RequestPathDeps): Wrapper {
 function admit(member: Member): Interceptor {
   const guard = learnerGuard(member);
   return (call) => {
-    member.access.checkUser(call.certificateCommonName ?? '');
+    member.access.checkCaller(call);
     const rejection = guard(call);
     if (rejection !== undefined) throw rejection;
     return undefined;
