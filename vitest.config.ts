@@ -57,7 +57,7 @@ const REPETITIONS = [
   // The other console tests, against etcd.
   'test/console/etcd.test.ts',
   // More of doctor's advice, and the loss of a control plane's data on three nodes instead of one.
-  'test/chaos/advice/{availability,data}.test.ts',
+  'test/chaos/advice/{availability,data,whole-cluster}.test.ts',
   'test/integration/control-plane/lost-nodes.test.ts',
 ];
 

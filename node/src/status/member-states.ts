@@ -78,7 +78,7 @@ function alarmFinding({ memberId, alarm }: Alarm, seen: Observation): Finding {
     severity: 'critical',
     what: "CORRUPT is raised for the whole cluster: the members' data differs, and no majority agrees",
     advice:
-      'before removing any member, back up each version of the data (`binnacle ctl endpoint hashkv --cluster` shows which members agree); or restore the last verified backup',
+      'before removing any member, back up each version of the data (`binnacle ctl endpoint hashkv --cluster` shows which members agree); or restore the last verified backup with `binnacle restore --in-place --no-safety-backup`',
     state: 'corrupt',
   };
 }

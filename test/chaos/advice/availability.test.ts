@@ -15,7 +15,7 @@ test('members that wait for their peers, and an interrupted restore', async () =
   m3.start([`--auth-token=jwt,pub-key=${m3.dataDir}/missing.pem,sign-method=RS256`]);
   await operator.sees('start-failed', 'fix that cause');
   await m2.kill();
-  await operator.finds((all) => all.some(({ what }) => what.includes('has no leader')));
+  await operator.reads('has no leader', 'start the other members');
   await m1.restart();
   await operator.sees('waiting-for-quorum', 'start the other members');
   m2.start(['--vouch-timeout=0s']);
@@ -79,7 +79,7 @@ test('a disk stalls under load', async ({ skip }) => {
 
   // It falls so far behind that it needs a snapshot, which takes long to install.
   m3.pause();
-  await operator.finds((all) => all.some(({ what }) => what.includes('m3 is unreachable')));
+  await operator.reads('m3 is unreachable', 'restart the member');
   await operator.on(m1, async (client) => {
     for (let i = 0; i < 70; i++)
       await Promise.all(Array.from({ length: 100 }, () => client.put('load', '')));
@@ -163,7 +163,7 @@ test('a clock is three days ahead', async () => {
   };
   const place = (index: number) => (index === 2 ? { launch: () => ({ env }) } : {});
   const { operator, m3 } = await operate({ members: 3, place });
-  await operator.finds((all) => all.some(({ what }) => what.includes('on m3 is 3 days ahead')));
+  await operator.reads('on m3 is 3 days ahead', 'synchronize the clocks');
   env.NODE_OPTIONS = '';
   await m3.restart();
   await operator.hasHealthyCluster();

@@ -107,6 +107,18 @@ test('a CORRUPT alarm', async () => {
   await operator.hasHealthyCluster();
 });
 
+test('data that differs while no check is enabled', async () => {
+  const { cluster, operator, m1, m3 } = await operate({ members: 3 });
+  await commit(operator, m3, '');
+  await alterUnnoticed(m3);
+  start(m3);
+  await operator.reads("members' data differs", 'back up each version');
+  for (const { name, clientUrl } of [m1, m3])
+    await operator.savesSnapshot(clientUrl, join(cluster.directory, `${name}.db`));
+  await operator.replaces(m3, m1);
+  await operator.hasHealthyCluster();
+});
+
 test('a disk that was rolled back', async () => {
   // The leader must keep its quorum, and with it the record of what m3 has acknowledged.
   const { operator, m1, m2, m3 } = await operate({ members: 5 });

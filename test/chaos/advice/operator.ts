@@ -12,7 +12,7 @@ import { runBinnacle } from '../../integration/support/run-binnacle.ts';
 export const GOOD = 'balance=1000';
 export const TEST_MS = 600_000;
 const WAIT_MS = 120_000;
-const LOGIN = { user: 'root', password: 'secret' };
+export const LOGIN = { user: 'root', password: 'secret' };
 /** Findings that a busy machine causes, and the reminder to check the hardware after a rebuild. */
 const HARMLESS = /ms to respond|is slow|and rebuilt it/;
 
@@ -74,6 +74,13 @@ export class Operator {
     return found;
   }
 
+  /** Like `sees`, for a finding that has no state code. */
+  async reads(what: string, advice: string, ...flags: string[]): Promise<Finding> {
+    const found = await this.finds((all) => all.find((one) => one.what.includes(what)), flags);
+    expect(found.advice).toContain(advice);
+    return found;
+  }
+
   finds<T>(
     select: (findings: Finding[]) => T | undefined | false,
     flags: string[] = [],
@@ -92,6 +99,10 @@ export class Operator {
     const commands = [...advice.replace('REVISION', `${revision}`).matchAll(/`binnacle (.*?)`/g)];
     expect(commands).not.toEqual([]);
     for (const [, command] of commands) await this.run(...command!.split(' '));
+  }
+
+  savesSnapshot(clientUrl: string, file: string): Promise<string> {
+    return new Operator([clientUrl]).run('ctl', 'snapshot', 'save', file);
   }
 
   async makesLeader(member: TestMember): Promise<void> {
