@@ -12,6 +12,7 @@ import time
 import traceback
 
 import etcd3gw
+from patroni.config import Config
 from patroni.dcs import get_dcs
 
 # requests would take these for the CA, whatever its session was told.
@@ -24,8 +25,10 @@ LOGIN = {"username": os.environ["LOGIN_USER"], "password": os.environ["LOGIN_PAS
 
 
 def patroni(name):
-    """Patroni's view of its store, as the node `name` has it."""
-    etcd3 = {"hosts": ADDRESSES, "protocol": "https", "cacert": CA_FILE, "cert": CERT_FILE, "key": KEY_FILE, **LOGIN}
+    """Patroni's view of its store, as the node `name` has it. It reads the variables that the manual sets."""
+    settings = {"hosts": ",".join(ADDRESSES), "protocol": "https", "cacert": CA_FILE, "cert": CERT_FILE, "key": KEY_FILE, **LOGIN}
+    os.environ.update({f"PATRONI_ETCD3_{key.upper()}": value for key, value in settings.items()})
+    etcd3 = Config("", validator=None)["etcd3"]
     timing = {"ttl": 20, "loop_wait": 5, "retry_timeout": 5}
     return get_dcs({"scope": "orders", "name": name, "etcd3": etcd3, **timing})
 
