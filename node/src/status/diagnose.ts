@@ -6,12 +6,11 @@ import { archiveFindings } from './archive.ts';
 import { backupFindings } from './backups.ts';
 import { clockFindings } from './clocks.ts';
 import { dataCheckFindings } from './data-check.ts';
-import { diskFindings } from './disks.ts';
 import { linkFindings } from './links.ts';
 import { MAX_UNAPPLIED_ENTRIES, stateFindings, stopOf } from './member-states.ts';
 import { isMembers, nameOf, titleOf } from './names.ts';
 import type { EndpointObservation, Observation } from './observation.ts';
-import { auditFindings, loginFindings, responds } from './rejections.ts';
+import { loginFindings, responds } from './rejections.ts';
 import type { Finding } from './finding.ts';
 import { STATES, type Severity } from './states.ts';
 
@@ -28,7 +27,6 @@ const ORDER: readonly Severity[] = ['critical', 'warning', 'note'];
 export function diagnose(seen: Observation): Finding[] {
   const responded = seen.endpoints.filter((one) => one.status !== undefined);
   if (!seen.endpoints.some(responds)) return [allUnreachable(seen)];
-  const rejections = [...auditFindings(seen.endpoints), ...loginFindings(seen.endpoints)];
   // A failed or rejected member list request says nothing about quorum.
   const isListRejected =
     !seen.hasQuorum &&
@@ -36,7 +34,7 @@ export function diagnose(seen: Observation): Finding[] {
       seen.endpoints.some((one) => one.needsLogin || one.audit?.isBlocking));
   const findings = [
     ...stateFindings(seen),
-    ...rejections,
+    ...loginFindings(seen.endpoints),
     ...(isListRejected
       ? [...leaderless(seen), ...unreachable(seen)]
       : [...quorum(seen), ...membership(seen)]),
@@ -50,7 +48,6 @@ export function diagnose(seen: Observation): Finding[] {
         seen.members.length === 1,
       ),
     ),
-    ...seen.endpoints.flatMap((one) => diskFindings(nameOf(one, seen.members), one.disk)),
     ...responded.flatMap((one) => member(one, nameOf(one, seen.members))),
     ...seen.endpoints.flatMap((one) => certificate(one, seen.nowMs)),
     ...clockFindings(seen),

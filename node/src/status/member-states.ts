@@ -6,6 +6,7 @@ import { isMembers, nameOf, titleOf } from './names.ts';
 import type { EndpointObservation, Observation } from './observation.ts';
 import { responds } from './rejections.ts';
 import { stateFinding, type Finding } from './finding.ts';
+import { STATES } from './states.ts';
 
 /** Rejections start slightly below 1, because the request itself counts too. */
 const MEMORY_FULL = 0.98;
@@ -41,11 +42,17 @@ function endpointFindings(one: EndpointObservation, seen: Observation): Finding[
   const findings = reported.map(({ code, detail }) => stateFinding(name, code, detail));
   const add = (...state: [Parameters<typeof stateFinding>[1], string?]): void =>
     void findings.push(stateFinding(name, ...state));
+  const warn = (what: string, advice: string): void =>
+    void findings.push({ severity: 'warning', what, advice });
   if (status?.leader === 0n && seen.hasQuorum && reported.length === 0) add('no-leader');
   const unapplied = status === undefined ? 0 : status.raftIndex - status.raftAppliedIndex;
   if (unapplied > MAX_UNAPPLIED_ENTRIES) add('apply-backlog', `${unapplied} committed entries`);
   if (disk === 'stalled') add('disk-stalled');
+  const slow = `the disk of ${name} is slow: syncs take 100 ms or more, which delays writes through this member`;
+  if (disk === 'slow') warn(slow, STATES['disk-stalled'].advice);
+  const dropped = `${one.endpoint}: ${audit?.reason}. Records are queued in memory, then dropped`;
   if (audit?.isBlocking === true) add('audit-blocking', audit.reason);
+  else if (audit !== undefined) warn(dropped, STATES['audit-blocking'].advice);
   if (rejections === undefined) return findings;
   const { memoryUsage, forMemory, forLimits } = rejections;
   const usage = `${Math.round(100 * memoryUsage)}% of the memory for keys is used`;
@@ -53,11 +60,10 @@ function endpointFindings(one: EndpointObservation, seen: Observation): Finding[
   else if (forMemory > 0) add('memory-rejections', String(forMemory));
   if (forLimits > 0) add('limit-rejections', String(forLimits));
   if (memoryUsage >= MEMORY_WARNING && memoryUsage < MEMORY_FULL)
-    findings.push({
-      severity: 'warning',
-      what: `${name}: ${usage}; at 100% it rejects writes that add keys or leases`,
-      advice: 'see docs/alerts/memory-near-limit.md',
-    });
+    warn(
+      `${name}: ${usage}; at 100% it rejects writes that add keys or leases`,
+      'see docs/alerts/memory-near-limit.md',
+    );
   return findings;
 }
 

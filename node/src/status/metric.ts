@@ -7,40 +7,25 @@ import { getText } from '../platform/http.ts';
 import { STATES_PATH, stateReportIn, type StateReport } from '../wire/member-states.ts';
 import { samplesIn } from '../client/metrics-text.ts';
 
-/**
- * @param endpoint as passed to --endpoints @throws Error if the member does not report the metric
- */
-export async function readMetric(
-  name: string,
-  endpoint: string,
-  tls: TlsOptions | undefined,
-  timeoutMs: number,
-): Promise<number> {
-  const [sample] = samplesIn(await readMetrics(endpoint, tls, timeoutMs), name);
-  if (sample === undefined) throw new Error(`could not find ${name} in the metrics of ${endpoint}`);
+/** The endpoint is as passed to --endpoints. */
+type Source = [endpoint: string, tls: TlsOptions | undefined, timeoutMs: number];
+
+/** @throws Error if the member does not report the metric */
+export async function readMetric(name: string, ...source: Source): Promise<number> {
+  const [sample] = samplesIn(await readMetrics(...source), name);
+  if (sample === undefined)
+    throw new Error(`could not find ${name} in the metrics of ${source[0]}`);
   return sample.value;
 }
 
-export const readMetrics = (
-  endpoint: string,
-  tls: TlsOptions | undefined,
-  timeoutMs: number,
-): Promise<string> => readPage('/metrics', endpoint, tls, timeoutMs);
+export const readMetrics = (...source: Source): Promise<string> => readPage('/metrics', ...source);
 
 /** Undefined for etcd and older versions. */
-export const readStates = (
-  endpoint: string,
-  tls: TlsOptions | undefined,
-  timeoutMs: number,
-): Promise<StateReport | undefined> =>
-  readPage(STATES_PATH, endpoint, tls, timeoutMs).then(stateReportIn);
+export const readStates = (...source: Source): Promise<StateReport | undefined> =>
+  readPage(STATES_PATH, ...source).then(stateReportIn);
 
-export async function readPage(
-  path: string,
-  endpoint: string,
-  tls: TlsOptions | undefined,
-  timeoutMs: number,
-): Promise<string> {
+export async function readPage(path: string, ...source: Source): Promise<string> {
+  const [endpoint, tls, timeoutMs] = source;
   const { target, isSecure, isSocket } = parseEndpoint(endpoint, tls !== undefined);
   const url = new URL(`${isSecure ? 'https' : 'http'}://${isSocket ? 'localhost' : target}${path}`);
   return getText(url, {

@@ -1,6 +1,5 @@
 // Findings about members that are up but reject requests, which must not be mistaken for members that are down.
 import type { EndpointObservation } from './observation.ts';
-import { STATES } from './states.ts';
 import type { Finding } from './finding.ts';
 
 /** Whether the member is up, even if it did not return its status. */
@@ -18,17 +17,6 @@ export const responds = ({
   needsLogin === true ||
   audit !== undefined ||
   Boolean(report?.states.length);
-
-export function auditFindings(endpoints: readonly EndpointObservation[]): Finding[] {
-  return endpoints.flatMap(({ endpoint, audit }) => {
-    if (audit === undefined || audit.isBlocking) return [];
-    return {
-      severity: 'warning',
-      what: `${endpoint}: ${audit.reason}. Records are queued in memory, then dropped`,
-      advice: STATES['audit-blocking'].advice,
-    };
-  });
-}
 
 export function loginFindings(endpoints: readonly EndpointObservation[]): Finding[] {
   const denied = endpoints.filter(({ needsLogin }) => needsLogin === true);
