@@ -127,14 +127,21 @@ export async function runKitSteps(
   report: Report,
   checkout: Checkout,
   withSlowSteps: boolean,
+  only: readonly string[],
 ): Promise<void> {
   const writer = await Writer.start(kubectl, join(checkout.directory, '.binnacle/client'));
   const clients = new Clients(checkout, writer.endpoint);
   const steps = { ...UNDER_LOAD, ...(withSlowSteps && SLOW_UNDER_LOAD) };
   try {
+    for (const text of only)
+      assert.ok(
+        Object.keys(steps).some((title) => title.includes(text)),
+        `no step matches ${text}`,
+      );
     await writer.verify();
     for (const [title, step] of Object.entries(steps)) {
-      if (!withSlowSteps && REPETITIONS.has(title)) continue;
+      const isDefault = only.length === 0 && (withSlowSteps || !REPETITIONS.has(title));
+      if (!isDefault && !only.some((text) => title.includes(text))) continue;
       const passed = await report.test(title, async () => {
         await step({ checkout, writer, clients });
         console.log(`       ${await writer.verify()}`);
@@ -145,6 +152,7 @@ export async function runKitSteps(
     await clients.stop();
     await writer.stop();
   }
+  if (only.length > 0) return;
   await report.test('a missing context and a stopped node are explained', () =>
     breakKind(checkout),
   );
