@@ -55,13 +55,11 @@ export const namespaceSteps = ({ node }: Cluster): Steps => ({
   async 'a deleted namespace is restored, and its pods run again'() {
     const [objects, container] = [await node.run(LIST_OBJECTS), await runningContainer(node)];
     assert.equal(objects.split('\n').length, 3);
-    // A restore may lack the writes of the last 100 ms before its time.
-    const time = await node.run('sleep 1; date -u +%FT%T.%3NZ');
     await node.run(`kubectl delete namespace ${NAMESPACE} --wait=false`);
-    const [find = '', restore = ''] = PAGE.blocks('Restore a deleted namespace');
+    const [restore = '', find = ''] = PAGE.blocks('Restore a deleted namespace');
     await node.until(`(${find}) | grep 'delete .*/registry/secrets/shop/token'`);
     await node.until(`! crictl ps --quiet | grep ${container}`);
-    await node.run(`TIME=${time}\n${restore}`);
+    await node.run(restore);
     await node.until(`[ "$(${LIST_OBJECTS} | wc -l)" = 3 ]`);
     assert.equal(await node.run(LIST_OBJECTS), objects);
     assert.notEqual(await runningContainer(node), container);
