@@ -4,41 +4,26 @@ import { asError } from '../base/index.ts';
 import type { DiskFile } from '../base/world.ts';
 import { eventLoopLoad } from './load.ts';
 
-/** Promisifies one callback-style node:fs call. */
-function settled(start: (done: (error: Error | null) => void) => void): Promise<void> {
-  return new Promise((resolve, reject) => {
-    start((error) => {
-      if (error === null) resolve();
-      else reject(error);
-    });
-  });
+const UNRESPONSIVE_MS = 50;
+let runningChanges = 0;
+let busySinceMs = 0;
+
+/** Whether the thread pool has been writing or syncing for a while, without a break. */
+export function isDiskUnresponsive(): boolean {
+  return runningChanges > 0 && performance.now() - busySinceMs >= UNRESPONSIVE_MS;
 }
 
-function writeOnce(
-  descriptor: number,
-  source: Uint8Array,
-  offset: number,
-  position: number,
-): Promise<number> {
+/** Promisifies one callback-style node:fs call that changes a file. */
+function inPool<T = void>(
+  start: (done: (error: Error | null, result?: T) => void) => void,
+): Promise<T> {
   return new Promise((resolve, reject) => {
-    const length = source.length - offset;
-    fs.write(descriptor, source, offset, length, position, (error, written) => {
-      if (error === null) resolve(written);
+    start((error, result) => {
+      runningChanges--;
+      if (error === null) resolve(result as T);
       else reject(error);
     });
-  });
-}
-
-function writevOnce(
-  descriptor: number,
-  sources: readonly Uint8Array[],
-  position: number,
-): Promise<number> {
-  return new Promise((resolve, reject) => {
-    fs.writev(descriptor, sources, position, (error, written) => {
-      if (error === null) resolve(written);
-      else reject(error);
-    });
+    if (runningChanges++ === 0) busySinceMs = performance.now();
   });
 }
 
@@ -71,7 +56,7 @@ const PAUSE_MS = 5_000;
 const quickWrites = new QuickWrites();
 
 function syncInPool(descriptor: number): Promise<void> {
-  return settled((done) => fs.fdatasync(descriptor, done));
+  return inPool((done) => fs.fdatasync(descriptor, done));
 }
 
 /**
@@ -176,14 +161,17 @@ export class RealFile implements DiskFile {
         ? quickWrites.write(this.descriptor, source, position)
         : 0;
     while (done < source.length) {
-      done += await writeOnce(this.descriptor, source, done, position + done);
+      const from = done;
+      done += await inPool<number>((end) =>
+        fs.write(this.descriptor, source, from, source.length - from, position + from, end),
+      );
     }
   }
 
   async writevAt(sources: readonly Uint8Array[], position: number): Promise<void> {
     for (let first = 0; first < sources.length; first += MAX_VECTORS) {
       const part = sources.slice(first, first + MAX_VECTORS);
-      let done = await writevOnce(this.descriptor, part, position);
+      let done = await inPool<number>((end) => fs.writev(this.descriptor, part, position, end));
       // Short writes are rare (a signal or a nearly full disk), so finish one buffer at a time.
       for (const source of part) {
         if (done >= source.length) {
@@ -198,7 +186,7 @@ export class RealFile implements DiskFile {
   }
 
   truncate(size: number): Promise<void> {
-    return settled((done) => fs.ftruncate(this.descriptor, size, done));
+    return inPool((done) => fs.ftruncate(this.descriptor, size, done));
   }
 
   datasync(mayBlock = false): Promise<void> {
@@ -210,6 +198,6 @@ export class RealFile implements DiskFile {
   async close(): Promise<void> {
     if (this.closed) return;
     this.closed = true;
-    await settled((done) => fs.close(this.openDescriptor, done));
+    await inPool((done) => fs.close(this.openDescriptor, done));
   }
 }

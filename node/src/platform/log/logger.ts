@@ -6,6 +6,7 @@ import { formatId } from '../../base/ids.ts';
 import type { LogFields, Logger } from '../../base/logger.ts';
 import { printableLines } from '../../base/printable.ts';
 import { writeFully } from '../process/output.ts';
+import { BackgroundWrites } from './background-writes.ts';
 import { LogSampler } from './log-sampler.ts';
 import { formatTimestamp } from './log-timestamp.ts';
 import type { LogRotation } from './old-logs.ts';
@@ -107,7 +108,7 @@ class ZapLogger implements RootLogger {
 }
 
 /**
- * Opens the outputs. Lines are written synchronously, so that none are lost in a crash.
+ * Opens the outputs.
  * @throws Error if a file cannot be opened or, as in etcd, `default` is combined with other outputs
  */
 export function createLogger(options: LoggerOptions): RootLogger {
@@ -123,9 +124,11 @@ function openSinks(outputs: readonly string[], rotation: LogRotation | undefined
     if (rotation !== undefined && typeof destination === 'string')
       return new RotatingLog(destination, rotation);
     const descriptor = typeof destination === 'string' ? openSync(destination, 'a') : destination;
+    const background = new BackgroundWrites();
     const write = (line: string): void => {
+      const bytes = Buffer.from(line);
       try {
-        writeFully(descriptor, Buffer.from(line));
+        if (!background.takes(descriptor, bytes)) writeFully(descriptor, bytes);
       } catch {
         // A closed pipe or a full disk loses the line, and must not stop the server.
       }

@@ -1,7 +1,7 @@
-// A log file with size-based rotation (--enable-log-rotation). Lines are written synchronously and
-// are never split across files.
+// A log file with size-based rotation (--enable-log-rotation). Lines are never split across files.
 import * as fs from 'node:fs';
 import { dirname } from 'node:path';
+import { BackgroundWrites } from './background-writes.ts';
 import { OldLogs, type LogRotation } from './old-logs.ts';
 
 /**
@@ -15,6 +15,7 @@ export class RotatingLog {
   private readonly path: string;
   private readonly maxSizeBytes: number;
   private readonly oldLogs: OldLogs;
+  private readonly background = new BackgroundWrites();
   private readonly waiting: Buffer[] = [];
   /** The first pending line is partially written. */
   private isLineBegun = false;
@@ -34,7 +35,13 @@ export class RotatingLog {
 
   /** Never throws, because a logging failure must not stop the server. */
   write(line: string): void {
-    if (this.waiting.length < MAX_WAITING_LINES) this.waiting.push(Buffer.from(line));
+    const bytes = Buffer.from(line);
+    // Rotation would block too, so the file can exceed its size until the disk responds.
+    if (this.waiting.length === 0 && this.background.takes(this.file, bytes)) {
+      this.sizeBytes += bytes.length;
+      return;
+    }
+    if (this.waiting.length < MAX_WAITING_LINES) this.waiting.push(bytes);
     try {
       for (let first = this.waiting[0]; first !== undefined; first = this.waiting[0])
         this.writeFirst(first);
