@@ -26,11 +26,16 @@ if (isServer) {
 }
 
 async function runCommand(first: string): Promise<void> {
-  const tool = first === 'completion' ? undefined : name;
-  if (tool === 'etcdctl' && mayWorkOnFiles())
+  if (
+    hasEtcdName() &&
+    argv.includes('completion') &&
+    (await (await import('./util-command.ts')).runCompletion(argv))
+  )
+    return;
+  if (name === 'etcdctl' && mayWorkOnFiles())
     return (await import('./util-command.ts')).runFormerCtl(argv, name);
-  if (tool === 'etcdctl') return (await import('./ctl-command.ts')).runCtl(argv, name);
-  if (tool === 'etcdutl') return (await import('./util-command.ts')).runUtil(argv, name);
+  if (name === 'etcdctl') return (await import('./ctl-command.ts')).runCtl(argv, name);
+  if (name === 'etcdutl') return (await import('./util-command.ts')).runUtil(argv, name);
   if (first === 'ctl') return (await import('./ctl-command.ts')).runCtl(rest);
   return (await import('./dispatch.ts')).dispatch(first, rest);
 }

@@ -35,12 +35,10 @@ import { BackendCorruptError } from '../storage/index.ts';
 import { serverHelp } from './server-help.ts';
 import { versionText } from './version.ts';
 
-/**
- * Invalid flags exit with status 2, as with Go's flag package. All other failures exit with status
- * 1.
- */
 const EXIT_USAGE = 2;
 const EXIT_FAILURE = 1;
+/** etcd parses these as plain text, and validates them later. */
+const TEXT_IN_ETCD = /^(auto-compaction-mode|log-format|tls-m..-version)$/;
 const CLIENT_GRACE_MS = 200;
 /** On by default when started as `etcd`, whose command line must stay valid for etcd itself. */
 const ON_AS_ETCD = ['keep-cluster-version', 'data-check', 'auto-defragment'];
@@ -139,8 +137,14 @@ function readConfig(source: FlagSource): ServerConfig | undefined {
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
     process.stderr.write(`binnacle: ${printableLines(error.message)}\n`);
-    process.exit(EXIT_USAGE);
+    process.exit(startedAs() === 'etcd' ? statusOfEtcd(error, source.argv) : EXIT_USAGE);
   }
+}
+
+/** etcd exits with status 2 only if Go's flag package rejects the command line. */
+function statusOfEtcd({ malformedFlag: flag = '' }: ConfigError, argv: readonly string[]): number {
+  const isTyped = argv.some((word) => /^--?([^=]+)/.exec(word)?.[1] === flag);
+  return isTyped && !TEXT_IN_ETCD.test(flag) ? EXIT_USAGE : EXIT_FAILURE;
 }
 
 /** Handles every way in which the process exits. */

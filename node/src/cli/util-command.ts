@@ -1,5 +1,5 @@
 // Runs the commands of `binnacle util` under the names of etcd's tools.
-import { renamed, runProgram } from '../command-line/commands.ts';
+import { findCommand, renamed, runProgram } from '../command-line/commands.ts';
 import { UTIL } from './util.ts';
 
 /** Prints any failure and sets the exit code. */
@@ -17,4 +17,13 @@ export async function runFormerCtl(argv: readonly string[], name: string): Promi
   );
   const others = CTL.commands.filter((command) => command.name !== 'defrag');
   await runProgram(renamed({ ...CTL, commands: [...others, ...moved] }, name), argv);
+}
+
+/** Returns false if `completion` is not the command. An alias can put global flags before it. */
+export async function runCompletion(argv: readonly string[]): Promise<boolean> {
+  const [first, ...rest] = findCommand((await import('./ctl.ts')).CTL, argv).words;
+  if (first !== 'completion') return false;
+  const help = argv.filter((one) => /^--?h(elp)?$/.test(one));
+  await (await import('./dispatch.ts')).dispatch(first, [...rest, ...help]);
+  return true;
 }

@@ -114,8 +114,11 @@ function expandPrefix(program: Program, before: readonly string[], word: string)
 function printHelpFor(program: Program, flags: readonly string[], words: readonly string[]): void {
   parseLine(flags, [...flagsOfAll(program), HELP]);
   const asked =
-    words.length === 0 || words[0] === 'help' || flags.some((one) => /^--?h(elp)?$/.test(one));
-  const topic = words.filter((word) => word !== 'help');
+    hasEtcdName() ||
+    words.length === 0 ||
+    words[0] === 'help' ||
+    flags.some((one) => /^--?h(elp)?$/.test(one));
+  const topic = words.filter((word) => word !== 'help' && !(word === 'options' && hasEtcdName()));
   const name = topic.join(' ');
   const exact = program.commands.find((command) => command.name === name);
   const listed = program.commands.filter((one) => name === '' || one.name.startsWith(`${name} `));

@@ -50,9 +50,18 @@ export class UnsupportedError extends ExitError {
   }
 }
 
+/** Scripts match etcdctl's whole message, so under that name the cause of a timeout gets its own line. */
+export function failureText(error: unknown): string {
+  const text = messageOf(error);
+  const cause = /(No connection established.*): (?=context deadline exceeded)/s.exec(text);
+  if (cause === null || !hasEtcdName()) return text;
+  process.stderr.write(`Warning: ${printableLines(cause[1]!)}\n`);
+  return text.replace(cause[0], '');
+}
+
 /** Prints `Error: …` and sets the exit code. */
 export function reportFailure(error: unknown, usageExitCode = EXIT_BAD_ARGUMENTS): void {
-  const message = printableLines(messageOf(error));
+  const message = printableLines(failureText(error));
   process.stderr.write(`Error: ${message}\n`);
   process.exitCode = exitCodeOf(error, usageExitCode);
 }

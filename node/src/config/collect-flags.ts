@@ -67,11 +67,11 @@ function flagsFromArgv(argv: readonly string[]): FlagValues {
   } catch (error) {
     if (!(error instanceof FlagError)) throw error;
     const flag = error.flag.replace(/^--?/, '-');
-    if (!error.isUnknown) throw new ConfigError(`flag needs an argument: ${flag}`);
+    if (!error.isUnknown) throw new ConfigError(`flag needs an argument: ${flag}`, flag.slice(1));
     const hint =
       error.suggestion === undefined
         ? '; --help lists the flags'
         : `; did you mean --${error.suggestion}?`;
-    throw new ConfigError(`flag provided but not defined: ${flag}${hint}`);
+    throw new ConfigError(`flag provided but not defined: ${flag}${hint}`, flag.slice(1));
   }
 }

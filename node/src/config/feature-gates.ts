@@ -24,10 +24,11 @@ export function featureGates(text: string) {
     const [name = '', value = ''] = part.split('=').map((one) => one.trim());
     const isOn = booleanOf(value);
     if (!KNOWN_GATES.includes(name))
-      throw new ConfigError(`--feature-gates: unrecognized feature gate: ${name}`);
+      throw new ConfigError(`--feature-gates: unrecognized feature gate: ${name}`, 'feature-gates');
     if (isOn === undefined) {
       throw new ConfigError(
         `--feature-gates: ${name} must be true or false, not ${JSON.stringify(value)}`,
+        'feature-gates',
       );
     }
     gates.set(name, isOn);

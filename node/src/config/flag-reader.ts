@@ -9,18 +9,25 @@ import { integerOf } from './go-integer.ts';
  * @throws ConfigError unless `url` is a valid listen or advertise URL, with a scheme, host and port
  */
 export function checkUrl(flag: string, url: string): void {
-  if (!URL.canParse(url)) throw new ConfigError(`--${flag}: ${JSON.stringify(url)} is not a URL`);
+  if (!URL.canParse(url))
+    throw new ConfigError(`--${flag}: ${JSON.stringify(url)} is not a URL`, flag);
   const { protocol, port, pathname } = new URL(url);
   if (!['http:', 'https:', 'unix:', 'unixs:'].includes(protocol)) {
-    throw new ConfigError(`--${flag}: URL scheme must be http, https, unix, or unixs: ${url}`);
+    throw new ConfigError(
+      `--${flag}: URL scheme must be http, https, unix, or unixs: ${url}`,
+      flag,
+    );
   }
   if (protocol.startsWith('unix')) return;
   // The URL parser drops a scheme's default port, so look for it in the text.
   if (!url.includes('://') || (port === '' && !/:\d+\/?$/.test(url))) {
-    throw new ConfigError(`--${flag}: URL address does not have the form "host:port": ${url}`);
+    throw new ConfigError(
+      `--${flag}: URL address does not have the form "host:port": ${url}`,
+      flag,
+    );
   }
   if (pathname !== '/' && pathname !== '')
-    throw new ConfigError(`--${flag}: URL must not contain a path: ${url}`);
+    throw new ConfigError(`--${flag}: URL must not contain a path: ${url}`, flag);
 }
 
 /** Member IDs are derived from URLs, so this matches Go's url.Parse, which lowercases the scheme. */
@@ -66,6 +73,7 @@ export class FlagReader {
     if (value !== undefined) return value;
     throw new ConfigError(
       `invalid boolean value ${JSON.stringify(text)} for --${name}: use true or false`,
+      name,
     );
   }
 
@@ -75,6 +83,7 @@ export class FlagReader {
     if (integer === undefined || integer >= 2n ** 64n) {
       throw new ConfigError(
         `invalid value ${JSON.stringify(text)} for --${name}: it must be ${wholeNumberHint(name, text)}`,
+        name,
       );
     }
     // The largest integer of a type is a common way to say "unlimited".
@@ -88,6 +97,7 @@ export class FlagReader {
     if (ms === undefined) {
       throw new ConfigError(
         `invalid value ${JSON.stringify(this.text(name))} for --${name}: it must be a duration such as 100ms, 5s or 2h`,
+        name,
       );
     }
     return ms;
@@ -104,6 +114,7 @@ export class FlagReader {
       const list = choices.map((choice) => JSON.stringify(choice)).join(', ');
       throw new ConfigError(
         `invalid value ${JSON.stringify(text)} for --${name}: it must be one of ${list}`,
+        name,
       );
     }
     return found;

@@ -3,8 +3,12 @@
 
 /** The configuration is invalid. The message names the setting and what was expected. */
 export class ConfigError extends Error {
-  constructor(message: string) {
+  /** Set if the flag is unknown or its value cannot be parsed, as opposed to a wrong combination. */
+  readonly malformedFlag: string | undefined;
+
+  constructor(message: string, malformedFlag?: string) {
     super(message);
+    this.malformedFlag = malformedFlag;
     this.name = 'ConfigError';
   }
 }

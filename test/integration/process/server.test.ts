@@ -1,7 +1,15 @@
 // What a parent or a neighbor can observe of a member. etcd must meet the same expectations, except
 // for the differences that docs/tasks/migrate-from-etcd.md lists.
 import { spawnSync } from 'node:child_process';
-import { constants, globSync, readdirSync, readFileSync, readlinkSync, statSync } from 'node:fs';
+import {
+  constants,
+  globSync,
+  readdirSync,
+  readFileSync,
+  readlinkSync,
+  rmdirSync,
+  statSync,
+} from 'node:fs';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { BINARY } from '../support/binary.ts';
 import { canCompare, Installation, sendHarmlessSignals, type Member } from './installation.ts';
@@ -83,6 +91,21 @@ describe.skipIf(!canCompare).each(['etcd', 'binnacle'] as const)(
     });
 
     test.each([
+      ['etcd --heartbeat-interval x', 2],
+      ['etcd -listen-client-urls=x', 2],
+      ['etcd --initial-cluster-state x', 2],
+      ['etcd --feature-gates X=true', 2],
+      ['etcd --name', 2],
+      ['ETCD_HEARTBEAT_INTERVAL=x etcd', 1],
+      ['etcd --heartbeat-interval 5000', 1],
+      ['etcd --auto-compaction-mode x', 1],
+      ['etcd --config-file missing', 1],
+      ['etcd word', 1],
+    ])('%s exits with %d', async (script, status) => {
+      expect(await site.start(script).ended).toBe(status);
+    });
+
+    test.each([
       ['exec etcd <&- >&- 2>&-', 'SIGTERM', 'SIGTERM'],
       ['exec etcd >/dev/full 2>&1', 'SIGINT', 'SIGINT'],
       ['exec etcd', 'SIGHUP', 'SIGHUP'],
@@ -92,6 +115,16 @@ describe.skipIf(!canCompare).each(['etcd', 'binnacle'] as const)(
       const { child, ended } = await site.member(script);
       child.kill(signal);
       expect(await ended).toBe(status);
+    });
+
+    test('hashes passwords after its working directory has been removed', async () => {
+      const other = await site.member(
+        'mkdir gone; cd gone; run() { exec etcd "$@" --data-dir "$OLDPWD/kept"; }; run',
+      );
+      rmdirSync(`${site.directory}/gone`);
+      const request = { method: 'POST', body: '{"name":"user","password":"secret"}' };
+      const response = await fetch(`http://127.0.0.1:${other.port}/v3/auth/user/add`, request);
+      expect(response.status).toBe(200);
     });
 
     test('only Binnacle shuts down cleanly after the reader of its log has gone', async () => {

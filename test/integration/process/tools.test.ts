@@ -6,7 +6,7 @@ import { startForwardProxy } from '../backup/forward-proxy.ts';
 import { canCompare, Installation, sendHarmlessSignals, type Member } from './installation.ts';
 
 const { raw } = String;
-const TIMEOUT = `--command-timeout=1s --dial-timeout=1s 2>&1 | grep -c '^Error: .*context deadline exceeded'`;
+const TIMEOUT = `--endpoints 127.0.0.1:$CLOSED_PORT --command-timeout=1s --dial-timeout=1s 2>&1 | grep -vE '^(Warning:|[{])'; exit $PIPESTATUS`;
 
 /** Each script, with the status that both must exit with. */
 const SCRIPTS: readonly (readonly [string, number])[] = [
@@ -44,7 +44,19 @@ const SCRIPTS: readonly (readonly [string, number])[] = [
     7,
   ],
   [`nohup etcdctl lock l -- sh -c 'kill -HUP $PPID $$; echo alive'`, 0],
-  [`etcdctl get probe --endpoints 127.0.0.1:$CLOSED_PORT ${TIMEOUT}`, 0],
+  [`etcdctl lock l -- grep -E 'Sig(Ign|Blk)' /proc/self/status`, 0],
+  [`etcdctl lock l -- env | cut -d= -f1 | grep -E '^(BINNACLE|MALLOC|NODE)_' | sort`, 0],
+  [`name=a node=b root=c main=d etcdctl lock l -- sh -c 'echo $name $node $root $main'`, 0],
+  ['etcdctl --debug=false put completion bash', 0],
+  ['PATH=$PWD etcdctl get probe', 0],
+  ['etcdctl --user "" completion bash | grep -c "^ *complete .* etcdctl" >/dev/null', 0],
+  ['etcdctl options | grep -c -- --dial-timeout', 0],
+  ['etcdctl member | grep -cm1 " promote "', 0],
+  [`etcdctl get probe ${TIMEOUT}`, 1],
+  [`etcdctl lease grant 5 ${TIMEOUT}`, 1],
+  [`etcdctl endpoint health ${TIMEOUT}`, 1],
+  [`etcdctl endpoint status ${TIMEOUT}`, 1],
+  [`etcdctl snapshot save s.db ${TIMEOUT}`, 5],
 ];
 
 if (!canCompare) console.log('skipped: comparing processes requires Linux and etcd');
@@ -114,6 +126,14 @@ describe.skipIf(!canCompare)('etcdctl (needs Linux and etcd)', () => {
     const { status, output } = await run(binnacle, `exec 2>&1; ${script}`);
     expect(output).toContain(message);
     expect(status).toBeGreaterThan(0);
+  });
+
+  test('a working directory that is not UTF-8 is not mistaken for another', async () => {
+    const restore = 'etcdctl snapshot save s.db >/dev/null && etcdutl snapshot restore s.db 2>&1';
+    const script = raw`mkdir -p odd/$'\xff'; cd odd/$'\xff'; ${restore}; ls .. | wc -l`;
+    expect((await run(binnacle, script)).output).toMatch(
+      /working directory is not valid UTF-8.*\n1\n$/,
+    );
   });
 
   test('completion offers the commands of etcdctl', async () => {

@@ -22,11 +22,10 @@ export function runChild(
   environment: Readonly<Record<string, string>>,
 ): Promise<ChildEnd> {
   const [program = '', ...args] = wasIgnored('SIGHUP') ? [...NOHUP, ...command] : command;
+  const env = { ...process.env, ...environment };
+  for (const name of env['BINNACLE_ADDED']?.split(' ') ?? []) delete env[name];
   return new Promise((resolve) => {
-    const child = spawn(program, args, {
-      stdio: ['ignore', 'inherit', 'inherit'],
-      env: { ...process.env, ...environment },
-    });
+    const child = spawn(program, args, { stdio: ['ignore', 'inherit', 'inherit'], env });
     child.once('error', ({ message }) => resolve({ exitCode: EXIT_NOT_STARTED, failure: message }));
     child.once('close', (code, signal) => {
       if (code === 0) resolve({ exitCode: 0, failure: '' });

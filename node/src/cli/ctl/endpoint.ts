@@ -1,12 +1,5 @@
 // endpoint status, health and hashkv.
-import {
-  durationText,
-  formatId,
-  isEtcdError,
-  messageOf,
-  printable,
-  sizeText,
-} from '../../base/index.ts';
+import { durationText, formatId, isEtcdError, printable, sizeText } from '../../base/index.ts';
 import type { Transport } from '../../client/transport.ts';
 import {
   ClusterService,
@@ -22,6 +15,7 @@ import { alarmName, hashFields, healthFields, statusFields } from './fields.ts';
 import { inFormats, printResponse, print } from './format.ts';
 import { messageJson } from './message-json.ts';
 import { unaryCall, endpointsOf, loginOnce, withTransport } from './session.ts';
+import { failureText } from '../../command-line/errors.ts';
 
 const FORMATS = ['json', 'fields', 'table'] as const;
 
@@ -81,7 +75,7 @@ async function queryAll<Request, Response>(
       responses.push({ endpoint, response: await withTransport(flags, call, [endpoint]) });
     } catch (error) {
       process.stderr.write(
-        `${printable(`Failed to ${what} of endpoint ${endpoint} (${messageOf(error)})`)}\n`,
+        `${printable(`Failed to ${what} of endpoint ${endpoint} (${failureText(error)})`)}\n`,
       );
       process.exitCode = 1;
     }
@@ -223,7 +217,7 @@ async function healthOf(flags: Flags, endpoint: string): Promise<Health> {
     return await withTransport(flags, probe, [endpoint]);
   } catch (error) {
     took ||= durationText(performance.now() - startedMs);
-    return { endpoint, took, error: messageOf(error) };
+    return { endpoint, took, error: failureText(error) };
   }
 }
 

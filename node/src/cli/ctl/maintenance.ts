@@ -1,11 +1,17 @@
 // snapshot save, defrag, alarm and move-leader.
 import { open, rename, rm } from 'node:fs/promises';
-import { durationText, formatId, messageOf } from '../../base/index.ts';
+import { durationText, formatId, messageOf, EtcdError, StatusError } from '../../base/index.ts';
 import type { Client, MaintenanceClient } from '../../client/index.ts';
 import type { Transport } from '../../client/transport.ts';
 import { AlarmAction, MaintenanceService, type AlarmMember } from '../../wire/gen/rpc.ts';
 import { exactly, type Command } from '../../command-line/commands.ts';
-import { EXIT_ERROR, EXIT_INTERRUPTED, ExitError, UsageError } from '../../command-line/errors.ts';
+import {
+  EXIT_ERROR,
+  EXIT_INTERRUPTED,
+  ExitError,
+  UsageError,
+  failureText,
+} from '../../command-line/errors.ts';
 import type { Flags } from '../../command-line/flags.ts';
 import { withProgress } from '../../command-line/progress.ts';
 import { CLUSTER, chosenEndpoints } from './endpoint.ts';
@@ -13,6 +19,7 @@ import { alarmFields, alarmName } from './fields.ts';
 import { inFormats, printResponse, print } from './format.ts';
 import { memberIdOf } from './ids.ts';
 import { unaryCall, endpointsOf, withClient, withTransport } from './session.ts';
+import { hasEtcdName } from '../../platform/process/identity.ts';
 
 const MESSAGE_FORMATS = ['json', 'protobuf'] as const;
 const ALARM_FORMATS = [...MESSAGE_FORMATS, 'fields'] as const;
@@ -70,7 +77,10 @@ async function saveSnapshot(args: readonly string[], flags: Flags): Promise<void
     });
     return storageVersion;
   };
-  const version = await withClient(flags, work, [endpoint]);
+  const version = await withClient(flags, work, [endpoint]).catch((error: unknown) => {
+    const isFromServer = error instanceof StatusError || error instanceof EtcdError;
+    throw isFromServer && hasEtcdName() ? new ExitError(EXIT_INTERRUPTED, error.message) : error;
+  });
   print(`Snapshot saved at ${path}\nServer version ${version}\n`);
 }
 
@@ -122,7 +132,7 @@ async function defragment(args: readonly string[], flags: Flags): Promise<void> 
       ]);
       print(`Finished defragmenting etcd member[${endpoint}]. ${took()}\n`);
     } catch (error) {
-      const reason = messageOf(error);
+      const reason = failureText(error);
       process.stderr.write(
         `Failed to defragment etcd member[${endpoint}]. ${took()}. (${reason})\n`,
       );

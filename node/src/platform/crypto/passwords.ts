@@ -2,6 +2,7 @@
 import { Worker } from 'node:worker_threads';
 import { withoutPort, type CallContext } from '../../base/call.ts';
 import { EtcdError, GrpcStatus, StatusError } from '../../base/errors.ts';
+import { leaveRemovedDirectory } from '../process/invocation.ts';
 
 /** Each increment doubles the work. */
 const MIN_COST = 4;
@@ -141,6 +142,7 @@ export class Passwords {
   /** Started on first use, and again after a failure. */
   private thread(): Worker {
     if (this.worker !== undefined) return this.worker;
+    leaveRemovedDirectory();
     const worker = new Worker(threadFile(), { name: 'binnacle-passwords' });
     this.worker = worker;
     worker.unref();

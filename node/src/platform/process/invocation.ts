@@ -1,8 +1,10 @@
 // The arguments, variables and working directory as the parent passed them. Node decodes them as
 // UTF-8 and replaces invalid bytes with U+FFFD, which would make different keys or paths equal.
-import { existsSync, readFileSync } from 'node:fs';
+import { isUtf8 } from 'node:buffer';
+import { existsSync, readFileSync, realpathSync } from 'node:fs';
 import { escapedFromBytes } from '../../base/escaped-bytes.ts';
 import { printable } from '../../base/printable.ts';
+import { codeOf } from '../../base/thrown.ts';
 
 const mayBeChanged = (text = ''): boolean => text.includes('\ufffd');
 
@@ -19,6 +21,11 @@ export function restoreArguments(): void {
     if (original('environ').some((entry) => entry.startsWith(`${name}=`) && !entry.isWellFormed()))
       throw new Error(`${printable(name)} is not valid UTF-8; convert its value`);
   }
+  // `path.resolve` would otherwise name another directory.
+  if (mayBeChanged(workingDirectory()) && !isUtf8(realpathSync.native('.', 'buffer')))
+    process.cwd = () => {
+      throw new Error('the working directory is not valid UTF-8; use absolute paths');
+    };
 }
 
 function original(file: 'cmdline' | 'environ'): string[] {
@@ -44,5 +51,14 @@ export function workingDirectory(): string {
     return process.cwd();
   } catch {
     return '.';
+  }
+}
+
+/** A worker thread cannot start in a removed directory. Relative paths fail in /dev/fd as they did there. */
+export function leaveRemovedDirectory(): void {
+  try {
+    realpathSync.native('.');
+  } catch (error) {
+    if (codeOf(error) === 'ENOENT') process.chdir('/dev/fd');
   }
 }

@@ -1,6 +1,6 @@
 // Reacts to signals as a Go program does, where Node.js would terminate, dump core or start a debugger.
 import { constants } from 'node:os';
-import { cLibrary } from '../c-library.ts';
+import { cLibrary, ffi } from '../c-library.ts';
 
 const UNUSED = [
   'SIGUSR1',
@@ -14,7 +14,6 @@ const UNUSED = [
 ] as const;
 /** Linux's real-time signals, which Node has no names for. */
 const REAL_TIME = Array.from({ length: 31 }, (_, i) => 34 + i);
-const SIG_IGN = 1n;
 const EXIT_QUIT = 2;
 const TERMINATING = ['SIGTERM', 'SIGINT', 'SIGHUP'] as const;
 
@@ -33,8 +32,10 @@ export function handleSignals(): void {
   });
   const named = UNUSED.flatMap((name) => constants.signals[name] ?? []);
   try {
+    // Child processes would inherit SIG_IGN, so the handler is a function without an effect.
+    const nothing = ffi().dlopen(null).lib.getSymbol('getpid');
     for (const signal of process.platform === 'linux' ? [...named, ...REAL_TIME] : named)
-      cLibrary().signal(signal, SIG_IGN);
+      cLibrary().signal(signal, nothing);
   } catch {
     // Commands that cannot work without node:ffi report that it is missing.
   }
