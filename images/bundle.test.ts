@@ -50,7 +50,7 @@ test('every lazily loaded file loads', async () => {
 });
 
 test('the location table maps to a source line', () => {
-  const text = 'logger.info("starting an etcd server"';
+  const text = 'logger.info("starting the member"';
   const [name = '', lines = []] =
     [...texts]
       .map(([file, all]) => [file, all.split('\n')] as const)
@@ -64,7 +64,7 @@ test('the location table maps to a source line', () => {
     .findLast(([from = 0]) => first + from <= at)!;
   const original = run[1]! + at - first - run[0]!;
   expect(readFileSync(join(PROJECT, source), 'utf8').split('\n')[original - 1]).toContain(
-    'starting an etcd server',
+    'starting the member',
   );
 });
 

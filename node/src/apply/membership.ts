@@ -128,8 +128,9 @@ export class Membership {
 
   setClusterVersion(version: string): void {
     const [from, to] = [this.clusterVersion, majorMinor(version)];
-    if (from === undefined) this.log('set initial cluster version', { 'cluster-version': to });
-    else this.log('updated cluster version', { from: majorMinor(from), to });
+    if (from === undefined)
+      this.log('the cluster has agreed on its first version', { 'cluster-version': to });
+    else this.log('the cluster version has changed', { from: majorMinor(from), to });
     this.clusterVersion = version;
     this.store('cluster', CLUSTER_VERSION_KEY, version);
   }

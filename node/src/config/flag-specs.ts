@@ -369,7 +369,12 @@ export const FLAG_SPECS: readonly FlagSpec[] = [
       '',
       'Path to a YAML configuration file. If set, other flags and environment variables are ignored.',
     ],
-    ['version', 'bool', 'false', 'Print the version and exit.'],
+    [
+      'version',
+      'bool',
+      'false',
+      'Show the versions of Binnacle and its etcd API instead of starting a member.',
+    ],
     ['help', 'bool', 'false', 'Print this help and exit.'],
   ]),
 ];

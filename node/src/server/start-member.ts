@@ -419,7 +419,7 @@ function logStart(config: ServerConfig, logger: Logger): void {
   if (config.inertFlags.length > 0) {
     logger.warn('ignoring flags that have no effect', { flags: config.inertFlags });
   }
-  logger.info('starting an etcd server', {
+  logger.info('starting the member', {
     'etcd-version': ETCD_VERSION,
     'binnacle-version': BINNACLE_VERSION,
     name: config.name,

@@ -49,7 +49,7 @@ export const LEASE_COMMANDS: readonly Command[] = [
   },
   {
     name: 'lease list',
-    summary: 'List all active leases',
+    summary: 'Print the IDs of the leases that exist',
     examples: ['binnacle ctl lease list'],
     run: inFormats(FORMATS, list),
   },
