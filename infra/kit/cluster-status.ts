@@ -5,44 +5,10 @@ import { clientStatuses } from '../../node/src/status/clients.ts';
 import type { Finding } from '../../node/src/status/finding.ts';
 import type { MemberNote } from '../../node/src/status/member-notes.ts';
 import { gatherArchiveState } from './archive-state.ts';
-import type { BackupStatus, KitNames, MemberRow, StatusModel } from './status-model.ts';
+import type { KitNames, MemberRow, StatusModel } from './status-model.ts';
 import type { Kubectl } from './kubectl.ts';
 import { reachablePod } from './member-pod.ts';
-
-interface Pod {
-  readonly metadata: { readonly name: string; readonly deletionTimestamp?: string };
-  readonly spec: { readonly nodeName?: string };
-  readonly status: {
-    readonly phase?: string;
-    readonly conditions?: readonly { readonly type: string; readonly status: string }[];
-    readonly containerStatuses?: readonly {
-      readonly restartCount: number;
-      readonly state?: {
-        readonly waiting?: { readonly reason?: string; readonly message?: string };
-      };
-    }[];
-  };
-}
-
-interface StatefulSet {
-  readonly spec: {
-    readonly replicas: number;
-    readonly template: {
-      readonly spec: { readonly containers: readonly { readonly image: string }[] };
-    };
-  };
-}
-
-interface Job {
-  readonly metadata: { readonly name: string; readonly creationTimestamp: string };
-  readonly status: {
-    readonly conditions?: readonly {
-      readonly type: string;
-      readonly status: string;
-      readonly message?: string;
-    }[];
-  };
-}
+import { jobState, type Job, type PrintedPod, type PrintedSet } from './objects.ts';
 
 /** An item of `binnacle doctor -w json`. */
 type Reported = Finding & Partial<MemberNote>;
@@ -52,11 +18,11 @@ export async function gatherStatus(
   kubectl: Kubectl,
   names: KitNames,
 ): Promise<StatusModel | undefined> {
-  const set = await kubectl.get<StatefulSet>('statefulset', names.statefulSet);
+  const set = await kubectl.get<PrintedSet>('statefulset', names.statefulSet);
   if (set === undefined) return undefined;
   const reachable = await reachablePod(kubectl, names.statefulSet);
   const [pods, findings, jobs, policy, clients, certificate, backup, archive] = await Promise.all([
-    kubectl.list<Pod>('pods', `${names.selector},app.kubernetes.io/component=member`),
+    kubectl.list<PrintedPod>('pods', `${names.selector},app.kubernetes.io/component=member`),
     askMembers(kubectl, reachable),
     kubectl.list<Job>('jobs', `${names.selector},app.kubernetes.io/component=reconcile`),
     readData(kubectl, 'configmap', names.policy, 'policy.json'),
@@ -81,7 +47,7 @@ export async function gatherStatus(
     ...(clients !== undefined && {
       clients: clientStatuses(parseClientState(clients), Date.now()),
     }),
-    backup: backup === undefined ? undefined : (JSON.parse(backup) as BackupStatus), // written by the backup job
+    backup: backup === undefined ? undefined : (JSON.parse(backup) as StatusModel['backup']), // written by the backup job
   };
 }
 
@@ -97,7 +63,7 @@ async function askMembers(kubectl: Kubectl, pod: string | undefined): Promise<Re
   }
 }
 
-function memberRow(pod: Pod, responses: readonly MemberNote['member'][]): MemberRow {
+function memberRow(pod: PrintedPod, responses: readonly MemberNote['member'][]): MemberRow {
   const { name, deletionTimestamp } = pod.metadata;
   const response = responses.find((member) => member.name === name);
   const container = pod.status.containerStatuses?.[0];
@@ -151,13 +117,5 @@ function reconcileState(jobs: readonly Job[]): StatusModel['reconcile'] {
   const latest = jobs.toSorted((a, b) =>
     a.metadata.creationTimestamp < b.metadata.creationTimestamp ? 1 : -1,
   )[0];
-  if (latest === undefined) return undefined;
-  const ended = (type: string) =>
-    latest.status.conditions?.find((each) => each.type === type && each.status === 'True');
-  const failure = ended('Failed');
-  return {
-    job: latest.metadata.name,
-    state: ended('Complete') !== undefined ? 'done' : failure === undefined ? 'running' : 'failed',
-    message: failure?.message ?? '',
-  };
+  return latest && { job: latest.metadata.name, ...jobState(latest) };
 }

@@ -2,11 +2,11 @@
 // a local port to it.
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { createServer, type AddressInfo } from 'node:net';
 import { createInterface } from 'node:readline';
 import { Problem } from '../local/problem.ts';
 import type { Kubectl } from './kubectl.ts';
 import type { Screen } from './screen.ts';
+import { unusedPorts } from '../../node/src/platform/unused-ports.ts';
 
 export interface ConsoleOptions {
   readonly pod: string;
@@ -24,7 +24,7 @@ export async function openConsole(
   { pod, port: wanted, isWritable }: ConsoleOptions,
   screen: Screen,
 ): Promise<number> {
-  const port = wanted || (await freePort());
+  const port = wanted || (await unusedPorts(1))[0]!;
   const start = (args: readonly string[]): ChildProcess =>
     spawn('kubectl', kubectl.line(args), { stdio: ['pipe', 'pipe', 'inherit'] });
   const flags = [`--port=${port}`, '--until-input-ends', ...(isWritable ? ['--write'] : [])];
@@ -59,12 +59,4 @@ function lineWith(child: ChildProcess, wanted: RegExp): Promise<string> {
     const lines = createInterface({ input: child.stdout! }); // stdout is a pipe
     lines.on('line', (line) => wanted.test(line) && resolve(line));
   });
-}
-
-async function freePort(): Promise<number> {
-  const server = createServer().listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const { port } = server.address() as AddressInfo; // listening on TCP
-  server.close();
-  return port;
 }

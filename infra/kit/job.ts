@@ -2,12 +2,13 @@
 // rotation.
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Condition, PodProblem } from '../../node/src/kubernetes/index.ts';
+import type { PodProblem } from '../../node/src/kubernetes/index.ts';
 import { PLAN_FORMAT_VARIABLE } from '../../node/src/kubernetes/plan-line.ts';
 import { Problem } from '../local/problem.ts';
 import { followLog } from './job-log.ts';
 import type { Kubectl } from './kubectl.ts';
 import { findPodProblems, podProblemPrinter } from './pod-watch.ts';
+import { jobState, type Job, type PrintedPod } from './objects.ts';
 
 const INTERVAL_MS = 1_000;
 const RUN_LIMIT_MS = 6 * 3_600_000;
@@ -28,15 +29,6 @@ export interface PodTemplate {
 export interface CronJob {
   readonly metadata: { readonly name: string };
   readonly spec: { readonly jobTemplate: { readonly spec: { readonly template: PodTemplate } } };
-}
-
-interface Job {
-  readonly status: { readonly conditions?: readonly Condition[] };
-}
-
-interface Pod {
-  readonly metadata: { readonly name: string };
-  readonly status: { readonly phase: string; readonly message?: string };
 }
 
 export interface JobRequest {
@@ -162,17 +154,15 @@ async function waitForEnd(kubectl: Kubectl, name: string): Promise<boolean> {
   const deadline = Date.now() + RUN_LIMIT_MS;
   while (Date.now() < deadline) {
     const job = await kubectl.get<Job>('job', name);
-    const isTrue = (type: string) =>
-      job?.status.conditions?.some((each) => each.type === type && each.status === 'True') === true;
-    if (isTrue('Complete')) return true;
-    if (isTrue('Failed') || job === undefined) return false;
+    const state = job && jobState(job).state;
+    if (state !== 'running') return state === 'done';
     await sleep(INTERVAL_MS);
   }
   throw new Problem(`Job ${name} is still running: see \`${kubectl.command} logs job/${name}\`.`);
 }
 
-const podsOf = (kubectl: Kubectl, job: string): Promise<Pod[]> =>
-  kubectl.list<Pod>('pods', `${JOB_NAME_LABEL}=${job}`);
+const podsOf = (kubectl: Kubectl, job: string): Promise<PrintedPod[]> =>
+  kubectl.list<PrintedPod>('pods', `${JOB_NAME_LABEL}=${job}`);
 
 /** Includes the status message, which is where an evicted pod reports the reason. */
 async function logOf(kubectl: Kubectl, job: string): Promise<string> {

@@ -4,24 +4,16 @@ import type { ClusterConfig } from '../config.ts';
 import { volumesProblem } from '../config/store.ts';
 import { Problem } from '../local/problem.ts';
 import type { Kubectl } from './kubectl.ts';
+import type { PrintedSet } from './objects.ts';
 
 const MEMBERS = 'app.kubernetes.io/name=binnacle,app.kubernetes.io/component=member';
-
-interface StatefulSet {
-  readonly metadata: { readonly name: string };
-  readonly spec: {
-    readonly volumeClaimTemplates?: readonly {
-      readonly spec: { readonly storageClassName?: string };
-    }[];
-  };
-}
 
 /** @throws Problem if the change would add or remove the members' persistent volumes */
 export async function planWarnings(
   { name, storage }: ClusterConfig,
   kubectl: Kubectl,
 ): Promise<string[]> {
-  const sets = await kubectl.list<StatefulSet>('statefulset', MEMBERS);
+  const sets = await kubectl.list<PrintedSet>('statefulset', MEMBERS);
   const members = sets.find(({ metadata }) => metadata.name === name);
   if (members === undefined) {
     if (sets.length === 0) return [];
@@ -33,7 +25,7 @@ export async function planWarnings(
   const haveVolumes = (members.spec.volumeClaimTemplates ?? []).length > 0;
   const problem = volumesProblem(haveVolumes, storage.ephemeral);
   if (problem !== undefined) throw new Problem(problem);
-  const found = members.spec.volumeClaimTemplates?.[0]?.spec.storageClassName ?? '';
+  const found = members.spec.volumeClaimTemplates?.[0]?.spec?.storageClassName ?? '';
   if (storage.class === '' || storage.class === found) return [];
   return [
     `storage.class: ${storage.class} is ignored, because the volumes use ${found === '' ? 'the default class' : `class ${found}`} and their class cannot be changed`,

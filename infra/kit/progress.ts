@@ -1,29 +1,6 @@
 // Reads the current progress of a deployment.
 import type { Kubectl } from './kubectl.ts';
-
-interface StatefulSet {
-  readonly metadata: { readonly generation: number };
-  readonly spec: { readonly replicas: number };
-  readonly status?: {
-    readonly observedGeneration?: number;
-    readonly replicas?: number;
-    readonly readyReplicas?: number;
-    readonly updatedReplicas?: number;
-    readonly currentRevision?: string;
-    readonly updateRevision?: string;
-  };
-}
-
-interface Job {
-  readonly status: {
-    readonly failed?: number;
-    readonly conditions?: readonly {
-      readonly type: string;
-      readonly status: string;
-      readonly message?: string;
-    }[];
-  };
-}
+import { jobState, type Job, type PrintedSet } from './objects.ts';
 
 export interface Progress {
   readonly text: string;
@@ -39,33 +16,23 @@ export async function gatherProgress({
   members,
 }: Followed): Promise<Progress> {
   const [set, work] = await Promise.all([
-    kubectl.get<StatefulSet>('statefulset', statefulSet),
+    kubectl.get<PrintedSet>('statefulset', statefulSet),
     kubectl.get<Job>('job', job),
   ]);
-  const ended = (type: string) =>
-    work?.status.conditions?.find((each) => each.type === type && each.status === 'True');
-  const failed = ended('Failed');
-  const jobText =
-    work === undefined
-      ? 'pending'
-      : failed !== undefined
-        ? 'failed'
-        : ended('Complete') === undefined
-          ? 'running'
-          : 'done';
+  const { state, message } = work === undefined ? { state: 'pending' } : jobState(work);
   const { ready, isSettled } = stateOf(set, members);
   return {
-    text: `members: ${ready} of ${members} ready · certificates and volumes: ${jobText}`,
-    isDone: isSettled && jobText === 'done',
+    text: `members: ${ready} of ${members} ready · certificates and volumes: ${state}`,
+    isDone: isSettled && state === 'done',
     failure:
-      failed === undefined
+      state !== 'failed'
         ? undefined
-        : `Job ${job} failed: ${failed.message ?? ''}. See \`${kubectl.command} logs job/${job}\`.`,
+        : `Job ${job} failed: ${message}. See \`${kubectl.command} logs job/${job}\`.`,
   };
 }
 
 function stateOf(
-  set: StatefulSet | undefined,
+  set: PrintedSet | undefined,
   members: number,
 ): { ready: number; isSettled: boolean } {
   const status = set?.status;
@@ -74,7 +41,7 @@ function stateOf(
   return {
     ready: Math.min(readyReplicas, members),
     isSettled:
-      (status.observedGeneration ?? 0) >= set.metadata.generation &&
+      (status.observedGeneration ?? 0) >= (set.metadata.generation ?? 0) &&
       set.spec.replicas === members &&
       replicas === members &&
       readyReplicas === members &&

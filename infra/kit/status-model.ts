@@ -1,6 +1,8 @@
 // The data shown by `status` for a cluster on Kubernetes.
+import type { BackupStatus } from '../../node/src/backup/status.ts';
 import type { ClientStatus } from '../../node/src/status/clients.ts';
 import type { ArchiveState } from '../../node/src/status/archive-state.ts';
+import type { JobState } from './objects.ts';
 
 /** The objects that status is read from, and the cluster's label selector. */
 export interface KitNames {
@@ -26,23 +28,6 @@ export interface MemberRow {
   readonly restarts: number;
 }
 
-/** The displayed fields of the <name>-backup-status ConfigMap. */
-export interface BackupStatus {
-  readonly lastRunAt: string;
-  readonly lastVerifiedAt: string | null;
-  readonly lastVerified: null | {
-    readonly name: string;
-    readonly revision: number;
-    readonly keys: number;
-    readonly bytes: number;
-  };
-  readonly lastError: string;
-  /** Not written by older versions. */
-  readonly lastWarning?: string;
-  readonly verifiedBackups: number;
-  readonly destination: string;
-}
-
 export interface StatusModel {
   readonly name: string;
   readonly image: string;
@@ -52,13 +37,7 @@ export interface StatusModel {
   readonly clients?: readonly ClientStatus[];
   readonly policy: { readonly accept: string; readonly advertise: string } | undefined;
   readonly certificateNotAfter: Date | undefined;
-  readonly reconcile:
-    | {
-        readonly job: string;
-        readonly state: 'running' | 'done' | 'failed';
-        readonly message: string;
-      }
-    | undefined;
+  readonly reconcile: (JobState & { readonly job: string }) | undefined;
   readonly backup: BackupStatus | undefined;
   /** Only with backup.continuous. */
   readonly archive?: ArchiveState | undefined;

@@ -103,7 +103,7 @@ function tlsLine(policy: StatusModel['policy'], notAfter: Date | undefined, now:
 function backupLines(backup: StatusModel['backup'], now: Date): Line[] {
   if (backup === undefined) return [['backup      no result recorded yet']];
   const { lastVerified, lastVerifiedAt, lastError, verifiedBackups, destination } = backup;
-  const { lastWarning = '' } = backup;
+  const { lastWarning = '' } = backup; // older versions omit it
   const lines: Line[] = [];
   if (lastVerified === null || lastVerifiedAt === null)
     lines.push(['backup      none verified yet', 'yellow']);

@@ -1,6 +1,6 @@
 // Atomic writes and reads of small files.
 import * as fs from 'node:fs';
-import { codeOf } from '../../node/src/base/index.ts';
+import { ifMissing } from '../../node/src/base/index.ts';
 import { readTextFileSync } from '../../node/src/platform/user-files.ts';
 
 export { syncDirectory, writeAtomically } from '../../node/src/platform/atomic-file.ts';
@@ -13,8 +13,7 @@ export function readIfThere(path: string): string | undefined {
   try {
     return fs.readFileSync(path, 'utf8');
   } catch (error) {
-    if (codeOf(error) === 'ENOENT') return undefined;
-    throw error;
+    return ifMissing(error);
   }
 }
 
@@ -23,8 +22,7 @@ export function readConfigIfThere(path: string): string | undefined {
   try {
     return readTextFileSync(path, 'configuration');
   } catch (error) {
-    if (codeOf(error) === 'ENOENT') return undefined;
-    throw error;
+    return ifMissing(error);
   }
 }
 

@@ -4,7 +4,7 @@ import { ResponseHeader } from '../../node/src/wire/gen/rpc.ts';
 import { environmentLines } from './environment.ts';
 import { pasteLines } from './hints.ts';
 import { countRequests, type MemberView, type Role } from './observer.ts';
-import { renderTable, uptimeText, type TableModel } from './table.ts';
+import { renderTable, type TableModel } from './table.ts';
 
 function view(ordinal: number, role: Role, changes: Partial<MemberView> = {}): MemberView {
   const header = ResponseHeader.create({ memberId: BigInt(ordinal), revision: 12_345 });
@@ -37,7 +37,7 @@ const model: TableModel = {
 describe('the live table', () => {
   it('shows each member on a line', () => {
     expect(renderTable(model, { width: 100, color: false })).toEqual([
-      '  binnacle  2 of 3 members up · mTLS · 2,469 requests/s · up 2m 05s',
+      '  binnacle  2 of 3 members up · mTLS · 2,469 requests/s · up 2 min',
       '',
       '  MEMBER   ROLE         REVISION   RAFT INDEX   DB SIZE   REQUESTS/S   CLIENT URL',
       `  ${'─'.repeat(91)}`,
@@ -82,15 +82,6 @@ describe('the live table', () => {
     const [headline] = renderTable({ ...model, desired: 5 }, { width: 100, color: false });
     expect(headline).toContain('2 of 3 members up · scaling to 5');
   });
-});
-
-it('formats durations for people', () => {
-  expect([5e3, 65e3, 3_600e3, 100_000e3].map(uptimeText)).toEqual([
-    '5s',
-    '1m 05s',
-    '1h 00m',
-    '1d 3h',
-  ]);
 });
 
 describe('requests', () => {

@@ -1,6 +1,6 @@
 // Renders the live status table, as a pure function.
 import { sizeText } from '../../node/src/base/humanize.ts';
-import { formatId, printable } from '../../node/src/base/index.ts';
+import { formatId, printable, ageText } from '../../node/src/base/index.ts';
 import type { MemberView, Role } from './observer.ts';
 
 export interface TableModel {
@@ -114,7 +114,7 @@ function headline(model: TableModel, { width, color }: TableStyle): string {
     ...(model.desired === model.members.length ? [] : [`scaling to ${model.desired}`]),
     model.tls === 'mutual' ? 'mTLS' : 'no TLS',
     ...(rates.length === 0 ? [] : [`${rate(total)} requests/s`]),
-    ...(model.uptimeMs === undefined ? [] : [`up ${uptimeText(model.uptimeMs)}`]),
+    ...(model.uptimeMs === undefined ? [] : [`up ${ageText(model.uptimeMs, 'short')}`]),
   ];
   const rest = cut(
     `  ${parts.join(' · ')}`,
@@ -123,17 +123,6 @@ function headline(model: TableModel, { width, color }: TableStyle): string {
   return (
     cut(MARGIN, width) + paint(cut(model.cluster, width - MARGIN.length), 'bold', color) + rest
   );
-}
-
-/** Whole seconds: 45s, 2m 05s, 3h 20m, 2d 4h. */
-export function uptimeText(milliseconds: number): string {
-  const seconds = Math.floor(milliseconds / 1000);
-  const two = (value: number) => String(value).padStart(2, '0');
-  if (seconds < 60) return `${seconds}s`;
-  if (seconds < 3600) return `${Math.floor(seconds / 60)}m ${two(seconds % 60)}s`;
-  if (seconds < 86_400)
-    return `${Math.floor(seconds / 3600)}h ${two(Math.floor(seconds / 60) % 60)}m`;
-  return `${Math.floor(seconds / 86_400)}d ${Math.floor(seconds / 3600) % 24}h`;
 }
 
 /** The errors that members report, deduplicated because every member reports each alarm. */

@@ -1,5 +1,5 @@
 // The backup module: verified backups and the log archive of a running cluster.
-export type { ClusterAccess, ClusterTls } from './access.ts';
+export type { ClusterAccess } from './access.ts';
 export { loadArchive, type ArchiveCatalog } from './archive/catalog.ts';
 export { concurrentHistories } from './archive/history.ts';
 export { withKeys, type Timeline } from './archive/timeline.ts';

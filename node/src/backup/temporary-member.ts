@@ -3,7 +3,6 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { openSync, closeSync } from 'node:fs';
 import { readFile, stat } from 'node:fs/promises';
-import { createServer, type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -23,6 +22,7 @@ import {
 import { Backend } from '../storage/index.ts';
 import { BackupError } from './errors.ts';
 import { withTemporaryDirectory } from './temporary-directory.ts';
+import { unusedPorts } from '../platform/unused-ports.ts';
 
 const NAME = 'verify';
 /** Loading the index takes minutes for tens of millions of keys. */
@@ -50,18 +50,21 @@ export async function withTemporaryMember<T>(
   return withTemporaryDirectory('binnacle-verify-', async (directory) => {
     const tls = await ownCertificate(directory);
     for (let attempt = 1; ; attempt++) {
-      const ports = await freePorts();
+      const [clientUrl = '', peerUrl = ''] = (await unusedPorts(2)).map(
+        (port) => `https://127.0.0.1:${port}`,
+      );
+      const ports = { clientUrl, peerUrl };
       const dataDir = join(directory, 'data');
       // Only a port conflict is retried, and the snapshot can be read only once.
-      if (attempt === 1) await restore(snapshot, dataDir, ports.peerUrl);
+      if (attempt === 1) await restore(snapshot, dataDir, peerUrl);
       const running = await start(directory, dataDir, ports, tls);
       if (running === undefined) {
         if (attempt < PORT_ATTEMPTS) continue;
         throw new BackupError('Member', 'no free port was found for the temporary member');
       }
-      const client = new Client({ endpoints: [ports.clientUrl], tls });
+      const client = new Client({ endpoints: [clientUrl], tls });
       try {
-        return await work({ client, endpoint: ports.clientUrl });
+        return await work({ client, endpoint: clientUrl });
       } finally {
         client.close();
         await end(running);
@@ -238,16 +241,4 @@ async function end(child: ChildProcess): Promise<void> {
 
 function lastLines(text: string): string {
   return text.trim().split('\n').slice(-3).join(' | ').slice(-600);
-}
-
-async function freePorts(): Promise<Ports> {
-  const servers = [createServer(), createServer()];
-  const ports: number[] = [];
-  for (const server of servers) {
-    server.listen(0, '127.0.0.1');
-    await once(server, 'listening');
-    ports.push((server.address() as AddressInfo).port); // it listens on TCP
-  }
-  await Promise.all(servers.map((server) => new Promise((resolve) => server.close(resolve))));
-  return { clientUrl: `https://127.0.0.1:${ports[0]}`, peerUrl: `https://127.0.0.1:${ports[1]}` };
 }

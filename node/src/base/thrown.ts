@@ -26,3 +26,8 @@ export function isDiskFull(thrown: unknown): boolean {
   if (!(thrown instanceof Error)) return false;
   return codeOf(thrown) === 'ENOSPC' || codeOf(thrown) === 'EDQUOT' || isDiskFull(thrown.cause);
 }
+
+/** Handles the error of a file operation: undefined if the file does not exist. @throws any other */
+export function ifMissing(thrown: unknown): undefined {
+  if (codeOf(thrown) !== 'ENOENT') throw thrown;
+}

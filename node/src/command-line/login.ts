@@ -3,6 +3,7 @@ import type { Login } from '../client/index.ts';
 import { UsageError } from './errors.ts';
 import { textFlag, type FlagSpec, type Flags } from './flags.ts';
 import { promptPassword } from './password.ts';
+import { splitOnce } from '../base/text.ts';
 
 export const LOGIN_FLAGS: readonly FlagSpec[] = [
   textFlag(
@@ -35,9 +36,4 @@ export async function loginOf(flags: Flags): Promise<Login> {
   if (password !== '') return { user: given, password };
   const [user = '', inline] = splitOnce(given, ':');
   return { user, password: inline ?? (await promptPassword('Password: ')) };
-}
-
-export function splitOnce(text: string, separator: string): string[] {
-  const at = text.indexOf(separator);
-  return at < 0 ? [text] : [text.slice(0, at), text.slice(at + 1)];
 }

@@ -21,7 +21,7 @@ async function copy(isTTY: boolean, pauseMs: number, totalBytes?: number) {
 test('a terminal shows the progress, and the line is erased afterwards', async () => {
   const { bytes, written } = await copy(true, 300, 4000);
   expect(bytes).toBe(3000);
-  expect(written[0]).toMatch(/saving: [23]\.0 kB of 4\.0 kB, (50|75) %, .*\/s, \d+ s left$/);
+  expect(written[0]).toMatch(/saving: [23]\.0 kB of 4\.0 kB, (50|75) %, .*\/s, [\d.]+ s left$/);
   expect(written.at(-1)).toBe('\r\x1b[K');
 });
 

@@ -1,7 +1,7 @@
 // A one-line progress indicator for long transfers, erased when they finish. It uses stderr,
 // because stdout is for results.
 import type { WriteStream } from 'node:tty';
-import { sizeText } from '../base/index.ts';
+import { ageText, sizeText } from '../base/index.ts';
 
 const FIRST_MS = 500;
 const INTERVAL_MS = 200;
@@ -55,7 +55,7 @@ function progressText(bytes: number, totalBytes: number, perSecond: number): str
   // The total is only an estimate.
   const percent = Math.min(99, Math.floor((bytes * 100) / totalBytes));
   const leftSeconds = Math.ceil(Math.max(0, totalBytes - bytes) / Math.max(1, perSecond));
-  const left = leftSeconds < 120 ? `${leftSeconds} s` : `${Math.round(leftSeconds / 60)} min`;
+  const left = ageText(leftSeconds * 1000, 'short');
   return `${sizeText(bytes)} of ${sizeText(totalBytes)}, ${percent} %, ${speed}, ${left} left`;
 }
 

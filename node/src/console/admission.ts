@@ -2,6 +2,7 @@
 // browser.
 import { createHash, timingSafeEqual } from 'node:crypto';
 import type { IncomingHttpHeaders } from 'node:http';
+import { splitOnce } from '../base/text.ts';
 
 export interface Address {
   /** The expected Host header, such as `127.0.0.1:41234`. */
@@ -39,11 +40,6 @@ export function admit(url: string, headers: IncomingHttpHeaders, address: Addres
 function isSame(given: string, token: string): boolean {
   const hash = (text: string): Buffer => createHash('sha256').update(text).digest();
   return timingSafeEqual(hash(given), hash(token));
-}
-
-function splitOnce(text: string, separator: string): string[] {
-  const at = text.indexOf(separator);
-  return at < 0 ? [text] : [text.slice(0, at), text.slice(at + 1)];
 }
 
 /** Restricts scripts, resources and requests to the console's own origin, and forbids framing. */

@@ -3,7 +3,7 @@
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import * as nodeModule from 'node:module';
-import { codeOf } from '../base/index.ts';
+import { ifMissing } from '../base/index.ts';
 
 const TYPES: Readonly<Record<string, string>> = {
   html: 'text/html; charset=utf-8',
@@ -38,7 +38,6 @@ export async function pageFile(name: string): Promise<PageFile | undefined> {
     const source = await readFile(beside(`./page/${stem}.${isScript ? 'ts' : ending}`), 'utf8');
     return { type, contents: isScript ? nodeModule.stripTypeScriptTypes(source) : source };
   } catch (error) {
-    if (codeOf(error) === 'ENOENT') return undefined;
-    throw error;
+    return ifMissing(error);
   }
 }

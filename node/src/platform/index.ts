@@ -4,8 +4,8 @@ export { LockedError } from './file-lock.ts';
 export { tuneHeapGrowth } from './memory/heap-policy.ts';
 export { trimMemoryWhenIdle } from './memory/idle-memory.ts';
 export { JsonWebTokens } from './crypto/json-web-tokens.ts';
-export { createLogger, isLogLevel, LOG_LEVELS, shortPlace } from './log/logger.ts';
-export type { LogFormat, LoggerOptions, LogLevel, RootLogger } from './log/logger.ts';
+export { createLogger, isLogLevel, shortPlace } from './log/logger.ts';
+export type { RootLogger } from './log/logger.ts';
 export { OldLogs } from './log/old-logs.ts';
 export type { LogRotation } from './log/old-logs.ts';
 export { MissingModuleError } from './missing-module.ts';
@@ -13,10 +13,4 @@ export { Passwords } from './crypto/passwords.ts';
 export { realClock, realRandom } from './real-clock.ts';
 export { RealDisk, realWorld } from './real-disk.ts';
 export { feedWatchdog, notifyServiceManager } from './service-manager.ts';
-export {
-  readBinaryFile,
-  readBinaryFileSync,
-  readPemFileSync,
-  readTextFile,
-  readTextFileSync,
-} from './user-files.ts';
+export { readBinaryFile, readBinaryFileSync, readPemFileSync, readTextFile } from './user-files.ts';

@@ -18,7 +18,7 @@ export {
   markerPath,
   type DataCheckHooks,
 } from '../integrity/index.ts';
-export { clientServices, type ServiceDeps } from './ports/client-services.ts';
+export { clientServices } from './ports/client-services.ts';
 export { BackgroundTasks } from './background/background-tasks.ts';
 export { durationMs } from '../config/index.ts';
 export { FLAG_SPECS } from '../config/index.ts';
@@ -28,12 +28,7 @@ export { forceNewClusterOffline } from './data-dir/force-offline.ts';
 export { applyLogOffline } from './data-dir/apply-offline.ts';
 export { stateReport } from './states/report.ts';
 export { findData } from './data-dir/found-data.ts';
-export {
-  assertAdvertised,
-  plannedCluster,
-  type ClusterPlan,
-  type BootstrapPlan,
-} from './data-dir/bootstrap-plan.ts';
+export { assertAdvertised, plannedCluster, type BootstrapPlan } from './data-dir/bootstrap-plan.ts';
 export { Failover } from './ports/failover.ts';
 export { newRouter } from './peer-api/routing.ts';
 export { LeaseForwarder } from './peer-api/lease-forwarder.ts';
@@ -57,7 +52,6 @@ export {
   finishRestore,
   stageRestore,
   stagedRestore,
-  type StagedRestore,
 } from './restore/staging.ts';
 export {
   oldDirectories,
@@ -67,14 +61,12 @@ export {
   siblingPaths,
   writeGeneration,
   writeAtomically,
-  type SiblingPaths,
 } from './restore/siblings.ts';
 export { Replay, type ReplayLimit } from './restore/replay.ts';
-export { writeRestoredMember, type RestoreWorld } from './restore/restored-member.ts';
+export { writeRestoredMember } from './restore/restored-member.ts';
 export { startMember, type ProcessExitHooks, type RunningMember } from './start-member.ts';
 export { openCertificates, peerTlsOf, type Certificates } from '../tls/index.ts';
 export { LiveTls, type LiveTlsOptions } from '../tls/index.ts';
-export { tlsReport, type TlsReport } from './tls/tls-report.ts';
 export { BINNACLE_VERSION, ETCD_VERSION } from '../config/index.ts';
 export { registerGaugeVec } from '../diagnostics/index.ts';
 export { archiveService } from './archive/service.ts';

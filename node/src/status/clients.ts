@@ -1,6 +1,7 @@
 // The state of each declared client, as its last check recorded it.
 import { REPORT_INTERVAL_MS, type ClientState } from '../kubernetes/client-state.ts';
 import type { Finding } from './finding.ts';
+import { ageText } from '../base/humanize.ts';
 
 const STALE_MS = 3 * REPORT_INTERVAL_MS;
 
@@ -15,11 +16,7 @@ export function clientStatuses({ report, users }: ClientState, nowMs: number): C
   const ageMs = nowMs - (report?.checkedAtMs ?? 0);
   return (report?.clients ?? []).map(({ name, problem }) => {
     if (ageMs > STALE_MS)
-      return {
-        name,
-        state: 'unknown',
-        summary: `${name}: not checked for ${Math.floor(ageMs / 60_000)} minutes`,
-      };
+      return { name, state: 'unknown', summary: `${name}: not checked for ${ageText(ageMs)}` };
     if (problem !== '') return { name, state: 'failed', summary: `${name}: ${problem}` };
     return { name, state: 'ready', summary: `${name}: ready (user ${users[name]})` };
   });

@@ -2,4 +2,4 @@
 export * from './codec.ts';
 export * from './encoded.ts';
 export { DecodeError, Reader } from './reader.ts';
-export { Writer, bigVarintSize, delimitedSize, stringSize, varintSize } from './writer.ts';
+export { Writer, bigVarintSize, delimitedSize, varintSize } from './writer.ts';

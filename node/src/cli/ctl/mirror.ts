@@ -3,12 +3,12 @@ import { Client, type ClientOptions, type Login } from '../../client/index.ts';
 import { exactly, type Command } from '../../command-line/commands.ts';
 import { UsageError } from '../../command-line/errors.ts';
 import { boolFlag, intFlag, textFlag, type Flags } from '../../command-line/flags.ts';
-import { splitOnce } from '../../command-line/login.ts';
 import { promptPassword } from '../../command-line/password.ts';
 import { print } from './format.ts';
 import { stopRequest } from './interruption.ts';
 import { Mirror, type Rename } from './mirror-copy.ts';
 import { limitsOf, tlsFiles, withClient } from './session.ts';
+import { splitOnce } from '../../base/text.ts';
 
 const PROGRESS_INTERVAL_MS = 30_000;
 

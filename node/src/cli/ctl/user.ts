@@ -4,13 +4,13 @@ import { AuthService } from '../../wire/gen/rpc.ts';
 import { exactly, type Command } from '../../command-line/commands.ts';
 import { UsageError } from '../../command-line/errors.ts';
 import { boolFlag, textFlag, type FlagSpec, type Flags } from '../../command-line/flags.ts';
-import { splitOnce } from '../../command-line/login.ts';
 import { promptNewPassword } from '../../command-line/password.ts';
 import { CHANGE_FORMATS, changeCommand, makeChange } from './auth-changes.ts';
 import { inFormats, printResponse, print } from './format.ts';
 import { showRole } from './role.ts';
 import { unaryCall } from './session.ts';
 import { readInputText } from './standard-input.ts';
+import { splitOnce } from '../../base/text.ts';
 
 const LIST_FORMATS = ['json', 'protobuf'] as const;
 

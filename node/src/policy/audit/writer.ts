@@ -7,6 +7,7 @@ import {
   type Clock,
   type Logger,
   type Timer,
+  pause,
 } from '../../base/index.ts';
 import { OpenBatch, maxBytesOf, type ChainPosition, type AuditRecord } from './chain.ts';
 import type { AuditOutput } from './log-file.ts';
@@ -133,8 +134,7 @@ export class AuditWriter {
 
   async close(graceMs: number): Promise<void> {
     const { clock, output, logger } = this.deps;
-    const late = new Promise<void>((resolve) => void clock.after(graceMs, resolve));
-    await Promise.race([this.settled().catch(() => {}), late]);
+    await Promise.race([this.settled().catch(() => {}), pause(clock, graceMs)]);
     this.timer?.cancel();
     const lost = this.waitingBytes;
     if (lost > 0)

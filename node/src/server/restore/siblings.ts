@@ -8,7 +8,7 @@
 import { existsSync, lstatSync, readFileSync, realpathSync } from 'node:fs';
 import { readFile, readdir, rm } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
-import { codeOf } from '../../base/index.ts';
+import { ifMissing } from '../../base/index.ts';
 import { RealDisk } from '../../platform/real-disk.ts';
 import { writeSmallFile } from '../../integrity/history/small-file.ts';
 
@@ -97,14 +97,8 @@ export async function removeOldData(dataDir: string): Promise<void> {
   for (const path of old.slice(0, -1)) await rm(path, { recursive: true, force: true });
 }
 
-export async function readIfExists(path: string): Promise<string | undefined> {
-  try {
-    return await readFile(path, 'utf8');
-  } catch (error) {
-    if (codeOf(error) === 'ENOENT') return undefined;
-    throw error;
-  }
-}
+export const readIfExists = (path: string): Promise<string | undefined> =>
+  readFile(path, 'utf8').catch(ifMissing);
 
 /** Replaces a small file atomically and durably. */
 export const writeAtomically = (path: string, content: string): Promise<void> =>

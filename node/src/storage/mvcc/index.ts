@@ -1,12 +1,9 @@
 // The MVCC store. Start with store.ts, then write-txn.ts and read.ts, then key-index.ts.
 export { MvccStore } from './store.ts';
-export type { HashKvResult, MvccOptions } from './store.ts';
 export { FEW_KEYS, VERY_FEW_KEYS, type EncodedSink } from './range-cursor.ts';
 export type { StoredSize } from './leaf-sums.ts';
-export { WriteTxn } from './write-txn.ts';
 export type { RangeOptions, RangeResult } from './read.ts';
-export type { EventLimits, EventSlice } from './events.ts';
-export type { KeyValueHash } from './hash.ts';
+export type { EventLimits } from './events.ts';
 export { finderOf } from './key-value-backend.ts';
 export type { KeyValueBackend, LeaseAttacher } from './key-value-backend.ts';
 export { keyRange } from './key-range.ts';

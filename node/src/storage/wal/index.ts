@@ -4,6 +4,5 @@ export { WalCorruptError, WalMismatchError } from './errors.ts';
 export type { WalState } from './replay.ts';
 export { readHasBegun, readMetadata, readNewestSnapshot, readValidSnapshots } from './inspect.ts';
 export { Wal } from './wal.ts';
-export type { WalOptions } from './wal.ts';
 export { CommittedReader } from './committed-reader.ts';
 export { parseSegmentName } from './format.ts';

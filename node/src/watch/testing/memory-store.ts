@@ -85,7 +85,8 @@ export class MemoryStore implements WatchableStore {
     this.history = this.history.filter((event) => event.kv!.modRevision >= revision);
   }
 
-  eventsBetween(lo: number, hi: number, limits: EventLimits) {
+  eventsBetween(lo: number, hi: number, limits: EventLimits = {}) {
+    const { fromSub = 0, maxEvents = Infinity, maxBytes = Infinity, wants = () => true } = limits;
     this.reads++;
     const events: Event[] = [];
     let bytes = 0;
@@ -99,12 +100,12 @@ export class MemoryStore implements WatchableStore {
       last = modRevision;
       sub = isFirst ? 0 : sub + 1;
       if (isFirst) looked = 0;
-      if (modRevision === lo && sub < limits.fromSub) continue;
-      const isFull = events.length >= limits.maxEvents || bytes >= limits.maxBytes;
+      if (modRevision === lo && sub < fromSub) continue;
+      const isFull = events.length >= maxEvents || bytes >= maxBytes;
       if ((isFull && isFirst) || looked === this.maxOfRevision)
         return { events, nextRevision: modRevision, nextSub: sub };
       looked++;
-      if (!limits.wants(latin1FromBytes(key))) continue;
+      if (!wants(latin1FromBytes(key))) continue;
       bytes += KeyValue.sizeOf(event.kv!);
       // Every read returns new objects, as a real backend does.
       events.push({ ...event, kv: { ...event.kv! } });

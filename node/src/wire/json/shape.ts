@@ -55,3 +55,9 @@ export function enumValue(type: string, name: string): number | undefined {
   const values = ENUMS[type] ?? {};
   return Object.hasOwn(values, name) ? values[name] : undefined;
 }
+
+/** Packed repeated numbers are concatenated in one length-delimited field. */
+export function isPacked({ kind, repeated }: JsonField, tag: number): boolean {
+  const isDelimited = kind === 'string' || kind === 'bytes' || kind === 'message';
+  return repeated === true && !isDelimited && (tag & 7) === 2;
+}

@@ -2,7 +2,7 @@
 // etcd's gateway does: .proto field names, quoted 64-bit numbers, and unset fields omitted.
 import { base64FromBytes } from '../../base/bytes.ts';
 import { Reader } from '../reader.ts';
-import { enumName, shapeOf, type JsonField, type Shape } from './shape.ts';
+import { enumName, isPacked, shapeOf, type JsonField, type Shape } from './shape.ts';
 
 /** About 1 ms of work. */
 const STEP_BYTES = 64 * 1024;
@@ -70,12 +70,6 @@ function objectText({ fields }: Shape, values: Values): string {
     text += `${text === '' ? '' : ','}"${name}":${repeated === true ? `[${value}]` : value}`;
   }
   return `{${text}}`;
-}
-
-/** Packed repeated numbers are concatenated in one length-delimited field. */
-function isPacked({ kind, repeated }: JsonField, tag: number): boolean {
-  const isDelimited = kind === 'string' || kind === 'bytes' || kind === 'message';
-  return repeated === true && !isDelimited && (tag & 7) === 2;
 }
 
 function packedText(field: JsonField, reader: Reader): string {
