@@ -77,15 +77,17 @@ const UNDER_LOAD: Record<string, (checkout: Checkout, shop: Application) => Prom
   },
 
   async 'an interrupted update is reverted'() {
-    await set('resources.requests.cpu', '900000m');
+    // An added field, which a refresh does not read back.
+    await set('initContainers[0].name', 'added');
+    await set('initContainers[0].image', 'localhost/missing:1');
     const update = new Background('pulumi', UP);
     const pending = ['get', 'pods', '--field-selector=status.phase=Pending', '-o', 'name'];
     const isStuck = async () => /binnacle-\d/.test(await kubectl.run(...pending)) || undefined;
     await eventually('a pending member', isStuck, COMMAND_LIMIT_MS);
     await update.stop('SIGINT', COMMAND_LIMIT_MS);
-    await set('resources.requests.cpu', '50m');
+    await pulumi('config', 'rm', 'initContainers');
     await pulumi(...UP);
-    assert.equal(await ofMembers('..containers[0].resources.requests.cpu'), '50m');
+    assert.equal(await ofMembers('.spec.template.spec.initContainers'), '');
     assert.equal(await ofMembers('.status.readyReplicas'), '3');
     const gates = ['deployments', '-l', 'app.kubernetes.io/component=rollout'];
     assert.equal(
