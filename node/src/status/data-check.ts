@@ -21,7 +21,7 @@ export function dataCheckFindings(
       severity: 'note',
       what: `${Math.floor(state.checksumCoverage * 100)}% of the database pages of ${name} have a checksum`,
       advice:
-        'etcd or an older Binnacle wrote the others; a defragmentation rewrites them: binnacle ctl defrag',
+        'etcd or an older Binnacle wrote the others; a defragmentation rewrites them: `binnacle ctl defrag --cluster`',
     });
   if (state.hasNoMajority) findings.push(stateFinding(name, 'no-majority'));
   if (state.rebuiltAtMs > 0 && nowMs - state.rebuiltAtMs < RECENT_MS)

@@ -10,6 +10,15 @@ test('a healthy cluster has no findings', () => {
   expect(diagnose(seen())).toEqual([]);
 });
 
+test('a failed query is not taken for a clean result', () => {
+  const endpoints = [1, 2].map((i) => endpointOf(i));
+  endpoints.push(endpointOf(3, { hash: undefined, hashError: 'permission denied' }));
+  expect(summary(seen({ endpoints, alarmsError: 'request timed out' }))).toEqual([
+    'warning: failed to list alarms: request timed out',
+    'note: the data of m3 was not compared: permission denied',
+  ]);
+});
+
 test('an unreachable member gives a warning with the remaining fault tolerance', () => {
   const endpoints = [endpointOf(1), endpointOf(2), silent(3)];
   expect(summary(seen({ endpoints }))).toEqual([

@@ -55,7 +55,22 @@ export function diagnose(seen: Observation): Finding[] {
     ...archiveFindings(seen),
     ...placement(seen),
   ];
+  if (findings.every(({ severity }) => severity === 'note')) findings.push(...unchecked(seen));
   return findings.sort((a, b) => ORDER.indexOf(a.severity) - ORDER.indexOf(b.severity));
+}
+
+/** Failed queries that no other finding explains. */
+function unchecked({ alarmsError, endpoints, members }: Observation): Finding[] {
+  const advice = 'run `binnacle doctor` again, as root if authentication is enabled';
+  const findings = endpoints
+    .filter(({ hashError, status }) => hashError !== undefined && status?.isLearner === false)
+    .map((one): Finding => {
+      const what = `the data of ${nameOf(one, members)} was not compared: ${one.hashError}`;
+      return { severity: 'note', what, advice };
+    });
+  if (alarmsError !== undefined)
+    findings.push({ severity: 'warning', what: `failed to list alarms: ${alarmsError}`, advice });
+  return findings;
 }
 
 function allUnreachable({ endpoints }: Observation): Finding {

@@ -32,6 +32,7 @@ export interface EndpointObservation {
   readonly tookMs: number;
   /** The hash at a revision common to all members. */
   readonly hash: HashResult | undefined;
+  readonly hashError?: string;
   readonly certificate: CertificateObservation | undefined;
 }
 
@@ -80,6 +81,7 @@ export interface Observation {
    */
   readonly hasQuorum: boolean;
   readonly alarms: readonly Alarm[];
+  readonly alarmsError?: string;
   /** Undefined if no backup job writes a status file. */
   readonly backup: BackupObservation | undefined;
   /** Undefined while continuous archiving is off. */

@@ -77,7 +77,7 @@ async function observeAll(
     alarmsOf(cluster, endpoints),
     archiveOf(cluster, endpoints),
   ]);
-  return { endpoints, members, hasQuorum, alarms, archive };
+  return { endpoints, members, hasQuorum, ...alarms, archive };
 }
 
 /** The leader knows most, and members of etcd know nothing. */
@@ -180,7 +180,7 @@ async function withHashes(
   return Promise.all(
     asked.map(async (one) => {
       if (one.status === undefined) return one;
-      const hash = await withEndpoint(cluster, one.endpoint, async ({ maintenance }) => {
+      return withEndpoint(cluster, one.endpoint, async ({ maintenance }) => {
         // For a revision that was compacted, a member may return the hash that it kept from that compaction.
         const isCurrent = revisions.every((each) => each === revision);
         const hashed = await maintenance.hashKv(one.endpoint, {
@@ -189,18 +189,22 @@ async function withHashes(
         return hashed.hashRevision > revision
           ? maintenance.hashKv(one.endpoint, { revision })
           : hashed;
-      }).catch(() => undefined);
-      return { ...one, hash };
+      }).then(
+        (hash) => ({ ...one, hash }),
+        (error: unknown) => ({ ...one, hashError: plainMessageOf(error) }),
+      );
     }),
   );
 }
 
 async function alarmsOf(cluster: Connection, endpoints: readonly EndpointObservation[]) {
   const responding = endpoints.filter((one) => one.status !== undefined).map((one) => one.endpoint);
-  if (responding.length === 0) return [];
-  const observeEndpoint = (client: Client) =>
-    client.maintenance.alarms({ timeoutMs: REQUEST_TIMEOUT_MS });
-  return cluster.withClient(observeEndpoint, responding).catch(() => []);
+  if (responding.length === 0) return { alarms: [] };
+  const list = (client: Client) => client.maintenance.alarms({ timeoutMs: REQUEST_TIMEOUT_MS });
+  return cluster.withClient(list, responding).then(
+    (alarms) => ({ alarms }),
+    (error: unknown) => ({ alarms: [], alarmsError: plainMessageOf(error) }),
+  );
 }
 
 /**

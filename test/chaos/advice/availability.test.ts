@@ -72,6 +72,8 @@ test('a disk stalls under load', async ({ skip }) => {
     '--snapshot-count=1000',
     '--snapshot-catchup-entries=1',
   ]);
+  delaySyncs(1);
+  await operator.reads('the disk of m3 is slow', 'check the disk');
   delaySyncs(20);
   await operator.sees('disk-stalled', 'check the disk');
   delaySyncs(0);
@@ -97,6 +99,11 @@ test('a member is cut off', async ({ skip }) => {
   const network = await BadNetwork.start(3, 1);
   onTestFinished(() => network.close());
   const { operator } = await operate({ members: 3, place: network.place });
+  await network.cut(0, 2);
+  await operator.reads('is broken', 'check firewalls');
+  await network.mend();
+  await operator.hasHealthyCluster();
+
   await network.partition([[0, 1], [2]]);
   await operator.sees('no-leader', 'check the network');
   await network.mend();

@@ -20,41 +20,52 @@ export async function operate(options: ClusterOptions = {}) {
   const flags = ['--bcrypt-cost=4', '--backend-batch-interval=10ms', ...(options.flags ?? [])];
   const cluster = await startCluster({ startTimeoutMs: WAIT_MS, ...options, flags });
   onTestFinished(() => cluster.stop());
-  const operator = await Operator.of(cluster.endpoints);
+  const operator = await Operator.of(cluster.endpoints, cluster.clientTls);
   const [m1, m2, m3] = cluster.members as [TestMember, TestMember, TestMember];
   return { cluster, operator, m1, m2, m3 };
 }
 
+type Access = { tls?: { caFile: string; certFile: string; keyFile: string } };
+
 export class Operator {
   readonly #endpoints: readonly string[];
+  readonly #access: Access;
 
-  private constructor(endpoints: readonly string[]) {
+  private constructor(endpoints: readonly string[], access: Access) {
     this.#endpoints = endpoints;
+    this.#access = access;
   }
 
   /** Writes the data and enables authentication. */
-  static async of(endpoints: readonly string[]): Promise<Operator> {
-    using client = new Client({ endpoints, timeoutMs: WAIT_MS });
+  static async of(endpoints: readonly string[], tls?: Access['tls']): Promise<Operator> {
+    const access = tls ? { tls } : {};
+    using client = new Client({ endpoints, timeoutMs: WAIT_MS, ...access });
     await client.put('account', GOOD);
     // Later writes go to other pages.
     for (let i = 0; i < 10; i++) await client.put(`filler/${i}`, 'x'.repeat(2_000));
     await client.auth.addUser(LOGIN.user, LOGIN.password);
     await client.auth.grantRole(LOGIN.user, 'root');
     await client.auth.enable();
-    return new Operator(endpoints);
+    return new Operator(endpoints, access);
   }
 
   /** Repeats `work` until it succeeds. */
   on<T>({ clientUrl }: { clientUrl: string }, work: (client: Client) => Promise<T>): Promise<T> {
     const attempt = async () => {
-      using client = new Client({ endpoints: [clientUrl], ...LOGIN });
+      using client = new Client({ endpoints: [clientUrl], ...LOGIN, ...this.#access });
       return { result: await work(client) };
     };
     return eventually(`a request to ${clientUrl}`, attempt, WAIT_MS).then(({ result }) => result);
   }
 
   try(args: readonly string[]) {
+    const { tls } = this.#access;
     const environment = {
+      ...(tls && {
+        ETCDCTL_CACERT: tls.caFile,
+        ETCDCTL_CERT: tls.certFile,
+        ETCDCTL_KEY: tls.keyFile,
+      }),
       ETCDCTL_ENDPOINTS: this.#endpoints.join(),
       ETCDCTL_USER: `${LOGIN.user}:${LOGIN.password}`,
     };
@@ -102,13 +113,13 @@ export class Operator {
   }
 
   savesSnapshot(clientUrl: string, file: string): Promise<string> {
-    return new Operator([clientUrl]).run('ctl', 'snapshot', 'save', file);
+    return new Operator([clientUrl], this.#access).run('ctl', 'snapshot', 'save', file);
   }
 
   async makesLeader(member: TestMember): Promise<void> {
     await this.on(member, async ({ maintenance }) => {
       const { header, leader } = await maintenance.status(member.clientUrl);
-      using client = new Client({ endpoints: this.#endpoints, ...LOGIN });
+      using client = new Client({ endpoints: this.#endpoints, ...LOGIN, ...this.#access });
       if (leader !== header.memberId) await client.maintenance.moveLeader(header.memberId);
     });
   }
@@ -131,8 +142,10 @@ export class Operator {
     for (const clientUrl of this.#endpoints) {
       await this.on({ clientUrl }, (client) => client.put(`new/${performance.now()}`, ''));
       expect((await this.on({ clientUrl }, (client) => client.get('account')))?.text()).toBe(GOOD);
-      using stranger = new Client({ endpoints: [clientUrl], timeoutMs: WAIT_MS });
-      await expect(stranger.get('account')).rejects.toThrow('user name is empty');
+      using stranger = new Client({ endpoints: [clientUrl], timeoutMs: WAIT_MS, ...this.#access });
+      await expect(stranger.get('account')).rejects.toThrow(
+        this.#access.tls ? 'permission denied' : 'user name is empty',
+      );
     }
     await this.finds(
       (all) => all.every(({ severity, what }) => severity === 'note' || HARMLESS.test(what)),

@@ -1,8 +1,10 @@
-// Doctor's advice about the quorum, the membership, backups and alarms that stop the whole cluster.
-import { rmSync, writeFileSync } from 'node:fs';
+// Doctor's advice about the quorum, the membership, backups, certificates and alarms.
+import { appendFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
+import { Authority } from '../../../node/src/platform/testing/certificates.ts';
 import { ArchiverProcess } from '../../integration/backup/archiver-process.ts';
+import { oracle } from '../../integration/support/oracle.ts';
 import { LOGIN, TEST_MS, operate } from './operator.ts';
 
 vi.setConfig({ testTimeout: TEST_MS });
@@ -22,7 +24,7 @@ test('two of three disks are lost, and a replacement never starts', async () => 
   m1.start();
   await operator.reads('only one voting member', 'run 3 members');
 
-  await operator.on(m1, ({ cluster }) => cluster.addLearner(['http://127.0.0.1:1']));
+  await operator.on(m1, ({ cluster }) => cluster.addLearner([m3.peerUrl]));
   await operator.follows(await operator.reads('never started', 'member remove'));
 
   await operator.on(m1, ({ cluster }) => cluster.add([m2.peerUrl]));
@@ -99,4 +101,33 @@ test('the destination of backups and the archive fails', async () => {
   rmSync(backups);
   await operator.run(...backUp);
   await operator.hasHealthyCluster(status);
+});
+
+test('a certificate is about to expire', async () => {
+  const { cluster, operator } = await operate({ tls: true });
+  const { caFile, serverCertFile, serverKeyFile } = cluster.certificates!;
+  const authority = await Authority.create('second');
+  appendFileSync(caFile, `\n${authority.pem}`);
+  const install = async (days: [number, number]) => {
+    const { certificate, key } = await authority.issueServer('server', undefined, { days });
+    writeFileSync(serverKeyFile, key);
+    writeFileSync(serverCertFile, certificate);
+  };
+  await install([-360, 5]);
+  await operator.reads('expires in 4 days', 'replace the certificate');
+  await install([-1, 364]);
+  await operator.hasHealthyCluster();
+});
+
+test('pages that etcd wrote have no checksum', async ({ skip }) => {
+  const etcd = oracle('etcd');
+  if (etcd === undefined) return skip('etcd is not installed');
+  const launch: { binary?: string } = { binary: etcd };
+  const { operator, m1 } = await operate({ place: () => ({ launch: () => launch }) });
+  await m1.stop();
+  delete launch.binary;
+  m1.start(['--data-check']);
+  await operator.follows(await operator.reads('have a checksum', 'defragmentation'));
+  await operator.finds((all) => all.every(({ what }) => !what.includes('have a checksum')));
+  await operator.hasHealthyCluster();
 });

@@ -39,9 +39,13 @@ export class Authority {
   }
 
   /** Issues a certificate for both server and client use. */
-  issueServer(commonName = 'server', names: readonly string[] = LOOPBACK): Promise<PemPair> {
+  issueServer(
+    commonName = 'server',
+    names: readonly string[] = LOOPBACK,
+    validity: Pick<Wanted, 'days'> = {},
+  ): Promise<PemPair> {
     const extensions = [extension.extendedUsage('server', 'client'), extension.names(...names)];
-    return this.#issue({ name: `CN=${commonName}`, extensions });
+    return this.#issue({ name: `CN=${commonName}`, extensions, ...validity });
   }
 
   issueClient(commonName = 'client'): Promise<PemPair> {
