@@ -125,7 +125,7 @@ if [ "$members" = 1 ]; then
   step verification "$binnacle" backup verify "$work/backups"
   step restore restore_new && unchanged
 else
-  ! grep -q 'sending merged snapshot' "$work"/*.log || fail "a restarted member needed a snapshot"
+  ! grep -q 'copied the database for a follower' "$work"/*.log || fail "a restarted member needed a snapshot"
   ! grep -q 'with a faster disk' "$work"/*.log || fail "leadership has moved between members on the same disk"
   step "backup with verification" "$binnacle" backup run "$work/backups" --endpoints "$endpoints"
   ctl --endpoints "$(client 1)" del fill/ --prefix >/dev/null

@@ -66,7 +66,7 @@ export async function runServer(argv: readonly string[]): Promise<void> {
     else logger.warn('translated a flag of an earlier etcd version', { flag, successor });
   }
   for (const name of unknownVariables(process.env))
-    logger.warn('unrecognized environment variable', { 'environment-variable': name });
+    logger.warn('ignoring an unknown environment variable', { 'environment-variable': name });
   tuneHeapGrowth();
   void trimMemoryWhenIdle();
   feedWatchdog();

@@ -147,8 +147,8 @@ export class Channel {
     if (isActive === (this.activeSinceMs !== 0)) return;
     this.activeSinceMs = isActive ? nowMs : 0;
     metrics.peerActive?.(this.id, isActive);
-    if (isActive) logger.info('peer became active', { 'peer-id': formatId(this.id) });
-    else logger.warn('peer became inactive', { 'peer-id': formatId(this.id), error });
+    if (isActive) logger.info('connected to peer', { 'peer-id': formatId(this.id) });
+    else logger.warn('lost the connection to peer', { 'peer-id': formatId(this.id), error });
   }
 
   /** Reports later, because the member may be in the middle of sending. */

@@ -116,7 +116,7 @@ async function replicate(both: Cluster): Promise<void> {
   expect(entries.filter(([, size]) => size > 180_000).length).toBe(1);
   expect(follower.isConnected).toBe(true);
   expect(both.etcd.log).not.toMatch(/rejected|panic|dropped|lost TCP/);
-  expect(follower.logger.count('became inactive')).toBe(0);
+  expect(follower.logger.count('lost the connection to peer')).toBe(0);
 }
 
 describe.skipIf(missing)('with etcd as the leader', () => {

@@ -63,7 +63,7 @@ export class PeerListener {
     }
     if (!isSecure && peerTls !== undefined && peerTls.accepts === undefined) {
       context.logger.warn(
-        'scheme is HTTP while key and cert files are present; ignoring key and cert files',
+        'the peer URL is http://, so the peer certificate and key are not used for it',
         { 'peer-url': url },
       );
     }
@@ -82,7 +82,7 @@ export class PeerListener {
     const address = server.address();
     if (typeof address === 'object' && address !== null) parsed.port = String(address.port);
     const bound = parsed.href.replace(/\/$/, '');
-    context.logger.info('serving peer traffic', { address: bound });
+    context.logger.info('listening for peers', { address: bound });
     return new PeerListener(bound, server, gate);
   }
 

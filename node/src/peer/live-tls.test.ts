@@ -86,7 +86,9 @@ test('no message is lost and no peer is reported unreachable while streams switc
   const indexes = b.received.map((message) => message.index).sort((x, y) => x - y);
   expect(indexes).toEqual(Array.from({ length: sent }, (_, i) => i));
   expect(members.flatMap((member) => member.unreachable)).toEqual([]);
-  expect(members.map((member) => member.logger.count('became inactive'))).toEqual([0, 0, 0]);
+  expect(members.map((member) => member.logger.count('lost the connection to peer'))).toEqual([
+    0, 0, 0,
+  ]);
 });
 
 test('plaintext connections are closed after the grace period once only TLS is accepted', async () => {

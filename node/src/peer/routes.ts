@@ -152,7 +152,7 @@ export class Routes {
     const body = new SnapshotBody(request, context.clock);
     try {
       const message = await body.message().catch((error: unknown) => {
-        throw new Rejection(400, 'failed to decode raft message', error);
+        throw new Rejection(400, 'the snapshot does not start with a valid Raft message', error);
       });
       const index = message.snapshot?.metadata?.index;
       if (message.type !== MessageType.MsgSnap || index === undefined)

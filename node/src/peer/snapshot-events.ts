@@ -18,14 +18,14 @@ export async function observeSend(
 ): Promise<boolean> {
   const fields = { ...fieldsOf(message), bytes: sizeBytes };
   const startMs = clock.monotonicMs();
-  logger.info('sending database snapshot', fields);
+  logger.info('started sending a snapshot', fields);
   metrics.snapshotSend?.(message.to, 'started', 0);
   const error = await send().then(() => undefined, messageOf);
   const seconds = (clock.monotonicMs() - startMs) / 1000;
   metrics.snapshotSend?.(message.to, error === undefined ? 'success' : 'failure', seconds);
   if (error === undefined)
     logger.info('sent database snapshot', { ...fields, took: `${seconds}s` });
-  else logger.warn('failed to send database snapshot', { ...fields, error });
+  else logger.warn('failed to send a snapshot', { ...fields, error });
   return error === undefined;
 }
 
@@ -36,7 +36,7 @@ export async function observeReceive(
   save: () => Promise<number>,
 ): Promise<void> {
   const startMs = clock.monotonicMs();
-  logger.info('receiving database snapshot', fieldsOf(message));
+  logger.info('started receiving a snapshot', fieldsOf(message));
   metrics.snapshotReceive?.(message.from, 'started', 0);
   let bytes: number | undefined;
   try {

@@ -166,7 +166,7 @@ test('listening on https requires certificates; http with certificates logs a wa
   const member = new TestMember(1n, { tls: tlsOptions({ pair }, authority) });
   members = [member];
   await member.listen();
-  expect(member.logger.count('ignoring key and cert files')).toBe(1);
+  expect(member.logger.count('certificate and key are not used')).toBe(1);
 });
 
 test('a TLS member’s streams reconnect after a restart', async () => {

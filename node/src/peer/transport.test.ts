@@ -227,7 +227,7 @@ test('an idle stream is closed after the link timeout, unless it carries heartbe
   a.transport.addPeer(9n, [`http://127.0.0.1:${port}`]);
   await eventually('silence was noticed twice', () => dials >= 6);
   expect(a.transport.activeSince(2n)).toBe(sinceMs);
-  expect(b.logger.count('became inactive')).toBe(0);
+  expect(b.logger.count('lost the connection to peer')).toBe(0);
   silent.close();
 });
 

@@ -35,7 +35,7 @@ export async function ensureSelfSigned(
   if (fs.existsSync(certFile) && fs.existsSync(keyFile)) return { certFile, keyFile };
   fs.mkdirSync(directory, { recursive: true, mode: 0o700 });
   const notAfter = new Date(Date.now() + options.validityYears * MS_PER_YEAR);
-  logger.warn('automatically generate certificates', {
+  logger.warn('creating a self-signed certificate', {
     'certificate-validity-bound-not-after': notAfter.toISOString(),
   });
   const { certificate, key } = await selfSign(options, notAfter);

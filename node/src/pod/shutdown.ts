@@ -197,7 +197,7 @@ async function transferLeadership(
   for (const target of candidates) {
     if (!member.isLeader) return;
     const moved = member.moveLeader(target).catch((error: unknown) => {
-      logger.warn('leadership transfer failed', { error: String(error) });
+      logger.warn('failed to transfer leadership', { error: String(error) });
     });
     await Promise.race([moved, pause(member.world.clock, TRANSFER_TIMEOUT_MS)]);
   }

@@ -180,7 +180,7 @@ describe('three members', () => {
     const loggedBefore = readFileSync(target.logFile, 'utf8').length;
     await target.stop();
     const shutdownLog = readFileSync(target.logFile, 'utf8').slice(loggedBefore);
-    expect(shutdownLog).toContain('leadership transfer finished');
+    expect(shutdownLog).toContain('transferred leadership');
     const [survivor, other] = cluster.members.filter((member) => member !== target);
     await put(callerOf(survivor!), 'after the hand-over');
 

@@ -174,7 +174,10 @@ async function fetchMembers(
       const { body, clusterId } = await get(url, '/members');
       if (clusterId !== undefined) return { clusterId, members: membersFromJson(body) };
     } catch (error) {
-      logger[level]('failed to get cluster response', { address: url, error: messageOf(error) });
+      logger[level]('failed to get the member list from a peer', {
+        address: url,
+        error: messageOf(error),
+      });
     }
   }
   return undefined;

@@ -112,7 +112,7 @@ async function createMember(options: BootstrapOptions, paths: DataPaths): Promis
   });
   const opened = await openStores(options, paths, bootstrapPlan);
   const wal = await Wal.create(world.disk, paths.walDir, metadata, walOptions(options));
-  logger.info('starting local member', {
+  logger.info('starting a new member', {
     'local-member-id': formatId(bootstrapPlan.localId),
     'cluster-id': formatId(bootstrapPlan.clusterId),
   });
@@ -173,11 +173,14 @@ async function restart(options: BootstrapOptions, paths: DataPaths): Promise<Boo
   // A forced start accepts the log's term, even if the database has another.
   const stored = isForced ? entryUpTo(log, position.index) : position;
   const commit = commitIndexOf(log, stored);
-  logger.info(config.forceNewCluster ? 'forcing restart member' : 'restarting local member', {
-    'cluster-id': formatId(clusterId),
-    'local-member-id': formatId(nodeId),
-    'commit-index': log.hardState.commit,
-  });
+  logger.info(
+    config.forceNewCluster ? 'restarting as the only member' : 'restarting from the data directory',
+    {
+      'cluster-id': formatId(clusterId),
+      'local-member-id': formatId(nodeId),
+      'commit-index': log.hardState.commit,
+    },
+  );
   const appliedIndex = Math.min(stored.index, commit);
   // A database restored by etcdutl still has the configuration of its original cluster.
   consistentIndex.confState = confStateOf(membership.list());

@@ -53,11 +53,11 @@ export class Leadership {
       'local-member-id': formatId(replica.status.id),
       'transferee-member-id': formatId(target),
     };
-    logger.info('leadership transfer starting', fields);
+    logger.info('transferring leadership', fields);
     replica.transferTo(target);
     this.wake();
     if (replica.leader !== target) await this.elected(target, timeoutMs);
-    logger.info('leadership transfer finished', fields);
+    logger.info('transferred leadership', fields);
   }
 
   /** Hands over to the reachable voter that can take over soonest, and gives up after a second. */
@@ -67,7 +67,7 @@ export class Leadership {
     if (target === undefined)
       return logger.info('skipped leadership transfer; no other voting member is reachable');
     await this.move(target, HANDOVER_TIMEOUT_MS).catch((error: unknown) => {
-      logger.warn('leadership transfer failed', { error: String(error) });
+      logger.warn('failed to transfer leadership', { error: String(error) });
     });
     // Peers without fenced proposals rely on this member to forward what they have sent to it.
     await pause(world.clock, 2 * config.heartbeatIntervalMs);

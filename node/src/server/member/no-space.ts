@@ -20,7 +20,7 @@ export async function raiseNoSpace(
       'out of memory while other members accept writes; raising the NOSPACE alarm. Give this member as much memory as the others',
     );
   else
-    member.logger.warn('message exceeded backend quota; raising alarm', {
+    member.logger.warn('a request would exceed the storage quota; raising NOSPACE', {
       'quota-size-bytes': quota.limitBytes,
     });
   const alarm = AlarmRequest.create({

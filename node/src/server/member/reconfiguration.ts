@@ -171,7 +171,7 @@ export class Reconfiguration {
     }
     const entry = confChangeOf(change);
     await (this.journal?.(entry, reason, () => configure(entry)) ?? configure(entry));
-    logger.info('applied a configuration change through raft', fields);
+    logger.info('the membership change was applied', fields);
   }
 
   private connectionTo(id: MemberId): Connection {

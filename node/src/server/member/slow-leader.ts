@@ -72,7 +72,7 @@ export class SlowLeader {
       this.transfers++;
       this.notBeforeMs = clock.monotonicMs() + COOLDOWN_MS;
     } catch (error) {
-      logger.warn('leadership transfer failed', { ...fields, error: String(error) });
+      logger.warn('failed to transfer leadership', { ...fields, error: String(error) });
       this.notBeforeMs = -Infinity;
     }
   }

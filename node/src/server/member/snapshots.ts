@@ -204,7 +204,7 @@ export class Snapshots {
     const metadata = { confState: confState ?? this.deps.confState(), index, term };
     const data = v2StoreIn(snapshot);
     const merged = Message.create({ ...message, snapshot: Snapshot.create({ data, metadata }) });
-    logger.info('sending merged snapshot', {
+    logger.info('copied the database for a follower', {
       from: formatId(message.from),
       to: formatId(message.to),
       bytes: snapshot.sizeBytes,
