@@ -39,7 +39,7 @@ test('etcdctl has the commands that moved to etcdutl after 3.5', async () => {
 
 test('etcd has no commands', async () => {
   await expect(run('etcd', 'doctor')).rejects.toMatchObject({
-    code: 2,
+    code: 1,
     stderr: expect.stringContaining('"doctor" is not a valid flag') as string,
   });
 });
