@@ -49,6 +49,16 @@ test('a compaction stores the hash that HashKV returned before it', async () => 
   }
 });
 
+test('without any key, the hash is the same during a compaction and after it', async () => {
+  const store = await open(new MemoryBackend(), 1);
+  for (let i = 0; i < 20; i++) put(store, 'key', `${i}`);
+  del(store, 'key');
+  const compacting = store.compact(15);
+  const during = await store.hashKv(0);
+  await compacting;
+  expect(during).toEqual(await store.hashKv(0));
+});
+
 test('the ten newest hashes are kept', async () => {
   const store = await open();
   putAll(store, 0, 20);

@@ -49,8 +49,8 @@ export function* hashInSteps(
   revision: number,
 ): Steps<KeyValueHash> {
   const crc = startHash();
-  // If no key exists at `revision`, etcd hashes the whole base.
-  let isEmpty: boolean | undefined;
+  // If no key exists at `revision`, etcd hashes all that the compaction leaves of the base.
+  const currentAt = index.anyAt(revision) ? revision : compactRevision;
   for (let from: Uint8Array = EMPTY_BYTES; ;) {
     let spareBytes = STEP_BYTES;
     let next: Uint8Array | undefined;
@@ -61,8 +61,7 @@ export function* hashInSteps(
       spareBytes -= Math.max(end - start, MIN_RECORD_BYTES);
       const isCurrent =
         main <= compactRevision &&
-        (index.keeps(keyOfEncoded(page, valueStart, end), revision, main, subAt(page, start)) ||
-          (isEmpty ??= !index.anyAt(revision)));
+        index.keeps(keyOfEncoded(page, valueStart, end), currentAt, main, subAt(page, start));
       if (isHashed(main, compactRevision, isCurrent, isTombstoneAt(page, start, valueStart)))
         crc.add(page, start, end);
       return true;
