@@ -54,7 +54,7 @@ test('a fresh run gets its own process', async () => {
   const events = [await run(1), await run(2), await run(3, true), await run(4)].map(
     ({ report }) => report.events,
   );
-  expect(events).toEqual([1, 2, 1, 2]);
+  expect(events).toEqual([1, 2, 1, 3]);
 });
 
 test('a child that has grown too large is replaced', async () => {

@@ -50,19 +50,17 @@ export class ChildPool implements Runner {
 
   #assign(): void {
     while (this.#waiting.length > 0 && !this.#isClosed) {
-      const isFresh = this.#waiting[0]!.task.isFresh === true;
-      const child = this.#childFor(isFresh);
-      if (child === undefined) return;
-      void this.#serve(child, this.#waiting.shift()!);
+      if (this.#all.size - this.#idle.length >= this.jobs) return;
+      const next = this.#waiting.shift()!;
+      void this.#serve(this.#childFor(next.task), next);
     }
   }
 
-  /** Undefined while all children are busy. */
-  #childFor(isFresh: boolean): Child | undefined {
-    const used = this.#idle.pop();
-    if (used !== undefined && !isFresh && !used.hasEnded) return used;
+  /** Used children are kept through a fresh run, because their compiled code is twice as fast. */
+  #childFor({ isFresh = false }: Task): Child {
+    const used = isFresh ? undefined : this.#idle.pop();
+    if (used?.hasEnded === false) return used;
     if (used !== undefined) this.#retire(used);
-    if (this.#all.size >= this.jobs) return undefined;
     const child = new Child(this.#settings.program);
     this.#all.add(child);
     return child;
@@ -73,7 +71,8 @@ export class ChildPool implements Runner {
     const response = await child.run(task, this.#settings.hangLimitMs);
     if (this.#isClosed) return;
     const limit = this.#settings.maxResidentBytes ?? DEFAULT_MAX_RESIDENT_BYTES;
-    if (child.hasEnded || response.residentBytes > limit) this.#retire(child);
+    if (child.hasEnded || task.isFresh === true || response.residentBytes > limit)
+      this.#retire(child);
     else this.#idle.push(child);
     settle({ report: response.report, realMs: performance.now() - startMs });
     this.#assign();
