@@ -2,7 +2,7 @@
 // and tests use fakes.
 import type { Identity } from '../auth/index.ts';
 import type { CallContext, Clock, LeaseId, Logger, Random } from '../base/index.ts';
-import type { Lessor } from '../lease/index.ts';
+import type { Timekeeper } from '../lease/index.ts';
 import type { Watcher, WatchHub, WatchOptions } from '../watch/index.ts';
 
 export interface LeaderWatch {
@@ -49,7 +49,7 @@ export interface LeaseTimes {
 }
 
 export interface LeaseDependencies extends LeaderWatch {
-  readonly lessor: Pick<Lessor, 'leases'>;
+  readonly timekeeper: Pick<Timekeeper, 'list'>;
   readonly random: Random;
   /**
    * Renews the lease on the leader and returns the TTL in seconds. The leader first confirms its

@@ -81,7 +81,7 @@ test('a revocation deletes the keys at one revision', async () => {
     });
   expect((await revoke(9n)).header?.revision).toBe(4);
   expect(seen).toEqual(['a@4', 'b@4']);
-  expect(member.lessor.leaseOf('a')).toBe(0n);
+  expect(member.leaseTable.leaseOf('a')).toBe(0n);
   await expect(revoke(9n)).rejects.toMatchObject({ code: 'LeaseNotFound' });
 });
 
@@ -113,7 +113,7 @@ describe('keep alive', () => {
       [8n, 0],
     ]);
     member.clock.advance(59_000);
-    expect(member.lessor.expired()).toEqual([]);
+    expect(await member.leaseLeader.expired()).toEqual([]);
   });
 
   test('reads the header before renewing, so a late renewal does not show the revocation’s revision', async () => {

@@ -44,7 +44,7 @@ export function leaseService(member: MemberApi, dependencies: LeaseDependencies)
     ),
     unary(LeaseService.leaseLeases, async (_request, call) => {
       const caller = await member.access.requireUser(call);
-      const leases = dependencies.lessor.leases();
+      const leases = dependencies.timekeeper.list();
       for (const { keys } of leases) checkKeys(member.access.auth, caller, keys, 'read');
       return LeaseLeasesResponse.create({
         header: headerOf(member),

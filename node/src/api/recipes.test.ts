@@ -20,7 +20,7 @@ const name = utf8FromText('job');
 /** @param beforeRead runs in each linearizable read */
 async function setUp(leases: readonly bigint[], beforeRead = async () => {}) {
   const member = await FakeMember.start();
-  for (const id of leases) member.lessor.grant(id, 100);
+  for (const id of leases) member.leaseTable.grant(id, 100);
   const api = { ...member.api, linearizableRead: beforeRead };
   const locks = lockService(api, member.streaming);
   const elections = electionService(api, member.streaming);
@@ -144,7 +144,7 @@ describe('lock', () => {
   test('without a lease gets a 60 s lease, and fails with an unknown one', async () => {
     const { member, lock } = await setUp([]);
     const { key } = await lock(0n);
-    const [lease] = member.lessor.leases();
+    const [lease] = member.leaseTable.values();
     expect(text(key)).toBe(`job/${lease!.id.toString(16)}`);
     expect(lease!.ttlSeconds).toBe(60);
     expect(await lock(0x77n).catch(statusOf)).toBe(
@@ -212,7 +212,7 @@ describe('election', () => {
     await member.put('job/leader', 'one');
     const key = utf8FromText('job/leader');
     await proclaim({ name, key, rev: 2, lease: 0n }, 'two');
-    const [lease] = member.lessor.leases();
+    const [lease] = member.leaseTable.values();
     expect(lease).toMatchObject({ ttlSeconds: 60 });
     expect(member.store.range(key, undefined).kvs[0]).toMatchObject({ lease: lease!.id });
   });

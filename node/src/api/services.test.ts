@@ -122,7 +122,7 @@ describe('KV', () => {
     expect(alarms).toBe(5);
     expect(fake.store.revision).toBe(2);
     expect((await range({})).count).toBe(0);
-    expect(fake.lessor.leases()).toEqual([]);
+    expect([...fake.leaseTable.values()]).toEqual([]);
   });
 
   test('a learner serves only serializable reads', async () => {

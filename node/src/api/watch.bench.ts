@@ -1,4 +1,4 @@
-// Measures a watch response and a keep-alive, from the hub or the lessor to the encoded bytes.
+// Measures a watch response and a keep-alive, from the hub or the lease table to the encoded bytes.
 import { MessageBlock, type CallContext, type ResponseStream } from '../base/index.ts';
 import type { Benchmarks } from '../base/testing/benchmark.ts';
 import { Event, EventType, KeyValue } from '../wire/gen/kv.ts';
@@ -99,7 +99,7 @@ export const benchmarks: Benchmarks = {
     start: async () => {
       const member = await FakeMember.start();
       const service = leaseService(member.api, member.streaming);
-      member.lessor.grant(7n, 40);
+      member.leaseTable.grant(7n, 40);
       const { requests, responses } = begin<LeaseKeepAliveRequest>(service, 'LeaseKeepAlive');
       const request = LeaseKeepAliveRequest.create({ id: 7n });
       return async () => {

@@ -4,7 +4,7 @@ import type { Benchmarks } from '../base/testing/benchmark.ts';
 import { FakeClock } from '../base/testing/fake-clock.ts';
 import { BenchmarkDisk } from '../base/testing/benchmark-disk.ts';
 import { AuthStore, SimpleTokens } from '../auth/index.ts';
-import { Lessor, leaseStoreOf } from '../lease/index.ts';
+import { LeaseTable, leaseStoreOf } from '../lease/index.ts';
 import { Backend, MvccStore } from '../storage/index.ts';
 import { InternalRaftRequest } from '../wire/gen/raft-internal.ts';
 import {
@@ -39,14 +39,14 @@ async function filled(): Promise<Filled> {
   const clock = new FakeClock();
   const world = { disk: new BenchmarkDisk(KEPT_BYTES), clock };
   const backend = await Backend.open(world, '/db', { logger: SILENT_LOGGER });
-  const lessor = new Lessor(backend, { clock, logger: SILENT_LOGGER, minTtlSeconds: 1 });
-  const store = await MvccStore.open(backend, { clock, logger: SILENT_LOGGER, lessor });
+  const leaseTable = new LeaseTable(backend, { minTtlSeconds: 1 });
+  const store = await MvccStore.open(backend, { clock, logger: SILENT_LOGGER, leaseTable });
   const logger = SILENT_LOGGER;
   const membership = new Membership({ clusterId: 0xc1n, localId: 1n, maxLearners: 1, logger });
   membership.recover(backend);
   const applier = new Applier({
     store,
-    leases: leaseStoreOf(lessor, store),
+    leases: leaseStoreOf(leaseTable, store),
     alarms: new Alarms(backend),
     auth: new AuthStore(backend, new SimpleTokens(clock, 300), logger),
     membership,

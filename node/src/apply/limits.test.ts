@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { SILENT_LOGGER, utf8FromText } from '../base/index.ts';
 import { FakeClock } from '../base/testing/fake-clock.ts';
 import { withTableLimit } from '../base/testing/table-limit.ts';
-import { Lessor } from '../lease/index.ts';
+import { LeaseTable } from '../lease/index.ts';
 import { MvccStore } from '../storage/index.ts';
 import { InternalRaftRequest } from '../wire/gen/raft-internal.ts';
 import { PutRequest, RequestOp, TxnRequest } from '../wire/gen/rpc.ts';
@@ -25,14 +25,14 @@ test('more leases and leased keys than a Map holds are applied, restored and rev
       applier.apply({ leaseGrant: { id: BigInt(i), ttl: 60 } });
       applier.apply({ put: PutRequest.create({ key: utf8FromText(`k${i}`), lease: 1n }) });
     }
-    const lessor = new Lessor(applier.backend, options);
-    await MvccStore.open(applier.backend, { ...options, lessor });
-    restored.leases = lessor.leaseCount;
-    restored.keys = lessor.mustFind(1n).keyCount;
+    const leaseTable = new LeaseTable(applier.backend, options);
+    await MvccStore.open(applier.backend, { ...options, leaseTable });
+    restored.leases = leaseTable.leaseCount;
+    restored.keys = leaseTable.mustFind(1n).keyCount;
   });
   expect(restored).toEqual({ leases: count, keys: count });
   expect(applier.applyInSteps({ leaseRevoke: { id: 1n } }, () => {})?.error).toBeUndefined();
-  expect([applier.store.keysTotal, applier.lessor.attachedKeyCount]).toEqual([0, 0]);
+  expect([applier.store.keysTotal, applier.leaseTable.attachedKeyCount]).toEqual([0, 0]);
 });
 
 test('the deepest transaction that the API decodes is decoded from the log and applied', async () => {

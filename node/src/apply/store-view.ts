@@ -1,4 +1,4 @@
-// The interfaces that the apply module needs from mvcc, the backend and the lessor.
+// The interfaces that the apply module needs from mvcc, the backend and the lease table.
 import type { LeaseId } from '../base/index.ts';
 import type { RangeOptions, RangeResult, RecordBucket } from '../storage/index.ts';
 

@@ -157,7 +157,7 @@ describe('quota', () => {
     expect(applier.store.revision).toBe(4);
     applier.sizeBytes = 1000 - 64;
     expect(applier.outcome({ leaseGrant: { id: 5n, ttl: 60 } })).toBe('NoSpace');
-    expect(applier.lessor.lookup(5n)).toBeDefined();
+    expect(applier.leaseTable.lookup(5n)).toBeDefined();
   });
 
   test('the request’s own error takes precedence over NoSpace', async () => {

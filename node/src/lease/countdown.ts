@@ -1,11 +1,12 @@
 // The lease deadlines of one leader. They are not replicated, and end with its leadership.
 import { assert } from '../base/assert.ts';
 import type { LeaseId } from '../base/ids.ts';
+import { LargeSet } from '../base/large-collections.ts';
 import type { LeaseCheckpoint } from '../wire/gen/rpc.ts';
 import { FOREVER, type Lease } from './lease.ts';
 import { WakeHeap } from './wake-heap.ts';
 
-/** How often the server calls `expired` and `dueCheckpoints`. */
+/** How often the server calls `Timekeeper.poll`. */
 export const LEASE_POLL_INTERVAL_MS = 500;
 const REVOKES_PER_POLL = 500;
 const REVOKE_RETRY_MS = 3000;
@@ -18,26 +19,28 @@ export class Countdown {
   private readonly table: { values(): Iterable<Lease> };
   private readonly wakes = new WakeHeap();
   private readonly waits = new Map<Lease, PromiseWithResolvers<void>>();
+  /** A proposed checkpoint can be applied at any time, even after its proposal has timed out. */
+  private readonly checkpointed = new LargeSet<LeaseId>();
   private sweep: Iterator<Lease> | undefined = undefined;
 
   /** Starts the TTL of every lease at `startMs`, or later if too many would expire together. */
   constructor(table: { values(): Iterable<Lease> }, startMs: number) {
     this.table = table;
-    const inherited = [...table.values()].sort((a, b) => a.durationMs - b.durationMs);
+    const inherited = [...table.values()].sort((a, b) => a.inheritedMs - b.inheritedMs);
     for (const [at, lease] of inherited.entries()) {
       const slotMs = (inherited[at - INHERITED_EXPIRIES_PER_SECOND]?.expiryMs ?? -Infinity) + 1000;
-      this.start(lease, Math.max(startMs, slotMs - lease.durationMs));
+      this.expireAt(lease, Math.max(startMs + lease.inheritedMs, slotMs));
     }
     assert(this.wakes.size === inherited.length, 'the leader tracks the expiry of every lease');
   }
 
   start(lease: Lease, startMs: number): void {
-    lease.expiryMs = startMs + lease.durationMs;
-    this.wakes.schedule(lease, lease.expiryMs);
+    this.expireAt(lease, startMs + 1000 * lease.ttlSeconds);
   }
 
   drop(lease: Lease): void {
     this.wakes.remove(lease);
+    this.checkpointed.delete(lease.id);
     this.waits.get(lease)?.resolve();
     this.waits.delete(lease);
   }
@@ -56,14 +59,14 @@ export class Countdown {
   }
 
   /** The proposal to revoke a lease can be lost, so it is returned again until it is dropped. */
-  expired(nowMs: number): LeaseId[] {
-    const ids: LeaseId[] = [];
+  expired(nowMs: number): Lease[] {
+    const leases: Lease[] = [];
     for (let lease = this.wakes.peek(); lease && lease.wakeMs <= nowMs; lease = this.wakes.peek()) {
       assert(lease.expiryMs <= nowMs, 'a lease is not revoked before its deadline');
       this.wakes.schedule(lease, nowMs + REVOKE_RETRY_MS);
-      if (ids.push(lease.id) === REVOKES_PER_POLL) break;
+      if (leases.push(lease) === REVOKES_PER_POLL) break;
     }
-    return ids;
+    return leases;
   }
 
   /**
@@ -79,12 +82,30 @@ export class Countdown {
         this.sweep = undefined;
         break;
       }
-      const { id, expiryMs, durationMs, heapIndex } = next.value;
+      const { id, expiryMs, inheritedMs, heapIndex } = next.value;
       const leftMs = expiryMs - nowMs;
       // An iterator over a table that has grown since can still yield a dropped lease.
-      if (heapIndex >= 0 && leftMs > 0 && durationMs - leftMs >= maxGainMs)
-        due.push({ id, remainingTtl: Math.ceil(leftMs / 1000) });
+      if (heapIndex < 0 || leftMs <= 0 || inheritedMs - leftMs < maxGainMs) continue;
+      this.checkpointed.add(id);
+      due.push({ id, remainingTtl: Math.ceil(leftMs / 1000) });
     }
     return due;
+  }
+
+  /** Whether the next leader might give the lease less than its whole TTL. */
+  mayHaveCheckpoint(lease: Lease): boolean {
+    return (
+      lease.remainingTtlSeconds > 0 ||
+      (this.checkpointed.size > 0 && this.checkpointed.has(lease.id))
+    );
+  }
+
+  checkpointCleared(lease: Lease): void {
+    this.checkpointed.delete(lease.id);
+  }
+
+  private expireAt(lease: Lease, expiryMs: number): void {
+    lease.expiryMs = expiryMs;
+    this.wakes.schedule(lease, expiryMs);
   }
 }

@@ -8,7 +8,7 @@ import { decode, encode } from '../wire/codec.ts';
 import { Lease as StoredLease } from '../wire/gen/lease.ts';
 import type { Lease } from './lease.ts';
 
-/** The part of storage/backend that the lessor needs. */
+/** The part of storage/backend that the lease table needs. */
 export interface LeaseBackend {
   bucket(name: string): Pick<RecordBucket, 'put' | 'delete' | 'forEach'>;
 }

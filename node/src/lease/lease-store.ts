@@ -1,10 +1,10 @@
-// Combines the lessor and the store into the lease operations that the applier calls.
+// Combines the lease table and the store into the lease operations that the applier calls.
 import { assert } from '../base/assert.ts';
 import { bytesFromLatin1 } from '../base/bytes.ts';
 import type { LeaseId } from '../base/ids.ts';
 import { sortInSteps, type Steps } from '../base/steps.ts';
 import type { Lease } from './lease.ts';
-import type { Lessor } from './lessor.ts';
+import type { LeaseTable } from './table.ts';
 
 const KEYS_PER_STEP = 200;
 
@@ -34,20 +34,23 @@ export interface LeaseStore {
 }
 
 /** A revocation deletes all attached keys in one transaction, so watchers see a single revision. */
-export function leaseStoreOf(lessor: Lessor, store: KeyDeleter): LeaseStore {
+export function leaseStoreOf(table: LeaseTable, store: KeyDeleter): LeaseStore {
   const deleteKeys = (keys: readonly string[]): void => {
     assert(isAscending(keys), 'every member deletes the keys of a lease in the same order');
-    const remaining = lessor.attachedKeyCount - keys.length;
     const txn = store.beginWrite();
     for (const key of keys) txn.deleteRange(bytesFromLatin1(key), undefined);
     txn.end();
-    assert(lessor.attachedKeyCount === remaining, 'a revocation deletes all keys of its lease');
   };
   return {
-    lookup: (id) => lessor.lookup(id),
-    grant: (id, ttlSeconds) => ({ id, ttl: lessor.grant(id, ttlSeconds).ttlSeconds }),
-    revoke: (id) => lessor.revoke(id, deleteKeys),
-    sortedKeysInSteps: (id) => sortInSteps([...lessor.mustFind(id).keys]),
+    lookup: (id) => table.lookup(id),
+    grant: (id, ttlSeconds) => ({ id, ttl: table.grant(id, ttlSeconds).ttlSeconds }),
+    revoke(id) {
+      const lease = table.mustFind(id);
+      const keys = lease.sortedKeys();
+      if (keys.length > 0) deleteKeys(keys);
+      table.remove(lease, keys);
+    },
+    sortedKeysInSteps: (id) => sortInSteps([...table.mustFind(id).keys]),
     *revokeInSteps(id, keys) {
       const txn = store.beginWrite();
       for (const [at, key] of keys.entries()) {
@@ -57,10 +60,9 @@ export function leaseStoreOf(lessor: Lessor, store: KeyDeleter): LeaseStore {
         yield;
       }
       txn.end();
-      assert(lessor.mustFind(id).keyCount === 0, 'a revocation deletes all keys of its lease');
-      lessor.revoke(id, deleteKeys, keys);
+      table.remove(table.mustFind(id), keys);
     },
-    checkpoint: (id, remainingTtlSeconds) => lessor.checkpoint(id, remainingTtlSeconds),
+    checkpoint: (id, remainingTtlSeconds) => table.checkpoint(id, remainingTtlSeconds),
   };
 }
 

@@ -2,9 +2,9 @@
 import type { LeaseId } from '../base/ids.ts';
 import { LargeSet } from '../base/large-collections.ts';
 
-export const NO_KEYS: readonly string[] = [];
+const NO_KEYS: readonly string[] = [];
 
-/** The expiry of every lease on a member that is not the primary. */
+/** The expiry of every lease on a member that is not the leader. */
 export const FOREVER = Infinity;
 
 /** Times are monotonic milliseconds. */
@@ -16,7 +16,7 @@ export class Lease {
   expiryMs = FOREVER;
 
   /**
-   * When the primary next checks the lease: at its expiry, or when a revocation should be retried.
+   * When the leader next checks the lease: at its expiry, or when a revocation should be retried.
    */
   wakeMs = FOREVER;
   /** Position in the wake heap, or −1 if it is not in the heap. */
@@ -30,8 +30,8 @@ export class Lease {
     this.remainingTtlSeconds = remainingTtlSeconds;
   }
 
-  /** The time from a renewal to the expiry. */
-  get durationMs(): number {
+  /** The TTL that a new leader starts from. */
+  get inheritedMs(): number {
     return 1000 * (this.remainingTtlSeconds > 0 ? this.remainingTtlSeconds : this.ttlSeconds);
   }
 

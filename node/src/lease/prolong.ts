@@ -2,7 +2,7 @@
 import type { LeaseId } from '../base/ids.ts';
 import { loadLeases, storeLease, type LeaseBackend } from './lease-bucket.ts';
 import { Lease } from './lease.ts';
-import { MAX_LEASE_TTL_SECONDS } from './lessor.ts';
+import { MAX_LEASE_TTL_SECONDS } from './table.ts';
 
 /** Sets every stored lease to the maximum TTL. */
 export function prolongLeases(backend: LeaseBackend): void {

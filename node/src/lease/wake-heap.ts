@@ -1,4 +1,4 @@
-// A binary heap of leases ordered by when the primary must next check them, so that no lease needs
+// A binary heap of leases ordered by when the leader must next check them, so that no lease needs
 // its own timer. Each lease stores its position, so moving or removing one takes O(log n).
 import type { Lease } from './lease.ts';
 

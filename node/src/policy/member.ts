@@ -2,7 +2,7 @@
 import type { KeyChanges, Logger, World, WorkSampler } from '../base/index.ts';
 import type { MemberApi } from '../api/index.ts';
 import type { ServerConfig } from '../config/index.ts';
-import type { Lessor } from '../lease/index.ts';
+import type { LeaseJournal } from '../lease/index.ts';
 import type { MvccStore } from '../storage/index.ts';
 import type { WatchHub } from '../watch/index.ts';
 import type { ConfChange } from '../wire/gen/raft.ts';
@@ -25,7 +25,7 @@ export interface ObservedMember extends MemberApi {
   readonly logger: Logger;
   readonly store: MvccStore;
   readonly hub: WatchHub;
-  readonly leases: Lessor;
+  readonly timekeeper: { journal: LeaseJournal | undefined };
   readonly isLeader: boolean;
   readonly state: {
     stages: { applying(nowMs: number): void; applied(nowMs: number): void } | undefined;

@@ -42,8 +42,6 @@ const member = {
   },
   stored: () => ({ storageVersion: '3.7.0' }),
   linearizableRead: async () => {},
-  caughtUp: async () => {},
-  confirmLeadership: async () => true,
   promoteHere: async () => {
     throw new EtcdError('MemberNotFound');
   },
@@ -65,18 +63,10 @@ const member = {
       return { hash: 1, compactRevision: -1, revision: 5, currentRevision: 5 };
     },
   },
-  state: {
-    lessor: {
-      isPrimary: true,
-      lookup: (id: bigint) => (id === 7n ? {} : undefined),
-      noteRenewal() {},
-      renewNow: () => 10,
-      renew: async (id: bigint) => {
-        if (id !== 7n) throw new EtcdError('LeaseNotFound');
-        return 10;
-      },
-      timeToLive: () => ({ ttl: 5, grantedTtl: 10, keys: ['k', '\xff'] }),
-    },
+  timekeeper: {
+    renewForPeer: async (ids: bigint[]) => ids.map((id) => (id === 7n ? 10 : 'missing')),
+    renew: () => Promise.reject(new EtcdError('LeaseNotFound')),
+    timeLeft: async () => ({ ttl: 5, grantedTtl: 10, keys: ['k', '\xff'] }),
   },
 } as unknown as Member; // the routes use no more of it
 

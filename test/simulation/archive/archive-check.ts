@@ -146,7 +146,7 @@ export class ArchiveCheck {
     if (replay.index < toIndex) throw new Error(`the replay ended at ${replay.index}`);
     const leases = model.restoredAt(replay.index, 0).leases.all();
     const idsOf = (all: readonly { id: bigint }[]): string[] => all.map(({ id }) => `${id}`).sort();
-    if (!isDeepStrictEqual(idsOf(replay.lessor.leases()), idsOf(leases))) {
+    if (!isDeepStrictEqual(idsOf([...replay.leaseTable.values()]), idsOf(leases))) {
       throw new Error(`the leases differ at index ${replay.index}`);
     }
     await replay.close();

@@ -21,7 +21,7 @@ test.each([
     const leaseGrant = LeaseGrantRequest.create({ id, ttl: 5 });
     await story.result(memberOn(leader).propose({ leaseGrant }));
   }
-  const renew = () => memberOn(story.leader).state.lessor.renewNow(RENEWED);
+  const renew = () => memberOn(story.leader).timekeeper.renewNow(RENEWED);
   await story.forMs(pauseMs < 1_000 ? 4_400 : 1_000);
   for (const host of hosts)
     if (who === 'all' || (who === 'leader') === (host === leader)) host.pauseFor(pauseMs);
@@ -32,7 +32,7 @@ test.each([
   for (const host of hosts)
     expect(
       memberOn(host)
-        .leases.leases()
+        .timekeeper.list()
         .map(({ id }) => id),
     ).toEqual([RENEWED]);
 });

@@ -1,10 +1,11 @@
-// A member without raft, disk or network. The store, lessor, applier and watch hub are real, and
+// A member without raft, disk or network. The store, lease table, applier and watch hub are real, and
 // proposals are applied directly.
 import { SILENT_LOGGER, utf8FromText, type EtcdError, type Random } from '../../base/index.ts';
 import { FakeClock } from '../../base/testing/fake-clock.ts';
 import { Alarms, Applier, Membership, Quota } from '../../apply/index.ts';
 import { ANONYMOUS, AuthStore, SimpleTokens } from '../../auth/index.ts';
-import { Lessor, leaseStoreOf } from '../../lease/index.ts';
+import { LeaseTable, leaseStoreOf, type Timekeeper } from '../../lease/index.ts';
+import { FakeLeader } from '../../lease/testing/fake-leader.ts';
 import { MvccStore } from '../../storage/mvcc/index.ts';
 import { MemoryBackend } from '../../storage/mvcc/testing/memory-backend.ts';
 import { WatchHub } from '../../watch/index.ts';
@@ -18,7 +19,8 @@ export class FakeMember {
   readonly clock = new FakeClock();
   readonly random: Random;
   readonly api: MemberApi;
-  readonly lessor: Lessor;
+  readonly leaseTable: LeaseTable;
+  readonly leaseLeader: FakeLeader;
   readonly auth: AuthStore;
   readonly store: MvccStore;
   readonly hub: WatchHub;
@@ -31,15 +33,20 @@ export class FakeMember {
   static async start(): Promise<FakeMember> {
     const clock = new FakeClock();
     const backend = new MemoryBackend();
-    const lessor = new Lessor(backend, { clock, logger: SILENT_LOGGER, minTtlSeconds: 1 });
-    lessor.promote(0);
-    const store = await MvccStore.open(backend, { clock, logger: SILENT_LOGGER, lessor });
-    return new FakeMember(clock, backend, lessor, store);
+    const leaseTable = new LeaseTable(backend, { minTtlSeconds: 1 });
+    const store = await MvccStore.open(backend, { clock, logger: SILENT_LOGGER, leaseTable });
+    return new FakeMember(clock, backend, leaseTable, store);
   }
 
-  private constructor(clock: FakeClock, backend: MemoryBackend, lessor: Lessor, store: MvccStore) {
+  private constructor(
+    clock: FakeClock,
+    backend: MemoryBackend,
+    leaseTable: LeaseTable,
+    store: MvccStore,
+  ) {
     this.clock = clock;
-    this.lessor = lessor;
+    this.leaseTable = leaseTable;
+    this.leaseLeader = new FakeLeader(leaseTable, clock);
     this.store = store;
     this.random = seededRandom();
     this.hub = new WatchHub(store, { clock, logger: SILENT_LOGGER });
@@ -50,7 +57,7 @@ export class FakeMember {
       logger: SILENT_LOGGER,
     });
     membership.recover(backend);
-    const leases = leaseStoreOf(lessor, store);
+    const leases = leaseStoreOf(leaseTable, store);
     this.auth = new AuthStore(backend, new SimpleTokens(clock, 300), SILENT_LOGGER);
     const quota = new Quota(-1, () => 0);
     this.applier = new Applier({
@@ -102,6 +109,10 @@ export class FakeMember {
     this.api = used as MemberApi;
   }
 
+  get timekeeper(): Timekeeper {
+    return this.leaseLeader.timekeeper;
+  }
+
   get streaming(): WatchDependencies & LeaseDependencies {
     return {
       hub: this.hub,
@@ -109,12 +120,12 @@ export class FakeMember {
       random: this.random,
       logger: SILENT_LOGGER,
       progressNotifyIntervalMs: 1000,
-      lessor: this.lessor,
+      timekeeper: this.timekeeper,
       renewLease: async (id) => {
         if (this.renewError !== undefined) throw this.renewError;
-        return this.lessor.renew(id);
+        return this.timekeeper.renewNow(id) ?? this.timekeeper.renew(id);
       },
-      leaseTimeToLive: async (id, withKeys) => this.lessor.timeToLive(id, withKeys),
+      leaseTimeToLive: (id, withKeys) => this.timekeeper.timeLeft(id, withKeys),
       onLeaderLost: (callback) => {
         this.lost.add(callback);
         return () => this.lost.delete(callback);

@@ -1,8 +1,8 @@
-// An applier over the real store and the real lessor, with everything else in memory.
+// An applier over the real store and the real lease table, with everything else in memory.
 import { SILENT_LOGGER } from '../../base/index.ts';
 import { FakeClock } from '../../base/testing/fake-clock.ts';
 import { AuthStore, SimpleTokens } from '../../auth/index.ts';
-import { Lessor, leaseStoreOf } from '../../lease/index.ts';
+import { LeaseTable, leaseStoreOf } from '../../lease/index.ts';
 import { MvccStore } from '../../storage/mvcc/index.ts';
 import { MemoryBackend } from '../../storage/mvcc/testing/memory-backend.ts';
 import { InternalRaftRequest } from '../../wire/gen/raft-internal.ts';
@@ -13,7 +13,7 @@ import { Quota } from '../quota.ts';
 
 export class ApplierUnderTest {
   readonly store: MvccStore;
-  readonly lessor: Lessor;
+  readonly leaseTable: LeaseTable;
   readonly alarms: Alarms;
   readonly auth: AuthStore;
   readonly membership: Membership;
@@ -27,19 +27,19 @@ export class ApplierUnderTest {
   static async start(quotaBytes = -1): Promise<ApplierUnderTest> {
     const backend = new MemoryBackend();
     const clock = new FakeClock();
-    const lessor = new Lessor(backend, { clock, logger: SILENT_LOGGER, minTtlSeconds: 1 });
-    const store = await MvccStore.open(backend, { clock, logger: SILENT_LOGGER, lessor });
-    return new ApplierUnderTest(backend, lessor, store, quotaBytes);
+    const leaseTable = new LeaseTable(backend, { minTtlSeconds: 1 });
+    const store = await MvccStore.open(backend, { clock, logger: SILENT_LOGGER, leaseTable });
+    return new ApplierUnderTest(backend, leaseTable, store, quotaBytes);
   }
 
   private constructor(
     backend: MemoryBackend,
-    lessor: Lessor,
+    leaseTable: LeaseTable,
     store: MvccStore,
     quotaBytes: number,
   ) {
     this.backend = backend;
-    this.lessor = lessor;
+    this.leaseTable = leaseTable;
     this.store = store;
     this.alarms = new Alarms(backend);
     const tokens = new SimpleTokens(new FakeClock(), 300);
@@ -53,7 +53,7 @@ export class ApplierUnderTest {
     this.membership.recover(backend);
     this.applier = new Applier({
       store,
-      leases: leaseStoreOf(lessor, store),
+      leases: leaseStoreOf(leaseTable, store),
       alarms: this.alarms,
       auth: this.auth,
       membership: this.membership,

@@ -55,7 +55,7 @@ function openStore(file: ReadOnlyBackend, clock: Clock): Promise<MvccStore> {
     sizeBytes: file.sizeBytes,
     sizeInUseBytes: file.sizeInUseBytes,
   };
-  return MvccStore.open(backend, { clock, logger: SILENT_LOGGER, lessor: NO_LEASES });
+  return MvccStore.open(backend, { clock, logger: SILENT_LOGGER, leaseTable: NO_LEASES });
 }
 
 function readOnlyBucket(file: ReadOnlyBackend, name: string): Bucket {

@@ -59,7 +59,7 @@ export class Audit {
     member.state.takeChanges = trackChanges(member.store);
     const events = new ClusterEvents({ records, policy: () => this.currentPolicy, member });
     member.reconfiguration.journal = events.reconfigured;
-    member.leases.journal = events;
+    member.timekeeper.journal = events;
   }
 
   /** @throws Error if the policy is invalid or the log cannot be opened */

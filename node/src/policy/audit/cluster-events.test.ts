@@ -48,8 +48,7 @@ function setUp({ rules = [{ level: 'metadata' }] as AuditRule[], isBlocking = fa
   for (const one of [member(1n, 'm1'), member(0xabn, 'm2')]) membership.add(one);
   const policy = new Policy({ rules });
   const store = { revision: 42 } as MvccStore; // only these fields are used
-  const leases = { hasExpired: ({ expiryMs }: Lease) => expiryMs <= clock.monotonicMs() };
-  const local = { membership, store, leases, isLeader: true };
+  const local = { membership, store, isLeader: true };
   return new ClusterEvents({ records, policy: () => policy, member: local });
 }
 
@@ -110,18 +109,17 @@ test('in blocking mode, a membership change that cannot be recorded is not made'
   expect(lines.slice(1)).toMatchObject([{ stage: 'asked' }, { of: 7, code: 'OK' }]);
 });
 
-function lease(ttlSeconds: number, keys: readonly string[] = []): Lease {
-  const granted = new Lease(0x77n, ttlSeconds, 0);
+function lease(keys: readonly string[] = []): Lease {
+  const granted = new Lease(0x77n, 60, 0);
   for (const key of keys) granted.attach(key);
-  granted.expiryMs = clock.monotonicMs() + granted.durationMs;
   return granted;
 }
 
 test('the keys deleted with a lease are recorded, up to a limit', () => {
   const events = setUp();
   const keys = Array.from({ length: 250 }, (_, i) => `/locks/${1000 + i}`);
-  events.ended(lease(0), keys);
-  events.ended(lease(60), ['/a', '\xff']);
+  events.ended(lease(), keys, 'expired');
+  events.ended(lease(), ['/a', '\xff'], 'revoked');
   const first = keys.slice(0, 100).map((key) => ({ key }));
   expect(lines).toEqual([
     {
@@ -141,15 +139,14 @@ test('the keys deleted with a lease are recorded, up to a limit', () => {
 });
 
 test('a revocation decided by the previous leader has no reason', () => {
-  const { id, ttlSeconds } = lease(60);
-  setUp().ended(new Lease(id, ttlSeconds, 0), ['/a']);
+  setUp().ended(lease(), ['/a'], undefined);
   expect(lines).toEqual([expect.not.objectContaining({ reason: expect.anything() })]);
 });
 
 test('a lease without keys is not recorded', () => {
   const events = setUp();
-  events.ended(lease(60), []);
-  events.ended(lease(0), []);
+  events.ended(lease(), [], 'revoked');
+  events.ended(lease(), [], 'expired');
   expect(lines).toEqual([]);
 });
 
@@ -159,16 +156,16 @@ test('the policy is matched against the keys', () => {
     { level: 'metadata', verbs: ['delete'] },
   ];
   const events = setUp({ rules });
-  events.ended(lease(0), ['/registry/events/a', '/registry/events/b']);
+  events.ended(lease(), ['/registry/events/a', '/registry/events/b'], 'expired');
   expect(lines).toEqual([]);
-  events.ended(lease(0), ['/locks/a', '/registry/events/b']);
+  events.ended(lease(), ['/locks/a', '/registry/events/b'], 'expired');
   expect(lines).toMatchObject([{ keyCount: 2, keys: [{ key: '/locks/a' }] }]);
 });
 
 test('in blocking mode, an expiry is recorded first, and proceeds even if that fails', async () => {
-  expect(setUp().expire([lease(0, ['/a'])])).toBeUndefined();
+  expect(setUp().expire([lease(['/a'])])).toBeUndefined();
   const events = setUp({ isBlocking: true });
   isFull = true;
-  await events.expire([lease(0, ['/b', '/a'])]);
+  await events.expire([lease(['/b', '/a'])]);
   expect(lines).toMatchObject([{ stage: 'asked', keys: [{ key: '/a' }, { key: '/b' }] }]);
 });

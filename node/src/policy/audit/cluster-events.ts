@@ -2,7 +2,7 @@
 // and keys deleted with a lease. The member that executes the change records it.
 import { formatId, GrpcStatus, messageOf } from '../../base/index.ts';
 import { memberChangeFromBytes, memberFromJson } from '../../apply/index.ts';
-import { FOREVER, type Lease, type LeaseJournal, type Lessor } from '../../lease/index.ts';
+import type { Lease, LeaseEnd, LeaseJournal } from '../../lease/index.ts';
 import { ConfChangeType, type ConfChange } from '../../wire/gen/raft.ts';
 import type { MemberJournal, ObservedMember } from '../member.ts';
 import { codeOf } from './call-records.ts';
@@ -14,14 +14,11 @@ const SHOWN_KEYS = 100;
 /** The policy verbs that match the end of a lease. */
 const LEASE_VERBS = ['lease-revoke', 'delete', 'write'];
 const NO_USER = '';
-const EXPIRED = 'expired';
 
 export interface ClusterEventsDeps {
   readonly records: Records;
   readonly policy: () => Policy;
-  readonly member: Pick<ObservedMember, 'membership' | 'isLeader' | 'store'> & {
-    readonly leases: Pick<Lessor, 'hasExpired'>;
-  };
+  readonly member: Pick<ObservedMember, 'membership' | 'isLeader' | 'store'>;
 }
 
 export class ClusterEvents implements LeaseJournal {
@@ -63,7 +60,7 @@ export class ClusterEvents implements LeaseJournal {
     if (!records.isBlocking) return undefined;
     let last = 0;
     for (const lease of leases) {
-      const about = this.about(lease, EXPIRED, lease.sortedKeys());
+      const about = this.about(lease, 'expired', lease.sortedKeys());
       if (about !== undefined) last = records.add(`${about},"stage":"asked"`);
     }
     if (last === 0) return undefined;
@@ -71,25 +68,15 @@ export class ClusterEvents implements LeaseJournal {
   }
 
   /** All members apply the revocation, but only the leader records it. */
-  ended(lease: Lease, keys: readonly string[]): void {
+  ended(lease: Lease, keys: readonly string[], reason: LeaseEnd): void {
     const { records, member } = this.deps;
     if (!member.isLeader) return;
-    const about = this.about(lease, this.reasonOf(lease), keys);
+    const about = this.about(lease, reason, keys);
     if (about !== undefined) records.add(`${about},"revision":${member.store.revision}`);
   }
 
-  /** Undefined if the previous leader made the decision. */
-  private reasonOf(lease: Lease): string | undefined {
-    if (lease.expiryMs === FOREVER) return undefined;
-    return this.deps.member.leases.hasExpired(lease) ? EXPIRED : 'revoked';
-  }
-
   /** Returns undefined if the policy selects none of the deleted keys. @param keys in byte order */
-  private about(
-    { id }: Lease,
-    reason: string | undefined,
-    keys: readonly string[],
-  ): string | undefined {
+  private about({ id }: Lease, reason: LeaseEnd, keys: readonly string[]): string | undefined {
     const [first] = keys;
     if (first === undefined) return undefined;
     const policy = this.deps.policy();

@@ -60,7 +60,7 @@ test('leases get their full TTL, and an archived alarm rejects the same writes b
   await withDatabase(path, (replay) => {
     expect(valuesOf(replay)).toEqual({ leased: 'v' });
     expect(replay.alarms.list()).toEqual([]);
-    expect(replay.lessor.lookup(7n)).toMatchObject({ ttlSeconds: 60, remainingTtlSeconds: 0 });
+    expect(replay.leaseTable.lookup(7n)).toMatchObject({ ttlSeconds: 60, remainingTtlSeconds: 0 });
     return Promise.resolve();
   });
 });

@@ -23,7 +23,7 @@ import { withStateAt } from './restored-state.ts';
 import { verifyTimeline } from './verify-archive.ts';
 
 type Request = Partial<InternalRaftRequest>;
-type State = Pick<Replay, 'store' | 'lessor' | 'auth' | 'alarms'>;
+type State = Pick<Replay, 'store' | 'leaseTable' | 'auth' | 'alarms'>;
 
 const ALL_KEYS = Uint8Array.of(0);
 const key = fc.constantFrom('a', 'b', 'c', 'd').map((text) => Buffer.from(text));
@@ -109,13 +109,12 @@ const keysOf = ({ store }: State) => ({
 });
 
 async function stateOf(state: State) {
-  const { store, lessor, auth, alarms } = state;
+  const { store, leaseTable, auth, alarms } = state;
   return {
     ...keysOf(state),
     compactRevision: store.compactRevision,
     hash: (await store.hashKv(0)).hash,
-    leases: lessor
-      .leases()
+    leases: [...leaseTable.values()]
       .map((one) => `${one.id} ${one.ttlSeconds} ${one.sortedKeys().join()}`)
       .sort(),
     auth: [

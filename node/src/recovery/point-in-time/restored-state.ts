@@ -129,17 +129,17 @@ async function advance(
 
 /** Alarms name members that the restored cluster does not have. A database that is still too large raises NOSPACE again. */
 function finish(replay: Replay, timeMs: number | undefined): RestoredState {
-  const { store, lessor, auth, alarms } = replay;
+  const { store, leaseTable, auth, alarms } = replay;
   const active = alarms.list();
   for (const { memberId, alarm } of active) alarms.deactivate(memberId, alarm);
-  for (const { id, remainingTtlSeconds } of lessor.leases())
-    if (remainingTtlSeconds > 0) lessor.checkpoint(id, 0);
+  for (const { id, remainingTtlSeconds } of leaseTable.values())
+    if (remainingTtlSeconds > 0) leaseTable.checkpoint(id, 0);
   const names = active.map(({ alarm }) => (alarm === AlarmType.NOSPACE ? 'NOSPACE' : 'CORRUPT'));
   return {
     revision: store.revision,
     timeMs,
     keys: store.count(ALL_KEYS, ALL_KEYS),
-    leases: lessor.leaseCount,
+    leases: leaseTable.leaseCount,
     auth: {
       isEnabled: auth.isEnabled,
       revision: auth.revision,

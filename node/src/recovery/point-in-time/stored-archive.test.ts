@@ -21,7 +21,7 @@ async function restored(choice: PointChoice) {
   return withStateAt(source, await findRestorePoint(source, catalog, choice), async (replay) => ({
     ...(await replay.store.hashKv(0)),
     values: valuesOf(replay),
-    leases: replay.lessor.leases().map((lease) => lease.sortedKeys()),
+    leases: [...replay.leaseTable.values()].map((lease) => lease.sortedKeys()),
     users: replay.auth.isEnabled && replay.auth.usernames(),
   }));
 }

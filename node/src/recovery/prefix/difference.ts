@@ -19,7 +19,7 @@ import {
 } from './selection.ts';
 
 /** The state at the restore point. */
-export type PastState = Pick<Replay, 'store' | 'lessor'>;
+export type PastState = Pick<Replay, 'store' | 'leaseTable'>;
 
 export interface KeyDifference {
   /** latin1 */

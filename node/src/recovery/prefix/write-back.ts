@@ -177,7 +177,7 @@ class BatchWriter {
 
   private async findOrGrant(id: LeaseId): Promise<boolean> {
     if (this.policy.expiredLeases !== 'regrant') return leaseExists(this.client, id);
-    const { ttlSeconds } = present(this.past.lessor.lookup(id), 'an attached lease exists');
+    const { ttlSeconds } = present(this.past.leaseTable.lookup(id), 'an attached lease exists');
     if (await leaseExists(this.client, id)) return true;
     await this.client.leases.grant(ttlSeconds, { id }).catch((error: unknown) => {
       if (!isEtcdError(error, 'LeaseExist')) throw error;

@@ -163,7 +163,7 @@ async function salvagedState(harm: (content: Uint8Array) => void) {
   original.auth.enable();
   const write = original.store.beginWrite();
   for (let id = 1n; id <= 400n; id++)
-    write.put(bytes(`k${id}`), bytes('v'), original.lessor.grant(id, 60).id);
+    write.put(bytes(`k${id}`), bytes('v'), original.leaseTable.grant(id, 60).id);
   write.end();
   await original.close();
   for (const end of [1, 2]) {
@@ -177,7 +177,7 @@ async function salvagedState(harm: (content: Uint8Array) => void) {
   const { warnings } = await salvage({ world, logger, newRootPassword }, [MEMBERS[0]!], '/out');
   const replay = await Replay.open(world, '/out', logger);
   onTestFinished(() => replay.close());
-  return { auth: replay.auth, lessor: replay.lessor, warnings: warnings.join('\n') };
+  return { auth: replay.auth, leaseTable: replay.leaseTable, warnings: warnings.join('\n') };
 }
 
 const damageLeaf = (name: string, at: number) => (content: Uint8Array) => {
@@ -199,9 +199,9 @@ test.each([
 });
 
 test('the keys of a lost lease still have a lease', async () => {
-  const { lessor, warnings } = await salvagedState(damageLeaf('lease', 0));
-  expect(lessor.leaseCount).toBe(400);
-  expect([1n, 400n].map((id) => lessor.lookup(id)?.ttlSeconds)).toEqual([3_600, 60]);
+  const { leaseTable, warnings } = await salvagedState(damageLeaf('lease', 0));
+  expect(leaseTable.leaseCount).toBe(400);
+  expect([1n, 400n].map((id) => leaseTable.lookup(id)?.ttlSeconds)).toEqual([3_600, 60]);
   expect(warnings).toContain('granted again');
 });
 

@@ -1,10 +1,9 @@
 // Periodic tasks of the leader: revoking expired leases, and raising the cluster version once all
-// members support a newer one (etcd: revokeExpiredLeases, monitorClusterVersions in
+// members support a newer one (etcd: monitorClusterVersions in
 // server/etcdserver/server.go).
-import { atNextPeriod, formatId, type Logger, type Timer } from '../../base/index.ts';
+import { atNextPeriod, type Logger, type Timer } from '../../base/index.ts';
 import { LEASE_POLL_INTERVAL_MS } from '../../lease/index.ts';
 import { ClusterVersionSetRequest } from '../../wire/gen/membership.ts';
-import { LeaseCheckpointRequest, LeaseRevokeRequest } from '../../wire/gen/rpc.ts';
 import type { Member } from '../member/member.ts';
 import { MIN_CLUSTER_VERSION, clusterVersionOf, compareVersions } from '../../config/index.ts';
 import { localVersion } from '../migration/member-version.ts';
@@ -31,15 +30,7 @@ export class LeaderTasks {
   }
 
   start(): void {
-    const { lessor } = this.member.state;
-    if (this.member.config.featureGates.leaseCheckpoint) {
-      lessor.setCheckpointer(async (checkpoints) => {
-        await this.member.proposeAsLeader({
-          leaseCheckpoint: LeaseCheckpointRequest.create({ checkpoints }),
-        });
-      });
-    }
-    this.every(LEASE_POLL_INTERVAL_MS, () => this.revokeExpiredLeases());
+    this.every(LEASE_POLL_INTERVAL_MS, () => this.pollLeases());
     this.every(VERSION_INTERVAL_MS, () => this.updateClusterVersion());
     this.watchFirstCommit();
   }
@@ -76,34 +67,10 @@ export class LeaderTasks {
     if (!this.stopped) this.logger.warn('leader background task failed', { error: String(error) });
   }
 
-  private async revokeExpiredLeases(): Promise<void> {
+  private async pollLeases(): Promise<void> {
     const { member } = this;
     // Skipping is safe: the next poll finds the expired leases again.
-    if (!member.isLeader || member.proposer.isSuspended) return;
-    const { lessor } = member.state;
-    const expired = lessor.expired();
-    if (expired.length > 0 && !(await member.confirmLeadership())) return;
-    await lessor.journal?.expire(expired.flatMap((id) => lessor.lookup(id) ?? []));
-    for (const id of expired) {
-      const leaseRevoke = LeaseRevokeRequest.create({ id });
-      member.proposeAsLeader({ leaseRevoke }).then(
-        ({ error }) => {
-          if (error === undefined) lessor.expiredLeases++;
-        },
-        (error: unknown) => {
-          this.logger.warn('failed to revoke lease', {
-            'lease-id': formatId(id),
-            error: String(error),
-          });
-        },
-      );
-    }
-    const checkpoints = lessor.dueCheckpoints();
-    if (checkpoints.length > 0) {
-      await member.proposeAsLeader({
-        leaseCheckpoint: LeaseCheckpointRequest.create({ checkpoints }),
-      });
-    }
+    if (member.isLeader && !member.proposer.isSuspended) await member.timekeeper.poll();
   }
 
   /** Sets the cluster version to the lowest member version. Only a downgrade lowers it. */

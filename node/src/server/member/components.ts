@@ -2,6 +2,7 @@
 import { confStateOf, jsonFromMember, type ClusterMember } from '../../apply/index.ts';
 import { utf8FromText } from '../../base/index.ts';
 import { StaleDiskCheck } from '../../integrity/index.ts';
+import { Timekeeper, type LeaseClock, type TimekeeperDeps } from '../../lease/index.ts';
 import { Replica, type ReplicaHost } from '../../raft/index.ts';
 import { encode } from '../../wire/index.ts';
 import { ConfChange, ConfChangeType, Entry, EntryType } from '../../wire/gen/raft.ts';
@@ -135,4 +136,13 @@ export function newSlowLeader({ world, logger }: MemberDeps, member: Owner): Slo
     disk: member.disk,
     transferTo: (target) => member.leadership.move(target),
   });
+}
+
+export function newTimekeeper(
+  { config, logger, state }: MemberDeps,
+  member: TimekeeperDeps['member'],
+  clock: LeaseClock,
+): Timekeeper {
+  const takesCheckpoints = config.featureGates.leaseCheckpoint;
+  return new Timekeeper({ table: state.leaseTable, clock, logger, takesCheckpoints, member });
 }

@@ -41,7 +41,7 @@ export abstract class MemberServices {
   }
 
   get leases() {
-    return this.state.lessor;
+    return this.state.leaseTable;
   }
 
   get quota() {

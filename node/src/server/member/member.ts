@@ -11,6 +11,7 @@ import {
 } from '../../base/index.ts';
 import type { AccessControl, MemberApi, RaftPosition } from '../../api/index.ts';
 import { confStateOf, type Applied } from '../../apply/index.ts';
+import { LeaseClock, type Timekeeper } from '../../lease/index.ts';
 import type { Replica } from '../../raft/index.ts';
 import { WatchHub } from '../../watch/index.ts';
 import type { MemberTransport } from './member-transport.ts';
@@ -38,6 +39,7 @@ import {
   newReplica,
   newSlowLeader,
   newStaleDiskCheck,
+  newTimekeeper,
 } from './components.ts';
 import { ReplicaDriver } from './replica-driver.ts';
 import { Ticker } from './ticker.ts';
@@ -77,6 +79,8 @@ export class Member extends MemberServices implements MemberApi, StateEvents {
   readonly snapshots: Snapshots;
   readonly reconfiguration: Reconfiguration;
   private readonly ticker: Ticker;
+  private readonly leaseClock: LeaseClock;
+  readonly timekeeper: Timekeeper;
   readonly leadership: Leadership;
   readonly staleDiskCheck: StaleDiskCheck;
   readonly history: HistoryCheck;
@@ -128,6 +132,8 @@ export class Member extends MemberServices implements MemberApi, StateEvents {
     this.reconfiguration = reconfigurationOf(deps, this);
     this.leadership = new Leadership(this, wake);
     this.ticker = new Ticker(world.clock, config.heartbeatIntervalMs, (ms) => this.tick(ms));
+    this.leaseClock = new LeaseClock(world.clock, config.heartbeatIntervalMs);
+    this.timekeeper = newTimekeeper(deps, this, this.leaseClock);
     this.staleDiskCheck = newStaleDiskCheck(deps, this.replica, wake);
     this.history = new HistoryCheck(deps, this.replica, (held) => this.receive(held));
     state.appliedIndex = boot.appliedIndex;
@@ -297,7 +303,7 @@ export class Member extends MemberServices implements MemberApi, StateEvents {
 
   firstCommitInTerm(term: number): void {
     this.proposer.onTermApplied(term);
-    if (this.isLeader) this.state.lessor.promote(this.config.electionTimeoutMs);
+    if (this.isLeader) this.timekeeper.startTerm(this.config.electionTimeoutMs);
     const listeners = this.firstCommitListeners;
     this.firstCommitListeners = [];
     for (const listener of listeners) listener();
@@ -400,7 +406,7 @@ export class Member extends MemberServices implements MemberApi, StateEvents {
         },
       );
     }
-    this.state.leaseClock.tick();
+    this.leaseClock.tick();
     this.replica.tick();
     this.disk.checkForStall();
     this.proposer.tick();
@@ -415,8 +421,7 @@ export class Member extends MemberServices implements MemberApi, StateEvents {
   }
 
   private onLeaderChanged(): void {
-    const { lessor } = this.state;
-    if (!this.isLeader && lessor.isPrimary) lessor.demote();
+    if (!this.isLeader) this.timekeeper.endTerm();
     this.leaderWatch.onLeaderChanged(this.leader !== NO_MEMBER);
     if (this.leader !== NO_MEMBER) this.reads.onLeaderChanged();
   }

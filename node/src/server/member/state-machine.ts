@@ -25,7 +25,7 @@ import {
   type ConsistentIndex,
 } from '../../apply/index.ts';
 import { AuthStore, SimpleTokens } from '../../auth/index.ts';
-import { LeaseClock, Lessor, leaseStoreOf } from '../../lease/index.ts';
+import { LeaseTable, leaseStoreOf } from '../../lease/index.ts';
 import { MvccStore, type Backend, type Bucket } from '../../storage/index.ts';
 import { decode } from '../../wire/index.ts';
 import { ConfChange, EntryType, type Entry } from '../../wire/gen/raft.ts';
@@ -62,8 +62,7 @@ function minTtlSecondsOf({ electionTimeoutMs, heartbeatIntervalMs }: ServerConfi
 export class StateMachine {
   readonly membership: Membership;
   readonly consistentIndex: ConsistentIndex;
-  readonly lessor: Lessor;
-  readonly leaseClock: LeaseClock;
+  readonly leaseTable: LeaseTable;
   readonly store: MvccStore;
   readonly auth: AuthStore;
   backend: Backend;
@@ -94,10 +93,7 @@ export class StateMachine {
   static async open(backend: Backend, options: StateOptions): Promise<StateMachine> {
     const { config, world, logger } = options;
     prepareDatabase(backend);
-    const leaseClock = new LeaseClock(world.clock, config.heartbeatIntervalMs);
-    const lessor = new Lessor(backend, {
-      clock: leaseClock,
-      logger,
+    const leaseTable = new LeaseTable(backend, {
       minTtlSeconds: minTtlSecondsOf(config),
       persistCheckpoints: () =>
         config.featureGates.leaseCheckpointPersist ||
@@ -109,16 +105,15 @@ export class StateMachine {
       compactionBatchLimit: config.compactionBatchLimit,
       compactionSleepIntervalMs: config.compactionSleepIntervalMs,
       compactionHashesUpToBytes: config.featureGates.compactHashCheck ? Infinity : undefined,
-      lessor,
+      leaseTable,
     });
-    return new StateMachine(backend, store, lessor, leaseClock, options);
+    return new StateMachine(backend, store, leaseTable, options);
   }
 
   private constructor(
     backend: Backend,
     store: MvccStore,
-    lessor: Lessor,
-    leaseClock: LeaseClock,
+    leaseTable: LeaseTable,
     options: StateOptions,
   ) {
     this.options = options;
@@ -127,8 +122,7 @@ export class StateMachine {
     this.consistentIndex = options.consistentIndex;
     this.backend = backend;
     this.store = store;
-    this.lessor = lessor;
-    this.leaseClock = leaseClock;
+    this.leaseTable = leaseTable;
     this.alarms = new Alarms(backend);
     const tokens = new SimpleTokens(options.world.clock, options.config.authTokenTtlSeconds);
     this.auth = new AuthStore(backend, tokens, options.logger);
@@ -152,7 +146,7 @@ export class StateMachine {
     this.backend = backend;
     this.consistentIndex.load(backend.bucket('meta'));
     // Recover leases first, because the store attaches its keys to them.
-    this.lessor.recover(backend);
+    this.leaseTable.load(backend);
     await this.store.restore(backend);
     this.alarms = new Alarms(backend);
     this.auth.recover(backend);
@@ -329,7 +323,7 @@ export class StateMachine {
   private newApplier(): Applier {
     return new Applier({
       store: this.store,
-      leases: leaseStoreOf(this.lessor, this.store),
+      leases: leaseStoreOf(this.leaseTable, this.store),
       alarms: this.alarms,
       auth: this.auth,
       membership: this.membership,

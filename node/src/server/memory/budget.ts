@@ -2,7 +2,7 @@
 // rather than measured, so they are the same on every member, exclude garbage, and drop as soon as
 // a compaction removes keys.
 import type { MemoryLimits } from '../../base/index.ts';
-import type { Lessor } from '../../lease/index.ts';
+import type { LeaseTable } from '../../lease/index.ts';
 import type { MvccStore } from '../../storage/index.ts';
 
 const MIB = 1024 ** 2;
@@ -25,7 +25,7 @@ const PEAK_SHARE = 0.9;
  */
 const NEW_KEY_SHARE = 0.9;
 
-/** Heap cost of a key (string header and index slot), of its lessor entries, and of a lease. */
+/** Heap cost of a key (string header and index slot), of its lease table entries, and of a lease. */
 export const KEY_BYTES = 40;
 const LEASED_KEY_BYTES = 80;
 export const LEASE_BYTES = 450;
@@ -43,7 +43,7 @@ const MAX_LISTED = 100_000_000;
 /** Read on each use: a snapshot from the leader replaces the index. */
 export interface StoredData {
   readonly store: Pick<MvccStore, 'indexCounts'>;
-  readonly lessor: Pick<Lessor, 'leaseCount' | 'attachedKeyCount'>;
+  readonly leaseTable: Pick<LeaseTable, 'leaseCount' | 'attachedKeyCount'>;
 }
 
 export class MemoryBudget {
@@ -69,7 +69,7 @@ export class MemoryBudget {
    */
   newKeyUsage(addedBytes: number): number {
     const { liveKeys, size, keyBytes } = this.data.store.indexCounts;
-    const { leaseCount, attachedKeyCount } = this.data.lessor;
+    const { leaseCount, attachedKeyCount } = this.data.leaseTable;
     const averageBytes = keyBytes / Math.max(size, 1);
     const heapBytes = this.heapBytes + addedBytes;
     const deletedBytes = (size - liveKeys) * (KEY_BYTES + averageBytes);
@@ -88,14 +88,14 @@ export class MemoryBudget {
 
   /** Whether this much can be allocated temporarily in addition to the data. */
   fits(heapBytes: number, bufferBytes: number): boolean {
-    const revocationBytes = this.data.lessor.attachedKeyCount * REVOCATION_BYTES;
+    const revocationBytes = this.data.leaseTable.attachedKeyCount * REVOCATION_BYTES;
     const allHeapBytes = this.heapBytes + revocationBytes + heapBytes;
     return this.shareOf(allHeapBytes, this.revisionBytes + bufferBytes) < PEAK_SHARE;
   }
 
   private get heapBytes(): number {
     const { size, keyBytes } = this.data.store.indexCounts;
-    const { leaseCount, attachedKeyCount } = this.data.lessor;
+    const { leaseCount, attachedKeyCount } = this.data.leaseTable;
     const leaseBytes = leaseCount * LEASE_BYTES + attachedKeyCount * LEASED_KEY_BYTES;
     return size * KEY_BYTES + keyBytes + leaseBytes;
   }

@@ -11,7 +11,7 @@ import {
 } from '../../apply/index.ts';
 import type { AuthStore, Identity } from '../../auth/index.ts';
 import { GrpcStatus, StatusError, sizeText, type MemoryLimits } from '../../base/index.ts';
-import type { Lessor } from '../../lease/index.ts';
+import type { LeaseTable } from '../../lease/index.ts';
 import type { MvccStore } from '../../storage/index.ts';
 import type { InternalRaftRequest } from '../../wire/gen/raft-internal.ts';
 import type { RequestOp, TxnRequest } from '../../wire/gen/rpc.ts';
@@ -21,7 +21,7 @@ type Request = Partial<InternalRaftRequest>;
 
 interface GuardedState {
   readonly store: MvccStore;
-  readonly lessor: Lessor;
+  readonly leaseTable: LeaseTable;
   readonly auth: AuthStore;
 }
 
@@ -130,8 +130,8 @@ export class MemoryGuard {
    * to see it.
    */
   private checkPermission(request: Request, caller: Identity): void {
-    const { auth, lessor } = this.state;
-    checkOperations(auth, lessor, caller, proposalOperations(request));
+    const { auth, leaseTable } = this.state;
+    checkOperations(auth, leaseTable, caller, proposalOperations(request));
   }
 
   private reject(reason: string): never {

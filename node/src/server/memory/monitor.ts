@@ -82,7 +82,7 @@ export class MemoryMonitor {
   }
 
   private countAdditions(): number {
-    const { store, leases } = this.member;
-    return store.totals.puts + leases.grantedLeases;
+    const { store, timekeeper } = this.member;
+    return store.totals.puts + timekeeper.totals.granted;
   }
 }

@@ -98,7 +98,7 @@ export function raftCounters(member: Member): MemberGauge[] {
   ];
 }
 
-export function storeCounters({ state, hub }: Member): MemberGauge[] {
+export function storeCounters({ state, hub, timekeeper }: Member): MemberGauge[] {
   return [
     ['etcd_mvcc_put_total', 'Keys written to the local store.', () => state.store.totals.puts],
     [
@@ -121,22 +121,22 @@ export function storeCounters({ state, hub }: Member): MemberGauge[] {
     [
       'etcd_debugging_lease_granted_total',
       'Lease grants that this member has applied.',
-      () => state.lessor.grantedLeases,
+      () => timekeeper.totals.granted,
     ],
     [
       'etcd_debugging_lease_revoked_total',
       'Lease revocations that this member has applied, including expiries.',
-      () => state.lessor.revokedLeases,
+      () => timekeeper.totals.revoked,
     ],
     [
       'etcd_debugging_lease_renewed_total',
       'Lease renewals that this member served as leader.',
-      () => state.lessor.renewals,
+      () => timekeeper.totals.renewed,
     ],
     [
       'etcd_debugging_server_lease_expired_total',
       'Leases that this member revoked as leader because their TTL ran out.',
-      () => state.lessor.expiredLeases,
+      () => timekeeper.totals.expired,
     ],
     [
       'etcd_server_slow_apply_total',
@@ -254,7 +254,7 @@ export function storeGauges({ state, hub }: Member): MemberGauge[] {
       'Whether a CORRUPT alarm is active because members hold different data. 1 if it is, 0 otherwise.',
       () => Number(state.alarms.has(AlarmType.CORRUPT)),
     ],
-    ['etcd_debugging_lease_total', 'Number of leases.', () => state.lessor.leaseCount],
+    ['etcd_debugging_lease_total', 'Number of leases.', () => state.leaseTable.leaseCount],
     [
       'etcd_debugging_auth_revision',
       'Auth revision, which increases with each change to users, roles or permissions.',

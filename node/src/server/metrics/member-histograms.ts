@@ -78,7 +78,7 @@ function databaseHistograms({ state }: Member): MemberHistogram[] {
   ];
 }
 
-function storeHistograms({ state }: Member): MemberHistogram[] {
+function storeHistograms({ state, timekeeper }: Member): MemberHistogram[] {
   const { times } = state.store;
   return [
     [
@@ -104,7 +104,7 @@ function storeHistograms({ state }: Member): MemberHistogram[] {
     [
       'etcd_debugging_lease_ttl_total',
       'TTL of each granted lease, in seconds.',
-      () => state.lessor.grantedTtls,
+      () => timekeeper.grantedTtls,
     ],
   ];
 }

@@ -17,9 +17,7 @@ function setUp() {
   const happened: string[] = [];
   const is = {
     leader: THIS as bigint,
-    isKnown: true,
     isCertain: false,
-    confirm: async () => true,
     renew: (): number | Promise<number> => 10,
     renewThere: async (): Promise<number> => 20,
   };
@@ -33,21 +31,12 @@ function setUp() {
       return is.leader;
     },
     membership: { get: (id: bigint) => (id === OTHER ? { id } : undefined) },
-    get isConfirmedLeader() {
-      return is.isCertain;
-    },
     onFirstCommit() {},
-    confirmLeadership: () => is.confirm(),
     caughtUp: async () => void happened.push('caught up'),
-    state: {
-      lessor: {
-        lookup: () => (is.isKnown ? {} : undefined),
-        isPrimary: true,
-        noteRenewal() {},
-        renew: () => is.renew(),
-        renewNow: () => (is.isKnown ? 30 : undefined),
-        timeToLive: () => ({ ttl: 5, grantedTtl: 10, keys: ['here'] }),
-      },
+    timekeeper: {
+      renew: async () => is.renew(),
+      renewNow: () => (is.isCertain ? 30 : undefined),
+      timeLeft: async () => ({ ttl: 5, grantedTtl: 10, keys: ['here'] }),
     },
   };
   const calls = {
@@ -88,34 +77,13 @@ const failing = (...errors: Error[]) => {
 };
 
 describe('on the leader', () => {
-  test('a lease is renewed immediately', async () => {
-    const { happened, leases } = setUp();
-    expect(await leases.renew(7n)).toBe(10);
-    expect(happened).toEqual([]);
-  });
-
-  test('a missing lease is looked up again after catching up', async () => {
+  test('requests are served locally, and synchronously if possible', async () => {
     const { happened, is, leases } = setUp();
-    is.isKnown = false;
     expect(await leases.renew(7n)).toBe(10);
-    expect(happened).toEqual(['caught up']);
-  });
-
-  test('the TTL is read after catching up', async () => {
-    const { happened, leases } = setUp();
     expect(await leases.timeToLive(7n, true)).toMatchObject({ ttl: 5, grantedTtl: 10 });
-    expect(happened).toEqual(['caught up']);
-  });
-
-  test('renews synchronously if leadership is confirmed and the lease exists, and otherwise confirms first', async () => {
-    const { is, leases } = setUp();
     is.isCertain = true;
     expect(leases.renew(7n)).toBe(30);
-    is.isKnown = false;
-    expect(await leases.renew(7n)).toBe(10);
-    is.isKnown = true;
-    is.isCertain = false;
-    expect(await leases.renew(7n)).toBe(10);
+    expect(happened).toEqual([]);
   });
 
   test('a revoked lease fails immediately', async () => {
@@ -131,9 +99,9 @@ describe('on the leader', () => {
 
   test('that fails to confirm its leadership, the renewal is forwarded to its successor', async () => {
     const { clock, happened, is, leases, told } = setUp();
-    is.confirm = async () => {
+    is.renew = async () => {
       is.leader = OTHER;
-      return false;
+      throw new NotPrimaryError();
     };
     const outcome = told(leases.renew(7n));
     await clock.run(100, 50);

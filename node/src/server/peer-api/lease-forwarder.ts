@@ -24,20 +24,12 @@ export class LeaseForwarder {
 
   /** Returns the TTL in seconds after the renewal. @throws EtcdError LeaseNotFound, Timeout */
   renew(id: LeaseId): number | Promise<number> {
-    const { member } = this;
-    const ttl = member.isConfirmedLeader ? member.state.lessor.renewNow(id) : undefined;
-    return ttl ?? this.renewOnLeader(id);
+    return this.member.timekeeper.renewNow(id) ?? this.renewOnLeader(id);
   }
 
   private renewOnLeader(id: LeaseId): Promise<number> {
     return this.onLeader(
-      async () => {
-        this.member.state.lessor.noteRenewal(id);
-        if (!(await this.member.confirmLeadership())) throw new NotPrimaryError();
-        // The grant may be committed but not yet applied.
-        if (this.member.state.lessor.lookup(id) === undefined) await this.member.caughtUp();
-        return this.member.state.lessor.renew(id);
-      },
+      () => this.member.timekeeper.renew(id),
       (leader) => this.renewals.renew(leader, id),
     );
   }
@@ -45,11 +37,7 @@ export class LeaseForwarder {
   /** @throws EtcdError LeaseNotFound, Timeout */
   timeToLive(id: LeaseId, keys: boolean): Promise<LeaseTimes> {
     return this.onLeader(
-      async () => {
-        await this.member.caughtUp();
-        if (!this.member.state.lessor.isPrimary) throw new NotPrimaryError();
-        return this.member.state.lessor.timeToLive(id, keys);
-      },
+      () => this.member.timekeeper.timeLeft(id, keys),
       async (leader) => {
         const {
           ttl,

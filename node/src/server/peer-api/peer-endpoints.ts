@@ -11,7 +11,6 @@ import {
   utf8FromText,
 } from '../../base/index.ts';
 import { jsonFromMembers } from '../../apply/index.ts';
-import { NotPrimaryError } from '../../lease/index.ts';
 import { stoppedPeerIn } from '../../wire/member-states.ts';
 import { DecodeError, decode, encode } from '../../wire/index.ts';
 import { LeaseInternalRequest, LeaseInternalResponse } from '../../wire/gen/lease.ts';
@@ -183,22 +182,16 @@ function revisionIn(body: string): number | undefined {
 
 async function renew(member: Member, request: EndpointRequest): Promise<EndpointResponse> {
   const { id } = decode(LeaseKeepAliveRequest, await request.body());
-  member.state.lessor.noteRenewal(id);
-  await member.caughtUp();
-  const ttl = await member.state.lessor.renew(id);
+  const [renewal] = await member.timekeeper.renewForPeer([id]);
+  const ttl = typeof renewal === 'number' ? renewal : await member.timekeeper.renew(id);
   return protobuf(encode(LeaseKeepAliveResponse, LeaseKeepAliveResponse.create({ id, ttl })));
 }
 
 async function renewAll(member: Member, request: EndpointRequest): Promise<EndpointResponse> {
   const ids = idsFromBytes(await request.body());
-  const { lessor } = member.state;
-  for (const id of ids) lessor.noteRenewal(id);
-  await member.caughtUp();
-  // Until a new leader has applied the previous term's entries, it may not know every lease.
-  if (!(await member.confirmLeadership()) || !lessor.isPrimary) throw new NotPrimaryError();
-  const ttls = ids.map((id) => {
-    if (lessor.lookup(id) === undefined) return LEASE_NOT_FOUND;
-    return lessor.renewNow(id) ?? RENEW_INDIVIDUALLY;
+  const ttls = (await member.timekeeper.renewForPeer(ids)).map((renewal) => {
+    if (renewal === 'missing') return LEASE_NOT_FOUND;
+    return renewal === 'pending' ? RENEW_INDIVIDUALLY : renewal;
   });
   return { status: 200, type: 'application/octet-stream', body: bytesFromTtls(ttls) };
 }
@@ -206,11 +199,8 @@ async function renewAll(member: Member, request: EndpointRequest): Promise<Endpo
 async function timeToLive(member: Member, request: EndpointRequest): Promise<EndpointResponse> {
   const { leaseTimeToLiveRequest } = decode(LeaseInternalRequest, await request.body());
   if (leaseTimeToLiveRequest === undefined) return plain(400, 'error unmarshalling request\n');
-  await member.caughtUp();
-  const { lessor } = member.state;
-  if (!lessor.isPrimary) throw new EtcdError('LeaderChanged');
   const { id, keys } = leaseTimeToLiveRequest;
-  const left = lessor.timeToLive(id, keys);
+  const left = await member.timekeeper.timeLeft(id, keys);
   const response = LeaseTimeToLiveResponse.create({
     header: ResponseHeader.create(),
     id,

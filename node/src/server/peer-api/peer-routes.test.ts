@@ -57,7 +57,7 @@ afterAll(() => server.close());
 
 beforeEach(async () => {
   fake = await FakeMember.start();
-  fake.lessor.grant(LEASE, 10);
+  fake.leaseTable.grant(LEASE, 10);
   await fake.put('a', 'b', LEASE);
   failure = undefined;
   leads = true;
@@ -74,13 +74,13 @@ beforeEach(async () => {
   const orFail = async () => {
     if (failure !== undefined) throw failure;
   };
+  fake.leaseLeader.caughtUp = orFail;
+  fake.leaseLeader.confirmLeadership = async () => leads;
   const member = {
     config: { keepClusterVersion: false },
     membership,
     store: fake.store,
-    state: { lessor: fake.lessor },
-    caughtUp: orFail,
-    confirmLeadership: async () => leads,
+    timekeeper: fake.timekeeper,
     linearizableRead: orFail,
     stored: () => ({ storageVersion: '' }),
     promoteHere: async (id: bigint) => {
@@ -231,13 +231,13 @@ describe('leases', () => {
   });
 
   test('are renewed in batches, in which a missing or expired lease does not affect the others', async () => {
-    fake.lessor.grant(9n, 1);
+    fake.leaseTable.grant(9n, 1);
     fake.clock.advance(1_000);
     const { status, body } = await ask('POST', RENEWALS_PATH, bytesFromIds([9n, LEASE, 8n, -1n]));
     expect(status).toBe(200);
     expect(ttlsFromBytes(body)).toEqual([RENEW_INDIVIDUALLY, 10, LEASE_NOT_FOUND, LEASE_NOT_FOUND]);
     fake.clock.advance(9_999);
-    expect(fake.lessor.expired()).toEqual([9n]);
+    expect(await fake.leaseLeader.expired()).toEqual([9n]);
   });
 
   test.each([
@@ -250,14 +250,15 @@ describe('leases', () => {
       fake.clock.advance(9_000);
       expect((await ask('POST', path, body)).status).toBe(408);
       fake.clock.advance(9_000);
-      expect(fake.lessor.expired()).toEqual([]);
+      expect(await fake.leaseLeader.expired()).toEqual([]);
       fake.clock.advance(1_000);
-      expect(fake.lessor.expired()).toEqual([LEASE]);
+      expect(await fake.leaseLeader.expired()).toEqual([LEASE]);
     },
   );
 
-  test('are not renewed in batches by a member that may have lost leadership', async () => {
+  test('are not renewed by a member that may have lost leadership', async () => {
     leads = false;
+    expect((await ask('POST', '/leases', renewal(LEASE))).status).toBe(400);
     expect((await ask('POST', RENEWALS_PATH, bytesFromIds([LEASE]))).status).toBe(400);
     failure = new EtcdError('TimeoutWaitAppliedIndex');
     expect((await ask('POST', RENEWALS_PATH, bytesFromIds([LEASE]))).status).toBe(408);
@@ -281,7 +282,7 @@ describe('leases', () => {
   });
 
   test('fail with a retryable error if this member is not the leader', async () => {
-    fake.lessor.demote();
+    fake.timekeeper.endTerm();
     expect((await ask('POST', '/leases', renewal(LEASE))).status).toBe(400);
     expect((await ask('POST', '/leases/internal', question(LEASE, true))).status).toBe(500);
   });

@@ -52,7 +52,7 @@ export function clientServices(deps: ServiceDeps): Registration[][] {
         limits?.admitWatcher(call, user, options, open) ?? open(),
     }),
     leaseService(member, {
-      lessor: member.state.lessor,
+      timekeeper: member.timekeeper,
       random,
       onLeaderLost,
       onUnavailable: deps.failover?.onUnavailable,

@@ -11,7 +11,7 @@ import {
 } from '../../apply/index.ts';
 import { AuthStore, SimpleTokens } from '../../auth/index.ts';
 import { assert, type Clock, type Logger, type World } from '../../base/index.ts';
-import { Lessor, leaseStoreOf } from '../../lease/index.ts';
+import { LeaseTable, leaseStoreOf } from '../../lease/index.ts';
 import { Backend, MvccStore } from '../../storage/index.ts';
 import { EntryType, type Entry } from '../../wire/gen/raft.ts';
 import type { InternalRaftRequest } from '../../wire/gen/raft-internal.ts';
@@ -34,7 +34,7 @@ export interface ReplayLimit {
 
 export class Replay {
   readonly store: MvccStore;
-  readonly lessor: Lessor;
+  readonly leaseTable: LeaseTable;
   readonly auth: AuthStore;
   readonly alarms: Alarms;
   /** The request that is being applied, for listeners of `store.onChanges`. */
@@ -60,26 +60,34 @@ export class Replay {
       prepareDatabase(backend);
       position.load(backend.bucket('meta'));
       const clock = withoutPauses(world.clock);
-      const lessor = new Lessor(backend, { clock, logger, minTtlSeconds: MIN_TTL_SECONDS });
+      const leaseTable = new LeaseTable(backend, { minTtlSeconds: MIN_TTL_SECONDS });
       const store = await MvccStore.open(backend, {
         clock,
         logger,
-        lessor,
+        leaseTable,
         defersCompaction: true,
       });
-      return new Replay({ backend, position, store, lessor, clock, logger, failures });
+      return new Replay({ backend, position, store, leaseTable, clock, logger, failures });
     } catch (error) {
       await backend.close();
       throw error;
     }
   }
 
-  private constructor({ backend, position, store, lessor, clock, logger, failures }: ReplayDeps) {
+  private constructor({
+    backend,
+    position,
+    store,
+    leaseTable,
+    clock,
+    logger,
+    failures,
+  }: ReplayDeps) {
     this.failures = failures;
     this.backend = backend;
     this.position = position;
     this.store = store;
-    this.lessor = lessor;
+    this.leaseTable = leaseTable;
     this.alarms = new Alarms(backend);
     this.auth = new AuthStore(backend, new SimpleTokens(clock, 0), logger);
     this.compactedSizeBytes = backend.sizeInUseBytes;
@@ -88,7 +96,7 @@ export class Replay {
     const storageVersion = new StorageVersion(() => backend.bucket('meta'), membership, logger);
     const deps: ApplierDeps = {
       store,
-      leases: leaseStoreOf(lessor, store),
+      leases: leaseStoreOf(leaseTable, store),
       alarms: this.alarms,
       auth: this.auth,
       membership,
@@ -172,7 +180,7 @@ interface ReplayDeps {
   readonly backend: Backend;
   readonly position: ConsistentIndex;
   readonly store: MvccStore;
-  readonly lessor: Lessor;
+  readonly leaseTable: LeaseTable;
   readonly clock: Clock;
   readonly logger: Logger;
   /** Of commits, which run in the background. */

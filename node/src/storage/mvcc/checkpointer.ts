@@ -29,7 +29,7 @@ export function limitsOf({ options: { minDatabaseBytes } }: Checkpoint) {
 export interface CheckpointerDeps {
   readonly clock: Clock;
   readonly logger: Logger;
-  readonly lessor?: LeaseAttacher | undefined;
+  readonly leaseTable?: LeaseAttacher | undefined;
 }
 
 export class Checkpointer {
@@ -178,7 +178,7 @@ export class Checkpointer {
         }
         // A put during a pause moves the slot's revision to another record. It may also change the
         // lease, which its own record then corrects.
-        writer.add(key, pool, newestOf(slot), this.deps.lessor?.leaseOf(key) ?? NO_LEASE);
+        writer.add(key, pool, newestOf(slot), this.deps.leaseTable?.leaseOf(key) ?? NO_LEASE);
         if (writer.hasFullPiece) yield* writer.takeFull();
       }
     }

@@ -4,15 +4,20 @@ import type { Logger } from '../../base/index.ts';
 import { tombstoneBytes } from './revision.ts';
 import { MvccStore } from './store.ts';
 import { MemoryBackend } from './testing/memory-backend.ts';
-import { MemoryLessor } from './testing/memory-lessor.ts';
+import { MemoryLeaseTable } from './testing/memory-lease-table.ts';
 import { QUICK_CLOCK } from './testing/quick-clock.ts';
 
 function open(
   backend: MemoryBackend,
-  lessor = new MemoryLessor(),
+  leaseTable = new MemoryLeaseTable(),
   options: { logger?: Logger; clock?: typeof QUICK_CLOCK } = {},
 ): Promise<MvccStore> {
-  return MvccStore.open(backend, { clock: QUICK_CLOCK, logger: SILENT_LOGGER, lessor, ...options });
+  return MvccStore.open(backend, {
+    clock: QUICK_CLOCK,
+    logger: SILENT_LOGGER,
+    leaseTable,
+    ...options,
+  });
 }
 
 function put(store: MvccStore, key: string, lease = 0n): void {
@@ -40,7 +45,7 @@ test('a large store is read in slices', async () => {
       return Promise.resolve();
     },
   };
-  const again = await open(backend.copy(), new MemoryLessor(), { clock });
+  const again = await open(backend.copy(), new MemoryLeaseTable(), { clock });
   expect([yields, again.keysTotal, again.revision]).toEqual([2, 5000, 5001]);
 });
 
@@ -55,15 +60,15 @@ test('keys are attached to the lease of their last put', async () => {
   const txn = store.beginWrite();
   txn.deleteRange(bytesFromLatin1('gone'), undefined);
   txn.end();
-  const lessor = new MemoryLessor();
-  await open(backend.copy(), lessor);
-  expect([...lessor.leases]).toEqual([['moved', 2n]]);
+  const leaseTable = new MemoryLeaseTable();
+  await open(backend.copy(), leaseTable);
+  expect([...leaseTable.leases]).toEqual([['moved', 2n]]);
 });
 
 test('a key whose lease is missing is kept, and the error is logged', async () => {
   const backend = new MemoryBackend();
   put(await open(backend), 'orphan', 255n);
-  class Empty extends MemoryLessor {
+  class Empty extends MemoryLeaseTable {
     override attach(): void {
       throw new EtcdError('LeaseNotFound');
     }
@@ -88,7 +93,7 @@ test('a tombstone that follows a tombstone is skipped with a warning', async () 
   bucket.append(tombstoneBytes(4, 0), bucket.values[1]!);
   const warnings: string[] = [];
   const logger = { ...SILENT_LOGGER, warn: (message: string) => void warnings.push(message) };
-  const again = await open(backend.copy(), new MemoryLessor(), { logger });
+  const again = await open(backend.copy(), new MemoryLeaseTable(), { logger });
   expect(warnings).toEqual(['skipped deletions of keys that were already deleted']);
   expect([again.revision, again.keysTotal]).toEqual([4, 0]);
 });

@@ -18,7 +18,7 @@ export interface RestoreOptions {
   readonly clock: Clock;
   readonly logger: Logger;
   /** Must already be recovered from the same backend. */
-  readonly lessor?: LeaseAttacher | undefined;
+  readonly leaseTable?: LeaseAttacher | undefined;
 }
 
 /** Loads the store's state from the backend and attaches keys to their leases. */
@@ -138,9 +138,12 @@ async function attachLeases(
   let attached = 0;
   for (const [key, leaseId] of leases) {
     leases.delete(key);
-    const lessor = present(options.lessor, 'a store whose keys have leases has a lessor');
+    const leaseTable = present(
+      options.leaseTable,
+      'a store whose keys have leases has a lease table',
+    );
     try {
-      lessor.attach(leaseId, key);
+      leaseTable.attach(leaseId, key);
     } catch (error) {
       options.logger.error('a stored key has a lease that does not exist', {
         'lease-id': formatId(leaseId).padStart(16, '0'),

@@ -8,7 +8,7 @@ import type { KeyValueBackend } from './key-value-backend.ts';
 import { MvccStore } from './store.ts';
 import { reopenFile, reopenMemory } from './testing/reopen.ts';
 import type { Reopen } from './testing/reopen.ts';
-import { MemoryLessor } from './testing/memory-lessor.ts';
+import { MemoryLeaseTable } from './testing/memory-lease-table.ts';
 import { previousOf } from './testing/previous.ts';
 import { bucketKey, bucketValue, keyValue, ModelStore } from './testing/model.ts';
 import type { Change } from './testing/model.ts';
@@ -54,7 +54,7 @@ class Pair {
   /** Otherwise compactions treat the database as large, and skip what they need not remove. */
   private readonly isHashed: boolean;
   private backend!: KeyValueBackend; // set by open, before anything else
-  private lessor = new MemoryLessor();
+  private leaseTable = new MemoryLeaseTable();
   store!: MvccStore; // set by open, before anything else
 
   constructor(reopen: Reopen, isHashed: boolean) {
@@ -64,11 +64,11 @@ class Pair {
 
   async open(): Promise<void> {
     this.backend = await this.reopen();
-    this.lessor = new MemoryLessor();
+    this.leaseTable = new MemoryLeaseTable();
     this.store = await MvccStore.open(this.backend, {
       ...OPTIONS,
       compactionHashesUpToBytes: this.isHashed ? Infinity : 0,
-      lessor: this.lessor,
+      leaseTable: this.leaseTable,
     });
     this.store.onChanges.add((revision, events) => {
       expect(revision).toBe(this.store.revision);
@@ -151,7 +151,7 @@ class Pair {
     const now = model.visible(model.revision, '', '');
     expect(store.keysTotal).toBe(now.length);
     const leases = now.filter((change) => change.lease !== 0n);
-    expect(new Map(this.lessor.leases)).toEqual(new Map(leases.map((c) => [c.key, c.lease])));
+    expect(new Map(this.leaseTable.leases)).toEqual(new Map(leases.map((c) => [c.key, c.lease])));
     this.checkEvents();
     for (
       let revision = Math.max(model.compactRevision, 1);

@@ -36,7 +36,7 @@ export interface MvccOptions {
   /** Compactions of a database up to this size also compute its hash. Default: 64 MiB. */
   readonly compactionHashesUpToBytes?: number | undefined;
   /** Required if keys have leases. */
-  readonly lessor?: LeaseAttacher | undefined;
+  readonly leaseTable?: LeaseAttacher | undefined;
   /**
    * `compact` only makes revisions unreadable. `runDeferredCompaction` then removes them in a
    * single pass.
@@ -76,7 +76,7 @@ export class MvccStore {
   private closed = false;
 
   /**
-   * Rebuilds the index from the backend and resumes an interrupted compaction. The lessor must
+   * Rebuilds the index from the backend and resumes an interrupted compaction. The lease table must
    * already be recovered.
    */
   static async open(backend: KeyValueBackend, options: MvccOptions): Promise<MvccStore> {
@@ -317,7 +317,7 @@ export class MvccStore {
 
   /**
    * Replaces the state with the content of `backend`. Reads see the old state until it resolves,
-   * and there must be no writes. The lessor must already be recovered from the new backend.
+   * and there must be no writes. The lease table must already be recovered from the new backend.
    */
   async restore(backend: KeyValueBackend): Promise<void> {
     assert(!this.writing, 'no write transaction is open while a snapshot is restored');
@@ -353,10 +353,10 @@ export class MvccStore {
 
   private newWriteContext(): WriteContext {
     const { state } = this;
-    const { lessor } = this.options;
+    const { leaseTable } = this.options;
     return {
       state,
-      lessor,
+      leaseTable,
       paused: ({ changes }) => this.onChanges.emit(state.revision + 1, changes, true),
       ended: (txn) => this.endWrite(txn),
     };

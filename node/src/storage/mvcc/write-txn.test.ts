@@ -11,15 +11,19 @@ import { KeyValue } from '../../wire/gen/kv.ts';
 import type { RangeCursor } from './range-cursor.ts';
 import { MvccStore } from './store.ts';
 import { MemoryBackend } from './testing/memory-backend.ts';
-import { MemoryLessor } from './testing/memory-lessor.ts';
+import { MemoryLeaseTable } from './testing/memory-lease-table.ts';
 import { QUICK_CLOCK } from './testing/quick-clock.ts';
 
 const A = utf8FromText('a');
 const B = utf8FromText('b');
 const ALL = [new Uint8Array(0), Uint8Array.of(0)] as const;
 
-function open(lessor = new MemoryLessor()): Promise<MvccStore> {
-  return MvccStore.open(new MemoryBackend(), { clock: QUICK_CLOCK, logger: SILENT_LOGGER, lessor });
+function open(leaseTable = new MemoryLeaseTable()): Promise<MvccStore> {
+  return MvccStore.open(new MemoryBackend(), {
+    clock: QUICK_CLOCK,
+    logger: SILENT_LOGGER,
+    leaseTable,
+  });
 }
 
 function readAll(cursor: RangeCursor): KeyValue[] {
@@ -59,13 +63,13 @@ test('only one transaction is open at a time, and it cannot be used after it end
 });
 
 test('a key’s lease follows its puts and is detached on deletion', async () => {
-  const lessor = new MemoryLessor();
-  const store = await open(lessor);
+  const leaseTable = new MemoryLeaseTable();
+  const store = await open(leaseTable);
   const leaseAfter = (lease: bigint) => {
     const txn = store.beginWrite();
     txn.put(A, A, lease);
     txn.end();
-    return lessor.leaseOf('a');
+    return leaseTable.leaseOf('a');
   };
   expect([leaseAfter(5n), leaseAfter(5n), leaseAfter(6n), leaseAfter(0n)]).toEqual([
     5n,
@@ -77,11 +81,11 @@ test('a key’s lease follows its puts and is detached on deletion', async () =>
   const txn = store.beginWrite();
   txn.deleteRange(A, undefined);
   txn.end();
-  expect(lessor.leases.size).toBe(0);
+  expect(leaseTable.leases.size).toBe(0);
 });
 
 test('a put with a missing lease is fatal, because the transaction is partly applied', async () => {
-  class Empty extends MemoryLessor {
+  class Empty extends MemoryLeaseTable {
     override attach(): void {
       throw new EtcdError('LeaseNotFound');
     }

@@ -20,7 +20,7 @@ import type { StoreState } from './state.ts';
 /** What a transaction needs from its store. */
 export interface WriteContext {
   readonly state: StoreState;
-  readonly lessor: LeaseAttacher | undefined;
+  readonly leaseTable: LeaseAttacher | undefined;
   /** Called before each pause, with the changes since the previous one. */
   paused(txn: WriteTxn): void;
   /** Called once at the end, even if there were no changes. */
@@ -81,7 +81,7 @@ export class WriteTxn {
       !isNew || index.pool.versionOf(record) === 1,
       'a new or recreated key starts at version 1',
     );
-    // The lessor retains the key, so it gets the index's copy.
+    // The lease table retains the key, so it gets the index's copy.
     if (!isNew || leaseId !== NO_LEASE) this.setLease(index.soughtKey, leaseId);
     this.publish(name, record, key, value, leaseId);
     return this.revision + 1;
@@ -180,10 +180,13 @@ export class WriteTxn {
   }
 
   private setLease(name: string, id: LeaseId): void {
-    const { lessor } = this.context;
-    assert(lessor !== undefined || id === NO_LEASE, 'a store whose keys have leases has a lessor');
+    const { leaseTable } = this.context;
+    assert(
+      leaseTable !== undefined || id === NO_LEASE,
+      'a store whose keys have leases has a lease table',
+    );
     try {
-      lessor?.attach(id, name);
+      leaseTable?.attach(id, name);
     } catch (error) {
       // The put is half applied, so this must be fatal instead of a client error.
       assert(false, `the lease of a put exists: ${String(error)}`);

@@ -30,16 +30,13 @@ export interface Change {
   readonly state: State;
 }
 
-export function stateOf(replay: Pick<Replay, 'store' | 'auth' | 'lessor'>): State {
+export function stateOf(replay: Pick<Replay, 'store' | 'auth' | 'leaseTable'>): State {
   return {
     revision: replay.store.revision,
     values: valuesOf(replay),
     users: replay.auth.usernames().toSorted(),
     isAuthEnabled: replay.auth.isEnabled,
-    leases: replay.lessor
-      .leases()
-      .map(({ id }) => Number(id))
-      .sort((a, b) => a - b),
+    leases: [...replay.leaseTable.values()].map(({ id }) => Number(id)).sort((a, b) => a - b),
   };
 }
 

@@ -129,7 +129,7 @@ export const leaseMutants: readonly Mutant[] = [
     bug: 'A keep-alive succeeds without extending the lease.',
     like: 'textbook',
     profiles: ['calm', 'clock'],
-    file: 'lease/lessor.ts',
+    file: 'lease/timekeeper.ts',
     find: '    countdown.start(lease, nowMs);\n',
     replace: '',
   },
@@ -139,7 +139,7 @@ export const leaseMutants: readonly Mutant[] = [
     like: 'textbook',
     profiles: ['clock', 'crash'],
     file: 'lease/countdown.ts',
-    find: '      this.start(lease, Math.max(startMs, slotMs - lease.durationMs));\n',
+    find: '      this.expireAt(lease, Math.max(startMs + lease.inheritedMs, slotMs));\n',
     replace: '',
   },
 ];

@@ -3,7 +3,7 @@ import { SILENT_LOGGER, type Clock, type LogFields } from '../../../base/index.t
 import type { MemoryDisk } from '../../../base/testing/memory-disk.ts';
 import { Backend, CheckpointTotals } from '../../backend/index.ts';
 import { MvccStore } from '../store.ts';
-import { MemoryLessor } from './memory-lessor.ts';
+import { MemoryLeaseTable } from './memory-lease-table.ts';
 import { QUICK_CLOCK } from './quick-clock.ts';
 
 export const DATABASE = '/db';
@@ -31,17 +31,22 @@ export async function openStore(disk: MemoryDisk, settings: StoreSettings = {}) 
     checkpoint,
   });
   const freeBytes = backend.sizeBytes - backend.sizeInUseBytes;
-  const lessor = new MemoryLessor();
-  const store = await MvccStore.open(backend, { clock, logger, lessor, compactionBatchLimit: 3 });
+  const leaseTable = new MemoryLeaseTable();
+  const store = await MvccStore.open(backend, {
+    clock,
+    logger,
+    leaseTable,
+    compactionBatchLimit: 3,
+  });
   const close = async (): Promise<void> => {
     await store.close();
     await backend.close();
   };
-  return { backend, store, lessor, totals, warnings, freeBytes, close };
+  return { backend, store, leaseTable, totals, warnings, freeBytes, close };
 }
 
 /** Everything that a start derives from the database, once a resumed compaction has ended. */
-export async function describeStore({ store, backend, lessor, freeBytes }: OpenStore) {
+export async function describeStore({ store, backend, leaseTable, freeBytes }: OpenStore) {
   await store.compactionEnd;
   const { size, liveKeys, keyBytes, revisions } = store.indexCounts;
   const all = Uint8Array.of(0);
@@ -53,7 +58,7 @@ export async function describeStore({ store, backend, lessor, freeBytes }: OpenS
     compactRevision: store.compactRevision,
     counts: { size, liveKeys, keyBytes, revisions },
     stored: store.sizeOf('', ''),
-    leases: [...lessor.leases].sort(([a], [b]) => (a < b ? -1 : 1)),
+    leases: [...leaseTable.leases].sort(([a], [b]) => (a < b ? -1 : 1)),
     freeBytes,
     history,
   };

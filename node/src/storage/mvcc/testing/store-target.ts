@@ -2,7 +2,7 @@
 import { SILENT_LOGGER } from '../../../base/index.ts';
 import type { Event } from '../../../wire/gen/kv.ts';
 import { MvccStore } from '../store.ts';
-import { MemoryLessor } from './memory-lessor.ts';
+import { MemoryLeaseTable } from './memory-lease-table.ts';
 import { previousOf } from './previous.ts';
 import { QUICK_CLOCK } from './quick-clock.ts';
 import type { Reopen } from './reopen.ts';
@@ -27,7 +27,7 @@ export class StoreTarget implements TranscriptTarget {
     this.store = await MvccStore.open(await this.reopenBackend(), {
       clock: QUICK_CLOCK,
       logger: SILENT_LOGGER,
-      lessor: new MemoryLessor(),
+      leaseTable: new MemoryLeaseTable(),
       compactionBatchLimit: 4,
     });
   }

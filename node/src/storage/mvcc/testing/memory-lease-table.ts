@@ -1,8 +1,8 @@
-// A lessor that only tracks each key's lease.
+// A lease table that only tracks each key's lease.
 import { NO_LEASE } from '../../../base/index.ts';
 import type { LeaseAttacher } from '../key-value-backend.ts';
 
-export class MemoryLessor implements LeaseAttacher {
+export class MemoryLeaseTable implements LeaseAttacher {
   readonly leases = new Map<string, bigint>();
 
   attach(leaseId: bigint, key: string): void {
