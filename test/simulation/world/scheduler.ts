@@ -2,6 +2,9 @@
 // the next starts.
 import type { Timer } from '../../../node/src/base/index.ts';
 
+/** An event-loop iteration costs as much as an event, but it is what reports unhandled rejections. */
+const EVENTS_PER_ITERATION = 256;
+
 interface Event {
   readonly atMs: number;
   /** Breaks ties in scheduling order. */
@@ -45,9 +48,9 @@ export class Scheduler {
 
   /** Runs events in order until `untilMs` or until `isDone` returns true. */
   async run(untilMs: number, isDone: () => boolean = () => false): Promise<void> {
-    await settled();
+    await nextIteration();
     for (;;) {
-      if (isDone()) return;
+      if (isDone()) return nextIteration();
       const next = this.heap[0];
       if (next === undefined || next.atMs > untilMs) break;
       this.pop();
@@ -59,9 +62,10 @@ export class Scheduler {
       } catch (error) {
         this.onError(error);
       }
-      await settled();
+      await (this.handled % EVENTS_PER_ITERATION === 0 ? nextIteration() : settled());
     }
     this.nowMs = Math.max(this.nowMs, untilMs);
+    await nextIteration();
   }
 
   private push(event: Event): void {
@@ -100,5 +104,9 @@ function isBefore(a: Event, b: Event): boolean {
 
 /** Resolves when the microtask queue is drained. There is no real I/O that could add to it. */
 function settled(): Promise<void> {
+  return new Promise((resolve) => process.nextTick(resolve));
+}
+
+function nextIteration(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve));
 }
