@@ -19,6 +19,11 @@ test.for([...OUTAGE_NAMES.map((how) => ({ how, members: 3 })), { how: 'partial',
   },
 );
 
+test('requests meet their bound while links flap faster than heartbeats are sent', async () => {
+  const { violations } = await runScenario(outageScenario(5, 'flapping', 5));
+  expect(violations).toEqual([]);
+});
+
 test('through 200 leader failures, every write on a surviving member is applied exactly once', async () => {
   const story = new Story({ members: 3 });
   const { hosts } = story.cluster;

@@ -58,12 +58,18 @@ function oneWay({ nemesis, victim }: Cast, links: Link[]): Link[] {
   return links.filter((link) => link[end] === victim.name);
 }
 
+/** No bound could hold if each retry were lost at random, but a stream that loses packets stalls. */
+function flapWithRetransmission(nemesis: Nemesis, links: readonly Link[], spanMs: number): void {
+  for (const [from, to] of links) nemesis.parts.cluster.network.retransmitFor(from, to, spanMs);
+  flapFor(nemesis, links, spanMs);
+}
+
 const OUTAGES: Readonly<Record<string, (cast: Cast) => Outage>> = {
   kill: crash('process'),
   power: crash('power'),
   partial: detour(allButOne),
   oneWay: detour((cast) => oneWay(cast, allButOne(cast))),
-  flapping: detour(allButOne, flapFor),
+  flapping: detour(allButOne, flapWithRetransmission),
   isolated: (cast) => ({
     serving: cast.others,
     rejecting: cast.victim,

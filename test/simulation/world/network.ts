@@ -4,6 +4,9 @@ import type { NetworkRates } from '../scenario.ts';
 import type { SimRandom } from './random.ts';
 import type { Scheduler } from './scheduler.ts';
 
+/** Linux's shortest retransmission timeout. It doubles with each attempt. */
+const RETRANSMIT_MS = 200;
+
 /** One direction between two machines. */
 interface Link {
   cuts: number;
@@ -15,6 +18,9 @@ interface Link {
   /** Reliable messages waiting for the link to be restored, in send order. */
   held: { readonly order: number; readonly deliver: () => void }[];
   sent: number;
+  retransmitsUntilMs: number;
+  /** A datagram that waits for its retransmission, and those behind it. */
+  readonly stalled: (() => void)[];
 }
 
 export class Network {
@@ -39,9 +45,11 @@ export class Network {
     const isLost = random.onceIn(lossOneIn);
     const isDoubled = random.onceIn(duplicateOneIn) && !atMostOnce;
     const overtakes = random.onceIn(reorderOneIn);
-    if (isLost || link.cuts > 0) return;
+    const isKept = (): boolean => this.scheduler.nowMs < link.retransmitsUntilMs;
+    if (isLost || (link.cuts > 0 && !isKept())) return;
     const arrive = (): void => {
-      if (link.cuts === 0) deliver();
+      if (link.cuts === 0 && link.stalled.length === 0) deliver();
+      else if (isKept() && link.stalled.push(deliver) === 1) this.retransmit(link, RETRANSMIT_MS);
     };
     this.scheduler.after(this.delayOf(link, !overtakes), arrive);
     if (isDoubled) this.scheduler.after(this.delayOf(link, false), arrive);
@@ -76,12 +84,26 @@ export class Network {
     }
   }
 
+  /** Like TCP: for this long, a cut stalls the datagrams of a link instead of losing some of them. */
+  retransmitFor(from: string, to: string, durationMs: number): void {
+    this.link(from, to).retransmitsUntilMs = this.scheduler.nowMs + durationMs;
+  }
+
   slow(from: string, to: string, byMs: number): void {
     this.link(from, to).extraDelayMs = byMs;
   }
 
   isCut(from: string, to: string): boolean {
     return this.link(from, to).cuts > 0;
+  }
+
+  private retransmit(link: Link, waitMs: number): void {
+    const leftMs = link.retransmitsUntilMs - this.scheduler.nowMs;
+    this.scheduler.after(Math.min(waitMs, leftMs), () => {
+      if (link.cuts === 0) for (const deliver of link.stalled.splice(0)) deliver();
+      else if (waitMs < leftMs) this.retransmit(link, 2 * waitMs);
+      else link.stalled.length = 0;
+    });
   }
 
   private release(link: Link): void {
@@ -115,7 +137,15 @@ export class Network {
     const name = `${from} ${to}`;
     let link = this.links.get(name);
     if (link === undefined) {
-      link = { cuts: 0, extraDelayMs: 0, lastArrivalMs: 0, held: [], sent: 0 };
+      link = {
+        cuts: 0,
+        extraDelayMs: 0,
+        lastArrivalMs: 0,
+        held: [],
+        sent: 0,
+        retransmitsUntilMs: 0,
+        stalled: [],
+      };
       this.links.set(name, link);
     }
     return link;
