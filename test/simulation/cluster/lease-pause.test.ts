@@ -21,7 +21,11 @@ test.each([
     const leaseGrant = LeaseGrantRequest.create({ id, ttl: 5 });
     await story.result(memberOn(leader).propose({ leaseGrant }));
   }
-  const renew = () => memberOn(story.leader).timekeeper.renewNow(RENEWED);
+  // Like a client, which tries again if the leader turns out to have been replaced.
+  const renew = () =>
+    void memberOn(story.leader)
+      .timekeeper.renew(RENEWED)
+      .catch(() => {});
   await story.forMs(pauseMs < 1_000 ? 4_400 : 1_000);
   for (const host of hosts)
     if (who === 'all' || (who === 'leader') === (host === leader)) host.pauseFor(pauseMs);
