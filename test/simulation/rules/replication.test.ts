@@ -189,4 +189,19 @@ describe('rule 35: streams and pauses', () => {
     subject.following.add(A);
     expect(await subject.result(confirmation)).toBe(true);
   });
+
+  test('a confirmation that was requested before a pause does not count after it', async () => {
+    const subject = await leader();
+    subject.pauseFor(10_000);
+    await subject.forMs(10_001);
+    const first = subject.member.confirmLeadership();
+    const { term, context } = only(await subject.forMs(), 'MsgHeartbeat', A).at(-1)!;
+    subject.pauseFor(3_000);
+    await subject.forMs(200);
+    subject.post(A, 'MsgHeartbeatResp', { term, context });
+    await subject.result(first);
+    const second = track(subject.member.confirmLeadership());
+    await subject.forMs();
+    expect(second.state).toBe('pending');
+  });
 });

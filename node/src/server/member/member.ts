@@ -88,6 +88,8 @@ export class Member extends MemberServices implements MemberApi, StateEvents {
   private transport: MemberTransport | undefined;
   private confState: ConfState;
   private firstCommitListeners: (() => void)[] = [];
+  /** When the last confirmation was requested. Its responses may have waited through a pause. */
+  private confirmedMs = -Infinity;
   private stopping = false;
 
   constructor(deps: MemberDeps) {
@@ -428,7 +430,7 @@ export class Member extends MemberServices implements MemberApi, StateEvents {
 
   /** Whether this member is known to be the leader without contacting a quorum. */
   get isConfirmedLeader(): boolean {
-    if (!this.isLeader || this.ticker.wasPaused) return false;
+    if (!this.isLeader || this.ticker.wasPausedSince(this.confirmedMs)) return false;
     // A successor can be elected at any time, and extends leases by only one election timeout.
     return 2 * this.quorumSilenceMs < this.config.electionTimeoutMs;
   }
@@ -440,8 +442,9 @@ export class Member extends MemberServices implements MemberApi, StateEvents {
   async confirmLeadership(): Promise<boolean> {
     if (this.isConfirmedLeader) return true;
     if (!this.isLeader) return false;
+    const requestedMs = this.world.clock.monotonicMs();
     await this.reads.notify();
-    this.ticker.clearPause();
+    this.confirmedMs = Math.max(this.confirmedMs, requestedMs);
     return this.isLeader;
   }
 

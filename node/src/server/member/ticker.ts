@@ -10,7 +10,7 @@ export class Ticker {
   private readonly intervalMs: number;
   private readonly onTick: (sinceLastMs: number) => void;
   private lastMs = 0;
-  private paused = false;
+  private resumedMs = -Infinity;
   private stopped = false;
 
   constructor(clock: Clock, intervalMs: number, onTick: (sinceLastMs: number) => void) {
@@ -28,20 +28,20 @@ export class Ticker {
     this.stopped = true;
   }
 
-  /** True from the time the clock stalls for several heartbeats until `clearPause` is called. */
-  get wasPaused(): boolean {
-    return this.paused || this.clock.monotonicMs() - this.lastMs > MISSED_TICKS * this.intervalMs;
+  /** Whether the process has missed several ticks in a row, and resumed after `timeMs`. */
+  wasPausedSince(timeMs: number): boolean {
+    return this.resumedMs > timeMs || this.isPause(this.clock.monotonicMs() - this.lastMs);
   }
 
-  clearPause(): void {
-    this.paused = false;
+  private isPause(spanMs: number): boolean {
+    return spanMs > MISSED_TICKS * this.intervalMs;
   }
 
   private readonly tick = (): void => {
     if (this.stopped) return;
     const sinceLastMs = this.clock.monotonicMs() - this.lastMs;
-    this.paused ||= sinceLastMs > MISSED_TICKS * this.intervalMs;
     this.lastMs += sinceLastMs;
+    if (this.isPause(sinceLastMs)) this.resumedMs = this.lastMs;
     this.onTick(sinceLastMs);
     atNextPeriod(this.clock, this.intervalMs, this.tick);
   };
