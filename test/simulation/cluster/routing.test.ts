@@ -1,5 +1,5 @@
 // Members keep serving over any path that is left, and send clients away when none is.
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { messageOf, utf8FromText, type CallContext } from '../../../node/src/base/index.ts';
 import { NOT_CONNECTED } from '../../../node/src/base/resend.ts';
 import { assertHealthyQuorumStays } from '../../../node/src/pod/shutdown.ts';
@@ -240,4 +240,17 @@ test('half a second without peers does not disturb clients', async () => {
     network.mendAll();
     expect(await within(2_030, open)).toBe('waiting');
   }
+});
+
+test('after a late heartbeat, idle members stop checking their links between ticks', async () => {
+  const { story, hosts } = await started(3);
+  for (let pauses = 0; pauses < 10; pauses++) {
+    hosts[1].pauseFor(120);
+    await story.forMs(510);
+  }
+  const timers = hosts.map(({ process }) => vi.spyOn(process!.clock, 'after'));
+  await story.forMs(1_000);
+  const delaysMs = timers.flatMap(({ mock }) => mock.calls.map(([delayMs]) => delayMs));
+  expect(delaysMs).toContain(100);
+  expect(delaysMs).not.toContain(50);
 });

@@ -45,8 +45,7 @@ export class LinkMap {
 
   /** Whether a stream has missed a heartbeat, so that it should be checked again soon. */
   get isSuspicious(): boolean {
-    for (const { stream, report } of this.neighbors.values())
-      if (stream.isUp && stream.overdueMs > 0 && report !== undefined) return true;
+    for (const one of this.neighbors.values()) if (one.hasMissedHeartbeat) return true;
     return false;
   }
 

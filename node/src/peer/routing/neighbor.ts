@@ -102,6 +102,12 @@ export class Neighbor {
     return this.stream.cost(STREAM_COST) === STREAM_COST;
   }
 
+  /** Half an interval of silence does not count: a healthy stream has one after every extra check. */
+  get hasMissedHeartbeat(): boolean {
+    const { stream, report, timing } = this;
+    return stream.isUp && stream.overdueMs >= timing.heartbeatIntervalMs && report !== undefined;
+  }
+
   get inbound(): Reception {
     const [stream, post] = [this.stream.cost(STREAM_COST), this.post.cost(POST_COST)];
     const cost = Math.min(stream, post);
