@@ -16,7 +16,7 @@ function setUp(mode: 'periodic' | 'revision', retention: number) {
   const startMs = clock.monotonicMs();
   const minute = () => (clock.monotonicMs() - startMs) / MINUTE_MS;
   const compactions: [minute: number, revision: number][] = [];
-  const state = { isLeader: true, error: undefined as EtcdError | undefined };
+  const state = { isLeader: true, compacted: -1, error: undefined as EtcdError | undefined };
   const member = {
     world: { clock },
     config: { autoCompactionMode: mode, autoCompactionRetention: retention },
@@ -24,6 +24,9 @@ function setUp(mode: 'periodic' | 'revision', retention: number) {
     store: {
       get revision() {
         return 1 + Math.floor(minute());
+      },
+      get compactRevision() {
+        return state.compacted;
       },
     },
     get isLeader() {
@@ -43,21 +46,22 @@ describe('periodic compaction', () => {
   test('keeps at least the retention and runs once per period', async () => {
     const { clock, compactions } = setUp('periodic', 10 * MINUTE_MS);
     await clock.run(40 * MINUTE_MS, MINUTE_MS / 2);
-    expect(compactions.map(([at]) => at)).toEqual([10, 20, 30, 40]);
-    for (const [at, revision] of compactions) {
-      expect(1 + at - revision).toBeGreaterThanOrEqual(10);
-      expect(1 + at - revision).toBeLessThanOrEqual(11);
-    }
+    expect(compactions).toEqual([
+      [10, 1],
+      [20, 10],
+      [30, 20],
+      [40, 30],
+    ]);
   });
 
   test('with a long retention first runs after it, then hourly', async () => {
     const { clock, compactions } = setUp('periodic', 180 * MINUTE_MS);
     await clock.run(302 * MINUTE_MS, MINUTE_MS);
-    expect(compactions.map(([at]) => at)).toEqual([180, 240, 300]);
-    for (const [at, revision] of compactions) {
-      expect(1 + at - revision).toBeGreaterThanOrEqual(180);
-      expect(1 + at - revision).toBeLessThanOrEqual(186);
-    }
+    expect(compactions).toEqual([
+      [180, 1],
+      [240, 55],
+      [300, 115],
+    ]);
   });
 
   test('runs only on the leader', async () => {
@@ -92,6 +96,13 @@ test('revision compaction keeps that many revisions and runs every five minutes'
   ]);
 });
 
+test('history that a client has compacted is not compacted again', async () => {
+  const { clock, compactions, state } = setUp('revision', 7);
+  state.compacted = 9;
+  await clock.run(20 * MINUTE_MS, MINUTE_MS);
+  expect(compactions).toEqual([[20, 14]]);
+});
+
 test('nothing is compacted without a retention or after stopping', async () => {
   const off = setUp('periodic', 0);
   expect(off.clock.pendingTimers).toBe(0);
@@ -102,8 +113,9 @@ test('nothing is compacted without a retention or after stopping', async () => {
 });
 
 test('sets no timer if it is stopped during a compaction', async () => {
-  const { clock, compactor } = setUp('periodic', 10 * MINUTE_MS);
-  clock.advance(MINUTE_MS);
+  const { clock, compactions, compactor } = setUp('revision', 1);
+  clock.advance(5 * MINUTE_MS);
+  expect(compactions).toHaveLength(1);
   compactor.stop();
   await new Promise((resolve) => setImmediate(resolve));
   expect(clock.pendingTimers).toBe(0);
