@@ -1,6 +1,6 @@
 // Downgrades to the previous etcd minor version: the cluster version is lowered first, and then
-// members can be replaced one at a time (etcd: server/etcdserver/version/version.go). Both versions
-// use the same on-disk format.
+// members can be replaced one at a time. Both versions use the same on-disk format. A request with
+// several defects is rejected for the same one as in etcd.
 import { EtcdError } from '../base/index.ts';
 import { DowngradeInfoSetRequest } from '../wire/gen/membership.ts';
 import { DowngradeAction, DowngradeResponse, type DowngradeRequest } from '../wire/gen/rpc.ts';

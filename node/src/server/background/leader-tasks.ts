@@ -1,6 +1,5 @@
 // Periodic tasks of the leader: revoking expired leases, and raising the cluster version once all
-// members support a newer one (etcd: monitorClusterVersions in
-// server/etcdserver/server.go).
+// members support a newer one.
 import { atNextPeriod, type Logger, type Timer } from '../../base/index.ts';
 import { LEASE_POLL_INTERVAL_MS } from '../../lease/index.ts';
 import { ClusterVersionSetRequest } from '../../wire/gen/membership.ts';
@@ -73,38 +72,26 @@ export class LeaderTasks {
     if (member.isLeader && !member.proposer.isSuspended) await member.timekeeper.poll();
   }
 
-  /** Sets the cluster version to the lowest member version. Only a downgrade lowers it. */
+  /** Raises the cluster version as far as every member allows. Only a downgrade lowers it. */
   private async updateClusterVersion(): Promise<void> {
     const { member } = this;
     if (!member.isLeader) return;
     // The version to keep may still be in the part of the log that is being replayed.
     if (member.config.keepClusterVersion) await member.caughtUp();
-    const next = this.nextVersion(await this.lowestVersion());
-    if (next === undefined || next === member.membership.clusterVersion) return;
-    await member.propose({ clusterVersionSet: ClusterVersionSetRequest.create({ ver: next }) });
-  }
-
-  /** Undefined if the version should not change. */
-  private nextVersion(lowest: string | undefined): string | undefined {
-    const { clusterVersion, downgrade } = this.member.membership;
-    if (clusterVersion === undefined)
-      return lowest === undefined ? MIN_CLUSTER_VERSION : clusterVersionOf(lowest);
-    if (lowest === undefined) return undefined;
-    if (downgrade.enabled) return downgrade.targetVersion;
-    const next = clusterVersionOf(lowest);
-    return compareVersions(next, clusterVersion) > 0 ? next : undefined;
-  }
-
-  /** Undefined if any member is unreachable. */
-  private async lowestVersion(): Promise<string | undefined> {
-    const { member } = this;
-    const others = member.membership.list().filter((one) => one.id !== member.localId);
-    const versions = await Promise.all(others.map((one) => this.probe(one.peerUrls)));
-    let lowest = localVersion(member).allowed;
-    for (const version of versions) {
-      if (version === undefined) return undefined;
-      if (compareVersions(version, lowest) < 0) lowest = version;
-    }
-    return lowest;
+    const peers = member.membership.list().filter((one) => one.id !== member.localId);
+    const reported = await Promise.all(peers.map((one) => this.probe(one.peerUrls)));
+    const { clusterVersion, downgrade } = member.membership;
+    const current = clusterVersion ?? MIN_CLUSTER_VERSION;
+    // An unreachable member is known to allow only the current version.
+    const ceiling = reported
+      .map((one) => one ?? current)
+      .reduce(older, localVersion(member).allowed);
+    const isLowered = downgrade.enabled && !reported.includes(undefined);
+    const ver = isLowered ? downgrade.targetVersion : newer(current, clusterVersionOf(ceiling));
+    if (ver !== clusterVersion)
+      await member.propose({ clusterVersionSet: ClusterVersionSetRequest.create({ ver }) });
   }
 }
+
+const older = (a: string, b: string): string => (compareVersions(b, a) < 0 ? b : a);
+const newer = (a: string, b: string): string => (compareVersions(b, a) > 0 ? b : a);
