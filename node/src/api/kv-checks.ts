@@ -1,6 +1,6 @@
 // Validates KV requests before they are proposed. A request with several defects is rejected for
 // the same one as in etcd.
-import { hasRevisionFilters, isDefaultOrder } from '../apply/index.ts';
+import { arrangementOf } from '../apply/index.ts';
 import { EtcdError, GrpcStatus, NO_LEASE, StatusError } from '../base/index.ts';
 import { SortOrder, SortTarget } from '../wire/gen/rpc.ts';
 import type { PutRequest, RangeRequest, RequestOp, TxnRequest } from '../wire/gen/rpc.ts';
@@ -26,8 +26,9 @@ export function checkFields(
 /** A stream can return results only in key order. */
 export function checkRangeStreamRequest(request: RangeRequest): void {
   checkFields(request);
-  if (isDefaultOrder(request) && !hasRevisionFilters(request)) return;
-  const feature = isDefaultOrder(request) ? 'revision filters' : 'custom sort orders';
+  const arrangement = arrangementOf(request);
+  if (arrangement === 'none' || arrangement === 'sortPage') return;
+  const feature = arrangement === 'filter' ? 'revision filters' : 'custom sort orders';
   throw new StatusError(GrpcStatus.Unimplemented, `RangeStream does not support ${feature}`);
 }
 

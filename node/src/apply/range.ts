@@ -1,5 +1,5 @@
 // Executes range requests, with limits, filters and sorting.
-import { EMPTY_BYTES, EtcdError, runToCompletion, present, type Steps } from '../base/index.ts';
+import { EMPTY_BYTES, runToCompletion, present, type Steps } from '../base/index.ts';
 import type { RangeOptions } from '../storage/index.ts';
 import type { KeyValue } from '../wire/gen/kv.ts';
 import { RangeResponse, SortOrder, SortTarget, type RangeRequest } from '../wire/gen/rpc.ts';
@@ -22,7 +22,7 @@ export function executeRange(view: ReadView, request: RangeRequest): RangeRespon
 export function* rangeInSteps(view: ReadView, request: RangeRequest): Steps<RangeResponse> {
   const { countOnly, keysOnly } = request;
   const usesIndexOnly = !needsAllValues(request);
-  const options = { limit: pushedDownLimit(request), countOnly, keysOnly: usesIndexOnly };
+  const options = { limit: scanLimit(request), countOnly, keysOnly: usesIndexOnly };
   const found = new Selection(request);
   const { count, revision } = yield* eachKeyValue(view, request, options, (kv) => found.offer(kv));
   const { kvs, more } = found.finish();
@@ -115,38 +115,27 @@ const isWithin = (revision: number, min: number, max: number): boolean =>
 export function needsAllValues(request: RangeRequest): boolean {
   if (request.countOnly) return false;
   if (request.sortTarget === SortTarget.VALUE) return true;
-  return !request.keysOnly && (request.limit <= 0 || pushedDownLimit(request) > 0);
+  return !request.keysOnly && (request.limit <= 0 || scanLimit(request) > 0);
 }
 
 /**
- * The store returns keys in ascending order, so it can apply the limit itself unless the request
- * sorts or filters.
+ * What must happen to the keys, which the store returns in ascending order, to form the response.
+ * `sort` and `filter` need the whole range. `sortPage` sorts only the start of it, which is what
+ * etcd returns for a sort target without a sort order.
  */
-export function pushedDownLimit(request: RangeRequest): number {
-  if (!isDefaultOrder(request) || hasRevisionFilters(request)) return 0;
-  // Reading one extra key shows whether there are more.
-  return request.limit > 0 ? request.limit + 1 : 0;
+export function arrangementOf(request: RangeRequest): 'none' | 'sortPage' | 'filter' | 'sort' {
+  const { sortOrder, minModRevision, maxModRevision, minCreateRevision, maxCreateRevision } =
+    request;
+  const isByKey = request.sortTarget === SortTarget.KEY;
+  if (sortOrder === SortOrder.DESCEND || (sortOrder === SortOrder.ASCEND && !isByKey))
+    return 'sort';
+  if (minModRevision || maxModRevision || minCreateRevision || maxCreateRevision) return 'filter';
+  return isByKey ? 'none' : 'sortPage';
 }
 
-export function isDefaultOrder(request: RangeRequest): boolean {
-  return (
-    request.sortOrder === SortOrder.NONE ||
-    (request.sortTarget === SortTarget.KEY && request.sortOrder === SortOrder.ASCEND)
-  );
-}
-
-export function hasRevisionFilters(request: RangeRequest): boolean {
-  return (
-    request.minModRevision !== 0 ||
-    request.maxModRevision !== 0 ||
-    request.minCreateRevision !== 0 ||
-    request.maxCreateRevision !== 0
-  );
-}
-
-/** @throws EtcdError if the request's revision cannot be read from `view` */
-export function checkRange(view: ReadView, request: RangeRequest): void {
-  if (request.revision === 0) return;
-  if (request.revision > view.revision) throw new EtcdError('FutureRev');
-  if (request.revision < view.firstRevision) throw new EtcdError('Compacted');
+/** The number of keys to read, or 0 for all. One key past the page shows whether there are more. */
+export function scanLimit(request: RangeRequest): number {
+  if (request.limit <= 0) return 0;
+  const arrangement = arrangementOf(request);
+  return arrangement === 'none' || arrangement === 'sortPage' ? request.limit + 1 : 0;
 }

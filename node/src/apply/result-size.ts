@@ -2,15 +2,8 @@
 // and a transaction can return it many times over.
 import type { LeaseId } from '../base/index.ts';
 import { keyRange, type MvccStore } from '../storage/index.ts';
-import {
-  SortOrder,
-  SortTarget,
-  type DeleteRangeRequest,
-  type RangeRequest,
-  type RequestOp,
-  type TxnRequest,
-} from '../wire/gen/rpc.ts';
-import { hasRevisionFilters, needsAllValues, pushedDownLimit } from './range.ts';
+import type { DeleteRangeRequest, RangeRequest, RequestOp, TxnRequest } from '../wire/gen/rpc.ts';
+import { arrangementOf, needsAllValues, scanLimit } from './range.ts';
 import type { LeaseView } from './store-view.ts';
 
 export interface ResultSize {
@@ -39,13 +32,9 @@ const FEW_READS = 16;
 export function sizeOfRange(store: SizedStore, range: RangeRequest, inWrite: boolean): ResultSize {
   if (range.countOnly) return NO_RESULT;
   const { keys, bytesEach } = measure(store, range, range.revision);
-  const visited = Math.min(keys, pushedDownLimit(range) || Infinity);
+  const visited = Math.min(keys, scanLimit(range) || Infinity);
   const returned = range.limit > 0 ? Math.min(keys, range.limit) : keys;
-  const isStreamed =
-    !inWrite &&
-    !hasRevisionFilters(range) &&
-    range.sortTarget === SortTarget.KEY &&
-    range.sortOrder !== SortOrder.DESCEND;
+  const isStreamed = !inWrite && arrangementOf(range) === 'none';
   const responseBytes = returned * (range.keysOnly ? range.key.length : bytesEach);
   if (isStreamed) return { heapBytes: 0, bufferBytes: responseBytes };
   if (!needsAllValues(range))

@@ -2,11 +2,12 @@
 // slot for each. Planning only reads, so every comparison sees the state before the transaction,
 // and a rejected transaction has written nothing.
 import { EtcdError, NO_LEASE, type Steps } from '../base/index.ts';
+import { checkRetained } from '../storage/index.ts';
 import { CompareTarget, ResponseOp } from '../wire/gen/rpc.ts';
 import type { Compare, PutRequest, RequestOp, TxnRequest, TxnResponse } from '../wire/gen/rpc.ts';
 import { holds } from './compare.ts';
 import { headerAt } from './header.ts';
-import { checkRange, eachKeyValue } from './range.ts';
+import { eachKeyValue } from './range.ts';
 import type { LeaseView, ReadView } from './store-view.ts';
 
 export interface Action {
@@ -36,7 +37,8 @@ export function* planTxn(view: ReadView, leases: LeaseView, request: TxnRequest)
   let inlined: Action[] | undefined;
   for (let at = 0; at < branch.length; at++) {
     const { op, slot } = branch[at]!;
-    if (op.requestRange !== undefined) checkRange(view, op.requestRange);
+    if (op.requestRange !== undefined)
+      checkRetained(op.requestRange.revision || view.revision, view.firstRevision, view.revision);
     else if (op.requestPut !== undefined) checkPut(view, leases, op.requestPut);
     else if (op.requestDeleteRange === undefined && op.requestTxn !== undefined) {
       const nested = yield* planTxn(view, leases, op.requestTxn);

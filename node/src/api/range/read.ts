@@ -2,22 +2,16 @@
 // key or a million, and the caller decides whether to yield between steps.
 import {
   Selection,
+  arrangementOf,
   eachKeyValue,
-  hasRevisionFilters,
   needsAllValues,
-  pushedDownLimit,
   rangeInSteps,
+  scanLimit,
 } from '../../apply/index.ts';
 import { copyBytes, type MemoryPool, type Steps } from '../../base/index.ts';
 import type { EncodedSink } from '../../storage/index.ts';
 import { KeyValue } from '../../wire/gen/kv.ts';
-import {
-  SortOrder,
-  SortTarget,
-  type RangeRequest,
-  type RangeResponse,
-  type ResponseHeader,
-} from '../../wire/gen/rpc.ts';
+import type { RangeRequest, RangeResponse, ResponseHeader } from '../../wire/gen/rpc.ts';
 import { decode, encode, type EncodedMessage } from '../../wire/index.ts';
 import type { MemberApi } from '../member-api.ts';
 import { RangeResponseBuilder } from './response-builder.ts';
@@ -77,7 +71,7 @@ function* readArranged(store: Store, request: RangeRequest): Steps<Omit<RangeRes
   // requests need.
   const found = new Selection(request);
   const add = (encoded: Uint8Array): void => found.offer(decode(KeyValue, copyBytes(encoded)));
-  const all = { ...request, keysOnly: false, limit: pushedDownLimit(request) };
+  const all = { ...request, keysOnly: false, limit: scanLimit(request) };
   const count = yield* readPlain(store, all, { add });
   const { kvs, more } = found.finish();
   return { kvs, more, count };
@@ -87,12 +81,7 @@ function* readArranged(store: Store, request: RangeRequest): Steps<Omit<RangeRes
  * Whether the response is simply the range's keys in ascending order, unfiltered, up to the limit.
  */
 export function isPlain(request: RangeRequest): boolean {
-  return (
-    !request.countOnly &&
-    !hasRevisionFilters(request) &&
-    request.sortTarget === SortTarget.KEY &&
-    request.sortOrder !== SortOrder.DESCEND
-  );
+  return !request.countOnly && arrangementOf(request) === 'none';
 }
 
 /** The number of keys that must be visited individually to build the response. */
@@ -100,5 +89,5 @@ export function keysToRead(store: Store, request: RangeRequest): number {
   if (request.countOnly) return 0;
   if (request.rangeEnd.length === 0) return 1;
   const count = store.count(request.key, request.rangeEnd, request.revision);
-  return pushedDownLimit(request) > 0 ? Math.min(request.limit, count) : count;
+  return scanLimit(request) > 0 ? Math.min(request.limit, count) : count;
 }

@@ -2,7 +2,7 @@
 export { MvccStore } from './store.ts';
 export { FEW_KEYS, VERY_FEW_KEYS, type EncodedSink } from './range-cursor.ts';
 export type { StoredSize } from './leaf-sums.ts';
-export type { RangeOptions, RangeResult } from './read.ts';
+export { checkRetained, type RangeOptions, type RangeResult } from './read.ts';
 export type { EventLimits } from './events.ts';
 export { finderOf } from './key-value-backend.ts';
 export type { KeyValueBackend, LeaseAttacher } from './key-value-backend.ts';

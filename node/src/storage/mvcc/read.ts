@@ -82,11 +82,16 @@ function eachRecord(
 /** @throws EtcdError Compacted, FutureRev */
 export function revisionToRead(state: StoreState, current: number, options: RangeOptions): number {
   const wanted = options.revision ?? 0;
-  if (wanted > current) throw new EtcdError('FutureRev');
   const revision = wanted <= 0 ? current : wanted;
-  if (revision < state.compactRevision) throw new EtcdError('Compacted');
+  checkRetained(revision, state.compactRevision, current);
   if (options.isPart !== true) state.totals.ranges++;
   return revision;
+}
+
+/** @throws EtcdError Compacted, FutureRev */
+export function checkRetained(revision: number, oldest: number, newest: number): void {
+  if (revision > newest) throw new EtcdError('FutureRev');
+  if (revision < oldest) throw new EtcdError('Compacted');
 }
 
 function indexedKeyValue(state: StoreState, key: string, record: number): KeyValue {

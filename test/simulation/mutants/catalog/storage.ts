@@ -131,7 +131,7 @@ export const storageMutants: readonly Mutant[] = [
     like: 'etcd #18667',
     profiles: ['calm'],
     file: 'apply/txn-plan.ts',
-    find: 'checkRange(view, op.requestRange);',
+    find: 'checkRetained(op.requestRange.revision || view.revision, view.firstRevision, view.revision);',
     replace: ';',
   },
   {
