@@ -34,6 +34,13 @@ test('sizes are formatted as in go-humanize', () => {
   ]);
 });
 
+test('sizes are rounded to tenths first, and then to even', () => {
+  const cases = [1150, 9949, 9950, 10_549, 10_550, 11_449, 11_450, 999_999_999];
+  expect(cases.map(sizeText).join(', ')).toBe(
+    '1.2 kB, 9.9 kB, 10 kB, 10 kB, 11 kB, 11 kB, 12 kB, 1000 MB',
+  );
+});
+
 test.each([
   [-5, '0 seconds', '0.0 s'],
   [1400, '1 second', '1.4 s'],

@@ -1,6 +1,9 @@
-// Formats durations and sizes as etcd's logs do (Go's time.Duration and dustin/go-humanize).
+// Formats durations and sizes as they appear in the output of etcd and etcdctl.
 
-const SIZE_UNITS = ['B', 'kB', 'MB', 'GB', 'TB', 'PB'];
+const SIZE_UNITS = ['B', 'kB', 'MB', 'GB', 'TB', 'PB'].map((name, at) => ({
+  name,
+  bytes: 1000 ** at,
+}));
 
 /** For example 250µs, 1.5ms, 20.25s or 1m2.5s. */
 export function durationText(milliseconds: number): string {
@@ -19,17 +22,12 @@ export function durationText(milliseconds: number): string {
 
 /** Decimal units, with one decimal place below 10: 20 kB, 1.5 MB. */
 export function sizeText(bytes: number): string {
-  if (bytes < 10) return `${bytes} B`;
-  const power = Math.min(Math.floor(Math.log10(bytes) / 3 + 1e-9), SIZE_UNITS.length - 1);
-  const value = Math.floor((bytes / 1000 ** power) * 10 + 0.5) / 10;
-  return `${value < 10 ? value.toFixed(1) : roundHalfToEven(value)} ${SIZE_UNITS[power]}`;
-}
-
-/** Go's %.0f. */
-function roundHalfToEven(value: number): number {
-  const below = Math.floor(value);
-  const isHalf = value - below === 0.5;
-  return isHalf ? below + (below % 2) : Math.round(value);
+  const unit = SIZE_UNITS.findLast((one) => bytes >= Math.max(one.bytes, 10));
+  if (unit === undefined) return `${bytes} B`;
+  // etcdctl rounds twice: to tenths, and then to a whole number, with ties to the even one.
+  const tenths = Math.round((bytes / unit.bytes) * 10);
+  const whole = tenths % 20 === 5 ? (tenths - 5) / 10 : Math.round(tenths / 10);
+  return `${tenths < 100 ? (tenths / 10).toFixed(1) : whole} ${unit.name}`;
 }
 
 const AGE_UNITS = [
