@@ -1,5 +1,5 @@
-// Naming and retention of rotated log files, as in gopkg.in/natefinch/lumberjack.v2, which etcd
-// uses.
+// Naming and retention of rotated log files. The names are the same as etcd's, so the limits also
+// apply to files that etcd rotated.
 import { createReadStream, createWriteStream, existsSync } from 'node:fs';
 import { readdir, rm, stat } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
@@ -23,11 +23,6 @@ export interface LogRotation {
 
 const COMPRESSED = '.gz';
 const DAY_MS = 24 * 60 * 60 * 1000;
-
-interface OldLog {
-  readonly name: string;
-  readonly movedAtMs: number;
-}
 
 export class OldLogs {
   private readonly directory: string;
@@ -75,26 +70,27 @@ export class OldLogs {
     this.isTidying = false;
   }
 
+  /** Deletes first, because compression needs free space. */
   private async tidyOnce(): Promise<void> {
-    const { maxBackups, maxAgeDays, compresses } = this.rotation;
-    if (maxBackups <= 0 && maxAgeDays <= 0 && !compresses) return;
-    const oldest = maxAgeDays > 0 ? Date.now() - maxAgeDays * DAY_MS : -Infinity;
-    const kept = new Set<string>();
-    for (const { name, movedAtMs } of await this.newestFirst()) {
-      // A file that was being compressed exists under both names.
-      kept.add(name.replace(/\.gz$/, ''));
-      const path = join(this.directory, name);
-      if (movedAtMs < oldest || (maxBackups > 0 && kept.size > maxBackups)) await rm(path);
-      else if (compresses && !name.endsWith(COMPRESSED)) await compress(path);
+    const names = (await readdir(this.directory)).filter(
+      (name) => !Number.isNaN(this.timeIn(name)),
+    );
+    const cutoffMs = this.cutoffMs(names);
+    const plain: string[] = [];
+    for (const name of names) {
+      if (this.timeIn(name) < cutoffMs) await rm(join(this.directory, name));
+      else if (!name.endsWith(COMPRESSED)) plain.push(join(this.directory, name));
     }
+    if (this.rotation.compresses) for (const path of plain) await compress(path);
   }
 
-  private async newestFirst(): Promise<OldLog[]> {
-    const names = await readdir(this.directory);
-    return names
-      .map((name) => ({ name, movedAtMs: this.timeIn(name) }))
-      .filter(({ movedAtMs }) => !Number.isNaN(movedAtMs))
-      .sort((a, b) => b.movedAtMs - a.movedAtMs);
+  /** Both limits as one point in time: files that were rotated before it are deleted. */
+  private cutoffMs(names: readonly string[]): number {
+    const { maxBackups, maxAgeDays } = this.rotation;
+    // A file that was being compressed exists under two names.
+    const times = [...new Set(names.map((name) => this.timeIn(name)))].sort((a, b) => b - a);
+    const byAgeMs = maxAgeDays > 0 ? Date.now() - maxAgeDays * DAY_MS : -Infinity;
+    return Math.max(byAgeMs, times[maxBackups - 1] ?? -Infinity);
   }
 
   /** NaN unless `name` is a rotated file. */
