@@ -15,7 +15,7 @@ export const FLAG_SPECS: readonly FlagSpec[] = [
       'default',
       'Name that identifies this member in --initial-cluster and in member lists.',
     ],
-    ['data-dir', 'string', '', 'Path to the data directory (default: NAME.etcd).'],
+    ['data-dir', 'string', '', 'Directory where this member stores its data (default: NAME.etcd).'],
     ['wal-dir', 'string', '', 'Path to a dedicated directory for the write-ahead log (WAL).'],
     [
       'snapshot-count',
@@ -52,7 +52,7 @@ export const FLAG_SPECS: readonly FlagSpec[] = [
       'listen-client-urls',
       'list',
       'http://localhost:2379',
-      'URLs to listen on for client traffic (gRPC and HTTP).',
+      'URLs where this member accepts gRPC and HTTP connections from clients.',
     ],
     [
       'listen-client-http-urls',
@@ -93,7 +93,7 @@ export const FLAG_SPECS: readonly FlagSpec[] = [
       '0',
       'Maximum number of operations between backend commits (0 means 10000).',
     ],
-    ['max-txn-ops', 'number', '128', 'Maximum number of operations in a transaction.'],
+    ['max-txn-ops', 'number', '128', 'Reject transactions that have more operations than this.'],
     ['max-request-bytes', 'number', '1572864', 'Maximum size of a client request, in bytes.'],
     [
       'max-concurrent-streams',
@@ -142,7 +142,7 @@ export const FLAG_SPECS: readonly FlagSpec[] = [
       'initial-advertise-peer-urls',
       'list',
       'http://localhost:2380',
-      "This member's peer URLs, advertised to the rest of the cluster.",
+      'URLs that other members use to connect to this member.',
     ],
     ['initial-cluster', 'string', '', 'Initial cluster members for bootstrapping, as NAME=URL,….'],
     [
@@ -325,7 +325,7 @@ export const FLAG_SPECS: readonly FlagSpec[] = [
       'compaction-batch-limit',
       'number',
       '0',
-      'Maximum number of revisions deleted in each compaction batch (0 means 1000).',
+      'Batch size of a compaction, in revisions (0 means 1000).',
     ],
     [
       'compaction-sleep-interval',

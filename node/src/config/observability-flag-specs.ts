@@ -5,7 +5,12 @@ export const OBSERVABILITY_FLAGS: readonly FlagSpec[] = [
   ...group('Logging and profiling', [
     ['logger', 'string', 'zap', "Only 'zap' is supported."],
     ['log-outputs', 'list', 'default', "Log destinations: 'stdout', 'stderr' or file paths."],
-    ['log-level', 'string', 'info', 'Log level: debug, info, warn, error, panic or fatal.'],
+    [
+      'log-level',
+      'string',
+      'info',
+      'Lowest severity to log: debug, info, warn, error, panic or fatal.',
+    ],
     ['log-format', 'string', 'json', 'Log format: json or console.'],
     [
       'enable-log-rotation',

@@ -37,7 +37,7 @@ export const CLUSTER_FLAGS: readonly FlagSpec[] = [
   ),
   textFlag('cacert', '', 'Path to the CA bundle used to verify server certificates.'),
   textFlag('cert', '', 'Path to the client TLS certificate file.'),
-  textFlag('key', '', 'Path to the client TLS key file.'),
+  textFlag('key', '', 'Path to the private key for --cert.'),
   ...LOGIN_FLAGS,
   textFlag(
     'cluster-name',

@@ -32,7 +32,7 @@ export const KV_COMMANDS: readonly Command[] = [
     name: 'get',
     takesBytes: true,
     parameters: '<key> [range_end]',
-    summary: 'Get a key or a range of keys',
+    summary: 'Read one key, or all keys in a range',
     examples: ['binnacle ctl get /config/color', 'binnacle ctl get /config/ --prefix --keys-only'],
     flags: GET_FLAGS,
     run: inFormats(FORMATS, get),

@@ -19,7 +19,11 @@ import { CONSISTENCY, isSerializable } from './requests.ts';
 import { unaryCall } from './session.ts';
 
 const FORMATS = ['json', 'protobuf'] as const;
-const PEER_URLS: FlagSpec = textFlag('peer-urls', '', 'Comma-separated peer URLs of the member.');
+const PEER_URLS: FlagSpec = textFlag(
+  'peer-urls',
+  '',
+  'URLs that other members use to connect to the member, separated by commas.',
+);
 
 export const MEMBER_COMMANDS: readonly Command[] = [
   {
@@ -47,7 +51,7 @@ export const MEMBER_COMMANDS: readonly Command[] = [
   {
     name: 'member remove',
     parameters: '<memberID>',
-    summary: 'Permanently remove a member from the cluster',
+    summary: 'Remove a member permanently; its ID cannot rejoin',
     examples: ['binnacle ctl member remove 8e9e05c52164694d'],
     run: inFormats(FORMATS, remove),
   },

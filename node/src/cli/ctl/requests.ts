@@ -29,15 +29,18 @@ export const GET_FLAGS: readonly FlagSpec[] = [
   ...RANGE_FLAGS,
   intFlag('rev', '0', 'Revision to read at. 0 means the latest revision.'),
   intFlag('limit', '0', 'Maximum number of results. 0 means no limit.'),
-  { ...textFlag('order', '', 'Sort order: ASCEND or DESCEND.'), choices: ['ASCEND', 'DESCEND'] },
   {
-    ...textFlag('sort-by', '', 'Field to sort by: CREATE, KEY, MODIFY, VALUE or VERSION.'),
+    ...textFlag('order', '', 'Direction to sort in: ASCEND or DESCEND.'),
+    choices: ['ASCEND', 'DESCEND'],
+  },
+  {
+    ...textFlag('sort-by', '', 'Sort by KEY, VALUE, VERSION, or the CREATE or MODIFY revision.'),
     choices: ['CREATE', 'KEY', 'MODIFY', 'VALUE', 'VERSION'],
   },
   CONSISTENCY,
   boolFlag('keys-only', 'Omit the values.'),
   boolFlag('count-only', 'Get only the number of keys.'),
-  boolFlag('print-value-only', 'Print only the values.'),
+  boolFlag('print-value-only', 'Omit the keys from the output.'),
   intFlag('min-create-rev', '0', 'Return only keys created at or after this revision.'),
   intFlag(
     'max-create-rev',

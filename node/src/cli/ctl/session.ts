@@ -32,7 +32,7 @@ export const GLOBAL_FLAGS: readonly FlagSpec[] = [
   listFlag('endpoints', DEFAULT_ENDPOINT, 'Comma-separated client URLs of the members.'),
   textFlag('cacert', '', 'Path to the CA bundle used to verify server certificates.'),
   textFlag('cert', '', 'Path to the client TLS certificate file.'),
-  textFlag('key', '', 'Path to the client TLS key file.'),
+  textFlag('key', '', 'Path to the private key for --cert.'),
   boolFlag(
     'insecure-skip-tls-verify',
     'Skip server certificate verification. Use only for testing.',

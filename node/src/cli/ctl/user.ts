@@ -69,7 +69,7 @@ export const USER_COMMANDS: readonly Command[] = [
   changeCommand({
     name: 'user grant-role',
     parameters: ['<name>', '<role>'],
-    summary: 'Grant a role to a user',
+    summary: 'Give a user the permissions of a role',
     examples: ['binnacle ctl user grant-role alice reader'],
     method: AuthService.userGrantRole,
     request: (user = '', role = '') => ({ user, role }),
@@ -78,7 +78,7 @@ export const USER_COMMANDS: readonly Command[] = [
   changeCommand({
     name: 'user revoke-role',
     parameters: ['<name>', '<role>'],
-    summary: 'Revoke a role from a user',
+    summary: "Remove one of a user's roles",
     examples: ['binnacle ctl user revoke-role alice reader'],
     method: AuthService.userRevokeRole,
     request: (name = '', role = '') => ({ name, role }),

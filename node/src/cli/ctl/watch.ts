@@ -26,7 +26,7 @@ import { wordsOf } from './words.ts';
 const WATCH_FLAGS: readonly FlagSpec[] = [
   PREFIX,
   PREV_KV,
-  intFlag('rev', '0', 'Revision to start watching from. 0 means the next revision.'),
+  intFlag('rev', '0', 'Print changes from this revision onward. 0 means only new changes.'),
   boolFlag('progress-notify', 'Request periodic progress notifications from the server.'),
 ];
 
