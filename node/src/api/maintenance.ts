@@ -51,7 +51,7 @@ export function maintenanceService(
       } finally {
         defragmentation.finished();
       }
-      logger.info('finished defragment');
+      logger.info('completed the requested defragmentation');
       return DefragmentResponse.create();
     }),
     unary(MaintenanceService.hash, async (_request, call) => {

@@ -173,7 +173,7 @@ class WatchSession implements WatchSink {
     if (request.createRequest !== undefined) return this.create(request.createRequest);
     if (request.cancelRequest !== undefined) return this.cancel(request.cancelRequest.watchId);
     if (request.progressRequest !== undefined) this.stream.requestProgress();
-    else this.dependencies.logger.info('invalid watch request type received in gRPC stream');
+    else this.dependencies.logger.info('ignored a watch request of an unknown type');
     return true;
   }
 

@@ -218,7 +218,10 @@ export class Timekeeper implements LeaseObserver {
       const { error } = await member.proposeAsLeader({ leaseRevoke: { id } });
       if (error === undefined) this.totals.expired++;
     } catch (error) {
-      logger.warn('failed to revoke lease', { 'lease-id': formatId(id), error: String(error) });
+      logger.warn('could not revoke an expired lease', {
+        'lease-id': formatId(id),
+        error: String(error),
+      });
     }
   }
 }

@@ -190,7 +190,7 @@ describe.skipIf(missing)('with etcd as the leader', () => {
     const message = late.received.find(isSnapshot);
     expect(message?.snapshot?.metadata?.index).toBeGreaterThan(10);
     expect(message?.snapshot?.metadata?.confState?.voters.length).toBe(3);
-    const saved = late.logger.lines.find((line) => line.message.startsWith('received and saved'));
+    const saved = late.logger.lines.find((line) => line.message.startsWith('finished receiving'));
     expect(saved?.fields?.['bytes']).toBeGreaterThan(1_500_000);
     await eventually('etcd saw our answer', () => both.etcd.log.includes('sent database snapshot'));
   });

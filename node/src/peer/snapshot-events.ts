@@ -41,7 +41,7 @@ export async function observeReceive(
   let bytes: number | undefined;
   try {
     bytes = await save();
-    logger.info('received and saved database snapshot', { ...fieldsOf(message), bytes });
+    logger.info('finished receiving a snapshot', { ...fieldsOf(message), bytes });
   } finally {
     const seconds = (clock.monotonicMs() - startMs) / 1000;
     metrics.snapshotReceive?.(message.from, bytes === undefined ? 'failure' : 'success', seconds);

@@ -62,7 +62,7 @@ test('a 50 MB database arrives intact, before its message, in bounded memory', a
   expect(saved.digest('hex')).toBe(sent.digest('hex'));
   expect(a.snapshots).toEqual([{ id: 2n, ok: true }]);
   expect(farthest).toBeLessThan(10_000_000);
-  expect(b.logger.count('received and saved database snapshot')).toBe(1);
+  expect(b.logger.count('finished receiving a snapshot')).toBe(1);
 });
 
 test('a snapshot that cannot be saved is reported as failed and its message not processed', async () => {

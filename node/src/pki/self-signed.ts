@@ -40,9 +40,9 @@ export async function ensureSelfSigned(
   });
   const { certificate, key } = await selfSign(options, notAfter);
   fs.writeFileSync(certFile, certificate, { mode: 0o644 });
-  logger.info('created cert file', { path: certFile });
+  logger.info('wrote the self-signed certificate', { path: certFile });
   fs.writeFileSync(keyFile, key, { mode: 0o600 });
-  logger.info('created key file', { path: keyFile });
+  logger.info('wrote the private key of the self-signed certificate', { path: keyFile });
   return { certFile, keyFile };
 }
 

@@ -71,7 +71,8 @@ async function returnsBySnapshot(member: TestMember, other: TestMember): Promise
   await put(other, 200);
   member.start();
   await cluster.untilHealthy();
-  expect(readFileSync(member.logFile, 'utf8')).toContain('received and saved database snapshot');
+  // Both implementations log this.
+  expect(readFileSync(member.logFile, 'utf8')).toContain('applied snapshot');
 }
 
 describe.skipIf(etcd === undefined)('with etcd', () => {

@@ -153,17 +153,17 @@ test('invalid input throws only the documented errors', () => {
 
 test('an announced length over the limit is rejected before memory is allocated', () => {
   const head = Uint8Array.of(0, 0, 0, 0, 0x20, 0, 0, 1);
-  expect(() => new MessageDecoder().push(head, [])).toThrow('error limit exceeded');
-  expect(() => decodeInPieces(new MessageDecoder(), head, [3])).toThrow('error limit exceeded');
+  expect(() => new MessageDecoder().push(head, [])).toThrow('size limit');
+  expect(() => decodeInPieces(new MessageDecoder(), head, [3])).toThrow('size limit');
   const appHead = Uint8Array.of(2, ...head);
-  expect(() => new MsgAppV2Decoder(1n, 2n).push(appHead, [])).toThrow('error limit exceeded');
+  expect(() => new MsgAppV2Decoder(1n, 2n).push(appHead, [])).toThrow('size limit');
   const entriesHead = Uint8Array.of(1, 0, 0, 0, 0, 0, 0, 0, 1, ...head);
-  expect(() => new MsgAppV2Decoder(1n, 2n).push(entriesHead, [])).toThrow('error limit exceeded');
+  expect(() => new MsgAppV2Decoder(1n, 2n).push(entriesHead, [])).toThrow('size limit');
   // Each entry is below the limit, but together they exceed it.
   const appends = [append(1n, 2n, 0, 0), append(1n, 2n, 0, 2, 40)];
   const stream = encodeAll(new MsgAppV2Encoder(), appends);
   const small = new MsgAppV2Decoder(2n, 1n, 100);
-  expect(() => decodeInPieces(small, stream, [50])).toThrow('error limit exceeded');
+  expect(() => decodeInPieces(small, stream, [50])).toThrow('size limit');
 });
 
 test('out-of-order entries and unknown frame types are rejected', () => {

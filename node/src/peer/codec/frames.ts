@@ -102,7 +102,7 @@ export abstract class FrameDecoder {
 }
 
 export function limitExceeded(): StreamFormatError {
-  return new StreamFormatError('rafthttp: error limit exceeded');
+  return new StreamFormatError('a peer message exceeds the size limit');
 }
 
 /** Reads a big-endian 64-bit length or index. @throws StreamFormatError above 2^53 - 1 */

@@ -118,7 +118,7 @@ export class MsgAppV2Decoder extends FrameDecoder {
     const type = bytes[start];
     if (type === LINK_HEARTBEAT) return TYPE_BYTES;
     if (type !== APP_ENTRIES && type !== MSG_APP) {
-      throw new StreamFormatError(`failed to parse type ${type} in msgappv2 stream`);
+      throw new StreamFormatError(`a msgappv2 frame has the unknown type ${type}`);
     }
     if (available < HEAD_BYTES) return -HEAD_BYTES;
     if (type === APP_ENTRIES) return HEAD_BYTES;

@@ -31,7 +31,7 @@ export class Leadership {
     const { leader, status } = this.member.replica;
     const isNewTerm = leader !== NO_MEMBER && status.term !== this.term;
     if (leader === this.leader && !isNewTerm) return false;
-    // Log monitors and test suites look for these lines.
+    // The wording is etcd's, because operators' log alerts and runbooks search for it.
     const event = leader
       ? `elected leader ${formatId(leader)}`
       : `lost leader ${formatId(this.leader)}`;

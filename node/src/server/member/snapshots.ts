@@ -156,7 +156,7 @@ export class Snapshots {
     const confState = this.deps.confState();
     const data = state.membership.toV2Store();
     const isForced = state.storageVersion.wantsSnapshot;
-    logger.info('triggering snapshot', {
+    logger.info('taking a Raft snapshot', {
       'local-member-id': formatId(localId),
       'local-member-applied-index': index,
       'local-member-snapshot-index': this.savedIndex,
@@ -238,7 +238,7 @@ export class Snapshots {
       'incoming-leader-snapshot-index': index,
       'incoming-leader-snapshot-term': term,
     };
-    logger.info('applying snapshot', fields);
+    logger.info('installing a snapshot from the leader', fields);
     this.isInstalling = true;
     await this.idle();
     // etcd 3.6 and earlier need this file to start on this data directory.

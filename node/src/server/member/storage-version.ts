@@ -38,6 +38,7 @@ export class StorageVersion {
     if (!this.wantsSnapshot || clusterVersion === undefined) return;
     this.wantsSnapshot = false;
     this.write(clusterVersion);
+    // etcd's documented downgrade procedure waits for this exact text.
     this.logger.info('The server is ready to downgrade', {
       'target-version': clusterVersion,
       'server-version': ETCD_VERSION,

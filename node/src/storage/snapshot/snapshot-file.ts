@@ -38,9 +38,8 @@ export function encodeSnapshotFile(snapshot: Snapshot): Uint8Array {
 
 /** @throws Error if the content is invalid */
 export function decodeSnapshotFile(content: Uint8Array): Snapshot {
-  if (content.length === 0) throw new Error('snap: empty snapshot');
   const { crc, data } = decode(ChecksummedSnapshot, content);
-  if (data.length === 0 || crc === 0) throw new Error('snap: empty snapshot');
-  if (crc32c(0, data) !== crc) throw new Error('snap: crc mismatch');
+  if (data.length === 0 || crc === 0) throw new Error('the .snap file has no data or no checksum');
+  if (crc32c(0, data) !== crc) throw new Error('the .snap file does not match its checksum');
   return decode(Snapshot, data);
 }

@@ -132,7 +132,7 @@ export class SnapshotFiles {
       this.logger.info('deleting an outdated database received from a leader', { path: name });
       // The purger may have deleted it already, and a leftover file is harmless.
       await this.disk.remove(this.pathOf(name)).catch((error: unknown) => {
-        this.logger.warn('failed to delete orphaned .snap.db file', { path: name, error });
+        this.logger.warn('could not delete an outdated database', { path: name, error });
       });
     }
   }
@@ -145,7 +145,7 @@ export class SnapshotFiles {
       const isOrphan =
         name.startsWith('db.tmp') || name.startsWith('tmp') || name.endsWith('.snap.tmp');
       if (!isOrphan) continue;
-      this.logger.info('found orphaned temporary file; deleting', { path: name });
+      this.logger.info('deleting a temporary file left by an interrupted write', { path: name });
       await this.disk.remove(this.pathOf(name));
     }
   }
