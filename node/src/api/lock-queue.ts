@@ -1,6 +1,6 @@
-// A queue of waiters under a key prefix, as in etcd's client recipes (client/v3/concurrency:
-// key.go, mutex.go, election.go). Each waiter puts a key named after its lease, and the lowest
-// create revision is first.
+// A lock or an election is a queue: the keys under `name/`, one per lease, ordered by create
+// revision. The oldest key holds the lock or leads. etcd's clients use the same keys through the KV
+// API, so the store is the only record of a queue.
 import {
   EtcdError,
   GrpcStatus,
@@ -10,43 +10,56 @@ import {
   latin1FromBytes,
   type CallContext,
   type LeaseId,
-  prefixEnd,
+  present,
 } from '../base/index.ts';
 import { triggersClientRetry } from '../base/resend.ts';
 import { executeRange } from '../apply/index.ts';
+import type { KeyValue } from '../wire/gen/kv.ts';
 import {
   Compare,
   CompareResult,
   CompareTarget,
-  DeleteRangeRequest,
   PutRequest,
   RangeRequest,
   RequestOp,
-  SortOrder,
-  SortTarget,
   TxnRequest,
-  type DeleteRangeResponse,
-  type RangeResponse,
+  type ResponseHeader,
   type TxnResponse,
 } from '../wire/gen/rpc.ts';
 import { proposed, rejectNoSpace } from './applied.ts';
 import type { RecipeDependencies } from './deps.ts';
-import { checkFields, checkTxnRequest } from './kv-checks.ts';
+import { checkTxnRequest } from './kv-checks.ts';
 import { grantLease } from './lease.ts';
 import { headerOf, type MemberApi } from './member-api.ts';
-import { WatchFeed } from './watch-feed.ts';
+import { WaitingRoom, frontOf } from './waiting-room.ts';
 
 /** TTL of the lease granted for a request that specifies none. The client does not renew it. */
 const SESSION_TTL_SECONDS = 60;
 
-/** Keys and prefixes are latin1 here. */
-export class LockQueue {
+/** A position in a queue. A key that is deleted and created again is another position. */
+export interface Place {
+  readonly key: Uint8Array;
+  readonly rev: number;
+}
+
+interface Joined extends Place {
+  readonly header: ResponseHeader | undefined;
+  /** The key, if the lease was already queued. It keeps its position and its value. */
+  readonly existing: KeyValue | undefined;
+  /** The result of `read`. */
+  readonly found: KeyValue | undefined;
+}
+
+/** Prefixes are latin1 here. */
+export class LockQueues {
   readonly member: MemberApi;
-  private readonly dependencies: RecipeDependencies;
+  readonly dependencies: RecipeDependencies;
+  private readonly waiting: WaitingRoom;
 
   constructor(member: MemberApi, dependencies: RecipeDependencies) {
     this.member = member;
     this.dependencies = dependencies;
+    this.waiting = new WaitingRoom(member.store, dependencies.hub);
   }
 
   /**
@@ -71,63 +84,68 @@ export class LockQueue {
     }
   }
 
-  async txn(request: Partial<TxnRequest>, call: CallContext): Promise<TxnResponse> {
-    const txn = TxnRequest.create(request);
+  /** @param read is executed in the same transaction, so nothing is written if it is denied */
+  async join(
+    call: CallContext,
+    prefix: string,
+    { lease, value }: Pick<PutRequest, 'lease' | 'value'>,
+    read?: RangeRequest,
+  ): Promise<Joined> {
+    const key = bytesFromLatin1(waiterKey(prefix, lease));
+    const reads = read === undefined ? [] : [{ requestRange: read }];
+    const { header, responses } = await this.writeAt(
+      call,
+      { key, rev: 0 },
+      [{ requestPut: PutRequest.create({ key, value, lease }) }, ...reads],
+      [{ requestRange: RangeRequest.create({ key }) }, ...reads],
+    );
+    const [existing, found] = responses.map((response) => response.responseRange?.kvs[0]);
+    const rev = existing?.createRevision ?? present(header, 'a response has a header').revision;
+    return { key, rev, header, existing, found };
+  }
+
+  /** Executes `success` if the key is at this place, where revision 0 means that it is absent. */
+  async writeAt(
+    call: CallContext,
+    { key, rev }: Place,
+    success: Partial<RequestOp>[],
+    failure: Partial<RequestOp>[] = [],
+  ): Promise<TxnResponse> {
+    const condition = { result: CompareResult.EQUAL, target: CompareTarget.CREATE };
+    const txn = TxnRequest.create({
+      compare: [Compare.create({ ...condition, key, createRevision: rev })],
+      success: success.map((op) => RequestOp.create(op)),
+      failure: failure.map((op) => RequestOp.create(op)),
+    });
     checkTxnRequest(txn, this.member.maxTxnOps);
     if (!this.member.quota.allows({ txn })) return rejectNoSpace(this.member);
     return proposed<TxnResponse>(this.member, { txn }, call);
   }
 
-  async delete(key: string, call: CallContext): Promise<DeleteRangeResponse> {
-    const request = DeleteRangeRequest.create({ key: bytesFromLatin1(key) });
-    checkFields(request);
-    return proposed<DeleteRangeResponse>(this.member, { deleteRange: request }, call);
-  }
-
   /**
+   * Reads the first key of a queue, linearizably and with the caller's current permissions.
    * @throws EtcdError Canceled if the call ended meanwhile, so that a lock is never acquired for a
    * client that has gone
    */
-  async range(request: RangeRequest, call: CallContext): Promise<RangeResponse> {
-    const { access } = this.member;
+  async front(
+    call: CallContext,
+    prefix: string,
+  ): Promise<{ header: ResponseHeader; kv: KeyValue | undefined }> {
+    const { access, store } = this.member;
+    const request = frontOf(prefix);
     await this.member.linearizableRead();
     if (access.isEnabled) await access.requireRange(call, 'read', request.key, request.rangeEnd);
     if (call.canceled) throw new EtcdError('Canceled');
-    const response = executeRange(this.member.store, request);
-    response.header = headerOf(this.member, response.header?.revision ?? 0);
-    return response;
+    const { header, kvs } = executeRange(store, request);
+    return { header: headerOf(this.member, header?.revision), kv: kvs[0] };
   }
 
-  watch(call: CallContext, key: string, end: string | undefined, startRevision: number): WatchFeed {
-    return new WatchFeed(this.dependencies.hub, call, key, end, startRevision);
-  }
-
-  /**
-   * Waits until the prefix has no key created at or before `maxCreateRevision`.
-   * @throws EtcdError Canceled if the call ends first; Compacted
-   */
-  async waitDeletes(call: CallContext, prefix: string, maxCreateRevision: number): Promise<void> {
-    for (;;) {
-      const request = byCreation(prefix, SortOrder.DESCEND);
-      request.maxCreateRevision = maxCreateRevision;
-      const { kvs, header } = await this.range(request, call);
-      const last = kvs[0];
-      if (last === undefined) return;
-      await this.waitDelete(call, latin1FromBytes(last.key), header?.revision ?? 0);
-    }
-  }
-
-  private async waitDelete(call: CallContext, key: string, revision: number): Promise<void> {
-    const feed = this.watch(call, key, undefined, revision);
-    try {
-      for (;;) {
-        const batch = await feed.next();
-        if (batch === undefined) throw new EtcdError('Canceled');
-        if (batch.events.some((event) => event.isDelete)) return;
-      }
-    } finally {
-      feed.close();
-    }
+  /** Returns the front of the queue once nothing is ahead of the place, which may be vacant by then. */
+  async reach(call: CallContext, prefix: string, { rev }: Place): ReturnType<LockQueues['front']> {
+    const front = await this.front(call, prefix);
+    if (front.kv === undefined || front.kv.createRevision >= rev) return front;
+    await this.waiting.wait(call, prefix, rev);
+    return this.front(call, prefix);
   }
 }
 
@@ -144,50 +162,9 @@ export async function recipe<Res>(run: () => Promise<Res>): Promise<Res> {
   }
 }
 
-/** Returns `<prefix>/<lease in hex>`, formatted like Go's %x for an int64. */
+export const prefixOf = (name: Uint8Array): string => `${latin1FromBytes(name)}/`;
+
+/** Returns `<prefix><lease in hex>`, formatted like Go's %x for an int64. */
 export function waiterKey(prefix: string, lease: LeaseId): string {
   return `${prefix}${lease.toString(16)}`;
-}
-
-/**
- * Selects one key of the prefix by create revision: the holder if ascending, the last waiter if
- * descending.
- */
-export function byCreation(prefix: string, order: number): RangeRequest {
-  return RangeRequest.create({
-    key: bytesFromLatin1(prefix),
-    rangeEnd: bytesFromLatin1(prefixEnd(prefix)),
-    limit: 1,
-    sortOrder: order,
-    sortTarget: SortTarget.CREATE,
-  });
-}
-
-export function createdAt(key: string, createRevision: number): Compare {
-  return Compare.create({
-    result: CompareResult.EQUAL,
-    target: CompareTarget.CREATE,
-    key: bytesFromLatin1(key),
-    createRevision,
-  });
-}
-
-export function putOp(key: string, value: Uint8Array, lease: LeaseId): RequestOp {
-  return RequestOp.create({
-    requestPut: PutRequest.create({ key: bytesFromLatin1(key), value, lease }),
-  });
-}
-
-export function getOp(key: string): RequestOp {
-  return rangeOp(RangeRequest.create({ key: bytesFromLatin1(key) }));
-}
-
-export function rangeOp(requestRange: RangeRequest): RequestOp {
-  return RequestOp.create({ requestRange });
-}
-
-export function deleteOp(key: string): RequestOp {
-  return RequestOp.create({
-    requestDeleteRange: DeleteRangeRequest.create({ key: bytesFromLatin1(key) }),
-  });
 }

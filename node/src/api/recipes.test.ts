@@ -105,6 +105,21 @@ describe('lock', () => {
     expect(text((await waiting).key)).toBe('job/c');
   });
 
+  test('is not granted to a waiter whose key was deleted and queued again', async () => {
+    const { lock, unlock } = await setUp([0xan, 0xbn, 0xcn]);
+    const first = await lock(0xan);
+    const stale = lock(0xbn).catch(statusOf);
+    const next = lock(0xcn);
+    await settle();
+    await unlock(utf8FromText('job/b'));
+    const again = lock(0xbn);
+    await settle();
+    await unlock(first.key);
+    expect(await stale).toBe('Unknown: mutex: session is expired');
+    await unlock((await next).key);
+    expect(text((await again).key)).toBe('job/b');
+  });
+
   test('a waiter that cancels leaves the queue', async () => {
     const { member, lock } = await setUp([0xan, 0xbn]);
     await lock(0xan);
@@ -119,9 +134,8 @@ describe('lock', () => {
     expect(call.listeners).toBe(0);
   });
 
-  // The first read finds the holder, the second finds no earlier waiter, and the third finds the
-  // waiter's own key.
-  test.each([2, 3])('a waiter that cancels during read %i leaves the queue', async (last) => {
+  // A waiter reads once before it waits, and once when its turn has come.
+  test.each([1, 2])('a waiter that cancels during read %i leaves the queue', async (last) => {
     const call = new FakeCall();
     let reads = 0;
     const { member, lock, unlock } = await setUp([0xan, 0xbn], async () => {
@@ -133,6 +147,28 @@ describe('lock', () => {
     await unlock(key);
     expect(await waiting).toBe('Canceled: etcdserver: request canceled');
     expect(member.store.range(utf8FromText('job/b'), undefined).count).toBe(0);
+  });
+
+  test('is shared with clients that queue through the KV API, with one watch for all waiters', async () => {
+    const { member, lock, unlock } = await setUp([0xan, 0xbn]);
+    await member.put('job/z', '');
+    const held: string[] = [];
+    const take = async (lease: bigint) => held.push(text((await lock(lease)).key));
+    void take(0xan);
+    await settle();
+    await member.put('job/y', '');
+    void take(0xbn);
+    await settle();
+    expect(member.hub.watcherCount).toBe(1);
+    await member.delete('job/z');
+    await settle();
+    await unlock(utf8FromText('job/a'));
+    await settle();
+    expect(held).toEqual(['job/a']);
+    await member.delete('job/y');
+    await settle();
+    expect(held).toEqual(['job/a', 'job/b']);
+    expect([member.hub.watcherCount, member.hub.streamCount]).toEqual([0, 0]);
   });
 
   test('with an empty key is rejected', async () => {

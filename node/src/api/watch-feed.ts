@@ -1,11 +1,12 @@
 // An in-process watch on one range, used by the lock and election services.
-import { EtcdError, type CallContext, type WatchId } from '../base/index.ts';
+import { EtcdError, type WatchId } from '../base/index.ts';
 import type { SharedEvent, WatchHub, WatchSink, WatchStream, Watcher } from '../watch/index.ts';
 
-export interface FeedBatch {
-  /** All events up to this revision have been delivered. */
-  readonly revision: number;
-  readonly events: readonly SharedEvent[];
+/** Keys are latin1. Without `end`, only `key` is watched. */
+interface FeedOptions {
+  readonly key: string;
+  readonly end?: string;
+  readonly noPut?: boolean;
 }
 
 const MAX_QUEUED = 16;
@@ -13,42 +14,31 @@ const MAX_QUEUED = 16;
 /** Starts watching on construction. The caller must `close` it. */
 export class WatchFeed implements WatchSink {
   private readonly stream: WatchStream;
-  private release: () => void = () => {};
-  private readonly queue: FeedBatch[] = [];
+  private readonly queue: (readonly SharedEvent[])[] = [];
   private compacted = false;
-  private closed = false;
+  isClosed = false;
   private onBatch: (() => void) | undefined = undefined;
   private onDrain: (() => void) | undefined = undefined;
 
-  /** @param end exclusive, latin1; undefined watches only `key` */
-  constructor(
-    hub: WatchHub,
-    call: CallContext,
-    key: string,
-    end: string | undefined,
-    startRevision: number,
-  ) {
+  constructor(hub: WatchHub, { key, end, noPut = false }: FeedOptions, afterRevision: number) {
     this.stream = hub.openStream(this);
     this.stream.watch({
       key,
       end,
-      startRevision,
+      startRevision: afterRevision + 1,
       prevKv: false,
-      noPut: false,
+      noPut,
       noDelete: false,
       progressNotify: false,
       fragment: false,
     });
-    const release = call.onCancel(() => this.close());
-    if (this.closed) release();
-    else this.release = release;
   }
 
   /**
-   * Returns the next events, or undefined once the call has ended.
+   * Returns the next events, or undefined once the feed is closed.
    * @throws EtcdError Compacted
    */
-  async next(): Promise<FeedBatch | undefined> {
+  async next(): Promise<readonly SharedEvent[] | undefined> {
     for (;;) {
       const batch = this.queue.shift();
       if (batch !== undefined) {
@@ -56,7 +46,7 @@ export class WatchFeed implements WatchSink {
         return batch;
       }
       if (this.compacted) throw new EtcdError('Compacted');
-      if (this.closed) return undefined;
+      if (this.isClosed) return undefined;
       await new Promise<void>((resolve) => {
         this.onBatch = resolve;
       });
@@ -64,16 +54,15 @@ export class WatchFeed implements WatchSink {
   }
 
   close(): void {
-    if (this.closed) return;
-    this.closed = true;
-    this.release();
+    if (this.isClosed) return;
+    this.isClosed = true;
     this.stream.close();
     this.onBatch?.();
     this.onDrain?.();
   }
 
-  sendEvents(_watcher: Watcher, revision: number, events: readonly SharedEvent[]): boolean {
-    this.queue.push({ revision, events });
+  sendEvents(_watcher: Watcher, _revision: number, events: readonly SharedEvent[]): boolean {
+    this.queue.push(events);
     this.onBatch?.();
     return this.queue.length < MAX_QUEUED;
   }
@@ -98,7 +87,7 @@ export class WatchFeed implements WatchSink {
   }
 
   async drained(): Promise<void> {
-    while (!this.closed && this.queue.length >= MAX_QUEUED) {
+    while (!this.isClosed && this.queue.length >= MAX_QUEUED) {
       await new Promise<void>((resolve) => {
         this.onDrain = resolve;
       });

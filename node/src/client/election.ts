@@ -1,11 +1,12 @@
 // Leader election between sessions, compatible with etcd's client and its Election service.
-import { WatchCompactedError } from './errors.ts';
 import type { Bytes } from './keys.ts';
 import type { CallOptions } from './options.ts';
 import type { KeyValue } from './results.ts';
-import { waitForTurn, type QueueEntry } from './wait-queues.ts';
+import { track, waitForTurn, type QueueEntry } from './wait-queues.ts';
 import type { Session } from './session.ts';
 import { compare, op } from './txn.ts';
+
+const OLDEST_FIRST = { by: 'create' } as const;
 
 /** The session is not the leader, or is no longer the leader. */
 export class NotLeaderError extends Error {
@@ -45,24 +46,19 @@ export class Election {
    * LeaseLostError if the session ends
    */
   async campaign(value: Bytes, options: CallOptions = {}): Promise<Leadership> {
-    const { client, queues, signal } = this.#session;
-    const entry = await queues.take(this.#prefix, value, options);
-    const leadership = this.#leadership(entry);
-    const either = options.signal ? AbortSignal.any([signal, options.signal]) : signal;
-    try {
-      if (!entry.isNew) await leadership.proclaim(value, options);
-      await waitForTurn(client, this.#prefix, entry.createRevision, either);
-    } catch (error) {
-      await queues.giveUp(entry);
-      throw error;
-    }
-    queues.keep(entry);
-    return leadership;
+    const { client, queues } = this.#session;
+    const entry = await queues.contend(this.#prefix, value, options, async (queued, signal) => {
+      if (!queued.isNew) await this.#leadership(queued).proclaim(value, options);
+      await waitForTurn(client, this.#prefix, queued, signal);
+      return true;
+    });
+    return this.#leadership(entry);
   }
 
   /** Returns the current leader's key and proclaimed value, or undefined if there is no leader. */
   async leader(options: CallOptions = {}): Promise<KeyValue | undefined> {
-    return (await this.#first(options)).kvs[0];
+    const query = { ...options, prefix: true, sort: OLDEST_FIRST, limit: 1 };
+    return (await this.#session.client.range(this.#prefix, query)).kvs[0];
   }
 
   /**
@@ -70,46 +66,13 @@ export class Election {
    * skipped, but the latest never is.
    */
   async *observe(options: CallOptions = {}): AsyncGenerator<KeyValue, void, void> {
-    const { client } = this.#session;
-    const { signal } = options;
+    const query = { ...options, sort: OLDEST_FIRST };
     let seenRevision = 0;
-    for (;;) {
-      const { kvs, revision } = await this.#first(options);
-      const [leader] = kvs;
+    for await (const leader of track(this.#session.client, this.#prefix, query)) {
       // After a compaction, this may be the leader that was already yielded.
       if (leader !== undefined && leader.modRevision !== seenRevision) yield leader;
       seenRevision = leader?.modRevision ?? 0;
-      const watch = client.watch(leader?.key ?? this.#prefix, {
-        prefix: leader === undefined,
-        startRevision: revision + 1,
-        ...(signal ? { signal } : {}),
-      });
-      let changed = false;
-      try {
-        for await (const { events } of watch) {
-          for (const event of events) {
-            changed ||= leader === undefined || event.type === 'delete';
-            if (changed) break;
-            seenRevision = event.kv.modRevision;
-            yield event.kv;
-          }
-          if (changed) break;
-        }
-      } catch (error) {
-        if (!(error instanceof WatchCompactedError)) throw error;
-        changed = true;
-      }
-      if (!changed) return;
     }
-  }
-
-  #first(options: CallOptions) {
-    return this.#session.client.range(this.#prefix, {
-      ...options,
-      prefix: true,
-      sort: { by: 'create' },
-      limit: 1,
-    });
   }
 
   #leadership(entry: QueueEntry): Leadership {

@@ -21,6 +21,8 @@ export interface HeldLock extends AsyncDisposable {
   release(options?: CallOptions): Promise<void>;
 }
 
+const isFirst = (entry: QueueEntry): boolean => entry.firstRevision === entry.createRevision;
+
 /** A named lock. Waiters acquire it in the order in which they requested it. */
 export class Mutex {
   readonly #session: Session;
@@ -37,29 +39,22 @@ export class Mutex {
    * @throws the signal's reason if `signal` is aborted, or LeaseLostError if the session ends
    */
   async lock(options: CallOptions = {}): Promise<HeldLock> {
-    const { client, queues, signal } = this.#session;
-    const entry = await queues.take(this.#prefix, '', options);
-    if (entry.firstRevision === entry.createRevision) return this.#held(entry);
-    const either = options.signal ? AbortSignal.any([signal, options.signal]) : signal;
-    try {
-      await waitForTurn(client, this.#prefix, entry.createRevision, either);
-      // The session may have expired while it was waiting.
-      const own = await client.get(entry.key, { signal: either });
-      if (own?.createRevision !== entry.createRevision) throw new Error('the session has ended');
-    } catch (error) {
-      await queues.giveUp(entry);
-      throw error;
-    }
+    const { client, queues } = this.#session;
+    const entry = await queues.contend(this.#prefix, '', options, async (queued, signal) => {
+      if (isFirst(queued)) return true;
+      await waitForTurn(client, this.#prefix, queued, signal);
+      // Nothing is ahead of a deleted key either.
+      const own = await client.get(queued.key, { signal });
+      if (own?.createRevision !== queued.createRevision) throw new Error('the session has ended');
+      return true;
+    });
     return this.#held(entry);
   }
 
   /** Acquires the lock if it is free. Otherwise returns undefined immediately. */
   async tryLock(options: CallOptions = {}): Promise<HeldLock | undefined> {
-    const { queues } = this.#session;
-    const entry = await queues.take(this.#prefix, '', options);
-    if (entry.firstRevision === entry.createRevision) return this.#held(entry);
-    await queues.giveUp(entry);
-    return undefined;
+    const entry = await this.#session.queues.contend(this.#prefix, '', options, isFirst);
+    return entry.isKept ? this.#held(entry) : undefined;
   }
 
   #held(entry: QueueEntry): HeldLock {
@@ -70,7 +65,6 @@ export class Mutex {
       queues.released(entry);
       await client.txn().if(isHeld()).thenDo(op.delete(key)).commit(options);
     };
-    queues.keep(entry);
     return {
       key,
       revision: createRevision,

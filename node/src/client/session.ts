@@ -1,5 +1,4 @@
-// A session is a lease that represents a live client. Locks and elections build on it (etcd:
-// client/v3/concurrency).
+// A session is a lease that represents a live client. Locks and elections build on it.
 import type { Client } from './client.ts';
 import type { Lease } from './lease.ts';
 import type { CallOptions } from './options.ts';

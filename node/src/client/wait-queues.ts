@@ -5,6 +5,8 @@ import type { Client } from './client.ts';
 import { WatchCompactedError } from './errors.ts';
 import type { Lease } from './lease.ts';
 import type { CallOptions } from './options.ts';
+import type { RangeOptions } from './requests.ts';
+import type { KeyValue } from './results.ts';
 import { backoffMs, mayReopen, pause } from './retry.ts';
 import { compare, op } from './txn.ts';
 
@@ -53,6 +55,31 @@ export class WaitQueues {
     this.#client = client;
     this.#lease = lease;
     this.#putsHeldMs = putsHeldMs;
+  }
+
+  /**
+   * Queues the session and lets `decide` wait for its turn. The entry is kept only if `decide`
+   * returns true. Its signal is aborted when the call is canceled or the session ends.
+   */
+  async contend(
+    prefix: string,
+    value: string | Uint8Array,
+    options: CallOptions,
+    decide: (entry: QueueEntry, signal: AbortSignal) => Promise<boolean> | boolean,
+  ): Promise<QueueEntry & { readonly isKept: boolean }> {
+    const entry = await this.take(prefix, value, options);
+    const { signal } = this.#lease;
+    let isKept = false;
+    try {
+      isKept = await decide(
+        entry,
+        options.signal ? AbortSignal.any([signal, options.signal]) : signal,
+      );
+    } finally {
+      if (isKept) this.keep(entry);
+      else await this.giveUp(entry);
+    }
+    return { ...entry, isKept };
   }
 
   /** Appends the session to the queue under `prefix`, unless it is already queued. */
@@ -204,37 +231,56 @@ export class WaitQueues {
 }
 
 /**
- * Resolves when every key under `prefix` created before `createRevision` is deleted. Watches only
- * the immediate predecessor, so that one release does not wake all waiters.
+ * A live query for one key of a queue. Yields the selected key, or undefined if there is none, and
+ * again whenever the result may have changed. Returns when the watch is canceled.
+ * @param noPut ignores new keys and values
+ */
+export async function* track(
+  client: Client,
+  prefix: string,
+  query: RangeOptions & CallOptions,
+  noPut = false,
+): AsyncGenerator<KeyValue | undefined, void, void> {
+  const { signal } = query;
+  select: for (;;) {
+    const { kvs, revision } = await client.range(prefix, { ...query, prefix: true, limit: 1 });
+    const [selected] = kvs;
+    yield selected;
+    const watch = client.watch(selected?.key ?? prefix, {
+      prefix: selected === undefined,
+      startRevision: revision + 1,
+      noPut,
+      ...(signal ? { signal } : {}),
+    });
+    try {
+      for await (const { events } of watch) {
+        for (const { type, kv } of events) {
+          if (selected === undefined || type === 'delete') continue select;
+          yield kv;
+        }
+      }
+      return;
+    } catch (error) {
+      // A watch that resumes after a long outage may find its revision compacted.
+      if (!(error instanceof WatchCompactedError)) throw error;
+    }
+  }
+}
+
+/**
+ * Resolves when an entry has no predecessor. Tracking the front instead would make every waiter
+ * read the queue at each release.
  */
 export async function waitForTurn(
   client: Client,
   prefix: string,
-  createRevision: number,
+  { createRevision }: QueueEntry,
   signal: AbortSignal,
 ): Promise<void> {
+  const sort = { by: 'create', order: 'descend' } as const;
+  const query = { sort, maxCreateRevision: createRevision - 1, signal };
   for (;;) {
-    const before = await client.range(prefix, {
-      prefix: true,
-      sort: { by: 'create', order: 'descend' },
-      limit: 1,
-      maxCreateRevision: createRevision - 1,
-      signal,
-    });
-    const [last] = before.kvs;
-    if (last === undefined) return;
-    const watch = client.watch(last.key, {
-      startRevision: before.revision + 1,
-      noPut: true,
-      signal,
-    });
-    try {
-      for await (const response of watch) if (response.events.length > 0) break;
-    } catch (error) {
-      // A watch that resumes after a long outage may find its revision compacted. The next range
-      // read shows which keys remain.
-      if (!(error instanceof WatchCompactedError)) throw error;
-    }
+    for await (const ahead of track(client, prefix, query, true)) if (ahead === undefined) return;
     signal.throwIfAborted();
   }
 }

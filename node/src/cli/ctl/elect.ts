@@ -1,13 +1,12 @@
 // elect: campaigns in or observes a leader election.
-import { Election, type Client } from '../../client/index.ts';
+import { Election } from '../../client/index.ts';
 import { RangeResponse } from '../../wire/gen/rpc.ts';
 import type { Command } from '../../command-line/commands.ts';
 import { UsageError } from '../../command-line/errors.ts';
 import { boolFlag, type Flags } from '../../command-line/flags.ts';
 import { inFormats } from './format.ts';
-import { aborted, interruption } from './interruption.ts';
-import { getKey, showRange } from './kv.ts';
-import { withClient } from './session.ts';
+import { showRange } from './kv.ts';
+import { withTenure } from './tenure.ts';
 
 export const ELECT_COMMANDS: readonly Command[] = [
   {
@@ -27,53 +26,26 @@ async function elect(args: readonly string[], flags: Flags): Promise<void> {
       'elect takes one election name argument and an optional proposal argument',
     );
   const listens = flags.bool('listen');
-  if (proposal === undefined && !listens)
-    throw new UsageError('no proposal argument but -l not set');
-  if (proposal !== undefined && listens) throw new UsageError('proposal given but -l is set');
-  const signal = interruption();
-  await withClient(flags, (client) =>
-    proposal === undefined
-      ? observe(flags, client, name, signal)
-      : campaign(flags, client, name, proposal, signal),
-  );
-}
-
-async function observe(
-  flags: Flags,
-  client: Client,
-  name: string,
-  signal: AbortSignal,
-): Promise<void> {
-  const session = await client.session();
-  try {
-    for await (const leader of new Election(session, name).observe({ signal })) {
-      const { header } = await client.range(leader.key, { countOnly: true });
-      showRange(flags, RangeResponse.create({ header, kvs: [leader] }));
-    }
-  } catch (error) {
-    if (!signal.aborted) throw error;
-  } finally {
-    if (!session.signal.aborted) await session.close();
-  }
-  if (!signal.aborted) throw new Error('elect: observer lost');
-}
-
-async function campaign(
-  flags: Flags,
-  client: Client,
-  name: string,
-  proposal: string,
-  signal: AbortSignal,
-): Promise<void> {
-  const session = await client.session();
-  try {
+  if (listens !== (proposal === undefined))
+    throw new UsageError(
+      listens ? 'proposal given but -l is set' : 'no proposal argument but -l not set',
+    );
+  await withTenure(flags, 0, async ({ client, session, signal, hold }) => {
     const election = new Election(session, name);
-    const leadership = await election.campaign(proposal, { signal, timeoutMs: Infinity });
-    showRange(flags, await getKey(client, leadership.key));
-    await aborted(AbortSignal.any([signal, session.signal]));
-    if (session.signal.aborted) throw new Error('elect: session expired');
-    await leadership.resign();
-  } finally {
-    if (!session.signal.aborted) await session.close();
-  }
+    if (proposal !== undefined) {
+      const leadership = await election.campaign(proposal, { signal, timeoutMs: Infinity });
+      await hold(leadership.key, { expired: 'elect: session expired' });
+      return leadership.resign();
+    }
+    try {
+      for await (const leader of election.observe({ signal })) {
+        const { header } = await client.range(leader.key, { countOnly: true });
+        showRange(flags, RangeResponse.create({ header, kvs: [leader] }));
+      }
+      throw new Error('elect: observer lost');
+    } catch (error) {
+      // An interruption is how a listener normally exits.
+      if (!signal.aborted) throw error;
+    }
+  });
 }

@@ -5,9 +5,7 @@ import { ExitError, UsageError } from '../../command-line/errors.ts';
 import { intFlag, type Flags } from '../../command-line/flags.ts';
 import { runChild } from './child.ts';
 import { inFormats } from './format.ts';
-import { aborted, interruption } from './interruption.ts';
-import { getKey, showRange } from './kv.ts';
-import { withClient } from './session.ts';
+import { withTenure } from './tenure.ts';
 
 export const LOCK_COMMANDS: readonly Command[] = [
   {
@@ -30,18 +28,11 @@ async function lock(args: readonly string[], flags: Flags): Promise<void> {
   const [name, ...command] = args;
   if (name === undefined)
     throw new UsageError('lock takes a lock name argument and an optional command to execute');
-  const ttl = flags.number('ttl');
-  const signal = interruption();
-  await withClient(flags, async (client) => {
-    const session = await client.session(ttl > 0 ? { ttl } : {});
-    try {
-      const held = await new Mutex(session, name).lock({ signal, timeoutMs: Infinity });
-      if (command.length > 0) await runHolding(client, held.key, command);
-      else await hold(flags, client, held.key, signal, session.signal);
-      await held.release();
-    } finally {
-      if (!session.signal.aborted) await session.close();
-    }
+  await withTenure(flags, flags.number('ttl'), async ({ client, session, signal, hold }) => {
+    const held = await new Mutex(session, name).lock({ signal, timeoutMs: Infinity });
+    if (command.length > 0) await runHolding(client, held.key, command);
+    else await hold(held.key, { expired: 'session expired', missing: 'lock lost on init' });
+    await held.release();
   });
 }
 
@@ -56,19 +47,4 @@ async function runHolding(client: Client, key: string, command: readonly string[
     ETCD_LOCK_REV: String(revision),
   });
   if (failure !== '') throw new ExitError(exitCode, failure);
-}
-
-/** Prints the lock's key and waits. @throws Error if the lock is lost */
-async function hold(
-  flags: Flags,
-  client: Client,
-  key: string,
-  interrupted: AbortSignal,
-  lost: AbortSignal,
-): Promise<void> {
-  const response = await getKey(client, key);
-  if (response.kvs.length === 0) throw new Error('lock lost on init');
-  showRange(flags, response);
-  await aborted(AbortSignal.any([interrupted, lost]));
-  if (lost.aborted) throw new Error('session expired');
 }
