@@ -41,7 +41,7 @@ async function lock(
     throw error;
   });
   // That the key exists is not enough: another call may have queued it again, further back.
-  const [own] = queues.member.store.range(key, undefined, { revision: header.revision }).kvs;
+  const [own] = queues.member.store.range(key, undefined, {}).kvs;
   if (own === undefined || own.createRevision !== kv?.createRevision)
     throw new StatusError(GrpcStatus.Unknown, 'mutex: session is expired');
   return LockResponse.create({ header, key });
