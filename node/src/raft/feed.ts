@@ -131,6 +131,17 @@ export class Feed {
     }
   }
 
+  assertConsistent(): void {
+    const { lastIndex, committed } = this.state.log;
+    const awaitsSnapshot = this.snapshotIndex > 0;
+    assert(this.match <= lastIndex, 'a peer matches only entries that the leader has');
+    assert(this.sent <= lastIndex, 'an append continues an entry that the leader has');
+    assert(this.match <= this.sent || awaitsSnapshot, 'a feed never moves below its match');
+    assert(this.sentCommit <= committed, 'a peer is told only of commits that have happened');
+    assert(!(this.isFlowing && awaitsSnapshot), 'appends pause during a snapshot');
+    assert(this.isFlowing || this.window.length === 0, 'a probe takes no slot');
+  }
+
   /** The peer has the leader's log up to `index`, at least in memory. */
   private onReceived(index: number): void {
     if (!this.isFlowing) {
@@ -177,6 +188,7 @@ export class Feed {
     const { state, sent, sentTerm } = this;
     assert(sentTerm !== undefined, 'the term of the previous entry is known');
     assert(this.match <= sent, 'acknowledged entries are not sent again');
+    assert(entries.length === 0 || entries[0]!.index === sent + 1, 'an append leaves no gap');
     const append = state.send(MessageType.MsgApp, this.id);
     append.index = sent;
     append.logTerm = sentTerm;
@@ -202,6 +214,7 @@ export class Feed {
   /** The server attaches its database, and the position and members of that copy. */
   private sendSnapshot(): void {
     const { log, options } = this.state;
+    assert(this.sent < log.base.index, 'a snapshot replaces only entries that have left memory');
     this.searchAt(this.sent);
     this.isProbeDue = false;
     if (this.silentTicks >= options.electionTicks) return;

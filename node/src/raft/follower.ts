@@ -38,6 +38,7 @@ export class Follower {
   }
 
   receive(message: Message): void {
+    assert(message.term === this.state.term, 'a follower hears only the leader of its term');
     this.leader = message.from;
     if (message.rejectHint === ACCEPTS_FENCED) this.leaderAcceptsFenced = true;
     if (message.type === MessageType.MsgApp) this.onAppend(message);

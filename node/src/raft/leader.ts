@@ -167,6 +167,7 @@ export class Leader {
   flush(sendsDeferred: boolean): void {
     const { state, feeds, transfer, preferredCount } = this;
     const { log } = state;
+    this.assertConsistent();
     // The quorum may be about to change, or the order of the feeds says nothing yet.
     const isAllUrgent = sendsDeferred || log.applied < Math.max(this.lastChange, this.termStart);
     const round = this.reads.length > 0 ? this.round : 0;
@@ -187,6 +188,20 @@ export class Leader {
     if (transfer?.isInvited === false && transfer.feed.match === log.lastIndex) {
       transfer.isInvited = true;
       state.send(MessageType.MsgTimeoutNow, transfer.feed.id);
+    }
+  }
+
+  private assertConsistent(): void {
+    const { state, feeds, transfer } = this;
+    const { log, voters } = state;
+    assert(state.vote === state.id, 'a leader keeps its own vote');
+    assert(log.term(log.lastIndex) === state.term, "a leader's log ends in its own term");
+    assert(this.peerVotes + this.ownVotes === voters.size, 'every voter is counted once');
+    assert(feeds.length >= this.peerVotes, 'every other voter has a feed');
+    assert(transfer === undefined || voters.has(transfer.feed.id), 'a successor is a voter');
+    for (const feed of feeds) {
+      assert(feed.confirmedRound <= this.round, 'a peer confirms only rounds that have begun');
+      feed.assertConsistent();
     }
   }
 
@@ -216,6 +231,7 @@ export class Leader {
   private respond({ from, context }: Read): void {
     const { state } = this;
     const { committed } = state.log;
+    assert(committed >= this.termStart, 'a read index covers the commits of earlier terms');
     if (from === state.id) return state.options.host.onReadIndex(context, committed);
     const response = state.send(MessageType.MsgReadIndexResp, from);
     response.index = committed;

@@ -226,7 +226,7 @@ export class Replica {
   /** @param sendsDeferred also send what nobody is waiting for; see `hasDeferred` */
   flush(sendsDeferred = false): readonly Message[] {
     const { state } = this;
-    this.log.assertOrdered();
+    state.assertConsistent();
     this.elections.role.flush(sendsDeferred);
     const { outbox } = state;
     if (outbox.length === 0) return NO_MESSAGES;

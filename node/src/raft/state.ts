@@ -125,9 +125,24 @@ export class State {
   finishWrite(): void {
     assert(this.writing !== undefined, 'a write is in progress');
     assert(this.writing.term >= this.onDisk.term, 'the term on disk never decreases');
+    const { term, vote } = this.onDisk;
+    const mayVote = this.writing.term > term || vote === NO_MEMBER;
+    assert(mayVote || this.writing.vote === vote, 'a vote on disk stays for its term');
     this.onDisk = this.writing;
     this.log.durable = this.log.written;
     this.writing = undefined;
     this.writeTicks = 0;
+  }
+
+  assertConsistent(): void {
+    const { log, snapshot } = this;
+    log.assertOrdered();
+    assert(this.onDisk.term <= this.term, 'the disk is never in a later term');
+    if (this.writing === undefined)
+      assert(log.durable === log.written, 'every finished write is durable');
+    if (snapshot === undefined) {
+      assert(log.base.index <= log.applied, 'only applied entries leave memory');
+      assert(log.base.index <= log.durable, 'only durable entries leave memory');
+    } else assert(snapshot.metadata?.index === log.base.index, 'the log continues the snapshot');
   }
 }
