@@ -30,8 +30,10 @@ export const slowDisk: FaultMaker = ({ how }, nemesis) => {
       expect(transfers(nemesis) === 0, 'leadership has moved between equally slow disks');
     } else {
       const others = nemesis.memberHosts().filter((host) => host !== leader);
+      // A client's MoveLeader may have reversed the transfer.
+      const hasHandedOver = (memberOf(leader)?.slowLeader.transfers ?? 0) > 0;
       expect(
-        others.some((host) => memberOf(host)?.isLeader),
+        hasHandedOver || others.some((host) => memberOf(host)?.isLeader),
         `${leader.name} has not been replaced as the leader`,
       );
       const disk = memberOf(leader)?.disk;
