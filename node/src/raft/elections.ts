@@ -8,6 +8,9 @@ import { Leader } from './leader.ts';
 import { TRANSFER_CONTEXT } from './protocol.ts';
 import type { State } from './state.ts';
 
+/** The first tick can come at once, so this leaves a rival one heartbeat interval to win. */
+const SPLIT_VOTE_TICKS = 2;
+
 export class Elections {
   role: Follower | Candidate | Leader;
   /** The ticks since this member last heard from a leader, or was one that heard from a quorum. */
@@ -127,7 +130,7 @@ export class Elections {
     this.reject('MsgVote', request);
     // The vote may be split. If so, exactly one of the rivals tries again early.
     if (this.role.kind === 'candidate' && state.options.preVote && this.role.outranks(request))
-      this.remainingTicks = Math.min(this.remainingTicks, PRECEDENCE_TICKS);
+      this.remainingTicks = Math.min(this.remainingTicks, SPLIT_VOTE_TICKS);
   }
 
   private onPreVoteRequest(request: Message): void {
