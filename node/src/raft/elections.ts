@@ -10,6 +10,12 @@ import type { State } from './state.ts';
 
 /** The first tick can come at once, so this leaves a rival one heartbeat interval to win. */
 const SPLIT_VOTE_TICKS = 2;
+/** A leader steps down after this many election timeouts in which no quorum has advanced. */
+const STALLED_ELECTIONS = 5;
+/** The limit doubles after each term without a commit, so that very slow members still finish. */
+const MAX_DOUBLINGS = 4;
+/** It has the longest log and would win again, so the others get this many timeouts to try. */
+const ABSTENTION_ELECTIONS = 3;
 
 export class Elections {
   role: Follower | Candidate | Leader;
@@ -19,6 +25,8 @@ export class Elections {
   private remainingTicks = 0;
   /** Spreads the timeouts of the members. */
   private jitterTicks = 0;
+  /** How often in a row this member has stepped down because nothing was committed. */
+  private stalledTerms = 0;
   /** Kept during a pre-vote, after which the term usually continues. */
   private follower: Follower;
   private readonly state: State;
@@ -83,7 +91,7 @@ export class Elections {
   abandon(leader: MemberId): void {
     if (leader !== this.follower.leader) return;
     this.follower.leader = NO_MEMBER;
-    this.remainingTicks = Math.min(this.remainingTicks, this.state.options.preVote ? 1 : Infinity);
+    if (this.state.options.preVote) this.remainingTicks = Math.min(this.remainingTicks, 1);
     this.campaign('pre-vote');
   }
 
@@ -146,6 +154,8 @@ export class Elections {
         this.campaign('pre-vote');
       return;
     }
+    // The vote itself would wait for the disk. The sender repeats its request at every tick.
+    if (state.isDiskStalled) return;
     if (isPolling && role.ageTicks < PRECEDENCE_TICKS) {
       if (role.outranks(request)) return;
       role.yields = true;
@@ -183,7 +193,15 @@ export class Elections {
     leader.tick();
     // Later than its followers time out, so that a pause of theirs does not end the term.
     if (leader.silentTicks > 1.5 * options.electionTicks) return this.resign('no quorum responds');
-    // Heartbeats do not wait for the disk, so the followers would never replace this leader.
+    if (leader.isEstablished) this.stalledTerms = 0;
+    // Heartbeats need neither a disk nor a large packet, so the followers would never time out.
+    const limitTicks = STALLED_ELECTIONS * options.electionTicks * 2 ** this.stalledTerms;
+    if (leader.stalledTicks >= limitTicks && !this.state.isSoleVoter) {
+      this.resign('no quorum stores new entries');
+      this.stalledTerms = Math.min(this.stalledTerms + 1, MAX_DOUBLINGS);
+      this.remainingTicks += (ABSTENTION_ELECTIONS - 1) * options.electionTicks;
+      return;
+    }
     // A commit without its disk proves that they can elect another without its vote.
     if (!isDiskStalled || log.committed <= log.durable) return;
     if (writeTicks >= 3 * options.electionTicks) return this.resign('the disk is stalled');

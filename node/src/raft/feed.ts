@@ -1,43 +1,72 @@
-// A leader's feed to one peer: what the peer has, what it has been sent, and so what to send next.
-import { EMPTY_BYTES, assert, type MemberId } from '../base/index.ts';
+// A feed is the leader's record of replication to one peer: what the peer has, what it has been
+// sent, and so what to send next.
+import { assert, type MemberId } from '../base/index.ts';
 import { MessageType, Snapshot, type Entry, type Message } from '../wire/gen/raft.ts';
+import {
+  ExtendedLeader,
+  NoWatchers,
+  PreviousChecksum,
+  ProbeRequest,
+  Receipt,
+} from './extensions.ts';
 import { ProposalReceiver } from './forwarding.ts';
-import { ACCEPTS_FENCED, NO_WATCHERS, contextOf } from './protocol.ts';
+import { RejectionHint, contextOf } from './protocol.ts';
 import type { State } from './state.ts';
 
-const MAX_APPEND_BYTES = 1024 * 1024;
-/** An append takes one slot for every SLOT_BYTES, so at most 512 appends or 32 MiB are in flight. */
-const WINDOW_SLOTS = 512;
+/** An append takes one slot of the window for every SLOT_BYTES. */
 const SLOT_BYTES = 64 * 1024;
 
-export class Feed {
+type Phase =
+  /** The peer may not have `sent`, so appends go out one at a time until it accepts one. */
+  | { readonly kind: 'searching'; readonly skippedEntries: number }
+  /** Appends go out without waiting. The window has the last index of each slot's append. */
+  | { readonly kind: 'streaming'; readonly window: number[] }
+  /** Appends pause while the database is transferred. */
+  | { readonly kind: 'snapshot'; readonly index: number };
+
+/**
+ * A probe is an append that goes out even if it is empty, to learn where the peer is. Heartbeat
+ * responses make one 'due', unless one has been 'sent' since the last tick.
+ */
+type Probe = 'idle' | 'due' | 'sent';
+
+const SEARCHING: Phase = { kind: 'searching', skippedEntries: 0 };
+
+/** What a leader knows about a peer. */
+export interface PeerProgress {
+  /** The peer's disk has the leader's log up to here. */
+  readonly match: number;
+  /** The peer has the leader's log up to here, at least in memory. */
+  readonly received: number;
+  /** The ticks since its last response. */
+  readonly silentTicks: number;
+  /** The ticks for which it has lacked entries without acknowledging any. */
+  readonly stalledTicks: number;
+  readonly isReceivingSnapshot: boolean;
+}
+
+export class Feed implements PeerProgress {
   readonly id: MemberId;
   readonly proposals = new ProposalReceiver();
-  /** The peer's disk has the leader's log up to here. */
   match = 0;
+  received = 0;
+  silentTicks = 0;
+  stalledTicks = 0;
   /** The next append continues this entry. */
   sent: number;
   sentCommit = 0;
   /** The last read round that was sent, and that the peer echoed. */
   sentRound = 0;
   confirmedRound = 0;
-  silentTicks = 0;
   isHeartbeatDue = true;
-  /** The index of the snapshot that is being transferred, or 0. */
-  snapshotIndex = 0;
   /** A client of the peer waits until it has committed this far. */
   awaitedCommit = 0;
   private hasWatchers = true;
   private readonly state: State;
   /** The term of `sent`, for when that entry is not in memory. */
   private sentTerm: number | undefined = undefined;
-  /** Whether the peer is believed to have `sent`. If not, only one append at a time is sent. */
-  private isFlowing = false;
-  /** An append goes out even if it is empty, to learn where the peer is. */
-  private isProbeDue = true;
-  private hasProbedThisTick = false;
-  /** For each slot in use, the last index of its append. */
-  private readonly window: number[] = [];
+  private phase = SEARCHING;
+  private probe: Probe = 'due';
 
   constructor(state: State, id: MemberId, sent: number) {
     this.state = state;
@@ -45,10 +74,15 @@ export class Feed {
     this.sent = sent;
   }
 
+  get isReceivingSnapshot(): boolean {
+    return this.phase.kind === 'snapshot';
+  }
+
   /** Whether `flushLog` would send something if it were urgent. */
   get hasNews(): boolean {
+    if (this.phase.kind !== 'streaming' || this.isWindowFull) return false;
     const { lastIndex, committed } = this.state.log;
-    return this.isOpen && (this.sent < lastIndex || this.sentCommit < committed);
+    return this.sent < lastIndex || this.sentCommit < committed;
   }
 
   get wantsCommit(): boolean {
@@ -58,63 +92,82 @@ export class Feed {
     );
   }
 
-  private get isOpen(): boolean {
-    return this.isFlowing && this.window.length < WINDOW_SLOTS;
+  private get isWindowFull(): boolean {
+    const { phase, state } = this;
+    return phase.kind === 'streaming' && phase.window.length >= state.limits.windowSlots;
   }
 
   tick(): void {
     this.silentTicks++;
+    if (this.match < this.state.log.lastIndex) this.stalledTicks++;
     this.isHeartbeatDue = true;
-    this.hasProbedThisTick = false;
+    if (this.probe === 'sent') this.probe = 'idle';
   }
 
-  onAcknowledged({ index, commit }: Message): void {
+  onAcknowledged(response: Message): void {
+    const { index } = response;
     if (index > this.state.log.lastIndex) return;
-    this.hasWatchers = commit !== NO_WATCHERS;
-    this.match = Math.max(this.match, index);
+    this.hasWatchers = !NoWatchers.isSetIn(response);
+    if (index > this.match) {
+      this.match = index;
+      this.stalledTicks = 0;
+    }
     this.onReceived(index);
   }
 
-  onRejected({ index, rejectHint, logTerm }: Message): void {
-    const isCurrent = this.isFlowing ? index <= this.sent : index === this.sent;
-    if (!isCurrent || index <= this.match || this.snapshotIndex > 0) return;
-    const theirs = { index: Math.min(rejectHint, index - 1), term: logTerm || Infinity };
-    this.searchAt(Math.max(this.match, this.state.log.lastPossibleMatch(theirs)));
+  onRejected(response: Message): void {
+    const { phase, state } = this;
+    const { index } = response;
+    const isCurrent = phase.kind === 'streaming' ? index <= this.sent : index === this.sent;
+    if (!isCurrent || index <= this.match || phase.kind === 'snapshot') return;
+    const hint = RejectionHint.of(response);
+    const upTo = Math.min(hint.index, index - 1);
+    const found =
+      hint.term === undefined
+        ? upTo
+        : state.log.lastPossibleMatch({ index: upTo, term: hint.term });
+    if (found !== undefined) return this.searchAt(found);
+    // Without the terms, only the peer can tell where the logs agree. Each step back is twice as
+    // long as the last, because starting too early merely repeats entries.
+    const skipped = phase.kind === 'searching' ? phase.skippedEntries : 0;
+    const next = Math.min(upTo, state.log.base.index - 1) - skipped;
+    this.searchAt(next, { kind: 'searching', skippedEntries: 2 * skipped + 1 });
   }
 
   /** Appends or their responses may have been lost, so a peer that lags is probed. */
-  onHeartbeatResponse({ index: receipt, reject: wantsProbe }: Message): void {
+  onHeartbeatResponse(response: Message): void {
     const { lastIndex } = this.state.log;
-    if (receipt > 0 && receipt <= lastIndex) this.onReceived(receipt);
-    if (this.hasProbedThisTick || (this.isFlowing && this.match === lastIndex && !wantsProbe))
-      return;
-    this.hasProbedThisTick = true;
-    this.probe();
+    const receipt = Receipt.of(response);
+    if (receipt !== undefined && receipt <= lastIndex) this.onReceived(receipt);
+    const isUpToDate = this.phase.kind === 'streaming' && this.match === lastIndex;
+    if (this.probe === 'idle' && (!isUpToDate || ProbeRequest.isSetIn(response)))
+      this.probe = 'due';
   }
 
   onUnreachable(): void {
-    if (!this.isFlowing) return;
+    if (this.phase.kind !== 'streaming') return;
     this.searchAt(this.sent);
     this.isHeartbeatDue = true;
   }
 
   /** Delivery is not an acknowledgement. The next heartbeat response prompts for one. */
   onSnapshotEnded(isDelivered: boolean): void {
-    if (this.snapshotIndex === 0) return;
-    this.searchAt(Math.max(this.match, isDelivered ? this.snapshotIndex : this.sent));
-    this.snapshotIndex = 0;
-    this.isProbeDue = false;
+    const { phase } = this;
+    if (phase.kind !== 'snapshot') return;
+    if (isDelivered) this.stalledTicks = 0;
+    this.searchAt(isDelivered ? phase.index : this.sent);
+    this.probe = 'idle';
   }
 
-  probe(): void {
-    this.isProbeDue = true;
+  probeNow(): void {
+    this.probe = 'due';
   }
 
   sendHeartbeat(round: number): void {
     const heartbeat = this.state.send(MessageType.MsgHeartbeat, this.id);
     // A follower adopts this index without comparing terms.
     heartbeat.commit = Math.min(this.match, this.state.log.committed);
-    heartbeat.rejectHint = ACCEPTS_FENCED;
+    ExtendedLeader.set(heartbeat);
     if (round > this.confirmedRound) heartbeat.context = contextOf(round, 8);
     this.proposals.confirmIn(heartbeat);
     this.sentRound = round;
@@ -122,10 +175,11 @@ export class Feed {
   }
 
   flushLog(isUrgent: boolean): void {
-    if (this.snapshotIndex > 0) return;
-    while (this.isProbeDue || (isUrgent && this.hasNews)) {
+    if (this.phase.kind === 'snapshot') return;
+    while (this.probe === 'due' || (isUrgent && this.hasNews)) {
       const entries = this.nextEntries();
       if (entries === 'reading') return;
+      if (this.probe === 'due') this.probe = 'sent';
       if (entries === undefined) return this.sendSnapshot();
       this.sendAppend(entries);
     }
@@ -133,36 +187,35 @@ export class Feed {
 
   assertConsistent(): void {
     const { lastIndex, committed } = this.state.log;
-    const awaitsSnapshot = this.snapshotIndex > 0;
-    assert(this.match <= lastIndex, 'a peer matches only entries that the leader has');
+    assert(this.match <= this.received, 'a peer has received what it acknowledges');
+    assert(this.received <= lastIndex, 'a peer receives only entries that the leader has');
     assert(this.sent <= lastIndex, 'an append continues an entry that the leader has');
-    assert(this.match <= this.sent || awaitsSnapshot, 'a feed never moves below its match');
+    assert(this.match <= this.sent || this.isReceivingSnapshot, 'a feed stays above its match');
     assert(this.sentCommit <= committed, 'a peer is told only of commits that have happened');
-    assert(!(this.isFlowing && awaitsSnapshot), 'appends pause during a snapshot');
-    assert(this.isFlowing || this.window.length === 0, 'a probe takes no slot');
   }
 
   /** The peer has the leader's log up to `index`, at least in memory. */
   private onReceived(index: number): void {
-    if (!this.isFlowing) {
-      const { snapshotIndex, state } = this;
-      if (index < (snapshotIndex > 0 ? Math.min(snapshotIndex, state.log.base.index) : this.sent))
-        return;
-      this.snapshotIndex = 0;
-      this.isFlowing = true;
-      this.isProbeDue = false;
+    const { phase } = this;
+    this.received = Math.max(this.received, index);
+    if (phase.kind === 'streaming') {
+      while (phase.window.length > 0 && phase.window[0]! <= index) phase.window.shift();
+    } else {
+      const awaited =
+        phase.kind === 'snapshot' ? Math.min(phase.index, this.state.log.base.index) : this.sent;
+      if (index < awaited) return;
+      this.phase = { kind: 'streaming', window: [] };
+      this.probe = 'idle';
     }
     if (index > this.sent) this.moveTo(index);
-    const { window } = this;
-    while (window.length > 0 && window[0]! <= index) window.shift();
   }
 
-  private searchAt(index: number): void {
-    this.moveTo(index);
+  private searchAt(index: number, phase = SEARCHING): void {
+    this.moveTo(Math.max(this.match, index));
     this.sentCommit = 0;
-    this.isFlowing = false;
-    this.isProbeDue = true;
-    this.window.length = 0;
+    this.received = this.match;
+    this.phase = phase;
+    this.probe = 'due';
   }
 
   private moveTo(index: number): void {
@@ -172,11 +225,11 @@ export class Feed {
 
   /** The entries after `sent`, from memory or from files. Undefined if neither has them. */
   private nextEntries(): Entry[] | 'reading' | undefined {
-    const { log, options } = this.state;
+    const { log, options, limits } = this.state;
     const { sent } = this;
     this.sentTerm ??= log.term(sent);
-    if (this.window.length >= WINDOW_SLOTS) return [];
-    if (sent >= log.base.index) return log.slice(sent, log.lastIndex, MAX_APPEND_BYTES);
+    if (this.isWindowFull && this.sentTerm !== undefined) return [];
+    if (sent >= log.base.index) return log.slice(sent, log.lastIndex, limits.appendBytes);
     const read = options.host.readLogFiles(this.id, sent);
     if (typeof read !== 'object') return read;
     assert(read[0]?.index === sent && read.length > 1, 'the files continue at the requested entry');
@@ -185,7 +238,7 @@ export class Feed {
   }
 
   private sendAppend(entries: Entry[]): void {
-    const { state, sent, sentTerm } = this;
+    const { state, sent, sentTerm, phase } = this;
     assert(sentTerm !== undefined, 'the term of the previous entry is known');
     assert(this.match <= sent, 'acknowledged entries are not sent again');
     assert(entries.length === 0 || entries[0]!.index === sent + 1, 'an append leaves no gap');
@@ -194,13 +247,12 @@ export class Feed {
     append.logTerm = sentTerm;
     append.entries = entries;
     append.commit = state.log.committed;
-    // Histories can part only where a term begins.
+    // Two histories can diverge only at the start of a term.
     if (sentTerm < state.term) {
-      append.context = state.gate.checksumOf({ index: sent, term: sentTerm }) ?? EMPTY_BYTES;
-      append.rejectHint = ACCEPTS_FENCED;
+      PreviousChecksum.set(append, state.gate.checksumOf({ index: sent, term: sentTerm }));
+      ExtendedLeader.set(append);
     }
-    this.isProbeDue = false;
-    if (!this.isFlowing) return;
+    if (phase.kind !== 'streaming') return;
     this.sent += entries.length;
     this.sentCommit = Math.min(append.commit, this.sent);
     let bytes = 0;
@@ -208,7 +260,7 @@ export class Feed {
       this.sentTerm = term;
       bytes += data.length + 1;
     }
-    for (; bytes > 0; bytes -= SLOT_BYTES) this.window.push(this.sent);
+    for (; bytes > 0; bytes -= SLOT_BYTES) phase.window.push(this.sent);
   }
 
   /** The server attaches its database, and the position and members of that copy. */
@@ -216,9 +268,9 @@ export class Feed {
     const { log, options } = this.state;
     assert(this.sent < log.base.index, 'a snapshot replaces only entries that have left memory');
     this.searchAt(this.sent);
-    this.isProbeDue = false;
+    this.probe = 'sent';
     if (this.silentTicks >= options.electionTicks) return;
-    this.snapshotIndex = log.applied;
+    this.phase = { kind: 'snapshot', index: log.applied };
     const metadata = { ...log.idAt(log.applied), confState: undefined };
     this.state.send(MessageType.MsgSnap, this.id).snapshot = Snapshot.create({ metadata });
   }

@@ -1,12 +1,13 @@
 // A follower in one term. It takes entries and commits at once, and promises only what is durable.
 import { NO_MEMBER, assert, type MemberId } from '../base/index.ts';
 import { MessageType, type Entry, type Message } from '../wire/gen/raft.ts';
+import { ExtendedLeader, NoWatchers, ProbeRequest, Receipt } from './extensions.ts';
 import { ProposalSender } from './forwarding.ts';
-import { ACCEPTS_FENCED, NO_WATCHERS } from './protocol.ts';
+import { RejectionHint } from './protocol.ts';
 import type { State } from './state.ts';
 
-/** Well below the 512 appends that a leader sends without a response. */
-const MAX_QUIET_APPENDS = 64;
+/** A follower responds this many times before the leader's window is full. */
+const RESPONSES_PER_WINDOW = 8;
 /** A write this old is slow, and not merely in progress during a tick. */
 const SLOW_WRITE_TICKS = 2;
 
@@ -20,13 +21,16 @@ export class Follower {
   private readonly proposals = new ProposalSender();
   /** Messages of this term have proved that the log equals the leader's up to here. */
   private verified = 0;
-  /** What the leader is taken to know, and what it waits for. Infinity while it is probing. */
-  private acknowledged = Infinity;
+  /** The leader is assumed to know that the disk has this entry. Undefined while it searches. */
+  private acknowledged: number | undefined = undefined;
+  /** The leader waits for an acknowledgement of this entry. */
   private awaited = 0;
+  /** The highest commit index in a heartbeat. The leader's match index is at least this. */
+  private heartbeatCommit = 0;
   private quietAppends = 0;
-  /** The ticks with a rejected append since the last accepted one. */
-  private rejectionTicks = 0;
-  private hasRejected = false;
+  /** The ticks in which it rejected an append that the leader may be unable to start earlier. */
+  private deadEndTicks = 0;
+  private hasMetDeadEnd = false;
 
   constructor(state: State) {
     this.state = state;
@@ -34,13 +38,13 @@ export class Follower {
 
   /** A leader never probes below an acknowledgement, even if the disk has lost those entries. */
   get isStuck(): boolean {
-    return this.verified === 0 && this.rejectionTicks >= 2 * this.state.options.electionTicks;
+    return this.verified === 0 && this.deadEndTicks >= 2 * this.state.options.electionTicks;
   }
 
   receive(message: Message): void {
     assert(message.term === this.state.term, 'a follower hears only the leader of its term');
     this.leader = message.from;
-    if (message.rejectHint === ACCEPTS_FENCED) this.leaderAcceptsFenced = true;
+    if (ExtendedLeader.isSetIn(message)) this.leaderAcceptsFenced = true;
     if (message.type === MessageType.MsgApp) this.onAppend(message);
     else if (message.type === MessageType.MsgHeartbeat) this.onHeartbeat(message);
     else this.onSnapshot(message);
@@ -57,8 +61,8 @@ export class Follower {
 
   tick(): void {
     this.proposals.tick(this.state);
-    if (this.hasRejected) this.rejectionTicks++;
-    this.hasRejected = false;
+    if (this.hasMetDeadEnd) this.deadEndTicks++;
+    this.hasMetDeadEnd = false;
   }
 
   flush(): void {
@@ -67,23 +71,25 @@ export class Follower {
       this.owesVote = false;
       state.send(MessageType.MsgVoteResp, state.vote);
     }
-    if (this.acknowledged >= this.awaited || this.leader === NO_MEMBER) return;
+    const { acknowledged } = this;
+    if (acknowledged === undefined || acknowledged >= this.awaited) return;
     const index = Math.min(this.verified, state.log.durable);
-    if (index <= this.acknowledged || !state.isTermDurable) return;
+    if (index <= acknowledged || !state.isTermDurable || this.leader === NO_MEMBER) return;
     this.acknowledged = index;
     this.quietAppends = 0;
     const response = state.send(MessageType.MsgAppResp, this.leader);
     response.index = index;
-    if (!state.options.host.hasWatchers()) response.commit = NO_WATCHERS;
+    if (!state.options.host.hasWatchers()) NoWatchers.set(response);
   }
 
   private onAppend(message: Message): void {
     const { log, gate } = this.state;
     const { index, logTerm, entries, commit } = message;
-    if (gate.skipsRecheck(message)) return this.reject(index, gate.recheckIndex - 1);
+    const skipped = gate.recheckSkippedBy(message);
+    if (skipped !== undefined) return this.reject(message, skipped - 1);
     // Every leader has the committed entries, so there is nothing to compare below them.
     if (index >= log.committed && log.term(index) !== logTerm)
-      return this.reject(index, log.lastPossibleMatch({ index, term: logTerm }));
+      return this.reject(message, log.lastPossibleMatch({ index, term: logTerm }) ?? log.committed);
     if (entries.length > 0 && this.state.isBacklogFull) return;
 
     const end = index + entries.length;
@@ -92,10 +98,11 @@ export class Follower {
     log.merge(entries);
     log.commit(Math.min(commit, end));
     this.verified = Math.max(this.verified, end);
-    if (!hasNews || this.acknowledged === Infinity) return this.respondToProbe(end);
+    if (!hasNews || this.acknowledged === undefined) return this.respondToProbe(end);
     if (entries.length === 0) return;
     // Nobody waits for a voter that is up to date to acknowledge what is already committed.
-    const isOverdue = ++this.quietAppends % MAX_QUIET_APPENDS === 0;
+    const period = Math.ceil(this.state.limits.windowSlots / RESPONSES_PER_WINDOW);
+    const isOverdue = ++this.quietAppends % period === 0;
     if (commit !== end || isOverdue || !this.state.isVoter) this.awaited = end;
     if (isOverdue && this.sendsReceipts) this.respondToHeartbeat();
   }
@@ -103,7 +110,8 @@ export class Follower {
   private onHeartbeat(message: Message): void {
     const { log, gate } = this.state;
     // This leader already has an acknowledgement, and does not resend entries below it.
-    if (message.commit > 0) gate.recheckIndex = 0;
+    if (message.commit > 0) gate.cancelRecheck();
+    this.heartbeatCommit = Math.max(this.heartbeatCommit, message.commit);
     // That acknowledgement may be from before the disk was rolled back.
     log.commit(Math.min(message.commit, this.verified));
     this.proposals.onHeartbeat(this.state, message);
@@ -112,7 +120,7 @@ export class Follower {
     this.flush();
     const response = this.respondToHeartbeat();
     response.context = message.context;
-    response.reject = this.leaderAcceptsFenced && message.commit > log.committed;
+    if (this.leaderAcceptsFenced && message.commit > log.committed) ProbeRequest.set(response);
   }
 
   private onSnapshot({ snapshot }: Message): void {
@@ -126,13 +134,13 @@ export class Follower {
       this.state.snapshot = snapshot;
     } else return;
     this.verified = Math.max(this.verified, log.committed);
-    this.acknowledged = Infinity;
+    this.acknowledged = undefined;
     this.respondToProbe(log.committed);
   }
 
   /** The leader does not know this member's position, whatever was sent to it before. */
   private respondToProbe(index: number): void {
-    this.acknowledged = Math.min(this.acknowledged, index - 1);
+    this.acknowledged = Math.min(this.acknowledged ?? index, index - 1);
     this.awaited = Math.max(this.awaited, index);
     if (this.sendsReceipts) this.respondToHeartbeat();
   }
@@ -144,17 +152,18 @@ export class Follower {
 
   private respondToHeartbeat(): Message {
     const response = this.state.send(MessageType.MsgHeartbeatResp, this.leader);
-    if (this.sendsReceipts) response.index = this.verified;
+    if (this.sendsReceipts) Receipt.set(response, this.verified);
     return response;
   }
 
-  private reject(index: number, hint: number): void {
-    this.hasRejected = true;
-    this.acknowledged = Infinity;
+  private reject({ index, commit }: Message, hint: number): void {
+    // A lower commit index in the heartbeats shows that the leader's match index is below this
+    // append, so its search continues, however slowly.
+    if (this.heartbeatCommit >= Math.min(index, commit)) this.hasMetDeadEnd = true;
+    this.acknowledged = undefined;
     const response = this.state.send(MessageType.MsgAppResp, this.leader);
     response.reject = true;
     response.index = index;
-    response.rejectHint = hint;
-    response.logTerm = this.state.log.term(hint) ?? 0;
+    RejectionHint.set(response, this.state.log.idAt(hint));
   }
 }

@@ -3,13 +3,13 @@
 // the term, and knows that it was lost if the log reaches a later term without it.
 import type { MemberId } from '../base/index.ts';
 import { MessageType, type Entry, type Message } from '../wire/gen/raft.ts';
+import { AcceptedBatch, ProposedBatch, type BatchId } from './extensions.ts';
 import type { State } from './state.ts';
 
 /** Long enough for a heartbeat to confirm a batch. Each repetition doubles it. */
 const RESEND_TICKS = 2;
 
-interface Batch {
-  readonly number: number;
+interface Batch extends BatchId {
   readonly entries: Entry[];
   ageTicks: number;
   dueTicks: number;
@@ -17,67 +17,79 @@ interface Batch {
 
 /** The follower's side. */
 export class ProposalSender {
-  /** Tells this sender from one that ran before a restart. */
-  private session = 0n;
-  private count = 0;
+  /** The session distinguishes this sender from one that ran before a restart. */
+  private last: BatchId | undefined = undefined;
   /** Oldest first. */
   private readonly unconfirmed: Batch[] = [];
 
   send(state: State, leader: MemberId, entries: Entry[]): void {
-    const { random } = state.options;
-    this.session ||= (BigInt(random.uint32()) << 32n) | BigInt(random.uint32()) | 1n;
-    const batch = { number: ++this.count, entries, ageTicks: 0, dueTicks: RESEND_TICKS };
+    const { session, number } = this.last ?? newSession(state);
+    const batch = { session, number: number + 1, entries, ageTicks: 0, dueTicks: RESEND_TICKS };
+    this.last = { session, number: batch.number };
     this.unconfirmed.push(batch);
     this.transmit(state, leader, batch);
   }
 
   /** A heartbeat names the last batch that the leader has accepted. */
-  onHeartbeat(state: State, { from, vote, index }: Message): void {
+  onHeartbeat(state: State, heartbeat: Message): void {
     const { unconfirmed } = this;
     if (unconfirmed.length === 0) return;
-    if (vote === this.session)
-      while ((unconfirmed[0]?.number ?? Infinity) <= index) unconfirmed.shift();
+    const accepted = AcceptedBatch.of(heartbeat);
+    if (accepted !== undefined && accepted.session === this.last?.session)
+      this.dropWhile(({ number }) => number <= accepted.number);
     const oldest = unconfirmed[0];
     if (oldest === undefined || oldest.ageTicks < oldest.dueTicks) return;
     for (const batch of unconfirmed) {
       batch.dueTicks = Math.max(RESEND_TICKS, 2 * batch.ageTicks);
-      this.transmit(state, from, batch);
+      this.transmit(state, heartbeat.from, batch);
     }
   }
 
   /** Gives up on batches long before their clients do, so that none is applied unexpectedly. */
   tick(state: State): void {
-    const { unconfirmed } = this;
-    for (const batch of unconfirmed) batch.ageTicks++;
-    while ((unconfirmed[0]?.ageTicks ?? 0) > 3 * state.options.electionTicks) unconfirmed.shift();
+    for (const batch of this.unconfirmed) batch.ageTicks++;
+    this.dropWhile(({ ageTicks }) => ageTicks > 3 * state.options.electionTicks);
   }
 
-  private transmit(state: State, leader: MemberId, { number, entries }: Batch): void {
-    const message = state.send(MessageType.MsgProp, leader);
-    message.entries = entries;
-    message.vote = this.session;
-    message.index = number;
-    // The leader need not wait for anything before this batch.
-    message.commit = this.unconfirmed[0]?.number ?? number;
+  private dropWhile(isDone: (batch: Batch) => boolean): void {
+    const { unconfirmed } = this;
+    while (unconfirmed.length > 0 && isDone(unconfirmed[0]!)) unconfirmed.shift();
   }
+
+  private transmit(state: State, leader: MemberId, batch: Batch): void {
+    const message = state.send(MessageType.MsgProp, leader);
+    message.entries = batch.entries;
+    ProposedBatch.set(message, batch, (this.unconfirmed[0] ?? batch).number);
+  }
+}
+
+function newSession({ options: { random } }: State): BatchId {
+  return { session: (BigInt(random.uint32()) << 32n) | BigInt(random.uint32()) | 1n, number: 0 };
 }
 
 /** The leader's side, for one follower. */
 export class ProposalReceiver {
   /** Earlier sessions are kept, because their messages may still arrive. */
   private readonly lastAccepted = new Map<bigint, number>();
-  private session = 0n;
+  /** The session of the last proposal. */
+  private session: bigint | undefined = undefined;
 
-  accepts({ vote: session, index, commit: oldest }: Message): boolean {
+  accepts(proposal: Message): boolean {
+    const { session, number, oldest } = ProposedBatch.of(proposal);
     this.session = session;
-    const last = this.lastAccepted.get(session) ?? 0;
-    if (index !== Math.max(last + 1, oldest)) return false;
-    this.lastAccepted.set(session, index);
+    if (number !== Math.max(this.countOf(session) + 1, oldest)) return false;
+    this.lastAccepted.set(session, number);
     return true;
   }
 
   confirmIn(heartbeat: Message): void {
-    heartbeat.vote = this.session;
-    heartbeat.index = this.lastAccepted.get(this.session) ?? 0;
+    const { session } = this;
+    if (session !== undefined)
+      AcceptedBatch.set(heartbeat, { session, number: this.countOf(session) });
+  }
+
+  /** Batches are numbered from 1. */
+  private countOf(session: bigint): number {
+    return this.lastAccepted.get(session) ?? 0;
   }
 }

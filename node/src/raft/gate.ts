@@ -9,6 +9,7 @@ import {
   mayContain,
   type EntryId,
 } from './entry-id.ts';
+import { PreviousChecksum } from './extensions.ts';
 import type { Log } from './log.ts';
 import { contextOf } from './protocol.ts';
 
@@ -26,8 +27,8 @@ export class Gate {
   isCheckingDisk: boolean;
   /** The member may have acknowledged entries up to this one, so it votes as if it had them. */
   floor: EntryId | undefined = undefined;
-  /** A committed entry that the leader must resend for comparison, or 0. */
-  recheckIndex = 0;
+  /** A committed entry that the leader must resend for comparison. */
+  private recheckIndex: number | undefined = undefined;
   private readonly log: Log;
   private readonly stored: EntryId;
 
@@ -71,12 +72,14 @@ export class Gate {
   }
 
   /** Checks an append or a snapshot of the current or a later term, before it is received. */
-  conflictIn({ type, index, logTerm, entries, snapshot, context }: Message): Conflict | undefined {
+  conflictIn(message: Message): Conflict | undefined {
+    const { type, index, logTerm, entries, snapshot } = message;
     if (type === MessageType.MsgSnap && snapshot?.metadata !== undefined)
       return this.conflictWith(snapshot.metadata);
     if (type !== MessageType.MsgApp) return undefined;
     const previous = { index, term: logTerm };
-    if (context.length > 0 && !equalBytes(context, this.checksumOf(previous) ?? context))
+    const checksum = PreviousChecksum.of(message);
+    if (checksum !== undefined && !equalBytes(checksum, this.checksumOf(previous) ?? checksum))
       return { theirs: previous, ours: previous };
     const known = Math.max(this.log.lastIndex, this.stored.index);
     if (index >= known && this.log.has(previous)) return undefined;
@@ -96,15 +99,21 @@ export class Gate {
     const { base, committed } = this.log;
     const after = Math.max(base.index, committed - MAX_RECHECKED_ENTRIES);
     const entry = this.log.slice(after, committed).findLast(({ data }) => data.length > 0);
-    this.recheckIndex = entry !== undefined && entry.term >= FIRST_ELECTED_TERM ? entry.index : 0;
+    this.recheckIndex =
+      entry !== undefined && entry.term >= FIRST_ELECTED_TERM ? entry.index : undefined;
   }
 
-  /** Whether the append must be rejected, because it starts after the entry to compare. */
-  skipsRecheck({ index, entries }: Message): boolean {
+  cancelRecheck(): void {
+    this.recheckIndex = undefined;
+  }
+
+  /** The entry to compare, if the append starts after it and must therefore be rejected. */
+  recheckSkippedBy({ index, entries }: Message): number | undefined {
     const wanted = this.recheckIndex;
-    if (wanted < this.log.firstIndex) return false;
-    if (index < wanted && wanted <= index + entries.length) this.recheckIndex = 0;
-    return index >= wanted;
+    if (wanted === undefined || wanted < this.log.firstIndex) return undefined;
+    if (index >= wanted) return wanted;
+    if (wanted <= index + entries.length) this.cancelRecheck();
+    return undefined;
   }
 
   private conflictWith({ index, term }: EntryId, data?: Uint8Array): Conflict | undefined {

@@ -6,8 +6,9 @@ export {
   mayContain,
   type EntryId,
 } from './entry-id.ts';
+export type { PeerProgress } from './feed.ts';
 export type { Conflict } from './gate.ts';
 export { Log } from './log.ts';
-export type { ReplicaHost } from './options.ts';
+export type { Limits, ReplicaHost } from './options.ts';
 export { Replica, type DiskCheckResult } from './replica.ts';
 export type { DiskWrite } from './state.ts';

@@ -54,7 +54,9 @@ export class Leader {
   }
 
   get canAppend(): boolean {
-    return this.ownVotes > 0 && this.transfer === undefined && !this.state.isBacklogFull;
+    const { log, limits, isBacklogFull } = this.state;
+    if (isBacklogFull || log.bytes(log.committed) > limits.backlogBytes) return false;
+    return this.ownVotes > 0 && this.transfer === undefined;
   }
 
   get canChangeMembers(): boolean {
@@ -64,6 +66,14 @@ export class Leader {
   /** How long ago a quorum was last heard. */
   get silentTicks(): number {
     return Math.abs(this.reachedByQuorum(0, (feed) => -feed.silentTicks));
+  }
+
+  /** How long no quorum has advanced, or the leader's own disk has kept it from appending. */
+  get stalledTicks(): number {
+    const { writeTicks, isBacklogFull } = this.state;
+    if (isBacklogFull) return writeTicks;
+    const ticksOf = (feed: Feed): number => (feed.isReceivingSnapshot ? 0 : feed.stalledTicks);
+    return Math.abs(this.reachedByQuorum(-writeTicks, (feed) => -ticksOf(feed)));
   }
 
   /** The responsive voter with the most entries on its disk. */
@@ -154,7 +164,7 @@ export class Leader {
     this.transfer = { feed, ageTicks: 0, isInvited: false };
     // Committed entries are acknowledged late, unless a probe follows them.
     feed.flushLog(true);
-    if (feed.match < this.state.log.lastIndex) feed.probe();
+    if (feed.match < this.state.log.lastIndex) feed.probeNow();
   }
 
   tick(): void {

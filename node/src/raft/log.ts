@@ -90,10 +90,15 @@ export class Log {
     return lastWhere(this.base.index, this.lastIndex, (index) => this.bytes(index) >= bytes);
   }
 
-  /** The last index at which this log can agree with one that has `theirs`. */
-  lastPossibleMatch(theirs: EntryId): number {
+  /**
+   * The last index at which this log can agree with one that has `theirs`. Undefined if that is
+   * before `base`, where the terms are unknown.
+   */
+  lastPossibleMatch(theirs: EntryId): number | undefined {
+    const { base } = this;
+    if (theirs.index < base.index || theirs.term < base.term) return undefined;
     const upTo = Math.min(theirs.index, this.lastIndex);
-    return lastWhere(0, upTo, (index) => (this.term(index) ?? 0) <= theirs.term);
+    return lastWhere(base.index, upTo, (index) => this.idAt(index).term <= theirs.term);
   }
 
   /** The membership changes up to `upTo` that have not taken effect. */

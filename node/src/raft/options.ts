@@ -6,6 +6,27 @@ import type { Log } from './log.ts';
 
 export type Members = Pick<ConfState, 'voters' | 'learners'>;
 
+/** The simulation lowers these, so that its small loads reach them. */
+export interface Limits {
+  readonly appendBytes: number;
+  /** Each append in flight takes a slot, or one for every 64 KiB. */
+  readonly windowSlots: number;
+  /** A write is encoded without yielding, so the backlog after a stall is written in parts. */
+  readonly writeBytes: number;
+  /** Applying more at once would delay heartbeats. */
+  readonly applyBytes: number;
+  /** The log takes no entries while more than this waits for the disk, or for a quorum. */
+  readonly backlogBytes: number;
+}
+
+export const DEFAULT_LIMITS: Limits = {
+  appendBytes: 1024 * 1024,
+  windowSlots: 512,
+  writeBytes: 4 * 1024 * 1024,
+  applyBytes: 256 * 1024,
+  backlogBytes: 64 * 1024 * 1024,
+};
+
 /** None of these may call back into the replica. */
 export interface ReplicaHost {
   /** Reads that began before `Replica.read(context)` are linearizable once `index` is applied. */
@@ -36,6 +57,7 @@ export interface ReplicaOptions {
   /** The election timeout. A tick is one heartbeat interval. */
   readonly electionTicks: number;
   readonly preVote: boolean;
+  readonly limits?: Limits | undefined;
   readonly random: Pick<Random, 'uint32'>;
   readonly logger: Logger;
   readonly host: ReplicaHost;

@@ -1,16 +1,10 @@
-// etcd's Raft messages, and what Binnacle puts into fields that etcd leaves empty and ignores.
-// docs/design/raft.md has the table.
+// etcd's Raft messages. extensions.ts has what Binnacle adds to them.
 import { utf8FromText, type MemberId } from '../base/index.ts';
 import { Message } from '../wire/gen/raft.ts';
+import type { EntryId } from './entry-id.ts';
 
 /** The context of a vote request that the leader asked for. */
 export const TRANSFER_CONTEXT = utf8FromText('CampaignTransfer');
-
-/** In `commit` of MsgAppResp: the follower has no watchers, so it can learn of commits late. */
-export const NO_WATCHERS = 1;
-
-/** In `rejectHint` of MsgApp and MsgHeartbeat: the leader accepts fenced proposals. */
-export const ACCEPTS_FENCED = 1;
 
 /** Callers assign the other fields, which is much cheaper than merging objects of many shapes. */
 export function newMessage(type: number, from: MemberId, to: MemberId, term: number): Message {
@@ -21,6 +15,19 @@ export function newMessage(type: number, from: MemberId, to: MemberId, term: num
   message.term = term;
   return message;
 }
+
+/** In a rejected append's response: the last entry at which the two logs may agree. */
+export const RejectionHint = {
+  /** etcd sends term 0 if it no longer has that entry. */
+  of: ({ rejectHint, logTerm }: Message): { index: number; term: number | undefined } => ({
+    index: rejectHint,
+    term: logTerm === 0 ? undefined : logTerm,
+  }),
+  set(response: Message, { index, term }: EntryId): void {
+    response.rejectHint = index;
+    response.logTerm = term;
+  },
+};
 
 export function contextOf(value: number, length: number): Uint8Array {
   const bytes = new Uint8Array(length);

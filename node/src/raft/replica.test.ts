@@ -110,14 +110,80 @@ describe('a member whose disk hangs', () => {
     group.tick(3);
     expect(log).toMatchObject({ applied: 101, durable: 101 });
   });
+});
 
-  test('keeps leading, and so confirming reads, if the others could not elect a leader', () => {
+describe('a leader that cannot commit', () => {
+  test.each([1n, 2n])('steps down until the disk of member %i works again', (id) => {
     const group = new Group(3);
-    group.hungDisks.add(1n);
+    group.hungDisks.add(id);
     group.delivers = without(3n);
     write(group);
+    group.tick(40);
+    expect([group.member(1n).isLeader, group.member(2n).uncommittedTicks]).toEqual([true, 39]);
     group.tick(100);
-    expect(group.member(1n).isLeader).toBe(true);
+    expect(leadersOf(group)).toEqual([0n, 0n, 0n]);
+    // A member that cannot vote must not encourage an election.
+    expect(group.member(1n).status.term).toBe(2);
+    group.hungDisks.clear();
+    group.tick(20);
+    expect(group.member(2n).log.committed).toBe(3);
+  });
+
+  test('holds at most 64 MiB and one proposal', () => {
+    const group = new Group(3);
+    const leader = group.member(1n);
+    group.delivers = ({ entries }) => entries.length === 0;
+    for (let count = 0; count < 100 && leader.canPropose; count++) write(group, 1n, 2 ** 20);
+    expect(leader.log.lastIndex - leader.log.committed).toBe(64);
+  });
+
+  test('lets the others elect a leader if only its own links drop large messages', () => {
+    const group = new Group(3);
+    group.delivers = (message) =>
+      without(1n)(message) || message.entries.every(({ data }) => data.length < 1_500);
+    write(group, 1n, 2_000);
+    group.tick(70);
+    const { leader } = group.member(2n);
+    expect([2n, 3n]).toContain(leader);
+    write(group, leader, 2_000);
+    expect(group.member(leader).log).toMatchObject({ lastIndex: 3, committed: 3 });
+  });
+});
+
+describe('a deposed leader whose uncommitted entries are older than the memory of its successor', () => {
+  const TAIL = 300;
+
+  function diverged() {
+    const files: Entry[] = [];
+    const group = new Group(3, () => ({ readLogFiles: (_, index) => files.slice(index - 1) }));
+    for (let count = 0; count < TAIL; count++) write(group);
+    group.delivers = without(1n);
+    for (let count = 0; count < TAIL; count++) write(group);
+    group.tick(30);
+    const first = group.member(2n).leader;
+    for (let count = 0; count < 2 * TAIL; count++) write(group, first);
+    group.member(first).transferTo(5n - first);
+    group.tick();
+    const leader = group.member(5n - first);
+    files.push(...leader.log.slice(0, leader.log.lastIndex));
+    leader.log.release(leader.log.lastIndex - 1);
+    return { group, leader, term: leader.status.term };
+  }
+
+  test('catches up after a few rejections', () => {
+    const { group, leader } = diverged();
+    let rejections = 0;
+    group.delivers = ({ reject }) => (rejections += Number(reject)) >= 0;
+    group.tick(2);
+    expect(group.member(1n).log.last).toEqual(leader.log.last);
+    expect(rejections).toBeLessThan(12);
+  });
+
+  test('leaves the term alone, however long the search takes', () => {
+    const { group, leader, term } = diverged();
+    group.delivers = ({ reject }) => !reject;
+    group.tick(100);
+    expect([group.member(1n).status.term, leader.isLeader]).toEqual([term, true]);
   });
 });
 

@@ -5,14 +5,14 @@ import { NO_MEMBER, assert, formatId, type MemberId } from '../base/index.ts';
 import { Entry, MessageType, type Message, type Snapshot } from '../wire/gen/raft.ts';
 import { Elections } from './elections.ts';
 import type { EntryId } from './entry-id.ts';
+import { ReaderTerm } from './extensions.ts';
+import type { PeerProgress } from './feed.ts';
 import type { Gate } from './gate.ts';
 import type { Leader } from './leader.ts';
 import type { Log } from './log.ts';
 import type { Members, ReplicaOptions } from './options.ts';
 import { State, type DiskWrite } from './state.ts';
 
-/** Applying more at once would delay heartbeats. */
-const MAX_APPLY_BYTES = 256 * 1024;
 /** A proposal to a leader that has missed this many heartbeats would have an unknown outcome. */
 const DOUBT_TICKS = 3;
 const NO_MESSAGES: readonly Message[] = [];
@@ -70,12 +70,22 @@ export class Replica {
   /** Whether a leadership transfer or a snapshot transfer is in progress. */
   get isTransferring(): boolean {
     const { transfer, feeds = [] } = this.leading ?? {};
-    return transfer !== undefined || feeds.some((feed) => feed.snapshotIndex > 0);
+    return transfer !== undefined || feeds.some((feed) => feed.isReceivingSnapshot);
   }
 
   /** The last entry that a peer has acknowledged to this leader, or 0. */
   matchOf(id: MemberId): number {
     return this.leading?.feedTo(id)?.match ?? 0;
+  }
+
+  /** Undefined unless this member leads and `id` is one of its peers. */
+  progressOf(id: MemberId): PeerProgress | undefined {
+    return this.leading?.feedTo(id);
+  }
+
+  /** The ticks for which the log has had uncommitted entries without any being committed. */
+  get uncommittedTicks(): number {
+    return this.state.uncommittedTicks;
   }
 
   // Requests.
@@ -177,7 +187,7 @@ export class Replica {
         return;
       case MessageType.MsgReadIndex:
         if (entries.length === 1 && from !== NO_MEMBER)
-          this.routeRead(from, entries[0]!.data, message.logTerm);
+          this.routeRead(from, entries[0]!.data, ReaderTerm.of(message));
         return;
       case MessageType.MsgTransferLeader:
         return term === 0 || term === this.state.term ? this.transferTo(from) : undefined;
@@ -244,7 +254,8 @@ export class Replica {
     const { log, state } = this;
     // The exceptions are bootstrap entries, and a snapshot, which replaces the database.
     if (log.applied === log.committed || state.isDiskEmpty) return undefined;
-    if (state.snapshot === undefined) return log.slice(log.applied, log.committed, MAX_APPLY_BYTES);
+    if (state.snapshot === undefined)
+      return log.slice(log.applied, log.committed, state.limits.applyBytes);
     return log.durable >= log.base.index ? state.snapshot : undefined;
   }
 
@@ -304,14 +315,14 @@ export class Replica {
     return this.leading?.feedTo(message.from)?.proposals.accepts(message) === true;
   }
 
-  /** @param readerTerm the term of `from` when it made the request, or 0 */
-  private routeRead(from: MemberId, context: Uint8Array, readerTerm: number): void {
+  /** @param readerTerm the term of `from` when it made the request, if known */
+  private routeRead(from: MemberId, context: Uint8Array, readerTerm: number | undefined): void {
     const { state, leading, leader } = this;
     if (leading) return leading.read(from, context, readerTerm === state.term ? from : NO_MEMBER);
     if (leader === NO_MEMBER) return;
     const request = state.send(MessageType.MsgReadIndex, leader, 0);
     request.from = from;
-    request.logTerm = readerTerm;
+    ReaderTerm.set(request, readerTerm);
     request.entries = [Entry.create({ data: context })];
   }
 

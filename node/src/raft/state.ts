@@ -3,13 +3,8 @@ import { NO_MEMBER, assert, type MemberId } from '../base/index.ts';
 import type { Entry, HardState, Message, Snapshot } from '../wire/gen/raft.ts';
 import { Gate } from './gate.ts';
 import type { Log } from './log.ts';
-import type { ReplicaOptions } from './options.ts';
+import { DEFAULT_LIMITS, type Limits, type ReplicaOptions } from './options.ts';
 import { newMessage } from './protocol.ts';
-
-/** A write is encoded without yielding, so the backlog after a stall is written in parts. */
-const MAX_WRITE_BYTES = 4 * 1024 * 1024;
-/** The log takes no entries while more than this waits for the disk. */
-const MAX_BACKLOG_BYTES = 64 * 1024 * 1024;
 
 /** To be written in this order, and then synced. It has a snapshot or entries, never both. */
 export interface DiskWrite {
@@ -20,6 +15,7 @@ export interface DiskWrite {
 
 export class State {
   readonly options: ReplicaOptions;
+  readonly limits: Limits;
   readonly id: MemberId;
   readonly log: Log;
   readonly gate: Gate;
@@ -31,13 +27,17 @@ export class State {
   snapshot: Snapshot | undefined = undefined;
   /** The age of the write in progress. */
   writeTicks = 0;
+  /** The ticks for which the log has had uncommitted entries without any being committed. */
+  uncommittedTicks = 0;
   /** The messages of the next flush. */
   outbox: Message[] = [];
+  private committedAtTick = 0;
   private onDisk: Pick<HardState, 'term' | 'vote'>;
   private writing: HardState | undefined = undefined;
 
   constructor(options: ReplicaOptions) {
     this.options = options;
+    this.limits = options.limits ?? DEFAULT_LIMITS;
     this.id = options.id;
     this.log = options.log;
     this.gate = new Gate(options.log, options.stored, options.checksDisk);
@@ -78,7 +78,7 @@ export class State {
   }
 
   get isBacklogFull(): boolean {
-    return this.log.bytes(this.log.durable) > MAX_BACKLOG_BYTES;
+    return this.log.bytes(this.log.durable) > this.limits.backlogBytes;
   }
 
   /** A commit index causes no write of its own, and never exceeds the log on disk. */
@@ -108,6 +108,10 @@ export class State {
 
   tick(): void {
     if (this.writing !== undefined) this.writeTicks++;
+    const { committed, lastIndex } = this.log;
+    const isWaiting = committed < lastIndex && committed === this.committedAtTick;
+    this.uncommittedTicks = isWaiting ? this.uncommittedTicks + 1 : 0;
+    this.committedAtTick = committed;
   }
 
   /** There is one write at a time, so whatever arrives during a sync shares the next one. */
@@ -116,7 +120,7 @@ export class State {
     if (this.writing !== undefined) return undefined;
     if (log.written === log.lastIndex && this.isVoteDurable) return undefined;
     const snapshot = log.written < log.base.index ? this.snapshot : undefined;
-    const entries = snapshot ? [] : log.slice(log.written, log.lastIndex, MAX_WRITE_BYTES);
+    const entries = snapshot ? [] : log.slice(log.written, log.lastIndex, this.limits.writeBytes);
     log.written = snapshot ? log.base.index : log.written + entries.length;
     this.writing = this.hardState;
     return { snapshot, entries, hardState: this.writing };

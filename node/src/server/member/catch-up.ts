@@ -26,16 +26,16 @@ export interface CatchUpDeps {
 interface Follower {
   readonly reader: CommittedReader;
   /** It needs nothing before this entry. */
-  readonly floor: number;
-  /** The index of the last read, and its result. Undefined while the read is in progress. */
-  index: number;
-  batch: readonly Entry[] | undefined;
-  /** Infinity during a snapshot transfer. */
+  oldestNeeded: number;
+  lastRead: { readonly index: number; readonly entries: readonly Entry[] } | 'reading' | 'none';
   usedMs: number;
+  isReceivingSnapshot: boolean;
   hasStarted: boolean;
 }
 
 export class CatchUp {
+  /** The simulation lowers this. */
+  largeDatabaseBytes = LARGE_DATABASE_BYTES;
   private readonly deps: CatchUpDeps;
   private readonly followers = new Map<MemberId, Follower>();
 
@@ -46,39 +46,48 @@ export class CatchUp {
   /** The oldest entry that the log files must keep, if any. */
   neededIndex(): number | undefined {
     const nowMs = this.deps.world.clock.monotonicMs();
-    for (const [id, { usedMs }] of this.followers)
-      if (nowMs - usedMs > IDLE_MS) this.followers.delete(id);
-    const indexes = [...this.followers].map(([id, { floor }]) =>
-      Math.max(floor, this.deps.matchOf(id)),
+    for (const [id, { usedMs, isReceivingSnapshot }] of this.followers)
+      if (!isReceivingSnapshot && nowMs - usedMs > IDLE_MS) this.followers.delete(id);
+    const indexes = [...this.followers].map(([id, { oldestNeeded }]) =>
+      Math.max(oldestNeeded, this.deps.matchOf(id)),
     );
     return indexes.length === 0 ? undefined : Math.min(...indexes);
   }
 
   /** Keeps the log after a snapshot at `index` or later until the follower has received it. */
   async whileSending(to: MemberId, index: number, arrived: Promise<boolean>): Promise<void> {
-    const follower = this.add(to, index, Infinity);
-    if (await arrived) follower.usedMs = this.deps.world.clock.monotonicMs();
-    else if (this.followers.get(to) === follower) this.followers.delete(to);
+    const follower = this.add(to, index);
+    follower.isReceivingSnapshot = true;
+    if (!(await arrived) && this.followers.get(to) === follower) this.followers.delete(to);
+    follower.isReceivingSnapshot = false;
+    follower.usedMs = this.deps.world.clock.monotonicMs();
   }
 
   entriesFrom(to: MemberId, index: number): readonly Entry[] | 'reading' | undefined {
-    const { world, databaseBytes, matchOf } = this.deps;
-    const nowMs = world.clock.monotonicMs();
-    let follower = this.followers.get(to);
-    if (follower === undefined) {
-      if (index === 0 || databaseBytes() < LARGE_DATABASE_BYTES) return undefined;
-      follower = this.add(to, matchOf(to) || index, nowMs);
-    }
-    follower.usedMs = Math.max(follower.usedMs, nowMs);
-    if (follower.batch === undefined) return 'reading';
-    if (follower.index === index) return follower.batch.length > 1 ? follower.batch : undefined;
+    const { world, databaseBytes } = this.deps;
+    const isWorthwhile = this.followers.has(to) || databaseBytes() >= this.largeDatabaseBytes;
+    if (index === 0 || !isWorthwhile) return undefined;
+    const follower = this.followers.get(to) ?? this.add(to, index);
+    follower.usedMs = world.clock.monotonicMs();
+    follower.oldestNeeded = Math.min(follower.oldestNeeded, index);
+    const { lastRead } = follower;
+    if (lastRead === 'reading') return lastRead;
+    if (lastRead !== 'none' && lastRead.index === index)
+      return lastRead.entries.length > 1 ? lastRead.entries : undefined;
     void this.read(to, follower, index);
     return 'reading';
   }
 
-  private add(to: MemberId, floor: number, usedMs: number): Follower {
-    const reader = new CommittedReader(this.deps.world.disk, this.deps.walDir);
-    const follower: Follower = { reader, floor, index: -1, batch: [], usedMs, hasStarted: false };
+  private add(to: MemberId, oldestNeeded: number): Follower {
+    const { world, walDir } = this.deps;
+    const follower: Follower = {
+      reader: new CommittedReader(world.disk, walDir),
+      oldestNeeded,
+      lastRead: 'none',
+      usedMs: world.clock.monotonicMs(),
+      isReceivingSnapshot: false,
+      hasStarted: false,
+    };
     this.followers.set(to, follower);
     return follower;
   }
@@ -86,9 +95,8 @@ export class CatchUp {
   private async read(to: MemberId, follower: Follower, index: number): Promise<void> {
     const { memory, logger, resume } = this.deps;
     const fields = { to: formatId(to), 'from-index': index };
-    follower.index = index;
-    follower.batch = undefined;
-    follower.batch = await follower.reader
+    follower.lastRead = 'reading';
+    const entries = await follower.reader
       .read(index, memory.base, BATCH_BYTES)
       .catch((error: unknown) => {
         logger.warn('failed to read the log for a follower; sending a snapshot instead', {
@@ -97,7 +105,8 @@ export class CatchUp {
         });
         return [];
       });
-    if (!follower.hasStarted && follower.batch.length > 1) {
+    follower.lastRead = { index, entries };
+    if (!follower.hasStarted && entries.length > 1) {
       follower.hasStarted = true;
       logger.info('sending entries from the log files to a lagging follower', fields);
     }

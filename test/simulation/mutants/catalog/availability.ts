@@ -35,8 +35,8 @@ export const availabilityMutants: readonly Mutant[] = [
     like: 'Binnacle only',
     profiles: ['search/forwarding'],
     file: 'raft/forwarding.ts',
-    find: 'index !== Math.max(last + 1, oldest)',
-    replace: 'index > Math.max(last + 1, oldest)',
+    find: 'number !== Math.max(',
+    replace: 'number > Math.max(',
   },
   {
     name: 'read-not-repeated',
