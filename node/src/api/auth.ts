@@ -130,7 +130,7 @@ async function authenticate(
   call: CallContext,
 ): Promise<AuthenticateResponse> {
   const { auth, signedTokens, suspension } = member.access;
-  await member.linearizableRead();
+  await member.linearizableRead(call);
   const token = suspension?.logIn(name, password);
   if (token !== undefined) return { header: headerOf(member), token };
   for (;;) {

@@ -21,7 +21,7 @@ import {
   type LeaderKey,
 } from '../wire/gen/v3election.ts';
 import type { RecipeDependencies } from './deps.ts';
-import { LockQueues, prefixOf, recipe, type Place } from './lock-queue.ts';
+import { afterWrite, LockQueues, prefixOf, recipe, type Place } from './lock-queue.ts';
 import { headerOf, type MemberApi } from './member-api.ts';
 import { serverStream, unary, type Registration } from './registration.ts';
 import { mayStillWatch } from './watch-access.ts';
@@ -81,15 +81,17 @@ async function campaign(
   const place = await queues.join(call, prefix, request);
   const { key, rev, header, existing } = place;
   let hasValue = existing === undefined || equalBytes(existing.value, value);
-  try {
-    if (!hasValue) await setValue(queues, call, place, request);
-    hasValue = true;
-    await queues.reach(call, prefix, place);
-  } catch (error) {
-    // A client that can retry keeps its position, unless it would lead with an outdated value.
-    if (call.canceled || !hasValue) await vacate(queues, call, place);
-    throw error;
-  }
+  await afterWrite(async () => {
+    try {
+      if (!hasValue) await setValue(queues, call, place, request);
+      hasValue = true;
+      await queues.reach(call, prefix, place);
+    } catch (error) {
+      // A client that can retry keeps its position, unless it would lead with an outdated value.
+      if (call.canceled || !hasValue) await vacate(queues, call, place);
+      throw error;
+    }
+  });
   return CampaignResponse.create({ header, leader: { name, key, rev, lease } });
 }
 

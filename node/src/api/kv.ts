@@ -35,7 +35,7 @@ export function kvService(member: MemberApi): Registration[] {
       if (!request.serializable) rejectOnLearner(member);
       checkFields(request);
       if (request.serializable) return respond(request, call);
-      return member.linearizableRead().then(() => respond(request, call));
+      return member.linearizableRead(call).then(() => respond(request, call));
     }),
     serverStream(
       { ...KVService.rangeStream, response: orEncoded(RangeStreamResponse) },
@@ -125,7 +125,7 @@ async function readOnlyTxn(
   request: TxnRequest,
   call: CallContext,
 ): Promise<TxnResponse | EncodedMessage> {
-  if (!isSerializable(request)) await member.linearizableRead();
+  if (!isSerializable(request)) await member.linearizableRead(call);
   const { access, leases } = member;
   if (!access.isEnabled) return serveReadTxn(member, ranges, request, call);
   const caller = access.certificateUser(call) ?? (await access.identify(call)) ?? ANONYMOUS;

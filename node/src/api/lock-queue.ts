@@ -12,7 +12,7 @@ import {
   type LeaseId,
   present,
 } from '../base/index.ts';
-import { triggersClientRetry } from '../base/resend.ts';
+import { isNotConnected, triggersClientRetry } from '../base/resend.ts';
 import { executeRange } from '../apply/index.ts';
 import type { KeyValue } from '../wire/gen/kv.ts';
 import {
@@ -77,7 +77,8 @@ export class LockQueues {
     try {
       return await run(id);
     } catch (error) {
-      if (call.canceled || !triggersClientRetry(error)) throw error;
+      const invitesRetry = triggersClientRetry(error) || isEtcdError(error, 'Stopped');
+      if (call.canceled || !invitesRetry) throw error;
       const what = `request failed after lease ${id.toString(16)} was granted for it`;
       const advice = `revoke the lease or let it expire in ${SESSION_TTL_SECONDS} s, then retry`;
       throw new StatusError(GrpcStatus.Unknown, `${what}: ${error.message}; ${advice}`);
@@ -146,6 +147,15 @@ export class LockQueues {
     if (front.kv === undefined || front.kv.createRevision >= rev) return front;
     await this.waiting.wait(call, prefix, rev);
     return this.front(call, prefix);
+  }
+}
+
+/** Runs the steps that follow a call's first write, whose errors must not deny that write. */
+export async function afterWrite<Res>(run: () => Promise<Res>): Promise<Res> {
+  try {
+    return await run();
+  } catch (error) {
+    throw isNotConnected(error) ? new EtcdError('Stopped') : error;
   }
 }
 

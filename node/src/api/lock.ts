@@ -11,7 +11,7 @@ import { LockResponse, LockService, UnlockResponse } from '../wire/gen/v3lock.ts
 import { proposed } from './applied.ts';
 import type { RecipeDependencies } from './deps.ts';
 import { checkFields } from './kv-checks.ts';
-import { LockQueues, prefixOf, recipe } from './lock-queue.ts';
+import { afterWrite, LockQueues, prefixOf, recipe } from './lock-queue.ts';
 import type { MemberApi } from './member-api.ts';
 import { unary, type Registration } from './registration.ts';
 import { frontOf } from './waiting-room.ts';
@@ -36,10 +36,12 @@ async function lock(
   const { key } = place;
   if (place.found?.createRevision === place.rev)
     return LockResponse.create({ header: place.header, key });
-  const { header, kv } = await queues.reach(call, prefix, place).catch(async (error: unknown) => {
-    await unlock(queues.member, call, key);
-    throw error;
-  });
+  const { header, kv } = await afterWrite(() =>
+    queues.reach(call, prefix, place).catch(async (error: unknown) => {
+      await unlock(queues.member, call, key);
+      throw error;
+    }),
+  );
   // That the key exists is not enough: another call may have queued it again, further back.
   const [own] = queues.member.store.range(key, undefined, {}).kvs;
   if (own === undefined || own.createRevision !== kv?.createRevision)

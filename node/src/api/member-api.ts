@@ -1,7 +1,7 @@
 // The interface between the services and their member. The server module implements it, and tests
 // use a fake.
 import type { Identity } from '../auth/index.ts';
-import type { MemberId, World } from '../base/index.ts';
+import type { CallContext, MemberId, World } from '../base/index.ts';
 import type {
   Alarms,
   Applied,
@@ -80,8 +80,12 @@ export interface MemberApi {
   submit(request: Partial<InternalRaftRequest>, outcome: Outcome, caller?: Identity): void;
   /** @throws StatusError ResourceExhausted if this member has no memory for a response of this size */
   admitResult(size: ResultSize): void;
-  /** Resolves once a local read is linearizable. @throws EtcdError */
-  linearizableRead(): Promise<void>;
+  /**
+   * Resolves once a local read is linearizable.
+   * @param call lets the member send the client away. Pass it only if the call has executed nothing
+   * @throws EtcdError, or StatusError NOT_CONNECTED if `call` is given
+   */
+  linearizableRead(call?: CallContext): Promise<void>;
   /** Makes everything applied so far durable in the backend. */
   commitBackend(): Promise<void>;
   defragment(): Promise<void>;

@@ -12,6 +12,7 @@ import type { LockRequest, LockResponse } from '../wire/gen/v3lock.ts';
 import { electionService } from './election.ts';
 import { lockService } from './lock.ts';
 import { FakeCall, callServerStream, callUnary, settle, statusOf } from './testing/fake-call.ts';
+import { isNotConnected } from '../base/resend.ts';
 import { FakeMember } from './testing/fake-member.ts';
 
 const text = (bytes: Uint8Array | undefined): string => textFromUtf8(bytes!) ?? '?';
@@ -57,14 +58,18 @@ describe.each([
 
   test('is not passed on after a lease was granted for the call', async () => {
     const { lock, campaign } = await setUpWaiting();
-    const expected = new RegExp(`^Unknown: .* lease [0-9a-f]+ .*: ${error.message}`);
+    const cause = isNotConnected(error) ? 'server stopped' : error.message;
+    const expected = new RegExp(`^Unknown: .* lease [0-9a-f]+ .*: .*${cause}`);
     expect(await lock(0n).catch(statusOf)).toMatch(expected);
     expect(await campaign(0n, 'v').catch(statusOf)).toMatch(expected);
   });
 
   test('is passed on when the client has its own lease, which makes the call idempotent', async () => {
-    const { lock } = await setUpWaiting();
-    await expect(lock(0xbn)).rejects.toMatchObject({ message: error.message });
+    const { lock, campaign } = await setUpWaiting();
+    // The call has queued a key, so it must not report that nothing was executed.
+    const { message } = isNotConnected(error) ? new EtcdError('Stopped') : error;
+    await expect(lock(0xbn)).rejects.toMatchObject({ message });
+    await expect(campaign(0xbn, 'v')).rejects.toMatchObject({ message });
   });
 });
 

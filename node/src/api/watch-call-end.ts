@@ -15,19 +15,24 @@ export function requiresLeader(call: CallContext): boolean {
   return call.header('hasleader') === 'true';
 }
 
-/** @throws EtcdError NoLeader if the call requires a leader and none is known */
+/**
+ * @param mayMove returns false if the client would lose something by moving to another member
+ * @throws EtcdError NoLeader if the call requires a leader and none is known
+ */
 export function listenForEnd(
   member: MemberApi,
   leader: LeaderWatch,
   call: CallContext,
   canceledCode: ErrorCode,
+  mayMove: () => boolean = () => true,
 ): CallEnd {
   const withLeader = requiresLeader(call);
   if (withLeader && member.isLeaderless) throw new EtcdError('NoLeader');
   const releases: (() => void)[] = [];
   const ended = new Promise<never>((_resolve, reject) => {
     releases.push(call.onCancel(() => reject(new EtcdError(canceledCode))));
-    if (leader.onUnavailable) releases.push(leader.onUnavailable(call, reject));
+    const move = (error: Error): void => void (mayMove() && reject(error));
+    if (leader.onUnavailable) releases.push(leader.onUnavailable(call, move));
     if (withLeader) releases.push(leader.onLeaderLost(() => reject(new EtcdError('NoLeader'))));
   });
   // The promise may reject after the caller has stopped waiting for it.

@@ -63,8 +63,16 @@ export function watchService(member: MemberApi, dependencies: WatchDependencies)
     bidi(
       { ...WatchService.watch, response: orEncoded(WatchResponse) },
       async (requests, call, responses) => {
-        const end = listenForEnd(member, dependencies, call, 'WatchCanceled');
-        const session = new WatchSession(member, dependencies, encoding, call, responses);
+        const end = listenForEnd(member, dependencies, call, 'WatchCanceled', () =>
+          session.prepareResume(),
+        );
+        const session: WatchSession = new WatchSession(
+          member,
+          dependencies,
+          encoding,
+          call,
+          responses,
+        );
         try {
           // A client that half-closes the stream keeps its watchers.
           await Promise.race([session.serve(requests).then(() => end.ended), end.ended]);
@@ -119,6 +127,10 @@ class WatchSession implements WatchSink {
       if (this.closed) return;
       if (!(await this.handle(request))) await this.responses.drained();
     }
+  }
+
+  prepareResume(): boolean {
+    return this.stream.prepareResume(this.member.store.compactRevision);
   }
 
   close(): void {

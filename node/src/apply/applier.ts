@@ -8,6 +8,7 @@ import {
   runToCompletion,
   isEtcdError,
   type AppliedProposal,
+  type CallContext,
   type LeaseId,
   type Steps,
 } from '../base/index.ts';
@@ -74,6 +75,8 @@ export interface Outcome {
   failed(error: Error): void;
   /** False once the client has stopped waiting. Undefined if that is unknown. */
   readonly isWanted?: boolean;
+  /** The client's call, if there is one. */
+  readonly call?: CallContext | undefined;
   /** Receives the encoded InternalRaftRequest that is passed to raft. */
   proposed?(data: Uint8Array): void;
 }

@@ -12,10 +12,15 @@ const RESENT_CODES: ReadonlySet<ErrorCode> = new Set([
   'NotSupportedForLearner',
 ]);
 
+export function isNotConnected(error: unknown): boolean {
+  if (!(error instanceof StatusError)) return false;
+  return error.status === GrpcStatus.Unavailable && error.message === NOT_CONNECTED;
+}
+
 export function triggersClientRetry(error: unknown): error is EtcdError | StatusError {
   if (!(error instanceof EtcdError || error instanceof StatusError)) return false;
   if (error instanceof EtcdError && RESENT_CODES.has(error.code)) return true;
-  const { status, message } = error;
-  if (status === GrpcStatus.Unavailable) return message === NOT_CONNECTED;
+  if (isNotConnected(error)) return true;
+  const { status } = error;
   return status === GrpcStatus.DeadlineExceeded || status === GrpcStatus.Canceled;
 }

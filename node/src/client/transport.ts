@@ -6,6 +6,7 @@ import {
   type ClientReadableStream,
 } from '@grpc/grpc-js';
 import { GrpcStatus } from '../base/errors.ts';
+import { isNotConnected } from '../base/resend.ts';
 import { decode, encode, type Codec, type Method } from '../wire/codec.ts';
 import { EndpointPool, type Endpoint } from './endpoints.ts';
 import { statusOf, toClientError } from './errors.ts';
@@ -100,8 +101,6 @@ export class Transport implements Caller {
     const token = await unlessAborted(this.#tokens.current(Date.now() + this.timeoutMs), signal);
     const metadata = metadataWith(token);
     metadata.set('hasleader', 'true');
-    // Lets a member that is cut off end the stream sooner.
-    metadata.set('binnacle-reopens', 'true');
     const call = endpoint.grpc.makeBidiStreamRequest(
       method.path,
       serializer(method.request),
@@ -134,6 +133,8 @@ export class Transport implements Caller {
     const { signal, attempts } = options;
     const endpoints = options.endpoint === undefined ? this.pool.size : 1;
     let refreshes = 0;
+    /** The error of an attempt that may have been executed. */
+    let uncertain: unknown;
     for (let attempt = 1; ; attempt++) {
       const endpoint =
         (options.endpoint === undefined && !signal?.aborted && this.pool.readyNow()) ||
@@ -153,8 +154,10 @@ export class Transport implements Caller {
         if (authorized && isTokenError(error) && refreshes++ < MAX_TOKEN_REFRESHES) {
           if (this.#tokens.invalidate()) continue;
         }
-        if (!mayRetry(error, options.retry, endpoints) || Date.now() >= deadlineMs) throw error;
-        if (attempts && !mayRetry(error, 'once', endpoints)) attempts.mayHaveRun = true;
+        if (!mayRetry(error, options.retry, endpoints) || Date.now() >= deadlineMs)
+          throw isNotConnected(error) ? (uncertain ?? error) : error;
+        if (!mayRetry(error, 'once', endpoints)) uncertain = error;
+        if (attempts && uncertain !== undefined) attempts.mayHaveRun = true;
         // Try every endpoint before backing off.
         if (attempt % endpoints === 0) await pause(backoffMs(attempt / endpoints), signal);
       }
@@ -207,6 +210,8 @@ function grpcOptions(deadlineMs: number): GrpcCallOptions {
 
 function metadataWith(token: string | undefined): Metadata {
   const metadata = new Metadata();
+  // Lets a member that cannot serve reject a call or end a stream, which then moves to another one.
+  metadata.set('binnacle-reopens', 'true');
   if (token !== undefined) metadata.set('token', token);
   return metadata;
 }

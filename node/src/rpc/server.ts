@@ -257,10 +257,10 @@ export class RpcServer {
     });
   }
 
-  /** Sends GOAWAY to one connection, or to all. Running calls continue. */
-  drain(remoteAddress?: string): void {
+  /** Sends GOAWAY to the connections from these addresses. Running calls continue. */
+  drain(remoteAddresses: ReadonlySet<string>): void {
     for (const one of this.connections)
-      if (remoteAddress === undefined || one.peer.remoteAddress === remoteAddress) one.drain();
+      if (remoteAddresses.has(one.peer.remoteAddress)) one.drain();
   }
 
   private request(stream: Stream): void {

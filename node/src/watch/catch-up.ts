@@ -239,6 +239,7 @@ export class CatchUp {
     watcher.minRevision = nextRevision;
     this.groups.place(watcher);
     if (batch !== undefined) {
+      watcher.resumeRevision = (batch.at(-1)?.revision ?? 0) + 1;
       watcher.quiet = false;
       watcher.events += batch.length;
       this.groups.sentEvents += batch.length;

@@ -123,6 +123,7 @@ export class WatchHub implements WatcherGroups {
     watcher.stream.heldBytes += watcher.heldBytes;
     const { startRevision } = watcher.options;
     watcher.minRevision = startRevision > 0 ? startRevision : this.seenRevision + 1;
+    watcher.resumeRevision = startRevision > 0 ? startRevision : this.seenRevision;
     this.place(watcher);
   }
 
@@ -233,7 +234,7 @@ export class WatchHub implements WatcherGroups {
       const together = next === 0 && end === watchers.length ? watchers : watchers.slice(next, end);
       for (let i = next; i < end; i++) {
         const each = present(watchers[i], 'end <= watchers.length');
-        each.minRevision = revision + 1;
+        each.minRevision = each.resumeRevision = revision + 1;
         each.quiet = false;
         each.events++;
       }
@@ -313,7 +314,7 @@ export class WatchHub implements WatcherGroups {
     assert(watcher.minRevision <= revision, 'a watcher receives each revision once');
     const { stream } = watcher;
     if (!stream.blocked && !stream.recovering) {
-      watcher.minRevision = revision + 1;
+      watcher.minRevision = watcher.resumeRevision = revision + 1;
       watcher.quiet = false;
       watcher.events += batch.length;
       this.sentEvents += batch.length;

@@ -103,7 +103,21 @@ export class WatchStream implements WatcherStream {
   reportProgress(watcher: Watcher): void {
     const { revision } = this.hub;
     if (this.blocked || !isCurrent(watcher, revision)) return;
+    watcher.resumeRevision = revision + 1;
     this.block(this.sink.sendProgress(watcher.id, revision));
+  }
+
+  /**
+   * Returns whether the client could resume every watcher on another stream. An idle watcher cannot
+   * resume after a compaction, unless it accepts a progress notification, which this sends.
+   */
+  prepareResume(compactRevision: number): boolean {
+    for (const watcher of this.watchers.values()) {
+      if (watcher.resumeRevision < compactRevision && watcher.options.progressNotify)
+        this.reportProgress(watcher);
+      if (watcher.resumeRevision < compactRevision) return false;
+    }
+    return true;
   }
 
   /** Sends one progress notification for the whole stream if all of its watchers are synced. */

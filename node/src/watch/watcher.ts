@@ -59,6 +59,8 @@ export class Watcher {
   readonly options: WatchOptions;
   /** Events before this revision were already delivered or were not requested. */
   minRevision = 0;
+  /** Where a client would resume it: after the last event or progress notification that it was sent. */
+  resumeRevision = 0;
   state: WatcherState = 'ended';
   /** Number of events sent to this watcher. */
   events = 0;

@@ -28,6 +28,7 @@ if (!hasOracles)
 const MAX_STREAMS = 8;
 const TOKEN_TTL_SECONDS = 3;
 const TIMED_OUT = /^status 14: etcdserver: request timed out/;
+const GO_CLIENT = { 'client-api-version': '3.7', 'user-agent': 'grpc-go/1.80.0' };
 const DEADLINE_EXCEEDED = 'status 4: context deadline exceeded';
 const RESET_CANCEL = 'reset 8';
 
@@ -143,7 +144,10 @@ async function putsWithoutQuorum(cluster: TestCluster) {
   });
   await eventually('the leader to step down', async () => (await statusOf(leader)).leader === 0n);
   const required = await (await open()).put('required', { hasleader: 'true' }).ending();
-  const leaderless = await (await open()).put('leaderless').ending();
+  const [leaderless, known] = await Promise.all([
+    (await open()).put('leaderless').ending(),
+    (await open()).put('known', GO_CLIENT).ending(),
+  ]);
   const [atDeadline, atTimeout] = await proposed;
   canceled.close();
   for (const member of followers) member.resume();
@@ -159,6 +163,7 @@ async function putsWithoutQuorum(cluster: TestCluster) {
     json: await outcome('json', `HTTP ${json.status}`),
     required: await outcome('required', required),
     leaderless: await outcome('leaderless', leaderless),
+    known: await outcome('known', known),
   };
 }
 
@@ -178,12 +183,13 @@ describe.skipIf(!hasOracles)('a put during a failure', () => {
     // In etcd, gRPC's timer and the request's own race at the deadline.
     expect(both.etcd.deadline.ending).toMatch(new RegExp(`^${RESET_CANCEL}$|${TIMED_OUT.source}`));
     expect(both.binnacle.deadline.ending).toBe('status 14: etcdserver: request timed out');
-    expect(both.etcd.leaderless).toEqual({ ending: DEADLINE_EXCEEDED, applied: 0 });
-    expect(both.binnacle.leaderless).toEqual({
+    expect(both.etcd.known).toEqual({ ending: DEADLINE_EXCEEDED, applied: 0 });
+    expect(both.binnacle.known).toEqual({
       ending: 'status 14: there is no connection available',
       applied: 0,
     });
     for (const outcomes of Object.values(both)) {
+      expect(outcomes.leaderless).toEqual({ ending: DEADLINE_EXCEEDED, applied: 0 });
       expect(outcomes.timeout.ending).toMatch(TIMED_OUT);
       expect(outcomes.json.ending).toMatch(/^HTTP 50[34]$/);
       expect(outcomes.required).toEqual({ ending: 'status 14: etcdserver: no leader', applied: 0 });

@@ -26,7 +26,8 @@ export interface CallOptions {
   readonly headers?: Readonly<Record<string, string>>;
 }
 
-const NO_HEADERS: Readonly<Record<string, string>> = {};
+/** Marks a client that members send away. Calls with other headers wait, as in etcd. */
+export const REDIRECTED: Readonly<Record<string, string>> = { 'binnacle-reopens': 'true' };
 
 export class SimClient {
   readonly name: string;
@@ -98,6 +99,6 @@ export class SimClient {
 }
 
 function startOf(path: string, first: Uint8Array, options: CallOptions) {
-  const { timeoutMs, headers = NO_HEADERS } = options;
+  const { timeoutMs, headers = REDIRECTED } = options;
   return { path, first, timeoutMs, headers };
 }

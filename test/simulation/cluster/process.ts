@@ -88,6 +88,7 @@ export class SimProcess implements Endpoint {
   clusterId = 0n;
   transport: SimTransport | undefined;
   router: Router | undefined;
+  failover: Failover | undefined;
   questions: Readonly<Record<string, PeerEndpoint>> = {};
   isServing = false;
   durable: DurableState | undefined;
@@ -221,6 +222,7 @@ export class SimProcess implements Endpoint {
   }
 
   private serve({ member }: OpenedMember, calls: PeerCalls, failover: Failover): void {
+    this.failover = failover;
     const health = new HealthStatus(member.config.featureGates.stopGrpcServiceOnDefrag);
     const leases = new LeaseForwarder(member, calls);
     // No user has a password here, so no real thread is started.
@@ -233,8 +235,7 @@ export class SimProcess implements Endpoint {
       const rejection = guard(call);
       if (rejection !== undefined) throw rejection;
     };
-    const guarded = (one: Registration) =>
-      interceptMethod(interceptMethod(one, checkRole), failover.admit);
+    const guarded = (one: Registration) => failover.intercept(interceptMethod(one, checkRole));
     this.methods = new Map(services.flat().map((one) => [one.path, guarded(one)]));
     this.guard = () => (this.parts.isRotten() ? new EtcdError('Stopped') : undefined);
   }

@@ -1,80 +1,13 @@
-// Members keep serving over any path that is left, and send clients away when none is.
+// Members keep serving over any path that is left.
 import { expect, test, vi } from 'vitest';
-import { messageOf, utf8FromText, type CallContext } from '../../../node/src/base/index.ts';
-import { NOT_CONNECTED } from '../../../node/src/base/resend.ts';
 import { assertHealthyQuorumStays } from '../../../node/src/pod/shutdown.ts';
 import * as rpc from '../../../node/src/wire/gen/rpc.ts';
+import { call, get, put, started } from '../testing/direct-calls.ts';
 import { memberOn, Story } from '../testing/story.ts';
 import type { Host } from './host.ts';
 
-const KEY = utf8FromText('key');
-const GO_CLIENT = { hasleader: 'true', 'client-api-version': '3.7' };
-const NO_LEADER = 'etcdserver: no leader';
-
-/** `hosts[0]` is the leader. Links are written as pairs of positions: '01' is from 0 to 1. */
-async function started(members: number, flags: Record<string, string> = {}) {
-  const story = new Story({ members, flags: Array(members).fill(flags) });
-  await story.start(story.cluster.hosts);
-  await story.forMs(3_000);
-  const { leader, cluster } = story;
-  const hosts = [leader, ...cluster.hosts.filter((host) => host !== leader)] as [Host, Host, Host];
-  const cut = (links: string): void => {
-    for (const [from, to] of links.split(' '))
-      cluster.network.cut(hosts[Number(from)]!.name, hosts[Number(to)]!.name);
-  };
-  const within = async (spanMs: number, call: Promise<unknown>): Promise<string> => {
-    let outcome = 'waiting';
-    call.then(
-      () => (outcome = 'ok'),
-      (error: unknown) => (outcome = messageOf(error)),
-    );
-    await story.forMs(spanMs);
-    return outcome;
-  };
-  return { story, hosts, cut, within, network: cluster.network };
-}
-
 const routerOn = (host: Host) => host.process!.router!;
 
-/** A stream resolves with its first response. */
-async function call(
-  host: Host,
-  { path }: { path: string },
-  request: unknown,
-  headers: Record<string, string> = {},
-  remoteAddress = 'client:1',
-) {
-  const method = host.process!.methods.get(path)!;
-  const context: CallContext = {
-    path,
-    remoteAddress,
-    header: (name) => headers[name],
-    certificateCommonName: undefined,
-    timeoutMs: undefined,
-    canceled: false,
-    onCancel: () => () => {},
-  };
-  if (method.kind === 'unary') return method.handler(request, context);
-  async function* requests() {
-    if (request !== undefined) yield request;
-    await new Promise(() => {});
-  }
-  return new Promise((resolve, reject) => {
-    const send = (response: unknown): boolean => (resolve(response), true);
-    method.handler(requests(), context, { send, drained: async () => {}, end() {} }).catch(reject);
-  });
-}
-
-const put = (host: Host, valueBytes = 1) =>
-  call(
-    host,
-    rpc.KVService.put,
-    rpc.PutRequest.create({ key: KEY, value: new Uint8Array(valueBytes) }),
-  );
-const get = (host: Host, serializable = false) =>
-  call(host, rpc.KVService.range, rpc.RangeRequest.create({ key: KEY, serializable }));
-const watch = (host: Host, headers: Record<string, string>, from?: string) =>
-  call(host, rpc.WatchService.watch, undefined, headers, from);
 const grant = (host: Host) => call(host, rpc.LeaseService.leaseGrant, { id: 7n, ttl: 60 });
 const useLease = async (host: Host): Promise<void> => {
   const responses = await Promise.all([
@@ -192,54 +125,6 @@ test('lease requests to a leader that has lost power are served by its successor
   await story.result(grant(hosts[0]));
   cut('01 10 02 20');
   expect(await within(3_500, Promise.all(hosts.slice(1).map(useLease)))).toBe('ok');
-});
-
-test.each([
-  ['follower', 1, '01 10 12 21'],
-  ['leader', 0, '01 10 02 20'],
-  ['follower that can only receive', 1, '10 12'],
-])('an isolated %s sends clients away until it is back', async (_name, position, links) => {
-  const { story, hosts, cut, within, network } = await started(3);
-  const host = hosts[position]!;
-  const open = watch(host, GO_CLIENT);
-  cut(links);
-  const read = get(host).catch(messageOf);
-  expect(await within(1_200, open)).toBe(NOT_CONNECTED);
-  expect(await story.result(read)).toBe(NOT_CONNECTED);
-  await story.forMs(10_000);
-  for (const send of [put, get]) expect(await within(60, send(host))).toBe(NOT_CONNECTED);
-  expect(await within(1, watch(host, GO_CLIENT))).toBe(NOT_CONNECTED);
-  expect(await within(1, get(host, true))).toBe('ok');
-  network.mendAll();
-  await story.forMs(500);
-  expect(await within(300, put(host))).toBe('ok');
-});
-
-test('a client with one endpoint gets "no leader" when etcd would send it', async () => {
-  const { hosts, cut, within } = await started(3);
-  const unknown = watch(hosts[1], { hasleader: 'true' }, 'other:1').catch(messageOf);
-  const open = watch(hosts[1], GO_CLIENT);
-  cut('01 10 12 21');
-  let outcome = await within(1_200, open);
-  let elapsedMs = 1_200;
-  for (; outcome === NOT_CONNECTED && elapsedMs < 9_000; elapsedMs += 100)
-    outcome = await within(100, watch(hosts[1], GO_CLIENT));
-  expect(outcome).toBe(NO_LEADER);
-  expect(elapsedMs).toBeGreaterThanOrEqual(3_900);
-  expect(elapsedMs).toBeLessThanOrEqual(5_200);
-  await within(200, unknown);
-  expect(await unknown).toBe(NO_LEADER);
-});
-
-test('half a second without peers does not disturb clients', async () => {
-  const { story, hosts, cut, within, network } = await started(3);
-  const open = Promise.race(hosts.map((host) => watch(host, GO_CLIENT)));
-  for (let round = 0; round < 5; round++) {
-    cut('01 10 12 21');
-    await story.forMs(500);
-    network.mendAll();
-    expect(await within(2_030, open)).toBe('waiting');
-  }
 });
 
 test('after a late heartbeat, idle members stop checking their links between ticks', async () => {

@@ -49,6 +49,7 @@ export function withProposalSpans<Member extends MemberApi>(member: Member): Mem
     const proposal = new Proposal(parent, request);
     try {
       const seen: Outcome = {
+        call: outcome.call,
         proposed: (data) => outcome.proposed?.(data),
         applied(applied) {
           proposal.applied();

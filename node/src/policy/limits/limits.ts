@@ -84,7 +84,7 @@ export class ClientLimits {
       // This member may not have applied a recent grant yet. Reads are checked again when they are
       // served.
       if (!request.method.changes(request.message)) return undefined;
-      await member.linearizableRead();
+      await member.linearizableRead(request.call);
       await this.authorize(request);
     }
     const isRoot = member.access.auth.isRoot({ ...ANONYMOUS, username: request.user });

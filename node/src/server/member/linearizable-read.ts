@@ -1,7 +1,7 @@
 // Linearizable reads (Raft thesis §6.4): request the leader's commit index, confirmed by a quorum,
 // and wait until it is applied locally. A request covers every read that began before it, so reads
 // share requests, and a retry is just another request, to whichever member leads by then.
-import { EtcdError, type Clock } from '../../base/index.ts';
+import { EtcdError, type CallContext, type Clock } from '../../base/index.ts';
 
 const RETRY_TICKS = 2;
 const WAKE_BATCH_SIZE = 64;
@@ -24,12 +24,13 @@ export interface LinearizableReadsDeps {
 interface Reader {
   readonly resolve: () => void;
   readonly reject: (error: Error) => void;
+  readonly call: CallContext | undefined;
 }
 
 /** A request, and the reads that began between the previous one and it. */
 interface Batch {
   readonly id: bigint;
-  readonly readers: Reader[];
+  readers: Reader[];
   readonly deadlineMs: number;
   index: number;
 }
@@ -59,11 +60,11 @@ export class LinearizableReads {
   }
 
   /** Resolves once a read of the local store is linearizable. @throws EtcdError Timeout, Stopped */
-  notify(): Promise<void> {
+  notify(call?: CallContext): Promise<void> {
     if (this.stopped) return Promise.reject(new EtcdError('Stopped'));
     if (this.deps.isCurrent()) return CURRENT;
     return new Promise((resolve, reject) => {
-      this.waiting.push({ resolve, reject });
+      this.waiting.push({ resolve, reject, call });
       if (this.requested.length === 0) this.deps.wake();
     });
   }
@@ -133,16 +134,22 @@ export class LinearizableReads {
     if (this.ticksUntilRetry < RETRY_TICKS) this.ticksUntilRetry = 0;
   }
 
-  /** Fails every read that is waiting. */
-  abandon(error: Error): void {
-    const batches = [...this.confirmed.splice(0), ...this.requested.splice(0)];
-    const readers = [...batches.flatMap((batch) => batch.readers), ...this.waiting.splice(0)];
-    for (const reader of readers) reader.reject(error);
+  /** Fails the waiting reads of the chosen calls. */
+  abandon(error: Error, isChosen: (call: CallContext | undefined) => boolean): void {
+    const stays = (reader: Reader): boolean => {
+      if (!isChosen(reader.call)) return true;
+      reader.reject(error);
+      return false;
+    };
+    for (const batch of [...this.confirmed, ...this.requested])
+      batch.readers = batch.readers.filter(stays);
+    this.waiting = this.waiting.filter(stays);
+    this.dropEmptyRetries();
   }
 
   stop(): void {
     this.stopped = true;
-    this.abandon(new EtcdError('Stopped'));
+    this.abandon(new EtcdError('Stopped'), () => true);
   }
 
   private dropEmptyRetries(): void {

@@ -8,7 +8,7 @@ import {
 } from '../../apply/index.ts';
 import type { StoredState } from '../../api/index.ts';
 import { ANONYMOUS, type Identity } from '../../auth/index.ts';
-import type { MemberId } from '../../base/index.ts';
+import type { CallContext, MemberId } from '../../base/index.ts';
 import type { BackendSnapshot } from '../../storage/index.ts';
 import type { InternalRaftRequest } from '../../wire/gen/raft-internal.ts';
 import type { MemoryGuard } from '../memory/guard.ts';
@@ -77,8 +77,14 @@ export abstract class MemberServices {
     return this.proposer.proposeAsLeader(request, this.state.auth.rootIdentity);
   }
 
-  linearizableRead(): Promise<void> {
-    return this.reads.notify();
+  linearizableRead(call?: CallContext): Promise<void> {
+    return this.reads.notify(call);
+  }
+
+  /** Fails the chosen calls' waiting reads, and those of their writes that are known to be in no log. */
+  abandonWaiting(error: Error, isChosen: (call: CallContext | undefined) => boolean): void {
+    this.reads.abandon(error, isChosen);
+    if (!this.proposer.isSuspended) this.waiters.rejectUnproposed(error, isChosen);
   }
 
   commitBackend(): Promise<void> {

@@ -183,12 +183,6 @@ export class Member extends MemberServices implements MemberApi, StateEvents {
     return isFull && this.diskStalledMs > 0;
   }
 
-  /** Fails the waiting linearizable reads, and the writes that are known to be in no log. */
-  abandonWaiting(error: Error): void {
-    this.reads.abandon(error);
-    if (!this.proposer.isSuspended) this.waiters.rejectUnproposed(error);
-  }
-
   /** Connects to the peers and starts ticking raft. */
   start(transport: MemberTransport): void {
     this.transport = transport;

@@ -5,6 +5,7 @@ import {
   GrpcStatus,
   IdMap,
   StatusError,
+  type CallContext,
   type Clock,
   type MemberId,
   type RequestId,
@@ -58,6 +59,10 @@ export class Waiter implements Proposal {
   /** Whether the client is still waiting. */
   get isWanted(): boolean {
     return this.isOpen && this.outcome.isWanted !== false;
+  }
+
+  get call(): CallContext | undefined {
+    return this.outcome.call;
   }
 
   succeed(applied: Applied): void {
@@ -156,9 +161,12 @@ export class Waiters {
     }
   }
 
-  rejectUnproposed(error: Error): void {
-    for (const { id, term } of this.waiters.values())
-      if (term === UNPROPOSED) this.reject(id, error);
+  rejectUnproposed(
+    error: Error,
+    isChosen: (call: CallContext | undefined) => boolean = () => true,
+  ): void {
+    for (const { id, term, call } of this.waiters.values())
+      if (term === UNPROPOSED && isChosen(call)) this.reject(id, error);
   }
 
   /** Restarts the timeout of every suspended request. */

@@ -88,7 +88,7 @@ export class ClientPorts {
       this.serveProbe(request, responder),
     );
     if (deps.config.kubernetes !== undefined)
-      deps.failover.reconnect = (address) => this.server.drain(address);
+      deps.failover.reconnect = (addresses) => this.server.drain(addresses);
     deps.usage.held = () => this.server.holds();
     this.passwords = new Passwords(deps.config.bcryptCost);
     this.limits = new ClientLimits(deps.member, deps.config.enforceLimits);

@@ -1,7 +1,9 @@
-// Sends clients to another member while this one cannot serve. etcd's clients ignore health checks,
-// but retry every unary call and reopen every stream that fails with NOT_CONNECTED. See
-// docs/tasks/member-failures.md.
+// Sends clients to another member while this one cannot serve, by failing their calls with
+// NOT_CONNECTED. This applies only to the clients in known-clients.ts. All other calls wait and time
+// out as in etcd. See docs/tasks/member-failures.md.
+import { interceptMethod, type Registration } from '../../api/index.ts';
 import {
+  crc32c,
   EtcdError,
   GrpcStatus,
   NO_MEMBER,
@@ -13,68 +15,64 @@ import {
 import { NOT_CONNECTED } from '../../base/resend.ts';
 import { isReadOnly, isSerializable } from '../../apply/index.ts';
 import type { Router } from '../../peer/index.ts';
-import { KVService, type RangeRequest, type TxnRequest } from '../../wire/gen/rpc.ts';
+import {
+  AuthService,
+  KVService,
+  LeaseService,
+  WatchService,
+  type RangeRequest,
+  type TxnRequest,
+} from '../../wire/gen/rpc.ts';
+import { encode } from '../../wire/index.ts';
 import type { Member } from '../member/member.ts';
+import { comesBack, knownClientOf } from './known-clients.ts';
+import { RedirectReason } from './redirect-reason.ts';
+import { Returns } from './returns.ts';
 
-/** With the router's own delay, this is longer than a pause of half an election timeout. */
-const CUT_OFF_ELECTIONS = 0.5;
 /** etcd ends streams with "no leader" after this long without one. */
 const NO_LEADER_ELECTIONS = 3;
-/**
- * The Go client gives up after 100 attempts that are 25 ms apart. With this delay, they last as long
- * as a request would have waited in etcd.
- */
+/** The Go client gives up after 100 attempts, which are at most 25 ms apart. */
 const REJECTION_DELAY_MS = 50;
-/** A client that comes back this often, with shorter gaps than this, has no other endpoint. */
+/** A call that is still coming back after this long, or a stream after this many returns, has no other member. */
+const MAX_RETURNING_MS = 2_000;
 const MAX_RETURNS = 10;
-const RETURN_GAP_MS = 1_000;
-
-const WATCH = '/etcdserverpb.Watch/Watch';
-const KEEP_ALIVE = '/etcdserverpb.Lease/LeaseKeepAlive';
-/** Operators choose the member for all other calls, and need them most during a failure. */
-const MOVABLE =
-  /^\/(etcdserverpb\.(KV\/|Watch\/|Lease\/(?!LeaseLeases)|Auth\/Authenticate)|v3(lock|election)pb\.)/;
+/** Such a call may be held by this many other members before it comes back. */
+const MAX_OTHER_MEMBERS = 6;
+/** The attempts of one call have the same deadline, apart from their time in transit. */
+const DEADLINE_PRECISION_MS = 500;
+/** These take several steps, so a step that is in no log does not show that nothing was executed. */
+const RECIPES = /^\/v3(lock|election)pb\./;
 
 export class Failover {
   /** Why the member cannot serve; undefined if it can. */
   reason: string | undefined = undefined;
   /**
-   * Asks one connection, or all, to reconnect. Set it if clients come through a load balancer, where
-   * only a new connection can lead to another member.
+   * Asks the connections from these addresses to reconnect. Set it if clients come through a load
+   * balancer, where only a new connection can lead to another member.
    */
-  reconnect: ((remoteAddress?: string) => void) | undefined = undefined;
+  reconnect: ((remoteAddresses: ReadonlySet<string>) => void) | undefined = undefined;
   private readonly member: Member;
-  private readonly router: Router;
   private readonly streams = new Map<CallContext, (error: Error) => void>();
-  /** Both by client and method. */
-  private readonly returns = new Map<string, { count: number; lastMs: number }>();
+  private readonly returns: Returns;
+  /** The clients whose streams were ended, until the member serves and has a leader again. */
   private readonly moved = new Set<string>();
-  private cutOffMs = 0;
   private leaderlessMs = 0;
 
   constructor(member: Member, router: Router) {
     this.member = member;
-    this.router = router;
-    router.onBeat.add(() => this.check());
+    this.returns = new Returns(member.world.clock);
+    const reasons = new RedirectReason(member, router);
+    router.onBeat.add(() => this.onBeat(reasons.onBeat()));
   }
 
-  /** An interceptor. It runs before the check for a leader. */
-  readonly admit = (call: CallContext, request: unknown): Promise<undefined> | undefined => {
-    if (this.reason === undefined) return undefined;
-    if (!MOVABLE.test(call.path) || isLocalRead(call.path, request)) return undefined;
-    const isStream = call.path === WATCH || (call.path === KEEP_ALIVE && requiresLeader(call));
-    const count = this.countReturn(call);
-    if (isStream && !isMovable(call)) return undefined;
-    if (!isStream && requiresLeader(call) && this.member.leader === NO_MEMBER)
-      throw new EtcdError('NoLeader');
-    if (!isStream) return this.rejectSoon();
-    // A stream that was open before the failure must not get "no leader" sooner than from etcd.
-    const isEarly =
-      this.moved.has(this.keyOf(call)) &&
-      this.leaderlessMs < NO_LEADER_ELECTIONS * this.member.config.electionTimeoutMs;
-    if (count <= MAX_RETURNS || isEarly) throw notConnected();
-    return undefined;
-  };
+  /** Wraps a method. This must run before the check for a leader. */
+  intercept(method: Registration): Registration {
+    return interceptMethod(method, (call, request) =>
+      this.reason === undefined && this.moved.size === 0
+        ? undefined
+        : this.admit(method, call, request),
+    );
+  }
 
   /** Calls `end` if the stream should move to another member. Returns a function that unsubscribes. */
   readonly onUnavailable = (call: CallContext, end: (error: Error) => void): (() => void) => {
@@ -82,76 +80,124 @@ export class Failover {
     return () => this.streams.delete(call);
   };
 
-  private check(): void {
-    const { leader, config, logger, world } = this.member;
+  private admit(
+    method: Registration,
+    call: CallContext,
+    request: unknown,
+  ): Promise<undefined> | undefined {
+    if (isLocalRead(call.path, request)) return undefined;
+    const isStream = isLongLived(call);
+    const lacksLeader = this.lacksLeader(call);
+    if (!comesBack(call)) {
+      // As in etcd. Such a call waits through an election only on a member that has a quorum.
+      if (lacksLeader && !isStream && this.reason !== undefined) throw new EtcdError('NoLeader');
+      return undefined;
+    }
+    // The Go client logs in whenever it opens a stream.
+    const isResuming =
+      (isStream || call.path === AuthService.authenticate.path) && this.wasMovedRecently(call);
+    if (this.reason === undefined) {
+      if (isResuming && lacksLeader) throw notConnected();
+      return undefined;
+    }
+    const { count } = this.returns.arrived(this.clientOf(call) + call.path);
+    // If no member can serve, a handshake for every attempt would only add load.
+    if (count < MAX_RETURNS || count % MAX_RETURNS === 0)
+      this.reconnect?.(new Set([call.remoteAddress]));
+    if (lacksLeader && !isStream && !isResuming) throw new EtcdError('NoLeader');
+    if (!isStream) return this.rejectAfter(call, this.delayMsOf(method, call, request));
+    if (count <= MAX_RETURNS || isResuming) throw notConnected();
+    return undefined;
+  }
+
+  private lacksLeader(call: CallContext): boolean {
+    return requiresLeader(call) && this.member.leader === NO_MEMBER;
+  }
+
+  /** A stream that was open before the failure must not get "no leader" sooner than from etcd. */
+  private wasMovedRecently(call: CallContext): boolean {
+    const limitMs = NO_LEADER_ELECTIONS * this.member.config.electionTimeoutMs;
+    return this.leaderlessMs < limitMs && this.moved.has(this.clientOf(call));
+  }
+
+  /**
+   * A call of the Go client that no other member serves waits as long as in etcd, so that its attempts
+   * last as long. Requests have no ID, so an attempt is recognized by its content and its deadline.
+   */
+  private delayMsOf({ kind, method }: Registration, call: CallContext, request: unknown): number {
+    if (kind !== 'unary' || knownClientOf(call) !== 'go') return REJECTION_DELAY_MS;
+    const { world, requestTimeoutMs } = this.member;
+    const nowMs = world.clock.monotonicMs();
+    const deadline = Math.round((nowMs + (call.timeoutMs ?? Infinity)) / DEADLINE_PRECISION_MS);
+    const content = crc32c(0, encode(method.request, request));
+    const attempts = this.returns.arrived(
+      `${this.clientOf(call)}${call.path} ${content} ${deadline}`,
+    );
+    if (nowMs - attempts.firstMs < MAX_RETURNING_MS) return REJECTION_DELAY_MS;
+    attempts.endMs = nowMs + (2 + MAX_OTHER_MEMBERS) * requestTimeoutMs;
+    return requestTimeoutMs;
+  }
+
+  /** Admits the call instead if the member can serve again before then. */
+  private async rejectAfter(call: CallContext, delayMs: number): Promise<undefined> {
+    for (let waitedMs = 0; waitedMs < delayMs; waitedMs += REJECTION_DELAY_MS) {
+      await pause(this.member.world.clock, REJECTION_DELAY_MS);
+      if (call.canceled) break;
+      if (this.reason === undefined) return undefined;
+      if (this.lacksLeader(call)) break;
+    }
+    throw notConnected();
+  }
+
+  private onBeat(reason: string | undefined): void {
+    const { leader, config, logger } = this.member;
     this.leaderlessMs = leader === NO_MEMBER ? this.leaderlessMs + config.heartbeatIntervalMs : 0;
-    this.cutOffMs = this.isCutOff ? this.cutOffMs + config.heartbeatIntervalMs : 0;
-    for (const [key, { lastMs }] of this.returns)
-      if (world.clock.monotonicMs() - lastMs > RETURN_GAP_MS) this.returns.delete(key);
-    const reason = this.findReason();
+    this.returns.forgetEnded();
+    if (reason === undefined && leader !== NO_MEMBER && this.moved.size > 0) this.moved.clear();
     if (reason === this.reason) return;
     this.reason = reason;
     if (reason === undefined) {
-      this.moved.clear();
+      this.returns.clear();
       return logger.info('serving client requests again');
     }
     logger.warn('cannot serve client requests; sending clients to other members', { reason });
-    this.reconnect?.();
-    this.member.abandonWaiting(notConnected());
+    this.moveRunningCalls();
+  }
+
+  private moveRunningCalls(): void {
+    const addresses = new Set<string>();
+    this.member.abandonWaiting(notConnected(), (call) => {
+      if (call === undefined || !comesBack(call) || RECIPES.test(call.path)) return false;
+      addresses.add(call.remoteAddress);
+      return true;
+    });
     for (const [call, end] of this.streams) {
-      if (!isMovable(call)) continue;
-      this.moved.add(this.keyOf(call));
+      if (!comesBack(call)) continue;
+      addresses.add(call.remoteAddress);
+      this.moved.add(this.clientOf(call));
       end(notConnected());
     }
+    // The calls end in later microtasks, so their clients see this first.
+    this.reconnect?.(addresses);
   }
 
-  private findReason(): string | undefined {
-    const { config, membership, isBacklogFull } = this.member;
-    if (!isBacklogFull && this.cutOffMs <= CUT_OFF_ELECTIONS * config.electionTimeoutMs)
-      return undefined;
-    // The other voters must be a quorum without this member.
-    if (membership.voters().length < 3) return undefined;
-    return isBacklogFull ? 'the disk is stalled' : 'the member cannot reach a quorum';
-  }
-
-  private get isCutOff(): boolean {
-    const { leader, localId, membership } = this.member;
-    if (this.router.canSend(leader)) return false;
-    const voters = membership.voters();
-    const reachable = voters.filter(({ id }) => id === localId || this.router.canSend(id));
-    return reachable.length <= voters.length / 2;
-  }
-
-  private async rejectSoon(): Promise<undefined> {
-    await pause(this.member.world.clock, REJECTION_DELAY_MS);
-    if (this.reason !== undefined) throw notConnected();
-  }
-
-  private countReturn(call: CallContext): number {
-    const key = this.keyOf(call);
-    const count = (this.returns.get(key)?.count ?? 0) + 1;
-    this.returns.set(key, { count, lastMs: this.member.world.clock.monotonicMs() });
-    // If no member can serve, a handshake for every attempt would only add load.
-    if (count < MAX_RETURNS || count % MAX_RETURNS === 0) this.reconnect?.(call.remoteAddress);
-    return count;
-  }
-
-  private keyOf({ remoteAddress, path }: CallContext): string {
-    return `${this.reconnect === undefined ? remoteAddress : withoutPort(remoteAddress)}${path}`;
+  /** A client that is asked to reconnect comes back from another port. */
+  private clientOf({ remoteAddress }: CallContext): string {
+    return this.reconnect === undefined ? remoteAddress : withoutPort(remoteAddress);
   }
 }
 
 const notConnected = (): Error => new StatusError(GrpcStatus.Unavailable, NOT_CONNECTED);
 const requiresLeader = (call: CallContext): boolean => call.header('hasleader') === 'true';
 
-/** A client that asked for "no leader" gets another error only if it is known to reopen streams. */
-function isMovable(call: CallContext): boolean {
-  if (!requiresLeader(call)) return call.isJson !== true;
-  return (call.header('client-api-version') ?? call.header('binnacle-reopens')) !== undefined;
+/** A keepalive stream that does not require a leader carries a single renewal (KeepAliveOnce). */
+function isLongLived(call: CallContext): boolean {
+  if (call.path === LeaseService.leaseKeepAlive.path) return requiresLeader(call);
+  return call.path === WatchService.watch.path;
 }
 
 function isLocalRead(path: string, request: unknown): boolean {
-  if (path.startsWith(KVService.range.path)) return (request as RangeRequest).serializable; // also RangeStream
+  if (path === KVService.range.path) return (request as RangeRequest).serializable;
   const txn = request as TxnRequest; // used only for that path
   return path === KVService.txn.path && isReadOnly(txn) && isSerializable(txn);
 }

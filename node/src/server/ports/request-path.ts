@@ -23,7 +23,7 @@ export function requestPath(deps: RequestPathDeps): Wrapper {
     // Usage statistics, the audit log, then rate limits and quotas.
     (method) => withPipeline(method, policy),
     (method) => tracing?.method(method) ?? method,
-    (method) => interceptMethod(method, failover.admit),
+    (method) => failover.intercept(method),
     (method) => interceptMethod(method, admit(member)),
   ];
   return (method) => interceptors.reduceRight((inner, wrap) => wrap(inner), method);

@@ -6,6 +6,7 @@ import {
   type WatchResponse,
 } from '../../../../node/src/wire/gen/rpc.ts';
 import type { WatchStreamRecord } from '../../checks/observer.ts';
+import { REDIRECTED } from '../client.ts';
 import type { SimStream } from '../stream.ts';
 import type { Actor } from './actor.ts';
 import type { LogicalWatcher } from './logical-watcher.ts';
@@ -26,7 +27,7 @@ export class WatchSession {
   constructor(actor: Actor, watchers: readonly LogicalWatcher[]) {
     this.actor = actor;
     const { client, host, recorder, random } = actor;
-    const headers = random.chance(0.5) ? { hasleader: 'true' } : {};
+    const headers = random.chance(0.5) ? { hasleader: 'true' } : REDIRECTED;
     this.record = recorder.watchOpened(client.name, host);
     this.stream = client.openStream(host, WatchService.watch, { headers });
     for (const watcher of watchers) this.create(watcher);

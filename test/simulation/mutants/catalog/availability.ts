@@ -71,7 +71,7 @@ export const availabilityMutants: readonly Mutant[] = [
     like: 'Binnacle only',
     profiles: ['outage/isolated'],
     file: 'server/ports/failover.ts',
-    find: 'if (!isStream) return this.rejectSoon();',
+    find: 'if (!isStream) return this.rejectAfter(call, this.delayMsOf(method, call, request));',
     replace: 'if (!isStream) return undefined;',
   },
 ];

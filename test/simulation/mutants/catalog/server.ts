@@ -17,7 +17,7 @@ export const serverMutants: readonly Mutant[] = [
     like: 'textbook',
     profiles: ['network'],
     file: 'api/kv.ts',
-    find: 'return member.linearizableRead().then(() => respond(request, call));',
+    find: 'return member.linearizableRead(call).then(() => respond(request, call));',
     replace: 'return respond(request, call);',
   },
   {
@@ -35,8 +35,8 @@ export const serverMutants: readonly Mutant[] = [
     like: 'etcd #20418',
     profiles: ['mutants/scenarios/slow-links.json', 'network'],
     file: 'server/member/linearizable-read.ts',
-    find: 'this.waiting.push({ resolve, reject });',
-    replace: '(this.requested.at(-1)?.readers ?? this.waiting).push({ resolve, reject });',
+    find: 'this.waiting.push({ resolve, reject, call });',
+    replace: '(this.requested.at(-1)?.readers ?? this.waiting).push({ resolve, reject, call });',
   },
   {
     name: 'applied-twice',
