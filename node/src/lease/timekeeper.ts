@@ -18,6 +18,8 @@ const CHECKPOINT_GAIN_MS = 5 * 60_000;
 
 export interface TimekeeperDeps {
   readonly table: LeaseTable;
+  /** The leases that committed entries revoke, and that the table still has. */
+  readonly unappliedRevocations: { has(id: LeaseId): boolean };
   readonly clock: Pick<Clock, 'monotonicMs'>;
   readonly logger: Logger;
   /** The LeaseCheckpoint feature gate. */
@@ -118,7 +120,7 @@ export class Timekeeper implements LeaseObserver {
       const renewal = this.decide(id, countdown);
       if (typeof renewal === 'number') return renewal;
       const lease = table.mustFind(id);
-      if (this.hasExpired(lease)) await countdown.untilDropped(lease);
+      if (this.isEnding(lease)) await countdown.untilDropped(lease);
       else await this.clearCheckpoint(lease, countdown);
       this.countdownIf(this.countdown === countdown);
       // The ID may have been granted again.
@@ -177,6 +179,11 @@ export class Timekeeper implements LeaseObserver {
     return lease.expiryMs <= this.nowMs;
   }
 
+  /** The revocation of an expired lease may already be in the log. */
+  private isEnding(lease: Lease, nowMs = this.nowMs): boolean {
+    return lease.expiryMs <= nowMs || this.deps.unappliedRevocations.has(lease.id);
+  }
+
   /** Until a new leader has applied the previous terms, it may not know every lease. */
   private countdownIf(isLeader: boolean): Countdown {
     if (!isLeader || this.countdown === undefined) throw new NotPrimaryError();
@@ -193,8 +200,7 @@ export class Timekeeper implements LeaseObserver {
     const lease = this.deps.table.lookup(id);
     if (lease === undefined) return 'missing';
     const { nowMs } = this;
-    // The revocation of an expired lease may already be in the log.
-    if (lease.expiryMs <= nowMs) return 'pending';
+    if (this.isEnding(lease, nowMs)) return 'pending';
     countdown.start(lease, nowMs);
     assert(lease.expiryMs >= nowMs + 1000 * lease.ttlSeconds, 'a renewal gives the whole TTL');
     if (countdown.mayHaveCheckpoint(lease)) return 'pending';

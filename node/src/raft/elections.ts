@@ -1,8 +1,10 @@
-// Decides a replica's role: when it campaigns, whom it votes for, and when it stops leading.
+// Decides a replica's role: when it campaigns, which of the eligible candidates gets its vote, and
+// when it stops leading.
 import { NO_MEMBER, assert, equalBytes, formatId, type MemberId } from '../base/index.ts';
 import { MessageType, type Message } from '../wire/gen/raft.ts';
 import { Candidate, PRECEDENCE_TICKS, type Round } from './candidate.ts';
-import { isBefore } from './entry-id.ts';
+import type { DiskCheck } from './disk-check.ts';
+import { mayCampaign, mayVoteFor } from './eligibility.ts';
 import { Follower } from './follower.ts';
 import { Leader } from './leader.ts';
 import { TRANSFER_CONTEXT } from './protocol.ts';
@@ -30,9 +32,11 @@ export class Elections {
   /** Kept during a pre-vote, after which the term usually continues. */
   private follower: Follower;
   private readonly state: State;
+  private readonly diskCheck: DiskCheck;
 
-  constructor(state: State) {
+  constructor(state: State, diskCheck: DiskCheck) {
     this.state = state;
+    this.diskCheck = diskCheck;
     this.role = this.follower = new Follower(state);
     this.restartTimer();
   }
@@ -97,10 +101,7 @@ export class Elections {
 
   campaign(round: Round): void {
     const { state } = this;
-    const { log } = state;
-    if (!state.isVoter || !state.gate.allowsCampaign || state.isDiskStalled) return;
-    // The voters may not be what this member believes.
-    if (state.snapshot !== undefined || log.unappliedChanges(log.committed).length > 0) return;
+    if (!mayCampaign(state, this.diskCheck)) return;
     if (round !== 'pre-vote') {
       this.enterTerm(state.term + 1);
       state.voteFor(state.id);
@@ -178,8 +179,7 @@ export class Elections {
     const { state } = this;
     const isUndecided = state.vote === NO_MEMBER && this.leader === NO_MEMBER;
     if (term === state.term && state.vote !== from && !isUndecided) return false;
-    const last = { index, term: logTerm };
-    return !isBefore(last, state.log.last) && state.gate.allowsVoteFor(last);
+    return mayVoteFor({ index, term: logTerm }, state, this.diskCheck);
   }
 
   /** Keeps a member with a bad connection from deposing a leader that works. */
@@ -189,26 +189,17 @@ export class Elections {
   }
 
   private tickLeader(leader: Leader): void {
-    const { log, options, isDiskStalled, writeTicks } = this.state;
+    const { options, isSoleVoter } = this.state;
     leader.tick();
     // Later than its followers time out, so that a pause of theirs does not end the term.
     if (leader.silentTicks > 1.5 * options.electionTicks) return this.resign('no quorum responds');
     if (leader.isEstablished) this.stalledTerms = 0;
     // Heartbeats need neither a disk nor a large packet, so the followers would never time out.
     const limitTicks = STALLED_ELECTIONS * options.electionTicks * 2 ** this.stalledTerms;
-    if (leader.stalledTicks >= limitTicks && !this.state.isSoleVoter) {
-      this.resign('no quorum stores new entries');
-      this.stalledTerms = Math.min(this.stalledTerms + 1, MAX_DOUBLINGS);
-      this.remainingTicks += (ABSTENTION_ELECTIONS - 1) * options.electionTicks;
-      return;
-    }
-    // A commit without its disk proves that they can elect another without its vote.
-    if (!isDiskStalled || log.committed <= log.durable) return;
-    if (writeTicks >= 3 * options.electionTicks) return this.resign('the disk is stalled');
-    const { successor } = leader;
-    if (successor === undefined || leader.transfer !== undefined) return;
-    options.logger.warn('transferring leadership because the disk is stalled', this.fields);
-    leader.transferTo(successor.id);
+    if (leader.stalledTicks < limitTicks || isSoleVoter) return;
+    this.resign('no quorum stores new entries');
+    this.stalledTerms = Math.min(this.stalledTerms + 1, MAX_DOUBLINGS);
+    this.remainingTicks += (ABSTENTION_ELECTIONS - 1) * options.electionTicks;
   }
 
   private resign(reason: string): void {

@@ -1,14 +1,8 @@
-// Raft assumes that no member ever loses durable state. The gate holds what a member knows beyond
-// its log, from its peers and its database, and keeps it from acting against that knowledge.
+// Raft assumes that there is only one history. If members have lost state there can be two, and the
+// gate recognizes the messages that contradict what this member's log or database has committed.
 import { crc32c, equalBytes } from '../base/index.ts';
 import { MessageType, type Entry, type Message } from '../wire/gen/raft.ts';
-import {
-  FIRST_ELECTED_TERM,
-  excludeEachOther,
-  isBefore,
-  mayContain,
-  type EntryId,
-} from './entry-id.ts';
+import { FIRST_ELECTED_TERM, excludeEachOther, type EntryId } from './entry-id.ts';
 import { PreviousChecksum } from './extensions.ts';
 import type { Log } from './log.ts';
 import { contextOf } from './protocol.ts';
@@ -23,24 +17,14 @@ export interface Conflict {
 }
 
 export class Gate {
-  /** The replica is passive, because its peers have yet to report what it promised them. */
-  isCheckingDisk: boolean;
-  /** The member may have acknowledged entries up to this one, so it votes as if it had them. */
-  floor: EntryId | undefined = undefined;
   /** A committed entry that the leader must resend for comparison. */
   private recheckIndex: number | undefined = undefined;
   private readonly log: Log;
   private readonly stored: EntryId;
 
-  constructor(log: Log, stored: EntryId, isCheckingDisk: boolean) {
+  constructor(log: Log, stored: EntryId) {
     this.log = log;
     this.stored = stored;
-    this.isCheckingDisk = isCheckingDisk;
-  }
-
-  get isBelowFloor(): boolean {
-    if (this.floor !== undefined && !isBefore(this.log.last, this.floor)) this.floor = undefined;
-    return this.floor !== undefined;
   }
 
   /** Whether the log lacks the last entry of the database. */
@@ -48,17 +32,8 @@ export class Gate {
     return this.stored.index >= this.log.firstIndex && !this.log.has(this.stored);
   }
 
-  get allowsCampaign(): boolean {
-    return !this.isCheckingDisk && !this.isBelowFloor && !this.isBehindDatabase;
-  }
-
   get committedId(): EntryId {
     return this.log.idAt(this.log.committed);
-  }
-
-  allowsVoteFor(last: EntryId): boolean {
-    if (this.isBelowFloor && this.floor !== undefined && isBefore(last, this.floor)) return false;
-    return mayContain(last, this.stored) && mayContain(last, this.committedId);
   }
 
   /** Raft takes entries with the same ID for the same entry, whether or not they are committed. */

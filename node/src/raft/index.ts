@@ -10,5 +10,6 @@ export type { PeerProgress } from './feed.ts';
 export type { Conflict } from './gate.ts';
 export { Log } from './log.ts';
 export type { Limits, ReplicaHost } from './options.ts';
-export { Replica, type DiskCheckResult } from './replica.ts';
+export type { PeerReport } from './peer-report.ts';
+export { Replica } from './replica.ts';
 export type { DiskWrite } from './state.ts';

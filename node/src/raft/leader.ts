@@ -76,14 +76,6 @@ export class Leader {
     return Math.abs(this.reachedByQuorum(-writeTicks, (feed) => -ticksOf(feed)));
   }
 
-  /** The responsive voter with the most entries on its disk. */
-  get successor(): Feed | undefined {
-    const { electionTicks } = this.state.options;
-    const voters = this.feeds.slice(0, this.peerVotes);
-    const responsive = voters.filter(({ silentTicks }) => 2 * silentTicks <= electionTicks);
-    return responsive.sort((one, other) => other.match - one.match)[0];
-  }
-
   feedTo(id: MemberId): Feed | undefined {
     for (const feed of this.feeds) if (feed.id === id) return feed;
     return undefined;

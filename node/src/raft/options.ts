@@ -44,6 +44,13 @@ export interface ReplicaHost {
   hasWatchers(): boolean;
 }
 
+export interface DiskCheckOptions {
+  /** The members that are known from any source, which may be newer than the disk. */
+  readonly peers: readonly MemberId[];
+  /** How long to wait for an unreachable peer. Undefined waits indefinitely. */
+  readonly timeoutTicks: number | undefined;
+}
+
 export interface ReplicaOptions {
   readonly id: MemberId;
   readonly log: Log;
@@ -52,8 +59,8 @@ export interface ReplicaOptions {
   readonly members: Members;
   /** The last entry in the database. After a crash, the log may lack it. */
   readonly stored: EntryId;
-  /** Whether the replica stays passive until `finishDiskCheck`. */
-  readonly checksDisk: boolean;
+  /** Undefined if the member has no peers to check its disk with. */
+  readonly diskCheck: DiskCheckOptions | undefined;
   /** The election timeout. A tick is one heartbeat interval. */
   readonly electionTicks: number;
   readonly preVote: boolean;

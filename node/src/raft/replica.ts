@@ -3,50 +3,59 @@
 // (`startWrite`), messages (`flush`), and entries or a snapshot to apply (`nextToApply`).
 import { NO_MEMBER, assert, formatId, type MemberId } from '../base/index.ts';
 import { Entry, MessageType, type Message, type Snapshot } from '../wire/gen/raft.ts';
+import { DiskCheck } from './disk-check.ts';
 import { Elections } from './elections.ts';
-import type { EntryId } from './entry-id.ts';
 import { ReaderTerm } from './extensions.ts';
 import type { PeerProgress } from './feed.ts';
 import type { Gate } from './gate.ts';
 import type { Leader } from './leader.ts';
 import type { Log } from './log.ts';
 import type { Members, ReplicaOptions } from './options.ts';
+import { reportOn, type PeerReport } from './peer-report.ts';
 import { State, type DiskWrite } from './state.ts';
 
 /** A proposal to a leader that has missed this many heartbeats would have an unknown outcome. */
 const DOUBT_TICKS = 3;
 const NO_MESSAGES: readonly Message[] = [];
 
-/** What the peers have reported about a starting member. */
-export interface DiskCheckResult {
-  /** The member may already have voted in any term up to this one. */
-  readonly term: number;
-  /** No committed entry that the member may have acknowledged comes after this one. */
-  readonly last: EntryId;
-  /** The disk definitely lacks entries that the member acknowledged. */
-  readonly provesLostEntries: boolean;
-}
-
 /** What the server may read of a replica's state. */
 export type ReplicaStatus = Readonly<
   Pick<State, 'id' | 'term' | 'voters' | 'learners' | 'snapshot' | 'hardState' | 'isBacklogFull'>
+>;
+
+export type DiskCheckStatus = Readonly<
+  Pick<
+    DiskCheck,
+    | 'phase'
+    | 'isCollecting'
+    | 'isIndefinite'
+    | 'provesLostEntries'
+    | 'missingPeers'
+    | 'awaitedIndex'
+  >
 >;
 
 export class Replica {
   readonly log: Log;
   readonly gate: Gate;
   private readonly state: State;
+  private readonly check: DiskCheck;
   private readonly elections: Elections;
 
   constructor(options: ReplicaOptions) {
     this.state = new State(options);
     this.log = options.log;
     this.gate = this.state.gate;
-    this.elections = new Elections(this.state);
+    this.check = new DiskCheck(this.state);
+    this.elections = new Elections(this.state, this.check);
   }
 
   get status(): ReplicaStatus {
     return this.state;
+  }
+
+  get diskCheck(): DiskCheckStatus {
+    return this.check;
   }
 
   get leader(): MemberId {
@@ -86,6 +95,11 @@ export class Replica {
   /** The ticks for which the log has had uncommitted entries without any being committed. */
   get uncommittedTicks(): number {
     return this.state.uncommittedTicks;
+  }
+
+  /** For the stale-disk check of a starting peer. */
+  reportOn(peer: MemberId): PeerReport {
+    return reportOn(peer, this.state, this.leading);
   }
 
   // Requests.
@@ -136,17 +150,16 @@ export class Replica {
     this.log.commit(entries.length);
   }
 
-  /** @param result undefined if no peer has reported */
-  finishDiskCheck(result: DiskCheckResult | undefined): void {
-    const { state, gate, elections } = this;
-    gate.isCheckingDisk = false;
-    if (result === undefined) return;
-    // The leader that holds the outdated acknowledgement forgets it only by stepping down.
-    const term = Math.max(state.term, result.term) + (result.provesLostEntries ? 1 : 0);
-    if (term > state.term) elections.enterTerm(term);
-    // Nobody counts this vote, and it rules out a second one.
-    if (term === result.term && state.vote === NO_MEMBER) state.voteFor(state.id);
-    gate.floor = result.last;
+  /** @param members those that the reporting peer knows */
+  receiveReport(report: PeerReport, members: readonly MemberId[]): void {
+    this.check.add(report, members);
+    this.concludeDiskCheck();
+  }
+
+  /** The peer responds, but does not take part in the stale-disk check. */
+  peerCannotReport(id: MemberId): void {
+    this.check.addUnsupported(id);
+    this.concludeDiskCheck();
   }
 
   hastenFirstElection(): void {
@@ -155,7 +168,8 @@ export class Replica {
 
   tick(): void {
     this.state.tick();
-    if (this.gate.isCheckingDisk) return;
+    this.check.tick(this.leader !== NO_MEMBER);
+    if (this.check.isCollecting) return this.concludeDiskCheck();
     this.elections.tick();
     const { role } = this.elections;
     if (role.kind === 'follower' && role.isStuck)
@@ -163,7 +177,7 @@ export class Replica {
   }
 
   receive(message: Message): void {
-    if (this.gate.isCheckingDisk) return;
+    if (this.check.isCollecting) return;
     const { type, from, term, entries } = message;
     const isFromPeer = from !== this.state.id && from !== NO_MEMBER;
     switch (type) {
@@ -271,6 +285,18 @@ export class Replica {
     return role.kind === 'leader' ? role : undefined;
   }
 
+  private concludeDiskCheck(): void {
+    const { state, check, elections } = this;
+    if (!check.isCollecting || !check.conclude()) return;
+    const { reportedTerm, provesLostEntries } = check;
+    if (reportedTerm === undefined) return;
+    // The leader that holds the outdated acknowledgement forgets it only by stepping down.
+    const term = Math.max(state.term, reportedTerm) + (provesLostEntries ? 1 : 0);
+    if (term > state.term) elections.enterTerm(term);
+    // Nobody counts this vote, and it rules out a second one.
+    if (term === reportedTerm && state.vote === NO_MEMBER) state.voteFor(state.id);
+  }
+
   private fromLeader(message: Message): void {
     const { state, elections, log } = this;
     const { type, from, term, commit } = message;
@@ -286,7 +312,7 @@ export class Replica {
     if (type === MessageType.MsgTimeoutNow) return elections.campaign('transfer');
     if (type === MessageType.MsgHeartbeat && commit > log.lastIndex) {
       // The stale-disk check has missed this if the leader did not report.
-      if ((this.gate.floor?.index ?? 0) < commit) this.gate.floor = { index: commit, term };
+      this.check.addLost({ index: commit, term });
       return this.endTerm(`expects index ${commit}, but the log ends at ${log.lastIndex}`);
     }
     elections.follow().receive(message);

@@ -40,7 +40,7 @@ export class State {
     this.limits = options.limits ?? DEFAULT_LIMITS;
     this.id = options.id;
     this.log = options.log;
-    this.gate = new Gate(options.log, options.stored, options.checksDisk);
+    this.gate = new Gate(options.log, options.stored);
     this.term = options.hardState.term;
     this.vote = options.hardState.vote;
     this.onDisk = options.hardState;

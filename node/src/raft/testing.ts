@@ -23,7 +23,7 @@ export function testReplica(
     hardState: { term: 1, vote: 0n },
     members: { voters, learners: [] },
     stored: { index: 0, term: 0 },
-    checksDisk: false,
+    diskCheck: undefined,
     electionTicks: 10,
     preVote: true,
     random: { uint32: () => 0 },

@@ -5,7 +5,7 @@ import type { ClusterMember } from '../apply/index.ts';
 import { openOrRebuild, assertNotDiverged, LandmarkFile } from '../integrity/index.ts';
 import { signedTokensOf } from './member/client-identity.ts';
 import { bootstrap } from './data-dir/open-data-dir.ts';
-import type { Bootstrapped } from './member/member-deps.ts';
+import type { Bootstrapped, MemberDeps } from './member/member-deps.ts';
 import { dataPaths, memberIdOf, type Discover, type ServerConfig } from '../config/index.ts';
 import { clusterFromSrv } from './data-dir/discovery-srv.ts';
 import type { BootstrapPlan } from './data-dir/bootstrap-plan.ts';
@@ -43,6 +43,7 @@ export interface OpenMemberOptions {
   readonly walSegmentBytes?: number | undefined;
   /** The database size from which an index checkpoint is kept. */
   readonly checkpointFromBytes?: number | undefined;
+  readonly raftLimits?: MemberDeps['raftLimits'];
 }
 
 export interface OpenedMember {
@@ -108,6 +109,7 @@ async function openData(
     state,
     signedTokens,
     onRemoved: end.onRemoved,
+    raftLimits: options.raftLimits,
     landmarks: await LandmarkFile.open(world.disk, logger, boot),
     calls,
     promoteOnLeader: (leader, id) => calls.promote(leader, id),

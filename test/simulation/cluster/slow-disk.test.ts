@@ -14,13 +14,13 @@ const FAST_PUT_MS = 100;
 
 const memberOf = (host: Host) => host.process!.member!;
 
-async function idleCluster(seed: number, size?: number, flags: Record<string, string> = {}) {
+async function idleCluster(seed: number, size?: number) {
   const random = new SimRandom(seed);
   const scheduler = new Scheduler((error) => {
     throw error;
   });
   const members = size ?? random.pick([3, 5]);
-  const cluster = quietCluster(scheduler, seed, { members, flags: Array(members).fill(flags) });
+  const cluster = quietCluster(scheduler, seed, { members });
   for (const host of cluster.hosts) host.start();
   await scheduler.run(60_000, () => cluster.processes().every((one) => one.isServing));
   const leader = cluster.leader()!;
@@ -119,10 +119,24 @@ test.each(SEEDS)('leadership stays when all disks are slow (seed %i)', async (se
   expect(leaderChanges()).toBe(changes);
 });
 
+test.each<[string, (random: SimRandom) => number]>([
+  ['0.6 to 1.8 s', (random) => random.between(600, 1_800)],
+  ['0.1 to 2 s', (random) => random.between(100, 2_000)],
+  ['1.5 s now and then', (random) => (random.onceIn(20) ? 1_500 : 0)],
+])('leadership stays when syncs take %s on every disk', async (_, delayOf) => {
+  for (const seed of SEEDS.slice(0, 2)) {
+    const { random, cluster, runFor, leaderChanges } = await busyCluster(seed);
+    const changes = leaderChanges();
+    for (let elapsedMs = 0; elapsedMs < 60_000; elapsedMs += 100) {
+      for (const { disk } of cluster.hosts) disk.delaySyncs(delayOf(random));
+      await runFor(100);
+    }
+    expect(leaderChanges()).toBe(changes);
+  }
+});
+
 test.each(SEEDS)('leadership stays when the load saturates all disks (seed %i)', async (seed) => {
-  // Some syncs take more than a second, which would count as a stall.
-  const flags = { 'election-timeout': '3000' };
-  const { random, cluster, leader, runFor, leaderChanges } = await idleCluster(seed, 3, flags);
+  const { random, cluster, leader, runFor, leaderChanges } = await idleCluster(seed, 3);
   const changes = leaderChanges();
   await runFor(1_000);
   for (const { disk } of cluster.hosts) disk.limitThroughput(random.between(400, 500));

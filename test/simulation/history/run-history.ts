@@ -74,7 +74,7 @@ function checkEnd(
   for (const { name, process } of stage.members()) {
     const member = process?.member;
     // A stale disk that is known waits for all peers, including those that have stopped.
-    if (!hasLeader || member === undefined || member.replica.gate.isCheckingDisk) continue;
+    if (!hasLeader || member === undefined || member.replica.diskCheck.isCollecting) continue;
     if (member.leader === 0n || process?.isServing !== true)
       violated('liveness', `${name} neither follows the leader nor stops`);
   }

@@ -148,7 +148,7 @@ export class Machine {
       hardState: { term, vote },
       members: membersAfter(this.database),
       stored: { index: last.index, term: last.term },
-      checksDisk: false,
+      diskCheck: undefined,
       electionTicks: 4,
       preVote: true,
       random: { uint32: () => 4 * starts },

@@ -2,11 +2,12 @@
 // etcd does not serve.
 import { formatId, parseId, type MemberId } from '../../base/index.ts';
 import { jsonFromMembers, membersFromJson, type ClusterMember } from '../../apply/index.ts';
-import type { EntryId } from '../../raft/index.ts';
-import type { PeerReport } from './peer-reports.ts';
+import type { EntryId, PeerReport } from '../../raft/index.ts';
 
 /** Followed by the requesting member's ID in hexadecimal. */
 export const PEER_REPORT_PATH = '/binnacle/testimony/';
+
+const UNKNOWN_TERM = 0;
 
 /** A peer's report, and the members it knows, which should also be queried. */
 export interface PeerReportResponse {
@@ -15,14 +16,14 @@ export interface PeerReportResponse {
 }
 
 export function jsonFromPeerReport({ report, members }: PeerReportResponse): string {
-  const { from, term, last, voters, appliedIndex, acknowledged } = report;
+  const { from, voters, acknowledged } = report;
   return JSON.stringify({
+    ...report,
     from: formatId(from),
-    term,
-    last,
     voters: voters.map(formatId),
-    appliedIndex,
-    acknowledged: acknowledged ?? null,
+    acknowledged: acknowledged
+      ? { ...acknowledged, term: acknowledged.term ?? UNKNOWN_TERM }
+      : null,
     // Nested as a string, because JSON.parse would round the numeric IDs.
     members: jsonFromMembers(members),
   });
@@ -31,19 +32,38 @@ export function jsonFromPeerReport({ report, members }: PeerReportResponse): str
 /** @throws Error if the report is malformed */
 export function peerReportFromJson(text: string): PeerReportResponse {
   const parsed = objectFrom(JSON.parse(text));
-  const { term, last, voters, appliedIndex, acknowledged, members } = parsed;
+  const { voters, acknowledged } = parsed;
   if (!Array.isArray(voters)) throw new Error('invalid peer report: voters are missing');
+  const report = {
+    from: idFrom(parsed['from']),
+    term: counterFrom(parsed['term']),
+    last: entryFrom(parsed['last']),
+    voters: voters.map(idFrom),
+    appliedIndex: counterFrom(parsed['appliedIndex']),
+    acknowledged: acknowledged === null ? undefined : acknowledgementFrom(acknowledged),
+  };
+  const members = membersFromJson(typeof parsed['members'] === 'string' ? parsed['members'] : '');
+  // Versions before 0.5.0 do not send the remaining fields.
+  const isLearner = members.some(({ id, isLearner }) => id === report.from && isLearner);
+  const {
+    mayBeCommitted = isLearner ? { index: 0, term: 0 } : report.last,
+    commitIndex = report.appliedIndex,
+    isElectable = !isLearner,
+  } = parsed;
   return {
     report: {
-      from: idFrom(parsed['from']),
-      term: counterFrom(term),
-      last: entryFrom(last),
-      voters: voters.map(idFrom),
-      appliedIndex: counterFrom(appliedIndex),
-      acknowledged: acknowledged === null ? undefined : entryFrom(acknowledged),
+      ...report,
+      mayBeCommitted: entryFrom(mayBeCommitted),
+      commitIndex: counterFrom(commitIndex),
+      isElectable: isElectable === true,
     },
-    members: membersFromJson(typeof members === 'string' ? members : ''),
+    members,
   };
+}
+
+function acknowledgementFrom(value: unknown): PeerReport['acknowledged'] {
+  const { index, term } = entryFrom(value);
+  return { index, term: term === UNKNOWN_TERM ? undefined : term };
 }
 
 function objectFrom(value: unknown): Record<string, unknown> {

@@ -2,9 +2,8 @@ import { describe, expect, test } from 'vitest';
 import { SILENT_LOGGER, type Logger, type MemberId } from '../../base/index.ts';
 import { FakeClock } from '../../base/testing/fake-clock.ts';
 import type { ClusterMember } from '../../apply/index.ts';
-import { Log } from '../../raft/index.ts';
+import { Log, type PeerReport } from '../../raft/index.ts';
 import { testReplica } from '../../raft/testing.ts';
-import type { PeerReport } from './peer-reports.ts';
 import { Message, MessageType } from '../../wire/gen/raft.ts';
 import { StaleDiskCheck, type Reply } from './stale-disk-check.ts';
 
@@ -24,6 +23,9 @@ function reportOf(from: MemberId, part: Partial<PeerReport> = {}): Reply {
       from,
       term: 2,
       last: LAST,
+      mayBeCommitted: part.last ?? LAST,
+      commitIndex: 5,
+      isElectable: true,
       voters: [1n, 2n, 3n],
       appliedIndex: 5,
       acknowledged: undefined,
@@ -39,22 +41,21 @@ function reportOf(from: MemberId, part: Partial<PeerReport> = {}): Reply {
  */
 function setUp(timeoutMs: number, voters: MemberId[] = [1n, 2n, 3n], known = voters) {
   const clock = new FakeClock();
-  const replica = testReplica(1n, voters, {
-    log: new Log(LAST),
-    hardState: { term: 2, vote: 0n },
-    checksDisk: known.length > 1,
-  });
   const replies = new Map<MemberId, Reply>();
   const asked: MemberId[] = [];
   const warnings: string[] = [];
-  const state = { ready: 0 };
   const logger: Logger = { ...SILENT_LOGGER, warn: (text) => void warnings.push(text) };
+  const replica = testReplica(1n, voters, {
+    log: new Log(LAST),
+    hardState: { term: 2, vote: 0n },
+    logger,
+    diskCheck:
+      known.length > 1 ? { peers: known, timeoutTicks: timeoutMs / 100 || undefined } : undefined,
+  });
   const vouching = new StaleDiskCheck({
     replica,
-    localId: 1n,
     clock,
     logger,
-    timeoutMs,
     electionTimeoutMs: 1_000,
     members: () => known.map(memberOf),
     async fetchReport({ id }) {
@@ -63,37 +64,38 @@ function setUp(timeoutMs: number, voters: MemberId[] = [1n, 2n, 3n], known = vot
       if (reply === undefined) throw new Error('connection refused');
       return reply;
     },
-    onReady: () => void state.ready++,
+    wake() {},
   });
   const pass = async (ms: number): Promise<void> => {
     for (let passed = 0; passed < ms; passed += 100) {
       clock.advance(100);
+      replica.tick();
       for (let i = 0; i < 10; i++) await Promise.resolve();
     }
   };
-  return { replica, vouching, replies, asked, warnings, state, pass };
+  return { replica, vouching, replies, asked, warnings, pass };
 }
 
 describe('a starting member', () => {
   test('participates as soon as all peers have responded, and stops querying', async () => {
-    const { replica, vouching, replies, asked, state, pass } = setUp(2_000);
+    const { replica, vouching, replies, asked, pass } = setUp(2_000);
     replies.set(2n, reportOf(2n));
     vouching.start();
     await pass(100);
-    expect([replica.gate.isCheckingDisk, state.ready]).toEqual([true, 0]);
+    expect(replica.diskCheck.phase).toBe('collecting');
     replies.set(3n, reportOf(3n));
     await pass(200);
-    expect([replica.gate.isCheckingDisk, state.ready]).toEqual([false, 1]);
+    expect(replica.diskCheck.phase).toBe('done');
     expect(asked.filter((id) => id === 2n)).toHaveLength(1);
     const count = asked.length;
     await pass(3_000);
-    expect([asked.length, state.ready]).toEqual([count, 1]);
+    expect(asked).toHaveLength(count);
   });
 
   test('without peers participates immediately', () => {
-    const { vouching, asked, state } = setUp(0, [1n]);
+    const { replica, vouching, asked } = setUp(0, [1n]);
     vouching.start();
-    expect([state.ready, asked]).toEqual([1, []]);
+    expect([replica.diskCheck.phase, asked]).toEqual(['done', []]);
   });
 
   test('waits for unreachable peers until the timeout, then uses the reports that it has', async () => {
@@ -101,12 +103,12 @@ describe('a starting member', () => {
     replies.set(2n, reportOf(2n, { term: 7, last: { term: 7, index: 9 } }));
     vouching.start();
     await pass(1_900);
-    expect(replica.gate.isCheckingDisk).toBe(true);
+    expect(replica.diskCheck.isCollecting).toBe(true);
     await pass(200);
-    expect(replica.gate.isCheckingDisk).toBe(false);
+    expect(replica.diskCheck.isCollecting).toBe(false);
     expect(warnings).toEqual([expect.stringContaining('without a response from every peer')]);
     expect(replica.status).toMatchObject({ term: 7, vote: 1n });
-    expect(replica.gate.isBelowFloor).toBe(true);
+    expect(replica.diskCheck.phase).toBe('catching-up');
   });
 
   test('waits indefinitely with a timeout of 0, and logs which peers are missing', async () => {
@@ -115,11 +117,11 @@ describe('a starting member', () => {
     replies.set(3n, { unsupported: 'it is etcd' });
     vouching.start();
     await pass(60_000);
-    expect(replica.gate.isCheckingDisk).toBe(true);
+    expect(replica.diskCheck.isCollecting).toBe(true);
     expect(warnings[0]).toContain('--vouch-timeout=0');
     replies.set(3n, reportOf(3n));
     await pass(1_100);
-    expect(replica.gate.isCheckingDisk).toBe(false);
+    expect(replica.diskCheck.isCollecting).toBe(false);
   });
 
   test('does not wait for peers without support, such as etcd', async () => {
@@ -127,7 +129,7 @@ describe('a starting member', () => {
     for (const id of [2n, 3n]) replies.set(id, { unsupported: 'it is etcd' });
     vouching.start();
     await pass(100);
-    expect(replica.gate.isCheckingDisk).toBe(false);
+    expect(replica.diskCheck.isCollecting).toBe(false);
     expect(replica.status.term).toBe(2);
   });
 
@@ -135,10 +137,10 @@ describe('a starting member', () => {
     const { replica, vouching, replies, pass } = setUp(2_000, [1n], [1n, 2n]);
     vouching.start();
     await pass(500);
-    expect(replica.gate.isCheckingDisk).toBe(true);
-    replies.set(2n, reportOf(2n, { term: 6, voters: [1n, 2n], appliedIndex: 9 }));
+    expect(replica.diskCheck.isCollecting).toBe(true);
+    replies.set(2n, reportOf(2n, { term: 6, last: { term: 6, index: 9 }, voters: [1n, 2n], appliedIndex: 9 }));
     await pass(200);
-    expect(replica.gate.isCheckingDisk).toBe(false);
+    expect(replica.diskCheck.isCollecting).toBe(false);
     expect(replica.status.term).toBe(6);
   });
 
@@ -150,7 +152,7 @@ describe('a starting member', () => {
     vouching.start();
     await pass(200);
     expect(asked).toContain(4n);
-    expect(replica.gate.isCheckingDisk).toBe(false);
+    expect(replica.diskCheck.isCollecting).toBe(false);
   });
 
   test('whose disk lacks acknowledged entries waits for all peers, and logs the remedy', async () => {
@@ -160,21 +162,21 @@ describe('a starting member', () => {
     await pass(200);
     // A leader that steps down loses its record of acknowledgements.
     await pass(30_000);
-    expect(replica.gate.isCheckingDisk).toBe(true);
+    expect(replica.diskCheck.isCollecting).toBe(true);
     expect(warnings[0]).toContain('add it again');
     replies.set(3n, reportOf(3n));
     await pass(1_100);
-    expect(replica.gate.isCheckingDisk).toBe(false);
+    expect(replica.diskCheck.isCollecting).toBe(false);
     expect(replica.status.term).toBe(3);
   });
 
   test('stops querying when it is stopped', async () => {
-    const { vouching, asked, state, pass } = setUp(2_000);
+    const { vouching, asked, pass } = setUp(2_000);
     vouching.start();
     vouching.stop();
     const count = asked.length;
     await pass(5_000);
-    expect([asked.length, state.ready]).toEqual([count, 0]);
+    expect(asked).toHaveLength(count);
   });
 });
 
@@ -187,17 +189,17 @@ describe('a member whose log may lack acknowledged entries', () => {
     replies.set(3n, reportOf(3n));
     vouching.start();
     await pass(100);
-    expect([replica.gate.isCheckingDisk, replica.gate.isBelowFloor]).toEqual([false, true]);
+    expect(replica.diskCheck.phase).toBe('catching-up');
     await pass(20_000);
-    expect(replica.gate.isBelowFloor).toBe(true);
+    expect(replica.diskCheck.phase).toBe('catching-up');
     replies.set(2n, reportOf(2n));
     await pass(2_100);
-    expect(replica.gate.isBelowFloor).toBe(false);
+    expect(replica.diskCheck.phase).toBe('done');
   });
 
   test.each([
-    { timeoutMs: 2_000, outcome: false },
-    { timeoutMs: 0, outcome: true },
+    { timeoutMs: 2_000, outcome: 'done' },
+    { timeoutMs: 0, outcome: 'catching-up' },
   ])(
     'waits for an unreachable peer that has them: $outcome with timeout $timeoutMs',
     async ({ timeoutMs, outcome }) => {
@@ -207,10 +209,10 @@ describe('a member whose log may lack acknowledged entries', () => {
       vouching.start();
       await pass(100);
       replies.delete(2n);
-      await pass(8_000);
-      expect(replica.gate.isBelowFloor).toBe(true);
-      await pass(12_000);
-      expect(replica.gate.isBelowFloor).toBe(outcome);
+      await pass(2_500);
+      expect(replica.diskCheck.phase).toBe('catching-up');
+      await pass(1_000);
+      expect(replica.diskCheck.phase).toBe(outcome);
     },
   );
 
@@ -221,9 +223,26 @@ describe('a member whose log may lack acknowledged entries', () => {
     vouching.start();
     await pass(100);
     const heartbeat = { type: MessageType.MsgHeartbeat, from: 3n, to: 1n, term: 2 };
-    replica.receive(Message.create(heartbeat));
     replies.clear();
-    await pass(60_000);
-    expect(replica.gate.isBelowFloor).toBe(true);
+    for (let count = 0; count < 100; count++) {
+      replica.receive(Message.create(heartbeat));
+      await pass(500);
+    }
+    expect(replica.diskCheck.phase).toBe('catching-up');
   });
+
+  test.each([
+    { commitIndex: 5, outcome: 'done' },
+    { commitIndex: 6, outcome: 'catching-up' },
+  ])(
+    'is $outcome if their holder cannot be elected, and has committed up to $commitIndex',
+    async ({ commitIndex, outcome }) => {
+      const { replica, vouching, replies, pass } = setUp(2_000);
+      replies.set(2n, reportOf(2n, { ...ahead, commitIndex, isElectable: false }));
+      replies.set(3n, reportOf(3n));
+      vouching.start();
+      await pass(3_500);
+      expect(replica.diskCheck.phase).toBe(outcome);
+    },
+  );
 });

@@ -11,6 +11,7 @@ type Request = Partial<InternalRaftRequest>;
 export class FakeLeader {
   readonly timekeeper: Timekeeper;
   readonly proposals: (Request & PromiseWithResolvers<object>)[] = [];
+  readonly unappliedRevocations = new Set<LeaseId>();
   isConfirmedLeader = true;
   confirmLeadership = (): Promise<boolean> => Promise.resolve(true);
   caughtUp = (): Promise<void> => Promise.resolve();
@@ -19,7 +20,14 @@ export class FakeLeader {
   constructor(table: LeaseTable, clock: Clock, takesCheckpoints = false) {
     const logger = SILENT_LOGGER;
     this.table = table;
-    this.timekeeper = new Timekeeper({ table, clock, logger, takesCheckpoints, member: this });
+    this.timekeeper = new Timekeeper({
+      table,
+      unappliedRevocations: this.unappliedRevocations,
+      clock,
+      logger,
+      takesCheckpoints,
+      member: this,
+    });
     this.timekeeper.startTerm(0);
   }
 

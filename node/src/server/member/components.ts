@@ -15,6 +15,7 @@ import type { MemberDeps } from './member-deps.ts';
 import type { RequestIds, Waiters } from './proposals.ts';
 import { Proposer } from './proposer.ts';
 import { SlowLeader } from './slow-leader.ts';
+import { UnappliedRevocations } from './unapplied-revocations.ts';
 
 /** Keys are stored as strings, which V8 limits to just under 512 MiB. */
 const MAX_ENTRY_BYTES = 500 * 1024 ** 2;
@@ -30,9 +31,13 @@ interface Owner {
 }
 
 export function newReplica(
-  { config, world, logger, boot }: MemberDeps,
+  { config, world, logger, boot, raftLimits }: MemberDeps,
   host: ReplicaHost,
 ): Replica {
+  const { heartbeatIntervalMs, vouchTimeoutMs } = config;
+  const peers = boot.members.map(({ id }) => id).filter((id) => id !== boot.localId);
+  const timeoutTicks =
+    vouchTimeoutMs === 0 ? undefined : Math.ceil(vouchTimeoutMs / heartbeatIntervalMs);
   const replica = new Replica({
     id: boot.localId,
     log: boot.log,
@@ -40,14 +45,16 @@ export function newReplica(
     members: confStateOf(boot.membership.list()),
     stored: boot.stored,
     // A single member, including one forced by --force-new-cluster, has no peers to check with.
-    checksDisk: !config.forceNewCluster && boot.members.some(({ id }) => id !== boot.localId),
-    electionTicks: Math.floor(config.electionTimeoutMs / config.heartbeatIntervalMs),
+    diskCheck: config.forceNewCluster || peers.length === 0 ? undefined : { peers, timeoutTicks },
+    electionTicks: Math.floor(config.electionTimeoutMs / heartbeatIntervalMs),
     preVote: config.preVote,
+    limits: raftLimits,
     random: world.random,
     logger,
     host,
   });
   if (boot.peers.length > 0) replica.bootstrap(boot.peers.map(bootstrapEntry));
+  if (config.initialElectionTickAdvance) replica.hastenFirstElection();
   return replica;
 }
 
@@ -70,16 +77,11 @@ export function newStaleDiskCheck(
   return new StaleDiskCheck({
     replica,
     logger,
-    localId: boot.localId,
     clock: world.clock,
-    timeoutMs: config.vouchTimeoutMs,
     electionTimeoutMs: config.electionTimeoutMs,
     members: () => [...boot.members, ...state.membership.list()],
     fetchReport: (peer) => deps.calls.peerReport(peer, boot.clusterId, boot.localId),
-    onReady: () => {
-      if (config.initialElectionTickAdvance) replica.hastenFirstElection();
-      wake();
-    },
+    wake,
   });
 }
 
@@ -128,21 +130,35 @@ export function newCatchUp(deps: MemberDeps, { replica }: Owner, resume: () => v
   });
 }
 
-export function newSlowLeader({ world, logger }: MemberDeps, member: Owner): SlowLeader {
+export function newSlowLeader(
+  { config, world, logger }: MemberDeps,
+  member: Owner,
+  isApplying: () => boolean,
+): SlowLeader {
   return new SlowLeader({
     clock: world.clock,
     logger,
     replica: member.replica,
     disk: member.disk,
+    electionTimeoutMs: config.electionTimeoutMs,
+    isApplying,
     transferTo: (target) => member.leadership.move(target),
   });
 }
 
 export function newTimekeeper(
   { config, logger, state }: MemberDeps,
-  member: TimekeeperDeps['member'],
+  member: TimekeeperDeps['member'] & Pick<Owner, 'replica'>,
   clock: LeaseClock,
 ): Timekeeper {
   const takesCheckpoints = config.featureGates.leaseCheckpoint;
-  return new Timekeeper({ table: state.leaseTable, clock, logger, takesCheckpoints, member });
+  const unappliedRevocations = new UnappliedRevocations(member.replica.log);
+  return new Timekeeper({
+    table: state.leaseTable,
+    unappliedRevocations,
+    clock,
+    logger,
+    takesCheckpoints,
+    member,
+  });
 }

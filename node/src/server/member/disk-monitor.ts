@@ -11,7 +11,6 @@ const FORGET_AFTER_MS = 60_000;
 export const STALL_MS = 5_000;
 
 export class DiskMonitor {
-  slowSyncs = 0;
   lastSlowMs = 0;
   private readonly clock: Clock;
   private readonly logger: Logger;
@@ -28,11 +27,6 @@ export class DiskMonitor {
 
   get isSlow(): boolean {
     return this.wasSlow && (this.isSyncing || this.sinceStartMs < FORGET_AFTER_MS);
-  }
-
-  /** True after a few slow syncs, before `isSlow` is. */
-  get isSuspect(): boolean {
-    return this.scoreMs > MAX_SCORE_PER_SYNC_MS;
   }
 
   /** The age of the sync in progress, or 0. */
@@ -78,7 +72,6 @@ export class DiskMonitor {
   }
 
   private countSlow(tookMs: number): void {
-    this.slowSyncs++;
     this.lastSlowMs = tookMs;
     this.scoreMs = Math.min(SLOW_SCORE_MS, this.scoreMs + Math.min(tookMs, MAX_SCORE_PER_SYNC_MS));
     if (this.wasSlow || this.scoreMs < SLOW_SCORE_MS) return;

@@ -2,7 +2,7 @@
 import type { ClusterId, Logger, MemberId, World } from '../../base/index.ts';
 import type { SignedTokens } from '../../api/index.ts';
 import type { ClusterMember, Membership, ConsistentIndex } from '../../apply/index.ts';
-import type { EntryId, Log } from '../../raft/index.ts';
+import type { EntryId, Limits, Log } from '../../raft/index.ts';
 import type { HardState } from '../../wire/gen/raft.ts';
 import type { Backend, SnapshotFiles, Wal } from '../../storage/index.ts';
 import type { DataPaths, ServerConfig } from '../../config/index.ts';
@@ -57,6 +57,7 @@ export interface MemberDeps {
   /** Called when the member has been removed from the cluster and the process should exit. */
   readonly onRemoved: () => void;
   readonly landmarks: LandmarkFile;
+  readonly raftLimits?: Limits | undefined;
   readonly calls: Pick<PeerCalls, 'get' | 'peerReport' | 'landmarks' | 'hashKv'>;
   /** Forwards a learner promotion to the leader's peer port. */
   readonly promoteOnLeader: (leader: ClusterMember, id: MemberId) => Promise<void>;

@@ -122,7 +122,7 @@ export class Member extends MemberServices implements MemberApi, StateEvents {
     const ids = new RequestIds(boot.localId, world.clock.wallMs());
     this.waiters = new Waiters(world.clock, this.requestTimeoutMs, () => this.timeoutError());
     this.disk = new DiskMonitor(world.clock, logger);
-    this.slowLeader = newSlowLeader(deps, this);
+    this.slowLeader = newSlowLeader(deps, this, () => this.driver.isApplying);
     this.driver = this.newDriver();
     const { wake } = this.driver;
     this.proposer = newProposer(deps, this, ids, wake);
@@ -299,7 +299,9 @@ export class Member extends MemberServices implements MemberApi, StateEvents {
 
   firstCommitInTerm(term: number): void {
     this.proposer.onTermApplied(term);
-    if (this.isLeader) this.timekeeper.startTerm(this.config.electionTimeoutMs);
+    // With a backlog, this can be an earlier term, whose revocations are still to be applied.
+    if (this.isLeader && term === this.replica.status.term)
+      this.timekeeper.startTerm(this.config.electionTimeoutMs);
     const listeners = this.firstCommitListeners;
     this.firstCommitListeners = [];
     for (const listener of listeners) listener();
@@ -405,6 +407,7 @@ export class Member extends MemberServices implements MemberApi, StateEvents {
     this.leaseClock.tick();
     this.replica.tick();
     this.disk.checkForStall();
+    this.slowLeader.tick();
     this.proposer.tick();
     this.reads.tick();
     this.driver.run();

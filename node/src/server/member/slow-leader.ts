@@ -1,17 +1,17 @@
-// A leader with a slow disk needs one more follower for each commit, so it hands over to a faster one.
+// A leader with a slow or stalled disk needs one more follower for each commit, so it hands over.
 //
-// A follower acknowledges a new entry only after its own sync. Doing so in a fraction of the time that
-// the leader's syncs take proves a faster disk. When all disks are slow or busy, none does.
+// The leader replicates an entry while it syncs it. If entries keep being committed in a fraction of
+// the time that its own syncs take, the others form a faster quorum. When all disks are slow or
+// busy, they do not.
 import { formatId, type Clock, type Logger, type MemberId } from '../../base/index.ts';
 import type { Replica } from '../../raft/index.ts';
 import type { DiskMonitor } from './disk-monitor.ts';
 
-/**
- * How many times faster a follower must be, and in how many consecutive syncs. It need not be the
- * same follower, because deferred replication sends each batch to only some of them at once.
- */
+/** How many times faster than the leader's sync each of the last commits must have been. */
 const MIN_SPEEDUP = 3;
-const MIN_WINS = 3;
+const TIMED_COMMITS = 16;
+/** A sync that has taken this many election timeouts shows a slow disk, even as the first one. */
+const SLOW_ELECTIONS = 3;
 /** Limits flapping if leadership itself is what slows a disk down. */
 const COOLDOWN_MS = 60_000;
 
@@ -20,6 +20,9 @@ export interface SlowLeaderDeps {
   readonly logger: Logger;
   readonly replica: Replica;
   readonly disk: DiskMonitor;
+  readonly electionTimeoutMs: number;
+  /** Whether applying entries is waiting for the database. */
+  readonly isApplying: () => boolean;
   /** Resolves when `target` is the leader. */
   readonly transferTo: (target: MemberId) => Promise<void>;
 }
@@ -27,53 +30,76 @@ export interface SlowLeaderDeps {
 export class SlowLeader {
   transfers = 0;
   private readonly deps: SlowLeaderDeps;
-  private seenIndex = 0;
-  private racedSync = 0;
-  private wins = 0;
-  private notBeforeMs = -Infinity;
+  /** The durations of the last timed commits, oldest first. */
+  private readonly commitsMs: number[] = [];
+  private timed: { readonly index: number; readonly sinceMs: number } | undefined;
+  private isTransferring = false;
+  private lastTransferMs: number | undefined;
 
   constructor(deps: SlowLeaderDeps) {
     this.deps = deps;
   }
 
-  /** Call whenever the log may have grown. It times one new entry for each slow sync. */
+  /** Call whenever the log or its commit index may have moved. It times one entry at a time. */
   observe(): void {
-    const { clock, disk, replica } = this.deps;
-    const index = replica.log.lastIndex;
-    if (index === this.seenIndex) return;
-    this.seenIndex = index;
-    if (!disk.isSuspect || !replica.isLeader || this.racedSync === disk.slowSyncs) return;
-    this.racedSync = disk.slowSyncs;
-    // Checked, because a busy event loop delays this timer as much as it delays the sync.
-    const deadlineMs = clock.monotonicMs() + disk.lastSlowMs / MIN_SPEEDUP;
-    clock.after(disk.lastSlowMs / (MIN_SPEEDUP + 1), () => {
-      const winner = [...replica.status.voters].find((id) => replica.matchOf(id) >= index);
-      const isLate = replica.log.durable >= index || clock.monotonicMs() > deadlineMs;
-      if (winner === undefined || isLate) this.wins = 0;
-      else if (++this.wins >= MIN_WINS && this.mayTransfer()) void this.transfer(winner);
-    });
+    const { clock, replica } = this.deps;
+    const { committed, lastIndex } = replica.log;
+    const { commitsMs, timed } = this;
+    if (!replica.isLeader) {
+      this.timed = undefined;
+      return;
+    }
+    if (timed !== undefined && committed >= timed.index) {
+      if (commitsMs.push(clock.monotonicMs() - timed.sinceMs) > TIMED_COMMITS) commitsMs.shift();
+      this.timed = undefined;
+    }
+    if (committed < lastIndex) this.timed ??= { index: lastIndex, sinceMs: clock.monotonicMs() };
   }
 
-  private mayTransfer(): boolean {
-    const { clock, disk, replica } = this.deps;
+  tick(): void {
+    const { replica } = this.deps;
+    const { committed, durable } = replica.log;
+    // Only a commit without this member's disk shows that the others can elect a leader.
+    if (!replica.isLeader || committed <= durable || this.isTransferring) return;
+    if (!this.isWorthTransferring || !this.isQuorumFaster) return;
+    const [target] = [...replica.status.voters]
+      .filter((id) => replica.matchOf(id) >= committed)
+      .sort((one, other) => replica.matchOf(other) - replica.matchOf(one));
+    if (target !== undefined) void this.transfer(target);
+  }
+
+  private get isWorthTransferring(): boolean {
+    const { clock, disk, replica, electionTimeoutMs, isApplying } = this.deps;
+    const isBlocked = replica.status.isBacklogFull || isApplying();
+    if (disk.isStalled || (isBlocked && disk.waitingMs >= electionTimeoutMs)) return true;
     // Sending a snapshot loads the disk, and each new leader would have to start it again.
-    if (!disk.isSlow || !replica.isLeader || replica.isTransferring) return false;
-    return clock.monotonicMs() >= this.notBeforeMs;
+    if (replica.isTransferring) return false;
+    const { lastTransferMs } = this;
+    if (lastTransferMs !== undefined && clock.monotonicMs() - lastTransferMs < COOLDOWN_MS)
+      return false;
+    return disk.isSlow || disk.waitingMs >= SLOW_ELECTIONS * electionTimeoutMs;
+  }
+
+  private get isQuorumFaster(): boolean {
+    const { clock, disk } = this.deps;
+    const pendingMs = this.timed === undefined ? [] : [clock.monotonicMs() - this.timed.sinceMs];
+    const slowestMs = Math.max(...this.commitsMs, ...pendingMs);
+    return MIN_SPEEDUP * slowestMs <= Math.max(disk.waitingMs, disk.lastSlowMs);
   }
 
   private async transfer(target: MemberId): Promise<void> {
     const { clock, logger, transferTo } = this.deps;
     const fields = { 'transferee-member-id': formatId(target) };
     logger.warn('transferring leadership to a member with a faster disk', fields);
-    this.wins = 0;
-    this.notBeforeMs = Infinity;
+    this.isTransferring = true;
     try {
       await transferTo(target);
       this.transfers++;
-      this.notBeforeMs = clock.monotonicMs() + COOLDOWN_MS;
+      this.lastTransferMs = clock.monotonicMs();
     } catch (error) {
       logger.warn('failed to transfer leadership', { ...fields, error: String(error) });
-      this.notBeforeMs = -Infinity;
+    } finally {
+      this.isTransferring = false;
     }
   }
 }

@@ -32,8 +32,8 @@ export const historyMutants: readonly Mutant[] = [
     ...common,
     name: 'vote-against-own-database',
     bug: 'A member whose log has lost its end votes for a candidate that lacks entries of its database.',
-    file: 'raft/gate.ts',
-    find: 'return mayContain(last, this.stored) && mayContain(last, this.committedId);',
+    file: 'raft/eligibility.ts',
+    find: 'return mayContain(last, options.stored) && mayContain(last, gate.committedId);',
     replace: 'return true;',
   },
 ];

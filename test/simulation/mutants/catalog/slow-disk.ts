@@ -7,18 +7,18 @@ export const slowDiskMutants: readonly Mutant[] = [
   {
     ...SHARED,
     name: 'slow-leader-stays',
-    bug: 'A leader with a slow disk compares itself with followers only on entries it has not sent.',
+    bug: 'A leader with a slow disk never hands over.',
     file: 'server/member/slow-leader.ts',
-    find: 'matchOf(id) >= index',
-    replace: 'matchOf(id) > replica.log.lastIndex',
+    find: 'void this.transfer(target)',
+    replace: 'return',
   },
   {
     ...SHARED,
     name: 'slow-leader-flaps',
     bug: 'A leader with a slow disk steps down although no follower is faster.',
     file: 'server/member/slow-leader.ts',
-    find: 'matchOf(id) >= index',
-    replace: 'matchOf(id) > 0',
+    find: ' || !this.isQuorumFaster',
+    replace: '',
   },
   {
     ...SHARED,

@@ -1,0 +1,61 @@
+// A leader that lags in applying entries does not renew a lease whose revocation was acknowledged.
+import { expect, test } from 'vitest';
+import { pause } from '../../../node/src/base/index.ts';
+import { LeaseGrantRequest } from '../../../node/src/wire/gen/rpc.ts';
+import { memberOn, Story } from '../testing/story.ts';
+import type { Host } from './host.ts';
+
+const [REVOKED, OTHER] = [1n, 2n];
+
+async function withLeases() {
+  const story = new Story({ members: 3 });
+  await story.start(story.cluster.hosts);
+  const { leader } = story;
+  for (const id of [REVOKED, OTHER]) {
+    const leaseGrant = LeaseGrantRequest.create({ id, ttl: 600 });
+    await story.result(memberOn(leader).propose({ leaseGrant }));
+  }
+  await story.forMs(200);
+  const [first, second] = story.cluster.hosts.filter((host) => host !== leader) as [Host, Host];
+  return { story, leader, first, second };
+}
+
+/** Makes the member take half a second for each entry. */
+function applySlowly(host: Host): void {
+  const { state, world } = memberOn(host);
+  const applyEntries = state.applyEntries.bind(state);
+  state.applyEntries = async (entries) => {
+    for (const entry of entries) {
+      await pause(world.clock, 500);
+      await applyEntries([entry]);
+    }
+  };
+}
+
+async function expectNoRenewal(story: Story, host: Host): Promise<void> {
+  const { timekeeper } = memberOn(host);
+  const renewals: Promise<unknown>[] = [];
+  for (let elapsedMs = 0; elapsedMs < 4_000; elapsedMs += 50) {
+    expect(timekeeper.renewNow(REVOKED)).toBeUndefined();
+    renewals.push(timekeeper.renew(REVOKED).catch(() => 'rejected'));
+    await story.forMs(50);
+  }
+  expect(new Set(await story.result(Promise.all(renewals)))).toEqual(new Set(['rejected']));
+}
+
+test('if it was elected after the revocation, and is still applying earlier terms', async () => {
+  const { story, leader, first, second } = await withLeases();
+  applySlowly(second);
+  await story.result(memberOn(leader).moveLeader(memberOn(first).localId));
+  await story.result(memberOn(first).propose({ leaseRevoke: { id: REVOKED } }));
+  await story.result(memberOn(first).moveLeader(memberOn(second).localId));
+  await expectNoRenewal(story, second);
+});
+
+test('if a follower applied the revocation first, while other leases are renewed', async () => {
+  const { story, leader, first } = await withLeases();
+  applySlowly(leader);
+  await story.result(memberOn(first).propose({ leaseRevoke: { id: REVOKED } }));
+  expect(memberOn(leader).timekeeper.renewNow(OTHER)).toBe(600);
+  await expectNoRenewal(story, leader);
+});
