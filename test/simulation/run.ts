@@ -7,6 +7,7 @@ import { Recorder, SimClient, Workload } from './clients/index.ts';
 import { SimCluster } from './cluster/sim-cluster.ts';
 import { Nemesis } from './faults/nemesis.ts';
 import { Operator } from './faults/operator.ts';
+import { ProgressCheck } from './faults/progress.ts';
 import { finalStates } from './final-states.ts';
 import { runHistory } from './history/run-history.ts';
 import type { RunReport } from './report.ts';
@@ -136,14 +137,17 @@ class Run {
   async toEnd(): Promise<RunReport> {
     const { scenario, cluster, nemesis, workload, checks } = this;
     for (const host of cluster.hosts) host.start();
-    if (!(await this.until(START_MS, () => nemesis.allServe())))
+    const spares = cluster.hosts.slice(scenario.members);
+    for (const host of spares.slice(0, scenario.learners ?? 0)) this.operator.add(host, true, true);
+    if (!(await this.until(START_MS, () => !this.operator.isBusy && nemesis.allServe())))
       this.violated('liveness', 'the cluster did not come up');
+    let isMended = false;
     workload.start();
     nemesis.start();
     this.archiving?.start();
+    void new ProgressCheck(nemesis).run(() => isMended);
     await this.forMs(scenario.faultMs);
     this.archiving?.endFaults();
-    let isMended = false;
     void nemesis.endFaults().then(() => (isMended = true));
     if (!(await this.until(MEND_MS, () => isMended)))
       this.violated('liveness', `not all members serve: ${this.whoIsDown()}`);

@@ -54,7 +54,7 @@ const plannedFault = z.strictObject({
   durationMs: milliseconds.optional(),
   /**
    * Depends on the fault: disk operations until the crash, milliseconds of a clock jump, or
-   * operations until a second crash.
+   * writes to each side of a partition.
    */
   count: z.int().optional(),
   again: count.optional(),
@@ -108,10 +108,24 @@ const archivePlan = z.strictObject({
   faultOneIn: count,
 });
 
+/** Those that are absent have their production value. */
+const limits = z.strictObject({
+  appendBytes: z.int().min(1).exactOptional(),
+  windowSlots: z.int().min(1).exactOptional(),
+  writeBytes: z.int().min(1).exactOptional(),
+  applyBytes: z.int().min(1).exactOptional(),
+  backlogBytes: z.int().min(1).exactOptional(),
+  /** From this size, a lagging follower gets entries from the log files instead of a snapshot. */
+  largeDatabaseBytes: z.int().min(1).exactOptional(),
+});
+
 export const scenarioSchema = z.strictObject({
   seed: z.int().min(0).max(0xffff_ffff),
   profile: z.string(),
+  /** The initial voters. */
   members: z.int().min(1).max(7),
+  /** This many spare machines join as learners before the faults begin, and are never promoted. */
+  learners: count.optional(),
   /** Extra machines for new members. */
   spareHosts: z.int().min(0).max(4),
   /** Faults are injected for this long. Afterwards the cluster must recover. */
@@ -128,6 +142,7 @@ export const scenarioSchema = z.strictObject({
   faults: z.array(plannedFault),
   /** The database size from which members keep an index checkpoint. Default: the server's. */
   checkpointFromBytes: z.int().min(1).optional(),
+  limits: limits.optional(),
   /** Absent: continuous archiving is off. */
   archive: archivePlan.optional(),
   /** Runs the faults, writer and checks of `history/` instead of `faults` and `clients`. */

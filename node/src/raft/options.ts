@@ -64,7 +64,7 @@ export interface ReplicaOptions {
   /** The election timeout. A tick is one heartbeat interval. */
   readonly electionTicks: number;
   readonly preVote: boolean;
-  readonly limits?: Limits | undefined;
+  readonly limits?: Partial<Limits> | undefined;
   readonly random: Pick<Random, 'uint32'>;
   readonly logger: Logger;
   readonly host: ReplicaHost;

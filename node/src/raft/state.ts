@@ -37,7 +37,7 @@ export class State {
 
   constructor(options: ReplicaOptions) {
     this.options = options;
-    this.limits = options.limits ?? DEFAULT_LIMITS;
+    this.limits = { ...DEFAULT_LIMITS, ...options.limits };
     this.id = options.id;
     this.log = options.log;
     this.gate = new Gate(options.log, options.stored);

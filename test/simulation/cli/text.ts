@@ -33,6 +33,7 @@ export function runLine({ report, realMs }: Run): string {
     `seed ${String(scenario.seed).padStart(10)}`,
     scenario.profile.padEnd(12),
     `${scenario.members} members`,
+    ...(scenario.learners ? [`${scenario.learners} learners`] : []),
     `${(report.simulatedMs / 1000).toFixed(1).padStart(6)} s simulated`,
     `${count(report.requests).padStart(6)} requests, ${count(report.responded).padStart(6)} answered`,
     `${String(faults).padStart(3)} faults`,

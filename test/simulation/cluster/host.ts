@@ -1,9 +1,9 @@
 // A machine. Its disk and clock outlive its processes.
-import type { LogFields, Logger } from '../../../node/src/base/index.ts';
-import { buildConfig } from '../../../node/src/server/index.ts';
+import type { LogFields, Logger, MemberId } from '../../../node/src/base/index.ts';
+import { buildConfig, type Member } from '../../../node/src/server/index.ts';
 import type { MemberObserver, StopReason } from '../checks/observer.ts';
 import { SimDisk } from '../disk/sim-disk.ts';
-import type { DiskRates } from '../scenario.ts';
+import type { DiskRates, Scenario } from '../scenario.ts';
 import { MachineClock } from '../world/clock.ts';
 import type { Network } from '../world/network.ts';
 import type { SimRandom } from '../world/random.ts';
@@ -25,6 +25,7 @@ export interface Surroundings {
   readonly directory: Directory;
   readonly diskRates: () => DiskRates;
   readonly checkpointFromBytes?: number | undefined;
+  readonly limits?: Scenario['limits'];
   interruptsSnapshots(): boolean;
   isAnyRotten(): boolean;
   /** Called when a process exits on its own. */
@@ -56,6 +57,8 @@ export class Host {
   entry: Entry | undefined;
   /** Flags that the operator has overridden. */
   changedFlags: Readonly<Record<string, string>> = {};
+  /** The operator does not promote its member. */
+  staysLearner = false;
   /** Whether its kernel responds. */
   isPowered = true;
   /** Its database may have a damaged page, so it may be rebuilt; see faults/rot.ts. */
@@ -64,6 +67,8 @@ export class Host {
   isRotten = false;
   onOpened: ProcessParts['onOpened'] | undefined;
   onQuarantined: (() => void) | undefined;
+  onLogged: ((message: string) => void) | undefined;
+  private status: Member['replica']['status'] | undefined;
   private incarnation = 0;
   private endListeners: (() => void)[] = [];
   private readonly options: HostOptions;
@@ -83,6 +88,11 @@ export class Host {
       trace: around.trace,
       rates: around.diskRates,
     });
+  }
+
+  /** The voters according to its member, which may have stopped since. */
+  get votersLastSeen(): ReadonlySet<MemberId> {
+    return this.status?.voters ?? new Set();
   }
 
   /** Starts the member from the current disk. */
@@ -105,7 +115,10 @@ export class Host {
       logger: this.logger(),
       isRotten: () => this.isRotten,
       isDamaged: () => this.isDamaged,
-      onOpened: (process, member) => this.onOpened?.(process, member),
+      onOpened: (process, member) => {
+        this.status = member.replica.status;
+        this.onOpened?.(process, member);
+      },
       onEnd: (how, reason) => {
         this.process = undefined;
         this.disk.killed();
@@ -169,8 +182,10 @@ export class Host {
   private logger(): Logger {
     const log =
       (level: string) =>
-      (message: string, fields: LogFields = {}): void =>
+      (message: string, fields: LogFields = {}): void => {
         this.note('log', `${level}: ${message}${detailOf(fields)}`);
+        this.onLogged?.(message);
+      };
     return { debug() {}, info: log('info'), warn: log('warn'), error: log('error') };
   }
 

@@ -37,6 +37,7 @@ import {
 } from '../../../node/src/server/index.ts';
 import type { DurableState, MemberObserver, StopReason } from '../checks/observer.ts';
 import type { SimDisk } from '../disk/sim-disk.ts';
+import type { Scenario } from '../scenario.ts';
 import { ProcessClock, type MachineClock } from '../world/clock.ts';
 import type { Network } from '../world/network.ts';
 import type { SimRandom } from '../world/random.ts';
@@ -70,6 +71,7 @@ export interface ProcessParts {
   readonly observer: MemberObserver;
   readonly logger: Logger;
   readonly checkpointFromBytes?: number | undefined;
+  readonly limits?: Scenario['limits'];
   interruptsSnapshots(): boolean;
   /** Whether a fault has changed a value in this member's database, or in any member's. */
   isRotten(): boolean;
@@ -147,6 +149,7 @@ export class SimProcess implements Endpoint {
     };
     const asker = simAsker({ host, clock, network, directory });
     const calls = new PeerCalls(asker, 5_000 + 2 * config.electionTimeoutMs);
+    const { largeDatabaseBytes, ...raftLimits } = this.parts.limits ?? {};
     const opened = await openMember({
       config,
       world,
@@ -159,6 +162,7 @@ export class SimProcess implements Endpoint {
       },
       walSegmentBytes: WAL_SEGMENT_BYTES,
       checkpointFromBytes: this.parts.checkpointFromBytes,
+      raftLimits,
       end: {
         onFatal: (error) => this.fail(error),
         onRemoved: () => this.finish('stop', 'removed from the cluster'),
@@ -169,6 +173,7 @@ export class SimProcess implements Endpoint {
     // Every second member yields after each step of a multi-key operation. All members must still
     // reach the same state.
     if (/[13579]$/.test(host)) member.state.pace = { largeKeys: 0, sliceMs: 0 };
+    if (largeDatabaseBytes !== undefined) member.catchUp.largeDatabaseBytes = largeDatabaseBytes;
     this.clusterId = boot.clusterId;
     const spy = watchMember({ member, boot, host, incarnation, observer });
     observer.started(host, incarnation, member.localId, spy.durable.term);

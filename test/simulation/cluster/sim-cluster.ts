@@ -40,6 +40,7 @@ export class SimCluster implements Directory {
       directory: this,
       diskRates: () => this.diskRates,
       checkpointFromBytes: scenario.checkpointFromBytes,
+      limits: scenario.limits,
       interruptsSnapshots: () => this.interruptsSnapshots,
       // Members also disagree after their histories have forked.
       isAnyRotten: () => scenario.forksHistory === true || this.hosts.some((host) => host.isRotten),

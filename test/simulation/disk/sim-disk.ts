@@ -42,6 +42,8 @@ export class SimDisk {
   private readonly locks = new Map<string, MountedDisk>();
   private readonly failing: { operation: 'datasync' | 'write'; code: 'EIO' }[] = [];
   private capacityBytes: number | undefined;
+  /** The end of the last stall. A disk that is full or fails stops its process instead. */
+  stalledUntilMs = 0;
 
   constructor(parts: OperationQueueParts) {
     this.name = parts.name;
@@ -156,6 +158,7 @@ export class SimDisk {
   /** Delays operations on paths that contain `part` until that time, except synchronous reads. */
   stall(untilMs: number, part = ''): void {
     this.queue.stall(untilMs, part);
+    this.stalledUntilMs = Math.max(this.stalledUntilMs, untilMs);
   }
 
   delaySyncs(delayMs: number): void {

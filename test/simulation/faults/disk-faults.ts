@@ -139,7 +139,7 @@ const rollback: FaultMaker = (fault, nemesis) => {
 
 /** As many members as the cluster can lose, followers first. None if a member is already down. */
 function someOthers(nemesis: Nemesis, host: Host): Host[] {
-  const members = nemesis.memberHosts();
+  const members = nemesis.voterHosts();
   if (!nemesis.allServe() || nemesis.disturbances > 0) return [];
   const leader = nemesis.parts.cluster.leader();
   const others = members.filter((one) => one !== host && one !== leader);

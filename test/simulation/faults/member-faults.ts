@@ -13,8 +13,11 @@ type MemberFault =
   | 'defragment'
   | 'restore';
 
-/** A smaller cluster could not tolerate any further fault. */
-const FEWEST_MEMBERS = 3;
+/**
+ * As in etcd, if a leader removes itself from two voters and the other misses the commit, that one
+ * waits for it forever.
+ */
+const FEWEST_VOTERS = 2;
 
 const add =
   (isLearner: boolean): FaultMaker =>
@@ -32,7 +35,7 @@ const removeMember: FaultMaker = (fault, nemesis) => {
   const { operator } = nemesis.parts;
   const host = nemesis.target(fault);
   if (host?.entry === undefined || operator.isBusy) return undefined;
-  if (nemesis.memberHosts().length <= FEWEST_MEMBERS) return undefined;
+  if (!host.staysLearner && nemesis.voterHosts().length <= FEWEST_VOTERS) return undefined;
   if (nemesis.memberHosts().some(({ isDamaged }) => isDamaged) && !canSpare(nemesis, host))
     return undefined;
   operator.remove(host);

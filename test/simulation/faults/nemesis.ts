@@ -37,6 +37,8 @@ const HARMLESS_WHEN_STRICT: ReadonlySet<FaultKind> = new Set<FaultKind>([
   ...(['kill', 'power', 'crashAt', 'pause', 'clockJump', 'moveLeader'] as const),
 ]);
 
+const LOSES_STATE: readonly FaultKind[] = ['wipe', 'rollback', 'corrupt', 'rot', 'restore'];
+
 /** The error of an empty member whose --initial-cluster is out of date. */
 const OUTDATED_ENTRY = 'error validating peerURLs';
 /** The error of an empty member that cannot reach any peer. */
@@ -100,6 +102,8 @@ export class Nemesis {
 
   /** Schedules all faults relative to now. */
   start(): void {
+    for (const host of this.parts.cluster.hosts)
+      host.onLogged = (message) => this.checkLoss(host, message);
     for (const fault of this.parts.scenario.faults)
       this.parts.scheduler.after(fault.atMs, () => this.make(fault));
   }
@@ -133,6 +137,11 @@ export class Nemesis {
   /** Machines whose members are part of the cluster. */
   memberHosts(): Host[] {
     return this.parts.cluster.hosts.filter((host) => host.entry !== undefined);
+  }
+
+  /** Includes the learners that are about to be promoted. */
+  voterHosts(): Host[] {
+    return this.memberHosts().filter(({ staysLearner }) => !staysLearner);
   }
 
   allServe(): boolean {
@@ -169,7 +178,7 @@ export class Nemesis {
     const isAmnesia = kind === 'wipe' || kind === 'rollback';
     if (this.isStrict && isAmnesia) return !this.parts.operator.isBusy;
     if (this.disturbances > 0) return false;
-    if (this.parts.operator.isBusy || !this.allServe() || this.memberHosts().length < 3)
+    if (this.parts.operator.isBusy || !this.allServe() || this.voterHosts().length < 3)
       return false;
     const others = this.memberHosts().filter((one) => one !== host);
     const positions = others.map(({ process }) => process?.member?.raft());
@@ -256,6 +265,13 @@ export class Nemesis {
       this.refusals.delete(host.name);
       this.excused.delete(host.name);
     } else scheduler.after(200, () => this.watchDamaged());
+  }
+
+  /** A member that believes it has lost entries ends a term, or waits for all of its peers. */
+  private checkLoss(host: Host, message: string): void {
+    if (!message.includes('has lost acknowledged entries')) return;
+    if (!LOSES_STATE.some((kind) => kind in this.counts))
+      this.parts.violated('falseLoss', `${host.name}: ${message}`);
   }
 
   private make(fault: PlannedFault): void {

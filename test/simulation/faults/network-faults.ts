@@ -1,4 +1,7 @@
 // Partitioned and slow links between machines, including clients.
+import { utf8FromText } from '../../../node/src/base/index.ts';
+import { KVService } from '../../../node/src/wire/gen/rpc.ts';
+import { SimClient } from '../clients/index.ts';
 import type { Host } from '../cluster/host.ts';
 import type { FaultKind } from '../scenario.ts';
 import type { FaultMaker, Nemesis } from './nemesis.ts';
@@ -16,6 +19,9 @@ type NetworkFault =
 export type Link = readonly [from: string, to: string];
 
 const DEFAULT_MS = 1_000;
+/** The other side of a partition usually has a leader by then. */
+const ELECTED_MS = 1_800;
+const UNUSED = { key: utf8FromText('probe') };
 
 /** Temporarily cuts all links between two sides: the target and the rest, or a random split. */
 const partition: FaultMaker = (fault, nemesis) => {
@@ -28,8 +34,24 @@ const partition: FaultMaker = (fault, nemesis) => {
   const one = alone === undefined ? names.slice(0, size) : [alone.name];
   const other = names.filter((name) => !one.includes(name));
   cutFor(nemesis, linksBetween(one, other), durationMs);
+  if (alone !== undefined && (fault.count ?? 0) > 0) diverge(nemesis, alone, fault.count ?? 0);
   return `${one.join(' ')} | ${other.join(' ')} for ${durationMs} ms`;
 };
+
+/** Gives the isolated host a long uncommitted tail, and the other side a longer log. */
+function diverge(nemesis: Nemesis, isolated: Host, writes: number): void {
+  const { cluster, scheduler } = nemesis.parts;
+  const client = new SimClient({ ...nemesis.parts, name: 'burst', unexpected() {} });
+  const burst = (host: Host, count: number): void => {
+    for (; count > 0; count--)
+      client.call(host.name, KVService.deleteRange, UNUSED, { timeoutMs: 2_000 }).catch(() => {});
+  };
+  burst(isolated, writes);
+  scheduler.after(ELECTED_MS, () => {
+    const leader = cluster.leader();
+    if (leader !== undefined && leader !== isolated) burst(leader, 1.5 * writes);
+  });
+}
 
 /** Cuts one pair of machines; all others can reach both. */
 const cut: FaultMaker = (fault, nemesis) => {

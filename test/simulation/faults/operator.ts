@@ -46,8 +46,9 @@ export class Operator {
     return this.restoring;
   }
 
-  /** Adds a member on an empty machine. A learner is promoted once it is ready. */
-  add(host: Host, isLearner: boolean): void {
+  /** Adds a member on an empty machine. A learner is promoted once it is ready, unless it stays one. */
+  add(host: Host, isLearner: boolean, staysLearner = false): void {
+    host.staysLearner = staysLearner;
     this.work(async () => {
       await this.addTo(host, isLearner);
     });
@@ -145,7 +146,7 @@ export class Operator {
     const id = await this.idOf(host);
     if (id === undefined) return;
     await this.enter(host);
-    if (!isLearner) return;
+    if (!isLearner || host.staysLearner) return;
     await this.untilDone(ClusterService.memberPromote, { id }, async () => {
       const member = (await this.list()).find((one) => one.id === id);
       return member === undefined || !member.isLearner;
@@ -223,7 +224,9 @@ export class Operator {
   }
 
   private someHost(tries: number): Host | undefined {
-    const serving = this.parts.cluster.hosts.filter(({ process }) => process?.isServing === true);
+    const serving = this.parts.cluster.hosts.filter(
+      ({ process, staysLearner }) => process?.isServing === true && !staysLearner,
+    );
     if (serving.length === 0) return undefined;
     const host = serving[tries % serving.length];
     assert(host !== undefined, 'the remainder is in range');

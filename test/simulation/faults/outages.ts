@@ -114,6 +114,7 @@ export function outageScenario(seed: number, how: string, members = 3): Scenario
   return {
     ...scenarioOf(seed, 'availability'),
     members,
+    learners: 0,
     faults,
     faultMs: laterMs + OUTAGE_MS,
     calmMs: 4_000,
@@ -124,8 +125,9 @@ export const outage: FaultMaker = (fault, nemesis) => {
   const { cluster, random, scheduler } = nemesis.parts;
   const [leader, victim] = [cluster.leader(), nemesis.target(fault)];
   if (!leader || !victim || nemesis.disturbances > 0 || !nemesis.allServe()) return undefined;
+  if (victim.staysLearner) return undefined;
   const { how = random.pick(OUTAGE_NAMES) } = fault;
-  const others = [...new Set([leader, ...nemesis.memberHosts()])].filter((host) => host !== victim);
+  const others = [...new Set([leader, ...nemesis.voterHosts()])].filter((host) => host !== victim);
   const chosen = OUTAGES[how]?.({ nemesis, victim, others, isLeader: victim === leader });
   if (chosen === undefined) throw new Error(`unknown outage ${how}`);
   const title = `${how} of the ${victim === leader ? 'leader' : 'follower'} ${victim.name}`;

@@ -23,7 +23,7 @@ export function planned(random: SimRandom, kind: FaultKind, atMs: number): Plann
     case 'partition':
       // Another member becomes leader without the old leader noticing.
       return random.onceIn(2)
-        ? { kind, atMs, target: 'leader', durationMs }
+        ? { kind, atMs, target: 'leader', durationMs, count: random.pick([0, 150]) }
         : { kind, atMs, durationMs };
     case 'defragment': {
       // Half of the time, a member crashes during or just after it.

@@ -1,10 +1,16 @@
 // Profiles turn a seed into a scenario: the cluster size, the clients and the mix of faults.
-import type { ArchivePlan, ClientCounts, FaultKind, PlannedFault, Scenario } from '../scenario.ts';
+import type { ClientCounts, Scenario } from '../scenario.ts';
 import { SimRandom } from '../world/random.ts';
-import { planned } from './planned.ts';
-
-/** The relative frequency of each kind of fault. */
-type Weights = Partial<Record<FaultKind, number>>;
+import {
+  EPISODE_MS,
+  drawArchive,
+  drawClients,
+  drawEpisodes,
+  drawFaults,
+  drawFlags,
+  drawLimits,
+  type Weights,
+} from './draws.ts';
 
 interface Profile {
   readonly name: string;
@@ -12,11 +18,13 @@ interface Profile {
   readonly about: string;
   /** The relative frequency of this profile when none is requested. */
   readonly weight: number;
-  readonly members: readonly number[];
+  /** The numbers of voters and of learners to choose from, if not the usual ones. */
+  readonly members?: readonly number[];
+  readonly learners?: readonly number[];
   readonly spareHosts: number;
   readonly faults: Weights;
-  /** Average true time between faults. */
-  readonly faultEveryMs: number;
+  /** Average true time between faults, unless they come in episodes. */
+  readonly faultEveryMs: number | 'episodes';
   /** The duration of the faults, and of the calm after them, if shorter than usual. */
   readonly phaseMs?: number;
   readonly clients?: Partial<ClientCounts>;
@@ -25,6 +33,8 @@ interface Profile {
   readonly sharedFlags?: Readonly<Record<string, string>>;
   /** Replaces what the seed has chosen. */
   readonly fixed?: Partial<Scenario>;
+  /** A full backlog would delay requests beyond the profile's bounds. */
+  readonly keepsLimits?: boolean;
   readonly lossy?: boolean;
   readonly archives?: boolean;
   readonly keepsCheckpoints?: boolean;
@@ -54,7 +64,6 @@ export const PROFILES: readonly Profile[] = [
     name: 'calm',
     about: 'no faults at all: what every client may expect',
     weight: 1,
-    members: [1, 3],
     spareHosts: 0,
     faults: {},
     faultEveryMs: 1_000,
@@ -63,7 +72,6 @@ export const PROFILES: readonly Profile[] = [
     name: 'network',
     about: 'partitions of all kinds, slow links, messages lost, doubled and reordered',
     weight: 3,
-    members: [3, 3, 5],
     spareHosts: 0,
     faults: { ...NETWORK, moveLeader: 1 },
     faultEveryMs: 1_500,
@@ -73,7 +81,6 @@ export const PROFILES: readonly Profile[] = [
     name: 'crash',
     about: 'killed processes, power failures, crashes at a disk operation and again in recovery',
     weight: 4,
-    members: [3, 3, 5],
     spareHosts: 0,
     faults: { ...CRASHES, ...DUTIES },
     faultEveryMs: 1_500,
@@ -83,6 +90,7 @@ export const PROFILES: readonly Profile[] = [
     about: 'one member alone, which crashes and loses power: nobody else remembers anything',
     weight: 2,
     members: [1],
+    learners: [0],
     spareHosts: 0,
     faults: { ...CRASHES, fsyncError: 1, diskFull: 1, stall: 1, defragment: 2, pause: 1 },
     faultEveryMs: 1_500,
@@ -91,7 +99,6 @@ export const PROFILES: readonly Profile[] = [
     name: 'disk',
     about: 'failed, full and stalled disks',
     weight: 2,
-    members: [3],
     spareHosts: 0,
     faults: {
       fsyncError: 3,
@@ -109,7 +116,7 @@ export const PROFILES: readonly Profile[] = [
     name: 'slow-disk',
     about: 'a leader whose disk is slow or hangs, or slow disks everywhere',
     weight: 1,
-    members: [3, 5],
+    members: [3, 4, 5],
     spareHosts: 0,
     faults: { slowDisk: 1 },
     faultEveryMs: 500,
@@ -119,22 +126,44 @@ export const PROFILES: readonly Profile[] = [
     name: 'availability',
     about: 'one failure at a time, during which every request must complete within a bound',
     weight: 3,
-    members: [3, 3, 5],
+    members: [3, 3, 4, 5],
     spareHosts: 0,
     faults: { outage: 1 },
     faultEveryMs: 500,
     flags: { ...LONG_LOG, 'pre-vote': 'true' },
     clients: { pauseMs: 300, maintenance: 0 },
+    keepsLimits: true,
     fixed: {
       network: { latencyMs: 0.5, jitterMs: 1, lossOneIn: 0, duplicateOneIn: 0, reorderOneIn: 0 },
       disk: { latencyMs: 0.1, syncLatencyMs: 2, slowOneIn: 0, slowMs: 0 },
     },
   },
   {
+    name: 'progress',
+    about: 'several faults at once, some of which last while the remaining quorum must commit',
+    weight: 6,
+    spareHosts: 0,
+    faults: {
+      kill: 2,
+      power: 3,
+      stall: 2,
+      stallLog: 3,
+      pause: 1,
+      partition: 4,
+      cut: 1,
+      cutOneWay: 2,
+      flap: 1,
+      slowNetwork: 1,
+      moveLeader: 2,
+    },
+    faultEveryMs: 'episodes',
+    flags: { 'snapshot-count': '60', 'snapshot-catchup-entries': '10' },
+    clients: { pauseMs: 300, watch: 1 },
+  },
+  {
     name: 'clock',
     about: 'pauses, clocks that jump and drift, leases',
     weight: 2,
-    members: [3, 5],
     spareHosts: 0,
     faults: { pause: 5, clockJump: 4, stall: 3, kill: 1, moveLeader: 1, cut: 1 },
     faultEveryMs: 1_500,
@@ -144,7 +173,7 @@ export const PROFILES: readonly Profile[] = [
     name: 'snapshot',
     about: 'members that lag get snapshots, which break off and come again',
     weight: 2,
-    members: [3, 5],
+    members: [2, 3, 3, 4, 5],
     spareHosts: 0,
     faults: { cut: 4, kill: 3, power: 2, interruptSnapshots: 3, crashAt: 3, defragment: 1 },
     faultEveryMs: 1_500,
@@ -155,7 +184,6 @@ export const PROFILES: readonly Profile[] = [
     name: 'membership',
     about: 'members come and go while anything happens',
     weight: 3,
-    members: [3, 3, 5],
     spareHosts: 2,
     faults: {
       addMember: 3,
@@ -176,7 +204,7 @@ export const PROFILES: readonly Profile[] = [
     name: 'amnesia',
     about: 'wiped disks and old copies of disks under the same member id',
     weight: 2,
-    members: [3, 5],
+    members: [3, 3, 4, 5],
     spareHosts: 0,
     faults: { rollback: 4, wipe: 3, kill: 2, cut: 2, partition: 2, pause: 1, moveLeader: 1 },
     faultEveryMs: 1_500,
@@ -186,7 +214,7 @@ export const PROFILES: readonly Profile[] = [
     name: 'corruption',
     about: 'bit flips, zeroed, torn and misdirected pages, lost directory entries',
     weight: 2,
-    members: [3, 5],
+    members: [3, 3, 4, 5],
     spareHosts: 0,
     faults: { corrupt: 5, kill: 1, power: 1, moveLeader: 1 },
     faultEveryMs: 3_000,
@@ -196,7 +224,6 @@ export const PROFILES: readonly Profile[] = [
     name: 'checkpoint',
     about: 'restarts from index checkpoints, some of them stale, foreign or damaged',
     weight: 2,
-    members: [1, 3],
     spareHosts: 0,
     faults: { ...CRASHES, spoilCheckpoint: 8, defragment: 2, diskFull: 1, writeError: 1, cut: 1 },
     faultEveryMs: 1_200,
@@ -208,7 +235,6 @@ export const PROFILES: readonly Profile[] = [
     name: 'restore',
     about: 'the whole cluster is lost and comes back from a snapshot, with its revisions moved on',
     weight: 1,
-    members: [1, 3],
     spareHosts: 0,
     faults: { restore: 2, kill: 2, cut: 1 },
     faultEveryMs: 4_000,
@@ -219,6 +245,7 @@ export const PROFILES: readonly Profile[] = [
     // Used only when requested by name.
     weight: 0,
     members: [1, 3, 3],
+    learners: [0],
     spareHosts: 1,
     faults: {
       moveLeader: 2,
@@ -240,6 +267,7 @@ export const PROFILES: readonly Profile[] = [
     // Used only when requested by name.
     weight: 0,
     members: [2, 3, 3, 4, 5],
+    learners: [0],
     spareHosts: 1,
     faults: {
       rot: 14,
@@ -270,6 +298,7 @@ export const PROFILES: readonly Profile[] = [
     // Used only when requested by name.
     weight: 0,
     members: [1, 2, 3, 3, 3, 4, 5, 5],
+    learners: [0],
     spareHosts: 2,
     faults: {},
     faultEveryMs: 1_000,
@@ -281,7 +310,6 @@ export const PROFILES: readonly Profile[] = [
     name: 'everything',
     about: 'all of it at once',
     weight: 4,
-    members: [3, 5],
     spareHosts: 2,
     faults: {
       ...CRASHES,
@@ -306,19 +334,8 @@ export const PROFILES: readonly Profile[] = [
   },
 ];
 
-const CLIENTS: ClientCounts = {
-  kv: 3,
-  txn: 2,
-  serial: 1,
-  watch: 3,
-  lease: 1,
-  lock: 0,
-  compact: 1,
-  maintenance: 1,
-  pauseMs: 60,
-  keys: 8,
-};
-
+const VOTERS = [1, 2, 3, 3, 3, 4, 5];
+const LEARNERS = [0, 0, 1, 2];
 const VERSIONS = ['3.7.3', '3.7.3', '3.7.3', '3.6.14'];
 const MIN_FAULT_MS = 8_000;
 const MAX_FAULT_MS = 25_000;
@@ -328,18 +345,23 @@ const CALM_MS = 15_000;
 export function scenarioOf(seed: number, profileName?: string): Scenario {
   const random = new SimRandom(seed).fork('scenario');
   const profile = profileName === undefined ? anyProfile(random) : named(profileName);
-  const members = random.pick(profile.members);
-  const faultMs = profile.phaseMs ?? random.between(MIN_FAULT_MS, MAX_FAULT_MS);
-  const hosts = members + profile.spareHosts;
+  const { faultEveryMs: everyMs, faults: weights } = profile;
+  const members = random.pick(profile.members ?? VOTERS);
+  const learners = random.pick(profile.learners ?? LEARNERS);
+  const usualMs =
+    everyMs === 'episodes' ? 2 * EPISODE_MS : random.between(MIN_FAULT_MS, MAX_FAULT_MS);
+  const faultMs = profile.phaseMs ?? usualMs;
+  const hosts = members + learners + profile.spareHosts;
   const shared = random.onceIn(2) ? profile.sharedFlags : {};
   return {
     seed,
     profile: profile.name,
     members,
-    spareHosts: profile.spareHosts,
+    learners,
+    spareHosts: learners + profile.spareHosts,
     faultMs,
     calmMs: profile.phaseMs ?? CALM_MS,
-    clients: clientsFor(random, profile),
+    clients: drawClients(random, profile.clients),
     network: {
       latencyMs: random.pick([0.2, 0.5, 2, 10]),
       jitterMs: random.pick([0.1, 1, 5]),
@@ -354,23 +376,22 @@ export function scenarioOf(seed: number, profileName?: string): Scenario {
       slowMs: random.pick([20, 200]),
     },
     clockDriftPpm: random.pick([0, 50, 500]),
-    flags: Array.from({ length: hosts }, () => ({ ...flagsFor(random, profile), ...shared })),
+    flags: Array.from({ length: hosts }, () => ({
+      ...drawFlags(random),
+      'max-learners': String(learners + 1),
+      ...profile.flags,
+      ...shared,
+    })),
     versions: Array.from({ length: hosts }, () => random.pick(VERSIONS)),
-    faults: planFaults(random, profile, faultMs),
+    faults:
+      everyMs === 'episodes'
+        ? drawEpisodes(random, weights, faultMs)
+        : drawFaults(random, weights, everyMs, faultMs),
+    ...(profile.keepsLimits !== true && { limits: drawLimits(random) }),
     ...(profile.keepsCheckpoints === true && { checkpointFromBytes: random.pick([1, 16_384]) }),
     ...(profile.forksHistory === true && { forksHistory: true }),
-    ...(profile.archives === true && { archive: planArchive(random) }),
+    ...(profile.archives === true && { archive: drawArchive(random) }),
     ...profile.fixed,
-  };
-}
-
-function planArchive(random: SimRandom): ArchivePlan {
-  return {
-    archivers: random.pick([1, 2]),
-    intervalMs: random.pick([100, 500, 1_000]),
-    baseEntries: random.pick([500, 1_000_000]),
-    mergeCount: random.pick([3, 10]),
-    faultOneIn: random.pick([8, 30]),
   };
 }
 
@@ -384,44 +405,4 @@ function named(name: string): Profile {
   if (found !== undefined) return found;
   const known = PROFILES.map((one) => one.name).join(', ');
   throw new Error(`there is no profile ${JSON.stringify(name)}; the profiles are ${known}`);
-}
-
-function clientsFor(random: SimRandom, { clients = {} }: Profile): ClientCounts {
-  const drawn = {
-    lock: random.pick([0, 0, 2]),
-    keys: random.pick([2, 8, 8, 30]),
-    pauseMs: random.pick([20, 60, 150]),
-    lease: random.pick([0, 1, 2]),
-  };
-  return { ...CLIENTS, ...drawn, ...clients };
-}
-
-/** Members of one cluster may be configured differently. */
-function flagsFor(random: SimRandom, { flags = {} }: Profile): Record<string, string> {
-  return {
-    'snapshot-count': random.pick(['100', '300', '10000']),
-    'snapshot-catchup-entries': random.pick(['10', '50', '5000']),
-    'compaction-batch-limit': random.pick(['4', '1000']),
-    'backend-batch-interval': random.pick(['10ms', '0s']),
-    'backend-batch-limit': random.pick(['20', '10000']),
-    'watch-progress-notify-interval': random.pick(['1s', '10m']),
-    'pre-vote': random.pick(['true', 'true', 'true', 'false']),
-    'max-snapshots': random.pick(['1', '5']),
-    'max-wals': random.pick(['1', '5']),
-    ...flags,
-  };
-}
-
-function planFaults(random: SimRandom, profile: Profile, faultMs: number): PlannedFault[] {
-  const kinds = Object.entries(profile.faults).flatMap(([kind, weight]) =>
-    // Object.entries loses the key type.
-    Array.from({ length: weight }, () => kind as FaultKind),
-  );
-  const faults: PlannedFault[] = [];
-  if (kinds.length === 0) return faults;
-  for (let atMs = 1_500; ;) {
-    atMs += Math.floor(random.fraction() * 2 * profile.faultEveryMs) + 1;
-    if (atMs >= faultMs) return faults;
-    faults.push(planned(random, random.pick(kinds), atMs));
-  }
 }

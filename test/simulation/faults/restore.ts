@@ -39,6 +39,7 @@ export async function restoreCluster(
   for (const host of hosts) {
     era = await writeMember(parts, host, { snapshot, initialCluster, token, revisionBump });
     host.entry = { initialCluster, state: 'existing', token };
+    host.staysLearner = false;
   }
   if (era === undefined) return;
   parts.say(`restored from index ${era.index}, revision ${era.revision}`);

@@ -94,6 +94,7 @@ const quieter: readonly Simplification[] = [
   (scenario) => ({ ...scenario, network: { ...scenario.network, reorderOneIn: 0 } }),
   (scenario) => ({ ...scenario, network: { ...scenario.network, jitterMs: 0 } }),
   (scenario) => quietDisk(scenario),
+  ({ limits: _, ...scenario }) => scenario,
   (scenario) => ({ ...scenario, clockDriftPpm: 0 }),
   (scenario) => ({ ...scenario, versions: [] }),
   (scenario) => ({ ...scenario, flags: [] }),

@@ -40,7 +40,7 @@ export class ProcessClock implements Clock {
   private readonly machine: MachineClock;
   private readonly scheduler: Scheduler;
   private readonly onError: (error: unknown) => void;
-  private pausedUntilMs = 0;
+  pausedUntilMs = 0;
   private ended = false;
 
   /** @param onError receives exceptions from the process's callbacks */

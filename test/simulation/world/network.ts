@@ -11,6 +11,8 @@ const RETRANSMIT_MS = 200;
 interface Link {
   cuts: number;
   extraDelayMs: number;
+  /** When a cut or a delay last ended. */
+  recoveredMs: number;
   /**
    * The arrival time of the last message. Later messages arrive after it unless they are reordered.
    */
@@ -73,11 +75,13 @@ export class Network {
   mend(from: string, to: string): void {
     const link = this.link(from, to);
     link.cuts = Math.max(0, link.cuts - 1);
+    link.recoveredMs = this.scheduler.nowMs;
     if (link.cuts === 0) this.release(link);
   }
 
   mendAll(): void {
     for (const link of this.links.values()) {
+      if (link.cuts > 0 || link.extraDelayMs > 0) link.recoveredMs = this.scheduler.nowMs;
       link.cuts = 0;
       link.extraDelayMs = 0;
       this.release(link);
@@ -90,7 +94,15 @@ export class Network {
   }
 
   slow(from: string, to: string, byMs: number): void {
-    this.link(from, to).extraDelayMs = byMs;
+    const link = this.link(from, to);
+    link.extraDelayMs = byMs;
+    link.recoveredMs = this.scheduler.nowMs;
+  }
+
+  /** Whether the link has been neither cut nor slow since that time. */
+  hasWorked(from: string, to: string, sinceMs: number): boolean {
+    const { cuts, extraDelayMs, recoveredMs } = this.link(from, to);
+    return cuts === 0 && extraDelayMs === 0 && recoveredMs <= sinceMs;
   }
 
   isCut(from: string, to: string): boolean {
@@ -140,6 +152,7 @@ export class Network {
       link = {
         cuts: 0,
         extraDelayMs: 0,
+        recoveredMs: 0,
         lastArrivalMs: 0,
         held: [],
         sent: 0,

@@ -57,7 +57,7 @@ export interface MemberDeps {
   /** Called when the member has been removed from the cluster and the process should exit. */
   readonly onRemoved: () => void;
   readonly landmarks: LandmarkFile;
-  readonly raftLimits?: Limits | undefined;
+  readonly raftLimits?: Partial<Limits> | undefined;
   readonly calls: Pick<PeerCalls, 'get' | 'peerReport' | 'landmarks' | 'hashKv'>;
   /** Forwards a learner promotion to the leader's peer port. */
   readonly promoteOnLeader: (leader: ClusterMember, id: MemberId) => Promise<void>;
