@@ -1,5 +1,6 @@
 // A simulated operator, who sends requests over the network like any client and retries until they
 // succeed.
+import type { ClusterMember } from '../../../node/src/apply/index.ts';
 import { assert, type MemberId } from '../../../node/src/base/index.ts';
 import type { Method } from '../../../node/src/wire/index.ts';
 import { ClusterService, MaintenanceService } from '../../../node/src/wire/gen/rpc.ts';
@@ -24,6 +25,8 @@ export interface OperatorParts {
   /** Called when a restored cluster starts at this revision. */
   eraBegan(revision: number): void;
 }
+
+type Listed = Pick<ClusterMember, 'id' | 'peerUrls' | 'isLearner'>;
 
 export class Operator {
   readonly parts: OperatorParts;
@@ -177,9 +180,26 @@ export class Operator {
     return members.find(({ peerUrls }) => peerUrls.includes(peerUrlOf(host.name)))?.id;
   }
 
-  private async list() {
-    const { members } = await this.ask(ClusterService.memberList, { linearizable: true });
-    return members;
+  private async list(): Promise<readonly Listed[]> {
+    for (let tries = 0; ; tries++) {
+      const listed = await this.attempt(tries, ClusterService.memberList, { linearizable: true });
+      const members = listed?.members ?? this.membersWithoutQuorum();
+      if (members !== undefined) return members;
+      await this.parts.scheduler.pause(RETRY_MS);
+    }
+  }
+
+  /** Once a second voter has been added, there is no quorum until the operator has started it. */
+  private membersWithoutQuorum(): readonly Listed[] | undefined {
+    const { cluster } = this.parts;
+    const hasStarted = ({ peerUrls }: Listed): boolean =>
+      cluster.host(hostIn(peerUrls[0] ?? '') ?? '').process?.member !== undefined;
+    const [newest] = cluster
+      .processes()
+      .flatMap(({ member }) => member ?? [])
+      .sort((one, other) => other.state.appliedIndex - one.state.appliedIndex);
+    const voters = newest?.membership.voters() ?? [];
+    return voters.length === 2 && !voters.every(hasStarted) ? newest?.membership.list() : undefined;
   }
 
   /**
@@ -210,17 +230,21 @@ export class Operator {
   /** Tries each member until one responds. */
   async ask<Req, Res>(method: Method<Req, Res>, request: Partial<Req>): Promise<Res> {
     for (let tries = 0; ; tries++) {
-      const host = this.someHost(tries);
-      if (host !== undefined) {
-        try {
-          const options = { timeoutMs: CALL_TIMEOUT_MS };
-          return await this.parts.client.call(host.name, method, request, options);
-        } catch {
-          // Try the next member.
-        }
-      }
+      const response = await this.attempt(tries, method, request);
+      if (response !== undefined) return response;
       await this.parts.scheduler.pause(RETRY_MS);
     }
+  }
+
+  private async attempt<Req, Res>(
+    tries: number,
+    method: Method<Req, Res>,
+    request: Partial<Req>,
+  ): Promise<Res | undefined> {
+    const host = this.someHost(tries);
+    if (host === undefined) return undefined;
+    const options = { timeoutMs: CALL_TIMEOUT_MS };
+    return this.parts.client.call(host.name, method, request, options).catch(() => undefined);
   }
 
   private someHost(tries: number): Host | undefined {
