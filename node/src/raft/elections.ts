@@ -19,10 +19,13 @@ const MAX_DOUBLINGS = 4;
 /** It has the longest log and would win again, so the others get this many timeouts to try. */
 const ABSTENTION_ELECTIONS = 3;
 
+/** A starting member has been without a leader for longer than any timeout. */
+const NEVER_HEARD = Infinity;
+
 export class Elections {
   role: Follower | Candidate | Leader;
   /** The ticks since this member last heard from a leader, or was one that heard from a quorum. */
-  private leaderlessTicks = Infinity;
+  private leaderlessTicks = NEVER_HEARD;
   /** The ticks until it campaigns. */
   private remainingTicks = 0;
   /** Spreads the timeouts of the members. */
@@ -43,6 +46,10 @@ export class Elections {
 
   get leader(): MemberId {
     return this.role.kind === 'leader' ? this.state.id : this.follower.leader;
+  }
+
+  get leading(): Leader | undefined {
+    return this.role.kind === 'leader' ? this.role : undefined;
   }
 
   get silentTicks(): number {

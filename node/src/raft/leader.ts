@@ -70,9 +70,11 @@ export class Leader {
 
   /** How long no quorum has advanced, or the leader's own disk has kept it from appending. */
   get stalledTicks(): number {
-    const { writeTicks, isBacklogFull } = this.state;
+    const { writeTicks, isBacklogFull, isDiskStalled } = this.state;
     if (isBacklogFull) return writeTicks;
-    const ticksOf = (feed: Feed): number => (feed.isReceivingSnapshot ? 0 : feed.stalledTicks);
+    // A snapshot can take minutes and has its own timeouts, but needs the leader's disk.
+    const ticksOf = (feed: Feed): number =>
+      feed.isReceivingSnapshot && !isDiskStalled ? 0 : feed.stalledTicks;
     return Math.abs(this.reachedByQuorum(-writeTicks, (feed) => -ticksOf(feed)));
   }
 

@@ -129,6 +129,29 @@ describe('a leader that cannot commit', () => {
     expect(group.member(2n).log.committed).toBe(3);
   });
 
+  test.each([
+    { hungDisks: [], keepsLeading: true },
+    { hungDisks: [1n], keepsLeading: false },
+  ])(
+    'waits for a snapshot only if its disk works: $keepsLeading',
+    ({ hungDisks, keepsLeading }) => {
+      const group = new Group(3);
+      const leader = group.member(1n);
+      group.delivers = without(3n);
+      write(group);
+      leader.log.release(leader.log.lastIndex);
+      for (const id of hungDisks) group.hungDisks.add(id);
+      const isPresent = hungDisks.length > 0 ? () => true : without(2n);
+      group.delivers = (message) => isPresent(message) && message.type !== MessageType.MsgSnap;
+      leader.unreachable(3n);
+      write(group);
+      group.tick(3);
+      expect(leader.progressOf(3n)?.isReceivingSnapshot).toBe(true);
+      group.tick(200);
+      expect(leader.isLeader).toBe(keepsLeading);
+    },
+  );
+
   test('holds at most 64 MiB and one proposal', () => {
     const group = new Group(3);
     const leader = group.member(1n);

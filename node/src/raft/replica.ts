@@ -1,14 +1,13 @@
 // One member of a Raft group, as a deterministic state machine without I/O. The server reports
 // events in any order, and then takes three kinds of work that finish independently: a write
 // (`startWrite`), messages (`flush`), and entries or a snapshot to apply (`nextToApply`).
-import { NO_MEMBER, assert, formatId, type MemberId } from '../base/index.ts';
-import { Entry, MessageType, type Message, type Snapshot } from '../wire/gen/raft.ts';
+import { NO_MEMBER, assert, type MemberId } from '../base/index.ts';
+import type { Entry, Message, Snapshot } from '../wire/gen/raft.ts';
 import { DiskCheck } from './disk-check.ts';
 import { Elections } from './elections.ts';
-import { ReaderTerm } from './extensions.ts';
 import type { PeerProgress } from './feed.ts';
 import type { Gate } from './gate.ts';
-import type { Leader } from './leader.ts';
+import { Inbox } from './inbox.ts';
 import type { Log } from './log.ts';
 import type { Members, ReplicaOptions } from './options.ts';
 import { reportOn, type PeerReport } from './peer-report.ts';
@@ -41,6 +40,7 @@ export class Replica {
   private readonly state: State;
   private readonly check: DiskCheck;
   private readonly elections: Elections;
+  private readonly inbox: Inbox;
 
   constructor(options: ReplicaOptions) {
     this.state = new State(options);
@@ -48,6 +48,7 @@ export class Replica {
     this.gate = this.state.gate;
     this.check = new DiskCheck(this.state);
     this.elections = new Elections(this.state, this.check);
+    this.inbox = new Inbox(this.state, this.elections, this.check);
   }
 
   get status(): ReplicaStatus {
@@ -63,7 +64,7 @@ export class Replica {
   }
 
   get isLeader(): boolean {
-    return this.leading !== undefined;
+    return this.elections.leading !== undefined;
   }
 
   /** The ticks since a follower last heard its leader, or a leader a quorum. */
@@ -73,23 +74,23 @@ export class Replica {
 
   /** Whether the commit index is current without asking anybody. */
   get isSoleLeader(): boolean {
-    return this.state.isSoleVoter && this.leading?.isEstablished === true;
+    return this.state.isSoleVoter && this.elections.leading?.isEstablished === true;
   }
 
   /** Whether a leadership transfer or a snapshot transfer is in progress. */
   get isTransferring(): boolean {
-    const { transfer, feeds = [] } = this.leading ?? {};
+    const { transfer, feeds = [] } = this.elections.leading ?? {};
     return transfer !== undefined || feeds.some((feed) => feed.isReceivingSnapshot);
   }
 
   /** The last entry that a peer has acknowledged to this leader, or 0. */
   matchOf(id: MemberId): number {
-    return this.leading?.feedTo(id)?.match ?? 0;
+    return this.elections.leading?.feedTo(id)?.match ?? 0;
   }
 
   /** Undefined unless this member leads and `id` is one of its peers. */
   progressOf(id: MemberId): PeerProgress | undefined {
-    return this.leading?.feedTo(id);
+    return this.elections.leading?.feedTo(id);
   }
 
   /** The ticks for which the log has had uncommitted entries without any being committed. */
@@ -99,18 +100,24 @@ export class Replica {
 
   /** For the stale-disk check of a starting peer. */
   reportOn(peer: MemberId): PeerReport {
-    return reportOn(peer, this.state, this.leading);
+    return reportOn(peer, this.state, this.elections.leading);
   }
 
   // Requests.
 
   get canPropose(): boolean {
-    return this.leading?.canAppend ?? (this.leader !== NO_MEMBER && this.silentTicks < DOUBT_TICKS);
+    return (
+      this.elections.leading?.canAppend ??
+      (this.leader !== NO_MEMBER && this.silentTicks < DOUBT_TICKS)
+    );
   }
 
   /** If not, the leader would probably put an empty entry in place of a membership change. */
   get canChangeMembers(): boolean {
-    return this.leading?.canChangeMembers ?? this.log.term(this.log.applied) === this.state.term;
+    return (
+      this.elections.leading?.canChangeMembers ??
+      this.log.term(this.log.applied) === this.state.term
+    );
   }
 
   /** Whether a proposal made now enters the log in this term or never, and at most once. */
@@ -133,11 +140,11 @@ export class Replica {
 
   /** The request can be lost. No context may be used twice in a cluster, even for a retry. */
   read(context: Uint8Array): void {
-    this.routeRead(this.state.id, context, this.state.term);
+    this.inbox.routeRead(this.state.id, context, this.state.term);
   }
 
   transferTo(id: MemberId): void {
-    this.leading?.transferTo(id);
+    this.elections.leading?.transferTo(id);
   }
 
   // Events.
@@ -173,45 +180,16 @@ export class Replica {
     this.elections.tick();
     const { role } = this.elections;
     if (role.kind === 'follower' && role.isStuck)
-      this.endTerm('keeps sending entries that do not match the log');
+      this.inbox.endTerm('keeps sending entries that do not match the log');
   }
 
   receive(message: Message): void {
-    if (this.check.isCollecting) return;
-    const { type, from, term, entries } = message;
-    const isFromPeer = from !== this.state.id && from !== NO_MEMBER;
-    switch (type) {
-      case MessageType.MsgApp:
-      case MessageType.MsgHeartbeat:
-      case MessageType.MsgSnap:
-      case MessageType.MsgTimeoutNow:
-        return isFromPeer ? this.fromLeader(message) : undefined;
-      case MessageType.MsgAppResp:
-      case MessageType.MsgHeartbeatResp:
-      case MessageType.MsgVoteResp:
-      case MessageType.MsgPreVoteResp:
-      case MessageType.MsgReadIndexResp:
-        return isFromPeer ? this.onResponse(message) : undefined;
-      case MessageType.MsgVote:
-      case MessageType.MsgPreVote:
-        return isFromPeer ? this.elections.onVoteRequest(message) : undefined;
-      case MessageType.MsgProp:
-        if (entries.length > 0 && (term === 0 || this.passesFence(message)))
-          this.state.options.host.onProposal(message);
-        return;
-      case MessageType.MsgReadIndex:
-        if (entries.length === 1 && from !== NO_MEMBER)
-          this.routeRead(from, entries[0]!.data, ReaderTerm.of(message));
-        return;
-      case MessageType.MsgTransferLeader:
-        return term === 0 || term === this.state.term ? this.transferTo(from) : undefined;
-      default:
-    }
+    if (!this.check.isCollecting) this.inbox.receive(message);
   }
 
   /** Messages to the peer may have been lost. */
   unreachable(id: MemberId): void {
-    this.leading?.feedTo(id)?.onUnreachable();
+    this.elections.leading?.feedTo(id)?.onUnreachable();
   }
 
   /** The peer's process seems to be gone. */
@@ -220,7 +198,7 @@ export class Replica {
   }
 
   snapshotEnded(to: MemberId, isDelivered: boolean): void {
-    this.leading?.feedTo(to)?.onSnapshotEnded(isDelivered);
+    this.elections.leading?.feedTo(to)?.onSnapshotEnded(isDelivered);
   }
 
   /** Call when a membership change or a snapshot is applied. */
@@ -230,7 +208,7 @@ export class Replica {
     state.voters = new Set(voters);
     state.learners = new Set(learners);
     assert(!learners.some((id) => state.voters.has(id)), 'no member is both voter and learner');
-    this.leading?.onMembersChanged();
+    this.elections.leading?.onMembersChanged();
     if (wasLeaderListed && !state.voters.has(leader)) this.elections.abandon(leader);
   }
 
@@ -243,7 +221,7 @@ export class Replica {
 
   finishWrite(): void {
     this.state.finishWrite();
-    this.leading?.advance();
+    this.elections.leading?.advance();
     this.elections.tally();
   }
 
@@ -260,7 +238,7 @@ export class Replica {
 
   /** If so, a flush with `sendsDeferred` should follow within a few milliseconds. */
   get hasDeferred(): boolean {
-    return this.leading?.hasDeferred === true;
+    return this.elections.leading?.hasDeferred === true;
   }
 
   /** Committed entries are on a quorum's disks, so they need not be on this member's. */
@@ -280,11 +258,6 @@ export class Replica {
     if (index >= log.base.index) this.state.snapshot = undefined;
   }
 
-  private get leading(): Leader | undefined {
-    const { role } = this.elections;
-    return role.kind === 'leader' ? role : undefined;
-  }
-
   private concludeDiskCheck(): void {
     const { state, check, elections } = this;
     if (!check.isCollecting || !check.conclude()) return;
@@ -295,68 +268,5 @@ export class Replica {
     if (term > state.term) elections.enterTerm(term);
     // Nobody counts this vote, and it rules out a second one.
     if (term === reportedTerm && state.vote === NO_MEMBER) state.voteFor(state.id);
-  }
-
-  private fromLeader(message: Message): void {
-    const { state, elections, log } = this;
-    const { type, from, term, commit } = message;
-    if (term < state.term) {
-      // Otherwise that leader would never learn of this term, and this member never rejoin.
-      if (type === MessageType.MsgApp || type === MessageType.MsgHeartbeat)
-        state.send(MessageType.MsgAppResp, from).reject = !state.isTermDurable;
-      return;
-    }
-    if (term > state.term) elections.enterTerm(term);
-    // A term has two leaders only if voters have lost their votes. The history check handles that.
-    if (this.isLeader) return;
-    if (type === MessageType.MsgTimeoutNow) return elections.campaign('transfer');
-    if (type === MessageType.MsgHeartbeat && commit > log.lastIndex) {
-      // The stale-disk check has missed this if the leader did not report.
-      this.check.addLost({ index: commit, term });
-      return this.endTerm(`expects index ${commit}, but the log ends at ${log.lastIndex}`);
-    }
-    elections.follow().receive(message);
-  }
-
-  private onResponse(message: Message): void {
-    const { state, elections } = this;
-    const { type, from, term, entries } = message;
-    if (term < state.term || !(state.voters.has(from) || state.learners.has(from))) return;
-    // A granted pre-vote only repeats the term that was asked about.
-    if (term > state.term && (type !== MessageType.MsgPreVoteResp || message.reject))
-      elections.enterTerm(term);
-    const { role } = elections;
-    if (type === MessageType.MsgAppResp || type === MessageType.MsgHeartbeatResp) {
-      this.leading?.onResponse(message);
-    } else if (type === MessageType.MsgReadIndexResp) {
-      if (entries.length === 1) state.options.host.onReadIndex(entries[0]!.data, message.index);
-    } else if (role.kind === 'candidate') {
-      role.count(message);
-      elections.tally();
-    }
-  }
-
-  private passesFence(message: Message): boolean {
-    if (message.term !== this.state.term) return false;
-    return this.leading?.feedTo(message.from)?.proposals.accepts(message) === true;
-  }
-
-  /** @param readerTerm the term of `from` when it made the request, if known */
-  private routeRead(from: MemberId, context: Uint8Array, readerTerm: number | undefined): void {
-    const { state, leading, leader } = this;
-    if (leading) return leading.read(from, context, readerTerm === state.term ? from : NO_MEMBER);
-    if (leader === NO_MEMBER) return;
-    const request = state.send(MessageType.MsgReadIndex, leader, 0);
-    request.from = from;
-    ReaderTerm.set(request, readerTerm);
-    request.entries = [Entry.create({ data: context })];
-  }
-
-  private endTerm(evidence: string): void {
-    const { id, term, options } = this.state;
-    options.logger.error(
-      `${formatId(id)} has lost acknowledged entries: the leader of term ${term} ${evidence}`,
-    );
-    this.elections.enterTerm(term + 1);
   }
 }

@@ -74,4 +74,13 @@ export const availabilityMutants: readonly Mutant[] = [
     find: 'if (!isStream) return this.rejectAfter(call, this.delayMsOf(method, call, request));',
     replace: 'if (!isStream) return undefined;',
   },
+  {
+    name: 'learner-entries-awaited',
+    bug: 'A restarted voter waits for an uncommitted entry that only a learner has.',
+    like: 'Binnacle only',
+    profiles: ['regressions/progress-45.json', 'progress'],
+    file: 'raft/peer-report.ts',
+    find: 'const isVoter = [',
+    replace: 'const isVoter = [id, ',
+  },
 ];

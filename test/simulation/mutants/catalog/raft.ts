@@ -72,7 +72,7 @@ export const raftMutants: readonly Mutant[] = [
     bug: 'A follower accepts entries from the leader of an earlier term.',
     like: 'textbook',
     profiles: ['search/overwrites'],
-    file: 'raft/replica.ts',
+    file: 'raft/inbox.ts',
     find: '    if (term < state.term) {',
     replace: '    if (term < state.term && type !== MessageType.MsgApp) {',
   },
