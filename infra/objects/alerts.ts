@@ -56,6 +56,8 @@ function selector({ namespace, name }: AlertParams): string {
 function leadership(params: AlertParams): Alert[] {
   const or = `or vector(${params.members}))`;
   const up = `(count(up${selector(params)} == 1) or vector(0))`;
+  const isStalled = `binnacle_server_advancing${selector(params)} == 0`;
+  const working = `(count(up${selector(params)} == 1 unless on (instance) ${isStalled}) or vector(0))`;
   const wanted = `(max(binnacle_wanted_members${selector(params)}) ${or}`;
   const isVoter = selector(params).replace('}', ',role="voter"}');
   const voters = `(max(binnacle_cluster_members${isVoter}) ${or}`;
@@ -66,7 +68,7 @@ function leadership(params: AlertParams): Alert[] {
       severity: 'critical',
       for: '1m',
       expr: `etcd_server_has_leader${selector(params)} == 0`,
-      summary: '{{ $labels.pod }} has no leader and cannot accept writes.',
+      summary: '{{ $labels.pod }} has no leader that commits writes.',
     },
     {
       alert: 'BinnacleMemberDown',
@@ -81,9 +83,17 @@ function leadership(params: AlertParams): Alert[] {
       runbook: 'quorum-at-risk',
       severity: 'critical',
       for: '5m',
-      expr: `${up} < ${voters} and ${up} < floor(${voters} / 2) + 2`,
+      expr: `${working} < ${voters} and ${working} < floor(${voters} / 2) + 2`,
       summary:
-        'Only {{ $value }} members are reachable; the cluster cannot tolerate another failure.',
+        'Only {{ $value }} members are reachable and advancing; the cluster cannot tolerate another failure.',
+    },
+    {
+      alert: 'BinnacleMemberNotAdvancing',
+      runbook: 'member-not-advancing',
+      severity: 'warning',
+      for: '3m',
+      expr: `${isStalled} unless binnacle_disk_stalled${selector(params)} == 1`,
+      summary: '{{ $labels.pod }} is running, but does not keep up with the cluster.',
     },
     {
       alert: 'BinnaclePeerLinkBroken',
@@ -91,7 +101,8 @@ function leadership(params: AlertParams): Alert[] {
       severity: 'warning',
       for: '2m',
       expr: `max by (from, to) (binnacle_peer_link_broken${selector(params)}) == 1`,
-      summary: 'The link from {{ $labels.from }} to {{ $labels.to }} is broken.',
+      summary:
+        'The link from {{ $labels.from }} to {{ $labels.to }} is broken, or drops large packets.',
     },
     {
       alert: 'BinnacleLeaderChanges',

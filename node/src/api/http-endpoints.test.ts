@@ -2,6 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import { EtcdError, SILENT_LOGGER } from '../base/index.ts';
 import { AlarmType } from '../wire/gen/rpc.ts';
+import { FakeClock } from '../base/testing/fake-clock.ts';
 import { httpEndpoints } from './http-endpoints.ts';
 import type { MemberApi } from './member-api.ts';
 
@@ -33,7 +34,8 @@ function ask(situation: Situation = {}) {
     linearizableRead: async () => {
       if (situation.readError !== undefined) throw situation.readError;
     },
-    disk: { isStalled: situation.isStalled ?? false },
+    progress: { healthProblem: situation.isStalled ? 'the disk is stalled' : undefined },
+    world: { clock: new FakeClock() },
     store: { range: () => ({}) },
   };
   const endpoints = httpEndpoints(

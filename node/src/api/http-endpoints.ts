@@ -1,8 +1,10 @@
 // The plain HTTP endpoints of the client port: /health, /livez, /readyz and /version (etcd:
 // server/etcdserver/api/etcdhttp/health.go, version.go).
-import { EMPTY_BYTES, type Logger, messageOf } from '../base/index.ts';
+import { EMPTY_BYTES, type Logger, messageOf, type Timer } from '../base/index.ts';
 import { AlarmType } from '../wire/gen/rpc.ts';
 import type { MemberApi } from './member-api.ts';
+
+const RECHECK_MS = 500;
 
 export interface HttpResult {
   readonly status: number;
@@ -100,10 +102,24 @@ export function alarmName(alarm: number): string {
 }
 
 async function read(member: MemberApi, serializable: boolean): Promise<void> {
-  // Liveness checks are serializable, and a restart would not help a stalled disk.
-  if (!serializable && member.disk.isStalled) throw new Error('the disk is stalled');
-  if (!serializable) await member.linearizableRead();
+  // Liveness checks are serializable, and a restart would help neither a disk nor a quorum.
+  if (!serializable) await confirmProgress(member);
   member.store.range(EMPTY_BYTES, undefined, { limit: 1 });
+}
+
+/** A read needs no disk, so it can succeed while nothing commits. On a stuck member, it waits. */
+async function confirmProgress(member: MemberApi): Promise<void> {
+  const { progress, world } = member;
+  let read: Promise<boolean> | undefined;
+  for (;;) {
+    if (progress.healthProblem !== undefined) throw new Error(progress.healthProblem);
+    read ??= member.linearizableRead().then(() => true);
+    let timer: Timer | undefined;
+    const recheck = new Promise<boolean>((resolve) => {
+      timer = world.clock.after(RECHECK_MS, () => resolve(false));
+    });
+    if (await Promise.race([read, recheck]).finally(() => timer?.cancel())) return;
+  }
 }
 
 function healthChecks(

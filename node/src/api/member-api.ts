@@ -52,7 +52,8 @@ export interface MemberApi {
     sizeOf: MvccStore['sizeOf'];
     readonly compactRevision: number;
   };
-  readonly disk: { readonly isStalled: boolean };
+  /** Why the member is not ready although reads may succeed; undefined if it is. */
+  readonly progress: { readonly healthProblem: string | undefined };
   readonly leases: LeaseView;
   readonly access: AccessControl;
   readonly quota: Quota;

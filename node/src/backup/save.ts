@@ -23,8 +23,10 @@ import {
   contentMark,
   openClient,
   surveyMembers,
+  withProgress,
   type SourceMember,
 } from './source.ts';
+import { isStalled, unlessStalled } from './stalled-source.ts';
 import { withTemporaryMember } from './temporary-member.ts';
 
 /** If a member fails during the copy, another one is tried. */
@@ -70,7 +72,7 @@ async function saveFromAny(
 ): Promise<Manifest> {
   const failed = new Set<bigint>();
   for (let attempt = 1; ; attempt++) {
-    const members = await membersWith(client, options);
+    const members = await withProgress(await membersWith(client, options), access);
     const member = chooseMember(members, failed) ?? chooseMember(members);
     if (member === undefined) throw new BackupError('Source', 'only learners are reachable');
     options.note?.(
@@ -80,7 +82,10 @@ async function saveFromAny(
       const replaces = await replacedBackup(client, destination, access);
       if (replaces)
         options.note?.(`warning: this cluster lacks the data of the earlier backup ${replaces}`);
-      const pin = () => pinnedSnapshot(client, member);
+      const other = chooseMember(members, new Set([...failed, member.id]));
+      // Waiting for the only source is better than failing.
+      const givesUp = async () => other?.isStalled === false && isStalled(member.endpoint, access);
+      const pin = () => unlessStalled(pinnedSnapshot(client, member), givesUp);
       return await copy(pin, member, access, destination, { ...options, replaces });
     } catch (error) {
       // The destination has already done its own retries.

@@ -4,6 +4,7 @@ import { Client, type StatusResult } from '../client/index.ts';
 import type { ClusterAccess } from './access.ts';
 import { BackupError } from './errors.ts';
 import type { ContentMark } from './manifest.ts';
+import { isStalled } from './stalled-source.ts';
 import { whileReachable } from './while-reachable.ts';
 
 const REQUEST_TIMEOUT_MS = 3_000;
@@ -15,6 +16,8 @@ export interface SourceMember {
   readonly role: 'leader' | 'follower' | 'learner';
   readonly appliedIndex: number;
   readonly status: StatusResult;
+  /** Set by `withProgress`. */
+  readonly isStalled?: boolean;
 }
 
 export function openClient(access: ClusterAccess): Client {
@@ -89,9 +92,21 @@ async function ask(
   }
 }
 
+/** Adds whether each member advances, which its status does not show. */
+export const withProgress = (
+  members: readonly SourceMember[],
+  access: Pick<ClusterAccess, 'tls'>,
+): Promise<SourceMember[]> =>
+  Promise.all(
+    members.map(async (one) => ({ ...one, isStalled: await isStalled(one.endpoint, access) })),
+  );
+
+export const stalledLast = (a: SourceMember, b: SourceMember): number =>
+  Number(a.isStalled === true) - Number(b.isStalled === true);
+
 /**
  * Prefers the most up-to-date follower, because a snapshot costs disk reads and memory. The leader
- * is used only if no other voter responds. A member without a leader comes last, because the
+ * is used only if no other voter advances. A member without a leader comes last, because the
  * cluster may have continued from other data without it.
  */
 export function chooseMember(
@@ -103,7 +118,7 @@ export function chooseMember(
     role === 'follower' ? appliedIndex + 1 : 0;
   return members
     .filter(({ id, role }) => role !== 'learner' && !without.has(id))
-    .sort((a, b) => isLed(b) - isLed(a) || rank(b) - rank(a))[0];
+    .sort((a, b) => isLed(b) - isLed(a) || stalledLast(a, b) || rank(b) - rank(a))[0];
 }
 
 /**

@@ -94,6 +94,10 @@ test('the source is the most up-to-date follower, the leader only if alone, and 
   expect(chooseMember(all, new Set([3n]))?.id).toBe(2n);
   expect(chooseMember(all, new Set([2n, 3n]))?.id).toBe(1n);
   expect(chooseMember([member(4n, 'learner', 1)])).toBeUndefined();
+  const stalled = (...ids: bigint[]) =>
+    all.map((one) => ({ ...one, isStalled: ids.includes(one.id) }));
+  expect(chooseMember(stalled(3n))?.id).toBe(2n);
+  expect(chooseMember(stalled(2n, 3n))?.id).toBe(1n);
   // This member was partitioned during a restore, so its data is obsolete.
   const left = [member(5n, 'follower', 1_000, 0n), member(6n, 'follower', 2_000, 0n)];
   expect(chooseMember([...left, ...all])?.id).toBe(3n);

@@ -9,7 +9,7 @@ import type { SealingKey } from './encryption.ts';
 import { BackupError, isBackupError } from './errors.ts';
 import type { ContentMark, Manifest, Verified } from './manifest.ts';
 import { readSnapshot } from './read-backup.ts';
-import { contentMark, openClient, surveyMembers } from './source.ts';
+import { contentMark, openClient, stalledLast, surveyMembers, withProgress } from './source.ts';
 import { withTemporaryMember, type TemporaryMember } from './temporary-member.ts';
 
 export interface VerifyOptions {
@@ -121,10 +121,10 @@ async function compareWithSource(
 ): Promise<boolean> {
   const client = openClient(source);
   try {
-    const members = await surveyMembers(client);
-    const member = members.find(
-      ({ status }) => formatId(status.header.clusterId) === manifest.cluster.id,
-    );
+    const members = await withProgress(await surveyMembers(client), source);
+    const member = members
+      .sort(stalledLast)
+      .find(({ status }) => formatId(status.header.clusterId) === manifest.cluster.id);
     if (member === undefined) return false;
     const revision = held.revision === held.compactRevision ? 0 : held.revision;
     const there = await contentMark(client, member.endpoint, revision);

@@ -61,6 +61,11 @@ export function diskProblemIn(metrics: string): DiskProblem | undefined {
   );
 }
 
+/** Whether the member does not advance. Version 0.4 reports only a stalled disk. */
+export const isStalledIn = (metrics: string): boolean =>
+  samplesIn(metrics, 'binnacle_server_advancing')[0]?.value === 0 ||
+  diskProblemIn(metrics) === 'stalled';
+
 export interface DataCheckState {
   readonly isDamaged: boolean;
   /** The share of pages with a checksum; undefined if it is not known. */

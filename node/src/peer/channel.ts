@@ -98,6 +98,7 @@ export class Channel {
 
   /** `flush` must follow. */
   transmit(message: Message, lane: Lane): void {
+    if (lane === 'probe') return this.posts.probe(message, this.dialedUrl ?? this.address.best);
     const { msgapp, message: general } = this.outbound;
     let queue: OutboundStream | PostQueue | undefined;
     if (lane === 'post') queue = this.posts;

@@ -43,6 +43,17 @@ export class PostQueue {
     return true;
   }
 
+  /** Posts one packet at once. Only its receiver learns whether it has arrived. */
+  probe(packet: Message, url: string): void {
+    const { context, id } = this.peer;
+    peerPost(url, PACKETS_PATH, encodeMessageFrame(packet), 'application/protobuf', {
+      agent: context.agent,
+      headers: context.headersFor(id),
+      timeoutMs: context.dialTimeoutMs,
+      signal: this.closing.signal,
+    }).catch(() => {});
+  }
+
   flush(): void {
     if (this.packets.length > 0 && !this.isPostingPackets) void this.postPackets();
     if (this.singles.length === 0) return;

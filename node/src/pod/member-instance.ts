@@ -99,10 +99,6 @@ export class MemberInstance {
     return this.running.serveProbe;
   }
 
-  get router(): RunningMember['router'] {
-    return this.running.router;
-  }
-
   get member(): Member {
     return this.running.member;
   }
@@ -115,7 +111,8 @@ export class MemberInstance {
     const { member, isServing } = this.running;
     if (this.stopping.signal.aborted) return 'the member is stopping';
     if (!isServing) return 'the member has not caught up with the cluster yet';
-    if (member.disk.isStalled) return 'the disk is stalled';
+    const { ownFault } = member.progress;
+    if (ownFault !== undefined) return ownFault;
     const own = member.membership.get(member.localId);
     if (own === undefined) return 'the member is not part of the cluster';
     return own.isLearner ? 'the member is a learner and is still catching up' : undefined;
@@ -135,7 +132,6 @@ export class MemberInstance {
     await prepareShutdown({
       ...this.deps,
       member,
-      router: this.router,
       isRemoved: this.isRemoved,
       warn: (code, reason) => this.deps.reporter.warn(code, reason),
     });

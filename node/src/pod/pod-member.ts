@@ -101,7 +101,6 @@ export class PodMember {
       this.rollouts = new RolloutGuard({
         ...this.ready,
         member: () => this.instance?.member,
-        isImpaired: (id) => this.instance?.router.isImpaired(id) === true,
       });
       this.rollouts.start();
     }

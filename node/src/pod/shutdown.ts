@@ -11,7 +11,6 @@ import {
 import type { KubernetesApi, EventReason } from '../kubernetes/index.ts';
 import type { Member } from '../server/index.ts';
 import type { Volume } from './disk.ts';
-import type { Router } from '../peer/index.ts';
 import type { PeerClient } from './peer-client.ts';
 import type { Pods } from './pods.ts';
 import { isScaledBelow, wantedMembers, type Scale } from './stateful-set.ts';
@@ -25,7 +24,6 @@ const TRANSFER_TIMEOUT_MS = 2_500;
 
 export interface ShutdownDeps {
   readonly member: Member;
-  readonly router: Pick<Router, 'isImpaired'>;
   readonly api: KubernetesApi;
   readonly pods: Pods;
   readonly client: PeerClient;
@@ -122,7 +120,7 @@ async function leave(deps: ShutdownDeps, replicas: number): Promise<string | und
  */
 async function removeSelf(deps: ShutdownDeps): Promise<void> {
   const { member, isRemoved } = deps;
-  assertHealthyQuorumStays(deps);
+  assertHealthyQuorumStays(member);
   let isOver = false;
   const untilRejected = async (): Promise<void> => {
     while (!isOver && !isRemoved()) await pause(member.world.clock, POLL_MS);
@@ -137,14 +135,11 @@ async function removeSelf(deps: ShutdownDeps): Promise<void> {
 }
 
 /** The pod stops in any case, but while it is a member, scaling up again restores the quorum. */
-export function assertHealthyQuorumStays({
-  member,
-  router,
-}: Pick<ShutdownDeps, 'member' | 'router'>): void {
-  const others = member.membership.voters().filter(({ id }) => id !== member.localId);
-  const impaired = others.filter(({ id }) => router.isImpaired(id, member.localId));
-  const healthy = others.filter(
-    (one) => !impaired.includes(one) && member.activeSinceMs(one.id) !== 0,
+export function assertHealthyQuorumStays({ membership, localId, progress }: Member): void {
+  const others = membership.voters().filter(({ id }) => id !== localId);
+  const healthy = others.filter(({ id }) => progress.isSound(id, localId));
+  const impaired = others.filter(
+    (one) => !healthy.includes(one) && progress.of(one.id) !== 'unreachable',
   );
   if (impaired.length === 0 || healthy.length > others.length / 2) return;
   const names = impaired.map(({ name }) => name).join(' and ');
@@ -192,7 +187,7 @@ async function transferLeadership(
   const candidates = member.membership
     .voters()
     .map(({ id }) => id)
-    .filter((id) => id !== member.localId && member.activeSinceMs(id) !== 0 && mayLead(id))
+    .filter((id) => id !== member.localId && member.progress.of(id) === 'advancing' && mayLead(id))
     .sort((a, b) => member.activeSinceMs(a) - member.activeSinceMs(b));
   for (const target of candidates) {
     if (!member.isLeader) return;

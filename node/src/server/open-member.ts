@@ -14,6 +14,7 @@ import { attributesOf } from './tls/own-urls.ts';
 import type { PeerCalls } from './peer-api/peer-calls.ts';
 import { StateMachine } from './member/state-machine.ts';
 
+const DURABLE_POLL_MS = 10;
 const PUBLISH_RETRY_MS = 100;
 
 /** Callbacks that terminate the process. */
@@ -141,6 +142,7 @@ export async function publish(
     try {
       await member.caughtUp();
       await member.propose(attributesOf(member, clientUrls()));
+      await acknowledgedIfLearner(member, stopping);
       logger.info('announced the name and client URLs of this member', {
         'local-member-id': formatId(localId),
         'cluster-id': formatId(member.membership.clusterId),
@@ -155,4 +157,15 @@ export async function publish(
       await pause(member.world.clock, PUBLISH_RETRY_MS);
     }
   }
+}
+
+/**
+ * Scripts promote a learner as soon as it is ready. The leader counts only what is on the learner's
+ * disk, and entries are applied before they get there.
+ */
+async function acknowledgedIfLearner(member: Member, stopping: () => boolean): Promise<void> {
+  const { log } = member.replica;
+  const index = log.committed;
+  while (member.membership.isLocalLearner && log.durable < index && !stopping())
+    await pause(member.world.clock, DURABLE_POLL_MS);
 }

@@ -56,7 +56,6 @@ const TLS_POLICY_GRACE_MS = 30_000;
 
 export interface RunningMember {
   readonly member: Member;
-  readonly router: Router;
   readonly metrics: Metrics;
   /**
    * Whether clients are being served. That starts once the member has applied everything committed
@@ -171,7 +170,6 @@ async function run(args: Omit<StartArgs, 'onCopyReady'>): Promise<RunningMember>
   let isServing = false;
   const running: RunningMember = {
     member,
-    router,
     metrics,
     get isServing() {
       return isServing;
@@ -208,7 +206,7 @@ function clientPorts(
 ): ClientPorts {
   const { config, logger } = member;
   const usage = new Usage(member, stages);
-  const failover = new Failover(member, router);
+  const failover = new Failover(member);
   registerRoutingMetrics(metrics.registry, { member, router, failover });
   const ports = new ClientPorts({
     failover,
@@ -329,7 +327,6 @@ async function openComponents(args: StartArgs): Promise<Components> {
   if (config.autoDefragment)
     tasks.add(
       new SpaceManager({
-        ...peers,
         member,
         calls,
         registry: metrics.registry,

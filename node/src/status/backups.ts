@@ -56,8 +56,12 @@ export function backupFindings(seen: Observation): Finding[] {
 
 function replacedData({ archive, backup, endpoints }: Observation): string | undefined {
   if (archive?.error.startsWith(REPLACED)) return archive.error.slice(REPLACED.length);
+  // A leader that is cut off has an old revision, which says nothing about the cluster.
   const { status } =
-    endpoints.find(({ status }) => status && status.leader === status.header.memberId) ?? {};
+    endpoints.find(
+      ({ status, isConfirmed }) =>
+        isConfirmed !== false && status && status.leader === status.header.memberId,
+    ) ?? {};
   if (status === undefined || backup === undefined) return undefined;
   const { revision } = status.header;
   if (isRestored({ revision, index: status.raftAppliedIndex })) return undefined;

@@ -1,18 +1,18 @@
 // Derives findings and advice from an observation, as a pure function.
 import { formatId, sizeText } from '../base/index.ts';
-import type { Member } from '../client/index.ts';
 import { sharedNodeWarning } from '../kubernetes/index.ts';
 import { archiveFindings } from './archive.ts';
 import { backupFindings } from './backups.ts';
 import { clockFindings } from './clocks.ts';
 import { dataCheckFindings } from './data-check.ts';
 import { linkFindings } from './links.ts';
-import { MAX_UNAPPLIED_ENTRIES, stateFindings, stopOf } from './member-states.ts';
-import { isMembers, nameOf, titleOf } from './names.ts';
+import { MAX_UNAPPLIED_ENTRIES, stateFindings } from './member-states.ts';
+import { nameOf } from './names.ts';
 import type { EndpointObservation, Observation } from './observation.ts';
-import { loginFindings, responds } from './rejections.ts';
+import { quorumFindings } from './quorum.ts';
+import { isReachable, loginFindings, responds } from './rejections.ts';
 import type { Finding } from './finding.ts';
-import { STATES, type Severity } from './states.ts';
+import type { Severity } from './states.ts';
 
 const DAY_MS = 24 * 3600 * 1000;
 const QUOTA_WARNING = 0.8;
@@ -20,24 +20,17 @@ const QUOTA_WARNING = 0.8;
 const FRAGMENTED_BYTES = 100 * 2 ** 20;
 const BEHIND_ENTRIES = 1_000;
 const SLOW_MS = 500;
-const SEE_MEMBERS = 'follow the advice for the individual members';
 const ORDER: readonly Severity[] = ['critical', 'warning', 'note'];
 
 /** Returns the most severe findings first; empty for a healthy cluster. */
 export function diagnose(seen: Observation): Finding[] {
   const responded = seen.endpoints.filter((one) => one.status !== undefined);
   if (!seen.endpoints.some(responds)) return [allUnreachable(seen)];
-  // A failed or rejected member list request says nothing about quorum.
-  const isListRejected =
-    !seen.hasQuorum &&
-    (seen.members.length === 0 ||
-      seen.endpoints.some((one) => one.needsLogin || one.audit?.isBlocking));
   const findings = [
     ...stateFindings(seen),
     ...loginFindings(seen.endpoints),
-    ...(isListRejected
-      ? [...leaderless(seen), ...unreachable(seen)]
-      : [...quorum(seen), ...membership(seen)]),
+    ...quorumFindings(seen),
+    ...(seen.members.length > 0 ? membership(seen) : []),
     ...linkFindings(seen),
     ...contents(responded),
     ...seen.endpoints.flatMap((one) =>
@@ -85,75 +78,9 @@ function allUnreachable({ endpoints }: Observation): Finding {
   };
 }
 
-function unreachable({ endpoints }: Observation): Finding[] {
-  return endpoints
-    .filter((one) => !responds(one))
-    .map(({ endpoint, error }) => ({
-      severity: 'warning',
-      what: `${endpoint} is unreachable: ${error ?? 'no response'}`,
-      advice: 'check that the member is running',
-    }));
-}
-
-/** Without a quorum, a login fails, and with it the request for the member list. */
-function leaderless({ endpoints }: Observation): Finding[] {
-  return endpoints
-    .filter(({ progress }) => progress?.leader === 0n)
-    .map((one) => ({
-      severity: 'critical',
-      what: `${nameOf(one, [])} has no leader, so it serves only serializable reads and accepts no login`,
-      advice: STATES['waiting-for-quorum'].advice,
-    }));
-}
-
 function placement({ nodes = [] }: Observation): Finding[] {
   const warning = sharedNodeWarning(nodes);
   return warning === undefined ? [] : [{ severity: 'warning', ...warning }];
-}
-
-function quorum(seen: Observation): Finding[] {
-  const voters = seen.members.filter((one) => !one.isLearner);
-  const silent = voters.filter((voter) => !isReachable(seen, voter));
-  const needed = Math.floor(voters.length / 2) + 1;
-  const alive = voters.length - silent.length;
-  const names = silent.map(titleOf).sort().join(', ');
-  // A restart does not help a member that has exited with a reason.
-  const haveReasons = silent.every((voter) => stopOf(voter, seen) !== undefined);
-  if (!seen.hasQuorum && alive < needed) {
-    const [its, those] =
-      silent.length === 1 ? ['its disk', 'that disk is'] : ['their disks', 'those disks are'];
-    return [
-      {
-        severity: 'critical',
-        what: `quorum is lost: ${alive} of ${voters.length} voting members are reachable, but ${needed} are required. Unreachable: ${names}`,
-        advice: haveReasons
-          ? SEE_MEMBERS
-          : `restart ${names} with ${its}, which loses no data. Only if ${those} permanently lost, run \`binnacle recover\` to continue from the newest remaining disk`,
-      },
-    ];
-  }
-  if (!seen.hasQuorum) {
-    return [
-      {
-        severity: 'critical',
-        what: `${alive} of ${voters.length} voting members are reachable, but they have no leader`,
-        advice: seen.endpoints.some(({ report }) => report?.states.length)
-          ? SEE_MEMBERS
-          : 'the members cannot reach each other: search their logs for "rejected", "timeout" and certificate errors, and check that the peer port (2380) is open between them',
-      },
-    ];
-  }
-  if (silent.length === 0) return [];
-  const spare = alive - needed;
-  return [
-    {
-      severity: 'warning',
-      what: `${names} ${silent.length === 1 ? 'is' : 'are'} unreachable; ${spare === 0 ? 'one more failure will make the cluster unavailable' : `the cluster can tolerate ${spare} more ${spare === 1 ? 'failure' : 'failures'}`}`,
-      advice: haveReasons
-        ? SEE_MEMBERS
-        : 'restart the member; if its disk is lost, remove it and add it again with an empty disk (automatic on Kubernetes)',
-    },
-  ];
 }
 
 function membership(seen: Observation): Finding[] {
@@ -273,8 +200,4 @@ function certificate(one: EndpointObservation, nowMs: number): Finding[] {
         'renewal has failed: check the log of the last job (`kubectl get jobs`), or replace the certificate (with kubeadm: `kubeadm certs renew all`); members reload it automatically',
     },
   ];
-}
-
-function isReachable(seen: Observation, member: Member): boolean {
-  return seen.endpoints.some((one) => responds(one) && isMembers(one, member));
 }

@@ -2,9 +2,10 @@
 import { formatId, sizeText } from '../base/index.ts';
 import type { Alarm, Member } from '../client/index.ts';
 import type { StoppedPeer } from '../wire/member-states.ts';
-import { isMembers, nameOf, titleOf } from './names.ts';
+import { nameOf, titleOf } from './names.ts';
 import type { EndpointObservation, Observation } from './observation.ts';
-import { responds } from './rejections.ts';
+import { isReachable } from './rejections.ts';
+import { quorumServes } from './views.ts';
 import { stateFinding, type Finding } from './finding.ts';
 import { STATES } from './states.ts';
 
@@ -28,9 +29,9 @@ export function stateFindings(seen: Observation): Finding[] {
 }
 
 /** Why an unreachable member has exited, if it has told a peer. */
-export function stopOf(member: Member, { endpoints }: Observation): StoppedPeer | undefined {
-  if (endpoints.some((one) => responds(one) && isMembers(one, member))) return undefined;
-  return endpoints
+export function stopOf(member: Member, seen: Observation): StoppedPeer | undefined {
+  if (isReachable(seen, member)) return undefined;
+  return seen.endpoints
     .flatMap(({ report }) => report?.stoppedPeers ?? [])
     .find(({ memberId }) => memberId === formatId(member.id));
 }
@@ -44,7 +45,7 @@ function endpointFindings(one: EndpointObservation, seen: Observation): Finding[
     void findings.push(stateFinding(name, ...state));
   const warn = (what: string, advice: string): void =>
     void findings.push({ severity: 'warning', what, advice });
-  if (status?.leader === 0n && seen.hasQuorum && reported.length === 0) add('no-leader');
+  if (status?.leader === 0n && quorumServes(seen) && reported.length === 0) add('no-leader');
   const unapplied = status === undefined ? 0 : status.raftIndex - status.raftAppliedIndex;
   if (unapplied > MAX_UNAPPLIED_ENTRIES) add('apply-backlog', `${unapplied} committed entries`);
   if (disk === 'stalled') add('disk-stalled');

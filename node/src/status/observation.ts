@@ -16,11 +16,15 @@ export interface EndpointObservation {
   readonly error: string | undefined;
   /** From the metrics. A login is a Raft entry, so a member that cannot apply one returns no `status`. */
   readonly progress?: Pick<StatusResult, 'leader' | 'raftIndex' | 'raftAppliedIndex'> | undefined;
+  /** A linearizable read through this endpoint succeeded, so a quorum follows its leader. */
+  readonly isConfirmed?: boolean;
+  /** The member list that this endpoint returned. */
+  readonly members?: readonly Member[] | undefined;
   /** The request was rejected because credentials were missing or invalid. */
   readonly needsLogin?: boolean;
   /** Set while the member cannot write its audit log. */
   readonly audit?: AuditFailure | undefined;
-  readonly brokenLinks?: readonly { readonly from: string; readonly to: string }[];
+  readonly brokenLinks?: readonly BrokenLink[];
   readonly disk?: DiskProblem | undefined;
   readonly dataCheck?: DataCheckState;
   readonly rejections?: Rejections | undefined;
@@ -34,6 +38,12 @@ export interface EndpointObservation {
   readonly hash: HashResult | undefined;
   readonly hashError?: string;
   readonly certificate: CertificateObservation | undefined;
+}
+
+export interface BrokenLink {
+  readonly from: string;
+  readonly to: string;
+  readonly dropsLargePackets: boolean;
 }
 
 export interface CertificateObservation {
@@ -76,9 +86,7 @@ export interface Observation {
   readonly endpoints: readonly EndpointObservation[];
   /** Empty if no member responded. */
   readonly members: readonly Member[];
-  /**
-   * True if the member list came from a linearizable read, false if from one member's local state.
-   */
+  /** A linearizable read succeeded through some member. That does not prove that writes do. */
   readonly hasQuorum: boolean;
   readonly alarms: readonly Alarm[];
   readonly alarmsError?: string;

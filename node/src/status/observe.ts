@@ -3,7 +3,7 @@
 import { connect } from 'node:tls';
 import type { KubeadmMember } from '../backup/control-plane/member.ts';
 import { isEtcdError } from '../base/index.ts';
-import type { Client, TlsOptions } from '../client/index.ts';
+import type { Client, Member, TlsOptions } from '../client/index.ts';
 import { plainMessageOf } from '../client/plain-message.ts';
 import { resolver } from '../platform/dns/resolver.ts';
 import {
@@ -14,7 +14,7 @@ import {
 } from '../client/metrics-text.ts';
 import { serverNameOf } from '../platform/x509/trust.ts';
 import { observeBackup, observeNode } from './backups.ts';
-import { readMetrics, readStates } from './metric.ts';
+import { readMetrics, readStates } from '../client/member-pages.ts';
 import { statusFromMetrics } from './poll.ts';
 import { brokenLinksIn } from './links.ts';
 import { memberNodes } from './member-nodes.ts';
@@ -43,42 +43,62 @@ export async function observe(cluster: Connection, options: ObserveOptions): Pro
   // Read first, so that no backup is newer than the members' responses.
   const backup = observeBackup(options.backupStatusFile);
   const node = cluster.node && (await observeNode(cluster.node));
-  // Without quorum, each request runs until its timeout, so send them in parallel.
-  const known = membersOf(cluster);
   const given = await observeEndpoints(cluster, endpoints);
   const seen = given.some((one) => one.status !== undefined)
-    ? await observeAll(cluster, options, given, await known)
+    ? await observeAll(cluster, options, given)
     : { endpoints: given, members: [], hasQuorum: false, alarms: [] };
   const nodes = await memberNodes(seen.members);
   return { ...seen, nodes, node, nowMs: Date.now(), backup };
 }
 
-type MemberList = Pick<Observation, 'members' | 'hasQuorum'>;
-
 async function observeAll(
   cluster: Connection,
   options: ObserveOptions,
   given: readonly EndpointObservation[],
-  { members, hasQuorum }: MemberList,
 ): Promise<Omit<Observation, 'nowMs' | 'backup'>> {
-  const known = new Set(members.flatMap((member) => member.clientUrls));
-  const others = [...known].filter((url) => given.every(({ endpoint }) => endpoint !== url));
-  const first = [
-    // A new member has no client URLs until it serves.
-    ...given.filter((one) => known.has(one.endpoint) || (!one.status && one.report !== undefined)),
-    ...(await observeEndpoints(cluster, others)),
-  ];
+  // A member that is cut off can have an outdated list, so the others' lists are followed too.
+  const all = [...given];
+  for (;;) {
+    const others = urlsOf(all).filter((url) => all.every(({ endpoint }) => endpoint !== url));
+    if (others.length === 0) break;
+    all.push(...(await observeEndpoints(cluster, others)));
+  }
+  const known = new Set(urlsOf(all));
+  // A new member has no client URLs until it serves.
+  const first = all.filter(
+    (one) => known.has(one.endpoint) || (!one.status && one.report !== undefined),
+  );
   // Members may advertise names that resolve only inside the cluster, so fall back to the given
   // endpoints.
   const isSilent = first.every((one) => one.status === undefined);
   const asked = isSilent ? [...new Set([...first, ...given])] : first;
   const endpoints = options.withHash ? await withHashes(cluster, asked) : asked;
+  const confirmed = all.filter((one) => one.isConfirmed);
+  const sources = confirmed.length > 0 ? confirmed : endpoints;
   const [alarms, archive] = await Promise.all([
-    alarmsOf(cluster, endpoints),
-    archiveOf(cluster, endpoints),
+    alarmsOf(cluster, sources),
+    archiveOf(cluster, sources),
   ]);
-  return { endpoints, members, hasQuorum, ...alarms, archive };
+  return {
+    endpoints,
+    members: membersIn(all),
+    hasQuorum: confirmed.length > 0,
+    ...alarms,
+    archive,
+  };
 }
+
+/** A list that a quorum has confirmed, or else that of the member which has applied most. */
+function membersIn(endpoints: readonly EndpointObservation[]): readonly Member[] {
+  const applied = ({ status }: EndpointObservation): number => status?.raftAppliedIndex ?? 0;
+  const lists = endpoints.filter(({ members }) => members !== undefined);
+  const newest =
+    lists.find((one) => one.isConfirmed) ?? lists.sort((a, b) => applied(b) - applied(a))[0];
+  return newest?.members ?? [];
+}
+
+const urlsOf = (endpoints: readonly EndpointObservation[]): string[] =>
+  membersIn(endpoints).flatMap(({ clientUrls }) => clientUrls);
 
 /** The leader knows most, and members of etcd know nothing. */
 async function archiveOf(cluster: Connection, endpoints: readonly EndpointObservation[]) {
@@ -90,18 +110,22 @@ async function archiveOf(cluster: Connection, endpoints: readonly EndpointObserv
   return cluster.withClient(query, [endpoint]).catch(() => undefined);
 }
 
-/** Tries a linearizable read, then falls back to one member's local state. */
-async function membersOf(cluster: Connection): Promise<MemberList> {
+/** Tries a linearizable read through one member, and falls back to its local state. */
+async function observeMembers(
+  cluster: Connection,
+  endpoint: string,
+  seen: Promise<EndpointObservation>,
+): Promise<Pick<EndpointObservation, 'members' | 'isConfirmed'>> {
+  if ((await seen).status === undefined) return {};
   const list = (serializable: boolean) =>
-    cluster.withClient((client) =>
+    withEndpoint(cluster, endpoint, (client) =>
       client.cluster.list({ serializable, timeoutMs: REQUEST_TIMEOUT_MS * 2 }),
-    );
-  try {
-    return { members: (await list(false)).members, hasQuorum: true };
-  } catch {
-    const remembered = await list(true).catch(() => undefined);
-    return { members: remembered?.members ?? [], hasQuorum: false };
-  }
+    ).catch(() => undefined);
+  const confirmed = await list(false);
+  return {
+    members: (confirmed ?? (await list(true)))?.members,
+    isConfirmed: confirmed !== undefined,
+  };
 }
 
 function observeEndpoints(
@@ -115,20 +139,24 @@ async function observeEndpoint(
   cluster: Connection,
   endpoint: string,
 ): Promise<EndpointObservation> {
-  const [seen, metrics, states] = await Promise.all([
-    observeStatus(cluster, endpoint),
+  const status = observeStatus(cluster, endpoint);
+  const [seen, list, metrics, states] = await Promise.all([
+    status,
+    observeMembers(cluster, endpoint, status),
     // Metrics are served even while every request fails.
     readMetrics(endpoint, cluster.tls, REQUEST_TIMEOUT_MS).catch(() => ''),
     observeStates(cluster, endpoint),
   ]);
   return {
     ...seen,
+    ...list,
     progress: statusFromMetrics(metrics),
     audit: auditFailureIn(metrics),
     brokenLinks: brokenLinksIn(metrics),
     disk: diskProblemIn(metrics),
     rejections: rejectionsIn(metrics),
-    ...states,
+    // A read has just timed out, so the first report may be from before the fault.
+    ...(list.isConfirmed === false ? await observeStates(cluster, endpoint) : states),
     dataCheck: dataCheckIn(metrics),
   };
 }

@@ -1,5 +1,7 @@
 // Findings about members that are up but reject requests, which must not be mistaken for members that are down.
-import type { EndpointObservation } from './observation.ts';
+import type { Member } from '../client/index.ts';
+import { isMembers } from './names.ts';
+import type { EndpointObservation, Observation } from './observation.ts';
 import type { Finding } from './finding.ts';
 
 /** Whether the member is up, even if it did not return its status. */
@@ -16,7 +18,11 @@ export const responds = ({
   disk === 'stalled' ||
   needsLogin === true ||
   audit !== undefined ||
+  report?.progress?.canCommit === false ||
   Boolean(report?.states.length);
+
+export const isReachable = ({ endpoints }: Observation, member: Member): boolean =>
+  endpoints.some((one) => responds(one) && isMembers(one, member));
 
 export function loginFindings(endpoints: readonly EndpointObservation[]): Finding[] {
   const denied = endpoints.filter(({ needsLogin }) => needsLogin === true);

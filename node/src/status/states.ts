@@ -55,7 +55,7 @@ const REPORTED: Readonly<Record<ReportedCode, State>> = {
   ),
   'waiting-for-quorum': critical(
     'is not serving yet: it is waiting for a leader, which requires a quorum',
-    'start the other members, and check that the peer port is open between them. If their disks are permanently lost, run `binnacle recover`',
+    'start the other members, and check that the peer port is open between them',
   ),
   'catching-up': warning(
     'is not serving yet: it is catching up with the leader',
@@ -64,6 +64,10 @@ const REPORTED: Readonly<Record<ReportedCode, State>> = {
   'installing-snapshot': warning(
     "is installing the leader's snapshot, and its clients wait meanwhile",
     'wait; if this repeats, check its disk and network',
+  ),
+  'not-advancing': critical(
+    'does not advance, so it sends its clients to other members and does not count toward the quorum',
+    'wait if it is receiving a snapshot. Otherwise check its links for an MTU mismatch; see docs/alerts/member-not-advancing.md',
   ),
   'not-admitted': warning(
     'is not serving yet: its data is new, and waits for a restore or for the cluster state ConfigMap',

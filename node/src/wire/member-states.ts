@@ -15,6 +15,7 @@ export type ReportedCode =
   | 'waiting-for-quorum'
   | 'catching-up'
   | 'installing-snapshot'
+  | 'not-advancing'
   | 'not-admitted'
   | 'writes-suspended'
   | 'diverged'
@@ -32,6 +33,21 @@ export interface StoppedPeer extends ReportedState {
   readonly memberId: string;
 }
 
+/** A `stalled` member is connected, but does not acknowledge or receive entries. */
+export type MemberProgress = 'advancing' | 'stalled' | 'unreachable';
+
+/** One member's view of the cluster. IDs are in hexadecimal. */
+export interface ProgressReport {
+  readonly isLeader: boolean;
+  /** It has a leader under which entries are committed. */
+  readonly canCommit: boolean;
+  readonly voters: readonly {
+    readonly memberId: string;
+    readonly name: string;
+    readonly progress: MemberProgress;
+  }[];
+}
+
 export interface StateReport {
   readonly name: string;
   /** In hexadecimal. Empty until the member has loaded its data. */
@@ -40,11 +56,13 @@ export interface StateReport {
   readonly stoppedPeers: readonly StoppedPeer[];
   /** The member's wall clock. Version 0.3 does not report it. */
   readonly nowMs?: number;
+  /** Reported since version 0.5, once the member has loaded its data. */
+  readonly progress?: ProgressReport;
 }
 
 /** Undefined if the text is not a report. */
 export function stateReportIn(json: string): StateReport | undefined {
-  const { name, memberId, states, stoppedPeers, nowMs } = fieldsOf(parsed(json));
+  const { name, memberId, states, stoppedPeers, nowMs, progress } = fieldsOf(parsed(json));
   if (!Array.isArray(states) || !Array.isArray(stoppedPeers)) return undefined;
   return {
     name: textOf(name),
@@ -52,6 +70,23 @@ export function stateReportIn(json: string): StateReport | undefined {
     states: states.map(stateOf),
     stoppedPeers: stoppedPeers.map(stateOf),
     ...(typeof nowMs === 'number' && { nowMs }),
+    ...progressIn(progress),
+  };
+}
+
+function progressIn(value: unknown): Pick<StateReport, 'progress'> {
+  const { isLeader, canCommit, voters } = fieldsOf(value);
+  if (!Array.isArray(voters)) return {};
+  const known = voters.map(fieldsOf).map(
+    ({ memberId, name, progress }) =>
+      ({
+        memberId: textOf(memberId),
+        name: textOf(name),
+        progress: progress === 'advancing' || progress === 'unreachable' ? progress : 'stalled',
+      }) as const,
+  );
+  return {
+    progress: { isLeader: isLeader === true, canCommit: canCommit === true, voters: known },
   };
 }
 

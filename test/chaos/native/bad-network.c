@@ -7,7 +7,7 @@
 // others enter by /proc/PID/fd/N. Then it carries frames, each direction of each pair of ports by its own rules, which
 // come as lines on standard input:
 //
-//   link FROM TO DELAY_US JITTER_US LOSS DUPLICATE REORDER CORRUPT     (chances in millionths)
+//   link FROM TO DELAY_US JITTER_US LOSS DUPLICATE REORDER CORRUPT MAX_BYTES     (chances in millionths; 0 bytes is no limit)
 //   stats                                                              prints what it did so far
 //
 // Nothing of it has a name on the machine but one tap, and the kernel removes everything when the process ends, which it
@@ -38,7 +38,7 @@
 static const uint64_t MILLION = 1000000;
 
 struct link {
-  uint32_t delay_us, jitter_us, loss, duplicate, reorder, corrupt;
+  uint32_t delay_us, jitter_us, loss, duplicate, reorder, corrupt, max_bytes;
   uint64_t last_due_us;
 };
 struct frame {
@@ -121,7 +121,7 @@ static void emit(const unsigned char *bytes, int length, int to, uint64_t due_us
 
 static void carry(const unsigned char *bytes, int length, int from, int to) {
   struct link *link = &links[from][to];
-  if (chance(link->loss)) {
+  if (chance(link->loss) || (link->max_bytes > 0 && (uint32_t)length > link->max_bytes)) {
     stats.lost++;
     return;
   }
@@ -225,8 +225,8 @@ static void obey(char *line) {
            (unsigned long long)stats.carried, (unsigned long long)stats.lost,
            (unsigned long long)stats.duplicated, (unsigned long long)stats.reordered,
            (unsigned long long)stats.corrupted, (unsigned long long)stats.delayed);
-  } else if (sscanf(line, "link %d %d %u %u %u %u %u %u", &from, &to, &link.delay_us, &link.jitter_us,
-                    &link.loss, &link.duplicate, &link.reorder, &link.corrupt) == 8 &&
+  } else if (sscanf(line, "link %d %d %u %u %u %u %u %u %u", &from, &to, &link.delay_us, &link.jitter_us,
+                    &link.loss, &link.duplicate, &link.reorder, &link.corrupt, &link.max_bytes) == 9 &&
              from >= 0 && from < ports && to >= 0 && to < ports) {
     links[from][to] = link;
     printf("ok\n");

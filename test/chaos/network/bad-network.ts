@@ -22,6 +22,8 @@ export interface LinkRules {
   readonly reorder?: number;
   /** Probability that one bit is flipped. */
   readonly corrupt?: number;
+  /** Larger frames are dropped without notice, as after an MTU mismatch. */
+  readonly maxBytes?: number;
 }
 
 export interface NetworkStats {
@@ -101,7 +103,9 @@ export class BadNetwork {
     const { delayMs = 0, jitterMs = 0, loss = 0, duplicate = 0, reorder = 0, corrupt = 0 } = rules;
     const times = [delayMs, jitterMs].map((ms) => Math.round(ms * 1000));
     const chances = [loss, duplicate, reorder, corrupt].map((one) => Math.round(one * 1e6));
-    await this.#command(`link ${[portOf(from), portOf(to), ...times, ...chances].join(' ')}`);
+    await this.#command(
+      `link ${[portOf(from), portOf(to), ...times, ...chances, rules.maxBytes ?? 0].join(' ')}`,
+    );
   }
 
   /** Blocks one direction and leaves the other unchanged. */

@@ -185,7 +185,7 @@ export class SimProcess implements Endpoint {
     this.questions = { ...peerEndpoints(member, this.parts.version), ...duties.endpoints };
     await duties.checkBeforeServing();
     const router = this.connect(opened, calls, spy.sent);
-    this.serve(opened, calls, new Failover(member, router));
+    this.serve(opened, calls, new Failover(member));
     member.start(router);
     duties.start();
     await publish(

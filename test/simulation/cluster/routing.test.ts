@@ -42,7 +42,7 @@ test.each([
       .brokenLinks()
       .map(({ from, to }) => `${position(from)}${position(to)}`);
   for (const host of hosts) expect(reported(host).sort()).toEqual(links.split(' ').sort());
-  expect(routerOn(hosts[0]).isImpaired(memberOn(hosts[1]).localId)).toBe(true);
+  expect(memberOn(hosts[0]).progress.isSound(memberOn(hosts[1]).localId)).toBe(false);
 
   network.mendAll();
   await story.forMs(6_000);
@@ -53,27 +53,25 @@ test.each([
   expect(memberOn(hosts[0]).raft().term).toBe(term);
 });
 
-test('an idle cluster adds only one report per second between followers, which finds a cut', async () => {
+test("an idle cluster adds few messages to Raft's, which find a cut between followers", async () => {
   const { story, hosts, cut, network } = await started(3);
   const before = network.messages;
   await story.forMs(10_000);
-  // Raft sends 400 heartbeats and responses, and the leader polls the versions.
-  expect(network.messages - before).toBeLessThan(480);
+  // Raft sends 400 heartbeats and responses, and the leader polls the versions. Reports, probes
+  // and the followers' read indexes add about 20 each.
+  expect(network.messages - before).toBeLessThan(520);
   cut('12');
   await story.forMs(8_000);
-  expect(hosts.map((host) => routerOn(hosts[0]).isImpaired(memberOn(host).localId))).toEqual([
-    false,
-    true,
-    true,
-  ]);
+  expect(hosts.map((host) => !memberOn(hosts[0]).progress.isSound(memberOn(host).localId))).toEqual(
+    [false, true, true],
+  );
 });
 
 test('a scale-down can remove an end of a broken link, but not the relay', async () => {
   const { story, hosts, cut } = await started(3);
   cut('01 10');
   await story.forMs(4_000);
-  const leave = (host: Host) => () =>
-    assertHealthyQuorumStays({ member: memberOn(host), router: routerOn(host) });
+  const leave = (host: Host) => () => assertHealthyQuorumStays(memberOn(host));
   expect(leave(hosts[1])).not.toThrow();
   expect(leave(hosts[2])).toThrow('broken peer link');
 });
@@ -137,5 +135,6 @@ test('after a late heartbeat, idle members stop checking their links between tic
   await story.forMs(1_000);
   const delaysMs = timers.flatMap(({ mock }) => mock.calls.map(([delayMs]) => delayMs));
   expect(delaysMs).toContain(100);
-  expect(delaysMs).not.toContain(50);
+  // A heartbeat that arrives at the moment of a tick causes a few. Constant checking causes 20.
+  expect(delaysMs.filter((delayMs) => delayMs === 50).length).toBeLessThan(10);
 });

@@ -205,11 +205,11 @@ test('a stalled member knows that it cannot serve once an entry needs its disk',
   stalled.state.pace.largeKeys = 0;
   followers[0]!.disk.stall(scheduler.nowMs + 5_000);
   await runFor(3_000);
-  expect(stalled.isBacklogFull).toBe(false);
+  expect(stalled.progress.isBacklogFull).toBe(false);
   const all = Uint8Array.of(0);
   void memberOf(leader).propose({ deleteRange: { key: all, rangeEnd: all, prevKv: false } });
   await runFor(200);
-  expect(stalled.isBacklogFull).toBe(true);
+  expect(stalled.progress.isBacklogFull).toBe(true);
   await runFor(3_000);
-  expect(stalled.isBacklogFull).toBe(false);
+  expect(stalled.progress.isBacklogFull).toBe(false);
 });

@@ -7,7 +7,13 @@ import type { Destination } from '../destination.ts';
 import type { SealingKey } from '../encryption.ts';
 import { isS3Url } from '../s3-url.ts';
 import { save } from '../save.ts';
-import { openClient, surveyMembers, type SourceMember } from '../source.ts';
+import {
+  openClient,
+  stalledLast,
+  surveyMembers,
+  withProgress,
+  type SourceMember,
+} from '../source.ts';
 import { recordVerified, type StatusSink } from '../status.ts';
 import { verify } from '../verify.ts';
 import { Archiver } from './archiver.ts';
@@ -132,8 +138,11 @@ class Connection {
     const { timeoutMs } = this;
     // If no member responds, the next attempt allows for a slow network or login.
     this.timeoutMs = CALL_TIMEOUT_MS;
-    const members = await membersByRecency(client, timeoutMs);
+    const recent = await membersByRecency(client, timeoutMs);
     this.timeoutMs = SURVEY_TIMEOUT_MS;
+    // The first decides whether the history has changed, so it must remain the most recent.
+    const others = await withProgress(recent.slice(1), this.access);
+    const members = [...recent.slice(0, 1), ...others.sort(stalledLast)];
     return members.map(({ id, role, endpoint }) => {
       const call = { endpoint, timeoutMs: CALL_TIMEOUT_MS };
       return {

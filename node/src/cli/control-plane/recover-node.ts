@@ -8,7 +8,7 @@ import { LOGIN_FLAGS, loginOf } from '../../command-line/login.ts';
 import { note } from '../../command-line/progress.ts';
 import { runRestore } from '../../recovery/bootstrap-from/run-restore.ts';
 import { recoverNode } from '../../recovery/kubeadm-node.ts';
-import { readStates } from '../../status/metric.ts';
+import { readStates } from '../../client/member-pages.ts';
 import { RESTORE_FLAGS } from '../restore.ts';
 
 const PASSED = ['from', 'name', 'time', 'revision', 'timeline', 'allow-unverified'];

@@ -3,7 +3,7 @@ import { Client } from '../../client/index.ts';
 import type { Command } from '../../command-line/commands.ts';
 import { EXIT_ERROR, InputError, UnsupportedError } from '../../command-line/errors.ts';
 import { boolFlag, textFlag, type Flags } from '../../command-line/flags.ts';
-import { readMetric } from '../../status/metric.ts';
+import { readMetric } from '../../client/member-pages.ts';
 import { memoryReport, speedReport, type Report } from './check-report.ts';
 import { printLines } from './format.ts';
 import { interruption } from './interruption.ts';

@@ -3,7 +3,7 @@ import { formatId } from '../../base/index.ts';
 import { archiveSummary } from '../../client/archive-summary.ts';
 import type { Member, TlsOptions } from '../../client/index.ts';
 import type { Health, MemberHealth } from '../../console/index.ts';
-import { readMetric } from '../../status/metric.ts';
+import { readMetric } from '../../client/member-pages.ts';
 import { diagnose } from '../../status/diagnose.ts';
 import { roleOf } from '../../status/member-notes.ts';
 import type { EndpointObservation, Observation } from '../../status/observation.ts';

@@ -27,7 +27,11 @@ export interface RoutedMember {
   readonly config: Timing;
   readonly world: { readonly clock: Clock; readonly random: Random };
   readonly logger: Logger;
-  readonly diskStalledMs: number;
+  readonly progress: {
+    readonly diskStalledMs: number;
+    seesStalled(id: MemberId): boolean;
+    isWaitingFor(id: MemberId): boolean;
+  };
   readonly membership: { isRemoved(id: MemberId): boolean };
   readonly snapshots: {
     receive(index: number, database: AsyncIterable<Uint8Array>): Promise<unknown>;

@@ -8,6 +8,7 @@ import { STREAM_COST, type Neighbor } from './neighbor.ts';
 import {
   Condition,
   contentOf,
+  isSmallOnly,
   reportIn,
   reportPacket,
   type Lane,
@@ -18,10 +19,11 @@ import { cheapestPaths } from './paths.ts';
 /** Reports stay frequent for this long after a search, until every peer knows that it has ended. */
 const LINGER_HEARTBEATS = 5;
 
-/** `to` receives nothing on the stream that it dials to `from`, although both are running. */
+/** Both are running, but `to` receives nothing on the stream that it dials to `from`, or nothing large. */
 export interface BrokenLink {
   readonly from: MemberId;
   readonly to: MemberId;
+  readonly dropsLargePackets: boolean;
 }
 
 export class LinkMap {
@@ -40,7 +42,14 @@ export class LinkMap {
     this.direct = direct;
     this.onPathChanged = onPathChanged;
     const process = member.world.random.uint32();
-    this.own = { process, sequence: 0, conditions: 0, timing: member.config, receptions: [] };
+    this.own = {
+      process,
+      sequence: 0,
+      conditions: 0,
+      timing: member.config,
+      receptions: [],
+      stalled: [],
+    };
   }
 
   /** Whether a stream has missed a heartbeat, so that it should be checked again soon. */
@@ -55,7 +64,7 @@ export class LinkMap {
     return [...reports].flatMap(([to, report]) =>
       (report?.receptions ?? [])
         .filter(({ from, isBroken }) => isBroken && reports.has(from))
-        .map(({ from }) => ({ from, to })),
+        .map((link) => ({ from: link.from, to, dropsLargePackets: isSmallOnly(link) })),
     );
   }
 
@@ -76,7 +85,11 @@ export class LinkMap {
       one.advance(stepMs, isSearching || this.carriesHeartbeats(one));
     }
     this.wasPaused = false;
-    if (isSearching || this.isOutdated || this.conditions() !== this.own.conditions) this.update();
+    const hasNews =
+      this.conditions() !== this.own.conditions ||
+      this.stalled().length > 0 ||
+      this.own.stalled.length > 0;
+    if (isSearching || this.isOutdated || hasNews) this.update();
     // Reports about that silence are waiting to be read, and are no reason to change paths.
     this.wasPaused = wasPaused;
   }
@@ -91,6 +104,7 @@ export class LinkMap {
       const isNeeded = this.carriesHeartbeats(one) ? !one.wasSentTo : isDue;
       one.wasSentTo = false;
       if (isNeeded && this.lingerMs <= 0) this.sendReport([one]);
+      if (one.isAlive && one.isMember) this.probe(one);
     }
     if (this.lingerMs > 0) this.sendReport(this.neighbors.values());
   }
@@ -101,7 +115,7 @@ export class LinkMap {
       .filter(({ id }) => !this.direct.lacksRouter(id))
       .map(({ inbound }) => inbound);
     const before = this.own;
-    this.own = { ...before, conditions: this.conditions(), receptions };
+    this.own = { ...before, conditions: this.conditions(), receptions, stalled: this.stalled() };
     this.isOutdated = this.wasPaused;
     if (!this.wasPaused) this.choosePaths();
     if (contentOf(before) === contentOf(this.own)) return;
@@ -133,7 +147,7 @@ export class LinkMap {
   }
 
   private conditions(): number {
-    let conditions = this.member.diskStalledMs > 0 ? Condition.DiskStalled : 0;
+    let conditions = this.member.progress.diskStalledMs > 0 ? Condition.DiskStalled : 0;
     if (this.member.leader === NO_MEMBER) conditions |= Condition.Searching;
     for (const one of this.neighbors.values()) {
       if (!one.isMember) conditions |= Condition.Joining;
@@ -141,6 +155,25 @@ export class LinkMap {
       if (!isWell && !this.direct.lacksRouter(one.id)) conditions |= Condition.Searching;
     }
     return conditions;
+  }
+
+  private stalled(): MemberId[] {
+    const { localId, progress } = this.member;
+    const ids = progress.seesStalled(localId) ? [localId] : [];
+    for (const id of this.neighbors.keys()) if (progress.seesStalled(id)) ids.push(id);
+    return ids;
+  }
+
+  private probe(one: Neighbor): void {
+    const isFaulty = one.outbound?.cost !== STREAM_COST;
+    const isInDoubt = isFaulty || this.member.progress.isWaitingFor(one.id);
+    const due = one.size.beat(this.member.config, isInDoubt);
+    if (due === undefined) return;
+    // A member that cannot dial the peer at all must not announce a probe on the stream.
+    if (one.stream.isUp) this.sendTo(one, due.notice, 'stream');
+    // A large message may already block either stream.
+    if (isFaulty || !one.stream.isUp) this.sendTo(one, due.notice, 'probe');
+    this.sendTo(one, due.probe, 'probe');
   }
 
   private sendReport(recipients: Iterable<Neighbor>): void {
@@ -165,6 +198,7 @@ export class LinkMap {
     const paths = cheapestPaths(localId, receptions);
     for (const one of this.neighbors.values()) {
       const route = paths.get(one.id)?.route;
+      one.hasOnlySmallPath = isSmallOnly(paths.get(one.id));
       one.outbound = one.receptionOf(localId);
       const detour = route?.length === 2 && one.outbound?.lane === 'stream' ? undefined : route;
       // Proposals wait while the leader is unreachable.
@@ -181,11 +215,14 @@ export class LinkMap {
 
   private logBrokenLinks(before: LinkReport): void {
     const { logger, localId } = this.member;
-    for (const { from, isBroken } of this.own.receptions) {
+    for (const link of this.own.receptions) {
+      const { from, isBroken } = link;
       if (isBroken === before.receptions.some((one) => one.from === from && one.isBroken)) continue;
       const fields = { from: formatId(from), to: formatId(localId) };
-      if (isBroken) logger.warn('peer link is broken; using another path', fields);
-      else logger.info('peer link has recovered', fields);
+      if (!isBroken) logger.info('peer link has recovered', fields);
+      else if (isSmallOnly(link))
+        logger.warn('peer link drops large packets; using another path. Check the MTU', fields);
+      else logger.warn('peer link is broken; using another path', fields);
     }
   }
 }

@@ -1,7 +1,15 @@
 // What a router knows about one other member. Time is counted in the router's ticks, so a pause of
 // this process is never mistaken for the silence of a peer.
 import type { MemberId } from '../../base/index.ts';
-import { Condition, type LinkReport, type Reception, type Timing } from './packets.ts';
+import {
+  Condition,
+  isSmallOnly,
+  SMALL_ONLY_COST,
+  type LinkReport,
+  type Reception,
+  type Timing,
+} from './packets.ts';
+import { SizeCheck } from './size-check.ts';
 
 /** One post is preferred to two streams, and a relay to a lane that has just recovered. */
 export const STREAM_COST = 2;
@@ -65,6 +73,7 @@ export class Neighbor {
   readonly post = new Pulse();
   /** Its reports, as forwarded by others. */
   readonly relay = new Pulse();
+  readonly size = new SizeCheck();
   /** Its latest report. Undefined if it has sent none, as etcd never does. */
   report: LinkReport | undefined = undefined;
   /** How it receives from this member, if it does. */
@@ -73,6 +82,8 @@ export class Neighbor {
   detour: readonly MemberId[] | undefined = undefined;
   /** Since when there has been a path in both directions; 0 if there is none. */
   reachableSinceMs = 0;
+  /** Every path to it drops large packets. */
+  hasOnlySmallPath = false;
   arrivesByDetour = false;
   /** Something other than an append was sent on its stream in this heartbeat interval. */
   wasSentTo = false;
@@ -93,13 +104,19 @@ export class Neighbor {
     return this.report !== undefined && (this.stream.isUp || this.post.isUp || this.relay.isUp);
   }
 
-  /** Whether a connection that this member opens to it is known to work. */
+  /** Whether a connection that this member opens to it is known to work, for data of any size. */
   get isDialable(): boolean {
+    if (this.dropsLargePackets || isSmallOnly(this.outbound)) return false;
     return this.outbound !== undefined && (this.outbound.lane === 'post' || this.stream.isUp);
   }
 
+  /** Whether the link from it does. */
+  get dropsLargePackets(): boolean {
+    return (this.size.missingMs ?? 0) >= this.timing.electionTimeoutMs;
+  }
+
   get isSteady(): boolean {
-    return this.stream.cost(STREAM_COST) === STREAM_COST;
+    return this.stream.cost(STREAM_COST) === STREAM_COST && !this.dropsLargePackets;
   }
 
   /** Half an interval of silence does not count: a healthy stream has one after every extra check. */
@@ -110,7 +127,7 @@ export class Neighbor {
 
   get inbound(): Reception {
     const [stream, post] = [this.stream.cost(STREAM_COST), this.post.cost(POST_COST)];
-    const cost = Math.min(stream, post);
+    const cost = Math.min(stream, post) + (this.dropsLargePackets ? SMALL_ONLY_COST : 0);
     return {
       from: this.id,
       cost: cost === Infinity ? 0 : cost,
@@ -126,6 +143,7 @@ export class Neighbor {
       heartbeatIntervalMs: slower('heartbeatIntervalMs'),
       electionTimeoutMs: slower('electionTimeoutMs'),
     };
+    if (this.report !== undefined && this.report.process !== report.process) this.size.forget();
     this.report = report;
     this.reportAgeMs = 0;
   }
@@ -142,8 +160,9 @@ export class Neighbor {
     const { stream, post, relay, timing } = this;
     // A link is at fault only while both of its ends are running.
     const isJudged = this.isAlive && this.isMember && !this.has(Condition.Joining);
+    if (isJudged && (stream.isUp || post.isUp)) this.size.advance(stepMs);
+    if (isJudged && (!stream.isUp || this.dropsLargePackets)) this.degradedMs += stepMs;
     if (isJudged && !stream.isUp) {
-      this.degradedMs += stepMs;
       stream.penalize(stepMs, timing);
       if (!post.isUp) post.penalize(stepMs, timing);
     }
@@ -161,5 +180,6 @@ export class Neighbor {
   /** Its process seems to be gone. The next report from it corrects a mistake. */
   lose(): void {
     this.stream.isUp = this.post.isUp = this.relay.isUp = false;
+    this.size.forget();
   }
 }

@@ -1,14 +1,30 @@
 // The packets that routers exchange. They are raft messages with types that raft does not use, so
 // they need no codec of their own. See docs/design/peer-protocol.md#packets.
 import type { MemberId } from '../../base/index.ts';
-import { Message } from '../../wire/gen/raft.ts';
+import { Entry, Message } from '../../wire/gen/raft.ts';
 
-export const PacketType = { Envelope: 64, Report: 65, Request: 66, Response: 67 } as const;
+export const PacketType = {
+  Envelope: 64,
+  Report: 65,
+  Request: 66,
+  Response: 67,
+  Notice: 68,
+  Probe: 69,
+} as const;
 
 export const isPacket = (message: Message): boolean => message.type >= PacketType.Envelope;
 
-/** `stream` is a connection that the receiver dialed, and `post` one that the sender dialed. */
-export type Lane = 'stream' | 'post';
+/**
+ * `stream` is a connection that the receiver dialed, and `post` one that the sender dialed. `probe`
+ * is a post that nothing else waits for, because it may never arrive.
+ */
+export type Lane = 'stream' | 'post' | 'probe';
+
+/** Added for a link that drops large packets. It exceeds the cost of any path without one. */
+export const SMALL_ONLY_COST = 1_000;
+
+export const isSmallOnly = (link: { readonly cost: number } | undefined): boolean =>
+  link !== undefined && link.cost >= SMALL_ONLY_COST;
 
 /** How a member receives from one of its peers. */
 export interface Reception {
@@ -16,7 +32,7 @@ export interface Reception {
   /** Zero if nothing arrives. Paths with the lowest sum are preferred. */
   readonly cost: number;
   readonly lane: Lane;
-  /** The peer is running, but its stream has failed for long enough to tell the operator. */
+  /** The peer is running, but the link has failed for long enough to tell the operator. */
   readonly isBroken: boolean;
 }
 
@@ -43,18 +59,22 @@ export interface LinkReport {
   /** Its flags, which set how often it sends. They differ while a change is rolled out. */
   readonly timing: Timing;
   readonly receptions: readonly Reception[];
+  /** The members that it sees not advancing. Version 0.4 neither sends nor forwards this. */
+  readonly stalled: readonly MemberId[];
 }
 
 /** @param route the author, then the members that have forwarded the report */
 export function reportPacket(report: LinkReport, route: readonly MemberId[]): Message {
   return Message.create({
     type: PacketType.Report,
-    context: bytesFromRoute(route),
+    context: bytesFromIds(route),
     term: report.process,
     index: report.sequence,
     commit: report.conditions,
     logTerm: report.timing.heartbeatIntervalMs,
     rejectHint: report.timing.electionTimeoutMs,
+    entries:
+      report.stalled.length > 0 ? [Entry.create({ data: bytesFromIds(report.stalled) })] : [],
     responses: report.receptions.map(({ from, cost, lane, isBroken }) =>
       Message.create({ from, index: cost, commit: Number(lane === 'post'), reject: isBroken }),
     ),
@@ -73,34 +93,38 @@ export function reportIn(packet: Message): LinkReport {
       lane: commit === 0 ? 'stream' : 'post',
       isBroken: reject,
     })),
+    stalled: packet.entries.flatMap(({ data }) => idsIn(data)),
   };
 }
 
 /** Equal for reports that differ only in their sequence number. */
-export function contentOf({ process, conditions, receptions }: LinkReport): string {
+export function contentOf({ process, conditions, receptions, stalled }: LinkReport): string {
   const links = receptions.map(({ from, cost, isBroken }) => `${from} ${cost} ${isBroken}`);
-  return `${process} ${conditions} ${links.join()}`;
+  return `${process} ${conditions} ${links.join()} ${stalled.join()}`;
 }
 
 /** @param route every member on the path, including both ends */
 export function envelope(message: Message, route: readonly MemberId[]): Message {
-  const context = bytesFromRoute(route);
+  const context = bytesFromIds(route);
   return Message.create({ type: PacketType.Envelope, context, responses: [message] });
 }
 
 const ID_BYTES = 8;
 
-function bytesFromRoute(route: readonly MemberId[]): Uint8Array {
-  const view = new DataView(new ArrayBuffer(route.length * ID_BYTES));
-  for (const [i, id] of route.entries()) view.setBigUint64(i * ID_BYTES, id);
+function bytesFromIds(ids: readonly MemberId[]): Uint8Array {
+  const view = new DataView(new ArrayBuffer(ids.length * ID_BYTES));
+  for (const [i, id] of ids.entries()) view.setBigUint64(i * ID_BYTES, id);
   return new Uint8Array(view.buffer);
 }
 
 /** Empty if the route is malformed or names a member twice, so that no packet can loop. */
 export function routeIn({ context }: Message): MemberId[] {
-  if (context.length % ID_BYTES !== 0) return [];
-  const view = new DataView(context.buffer, context.byteOffset, context.length);
-  const length = context.length / ID_BYTES;
-  const route = Array.from({ length }, (_, i) => view.getBigUint64(i * ID_BYTES));
-  return new Set(route).size === length ? route : [];
+  const route = idsIn(context);
+  return new Set(route).size === route.length ? route : [];
+}
+
+function idsIn(bytes: Uint8Array): MemberId[] {
+  if (bytes.length % ID_BYTES !== 0) return [];
+  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+  return Array.from({ length: bytes.length / ID_BYTES }, (_, i) => view.getBigUint64(i * ID_BYTES));
 }

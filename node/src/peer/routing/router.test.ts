@@ -32,7 +32,7 @@ function newNode(localId: bigint) {
       config: { heartbeatIntervalMs: 100, electionTimeoutMs: 200 },
       world: realWorld(),
       logger: port.logger,
-      diskStalledMs: 0,
+      progress: { diskStalledMs: 0, seesStalled: () => false, isWaitingFor: () => false },
       membership: { isRemoved: (id) => id === 9n },
       snapshots: {
         receive: async (_index, pieces) => {
@@ -115,7 +115,7 @@ test('no packet makes a router throw, or reaches raft', () => {
     .constantFrom('snapshot/', 'snapshot/1/1', 'snapshot/1/x', '/')
     .map((text) => Buffer.from(text));
   const fields = {
-    type: fc.integer({ min: 64, max: 68 }),
+    type: fc.integer({ min: 64, max: 70 }),
     from: id,
     to: id,
     term: fc.nat(),

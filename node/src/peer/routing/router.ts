@@ -61,8 +61,10 @@ export class Router {
   receive(messages: readonly Message[], from: MemberId, lane: Lane): void {
     const sender = this.map.neighbors.get(from);
     const pulse = lane === 'stream' ? sender?.stream : sender?.post;
-    // Appends have their own connection, which proves nothing about the one for everything else.
-    if (messages[0]?.type !== MessageType.MsgApp && pulse?.arrived() === true) this.map.update();
+    // Appends and probes have their own connections, which prove nothing about the others.
+    const type = messages[0]?.type ?? MessageType.MsgApp;
+    const isApart = type === MessageType.MsgApp || (lane !== 'stream' && type >= PacketType.Notice);
+    if (!isApart && pulse?.arrived() === true) this.map.update();
     if (!messages.some(isPacket)) {
       if (sender !== undefined) sender.arrivesByDetour = false;
       return this.member.receive(messages);
@@ -131,17 +133,18 @@ export class Router {
     return this.map.brokenLinks();
   }
 
-  /** Whether a member has a fault that is being worked around. Links to `ignored` do not count. */
-  isImpaired(id: MemberId, ignored?: MemberId): boolean {
-    const { localId, diskStalledMs } = this.member;
-    const isStalled =
-      id === localId ? diskStalledMs > 0 : this.map.neighbors.get(id)?.has(Condition.DiskStalled);
-    return (
-      isStalled === true ||
-      this.brokenLinks().some(
-        ({ from, to }) => (from === id && to !== ignored) || (to === id && from !== ignored),
-      )
-    );
+  /** Whether the member says that it does not advance, or the leader says so of it. */
+  isReportedStalled(id: MemberId): boolean {
+    const { neighbors } = this.map;
+    const says = (one: Neighbor | undefined): boolean =>
+      one?.isAlive === true && one.report?.stalled.includes(id) === true;
+    const own = neighbors.get(id);
+    return own?.has(Condition.DiskStalled) || says(own) || says(neighbors.get(this.member.leader));
+  }
+
+  /** Whether there are paths to the peer, but all of them drop large packets. */
+  dropsLargePacketsTo(id: MemberId): boolean {
+    return this.map.neighbors.get(id)?.hasOnlySmallPath === true;
   }
 
   private neighborOf(id: MemberId): Neighbor {
@@ -152,6 +155,8 @@ export class Router {
   }
 
   private receivePacket(packet: Message, from: MemberId): void {
+    if (packet.type === PacketType.Notice || packet.type === PacketType.Probe)
+      return this.map.neighbors.get(from)?.size.receive(packet);
     if (packet.type >= PacketType.Request) return this.calls.receive(packet, from);
     const { localId, membership } = this.member;
     const route = routeIn(packet);

@@ -1,5 +1,5 @@
 // Tracks which members cannot vote or are impaired, and since when, from the leader's point of view.
-import type { MemberId, World } from '../../base/index.ts';
+import type { World } from '../../base/index.ts';
 import type { PeerClient } from '../peer-client.ts';
 import type { Pods } from '../pods.ts';
 import type { Member } from '../../server/index.ts';
@@ -11,10 +11,9 @@ export interface AvailabilityDeps {
   readonly world: Pick<World, 'clock'>;
   readonly pods: Pods;
   readonly client: Pick<PeerClient, 'membership'>;
-  readonly isImpaired: (id: MemberId) => boolean;
 }
 
-type Leader = Pick<Member, 'membership' | 'localId' | 'activeSinceMs' | 'raft'>;
+type Leader = Pick<Member, 'membership' | 'progress' | 'raft'>;
 
 export class UnavailableMembers {
   private readonly deps: AvailabilityDeps;
@@ -59,10 +58,7 @@ export class UnavailableMembers {
     return leader.membership
       .voters()
       .some(
-        (voter) =>
-          this.deps.pods.ordinalOf(voter) === ordinal &&
-          !this.deps.isImpaired(voter.id) &&
-          (voter.id === leader.localId || leader.activeSinceMs(voter.id) !== 0),
+        (voter) => this.deps.pods.ordinalOf(voter) === ordinal && leader.progress.isSound(voter.id),
       );
   }
 

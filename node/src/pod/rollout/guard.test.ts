@@ -81,7 +81,7 @@ beforeEach(async () => {
     get isLeader() {
       return leads;
     },
-    activeSinceMs: (id: bigint) => (away.has(Number(id) - 1) ? 0 : 1),
+    progress: { isSound: (id: bigint) => !away.has(Number(id) - 1) && !impaired.includes(id) },
     raft: () => ({ commitIndex: 9 }),
   } as unknown as GuardedMember; // nothing else is asked for
   guard = new RolloutGuard({
@@ -96,7 +96,6 @@ beforeEach(async () => {
     },
     reporter: { info: async (code) => void told.push(code) },
     member: () => member,
-    isImpaired: (id) => impaired.includes(id),
   });
   putSet('v1');
   for (const i of [0, 1, 2]) putPod(i, 'v1');

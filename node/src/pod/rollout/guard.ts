@@ -49,7 +49,7 @@ export interface RolloutDeps extends AvailabilityDeps {
 
 export type GuardedMember = Pick<
   Member,
-  'membership' | 'localId' | 'leader' | 'isLeader' | 'activeSinceMs' | 'raft'
+  'membership' | 'localId' | 'leader' | 'isLeader' | 'progress' | 'raft'
 >;
 
 export class RolloutGuard {

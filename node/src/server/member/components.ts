@@ -7,6 +7,7 @@ import { Replica, type ReplicaHost } from '../../raft/index.ts';
 import { encode } from '../../wire/index.ts';
 import { ConfChange, ConfChangeType, Entry, EntryType } from '../../wire/gen/raft.ts';
 import { dataPaths } from '../../config/index.ts';
+import { Progress } from '../progress/progress.ts';
 import { CatchUp } from './catch-up.ts';
 import type { DiskMonitor } from './disk-monitor.ts';
 import type { Leadership } from './leadership.ts';
@@ -14,6 +15,7 @@ import { LinearizableReads } from './linearizable-read.ts';
 import type { MemberDeps } from './member-deps.ts';
 import type { RequestIds, Waiters } from './proposals.ts';
 import { Proposer } from './proposer.ts';
+import type { ReplicaDriver } from './replica-driver.ts';
 import { SlowLeader } from './slow-leader.ts';
 import { UnappliedRevocations } from './unapplied-revocations.ts';
 
@@ -82,6 +84,26 @@ export function newStaleDiskCheck(
     members: () => [...boot.members, ...state.membership.list()],
     fetchReport: (peer) => deps.calls.peerReport(peer, boot.clusterId, boot.localId),
     wake,
+  });
+}
+
+export function newProgress(
+  { config, logger, state }: MemberDeps,
+  { replica, disk, waiters }: Owner,
+  ids: RequestIds,
+  driver: ReplicaDriver,
+): Progress {
+  return new Progress({
+    replica,
+    disk,
+    config,
+    logger,
+    membership: state.membership,
+    commitAgeMs: () => state.backend.commitAgeMs,
+    isApplying: () => driver.isApplying,
+    writeAgeMs: () => waiters.oldestAgeMs,
+    nextId: () => ids.next(),
+    wake: driver.wake,
   });
 }
 

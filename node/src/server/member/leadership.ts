@@ -73,11 +73,6 @@ export class Leadership {
     await pause(world.clock, 2 * config.heartbeatIntervalMs);
   }
 
-  /** Whether this member is connected to a quorum. Only meaningful on the leader. */
-  get hasQuorum(): boolean {
-    return this.reachableVoters.length + 1 > this.member.replica.status.voters.size / 2;
-  }
-
   private get reachableVoters(): MemberId[] {
     const { id: localId, voters } = this.member.replica.status;
     return [...voters].filter((id) => id !== localId && this.member.activeSinceMs(id) !== 0);

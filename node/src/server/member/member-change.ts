@@ -2,6 +2,7 @@
 import {
   bytesFromMemberChange,
   jsonFromMember,
+  memberChangeFromBytes,
   quorumOf,
   type Membership,
 } from '../../apply/index.ts';
@@ -15,7 +16,7 @@ export interface MemberChange {
   readonly isLearner?: boolean;
 }
 
-/** 'recent' is connected, but not for long enough to be relied on. */
+/** 'down' includes stalled. 'recent' is connected, but not for long enough to be relied on. */
 export type Connection = 'down' | 'recent' | 'stable';
 
 export function confChangeOf({
@@ -36,6 +37,14 @@ export function confChangeOf({
     change.context = bytesFromMemberChange({ member, isPromote: verb === 'promote' });
   }
   return change;
+}
+
+/** The inverse of `confChangeOf`, without the URLs. */
+export function changeIn({ type, nodeId: id, context }: ConfChange): MemberChange {
+  if (type === ConfChangeType.ConfChangeRemoveNode) return { verb: 'remove', id };
+  if (type === ConfChangeType.ConfChangeUpdateNode) return { verb: 'update', id };
+  const { member, isPromote } = memberChangeFromBytes(context);
+  return { verb: isPromote ? 'promote' : 'add', id, isLearner: member.isLearner };
 }
 
 /** The error of --strict-reconfig-check, if the change would leave no working quorum. */

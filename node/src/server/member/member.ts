@@ -19,11 +19,12 @@ import { MessageType, type ConfState, type Message } from '../../wire/gen/raft.t
 import type { ServerConfig } from '../../config/index.ts';
 import { HistoryCheck, type StaleDiskCheck } from '../../integrity/index.ts';
 import { MemoryGuard } from '../memory/guard.ts';
+import type { Progress } from '../progress/progress.ts';
 import { StoppedPeers } from '../states/stopped-peers.ts';
 import { ApplyWait } from './apply-wait.ts';
 import { accessOf } from './client-identity.ts';
 import { syncPeers } from './sync-peers.ts';
-import { DiskMonitor, STALL_MS } from './disk-monitor.ts';
+import { DiskMonitor } from './disk-monitor.ts';
 import { LeaderWatch } from './leader-watch.ts';
 import { Leadership } from './leadership.ts';
 import type { LinearizableReads } from './linearizable-read.ts';
@@ -34,6 +35,7 @@ import type { Proposer } from './proposer.ts';
 import { RequestIds, Waiters } from './proposals.ts';
 import {
   newCatchUp,
+  newProgress,
   newProposer,
   newReads,
   newReplica,
@@ -73,6 +75,7 @@ export class Member extends MemberServices implements MemberApi, StateEvents {
   /** The number of heartbeats sent more than two intervals after the previous ones. */
   lateHeartbeats = 0;
   readonly disk: DiskMonitor;
+  readonly progress: Progress;
   readonly slowLeader: SlowLeader;
   private readonly applyWait: ApplyWait;
   readonly catchUp: CatchUp;
@@ -111,6 +114,7 @@ export class Member extends MemberServices implements MemberApi, StateEvents {
     this.leaderWatch = new LeaderWatch(world.clock, config.electionTimeoutMs);
     this.replica = newReplica(deps, {
       onReadIndex: (context, index) => {
+        this.progress.onReadIndex(index);
         if (!this.history.lostEntries.onReadIndex(context, index))
           this.reads.onReadIndex(context, index);
       },
@@ -125,6 +129,7 @@ export class Member extends MemberServices implements MemberApi, StateEvents {
     this.slowLeader = newSlowLeader(deps, this, () => this.driver.isApplying);
     this.driver = this.newDriver();
     const { wake } = this.driver;
+    this.progress = newProgress(deps, this, ids, this.driver);
     this.proposer = newProposer(deps, this, ids, wake);
     this.applyWait = new ApplyWait(world.clock, APPLY_TIMEOUT_MS);
     this.access = accessOf(deps, (index) => this.applyWait.until(index, state.appliedIndex));
@@ -132,6 +137,7 @@ export class Member extends MemberServices implements MemberApi, StateEvents {
     this.catchUp = newCatchUp(deps, this, wake);
     this.snapshots = this.newSnapshots();
     this.reconfiguration = reconfigurationOf(deps, this);
+    this.proposer.vetChange = (...change) => this.reconfiguration.vet(...change);
     this.leadership = new Leadership(this, wake);
     this.ticker = new Ticker(world.clock, config.heartbeatIntervalMs, (ms) => this.tick(ms));
     this.leaseClock = new LeaseClock(world.clock, config.heartbeatIntervalMs);
@@ -168,19 +174,6 @@ export class Member extends MemberServices implements MemberApi, StateEvents {
   /** Whether calls that require a leader fail. They wait through an ordinary election. */
   get isLeaderless(): boolean {
     return this.leader === NO_MEMBER && this.quorumSilenceMs >= 2 * this.config.electionTimeoutMs;
-  }
-
-  /** How long the disk has not finished a sync, or 0 if that is less than an election timeout. */
-  get diskStalledMs(): number {
-    // A commit of the database takes two syncs and can be large, so it gets more time.
-    const waitingMs = Math.max(this.disk.waitingMs, this.state.backend.commitAgeMs - STALL_MS);
-    return waitingMs < this.config.electionTimeoutMs ? 0 : waitingMs;
-  }
-
-  /** Whether a stalled disk keeps the member from taking or applying any more entries. */
-  get isBacklogFull(): boolean {
-    const isFull = this.replica.status.isBacklogFull || this.driver.isApplying;
-    return isFull && this.diskStalledMs > 0;
   }
 
   /** Connects to the peers and starts ticking raft. */
@@ -277,6 +270,7 @@ export class Member extends MemberServices implements MemberApi, StateEvents {
   membersChanged(members: ConfState): void {
     this.confState = members;
     this.replica.setMembers(members);
+    this.reconfiguration.onMembersChanged();
     this.driver.wake();
   }
 
@@ -446,7 +440,7 @@ export class Member extends MemberServices implements MemberApi, StateEvents {
   }
 
   private timeoutError(): Error {
-    const isCutOff = this.isLeader && !this.leadership.hasQuorum;
+    const isCutOff = this.isLeader && this.progress.margin < 0;
     return new EtcdError(isCutOff ? 'TimeoutDueToConnectionLost' : 'Timeout');
   }
 }

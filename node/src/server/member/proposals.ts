@@ -120,6 +120,12 @@ export class Waiters {
     return this.waiters.size;
   }
 
+  /** How long the oldest request has waited, or 0. */
+  get oldestAgeMs(): number {
+    const oldest = this.size === 0 ? undefined : this.waiters.values().next().value;
+    return oldest ? this.clock.monotonicMs() + this.timeoutMs - oldest.deadlineMs : 0;
+  }
+
   open(waiter: Waiter): void {
     waiter.deadlineMs = this.clock.monotonicMs() + this.timeoutMs;
     this.waiters.set(waiter.id, waiter);

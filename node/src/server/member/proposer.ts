@@ -37,6 +37,8 @@ export interface ProposerDeps {
 export class Proposer {
   /** Called after the replica has taken a batch of writes. */
   onProposed: (() => void) | undefined;
+  /** Called on the leader when it is a membership change's turn. An error rejects the change. */
+  vetChange: ((change: ConfChange, isForwarded: boolean) => Error | undefined) | undefined;
   private readonly deps: ProposerDeps;
   private queue: Proposal[] = [];
   /** The transport has returned a proposal since the last tick. */
@@ -213,6 +215,7 @@ export class Proposer {
         this.queue.push(one);
         continue;
       }
+      if (one.entry.type === EntryType.EntryConfChange && !this.passesVetting(one)) continue;
       if (one.origin !== origin && batch.length > 0) {
         replica.propose(batch, origin);
         batch = [];
@@ -253,6 +256,15 @@ export class Proposer {
     if (!(proposal instanceof Waiter)) return isInTerm;
     if (!isInTerm) waiters.reject(proposal.id, new EtcdError('LeaderChanged'));
     return proposal.isOpen;
+  }
+
+  /** As in etcd, a forwarded change is dropped, and times out on the member that requested it. */
+  private passesVetting(proposal: Proposal): boolean {
+    if (!this.deps.replica.isLeader) return true;
+    const isOwn = proposal instanceof Waiter;
+    const error = this.vetChange?.(decode(ConfChange, proposal.entry.data), !isOwn);
+    if (error !== undefined && isOwn) this.deps.waiters.reject(proposal.id, error);
+    return error === undefined;
   }
 
   private mustWait(proposal: Proposal, mayChangeMembers: boolean): boolean {

@@ -14,6 +14,7 @@ interface Situation {
   readonly connected: readonly bigint[];
   /** Members that have been connected for one second. */
   readonly reconnected?: readonly bigint[];
+  readonly stalled?: readonly bigint[];
   readonly strict?: boolean;
   readonly isLeader?: boolean;
   readonly matches?: ReadonlyMap<bigint, number>;
@@ -58,7 +59,13 @@ function setUp(situation: Situation) {
       return situation.reconnected?.includes(id) === true ? clock.monotonicMs() - 1_000 : 0;
     },
     isLeader: () => situation.isLeader ?? true,
-    progressOf: (id) => (situation.matches?.get(id) ?? 0) / (situation.matches?.get(1n) ?? 1),
+    progressOf: (id) => {
+      if (situation.stalled?.includes(id)) return 'stalled';
+      const reachable = [1n, ...situation.connected, ...(situation.reconnected ?? [])];
+      return reachable.includes(id) ? 'advancing' : 'unreachable';
+    },
+    electionTimeoutMs: 0,
+    logShareOf: (id) => (situation.matches?.get(id) ?? 0) / (situation.matches?.get(1n) ?? 1),
     configure: async (change) => void changes.push(change),
     requestTimeoutMs: 7_000,
     promoteOnLeader: async (id) => {
@@ -87,6 +94,11 @@ describe('adding a voter', () => {
   test.each<[string, Situation, string]>([
     ['to one member', { voters: ['a'], connected: [] }, 'ok'],
     ['to three that are connected', { voters: THREE, connected: [2n, 3n] }, 'ok'],
+    [
+      'with one of three stalled',
+      { voters: THREE, connected: [2n, 3n], stalled: [3n] },
+      'Unhealthy',
+    ],
     ['with one of three down', { voters: THREE, connected: [2n] }, 'Unhealthy'],
     [
       'with one of three just reconnected',
@@ -129,6 +141,19 @@ describe('removing', () => {
     ['itself', { voters: THREE, connected: [2n, 3n] }, 1n, 'ok'],
     ['one that is down', { voters: THREE, connected: [2n] }, 3n, 'ok'],
     ['one that is needed', { voters: THREE, connected: [2n] }, 2n, 'Unhealthy'],
+    ['one that is stalled', { voters: THREE, connected: [2n, 3n], stalled: [3n] }, 3n, 'ok'],
+    [
+      'one while another is stalled',
+      { voters: THREE, connected: [2n, 3n], stalled: [3n] },
+      2n,
+      'Unhealthy',
+    ],
+    [
+      'one while this member is stalled',
+      { voters: THREE, connected: [2n, 3n], stalled: [1n] },
+      2n,
+      'Unhealthy',
+    ],
     ['one of two', { voters: ['a', 'b'], connected: [2n] }, 2n, 'ok'],
     [
       'a started one while another has not started',
@@ -158,7 +183,13 @@ describe('removing', () => {
 
 describe('promoting', () => {
   const promotion = (matches: [bigint, number][], more: Partial<Situation> = {}) =>
-    setUp({ voters: THREE, learner: 9n, connected: [2n, 3n], matches: new Map(matches), ...more });
+    setUp({
+      voters: THREE,
+      learner: 9n,
+      connected: [2n, 3n, 9n],
+      matches: new Map(matches),
+      ...more,
+    });
 
   test('requires the learner to have 90% of the log', async () => {
     expect(
@@ -211,6 +242,14 @@ describe('promoting', () => {
     await lost.clock.run(8_000, 50);
     expect(await code).toBe('NoLeader');
   });
+
+  test.each([{ stalled: [9n] }, { connected: [2n, 3n] }])(
+    'requires the learner to advance, which it does not with %o',
+    async (more) => {
+      const { reconfiguration } = promotion([[9n, 1]], more);
+      expect(await codeOf(reconfiguration.promote(9n))).toBe('LearnerNotReady');
+    },
+  );
 
   test('of an unknown member fails', async () => {
     const { reconfiguration } = promotion([[1n, 100]]);

@@ -1,4 +1,5 @@
-// Runs the membership changes that clients request: checks, audits and proposes each one.
+// Runs the membership changes that clients request: checks, audits and proposes them, one
+// at a time, so that each is checked against the result of the one before.
 import type { MemberJournal } from '../../policy/index.ts';
 import {
   type Clock,
@@ -13,7 +14,15 @@ import { type ClusterMember, type Membership } from '../../apply/index.ts';
 import type { Replica } from '../../raft/index.ts';
 import type { ConfChange } from '../../wire/gen/raft.ts';
 import { memberIdOf, type ServerConfig } from '../../config/index.ts';
-import { confChangeOf, riskOf, type Connection, type MemberChange } from './member-change.ts';
+import type { MemberProgress } from '../../wire/member-states.ts';
+import type { Progress } from '../progress/progress.ts';
+import {
+  changeIn,
+  confChangeOf,
+  riskOf,
+  type Connection,
+  type MemberChange,
+} from './member-change.ts';
 import type { MemberDeps } from './member-deps.ts';
 
 /**
@@ -25,6 +34,7 @@ const POD_HEALTH_INTERVAL_MS = 2_000;
 /** A learner can be promoted once it has this fraction of the leader's log. */
 const READY_RATIO = 0.9;
 const RETRY_MS = 50;
+const ACKNOWLEDGEMENT_POLL_MS = 10;
 
 export interface ReconfigurationDeps {
   readonly membership: Membership;
@@ -36,12 +46,15 @@ export interface ReconfigurationDeps {
   readonly clusterToken: string;
   /** The monotonic time since which the peer has been reachable, or 0 if it is unreachable. */
   readonly activeSinceMs: (id: MemberId) => number;
+  readonly progressOf: (id: MemberId) => MemberProgress;
   readonly isLeader: () => boolean;
   /** The share of the leader's log that a member has acknowledged. */
-  readonly progressOf: (id: MemberId) => number;
+  readonly logShareOf: (id: MemberId) => number;
+  /** How long a promotion waits for a running learner to acknowledge the log. */
+  readonly electionTimeoutMs: number;
   /** Proposes the change and resolves once it is applied. */
   readonly configure: (change: ConfChange) => Promise<void>;
-  /** How long a promotion waits for a leader. */
+  /** How long a change waits for those before it, and a promotion for a leader. */
   readonly requestTimeoutMs: number;
   /** Forwards a promotion to the leader. */
   readonly promoteOnLeader: (id: MemberId) => Promise<void>;
@@ -54,6 +67,7 @@ export function healthIntervalOf({ kubernetes }: Pick<ServerConfig, 'kubernetes'
 interface ReconfiguredMember {
   readonly membership: Membership;
   readonly replica: Replica;
+  readonly progress: Progress;
   readonly proposer: Pick<ReconfigurationDeps, 'configure'>;
   readonly requestTimeoutMs: number;
   activeSinceMs(id: MemberId): number;
@@ -73,7 +87,9 @@ export function reconfigurationOf(
     clusterToken: config.initialClusterToken,
     activeSinceMs: (id) => member.activeSinceMs(id),
     isLeader: () => replica.isLeader,
-    progressOf: (id) =>
+    progressOf: (id) => member.progress.of(id),
+    electionTimeoutMs: config.electionTimeoutMs,
+    logShareOf: (id) =>
       id === replica.status.id ? 1 : replica.matchOf(id) / replica.log.committed,
     configure: (change) => member.proposer.configure(change),
     requestTimeoutMs: member.requestTimeoutMs,
@@ -93,6 +109,9 @@ export class Reconfiguration {
   /** Set if membership changes are audited. */
   journal: MemberJournal | undefined = undefined;
   private readonly deps: ReconfigurationDeps;
+  /** Settles when the last requested change has succeeded or failed. */
+  private queue: Promise<unknown> = Promise.resolve();
+  private changedMs = -Infinity;
 
   constructor(deps: ReconfigurationDeps) {
     this.deps = deps;
@@ -144,7 +163,7 @@ export class Reconfiguration {
     if (!this.deps.isLeader()) throw new EtcdError('NotLeader');
     try {
       if (this.deps.membership.get(id) === undefined) throw new EtcdError('MemberNotFound');
-      if (this.deps.progressOf(id) < READY_RATIO) throw new EtcdError('LearnerNotReady');
+      await this.untilInSync(id);
       await this.run({ verb: 'promote', id }, reason);
       this.promotions++;
     } catch (error) {
@@ -154,32 +173,78 @@ export class Reconfiguration {
     }
   }
 
-  private async run(change: MemberChange, reason?: string): Promise<void> {
-    const { strict, membership, logger, configure } = this.deps;
-    const fields = {
-      'local-member-id': formatId(membership.localId),
-      'raft-conf-change-node-id': formatId(change.id),
-    };
-    const risk = strict ? riskOf(change, membership, (id) => this.connectionTo(id)) : undefined;
-    if (risk !== undefined) {
-      const lacking = risk === 'Unhealthy' ? 'connected' : 'started';
-      logger.warn(
-        `rejecting member ${change.verb} request; too few ${lacking} members would remain for a quorum`,
-        fields,
-      );
-      throw new EtcdError(risk);
-    }
-    const entry = confChangeOf(change);
-    await (this.journal?.(entry, reason, () => configure(entry)) ?? configure(entry));
-    logger.info('the membership change was applied', fields);
+  /** Call when a membership change has been applied. */
+  onMembersChanged(): void {
+    this.changedMs = this.deps.clock.monotonicMs();
   }
 
-  private connectionTo(id: MemberId): Connection {
-    const { membership, activeSinceMs, clock, healthIntervalMs } = this.deps;
-    if (id === membership.localId) return 'stable';
-    const sinceMs = activeSinceMs(id);
-    if (sinceMs === 0) return 'down';
-    return sinceMs <= clock.monotonicMs() - healthIntervalMs ? 'stable' : 'recent';
+  /**
+   * The leader's check just before it appends a change. Requests to different members pass their
+   * own checks at the same time, and only the leader puts them in order.
+   */
+  vet(entry: ConfChange, isForwarded: boolean): EtcdError | undefined {
+    const { clock, requestTimeoutMs } = this.deps;
+    // Otherwise the sender saw the same members, and its --strict-reconfig-check decides.
+    const mayBeOutdated = clock.monotonicMs() - this.changedMs < requestTimeoutMs;
+    return isForwarded && !mayBeOutdated ? undefined : this.check(changeIn(entry), 0);
+  }
+
+  /** A learner logs that it is ready while its acknowledgement is still on the way. */
+  private async untilInSync(id: MemberId): Promise<void> {
+    const { clock, logShareOf, progressOf, electionTimeoutMs } = this.deps;
+    const deadlineMs = clock.monotonicMs() + electionTimeoutMs;
+    while (logShareOf(id) < READY_RATIO || progressOf(id) !== 'advancing') {
+      if (!this.deps.isLeader()) throw new EtcdError('NotLeader');
+      const hasNotStarted = progressOf(id) === 'unreachable' && logShareOf(id) === 0;
+      if (hasNotStarted || clock.monotonicMs() >= deadlineMs)
+        throw new EtcdError('LearnerNotReady');
+      await pause(clock, ACKNOWLEDGEMENT_POLL_MS);
+    }
+  }
+
+  private run(change: MemberChange, reason?: string): Promise<void> {
+    const { clock, logger, configure, healthIntervalMs, requestTimeoutMs } = this.deps;
+    const deadlineMs = clock.monotonicMs() + requestTimeoutMs;
+    const done = this.queue.then(async () => {
+      // Its client has given up, and would not expect the change any more.
+      if (clock.monotonicMs() >= deadlineMs) throw new EtcdError('Timeout');
+      const rejection = this.check(change, healthIntervalMs);
+      if (rejection !== undefined) throw rejection;
+      const entry = confChangeOf(change);
+      await (this.journal?.(entry, reason, () => configure(entry)) ?? configure(entry));
+      logger.info('the membership change was applied', this.fieldsOf(change));
+    });
+    this.queue = done.catch(() => {});
+    return done;
+  }
+
+  /** @param stableMs how long a member must have been connected to count */
+  private check(change: MemberChange, stableMs: number): EtcdError | undefined {
+    const { strict, membership, logger } = this.deps;
+    if (!strict) return undefined;
+    const risk = riskOf(change, membership, (id) => this.connectionTo(id, stableMs));
+    if (risk === undefined) return undefined;
+    const lacking = risk === 'Unhealthy' ? 'connected and advancing' : 'started';
+    logger.warn(
+      `rejecting member ${change.verb} request; too few ${lacking} members would remain for a quorum`,
+      this.fieldsOf(change),
+    );
+    return new EtcdError(risk);
+  }
+
+  private connectionTo(id: MemberId, stableMs: number): Connection {
+    const { membership, progressOf, activeSinceMs, clock } = this.deps;
+    if (progressOf(id) !== 'advancing') return 'down';
+    const isStable =
+      id === membership.localId || activeSinceMs(id) <= clock.monotonicMs() - stableMs;
+    return isStable ? 'stable' : 'recent';
+  }
+
+  private fieldsOf({ id }: MemberChange): Record<string, string> {
+    return {
+      'local-member-id': formatId(this.deps.membership.localId),
+      'raft-conf-change-node-id': formatId(id),
+    };
   }
 }
 

@@ -1,6 +1,5 @@
 // Gauges and counters that are read from the member's own state at scrape time (etcd:
 // server/etcdserver/metrics.go, server/storage/mvcc/metrics.go).
-import { NO_MEMBER } from '../../base/index.ts';
 import { AlarmType } from '../../wire/gen/rpc.ts';
 import type { Bootstrapped } from '../member/member-deps.ts';
 import { STALL_MS } from '../member/disk-monitor.ts';
@@ -12,8 +11,18 @@ export function raftGauges(member: Member): MemberGauge[] {
   return [
     [
       'etcd_server_has_leader',
-      '1 if this member knows a leader, otherwise 0.',
-      () => Number(member.leader !== NO_MEMBER),
+      '1 if this member knows a leader under which entries are committed, otherwise 0.',
+      () => Number(member.progress.canCommit),
+    ],
+    [
+      'binnacle_server_advancing',
+      '0 while this member does not store or receive the entries that the cluster commits, or cannot forward large writes, otherwise 1.',
+      () => Number(member.progress.isAdvancing),
+    ],
+    [
+      'binnacle_server_quorum_margin',
+      'How many more voting members can fail, counting only those that advance. Negative if they are no quorum. The leader knows best.',
+      () => member.progress.margin,
     ],
     [
       'etcd_server_is_leader',
@@ -28,7 +37,7 @@ export function raftGauges(member: Member): MemberGauge[] {
     [
       'binnacle_disk_stalled',
       'Whether a sync of the Raft log has been in progress for more than 5 seconds, or a commit of the database for more than 10.',
-      () => Number(member.diskStalledMs >= STALL_MS),
+      () => Number(member.progress.diskStalledMs >= STALL_MS),
     ],
     [
       'etcd_server_is_learner',

@@ -11,12 +11,24 @@ export function registerRoutingMetrics(
   { member, router, failover }: { member: Member; router: Router; failover: Failover },
 ): void {
   const nameOf = (id: MemberId): string => member.membership.get(id)?.name || formatId(id);
+  const seriesOf = (links: readonly { from: MemberId; to: MemberId }[]) =>
+    links.map(({ from, to }): [Record<'from' | 'to', string>, number] => [
+      { from: nameOf(from), to: nameOf(to) },
+      1,
+    ]);
   registerGaugeVec(
     registry,
     'binnacle_peer_link_broken',
-    '1 for each pair of running members in which `to` receives nothing on its connections to the peer port of `from`. Every member reports all links.',
+    '1 for each pair of running members in which `to` receives nothing on its connections to the peer port of `from`, or no large packets. Every member reports all links.',
     ['from', 'to'],
-    () => router.brokenLinks().map(({ from, to }) => [{ from: nameOf(from), to: nameOf(to) }, 1]),
+    () => seriesOf(router.brokenLinks()),
+  );
+  registerGaugeVec(
+    registry,
+    'binnacle_peer_link_drops_large_packets',
+    '1 for each broken link that still carries small packets, as after an MTU mismatch.',
+    ['from', 'to'],
+    () => seriesOf(router.brokenLinks().filter((link) => link.dropsLargePackets)),
   );
   registerCounter(
     registry,

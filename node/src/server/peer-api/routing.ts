@@ -36,6 +36,7 @@ export function newRouter(deps: RoutingDeps): Router {
         body: async () => body,
       }) ?? plain(404, '404 page not found\n'),
   });
+  member.progress.follow(router);
   calls.requester = routedRequester(calls.requester, router, deps, headers);
   return router;
 }

@@ -14,7 +14,6 @@ import {
 } from '../../base/index.ts';
 import { NOT_CONNECTED } from '../../base/resend.ts';
 import { isReadOnly, isSerializable } from '../../apply/index.ts';
-import type { Router } from '../../peer/index.ts';
 import {
   AuthService,
   KVService,
@@ -26,7 +25,6 @@ import {
 import { encode } from '../../wire/index.ts';
 import type { Member } from '../member/member.ts';
 import { comesBack, knownClientOf } from './known-clients.ts';
-import { RedirectReason } from './redirect-reason.ts';
 import { Returns } from './returns.ts';
 
 /** etcd ends streams with "no leader" after this long without one. */
@@ -58,11 +56,10 @@ export class Failover {
   private readonly moved = new Set<string>();
   private leaderlessMs = 0;
 
-  constructor(member: Member, router: Router) {
+  constructor(member: Member) {
     this.member = member;
     this.returns = new Returns(member.world.clock);
-    const reasons = new RedirectReason(member, router);
-    router.onBeat.add(() => this.onBeat(reasons.onBeat()));
+    member.progress.onUpdate.add(() => this.onBeat(member.progress.redirectReason));
   }
 
   /** Wraps a method. This must run before the check for a leader. */

@@ -5,7 +5,6 @@ import { EtcdError, formatId, sizeText, type MemberId, type Timer } from '../../
 import type { ClusterMember } from '../../apply/index.ts';
 import type { EventReason } from '../../kubernetes/index.ts';
 import { AlarmAction, AlarmRequest, AlarmType, CompactionRequest } from '../../wire/gen/rpc.ts';
-import type { Router } from '../../peer/index.ts';
 import type { Member } from '../member/member.ts';
 import type { PeerCalls } from '../peer-api/peer-calls.ts';
 import { beginDefragmentation, spaceOf } from './endpoints.ts';
@@ -23,7 +22,6 @@ const WARNING_INTERVAL_MS = 60_000;
 
 export interface SpaceManagerDeps {
   readonly member: Member;
-  readonly router: Pick<Router, 'isImpaired'>;
   readonly calls: Pick<PeerCalls, 'space' | 'defragment'>;
   readonly registry: Registry;
   /** Receives actions and problems, which are also logged. */
@@ -100,8 +98,8 @@ export class SpaceManager {
 
   /** Undefined if the member is down or impaired, runs etcd, or does not defragment automatically. */
   private async spaceOfPeer(peer: ClusterMember) {
-    const { member, calls, router } = this.deps;
-    if (member.activeSinceMs(peer.id) === 0 || router.isImpaired(peer.id)) return undefined;
+    const { member, calls } = this.deps;
+    if (!member.progress.isSound(peer.id)) return undefined;
     const space = await calls.space(peer).catch(() => undefined);
     return space && { ...space, id: peer.id };
   }

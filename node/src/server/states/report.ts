@@ -13,11 +13,20 @@ export function stateReport(member: Member, phase: Phase): StateReport {
     memberId: formatId(member.localId),
     states: statesOf(member, phase),
     stoppedPeers: member.stoppedPeers.list(),
+    progress: {
+      isLeader: member.isLeader,
+      canCommit: member.progress.canCommit,
+      voters: member.membership.voters().map(({ id, name }) => ({
+        memberId: formatId(id),
+        name,
+        progress: member.progress.of(id),
+      })),
+    },
   };
 }
 
 function statesOf(member: Member, phase: Phase): ReportedState[] {
-  const state = raftState(member) ?? startState(member, phase);
+  const state = raftState(member) ?? startState(member, phase) ?? linkState(member);
   const states = state === undefined ? [] : [state];
   if (member.proposer.isSuspended) states.push({ code: 'writes-suspended', detail: '' });
   return states;
@@ -50,9 +59,15 @@ function startState(member: Member, phase: Phase): ReportedState | undefined {
   const unreachable = member.membership
     .voters()
     .map(({ id }) => id)
-    .filter((id) => id !== member.localId && member.activeSinceMs(id) === 0);
+    .filter((id) => member.progress.of(id) === 'unreachable');
   const detail = unreachable.length === 0 ? '' : `it cannot reach ${namesOf(member, unreachable)}`;
   return { code: 'waiting-for-quorum', detail };
+}
+
+/** /metrics shows a stalled disk. */
+function linkState({ progress }: Member): ReportedState | undefined {
+  const detail = progress.diskStalledMs > 0 ? undefined : progress.ownFault;
+  return detail === undefined ? undefined : { code: 'not-advancing', detail };
 }
 
 function namesOf({ membership }: Member, ids: readonly MemberId[]): string {

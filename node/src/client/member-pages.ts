@@ -1,11 +1,11 @@
 // Reads a member's /metrics, which is served on the client port unless --listen-metrics-urls moves
 // it.
-import type { TlsOptions } from '../client/index.ts';
-import { parseEndpoint } from '../client/endpoint-url.ts';
-import { TlsContext } from '../client/tls-credentials.ts';
+import type { TlsOptions } from './options.ts';
+import { parseEndpoint } from './endpoint-url.ts';
+import { TlsContext } from './tls-credentials.ts';
 import { getText } from '../platform/http.ts';
 import { STATES_PATH, stateReportIn, type StateReport } from '../wire/member-states.ts';
-import { samplesIn } from '../client/metrics-text.ts';
+import { samplesIn } from './metrics-text.ts';
 
 /** The endpoint is as passed to --endpoints. */
 type Source = [endpoint: string, tls: TlsOptions | undefined, timeoutMs: number];
@@ -24,7 +24,7 @@ export const readMetrics = (...source: Source): Promise<string> => readPage('/me
 export const readStates = (...source: Source): Promise<StateReport | undefined> =>
   readPage(STATES_PATH, ...source).then(stateReportIn);
 
-export async function readPage(path: string, ...source: Source): Promise<string> {
+async function readPage(path: string, ...source: Source): Promise<string> {
   const [endpoint, tls, timeoutMs] = source;
   const { target, isSecure, isSocket } = parseEndpoint(endpoint, tls !== undefined);
   const url = new URL(`${isSecure ? 'https' : 'http'}://${isSocket ? 'localhost' : target}${path}`);

@@ -1,0 +1,58 @@
+// Detects that this member receives no entries although the cluster has committed more. Heartbeats
+// do not show that, because they carry only a commit index that the follower is known to have. A
+// read index does, from a leader of any version, so a follower whose log is quiet requests one.
+import type { Replica } from '../../raft/index.ts';
+
+/** Longer than the router takes to find another path. */
+const STUCK_ELECTIONS = 2;
+const POLL_ELECTIONS = 2;
+/** One byte longer than the contexts of clients' reads, so that it matches none of them. */
+const CONTEXT_BYTES = 9;
+
+export class Lag {
+  private readonly replica: Replica;
+  private readonly electionTicks: number;
+  private readonly nextId: () => bigint;
+  /** The highest commit index that a leader has confirmed. */
+  private clusterCommit = 0;
+  private ownCommit = 0;
+  private quietTicks = 0;
+  private stuckTicks = 0;
+  /** A member that was stuck is behind until it has applied this index. */
+  private target = 0;
+
+  constructor(replica: Replica, electionTicks: number, nextId: () => bigint) {
+    this.replica = replica;
+    this.electionTicks = electionTicks;
+    this.nextId = nextId;
+  }
+
+  /** Whether the cluster has committed entries that this member has not, however briefly. */
+  get lacksCommits(): boolean {
+    return this.replica.log.committed < this.clusterCommit;
+  }
+
+  get isBehind(): boolean {
+    return this.replica.log.applied < this.target;
+  }
+
+  onReadIndex(index: number): void {
+    this.clusterCommit = Math.max(this.clusterCommit, index);
+  }
+
+  /** Returns true if the replica has a request to send. */
+  tick(): boolean {
+    const { replica, electionTicks } = this;
+    const hasMoved = replica.log.committed !== this.ownCommit;
+    this.ownCommit = replica.log.committed;
+    this.stuckTicks = this.lacksCommits && !hasMoved ? this.stuckTicks + 1 : 0;
+    if (this.stuckTicks >= STUCK_ELECTIONS * electionTicks) this.target = this.clusterCommit;
+    this.quietTicks = hasMoved || replica.isLeader ? 0 : this.quietTicks + 1;
+    if (this.quietTicks < POLL_ELECTIONS * electionTicks) return false;
+    this.quietTicks = 0;
+    const context = new Uint8Array(CONTEXT_BYTES);
+    new DataView(context.buffer).setBigUint64(0, this.nextId());
+    replica.read(context);
+    return true;
+  }
+}

@@ -1,0 +1,195 @@
+// Whether the cluster can commit, and with how much margin. Only this file advises a recovery from
+// the loss of quorum, and never while a quorum serves.
+import { formatId } from '../base/index.ts';
+import type { Finding } from './finding.ts';
+import { stopOf } from './member-states.ts';
+import { nameOf } from './names.ts';
+import type { Observation } from './observation.ts';
+import { responds } from './rejections.ts';
+import { bestView, quorumServes, votersOf, type Voter } from './views.ts';
+
+const SEE_MEMBERS = 'follow the advice for the individual members';
+const NO_LOGIN = 'so it serves only serializable reads and accepts no login';
+const START_OTHERS = 'start the other members, and check that the peer port is open between them';
+const FAULTS = {
+  unreachable: 'unreachable',
+  stalled: 'stalled',
+  'cut-off': 'cut off from the leader',
+} as const;
+
+export function quorumFindings(seen: Observation): Finding[] {
+  const voters = votersOf(seen);
+  // A rejected request says nothing about quorum.
+  const isRejected = seen.endpoints.some((one) => one.needsLogin || one.audit?.isBlocking);
+  const olderHasLeader = seen.endpoints.some(
+    ({ report, progress }) => !report?.progress && progress?.leader,
+  );
+  const isUnknown = isRejected && !quorumServes(seen) && (olderHasLeader || !bestView(seen));
+  if (voters.length === 0 || isUnknown) return endpointFindings(seen);
+  const needed = Math.floor(voters.length / 2) + 1;
+  const working = having(voters, 'working', 'hidden').length;
+  const unreachable = having(voters, 'unreachable').length;
+  if (!quorumServes(seen)) {
+    if (voters.length - unreachable < needed) return [quorumLost(seen, voters, needed)];
+    return [working < needed ? noCommit(voters, needed) : noLeader(seen, voters)];
+  }
+  const view = bestView(seen);
+  // Reads need no disk, so they prove only that there is a leader. Listing alarms is a log entry,
+  // which shows whether members that doctor cannot reach still make up the quorum.
+  const lacksVoters =
+    working < needed && (view?.canCommit === true || seen.alarmsError !== undefined);
+  const isStuck = lacksVoters || (view?.isLeader === true && !view.canCommit);
+  const margin = isStuck
+    ? [noCommit(voters, needed)]
+    : marginFindings(seen, voters, working - needed);
+  return [...margin, ...hiddenFindings(seen, voters)];
+}
+
+function quorumLost(seen: Observation, voters: readonly Voter[], needed: number): Finding {
+  const down = having(voters, 'unreachable');
+  const [its, those] =
+    down.length === 1 ? ['its disk', 'that disk is'] : ['their disks', 'those disks are'];
+  if (seen.members.length === 0) {
+    // Without a login there is no member list, so doctor has tried only the given endpoints.
+    const wereTried = seen.endpoints.filter((one) => !responds(one)).length >= down.length;
+    const others = `${wereTried ? 'Unreachable' : 'Not checked'}: ${namesOf(down)}`;
+    const up = namesOf(having(voters, 'working', 'stalled')) || 'the member';
+    return {
+      severity: 'critical',
+      what: `${up} has no leader, ${NO_LOGIN}. ${others}`,
+      advice: wereTried
+        ? `${START_OTHERS}. ${recovery(those)}`
+        : `run \`binnacle doctor\` with the --endpoints of all members. If they are down, ${START_OTHERS}; see docs/alerts/no-leader.md`,
+    };
+  }
+  return {
+    severity: 'critical',
+    what: `quorum is lost: ${voters.length - down.length} of ${voters.length} voting members are reachable, but ${needed} are required. Unreachable: ${namesOf(down)}`,
+    advice: haveReasons(seen, down)
+      ? SEE_MEMBERS
+      : `restart ${namesOf(down)} with ${its}, which loses no data. ${recovery(those)}`,
+  };
+}
+
+/** Members that doctor cannot reach may be a quorum that serves other clients. */
+const recovery = (those: string): string =>
+  `If this machine may be the one that is cut off, run \`binnacle doctor\` on another first. Only if ${those} permanently lost, run \`binnacle recover\` to continue from the newest remaining disk`;
+
+function noCommit(voters: readonly Voter[], needed: number): Finding {
+  const working = having(voters, 'working', 'hidden').length;
+  const count = `${working} of ${voters.length} voting members store entries, but ${needed} are required`;
+  return {
+    severity: 'critical',
+    what: `the cluster cannot commit writes: ${working < needed ? `${count}. ${faultsOf(voters)}` : 'the leader gets no acknowledgements from a quorum'}`,
+    advice:
+      'start the members that are down, and check the disks and links of the others. Do not stop or remove a member that works',
+  };
+}
+
+function noLeader(seen: Observation, voters: readonly Voter[]): Finding {
+  const reachable = voters.length - having(voters, 'unreachable').length;
+  return {
+    severity: 'critical',
+    what: `${reachable} of ${voters.length} voting members are reachable, but they have no leader`,
+    advice: seen.endpoints.some(({ report }) => report?.states.length)
+      ? SEE_MEMBERS
+      : 'the members cannot reach each other: search their logs for "rejected", "timeout" and certificate errors, and check that the peer port (2380) is open between them',
+  };
+}
+
+function marginFindings(seen: Observation, voters: readonly Voter[], spare: number): Finding[] {
+  const faults = faultsOf(voters);
+  if (faults === '') return [];
+  const down = having(voters, 'unreachable');
+  if (spare < 0)
+    return [
+      {
+        severity: 'warning',
+        what: `${faults} from here, but the cluster has a quorum`,
+        advice: 'check their client URLs and the network from this machine',
+      },
+    ];
+  const margin =
+    spare === 0
+      ? 'one more failure will make the cluster unavailable'
+      : `the cluster can tolerate ${spare} more ${spare === 1 ? 'failure' : 'failures'}`;
+  const advice =
+    down.length === 0
+      ? 'check the disk and the peer links of each such member; see docs/tasks/member-failures.md'
+      : 'restart the member; if its disk is lost, remove it and add it again with an empty disk (automatic on Kubernetes)';
+  return [
+    {
+      severity: 'warning',
+      what: `${faults}; ${margin}`,
+      advice: down.length > 0 && haveReasons(seen, down) ? SEE_MEMBERS : advice,
+    },
+  ];
+}
+
+function hiddenFindings(seen: Observation, voters: readonly Voter[]): Finding[] {
+  const hidden = having(voters, 'hidden');
+  if (hidden.length === 0) return [];
+  // Without the member list, doctor has tried only the given endpoints.
+  if (seen.members.length === 0) return unreachableEndpoints(seen);
+  return [
+    {
+      severity: 'warning',
+      what: `${areText(hidden, 'unreachable')} from here, but not from the leader`,
+      advice: 'check the advertised client URLs and the network from this machine',
+    },
+  ];
+}
+
+/** For etcd and older versions, which name no members without a login. A login needs a quorum. */
+function endpointFindings(seen: Observation): Finding[] {
+  const leaderless = seen.endpoints
+    .filter(({ progress }) => progress?.leader === 0n)
+    .map((one): Finding => ({
+      severity: 'critical',
+      what: `${nameOf(one, [])} has no leader, ${NO_LOGIN}`,
+      advice: `${START_OTHERS}; see docs/alerts/no-leader.md`,
+    }));
+  return [...leaderless, ...unreachableEndpoints(seen)];
+}
+
+function unreachableEndpoints({ endpoints }: Observation): Finding[] {
+  return endpoints
+    .filter((one) => !responds(one))
+    .map(({ endpoint, error }) => ({
+      severity: 'warning',
+      what: `${endpoint} is unreachable: ${error ?? 'no response'}`,
+      advice: 'check that the member is running',
+    }));
+}
+
+/** A restart does not help a member that has exited with a reason. */
+function haveReasons(seen: Observation, down: readonly Voter[]): boolean {
+  return down.every(({ memberId }) => {
+    const member = seen.members.find(({ id }) => formatId(id) === memberId);
+    return member !== undefined && stopOf(member, seen) !== undefined;
+  });
+}
+
+function faultsOf(voters: readonly Voter[]): string {
+  return Object.entries(FAULTS)
+    .map(([state, text]) =>
+      areText(
+        voters.filter((one) => one.state === state),
+        text,
+      ),
+    )
+    .filter((text) => text !== '')
+    .join(', and ');
+}
+
+const having = (voters: readonly Voter[], ...states: Voter['state'][]): Voter[] =>
+  voters.filter(({ state }) => states.includes(state));
+
+const namesOf = (voters: readonly Voter[]): string =>
+  voters
+    .map(({ name }) => name)
+    .sort()
+    .join(', ');
+
+const areText = (voters: readonly Voter[], text: string): string =>
+  voters.length === 0 ? '' : `${namesOf(voters)} ${voters.length === 1 ? 'is' : 'are'} ${text}`;
