@@ -152,6 +152,7 @@ class Run {
     if (!(await this.until(MEND_MS, () => isMended)))
       this.violated('liveness', `not all members serve: ${this.whoIsDown()}`);
     checks.faultsEnded();
+    workload.slowDownTo(scenario.calmPauseMs ?? 0);
     await this.forMs(scenario.calmMs);
     await this.finish();
     return this.report();

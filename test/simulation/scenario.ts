@@ -131,6 +131,8 @@ export const scenarioSchema = z.strictObject({
   /** Faults are injected for this long. Afterwards the cluster must recover. */
   faultMs: milliseconds,
   calmMs: milliseconds,
+  /** Clients pause at least this long once the faults have ended, which saves most of that time. */
+  calmPauseMs: milliseconds.optional(),
   clients: clientCounts,
   network: networkRates,
   disk: diskRates,

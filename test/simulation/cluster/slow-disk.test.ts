@@ -109,6 +109,14 @@ test.each(SEEDS)('a member with a stalled disk delays no other (seed %i)', async
   expect(memberOf(stalled).disk.isStalled).toBe(false);
 });
 
+test('a leader steps down if only the disk of its database is stalled', async () => {
+  const { scheduler, cluster, leader, followers, runFor, slowestPutMs } = await busyCluster(1);
+  leader.disk.stall(scheduler.nowMs + 60_000, '/snap');
+  await runFor(RECOVERY_MS + 2_000);
+  expect(followers).toContain(cluster.leader());
+  expect(await slowestPutMs(followers)).toBeLessThan(FAST_PUT_MS);
+});
+
 test.each(SEEDS)('leadership stays when all disks are slow (seed %i)', async (seed) => {
   const { random, cluster, runFor, leaderChanges } = await busyCluster(seed);
   const changes = leaderChanges();

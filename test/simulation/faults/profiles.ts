@@ -340,6 +340,7 @@ const VERSIONS = ['3.7.3', '3.7.3', '3.7.3', '3.6.14'];
 const MIN_FAULT_MS = 8_000;
 const MAX_FAULT_MS = 25_000;
 const CALM_MS = 15_000;
+const CALM_PAUSE_MS = 250;
 
 /** The scenario for a seed. @throws Error for an unknown profile */
 export function scenarioOf(seed: number, profileName?: string): Scenario {
@@ -361,6 +362,7 @@ export function scenarioOf(seed: number, profileName?: string): Scenario {
     spareHosts: learners + profile.spareHosts,
     faultMs,
     calmMs: profile.phaseMs ?? CALM_MS,
+    calmPauseMs: CALM_PAUSE_MS,
     clients: drawClients(random, profile.clients),
     network: {
       latencyMs: random.pick([0.2, 0.5, 2, 10]),

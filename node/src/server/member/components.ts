@@ -153,7 +153,7 @@ export function newCatchUp(deps: MemberDeps, { replica }: Owner, resume: () => v
 }
 
 export function newSlowLeader(
-  { config, world, logger }: MemberDeps,
+  { config, world, logger, state }: MemberDeps,
   member: Owner,
   isApplying: () => boolean,
 ): SlowLeader {
@@ -164,6 +164,7 @@ export function newSlowLeader(
     disk: member.disk,
     electionTimeoutMs: config.electionTimeoutMs,
     isApplying,
+    commitAgeMs: () => state.backend.commitAgeMs,
     transferTo: (target) => member.leadership.move(target),
   });
 }

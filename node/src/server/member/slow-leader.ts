@@ -5,7 +5,7 @@
 // busy, they do not.
 import { formatId, type Clock, type Logger, type MemberId } from '../../base/index.ts';
 import type { Replica } from '../../raft/index.ts';
-import type { DiskMonitor } from './disk-monitor.ts';
+import { STALL_MS, type DiskMonitor } from './disk-monitor.ts';
 
 /** How many times faster than the leader's sync each of the last commits must have been. */
 const MIN_SPEEDUP = 3;
@@ -23,6 +23,8 @@ export interface SlowLeaderDeps {
   readonly electionTimeoutMs: number;
   /** Whether applying entries is waiting for the database. */
   readonly isApplying: () => boolean;
+  /** The age of the database's commit in progress, or 0. */
+  readonly commitAgeMs: () => number;
   /** Resolves when `target` is the leader. */
   readonly transferTo: (target: MemberId) => Promise<void>;
 }
@@ -58,25 +60,40 @@ export class SlowLeader {
 
   tick(): void {
     const { replica } = this.deps;
-    const { committed, durable } = replica.log;
-    // Only a commit without this member's disk shows that the others can elect a leader.
-    if (!replica.isLeader || committed <= durable || this.isTransferring) return;
-    if (!this.isWorthTransferring || !this.isQuorumFaster) return;
+    const { committed } = replica.log;
+    if (!replica.isLeader || this.isTransferring) return;
+    if (!this.isLogBehindQuorum && !this.isOnlyDatabaseStalled) return;
     const [target] = [...replica.status.voters]
       .filter((id) => replica.matchOf(id) >= committed)
       .sort((one, other) => replica.matchOf(other) - replica.matchOf(one));
     if (target !== undefined) void this.transfer(target);
   }
 
+  private get isLogBehindQuorum(): boolean {
+    const { committed, durable } = this.deps.replica.log;
+    // Only a commit without this member's disk shows that the others can elect a leader.
+    return committed > durable && this.isWorthTransferring && this.isQuorumFaster;
+  }
+
+  /** With `--wal-dir`, such a leader commits, but can neither apply for long nor send snapshots. */
+  private get isOnlyDatabaseStalled(): boolean {
+    const { disk, commitAgeMs, electionTimeoutMs } = this.deps;
+    // A commit of the database takes two syncs.
+    const isStalled = commitAgeMs() >= 2 * STALL_MS;
+    return isStalled && disk.waitingMs < electionTimeoutMs && !this.isCoolingDown;
+  }
+
+  private get isCoolingDown(): boolean {
+    const { lastTransferMs, deps } = this;
+    return lastTransferMs !== undefined && deps.clock.monotonicMs() - lastTransferMs < COOLDOWN_MS;
+  }
+
   private get isWorthTransferring(): boolean {
-    const { clock, disk, replica, electionTimeoutMs, isApplying } = this.deps;
+    const { disk, replica, electionTimeoutMs, isApplying } = this.deps;
     const isBlocked = replica.status.isBacklogFull || isApplying();
     if (disk.isStalled || (isBlocked && disk.waitingMs >= electionTimeoutMs)) return true;
     // Sending a snapshot loads the disk, and each new leader would have to start it again.
-    if (replica.isTransferring) return false;
-    const { lastTransferMs } = this;
-    if (lastTransferMs !== undefined && clock.monotonicMs() - lastTransferMs < COOLDOWN_MS)
-      return false;
+    if (replica.isTransferring || this.isCoolingDown) return false;
     return disk.isSlow || disk.waitingMs >= SLOW_ELECTIONS * electionTimeoutMs;
   }
 

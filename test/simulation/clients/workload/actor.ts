@@ -59,7 +59,8 @@ export class Actor {
   /** The member that the client currently uses. */
   host: string;
   private readonly cluster: ServingCluster;
-  private readonly pauseMs: number;
+  /** The average time between operations. */
+  pauseMs: number;
 
   constructor(parts: ActorParts) {
     const { client, random, keys, shared, recorder, scheduler, cluster, pauseMs } = parts;
@@ -104,7 +105,7 @@ export class Actor {
   }
 
   /** Repeats an action, with pauses, until the clients are stopped. */
-  async repeat(act: () => Promise<unknown>, pauseMs = this.pauseMs): Promise<void> {
+  async repeat(act: () => Promise<unknown>, pauseMs?: number): Promise<void> {
     while (!this.isStopped) {
       await act();
       await this.pause(pauseMs);

@@ -83,6 +83,10 @@ export class Workload {
     this.running = Promise.all(this.actors.map(({ actor, run }) => run(actor)));
   }
 
+  slowDownTo(pauseMs: number): void {
+    for (const { actor } of this.actors) actor.pauseMs = Math.max(actor.pauseMs, pauseMs);
+  }
+
   /** Stops clients from starting new operations. */
   stop(): void {
     this.shared.isStopped = true;

@@ -17,7 +17,7 @@ export const slowDiskMutants: readonly Mutant[] = [
     name: 'slow-leader-flaps',
     bug: 'A leader with a slow disk steps down although no follower is faster.',
     file: 'server/member/slow-leader.ts',
-    find: ' || !this.isQuorumFaster',
+    find: ' && this.isQuorumFaster',
     replace: '',
   },
   {
