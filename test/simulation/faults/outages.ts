@@ -49,6 +49,10 @@ const detour =
     start: () => breakLinks(cast.nemesis, choose(cast), OUTAGE_MS),
   });
 
+/** Including those with learners, which relay messages too. */
+const allLinks = ({ nemesis, victim }: Cast): Link[] =>
+  linksBetween([victim.name], namesOf(nemesis.memberHosts().filter((host) => host !== victim)));
+
 /** All of the victim's links, except those with one follower. */
 const allButOne = ({ victim, others }: Cast): Link[] =>
   linksBetween([victim.name], namesOf(others.slice(0, -1)));
@@ -74,17 +78,13 @@ const OUTAGES: Readonly<Record<string, (cast: Cast) => Outage>> = {
     serving: cast.others,
     rejecting: cast.victim,
     boundMs: cast.isLeader ? ELECTION_MS : NO_TIMEOUT_MS,
-    start: () =>
-      cutFor(cast.nemesis, linksBetween([cast.victim.name], namesOf(cast.others)), OUTAGE_MS),
+    start: () => cutFor(cast.nemesis, allLinks(cast), OUTAGE_MS),
   }),
   // A leader that can send but not receive has to step down before the others time out.
   halfIsolated: (cast) => ({
     serving: cast.others,
     boundMs: cast.isLeader ? ELECTION_MS + 1_000 : NO_TIMEOUT_MS,
-    start() {
-      const links = linksBetween([cast.victim.name], namesOf(cast.others));
-      cutFor(cast.nemesis, oneWay(cast, links), OUTAGE_MS);
-    },
+    start: () => cutFor(cast.nemesis, oneWay(cast, allLinks(cast)), OUTAGE_MS),
   }),
   hungDisk: ({ nemesis, victim, others }) => ({
     serving: [victim, ...others],
