@@ -18,8 +18,11 @@ const CHECKPOINT_GAIN_MS = 5 * 60_000;
 
 export interface TimekeeperDeps {
   readonly table: LeaseTable;
-  /** The leases that committed entries revoke, and that the table still has. */
-  readonly unappliedRevocations: { has(id: LeaseId): boolean };
+  /** The revocations in the log that the table does not reflect yet. */
+  readonly unappliedRevocations: {
+    isCommitted(id: LeaseId): boolean;
+    all(): ReadonlySet<LeaseId>;
+  };
   readonly clock: Pick<Clock, 'monotonicMs'>;
   readonly logger: Logger;
   /** The LeaseCheckpoint feature gate. */
@@ -112,7 +115,7 @@ export class Timekeeper implements LeaseObserver {
 
   /** Returns the TTL in seconds. @throws NotPrimaryError, EtcdError LeaseNotFound */
   async renew(id: LeaseId): Promise<number> {
-    const { table, member } = this.deps;
+    const { table, member, unappliedRevocations } = this.deps;
     this.noteArrival(id);
     if (table.lookup(id) === undefined) await member.caughtUp();
     for (;;) {
@@ -120,7 +123,8 @@ export class Timekeeper implements LeaseObserver {
       const renewal = this.decide(id, countdown);
       if (typeof renewal === 'number') return renewal;
       const lease = table.mustFind(id);
-      if (this.isEnding(lease)) await countdown.untilDropped(lease);
+      if (this.hasExpired(lease)) await countdown.untilDropped(lease);
+      else if (unappliedRevocations.isCommitted(id)) await member.caughtUp();
       else await this.clearCheckpoint(lease, countdown);
       this.countdownIf(this.countdown === countdown);
       // The ID may have been granted again.
@@ -164,7 +168,9 @@ export class Timekeeper implements LeaseObserver {
       await this.journal?.expire(expired.filter(exists));
       // In a later term, these leases have new deadlines, and may have been renewed.
       if (this.countdown !== countdown) return;
-      for (const { id } of expired.filter(exists)) void this.revoke(id);
+      // A second revocation could end a lease that was granted with the same ID after the first.
+      const revoked = this.deps.unappliedRevocations.all();
+      for (const { id } of expired.filter(exists)) if (!revoked.has(id)) void this.revoke(id);
     }
     if (!takesCheckpoints) return;
     const due = countdown.dueCheckpoints(this.nowMs, CHECKPOINT_GAIN_MS);
@@ -177,11 +183,6 @@ export class Timekeeper implements LeaseObserver {
 
   private hasExpired(lease: Lease): boolean {
     return lease.expiryMs <= this.nowMs;
-  }
-
-  /** The revocation of an expired lease may already be in the log. */
-  private isEnding(lease: Lease, nowMs = this.nowMs): boolean {
-    return lease.expiryMs <= nowMs || this.deps.unappliedRevocations.has(lease.id);
   }
 
   /** Until a new leader has applied the previous terms, it may not know every lease. */
@@ -200,7 +201,10 @@ export class Timekeeper implements LeaseObserver {
     const lease = this.deps.table.lookup(id);
     if (lease === undefined) return 'missing';
     const { nowMs } = this;
-    if (this.isEnding(lease, nowMs)) return 'pending';
+    // The revocation of an expired lease may already be in the log.
+    if (lease.expiryMs <= nowMs) return 'pending';
+    // Another member may already have acknowledged the revocation.
+    if (this.deps.unappliedRevocations.isCommitted(id)) return 'pending';
     countdown.start(lease, nowMs);
     assert(lease.expiryMs >= nowMs + 1000 * lease.ttlSeconds, 'a renewal gives the whole TTL');
     if (countdown.mayHaveCheckpoint(lease)) return 'pending';

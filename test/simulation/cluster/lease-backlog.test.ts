@@ -1,4 +1,4 @@
-// A leader that lags in applying entries does not renew a lease whose revocation was acknowledged.
+// A leader's decisions about leases take the revocations into account that it has yet to apply.
 import { expect, test } from 'vitest';
 import { pause } from '../../../node/src/base/index.ts';
 import { LeaseGrantRequest } from '../../../node/src/wire/gen/rpc.ts';
@@ -43,7 +43,7 @@ async function expectNoRenewal(story: Story, host: Host): Promise<void> {
   expect(new Set(await story.result(Promise.all(renewals)))).toEqual(new Set(['rejected']));
 }
 
-test('if it was elected after the revocation, and is still applying earlier terms', async () => {
+test('no renewal follows a revocation if the leader was elected later, and is still applying earlier terms', async () => {
   const { story, leader, first, second } = await withLeases();
   applySlowly(second);
   await story.result(memberOn(leader).moveLeader(memberOn(first).localId));
@@ -52,10 +52,26 @@ test('if it was elected after the revocation, and is still applying earlier term
   await expectNoRenewal(story, second);
 });
 
-test('if a follower applied the revocation first, while other leases are renewed', async () => {
+test('no renewal follows a revocation that a follower applied first, while other leases are renewed', async () => {
   const { story, leader, first } = await withLeases();
   applySlowly(leader);
   await story.result(memberOn(first).propose({ leaseRevoke: { id: REVOKED } }));
   expect(memberOn(leader).timekeeper.renewNow(OTHER)).toBe(600);
   await expectNoRenewal(story, leader);
+});
+
+test('an expiry that waits for the disk does not end a later lease with the same ID', async () => {
+  const story = new Story({ members: 1 });
+  await story.start(story.cluster.hosts);
+  const member = memberOn(story.leader);
+  const grant = (ttl: number) =>
+    member.propose({ leaseGrant: LeaseGrantRequest.create({ id: REVOKED, ttl }) });
+  await story.result(grant(2));
+  story.leader.disk.delaySyncs(7_000);
+  await story.forMs(3_000);
+  const granted = grant(600);
+  story.leader.disk.delaySyncs(0);
+  expect((await story.result(granted)).error).toBeUndefined();
+  await story.forMs(5_000);
+  expect(member.timekeeper.list()).toMatchObject([{ id: REVOKED, ttlSeconds: 600 }]);
 });

@@ -11,7 +11,7 @@ type Request = Partial<InternalRaftRequest>;
 export class FakeLeader {
   readonly timekeeper: Timekeeper;
   readonly proposals: (Request & PromiseWithResolvers<object>)[] = [];
-  readonly unappliedRevocations = new Set<LeaseId>();
+  readonly unappliedRevocations = { isCommitted: () => false, all: () => new Set<LeaseId>() };
   isConfirmedLeader = true;
   confirmLeadership = (): Promise<boolean> => Promise.resolve(true);
   caughtUp = (): Promise<void> => Promise.resolve();

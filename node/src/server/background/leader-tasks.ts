@@ -69,7 +69,8 @@ export class LeaderTasks {
   private async pollLeases(): Promise<void> {
     const { member } = this;
     // Skipping is safe: the next poll finds the expired leases again.
-    if (member.isLeader && !member.proposer.isSuspended) await member.timekeeper.poll();
+    const canPropose = member.isLeader && member.replica.canPropose && !member.proposer.isSuspended;
+    if (canPropose) await member.timekeeper.poll();
   }
 
   /** Raises the cluster version as far as every member allows. Only a downgrade lowers it. */

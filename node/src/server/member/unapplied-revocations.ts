@@ -1,13 +1,12 @@
-// Finds the leases that committed entries revoke while this member has an apply backlog. Another
-// member may already have acknowledged such a revocation, so the lease must not be renewed.
+// Finds the leases that entries in the log revoke, and that the state machine still has.
 import { entryRequest } from '../../apply/index.ts';
 import type { LeaseId } from '../../base/index.ts';
 import type { Log } from '../../raft/index.ts';
-import { EntryType } from '../../wire/gen/raft.ts';
+import { EntryType, type Entry } from '../../wire/gen/raft.ts';
 
 export class UnappliedRevocations {
   private readonly log: Log;
-  /** The index of each lease's last revocation. */
+  /** The index of each lease's last committed revocation, in the order of the log. */
   private readonly indexes = new Map<LeaseId, number>();
   private scannedIndex = 0;
 
@@ -15,7 +14,8 @@ export class UnappliedRevocations {
     this.log = log;
   }
 
-  has(id: LeaseId): boolean {
+  /** Called for every renewal, so each entry is decoded at most once. */
+  isCommitted(id: LeaseId): boolean {
     const { log, indexes } = this;
     if (log.applied === log.committed) return false;
     for (const [lease, index] of indexes) {
@@ -23,15 +23,25 @@ export class UnappliedRevocations {
       indexes.delete(lease);
     }
     const after = Math.max(this.scannedIndex, log.applied, log.base.index);
-    for (const { type, index, data } of log.slice(after, log.committed)) {
-      if (type !== EntryType.EntryNormal || data.length === 0) continue;
-      const revoked = entryRequest(data).leaseRevoke?.id;
+    for (const entry of log.slice(after, log.committed)) {
+      const revoked = leaseRevokedBy(entry);
       if (revoked === undefined) continue;
-      // Keeps the map in the order of the log.
       indexes.delete(revoked);
-      indexes.set(revoked, index);
+      indexes.set(revoked, entry.index);
     }
     this.scannedIndex = log.committed;
     return indexes.has(id);
   }
+
+  /** Includes those that are not committed yet. */
+  all(): Set<LeaseId> {
+    const { log } = this;
+    const entries = log.slice(Math.max(log.applied, log.base.index), log.lastIndex);
+    return new Set(entries.flatMap((entry) => leaseRevokedBy(entry) ?? []));
+  }
+}
+
+function leaseRevokedBy({ type, data }: Entry): LeaseId | undefined {
+  if (type !== EntryType.EntryNormal || data.length === 0) return undefined;
+  return entryRequest(data).leaseRevoke?.id;
 }
