@@ -28,6 +28,13 @@ export interface ContentMark {
   readonly keys: number;
 }
 
+/**
+ * Whether another hash for the same revisions proves that the data differs. While no key exists,
+ * etcd's hash also depends on how far its last compaction has progressed.
+ */
+export const isHashConclusive = ({ keys, compactRevision }: ContentMark): boolean =>
+  keys > 0 || compactRevision <= 0;
+
 export interface Verified extends ContentMark {
   /** ISO 8601. */
   readonly at: string;

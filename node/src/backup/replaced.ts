@@ -8,7 +8,7 @@ import { isRestored } from './archive/record.ts';
 import { acceptanceOf, loadCatalog } from './catalog.ts';
 import type { Destination } from './destination.ts';
 import { isBackupError } from './errors.ts';
-import type { Manifest } from './manifest.ts';
+import { isHashConclusive, type Manifest } from './manifest.ts';
 import { isOwnedBy, type Owner } from './owner.ts';
 import { isAhead } from './retention.ts';
 import { contentMark, surveyMembers, type SourceMember } from './source.ts';
@@ -48,7 +48,8 @@ async function holdsDataOf(client: Client, { endpoint }: SourceMember, { content
     if (keys !== content.keys) return false;
     const isComparable =
       compactRevision === content.compactRevision && compactRevision < content.revision;
-    return isComparable ? hash === content.hash : undefined;
+    if (!isComparable) return undefined;
+    return hash === content.hash || (isHashConclusive(content) ? false : undefined);
   } catch (error) {
     return isEtcdError(error, 'FutureRev') ? false : undefined;
   }

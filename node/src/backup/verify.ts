@@ -7,7 +7,7 @@ import { updateManifest } from './catalog.ts';
 import type { Destination } from './destination.ts';
 import type { SealingKey } from './encryption.ts';
 import { BackupError, isBackupError } from './errors.ts';
-import type { ContentMark, Manifest, Verified } from './manifest.ts';
+import { isHashConclusive, type ContentMark, type Manifest, type Verified } from './manifest.ts';
 import { readSnapshot } from './read-backup.ts';
 import { contentMark, openClient, stalledLast, surveyMembers, withProgress } from './source.ts';
 import { withTemporaryMember, type TemporaryMember } from './temporary-member.ts';
@@ -90,6 +90,7 @@ async function compare(
     same = { ...same, compactRevision: held.compactRevision, hash: content.hash };
   for (const field of ['compactRevision', 'hash', 'keys'] as const) {
     if (same[field] === content[field]) continue;
+    if (field === 'hash' && !isHashConclusive(content)) continue;
     throw new BackupError(
       'Damaged',
       `at revision ${content.revision} ${LABELS[field]} ${same[field]}, but the source had ${content[field]}`,
@@ -131,6 +132,7 @@ async function compareWithSource(
     if (there.revision !== held.revision || there.compactRevision !== held.compactRevision)
       return false;
     if (there.hash === held.hash && there.keys === held.keys) return true;
+    if (there.keys === held.keys && !isHashConclusive(there)) return false;
   } catch {
     return false;
   } finally {

@@ -63,3 +63,30 @@ test.each<[string, (number | undefined)[], MemberId[]]>([
 ])('after a compaction, CORRUPT is raised for %s', async (_, hashes, expected) => {
   expect(await accused(hashes)).toEqual(expected);
 });
+
+/** Runs the initial check on a member whose last key was deleted at revision 9. */
+function startWithoutKeys(peerHashes: Record<number, number>): Promise<void> {
+  const own = (revision: number) => ({ hash: revision, compactRevision: 5, revision });
+  const member = {
+    logger: SILENT_LOGGER,
+    localId: LEADER,
+    membership: { clusterId: 7n, list: () => [{ id: LEADER }, { id: 2n }] },
+    store: {
+      compactRevision: 5,
+      hashKv: async (revision: number) =>
+        revision === 0 ? { ...own(9), isAmbiguous: true } : own(revision),
+    },
+  };
+  const calls: Pick<PeerQueries, 'hashKv'> = {
+    hashKv: async (_peer, _cluster, revision) => ({ ...own(9), hash: peerHashes[revision]! }),
+  };
+  return new CorruptionCheck(
+    member as unknown as CheckedMember,
+    calls as PeerQueries,
+  ).beforeServing();
+}
+
+test('without any key, the previous revision decides whether a peer differs', async () => {
+  await expect(startWithoutKeys({ 9: 1234, 8: 8 })).resolves.toBeUndefined();
+  await expect(startWithoutKeys({ 9: 1234, 8: 4321 })).rejects.toThrow('data inconsistency');
+});

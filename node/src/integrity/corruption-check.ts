@@ -24,7 +24,7 @@ export class CorruptionCheck {
   /** @throws Error if any peer disagrees with this member */
   async beforeServing(): Promise<void> {
     const { member, calls } = this;
-    const poll = await HashPoll.take(member, calls, await member.store.hashKv(0));
+    const poll = await HashPoll.ofLatest(member, calls, await member.store.hashKv(0));
     // etcd's tests and users' alerts match the start of the error.
     if (poll.dissenters().length > 0)
       throw new Error(
@@ -66,12 +66,12 @@ export class CorruptionCheck {
     const { member, calls } = this;
     const { store } = member;
     const own = await store.hashKv(0);
-    const poll = await HashPoll.take(member, calls, own);
+    const poll = await HashPoll.ofLatest(member, calls, own);
     // After this, the leader has applied everything that a peer had when it responded.
     await member.linearizableRead();
     const dissenters = poll.dissenters();
     for (const [id, { revision, compactRevision }] of poll.responses) {
-      if (dissenters.includes(id)) yield [id, `hashes at revision ${own.revision}: ${poll}`];
+      if (dissenters.includes(id)) yield [id, `hashes up to revision ${own.revision}: ${poll}`];
       else if (revision > store.revision || compactRevision > Math.max(0, store.compactRevision))
         yield [id, `revision ${revision}, compacted at ${compactRevision}, was never committed`];
     }

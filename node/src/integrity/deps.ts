@@ -57,7 +57,7 @@ interface CheckDeps {
 export interface HistoryDeps extends CheckDeps {
   readonly boot: OpenedFiles;
   readonly landmarks: LandmarkFile;
-  readonly calls: Omit<PeerQueries, 'dataCheck'>;
+  readonly calls: Omit<PeerQueries, 'dataCheck' | 'hashKv'>;
   readonly onFatal: (error: unknown) => void;
 }
 

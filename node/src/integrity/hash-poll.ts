@@ -1,5 +1,6 @@
 // Sorts the members by their HashKV for one range of revisions.
 import { NO_MEMBER, formatId, messageOf, type MemberId } from '../base/index.ts';
+import type { KeyValueHash } from '../storage/index.ts';
 import type { CheckedMember, PeerHash, PeerQueries } from './deps.ts';
 
 export class HashPoll {
@@ -16,7 +17,11 @@ export class HashPoll {
   }
 
   /** @param own this member's hash, and the revision up to which it was computed */
-  static async take(member: CheckedMember, calls: PeerQueries, own: PeerHash): Promise<HashPoll> {
+  static async take(
+    member: CheckedMember,
+    calls: PeerQueries,
+    own: KeyValueHash,
+  ): Promise<HashPoll> {
     const { membership, localId, logger } = member;
     const poll = new HashPoll(member, own.hash);
     // For the revision of a compaction, a peer would return the hash from before that compaction.
@@ -35,10 +40,19 @@ export class HashPoll {
       const theirs = result.value;
       poll.responses.set(id, theirs);
       const hashedTo = revision || theirs.revision;
-      if (hashedTo === own.revision && theirs.compactRevision === own.compactRevision)
-        poll.ballots.set(id, theirs.hash);
+      if (hashedTo !== own.revision || theirs.compactRevision !== own.compactRevision) continue;
+      if (theirs.hash === own.hash || own.isAmbiguous !== true) poll.ballots.set(id, theirs.hash);
     }
     return poll;
+  }
+
+  /** Polls about the current revision, or about the one before if only that is conclusive. */
+  static async ofLatest(member: CheckedMember, calls: PeerQueries, own: KeyValueHash) {
+    const poll = await HashPoll.take(member, calls, own);
+    const isUndecided = own.isAmbiguous === true && !poll.isComplete;
+    // The current revision deleted the last keys, so they exist in the previous one.
+    if (!isUndecided || own.revision - 1 <= member.store.compactRevision) return poll;
+    return HashPoll.take(member, calls, await member.store.hashKv(own.revision - 1));
   }
 
   get isComplete(): boolean {

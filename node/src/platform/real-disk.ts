@@ -6,6 +6,7 @@ import type { Disk, DiskFile, OpenMode, World } from '../base/world.ts';
 import { lockDatabase } from './database-lock.ts';
 import { lockFile } from './file-lock.ts';
 import { memoryLimits } from './memory/memory-limits.ts';
+import { openFile } from './open-file.ts';
 import { realClock, realRandom } from './real-clock.ts';
 import { RealFile } from './real-file.ts';
 
@@ -28,12 +29,7 @@ export class RealDisk implements Disk {
   }
 
   async open(path: string, mode: OpenMode): Promise<DiskFile> {
-    const descriptor = await new Promise<number>((resolve, reject) => {
-      fs.open(path, OPEN_FLAGS[mode], FILE_MODE, (error, opened) => {
-        if (error === null) resolve(opened);
-        else reject(error);
-      });
-    });
+    const descriptor = await openFile(path, OPEN_FLAGS[mode], FILE_MODE);
     const file = new RealFile(path, descriptor);
     try {
       if (mode === 'readWrite') await lockDatabase(descriptor, path);

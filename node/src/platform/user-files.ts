@@ -1,9 +1,9 @@
 // Reads all user-supplied files. It reads up to a limit instead of trusting the file size, so pipes
 // work and /dev/zero does not exhaust memory.
-// /dev/zero does not exhaust memory.
-import { closeSync, createReadStream, openSync, readSync } from 'node:fs';
+import { closeSync, createReadStream, readSync } from 'node:fs';
 import { decodeText, hasUtf16Mark, withLineFeeds } from '../base/text-decoding.ts';
 import { codeOf } from '../base/thrown.ts';
+import { openToReadSync } from './open-file.ts';
 
 const KIB = 1024;
 const MIB = 1024 * KIB;
@@ -73,7 +73,7 @@ export async function readBinaryFile(path: string, kind: FileKind): Promise<Buff
 export function readBinaryFileSync(path: string, kind: FileKind): Buffer {
   let file: number | undefined;
   try {
-    file = openSync(path, 'r');
+    file = openToReadSync(path);
     return readDescriptor(file, path, kind);
   } catch (error) {
     if (isSocketInput(path, error)) return readDescriptor(0, path, kind);

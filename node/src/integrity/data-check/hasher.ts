@@ -1,13 +1,13 @@
 // Hashes one part of the database file. It covers only what is identical on healthy members,
 // whatever their flags, their history and their progress with compaction.
 import { EMPTY_BYTES, crc32c, keyAfter } from '../../base/index.ts';
-import { mainOf, revisionBytes, type BackendSnapshot } from '../../storage/index.ts';
+import { compactionIn, mainOf, revisionBytes, type BackendSnapshot } from '../../storage/index.ts';
 import type { CheckedMember } from '../deps.ts';
 import { MAX_SLICE_MS } from './budget.ts';
 import { isDamage } from './damage.ts';
 import type { KeysPart, Part, StatePart } from './parts.ts';
 import type { Scrubber } from './scrubber.ts';
-import { BUCKETS, compactionIn, passwordSalt, type Select } from './state-parts.ts';
+import { BUCKETS, passwordSalt, type Select } from './state-parts.ts';
 
 /** A slice takes about a millisecond. */
 const SLICE_BYTES = 1024 * 1024;
@@ -117,7 +117,7 @@ class Scan {
     for (const [bucket, select] of Object.entries(BUCKETS[name]))
       await this.add(bucket, EMPTY_BYTES, select, () => false);
     if (name === 'revision') this.hash = revision;
-    if (name === 'compaction') this.hash = compactionIn(this.file);
+    if (name === 'compaction') this.hash = compactionIn(this.file.bucket('meta'));
   }
 
   async addKeys({ from, to }: KeysPart, revision: number, compactRevision: number): Promise<void> {

@@ -2,7 +2,6 @@
 // that does not depend on the program that stored it.
 import { memberFromJson } from '../../apply/index.ts';
 import { latin1FromBytes, textFromUtf8, utf8FromText } from '../../base/index.ts';
-import { mainOf, type BackendSnapshot } from '../../storage/index.ts';
 import { decode, encode } from '../../wire/index.ts';
 import { PermissionType, Role, User } from '../../wire/gen/auth.ts';
 import { Lease } from '../../wire/gen/lease.ts';
@@ -12,7 +11,6 @@ import type { StatePart } from './parts.ts';
 const MAX_MIN_TTL_SECONDS = 75;
 /** The version, cost and salt at the start of a bcrypt hash. */
 const SALT_BYTES = 29;
-const COMPACTION_KEYS = ['scheduledCompactRev', 'finishedCompactRev'].map(utf8FromText);
 
 /** Returns the bytes of a value that count, or undefined to skip the record. */
 export type Select = (value: Uint8Array, key: Uint8Array) => Uint8Array | undefined;
@@ -63,8 +61,3 @@ export const BUCKETS: Readonly<Record<StatePart['name'], Readonly<Record<string,
 
 /** Up to etcd 3.4, each member hashed a password with its own salt. */
 export const passwordSalt: Select = (value) => decode(User, value).password.subarray(0, SALT_BYTES);
-
-export function compactionIn(file: BackendSnapshot): number {
-  const stored = COMPACTION_KEYS.map((key) => file.get('meta', key));
-  return Math.max(...stored.map((bytes) => (bytes === undefined ? 0 : mainOf(bytes))));
-}

@@ -10,7 +10,7 @@ import { DivergedError, markDiverged } from './diverged.ts';
 import { conflictText, firstConflict, landmarkOf, type Landmark } from './landmarks.ts';
 import { LostEntries } from './lost-entries.ts';
 import { earlierRunConflict, isOrigin, originOf } from './origin.ts';
-import { keysConflict } from './snapshot-hash.ts';
+import { keysConflict } from './snapshot-keys.ts';
 
 // Durations, in election timeouts.
 /** Other members need at least this long to start another history without this one. */
@@ -119,7 +119,7 @@ export class HistoryCheck {
     return this.deps.state.consistentIndex.term < FIRST_ELECTED_TERM;
   }
 
-  /** Heartbeats pass meanwhile, because hashing a large database can take many seconds. */
+  /** Heartbeats pass meanwhile, because comparing a large database can take many seconds. */
   private awaitsSnapshot(message: Message): boolean {
     if (message.type === MessageType.MsgSnap) return message !== this.comparedSnapshot;
     return message.type === MessageType.MsgApp && this.held.size > 0 && this.held.has(message.from);
@@ -159,7 +159,7 @@ export class HistoryCheck {
 
   /** Null if the messages must be dropped, because a necessary query failed. */
   private async differenceFrom(message: Message): Promise<string | undefined | null> {
-    const { calls, boot, state, landmarks } = this.deps;
+    const { boot, landmarks } = this.deps;
     const peer = this.memberOf(message.from);
     const theirs = peer && (await this.fetchLandmarks(peer));
     const isSnapshot = message.type === MessageType.MsgSnap;
@@ -180,11 +180,8 @@ export class HistoryCheck {
       if (isSnapshot) landmarks.adopt(theirs, snapshotIndexOf(message));
     } else if (!isSnapshot) {
       this.replica.gate.recheckContent();
-    } else if (
-      peer !== undefined &&
-      snapshotIndexOf(message) > this.replica.gate.committedId.index
-    ) {
-      return keysConflict(state.store, calls, peer, boot.clusterId);
+    } else if (snapshotIndexOf(message) > this.replica.gate.committedId.index) {
+      return keysConflict(this.deps, snapshotIndexOf(message));
     }
     return undefined;
   }

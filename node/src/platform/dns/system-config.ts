@@ -1,8 +1,9 @@
 // The machine's name resolution settings: resolv.conf(5), hosts(5) and nsswitch.conf(5).
-import { readFileSync, statSync } from 'node:fs';
+import { statSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { hostname } from 'node:os';
 import { canonicalIp } from '../ip-address.ts';
+import { readTextSync } from '../open-file.ts';
 
 export interface ResolvConf {
   readonly search: readonly string[];
@@ -114,7 +115,7 @@ function cached<T>(path: string, parse: (text: string) => T): () => T {
     try {
       const { ino, size, mtimeMs } = statSync(path);
       const stamp = `${ino}:${size}:${mtimeMs}`;
-      if (last?.stamp !== stamp) last = { stamp, value: parse(readFileSync(path, 'utf8')) };
+      if (last?.stamp !== stamp) last = { stamp, value: parse(readTextSync(path)) };
       return last.value;
     } catch {
       return parse('');

@@ -5,7 +5,7 @@ import { parseSegmentObject } from '../../backup/archive/names.ts';
 import { DamagedSegment, markDamaged } from '../../backup/archive/segment.ts';
 import { gapReason, type BaseBackup, type Timeline } from '../../backup/archive/timeline.ts';
 import { BackupError } from '../../backup/errors.ts';
-import type { Manifest } from '../../backup/manifest.ts';
+import { isHashConclusive, type Manifest } from '../../backup/manifest.ts';
 import { checkStoredData } from '../../backup/stored-data.ts';
 import {
   recoverableRanges,
@@ -135,7 +135,7 @@ async function compareWith({ name, content }: Manifest, { store }: Replay, { id 
   // Only revision 0 avoids the hash that was kept from a compaction at the current revision.
   const revision = store.revision === content.revision ? 0 : content.revision;
   const hash = isComparable ? (await store.hashKv(revision)).hash : undefined;
-  if (hash === content.hash) return;
+  if (hash === content.hash || (isComparable && !isHashConclusive(content))) return;
   const found = isComparable
     ? `hash ${hash}`
     : `revision ${store.revision}, compacted at ${store.compactRevision}`;

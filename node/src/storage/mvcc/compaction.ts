@@ -4,7 +4,7 @@ import { DataLossError, durationText, EtcdError, sizeText } from '../../base/ind
 import type { Clock, Logger } from '../../base/index.ts';
 import { CompactionPass } from './compaction-pass.ts';
 import type { Exclusive } from './exclusive.ts';
-import { startHash, type KeyValueHash } from './hash.ts';
+import { ambiguityOf, startHash, type KeyValueHash } from './hash.ts';
 import type { StoreState } from './state.ts';
 import type { StoreTimes } from './store-times.ts';
 
@@ -118,7 +118,8 @@ export class Compactor {
     const hash = hasher?.value;
     this.report(job, pass.removed, hash, clock.monotonicMs() - startedMs);
     if (hash === undefined) return;
-    const latest = { hash, compactRevision: previous, revision };
+    const ambiguity = ambiguityOf(previous, state.index.anyAt(revision));
+    const latest = { hash, compactRevision: previous, revision, ...ambiguity };
     this.hashes = [...this.hashes, latest].slice(-RETAINED_HASHES);
   }
 

@@ -20,11 +20,20 @@ export interface KeyValueHash {
   readonly hash: number;
   readonly compactRevision: number;
   readonly revision: number;
+  /**
+   * Set if no key exists at `revision` and the store was compacted before. Healthy members can then
+   * report different hashes: etcd includes whatever a running compaction has not removed yet, and
+   * the hash kept from a compaction includes the base only up to etcd 3.5.15.
+   */
+  readonly isAmbiguous?: true;
 }
 
 /** A step takes about 2 ms. A small record costs as much as one of MIN_RECORD_BYTES. */
 const STEP_BYTES = 1 << 20;
 const MIN_RECORD_BYTES = 512;
+
+export const ambiguityOf = (compactRevision: number, hasKeys: boolean) =>
+  compactRevision > 0 && !hasKeys ? ({ isAmbiguous: true } as const) : undefined;
 
 export function startHash(): Crc32cStream {
   const crc = new Crc32cStream();
@@ -50,7 +59,8 @@ export function* hashInSteps(
 ): Steps<KeyValueHash> {
   const crc = startHash();
   // If no key exists at `revision`, etcd hashes all that the compaction leaves of the base.
-  const currentAt = index.anyAt(revision) ? revision : compactRevision;
+  const hasKeys = index.anyAt(revision);
+  const currentAt = hasKeys ? revision : compactRevision;
   for (let from: Uint8Array = EMPTY_BYTES; ;) {
     let spareBytes = STEP_BYTES;
     let next: Uint8Array | undefined;
@@ -66,7 +76,13 @@ export function* hashInSteps(
         crc.add(page, start, end);
       return true;
     });
-    if (next === undefined) return { hash: crc.value, compactRevision, revision };
+    if (next === undefined)
+      return {
+        hash: crc.value,
+        compactRevision,
+        revision,
+        ...ambiguityOf(compactRevision, hasKeys),
+      };
     from = next;
     yield;
   }

@@ -6,6 +6,8 @@ export { checkRetained, type RangeOptions, type RangeResult } from './read.ts';
 export type { EventLimits } from './events.ts';
 export { finderOf } from './key-value-backend.ts';
 export type { KeyValueBackend, LeaseAttacher } from './key-value-backend.ts';
+export type { KeyValueHash } from './hash.ts';
+export { compactionIn } from './state.ts';
 export { keyRange } from './key-range.ts';
 export { isTombstone, mainOf, revisionBytes } from './revision.ts';
 export { revisionsInCheckpoint, type KeyRevision } from './index-records.ts';

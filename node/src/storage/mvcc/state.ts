@@ -18,6 +18,12 @@ import {
 const META_SCHEDULED = new Uint8Array([...'scheduledCompactRev'].map((c) => c.charCodeAt(0)));
 const META_FINISHED = new Uint8Array([...'finishedCompactRev'].map((c) => c.charCodeAt(0)));
 
+/** The revision of the last requested compaction in a `meta` bucket, or 0. */
+export function compactionIn(meta: Pick<Bucket, 'get'>): number {
+  const stored = [META_SCHEDULED, META_FINISHED].flatMap((key) => meta.get(key) ?? []);
+  return Math.max(0, ...stored.map(mainOf));
+}
+
 /** Operation counters for metrics. */
 export class StoreTotals {
   puts = 0;

@@ -2,10 +2,11 @@
 // server/storage/mvcc/kvstore.go). Operations are synchronous, except for long ones, which run in
 // slices.
 import { EtcdError, Listeners, assert, latin1FromBytes } from '../../base/index.ts';
-import type { Clock, Logger } from '../../base/index.ts';
+import type { Clock, Logger, Steps } from '../../base/index.ts';
 import type { Event } from '../../wire/gen/kv.ts';
 import { Checkpointer } from './checkpointer.ts';
 import { Compactor } from './compaction.ts';
+import { contradictedRevision, type DatabaseCopy } from './compare-copy.ts';
 import { keyOfEncoded } from './encoded.ts';
 import { eventsBetween } from './events.ts';
 import type { EventLimits, EventSlice } from './events.ts';
@@ -267,17 +268,30 @@ export class MvccStore {
     const { clock } = this.options;
     const beganMs = clock.monotonicMs();
     const upTo = revision === 0 ? currentRevision : revision;
-    const steps = hashInSteps(state, compactRevision, upTo);
-    const hash = await this.exclusive.run(async () => {
+    const hash = await this.withoutCompaction(hashInSteps(state, compactRevision, upTo));
+    this.times.hashByRevisionSeconds.observe((clock.monotonicMs() - beganMs) / 1000);
+    return { ...hash, currentRevision };
+  }
+
+  /**
+   * A revision of this store that a later copy of the database contradicts or has not reached.
+   * Rejects with EtcdError Stopped.
+   */
+  revisionContradictedBy(copy: DatabaseCopy): Promise<number | undefined> {
+    return this.withoutCompaction(contradictedRevision(this.state, copy));
+  }
+
+  /** Runs steps that read the current state, and pauses compaction meanwhile. */
+  private withoutCompaction<T>(steps: Steps<T>): Promise<T> {
+    const { state } = this;
+    return this.exclusive.run(async () => {
       while (!this.closed && this.state === state) {
         const step = steps.next();
         if (step.done === true) return step.value;
-        await clock.yieldNow();
+        await this.options.clock.yieldNow();
       }
       throw new EtcdError('Stopped');
     });
-    this.times.hashByRevisionSeconds.observe((clock.monotonicMs() - beganMs) / 1000);
-    return { ...hash, currentRevision };
   }
 
   /**
