@@ -210,7 +210,7 @@ describe('caller identity', () => {
     expect(await name).toBe('alice');
   });
 
-  test('waits for at most 100 tokens and rejects further ones immediately', async () => {
+  test('limits the waits of one connection, and still waits for the token of another', async () => {
     let giveUp: () => void = () => {};
     const applied = new Promise<void>((_resolve, reject) => (giveUp = reject));
     const parts = { auth: fake.auth, signedTokens: undefined, namesInCertificates: false };
@@ -218,10 +218,15 @@ describe('caller identity', () => {
     const invalid = { code: 'InvalidAuthToken' };
     const identify = (): Promise<unknown> =>
       access.identify(callOf('x.999999999999')).catch((error: unknown) => error);
-    const waiting = Array.from({ length: 100 }, identify);
+    const waiting = Array.from({ length: 875 }, identify);
     expect(await identify()).toMatchObject(invalid);
     expect(await nameOf(access, callOf(TOKENS.alice))).toBe('alice');
+    const other = access.identify(
+      Object.assign(callOf('other.8'), { remoteAddress: '10.9.9.9:1' }),
+    );
+    fake.auth.tokens.assign('other.8', 'alice');
     giveUp();
+    expect(await other).toMatchObject({ username: 'alice' });
     for (const one of await Promise.all(waiting)) expect(one).toMatchObject(invalid);
     const name = nameOf(access, callOf('new.8'));
     fake.auth.tokens.assign('new.8', 'alice');

@@ -9,7 +9,7 @@ import {
   type AuthStore,
   type Identity,
 } from '../auth/index.ts';
-import { EtcdError, type CallContext } from '../base/index.ts';
+import { EtcdError, SharedBudget, holderOf, type CallContext } from '../base/index.ts';
 
 /** Self-contained tokens that carry a signed identity. */
 export interface SignedTokens {
@@ -19,7 +19,8 @@ export interface SignedTokens {
   issue(identity: Identity): Promise<string>;
 }
 
-export type Credentials = Pick<CallContext, 'header' | 'certificateCommonName' | 'isJson'>;
+export type Credentials = Pick<CallContext, 'header' | 'certificateCommonName' | 'isJson'> &
+  Partial<Pick<CallContext, 'remoteAddress'>>;
 
 export interface AccessDeps {
   readonly auth: AuthStore;
@@ -44,14 +45,14 @@ export interface Suspension {
  * Limits the waits for unknown tokens, because any client can forge one that appears to come from
  * another member.
  */
-const MAX_AWAITED_TOKENS = 100;
+const MAX_AWAITED_TOKENS = 1000;
 
 export class AccessControl {
   readonly auth: AuthStore;
   readonly signedTokens: SignedTokens | undefined;
   readonly suspension: Suspension | undefined;
   private readonly deps: AccessDeps;
-  private awaitedTokens = 0;
+  private readonly awaitedTokens = new SharedBudget(MAX_AWAITED_TOKENS);
 
   constructor(deps: AccessDeps) {
     this.deps = deps;
@@ -74,7 +75,7 @@ export class AccessControl {
   /** Returns undefined if the client sent no credentials. @throws EtcdError InvalidAuthToken */
   async identify(call: Credentials): Promise<Identity | undefined> {
     const token = tokenOf(call);
-    if (token !== undefined) return this.identityOf(token);
+    if (token !== undefined) return this.identityOf(token, call);
     const username = this.nameInCertificate(call);
     return username === undefined ? undefined : this.identityAt(username);
   }
@@ -164,23 +165,27 @@ export class AccessControl {
     return { username, authRevision: this.auth.revision };
   }
 
-  private async identityOf(token: string): Promise<Identity> {
+  private async identityOf(token: string, call: Credentials): Promise<Identity> {
     const { signedTokens } = this.deps;
     const identity =
-      signedTokens === undefined ? await this.simpleTokenIdentity(token) : signedTokens.read(token);
+      signedTokens === undefined
+        ? await this.simpleTokenIdentity(token, call)
+        : signedTokens.read(token);
     if (identity === undefined) throw new EtcdError('InvalidAuthToken');
     this.suspension?.check(identity.username);
     return identity;
   }
 
-  private async simpleTokenIdentity(token: string): Promise<Identity | undefined> {
+  private async simpleTokenIdentity(
+    token: string,
+    call: Credentials,
+  ): Promise<Identity | undefined> {
     let username = this.auth.tokens.use(token);
     const index = username === undefined ? indexOfToken(token) : undefined;
-    if (index !== undefined && this.awaitedTokens < MAX_AWAITED_TOKENS) {
+    if (index !== undefined) {
       // Another member may have issued the token at an index that is not applied here yet.
-      this.awaitedTokens++;
-      await this.deps.applied(index).catch(() => undefined);
-      this.awaitedTokens--;
+      const applied = () => this.deps.applied(index).catch(() => undefined);
+      await this.awaitedTokens.tryRun(holderOf(call), applied);
       username = this.auth.tokens.use(token);
     }
     return username === undefined ? undefined : this.identityAt(username);

@@ -1,5 +1,13 @@
 // The Maintenance service (etcd: server/etcdserver/api/v3rpc/maintenance.go).
-import { EtcdError, type Logger, type ResponseStream } from '../base/index.ts';
+import {
+  EtcdError,
+  FairQueue,
+  SharedBudget,
+  holderOf,
+  resourceShares,
+  type Logger,
+  type ResponseStream,
+} from '../base/index.ts';
 import {
   AlarmAction,
   AlarmType,
@@ -32,6 +40,9 @@ export function maintenanceService(
   defragmentation: DefragmentationListener,
 ): Registration[] {
   const { access } = member;
+  // Hashing reads the whole database and pauses compaction, which gets a turn after each hash.
+  const hashes = new FairQueue(1);
+  const downloads = new SharedBudget(resourceShares(member.world.memory).snapshotDownloads);
   return [
     unary(MaintenanceService.alarm, async (request, call) => {
       if (request.action === AlarmAction.GET) await access.requireLogin(call);
@@ -56,18 +67,21 @@ export function maintenanceService(
     }),
     unary(MaintenanceService.hash, async (_request, call) => {
       await access.requireRoot(call);
-      const hash = await member.store.hash();
+      const hash = await hashes.run(call, () => member.store.hash());
       return HashResponse.create({ header: headerOf(member), hash });
     }),
     unary(MaintenanceService.hashKV, async (request, call) => {
       await access.requireRoot(call);
-      const found = await member.store.hashKv(request.revision);
+      const found = await hashes.run(call, () => member.store.hashKv(request.revision));
       const { hash, compactRevision, revision: hashRevision, currentRevision } = found;
       return { header: headerOf(member, currentRevision), hash, compactRevision, hashRevision };
     }),
     serverStream(MaintenanceService.snapshot, async (_request, call, responses) => {
       await access.requireRoot(call);
-      await sendSnapshot(member, logger, responses, () => call.canceled);
+      const send = () => sendSnapshot(member, logger, responses, () => call.canceled);
+      const sending = downloads.tryRun(holderOf(call), send);
+      if (sending === undefined) throw new EtcdError('RequestTooManyRequests');
+      await sending;
     }),
     unary(MaintenanceService.moveLeader, async (request, call) => {
       await access.requireRoot(call);

@@ -59,7 +59,7 @@ export interface MemberApi {
   readonly quota: Quota;
   readonly maxRequestBytes: number;
   readonly maxTxnOps: number;
-  readonly world: Pick<World, 'clock'>;
+  readonly world: Pick<World, 'clock' | 'memory'>;
   /** Whether calls that require a leader fail. They wait through an ordinary election. */
   readonly isLeaderless: boolean;
   raft(): RaftPosition;

@@ -44,3 +44,15 @@ test('beyond the limit, the least recently used token expires early', () => {
   for (const name of ['a', 'b', 'c']) tokens.assign(name, name);
   expect(['a', 'b', 'c'].map((token) => tokens.use(token))).toEqual([undefined, 'b', 'c']);
 });
+
+test('a user that logs in again and again loses only its own tokens', () => {
+  const tokens = new SimpleTokens(new FakeClock(), 300, 10);
+  tokens.assign('quiet', 'alice');
+  for (let i = 0; i < 100; i++) tokens.assign(`${i}`, 'bob');
+  expect(tokens.size).toBe(10);
+  expect(['quiet', '90', '91'].map((token) => tokens.use(token))).toEqual([
+    'alice',
+    undefined,
+    'bob',
+  ]);
+});

@@ -1,7 +1,7 @@
 // Simple tokens, which are valid only while members remember them (etcd:
 // server/auth/simple_token.go). A token is random letters, a dot and a log index. Every member
 // learns tokens from the log, but tracks their idle time locally.
-import type { Clock } from '../base/index.ts';
+import { resourceShares, type Clock } from '../base/index.ts';
 
 interface Holder {
   readonly username: string;
@@ -11,17 +11,16 @@ interface Holder {
 /** A token's expiry is extended at most once per this interval. */
 const RESOLUTION_MS = 1000;
 
-/** Above this, the least recently used token expires early and its client logs in again. */
-const MAX_TOKENS = 1_000_000;
-
 export class SimpleTokens {
   private readonly clock: Clock;
   private readonly ttlMs: number;
   private readonly maxTokens: number;
   /** All tokens have the same TTL, so the order of last use is also the order of expiry. */
   private readonly holders = new Map<string, Holder>();
+  private readonly countByUser = new Map<string, number>();
 
-  constructor(clock: Clock, ttlSeconds: number, maxTokens = MAX_TOKENS) {
+  /** @param maxTokens above this, a token expires early and its client logs in again */
+  constructor(clock: Clock, ttlSeconds: number, maxTokens = resourceShares().simpleTokens) {
     this.maxTokens = maxTokens;
     this.clock = clock;
     this.ttlMs = ttlSeconds * 1000;
@@ -32,7 +31,9 @@ export class SimpleTokens {
   }
 
   assign(token: string, username: string): void {
-    this.forgetExpired();
+    this.forget(token);
+    this.makeRoom();
+    this.countByUser.set(username, this.countOf(username) + 1);
     this.holders.set(token, { username, expiryMs: this.clock.monotonicMs() + this.ttlMs });
   }
 
@@ -52,19 +53,35 @@ export class SimpleTokens {
 
   forgetUser(username: string): void {
     for (const [token, holder] of this.holders)
-      if (holder.username === username) this.holders.delete(token);
+      if (holder.username === username) this.forget(token);
   }
 
   clear(): void {
     this.holders.clear();
+    this.countByUser.clear();
   }
 
-  private forgetExpired(): void {
+  /** Only users with at least the average number of tokens lose one early. */
+  private makeRoom(): void {
+    const { holders, countByUser } = this;
     const nowMs = this.clock.monotonicMs();
-    for (const [token, { expiryMs }] of this.holders) {
-      if (expiryMs > nowMs && this.holders.size < this.maxTokens) return;
-      this.holders.delete(token);
+    for (const [token, { expiryMs, username }] of holders) {
+      if (expiryMs > nowMs && holders.size < this.maxTokens) return;
+      if (expiryMs <= nowMs || this.countOf(username) >= holders.size / countByUser.size)
+        this.forget(token);
     }
+  }
+
+  private countOf(username: string): number {
+    return this.countByUser.get(username) ?? 0;
+  }
+
+  private forget(token: string): void {
+    const username = this.holders.get(token)?.username;
+    if (username === undefined) return;
+    this.holders.delete(token);
+    if (this.countOf(username) === 1) this.countByUser.delete(username);
+    else this.countByUser.set(username, this.countOf(username) - 1);
   }
 }
 

@@ -2,16 +2,16 @@ import { setImmediate as turn } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { FairQueue } from './fair-queue.ts';
 
+const from = (remoteAddress: string) => ({ remoteAddress, onCancel: () => () => {} });
+
 /** Jobs that the test completes manually. */
 function setUp(count: number) {
   const turns = new FairQueue(count);
   const started: string[] = [];
   const ends: (() => void)[] = [];
-  const owners = new Map<string, object>();
+  /** The letter of a job's name is its client's address. */
   const bring = (name: string): Promise<string> => {
-    const owner = owners.get(name.charAt(0)) ?? {};
-    owners.set(name.charAt(0), owner);
-    return turns.run(owner, async () => {
+    return turns.run(from(`${name.charAt(0)}:1`), async () => {
       started.push(name);
       await new Promise<void>((resolve) => ends.push(resolve));
       return name;
@@ -36,8 +36,31 @@ test('limits concurrency and serves owners round-robin', async () => {
 
 test('a failed job frees its slot', async () => {
   const { turns } = setUp(1);
-  const failing = turns.run({}, () => Promise.reject(new Error('broken')));
-  const next = turns.run({}, () => Promise.resolve('done'));
+  const failing = turns.run(from('a:1'), () => Promise.reject(new Error('broken')));
+  const next = turns.run(from('a:1'), () => Promise.resolve('done'));
   await expect(failing).rejects.toThrow('broken');
   expect(await next).toBe('done');
+});
+
+test('the connections of one address take turns, and together get the turns of one client', async () => {
+  const queue = new FairQueue(1);
+  const started: string[] = [];
+  const addresses = ['a:1', 'a:1', 'a:1', 'a:1', 'a:2', 'a:3', 'b:1', 'b:1'];
+  await Promise.all(addresses.map((one) => queue.run(from(one), async () => started.push(one))));
+  expect(started).toEqual(['a:1', 'a:1', 'b:1', 'a:2', 'b:1', 'a:3', 'a:1', 'a:1']);
+});
+
+test('the job of a canceled call leaves the queue without running', async () => {
+  const { turns, started, ends, bring } = setUp(1);
+  const first = bring('a1');
+  let cancel = (): void => {};
+  const onCancel = (callback: () => void) => ((cancel = callback), () => {});
+  const canceled = turns.run({ remoteAddress: 'b:1', onCancel }, async () => started.push('b1'));
+  void bring('c1');
+  cancel();
+  await expect(canceled).rejects.toMatchObject({ code: 'Canceled' });
+  ends[0]?.();
+  await first;
+  await turn();
+  expect(started).toEqual(['a1', 'c1']);
 });

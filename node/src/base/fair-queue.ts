@@ -1,20 +1,28 @@
-// Limits concurrency and serves owners round-robin, so that one busy client cannot starve the
-// others.
+// Limits concurrency, and serves clients round-robin, so that one busy client cannot starve the
+// others. Each client's connections also rotate, because many clients can share an address.
+import type { CallContext } from './call.ts';
+import { EtcdError } from './errors.ts';
+import { holderOf } from './shared-budget.ts';
+
+export type QueuedCaller = Pick<CallContext, 'client' | 'remoteAddress' | 'onCancel'>;
 
 export class FairQueue {
   private free: number;
-  /** Iteration order is the order of service. */
-  private readonly waiting = new Map<unknown, (() => void)[]>();
+  /** By client, then by connection. Iteration order is the order of service. */
+  private readonly waiting = new Map<unknown, Map<unknown, Set<() => void>>>();
 
   /** @param count the maximum number of concurrent jobs */
   constructor(count: number) {
     this.free = count;
   }
 
-  /** Runs `job` when a slot is free. Jobs of one owner start in order. */
-  async run<T>(owner: unknown, job: () => Promise<T>): Promise<T> {
+  /**
+   * Runs `job` when a slot is free. Jobs of one connection start in order.
+   * @throws EtcdError Canceled if the call ends while it waits
+   */
+  async run<T>(caller: QueuedCaller, job: () => Promise<T>): Promise<T> {
     if (this.free > 0) this.free--;
-    else await this.waitForSlot(owner);
+    else await this.waitForSlot(caller);
     try {
       return await job();
     } finally {
@@ -22,22 +30,42 @@ export class FairQueue {
     }
   }
 
-  private waitForSlot(owner: unknown): Promise<void> {
-    return new Promise((resolve) => {
-      const jobs = this.waiting.get(owner);
-      if (jobs === undefined) this.waiting.set(owner, [resolve]);
-      else jobs.push(resolve);
+  private waitForSlot(caller: QueuedCaller): Promise<void> {
+    const { client, connection } = holderOf(caller);
+    const connections = this.waiting.get(client) ?? new Map<unknown, Set<() => void>>();
+    const jobs = connections.get(connection) ?? new Set();
+    this.waiting.set(client, connections.set(connection, jobs));
+    return new Promise((resolve, reject) => {
+      const leave = (): void => {
+        jobs.delete(start);
+        if (jobs.size === 0) connections.delete(connection);
+        if (connections.size === 0) this.waiting.delete(client);
+      };
+      const start = (): void => {
+        unsubscribe();
+        moveToEnd(this.waiting, client, connections);
+        moveToEnd(connections, connection, jobs);
+        leave();
+        resolve();
+      };
+      jobs.add(start);
+      const unsubscribe = caller.onCancel(() => {
+        if (jobs.has(start)) leave();
+        reject(new EtcdError('Canceled'));
+      });
     });
   }
 
   private next(): void {
-    for (const [owner, jobs] of this.waiting) {
-      this.waiting.delete(owner);
-      const start = jobs.shift();
-      if (jobs.length > 0) this.waiting.set(owner, jobs);
-      start?.();
-      return;
-    }
-    this.free++;
+    const [connections] = this.waiting.values();
+    const [jobs] = connections?.values() ?? [];
+    const [start] = jobs ?? [];
+    if (start === undefined) this.free++;
+    else start();
   }
+}
+
+function moveToEnd<T>(map: Map<unknown, T>, key: unknown, value: T): void {
+  map.delete(key);
+  map.set(key, value);
 }

@@ -42,7 +42,7 @@ let firstBytes: FirstBytes;
 let found: boolean[];
 beforeEach(() => {
   clock = new FakeClock();
-  firstBytes = new FirstBytes(clock, { timeoutMs: 100, maxPending: 2 });
+  firstBytes = new FirstBytes(clock, 100);
   found = [];
 });
 
@@ -84,12 +84,10 @@ test.each(['end', 'error'])('a socket with "%s" before its first byte is closed'
   expect(socket.listening).toBe(0);
 });
 
-test('the oldest pending socket is closed when the limit is reached', () => {
-  const sockets = [read(), read(), read()];
-  expect(sockets.map((socket) => socket.calls.length)).toEqual([1, 0, 0]);
-  sockets[1]?.emit('data', 1);
-  read();
-  expect(sockets[2]?.calls).toEqual([]);
+test('closeAll closes only the sockets that have sent nothing', () => {
+  const [started, silent] = [read(), read()];
+  started.emit('data', 1);
   firstBytes.closeAll();
-  expect(sockets[2]?.calls).toEqual(['destroy']);
+  expect(started.calls).not.toContain('destroy');
+  expect(silent.calls).toEqual(['destroy']);
 });

@@ -16,21 +16,15 @@ export interface FirstByteSocket {
   destroy(): unknown;
 }
 
-export interface FirstByteLimits {
-  /** A connection that sends nothing for this long is closed. */
-  readonly timeoutMs: number;
-  /** Beyond this many pending connections, the oldest is closed. */
-  readonly maxPending: number;
-}
-
 export class FirstBytes {
   private readonly clock: Clock;
-  private readonly limits: FirstByteLimits;
+  private readonly timeoutMs: number;
   private readonly pending = new Set<FirstByteSocket>();
 
-  constructor(clock: Clock, limits: FirstByteLimits) {
+  /** @param timeoutMs a connection that sends nothing for this long is closed */
+  constructor(clock: Clock, timeoutMs: number) {
     this.clock = clock;
-    this.limits = limits;
+    this.timeoutMs = timeoutMs;
   }
 
   /**
@@ -38,10 +32,9 @@ export class FirstBytes {
    * back, so the next reader sees the whole stream. A socket that ends earlier is destroyed.
    */
   read(socket: FirstByteSocket, found: (isTls: boolean) => void): void {
-    this.evictIfFull();
     this.pending.add(socket);
     const onFailure = (): void => void socket.destroy();
-    const timer = this.clock.after(this.limits.timeoutMs, onFailure);
+    const timer = this.clock.after(this.timeoutMs, onFailure);
     const finish = (): void => {
       timer.cancel();
       this.pending.delete(socket);
@@ -65,14 +58,5 @@ export class FirstBytes {
   /** Closes all pending connections. */
   closeAll(): void {
     for (const socket of [...this.pending]) socket.destroy();
-  }
-
-  private evictIfFull(): void {
-    if (this.pending.size < this.limits.maxPending) return;
-    for (const oldest of this.pending) {
-      this.pending.delete(oldest);
-      oldest.destroy();
-      return;
-    }
   }
 }

@@ -22,6 +22,8 @@ export * from './memory-pool.ts';
 export * from './nearest.ts';
 export * from './id-map.ts';
 export * from './printable.ts';
+export * from './resource-shares.ts';
+export * from './shared-budget.ts';
 export * from './slab.ts';
 export * from './socket-chunks.ts';
 export * from './steps.ts';

@@ -1,6 +1,7 @@
 // Dials other members, using the current certificates.
 import net from 'node:net';
 import tls from 'node:tls';
+import { connectionBudget } from '../platform/connections/connection-budget.ts';
 import { resolver } from '../platform/dns/resolver.ts';
 import { checkServerName } from '../platform/x509/names.ts';
 import { serverNameOf, verifyServerLikeGo } from '../platform/x509/trust.ts';
@@ -43,6 +44,7 @@ export function connectTo(
     lookup: peerTls?.lookup ?? resolver.lookup,
   };
   const socket = isSecure ? connectSecurely(base, peerTls) : net.connect(base);
+  connectionBudget.dialed(socket);
   const onTimeout = (): void => {
     const place = socketPath === undefined ? `tcp ${host}:${port}` : `unix ${socketPath}`;
     socket.destroy(new Error(`dial ${place}: i/o timeout`));

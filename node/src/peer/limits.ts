@@ -34,7 +34,6 @@ export const ENVELOPE_LIMIT_BYTES = 64 * 1024 * 1024;
 /** Responses to raft and probe requests are short. */
 export const RESPONSE_LIMIT_BYTES = 64 * 1024;
 
-export const MAX_CONNECTIONS = 1_024;
 export const MAX_INCOMING_SNAPSHOTS = 16;
 /** A snapshot transfer fails after making no progress for this long. */
 export const SNAPSHOT_STALL_TIMEOUT_MS = 30_000;

@@ -8,6 +8,8 @@ import { assert } from '../base/assert.ts';
 import { FirstBytes } from '../base/first-bytes.ts';
 import type { Logger } from '../base/logger.ts';
 import type { Clock } from '../base/world.ts';
+import { connectionBudget } from '../platform/connections/connection-budget.ts';
+import { activityOf } from '../platform/connections/victims.ts';
 import { http, LISTEN_BACKLOG } from '../platform/http.ts';
 import { canonicalIp } from '../platform/ip-address.ts';
 import { TlsRefusal } from '../platform/tls-refusal.ts';
@@ -16,7 +18,6 @@ import { isTrustedClient } from '../platform/x509/trust.ts';
 import {
   HEADERS_TIMEOUT_MS,
   IDLE_CONNECTION_TIMEOUT_MS,
-  MAX_CONNECTIONS,
   TLS_HANDSHAKE_TIMEOUT_MS,
 } from './limits.ts';
 import { destinationOf } from './destination.ts';
@@ -123,7 +124,6 @@ function createServer(route: PeerRoute): Server {
     keepAlive: true,
     keepAliveInitialDelay: 30_000,
   });
-  server.maxConnections = MAX_CONNECTIONS;
   server.on('request', route);
   return server;
 }
@@ -132,6 +132,8 @@ function createServer(route: PeerRoute): Server {
 class Gate {
   /** The value is true for TLS connections. */
   private readonly sockets = new Map<net.Socket, boolean>();
+  /** By the socket that the HTTP server reads, which wraps the raw one for TLS. */
+  private readonly requests = new WeakMap<net.Socket, { started: number; ended: number }>();
   private readonly enter: (socket: net.Socket) => void;
   private readonly accepts: () => Accepts;
   private readonly context: ListenerContext;
@@ -140,9 +142,12 @@ class Gate {
   constructor(server: Server, accepts: () => Accepts, context: ListenerContext) {
     this.accepts = accepts;
     this.context = context;
-    this.firstBytes = new FirstBytes(context.clock, {
-      timeoutMs: TLS_HANDSHAKE_TIMEOUT_MS,
-      maxPending: MAX_CONNECTIONS,
+    this.firstBytes = new FirstBytes(context.clock, TLS_HANDSHAKE_TIMEOUT_MS);
+    server.prependListener('request', ({ socket }, response) => {
+      const requests = this.requests.get(socket);
+      if (requests === undefined) return;
+      requests.started++;
+      response.once('close', () => requests.ended++);
     });
     // These are node:http's own listeners.
     const listeners = server.listeners('connection') as ((socket: net.Socket) => void)[];
@@ -168,26 +173,36 @@ class Gate {
   private accept(raw: net.Socket): void {
     this.sockets.set(raw, false);
     raw.once('close', () => this.sockets.delete(raw));
+    const requests = { started: 0, ended: 0 };
+    connectionBudget.accept(raw, {
+      port: 'peer',
+      logger: this.context.logger,
+      activity: () => activityOf(requests.started > 0, requests.started - requests.ended),
+    });
+    const enter = (socket: net.Socket): void => {
+      this.requests.set(socket, requests);
+      this.enter(socket);
+    };
     const accepted = this.accepts();
-    if (accepted === 'plain') this.enter(raw);
-    else if (accepted === 'tls') this.secure(raw);
+    if (accepted === 'plain') enter(raw);
+    else if (accepted === 'tls') this.secure(raw, enter);
     else {
       this.firstBytes.read(raw, (isTls) => {
         if (isTls) {
-          this.secure(raw);
+          this.secure(raw, enter);
           return;
         }
-        this.enter(raw);
+        enter(raw);
         raw.resume();
       });
     }
   }
 
-  private secure(raw: net.Socket): void {
+  private secure(raw: net.Socket, enter: (socket: net.Socket) => void): void {
     this.sockets.set(raw, true);
     const { tls: peerTls } = this.context;
     assert(peerTls !== undefined, 'a TLS listener has certificates');
-    handshake(raw, peerTls, this.context, this.enter);
+    handshake(raw, peerTls, this.context, enter);
   }
 }
 

@@ -1,6 +1,6 @@
-// libc functions that Node.js does not expose: flock, signal and Unix datagram sockets. node:ffi is
-// experimental, so the package ships a tested Node.js version. On a version without it, callers
-// must fail rather than continue unprotected.
+// libc functions that Node.js does not expose: flock, getrlimit, signal and Unix datagram sockets.
+// node:ffi is experimental, so the package ships a tested Node.js version. On a version without it,
+// callers must fail rather than continue unprotected.
 import { MissingModuleError } from './missing-module.ts';
 
 export type CLibrary = ReturnType<typeof load>;
@@ -18,6 +18,7 @@ function load() {
   try {
     return ffi().dlopen(null, {
       flock: { arguments: ['i32', 'i32'], return: 'i32' },
+      getrlimit: { arguments: ['i32', 'buffer'], return: 'i32' },
       socket: { arguments: ['i32', 'i32', 'i32'], return: 'i32' },
       sendto: { arguments: ['i32', 'buffer', 'u64', 'i32', 'buffer', 'u32'], return: 'i64' },
       signal: { arguments: ['i32', 'pointer'], return: 'pointer' },

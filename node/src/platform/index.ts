@@ -1,5 +1,6 @@
 // Operating system services: disk, clock, randomness, memory and logging.
 export { commandLineFor } from './called-as.ts';
+export { connectionBudget } from './connections/connection-budget.ts';
 export { LockedError } from './file-lock.ts';
 export { tuneHeapGrowth } from './memory/heap-policy.ts';
 export { trimMemoryWhenIdle } from './memory/idle-memory.ts';
@@ -9,7 +10,7 @@ export type { RootLogger } from './log/logger.ts';
 export { OldLogs } from './log/old-logs.ts';
 export type { LogRotation } from './log/old-logs.ts';
 export { MissingModuleError } from './missing-module.ts';
-export { Passwords } from './crypto/passwords.ts';
+export { Passwords, passwordThreads } from './crypto/passwords.ts';
 export { realClock, realRandom } from './real-clock.ts';
 export { RealDisk, realWorld } from './real-disk.ts';
 export { feedWatchdog, notifyServiceManager } from './service-manager.ts';

@@ -35,6 +35,7 @@ export class ProbePort {
     this.server = new RpcServer({
       clock,
       logger,
+      port: 'metrics',
       maxRequestBytes: 0,
       http1: (request, responder) => this.serve(request, responder),
     });

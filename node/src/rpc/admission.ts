@@ -2,12 +2,13 @@
 import type { Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
 import type { ClientCosts } from '../base/client-costs.ts';
+import { FairQueue } from '../base/fair-queue.ts';
 import { FirstBytes } from '../base/first-bytes.ts';
 import type { Logger } from '../base/logger.ts';
 import type { Clock } from '../base/world.ts';
 import { remoteAddressOf } from './addresses.ts';
 import type { PeerInfo } from './h2/connection.ts';
-import { HANDSHAKE_LIMITS, TlsFront, commonNameOf, type TlsOptions } from './tls.ts';
+import { HANDSHAKE_TIMEOUT_MS, TlsFront, commonNameOf, type TlsOptions } from './tls.ts';
 
 /** What a listener currently accepts. If both are set, a connection's first byte decides. */
 export interface Acceptance {
@@ -25,13 +26,19 @@ export interface Admitted {
   readonly security: Security;
 }
 
+/** A handshake blocks the main thread for about a millisecond, and Raft must run in between. */
+const HANDSHAKES_PER_ITERATION = 8;
+
 export class Admission {
+  private readonly clock: Clock;
+  private readonly handshakes = new FairQueue(HANDSHAKES_PER_ITERATION);
   private readonly tls: TlsFront;
   private readonly firstBytes: FirstBytes;
 
   constructor(clock: Clock, logger: Logger) {
+    this.clock = clock;
     this.tls = new TlsFront(clock, logger);
-    this.firstBytes = new FirstBytes(clock, HANDSHAKE_LIMITS);
+    this.firstBytes = new FirstBytes(clock, HANDSHAKE_TIMEOUT_MS);
   }
 
   /** Calls `ready` for an accepted client and closes all others. The socket may be paused. */
@@ -45,15 +52,27 @@ export class Admission {
       else raw.destroy();
       return;
     }
-    const secure = (): void => this.secure(raw, remoteAddress, tls, ready);
-    if (!plain) secure();
-    else this.firstBytes.read(raw, (isTls) => (isTls ? secure() : admitPlain()));
+    this.firstBytes.read(raw, (isTls) => {
+      if (plain && !isTls) admitPlain();
+      else
+        this.queueHandshake(raw, remoteAddress, () => this.secure(raw, remoteAddress, tls, ready));
+    });
   }
 
   /** Closes connections that have not been admitted yet. */
   closeAll(): void {
     this.tls.closeAll();
     this.firstBytes.closeAll();
+  }
+
+  private queueHandshake(raw: Socket, remoteAddress: string, start: () => void): void {
+    raw.on('error', () => raw.destroy());
+    // A closed socket stays queued, and is skipped without a delay.
+    void this.handshakes.run({ remoteAddress, onCancel: () => () => {} }, async () => {
+      if (raw.destroyed) return;
+      start();
+      await this.clock.yieldNow();
+    });
   }
 
   private secure(

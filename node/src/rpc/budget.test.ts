@@ -91,8 +91,8 @@ class Members {
     this.budget = new ProcessBudget(limitBytes, { ...testClock, monotonicMs: () => this.nowMs });
   }
 
-  open(name: string, limitBytes = 400): MemoryAccount {
-    return this.budget.open(limitBytes, () => this.gone.push(name));
+  open(name: string, limitBytes = 400, remoteAddress = `${name}:1`): MemoryAccount {
+    return this.budget.open(limitBytes, () => this.gone.push(name), { remoteAddress });
   }
 }
 
@@ -108,6 +108,18 @@ test('a small connection is admitted immediately by evicting the largest', () =>
   }
   expect(members.open('small').tryAdd(10)).toBe(true);
   expect(members.gone).toEqual(['b']);
+});
+
+test.each([
+  ['stalled', 5000],
+  ['busy', 0],
+])('a client with many small %s connections is evicted before a larger connection', (_, nowMs) => {
+  const members = new Members();
+  members.open('watcher').tryAdd(200);
+  for (let port = 0; port < 80; port++) members.open('leak', 400, `leak:${port}`).tryAdd(10);
+  members.nowMs = nowMs;
+  expect(members.open('new').tryAdd(30)).toBe(true);
+  expect(members.gone).toEqual(['leak', 'leak', 'leak']);
 });
 
 test('a large connection is rejected and does not evict busy ones', () => {

@@ -2,8 +2,10 @@
 // and open streams. Each byte is charged to its connection and to the process. When the process is
 // at its limit, a connection that holds little gets memory by evicting those that hold the most and
 // have been stalled longest, while one that already holds a lot is rejected. Well-behaved clients
-// are therefore served no matter how many others stop reading.
+// are therefore served no matter how many others stop reading. A client that holds more than half of
+// the budget is evicted first, however it has spread that over connections.
 import { assert } from '../base/assert.ts';
+import { withoutPort, type CallContext } from '../base/call.ts';
 import type { Clock } from '../base/world.ts';
 
 /**
@@ -27,6 +29,8 @@ const LITTLE_BYTES = 1024 * 1024;
 /** How long one oversized response is exempt from the process limit. */
 const OVERSIZED_MS = 30_000;
 
+type Peer = Pick<CallContext, 'client' | 'remoteAddress'>;
+
 export class ProcessBudget {
   readonly limitBytes: number;
   readonly hardLimitBytes: number;
@@ -41,8 +45,9 @@ export class ProcessBudget {
   }
 
   /** Starts accounting for a connection. `evict` must close it. */
-  open(connectionLimitBytes: number, evict: () => void): MemoryAccount {
-    const hold = new MemoryAccount(this, Math.min(connectionLimitBytes, this.limitBytes), evict);
+  open(connectionLimitBytes: number, evict: () => void, peer?: Peer): MemoryAccount {
+    const limitBytes = Math.min(connectionLimitBytes, this.limitBytes);
+    const hold = new MemoryAccount(this, limitBytes, evict, peer);
     this.holds.add(hold);
     return hold;
   }
@@ -74,9 +79,9 @@ export class ProcessBudget {
    */
   private evictUntil(target: number, requester: MemoryAccount, bigBytes: number): boolean {
     while (this.heldBytes > target) {
-      const biggest = this.biggest();
+      const biggest = biggestOf(this.holds);
       if (this.heldBytes - biggest.heldBytes <= target && this.isOversized(biggest)) return true;
-      const victim = this.worst(requester, biggest.heldBytes * SPARED_PART, bigBytes);
+      const victim = this.victimFor(requester, bigBytes);
       if (victim === undefined) return false;
       victim.evict();
       victim.close();
@@ -84,13 +89,22 @@ export class ProcessBudget {
     return true;
   }
 
-  private biggest(): MemoryAccount {
-    let biggest: MemoryAccount | undefined;
-    for (const hold of this.holds) {
-      if (biggest === undefined || hold.heldBytes > biggest.heldBytes) biggest = hold;
+  private victimFor(requester: MemoryAccount, bigBytes: number): MemoryAccount | undefined {
+    const dominant = this.ofDominantClient();
+    if (dominant === undefined) return this.worst(this.holds, requester, bigBytes);
+    // For another client, even its small and busy connections are evicted.
+    return this.worst(dominant, requester, dominant.includes(requester) ? bigBytes : 0);
+  }
+
+  /** The connections of the client that holds more than half of the limit, if there is one. */
+  private ofDominantClient(): MemoryAccount[] | undefined {
+    const sums = new Map<unknown, number>();
+    for (const { client, heldBytes, limitBytes } of this.holds) {
+      const sum = (sums.get(client) ?? 0) + Math.min(heldBytes, limitBytes);
+      if (sum > this.limitBytes / 2) return [...this.holds].filter((one) => one.client === client);
+      sums.set(client, sum);
     }
-    assert(biggest !== undefined, 'at least one connection is open');
-    return biggest;
+    return undefined;
   }
 
   /**
@@ -101,14 +115,15 @@ export class ProcessBudget {
   }
 
   private worst(
+    holds: Iterable<MemoryAccount>,
     requester: MemoryAccount,
-    leastBytes: number,
     bigBytes: number,
   ): MemoryAccount | undefined {
+    const leastBytes = biggestOf(holds).heldBytes * SPARED_PART;
     const now = this.nowMs();
     let worst: MemoryAccount | undefined;
     let worstScore = 0;
-    for (const hold of this.holds) {
+    for (const hold of holds) {
       const stuckMs = Math.min(now - hold.turnedOverMs, BUSY_MS);
       if (hold.heldBytes < leastBytes || (hold === requester && bigBytes === 0)) continue;
       if (stuckMs < BUSY_MS && (hold === requester || hold.heldBytes < bigBytes)) continue;
@@ -121,6 +136,15 @@ export class ProcessBudget {
   }
 }
 
+function biggestOf(holds: Iterable<MemoryAccount>): MemoryAccount {
+  let biggest: MemoryAccount | undefined;
+  for (const hold of holds) {
+    if (biggest === undefined || hold.heldBytes > biggest.heldBytes) biggest = hold;
+  }
+  assert(biggest !== undefined, 'at least one connection is open');
+  return biggest;
+}
+
 /** The memory charged to one connection. */
 export class MemoryAccount {
   heldBytes = 0;
@@ -129,16 +153,26 @@ export class MemoryAccount {
   readonly evict: () => void;
   readonly limitBytes: number;
   private readonly budget: ProcessBudget;
+  private readonly peer: Peer | undefined;
+  private host: string | undefined = undefined;
   private releasedBytes = 0;
   /** The part of `heldBytes` that belongs to oversized responses. */
   private longBytes = 0;
   private closed = false;
 
-  constructor(budget: ProcessBudget, limitBytes: number, evict: () => void) {
+  constructor(budget: ProcessBudget, limitBytes: number, evict: () => void, peer?: Peer) {
     this.budget = budget;
+    this.peer = peer;
     this.limitBytes = limitBytes;
     this.evict = evict;
     this.turnedOverMs = budget.nowMs();
+  }
+
+  /** Compared by identity. It changes when a call identifies the user. */
+  get client(): unknown {
+    const { peer } = this;
+    if (peer === undefined) return this;
+    return peer.client ?? (this.host ??= withoutPort(peer.remoteAddress));
   }
 
   /** Charges `bytes`, or returns false if the connection or the process is at its limit. */

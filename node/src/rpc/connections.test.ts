@@ -1,5 +1,6 @@
 // Dead and excess connections are closed.
 import { afterEach, expect, test } from 'vitest';
+import { ConnectionBudget } from '../platform/connections/connection-budget.ts';
 import { FrameType } from './h2/protocol.ts';
 import type { RpcServerOptions } from './options.ts';
 import { type Fixture, startServer } from './testing/fixture.ts';
@@ -34,16 +35,13 @@ test('a client that acknowledges keepalive pings stays connected', async () => {
   client.close();
 });
 
-test('connections beyond maxConnections are closed immediately, and a freed slot is reused', async () => {
-  await start({ maxConnections: 2 });
-  const first = await RawClient.open(fixture.port);
-  const second = await RawClient.open(fixture.port);
-  const third = await RawClient.openSilent(fixture.port);
-  await expect.poll(() => third.closed).toBe(true);
-  expect([first.closed, second.closed]).toEqual([false, false]);
-  first.close();
-  await expect.poll(() => fixture.server.connectionCount).toBe(1);
-  const fourth = await RawClient.open(fixture.port);
-  expect(fourth.closed).toBe(false);
-  for (const client of [second, fourth]) client.close();
+test('at the limit, a new connection replaces another, whose client gets a GOAWAY', async () => {
+  const connectionBudget = new ConnectionBudget(() => 2);
+  await start({ connectionBudget });
+  const clients: RawClient[] = [];
+  for (let i = 0; i < 3; i++) clients.push(await RawClient.open(fixture.port));
+  await expect.poll(() => clients.map(({ closed }) => closed)).toEqual([true, false, false]);
+  expect(clients[0]?.frames.at(-1)?.type).toBe(FrameType.GoAway);
+  for (const client of clients) client.close();
+  await expect.poll(() => connectionBudget.size).toBe(0);
 });

@@ -1,6 +1,9 @@
 // Server options, named as in etcd where possible.
 import type { Logger } from '../base/logger.ts';
+import { resourceShares } from '../base/resource-shares.ts';
 import type { Clock } from '../base/world.ts';
+import type { ConnectionBudget, PortKind } from '../platform/connections/connection-budget.ts';
+import { memoryLimits } from '../platform/memory/memory-limits.ts';
 import type { CallObserver, ClientOf } from './grpc/environment.ts';
 import type { HttpAccess } from './http/access.ts';
 import type { HttpHandler } from './http/exchange.ts';
@@ -27,14 +30,16 @@ export interface RpcServerOptions {
   readonly keepaliveIntervalMs?: number;
   /** --grpc-keepalive-timeout. Default 20 s. */
   readonly keepaliveTimeoutMs?: number;
-  /** Memory budget for all clients' bodies, queued responses and streams. Default 160 MiB. */
+  /** Memory budget for all clients' bodies, queued responses and streams. See `memoryBudgetOf`. */
   readonly heldBytes?: number;
-  /** Memory budget per connection. Default 64 MiB. */
+  /** Memory budget per connection. */
   readonly connectionHeldBytes?: number;
   /** Maximum header list size, as defined in RFC 9113 section 6.5.2. Default 64 KiB. */
   readonly maxHeaderListBytes?: number;
-  /** Additional connections are closed immediately. Default 20,000. */
-  readonly maxConnections?: number;
+  /** Whose share of the connections this server uses. Default: `client`. */
+  readonly port?: PortKind;
+  /** Default: the budget of the process. */
+  readonly connectionBudget?: ConnectionBudget;
   /** Handles plain HTTP/1.1 and HTTP/2 requests. */
   readonly http1?: HttpHandler;
   /** Access control for plain HTTP. Default: any host, and no cross-origin requests. */
@@ -58,6 +63,14 @@ export interface RpcServerOptions {
   readonly onUnexpectedError?: (error: unknown) => void;
 }
 
-/** The default memory budget for clients. Including overhead, a member grows by at most 256 MiB. */
-export const DEFAULT_HELD_BYTES = 160 * 1024 * 1024;
-export const DEFAULT_MAX_CONNECTIONS = 20_000;
+const MAX_CONNECTION_BYTES = 64 * 1024 * 1024;
+const CONNECTION_PART = 0.4;
+
+/** The budgets follow the memory of the process, but a connection can hold its largest request. */
+export function memoryBudgetOf(options: RpcServerOptions) {
+  const largestBytes = options.maxRequestBytes + grpcOverheadBytes;
+  const leastBytes = Math.min(2 * largestBytes, MAX_CONNECTION_BYTES) / CONNECTION_PART;
+  const bytes = Math.max(resourceShares(memoryLimits()).requestBytes, leastBytes);
+  const { heldBytes = bytes, connectionHeldBytes = Math.floor(bytes * CONNECTION_PART) } = options;
+  return { heldBytes, connectionHeldBytes };
+}

@@ -3,6 +3,8 @@
 import { type Server as NetServer, type Socket, createServer } from 'node:net';
 import type { Logger } from '../base/logger.ts';
 import type { Clock } from '../base/world.ts';
+import { connectionBudget } from '../platform/connections/connection-budget.ts';
+import { activityOf, type Activity } from '../platform/connections/victims.ts';
 import { LISTEN_BACKLOG } from '../platform/http.ts';
 import {
   Admission,
@@ -17,18 +19,14 @@ import type { CallEnvironment, MethodEntry } from './grpc/environment.ts';
 import { Connection, type PeerInfo } from './h2/connection.ts';
 import type { ConnectionOptions } from './h2/options.ts';
 import { FairScheduler } from './h2/fair-scheduler.ts';
+import { ErrorCode } from './h2/protocol.ts';
 import { FlushQueue } from './h2/sender.ts';
 import type { Stream } from './h2/stream.ts';
 import { HttpRouter } from './http/router.ts';
 import type { HttpHandler } from './http/exchange.ts';
 import { Http1Front } from './http/http1.ts';
 import { serveHttp2 } from './http/http2.ts';
-import {
-  DEFAULT_HELD_BYTES,
-  DEFAULT_MAX_CONNECTIONS,
-  type RpcServerOptions,
-  grpcOverheadBytes,
-} from './options.ts';
+import { type RpcServerOptions, grpcOverheadBytes, memoryBudgetOf } from './options.ts';
 import { withSlowCallLog } from './slow-calls.ts';
 import { sniff } from './sniff.ts';
 import type { TlsOptions } from './tls.ts';
@@ -63,6 +61,7 @@ interface AcceptedSocket {
   security: Security | undefined;
   /** Undefined for HTTP/1.1. */
   connection: Connection | undefined;
+  activity: () => Activity;
 }
 
 const PREFACE_TIMEOUT_MS = 30_000;
@@ -79,6 +78,7 @@ export class RpcServer {
   private readonly admission: Admission;
   private readonly connectionOptions: ConnectionOptions;
   private readonly budget: ProcessBudget;
+  private readonly connectionHeldBytes: number;
   private readonly listeners = new Set<NetServer>();
   private readonly sockets = new Map<Socket, AcceptedSocket>();
   private readonly connections = new Set<Connection>();
@@ -90,7 +90,9 @@ export class RpcServer {
     this.options = options;
     this.clock = options.clock;
     this.logger = options.logger;
-    this.budget = new ProcessBudget(options.heldBytes ?? DEFAULT_HELD_BYTES, options.clock);
+    const { heldBytes, connectionHeldBytes } = memoryBudgetOf(options);
+    this.connectionHeldBytes = connectionHeldBytes;
+    this.budget = new ProcessBudget(heldBytes, options.clock);
     const environment: CallEnvironment = {
       clock: options.clock,
       logger: options.logger,
@@ -138,10 +140,6 @@ export class RpcServer {
       onRequest: (stream) => this.request(stream),
       onClose: (connection) => this.connectionClosed(connection),
     };
-  }
-
-  private get connectionHeldBytes(): number {
-    return this.options.connectionHeldBytes ?? 64 * 1024 * 1024;
   }
 
   /** Registers methods. It may be called after `listen`, before the first request for them. */
@@ -208,12 +206,23 @@ export class RpcServer {
   }
 
   private accepted(socket: Socket, options: ListenOptions): void {
-    const maxConnections = this.options.maxConnections ?? DEFAULT_MAX_CONNECTIONS;
-    if (this.closing || this.sockets.size >= maxConnections) {
+    if (this.closing) {
       socket.destroy();
       return;
     }
-    const entry: AcceptedSocket = { options, security: undefined, connection: undefined };
+    const entry: AcceptedSocket = {
+      options,
+      security: undefined,
+      connection: undefined,
+      activity: () => 'unused',
+    };
+    (this.options.connectionBudget ?? connectionBudget).accept(socket, {
+      port: this.options.port ?? 'client',
+      logger: this.logger,
+      activity: () => entry.activity(),
+      // The GOAWAY lets the client resend a call that is on its way.
+      onEvict: () => entry.connection?.shut(ErrorCode.NoError, 'too many connections'),
+    });
     this.sockets.set(socket, entry);
     socket.on('close', () => this.socketClosed(socket));
     this.admission.accept(socket, acceptanceOf(options), (admitted) => {
@@ -230,13 +239,14 @@ export class RpcServer {
     sniff(socket, this.clock, PREFACE_TIMEOUT_MS, (protocol, rest) => {
       if (protocol === 'http/1.1') {
         if (entry.options.only === 'grpc') socket.destroy();
-        else this.http1.accept(socket, peer);
+        else entry.activity = this.http1.accept(socket, peer);
         return;
       }
       if (entry.options.only === 'http/1.1') return void socket.destroy();
       const connection = new Connection(socket, peer, this.connectionOptions);
       this.connections.add(connection);
       entry.connection = connection;
+      entry.activity = () => activityOf(connection.lastStreamId > 0, connection.openStreams);
       if (this.closing || !isAccepted(entry)) connection.drain();
       if (rest.length > 0) connection.received(rest);
     });

@@ -29,8 +29,7 @@ export interface TlsOptions {
   readonly allowedHostnames?: readonly string[];
 }
 
-/** Limits for pending handshakes. Beyond `maxPending`, the oldest is closed. */
-export const HANDSHAKE_LIMITS = { timeoutMs: 10_000, maxPending: 1000 };
+export const HANDSHAKE_TIMEOUT_MS = 10_000;
 
 export interface Secured {
   readonly socket: TLSSocket;
@@ -70,7 +69,7 @@ export class TlsFront {
       rejectUnauthorized: options.clientCertificate === 'required',
       ALPNProtocols: ['h2', 'http/1.1'],
     });
-    this.track(socket);
+    this.pending.add(socket);
     const tlsRejection = options.clientCertificate === 'none' ? undefined : new TlsRefusal(socket);
     const logRejected = (error: string): void =>
       this.logger.warn('rejected connection on client endpoint', {
@@ -82,9 +81,7 @@ export class TlsFront {
       logRejected(error);
       socket.destroy();
     };
-    const timer = this.clock.after(HANDSHAKE_LIMITS.timeoutMs, () =>
-      reject('TLS handshake timed out'),
-    );
+    const timer = this.clock.after(HANDSHAKE_TIMEOUT_MS, () => reject('TLS handshake timed out'));
     const settled = (): void => {
       timer.cancel();
       this.pending.delete(socket);
@@ -102,7 +99,6 @@ export class TlsFront {
         'remote-addr': remoteAddress,
       });
     };
-    raw.on('error', () => raw.destroy());
     // After the handshake, this is the only event that reports TLS errors.
     socket.on('_tlsError', () => socket.destroy());
     socket.on('error', onError);
@@ -129,17 +125,6 @@ export class TlsFront {
 
   closeAll(): void {
     for (const socket of this.pending) socket.destroy();
-  }
-
-  private track(socket: TLSSocket): void {
-    if (this.pending.size >= HANDSHAKE_LIMITS.maxPending) {
-      for (const oldest of this.pending) {
-        this.pending.delete(oldest);
-        oldest.destroy();
-        break;
-      }
-    }
-    this.pending.add(socket);
   }
 }
 

@@ -6,6 +6,8 @@
 // transaction. One that starts in the past is behind, and reads from the backend in slices
 // (catch-up.ts). When a sink is full, its watchers are parked: only their next revision is kept, so
 // a slow client costs no memory. Once the sink drains, they are behind and catch up.
+import { resourceShares } from '../base/resource-shares.ts';
+import { SharedBudget } from '../base/shared-budget.ts';
 import { Listeners } from '../base/listeners.ts';
 import { assert, present } from '../base/assert.ts';
 import { latin1FromBytes } from '../base/bytes.ts';
@@ -27,13 +29,12 @@ import {
 import { WatcherIndex } from './watcher-index.ts';
 
 export interface WatchHubOptions extends CatchUpOptions {
-  /** Memory limit for all watchers. Defaults to 256 MiB, about 400,000 watchers. */
+  /** Memory limit for all watchers. See `resourceShares`. */
   readonly maxHeldBytes?: number;
   /** Memory limit for one stream's watchers. Defaults to 64 MiB, about 100,000 watchers. */
   readonly maxStreamHeldBytes?: number;
 }
 
-const MAX_HELD_BYTES = 256 * 1024 * 1024;
 const MAX_STREAM_HELD_BYTES = 64 * 1024 * 1024;
 /**
  * When one event goes to many watchers of a stream, backpressure is checked after about this many
@@ -56,7 +57,7 @@ export class WatchHub implements WatcherGroups {
    */
   private readonly lists: Watcher[][] = [];
   private readonly touched: WatcherStream[] = [];
-  private readonly maxHeldBytes: number;
+  private readonly budget: SharedBudget;
   private readonly maxStreamHeldBytes: number;
   /**
    * For a transaction that spans several event-loop iterations: the matching watchers, and those
@@ -65,7 +66,6 @@ export class WatchHub implements WatcherGroups {
   private isGathering = false;
   private gathered: Watcher[] = [];
   private late: Watcher[] = [];
-  private heldBytes = 0;
   private seenRevision: number;
 
   constructor(store: WatchableStore, options: WatchHubOptions) {
@@ -73,7 +73,7 @@ export class WatchHub implements WatcherGroups {
     this.synced = new WatcherIndex(options.clock);
     this.behind = new CatchUp(store, this, options);
     this.memory = new BatchMemory(options.logger, options.fitsInMemory);
-    this.maxHeldBytes = options.maxHeldBytes ?? MAX_HELD_BYTES;
+    this.budget = new SharedBudget(options.maxHeldBytes ?? resourceShares().watcherBytes);
     this.maxStreamHeldBytes = options.maxStreamHeldBytes ?? MAX_STREAM_HELD_BYTES;
     this.seenRevision = store.revision;
     store.onChanges.add((revision, events, hasMore) => this.notify(revision, events, hasMore));
@@ -114,12 +114,12 @@ export class WatchHub implements WatcherGroups {
   canAdmit(stream: WatchStream, options: WatchOptions): boolean {
     const bytes = heldBytesOf(options);
     if (stream.heldBytes + bytes > this.maxStreamHeldBytes) return false;
-    return this.heldBytes + bytes <= this.maxHeldBytes;
+    return this.budget.admits(stream.holder, bytes);
   }
 
   /** Adds a new watcher. Called by WatchStream. */
   enter(watcher: Watcher): void {
-    this.heldBytes += watcher.heldBytes;
+    this.budget.add(watcher.stream.holder, watcher.heldBytes);
     watcher.stream.heldBytes += watcher.heldBytes;
     const { startRevision } = watcher.options;
     watcher.minRevision = startRevision > 0 ? startRevision : this.seenRevision + 1;
@@ -142,7 +142,7 @@ export class WatchHub implements WatcherGroups {
   leave(watcher: Watcher): void {
     this.takeOut(watcher);
     this.onLeave.emit(watcher);
-    this.heldBytes -= watcher.heldBytes;
+    this.budget.add(watcher.stream.holder, -watcher.heldBytes);
     watcher.stream.heldBytes -= watcher.heldBytes;
     watcher.state = 'ended';
     watcher.batch = undefined;

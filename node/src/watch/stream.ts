@@ -2,6 +2,7 @@
 import { assert } from '../base/assert.ts';
 import { EtcdError } from '../base/errors.ts';
 import type { WatchId } from '../base/ids.ts';
+import { holderOf, type Holder } from '../base/shared-budget.ts';
 import { Watcher, type WatcherStream, type WatchOptions, type WatchSink } from './watcher.ts';
 
 /**
@@ -47,6 +48,7 @@ export class WatchStream implements WatcherStream {
   readonly wanting: Watcher[] = [];
   /** The memory that the hub has charged for this stream's watchers. */
   heldBytes = 0;
+  readonly holder: Holder;
 
   private readonly hub: StreamHub;
   private readonly compacted = new Set<WatchId>();
@@ -56,6 +58,7 @@ export class WatchStream implements WatcherStream {
   constructor(hub: StreamHub, sink: WatchSink) {
     this.hub = hub;
     this.sink = sink;
+    this.holder = holderOf(sink.call);
   }
 
   /**

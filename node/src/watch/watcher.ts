@@ -2,6 +2,7 @@
 import type { WatchId } from '../base/ids.ts';
 import type { SharedEvent } from './shared-event.ts';
 import type { ClientCosts } from '../base/client-costs.ts';
+import type { Holder } from '../base/shared-budget.ts';
 import type { CallContext } from '../base/call.ts';
 
 /** The end of an open-ended range. Keys are latin1, so this character sorts after all of them. */
@@ -43,6 +44,7 @@ export interface WatcherStream {
   readonly wanting: Watcher[];
   behindCount: number;
   heldBytes: number;
+  readonly holder: Holder;
   block(isWritable: boolean): void;
   settle(): void;
   endCompacted(watcher: Watcher, compactRevision: number): void;

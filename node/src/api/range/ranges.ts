@@ -61,7 +61,7 @@ export class Ranges {
     begin: (memory: MemoryPool) => Steps<EncodedMessage>,
   ): Promise<EncodedMessage> {
     const { memory, throttle } = this;
-    return this.oneByOne.run(call.client ?? call.remoteAddress, async () => {
+    return this.oneByOne.run(call, async () => {
       if (!throttle.isOpen) await throttle.enqueue(call, () => {});
       for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
         try {

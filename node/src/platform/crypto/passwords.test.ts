@@ -35,42 +35,25 @@ test('compares only the part of a long password that bcrypt uses', async () => {
   expect(await passwords.matches(`${'x'.repeat(70)}è`, hash, STAYING)).toBe(false);
 });
 
-test('rejects the 101st queued request until a waiting caller cancels', async () => {
-  const hash = Buffer.from(await passwords.hash('secret', STAYING), 'base64');
-  const leave: (() => void)[] = [];
-  const leaving = {
-    ...STAYING,
-    onCancel: (callback: () => void) => (leave.push(callback), () => {}),
-  };
-  const waiting = Array.from({ length: 100 }, (_, i) =>
-    passwords.matches('secret', hash, i === 50 ? leaving : STAYING).catch((error: Error) => error),
-  );
-  // Synchronous, so that none completes in between.
-  const tooMany = passwords.matches('secret', hash, STAYING);
-  leave[0]?.();
-  const next = passwords.matches('secret', hash, STAYING);
-  const tooManyAgain = passwords.hash('secret', STAYING);
-  const [first, second, third] = await Promise.allSettled([tooMany, next, tooManyAgain]);
-  expect(second).toEqual({ status: 'fulfilled', value: true });
-  for (const one of [first, third])
-    expect(one).toMatchObject({ reason: { code: 'RequestTooManyRequests' } });
-  const responses = await Promise.all(waiting);
-  expect(responses.splice(50, 1)).toMatchObject([{ message: 'context canceled' }]);
-  expect(new Set(responses)).toEqual(new Set([true]));
-});
-
-test('one busy host cannot starve the others', async () => {
+test.each([
+  ['another address', '10.0.0.2:4000'],
+  ['another connection of its address', '10.0.0.1:4001'],
+])('a flood of passwords is served in full, and does not delay %s', async (_, remoteAddress) => {
   const hash = Buffer.from(await passwords.hash('secret', STAYING), 'base64');
   let responded = 0;
-  const flood = Array.from({ length: 100 }, () =>
-    passwords.matches('guess', hash, STAYING).then(
-      () => void responded++,
-      (error: unknown) => error,
-    ),
+  const flood = Array.from({ length: 150 }, () =>
+    passwords.matches('guess', hash, STAYING).finally(() => responded++),
   );
-  const other = { ...STAYING, remoteAddress: '10.0.0.2:4000' };
-  expect(await passwords.matches('secret', hash, other)).toBe(true);
+  expect(await passwords.matches('secret', hash, { ...STAYING, remoteAddress })).toBe(true);
   expect(responded).toBeLessThanOrEqual(2);
-  const refused = (await Promise.all(flood)).filter((error) => error !== undefined);
-  expect(refused).toMatchObject([{ code: 'RequestTooManyRequests' }]);
+  expect(new Set(await Promise.all(flood))).toEqual(new Set([false]));
+});
+
+test('with several threads, each request gets its own result', async () => {
+  const parallel = new Passwords(4, 2);
+  const hash = Buffer.from(await parallel.hash('secret', STAYING), 'base64');
+  const guesses = ['secret', 'a', 'b', 'secret', 'secret', 'c'];
+  const results = await Promise.all(guesses.map((one) => parallel.matches(one, hash, STAYING)));
+  await parallel.close();
+  expect(results).toEqual(guesses.map((one) => one === 'secret'));
 });

@@ -1,7 +1,8 @@
-// bcrypt password hashing, as in etcd. It is slow by design, so it runs in a worker thread.
+// bcrypt password hashing, as in etcd. It is slow by design, so it runs in worker threads.
+import { availableParallelism } from 'node:os';
 import { Worker } from 'node:worker_threads';
-import { withoutPort, type CallContext } from '../../base/call.ts';
 import { EtcdError, GrpcStatus, StatusError } from '../../base/errors.ts';
+import { FairQueue, type QueuedCaller as Caller } from '../../base/fair-queue.ts';
 import { leaveRemovedDirectory } from '../process/invocation.ts';
 
 /** Each increment doubles the work. */
@@ -11,8 +12,8 @@ const DEFAULT_COST = 10;
 /** bcrypt ignores anything beyond this. */
 const MAX_PASSWORD_BYTES = 72;
 const MAX_CHARACTER_BYTES = 4;
-/** At the default cost, the last request waits about eight seconds. */
-const MAX_WAITING = 100;
+/** Each thread takes about 10 MB. */
+const MAX_THREADS = 4;
 
 /** A request to hash a password or to compare it with a hash. */
 export interface PasswordRequest {
@@ -24,36 +25,28 @@ export interface PasswordResponse {
   readonly result: string | boolean;
 }
 
-/** Lets the work be dropped when the client disconnects. */
-type Caller = Pick<CallContext, 'onCancel' | 'remoteAddress'>;
-
-interface PendingRequest {
-  readonly question: PasswordRequest;
-  readonly resolve: (result: string | boolean) => void;
-  readonly reject: (error: Error) => void;
-}
+/** Leaves one CPU for the main thread. The count respects a container's CPU limit. */
+export const passwordThreads = (): number =>
+  Math.max(1, Math.min(MAX_THREADS, availableParallelism() - 1));
 
 export class Passwords {
   private readonly cost: number;
-  /**
-   * Pending requests by client host, served round-robin. Any client can send passwords, so one that
-   * floods the queue must not starve the others. Requests wait here, not in the worker, so that
-   * they can be canceled.
-   */
-  private readonly waiting = new Map<string, PendingRequest[]>();
-  /** The request that the worker is processing. */
-  private current: PendingRequest | undefined;
-  private worker: Worker | undefined;
+  /** Any client can send passwords, so one that floods the queue must not delay the others. */
+  private readonly queue: FairQueue;
+  /** Started on first use, and again after a failure. */
+  private readonly workers = new Set<Worker>();
+  private idle: Worker[] = [];
+  private isClosed = false;
 
   /** @param cost the cost for new hashes; as in etcd, an invalid value means 10 */
-  constructor(cost: number) {
+  constructor(cost: number, threads = 1) {
     this.cost = cost >= MIN_COST && cost <= MAX_COST ? cost : DEFAULT_COST;
+    this.queue = new FairQueue(threads);
   }
 
   /**
    * Returns the hash in base64.
-   * @throws StatusError for a password over 72 bytes, which bcrypt would truncate; EtcdError
-   * RequestTooManyRequests
+   * @throws StatusError for a password over 72 bytes, which bcrypt would truncate
    */
   readonly hash = async (password: string, caller: Caller): Promise<string> => {
     if (Buffer.byteLength(password) > MAX_PASSWORD_BYTES)
@@ -62,7 +55,6 @@ export class Passwords {
     return Buffer.from(String(hash)).toString('base64');
   };
 
-  /** @throws EtcdError RequestTooManyRequests */
   readonly matches = async (
     password: string,
     hash: Uint8Array,
@@ -73,100 +65,48 @@ export class Passwords {
   };
 
   async close(): Promise<void> {
-    await this.worker?.terminate();
+    this.isClosed = true;
+    await Promise.all([...this.workers].map((worker) => worker.terminate()));
   }
 
-  private async submit(
+  private submit(
     password: string,
     work: PasswordRequest['work'],
     caller: Caller,
   ): Promise<string | boolean> {
-    const host = withoutPort(caller.remoteAddress);
-    this.evictIfFull(host);
-    let unsubscribe = (): void => {};
-    const response = new Promise<string | boolean>((resolve, reject) => {
-      const pending = { question: { password, work }, resolve, reject };
-      this.waiting.set(host, [...this.waitingAt(host), pending]);
-      unsubscribe = caller.onCancel(() => {
-        reject(new StatusError(GrpcStatus.Canceled, 'context canceled'));
-        this.leave(host, pending);
-      });
+    return this.queue.run(caller, async () => {
+      if (this.isClosed) throw new EtcdError('Stopped');
+      const worker = this.idle.pop() ?? this.newWorker();
+      const result = await resultOf(worker, { password, work });
+      this.idle.push(worker);
+      return result;
     });
-    this.next();
-    try {
-      return await response;
-    } finally {
-      unsubscribe();
-    }
   }
 
-  private waitingAt(host: string): readonly PendingRequest[] {
-    return this.waiting.get(host) ?? [];
-  }
-
-  /**
-   * If the queue is full, evicts the newest request of a host that has more queued.
-   * @throws EtcdError if there is no such host
-   */
-  private evictIfFull(host: string): void {
-    let count = this.current === undefined ? 0 : 1;
-    let greedy = host;
-    for (const [other, { length }] of this.waiting) {
-      count += length;
-      if (length > this.waitingAt(greedy).length + 1) greedy = other;
-    }
-    if (count < MAX_WAITING) return;
-    const last = this.waitingAt(greedy).at(-1);
-    if (greedy === host || last === undefined) throw new EtcdError('RequestTooManyRequests');
-    last.reject(new EtcdError('RequestTooManyRequests'));
-    this.leave(greedy, last);
-  }
-
-  private leave(host: string, pending: PendingRequest): void {
-    const others = this.waitingAt(host).filter((one) => one !== pending);
-    if (others.length > 0) this.waiting.set(host, others);
-    else this.waiting.delete(host);
-  }
-
-  private next(): void {
-    const [first] = this.waiting;
-    if (this.current !== undefined || first === undefined) return;
-    const [host, [pending, ...others]] = first;
-    // Move this host to the back of the queue.
-    this.waiting.delete(host);
-    if (others.length > 0) this.waiting.set(host, others);
-    this.current = pending;
-    if (pending !== undefined) this.thread().postMessage(pending.question);
-  }
-
-  /** Started on first use, and again after a failure. */
-  private thread(): Worker {
-    if (this.worker !== undefined) return this.worker;
+  private newWorker(): Worker {
     leaveRemovedDirectory();
     const worker = new Worker(threadFile(), { name: 'binnacle-passwords' });
-    this.worker = worker;
     worker.unref();
-    worker.on('message', ({ result }: PasswordResponse) => {
-      this.current?.resolve(result);
-      this.current = undefined;
-      this.next();
-    });
-    worker.on('error', (error) => this.failed(worker, error));
-    worker.on('exit', () => this.failed(worker, new Error('the password worker exited')));
-    return worker;
+    this.workers.add(worker);
+    const forget = (): void => {
+      this.workers.delete(worker);
+      this.idle = this.idle.filter((one) => one !== worker);
+    };
+    return worker.on('error', forget).on('exit', forget);
   }
+}
 
-  private failed(worker: Worker, cause: unknown): void {
-    // An `error` event is followed by `exit`, when a new worker may already be running.
-    if (worker !== this.worker) return;
-    this.worker = undefined;
-    const pending = [...this.waiting.values()].flat();
-    if (this.current !== undefined) pending.push(this.current);
-    this.waiting.clear();
-    this.current = undefined;
-    for (const { reject } of pending)
+function resultOf(worker: Worker, request: PasswordRequest): Promise<string | boolean> {
+  return new Promise((resolve, reject) => {
+    const failed = (cause: unknown): void =>
       reject(new Error('failed to process the password', { cause }));
-  }
+    worker.once('error', failed).once('exit', failed);
+    worker.once('message', ({ result }: PasswordResponse) => {
+      worker.off('error', failed).off('exit', failed);
+      resolve(result);
+    });
+    worker.postMessage(request);
+  });
 }
 
 /** Copies only the prefix that bcrypt uses, because a password can be megabytes long. */

@@ -272,9 +272,7 @@ export class GrpcCall
   /** The output is charged as it is produced. */
   private inflate(compressed: Uint8Array): Promise<Uint8Array> {
     const { maxMessageBytes } = this.environment;
-    return inflations.run(this.stream.connection, () =>
-      gunzipMessage(compressed, maxMessageBytes, this),
-    );
+    return inflations.run(this, () => gunzipMessage(compressed, maxMessageBytes, this));
   }
 
   stopped(): void {

@@ -9,11 +9,13 @@ import type { MessageTarget } from './message-reader.ts';
 /** The output chunk size, which bounds the overshoot past the limit. */
 const PIECE_BYTES = 64 * 1024;
 
+const POOL_THREADS = Number(process.env['UV_THREADPOOL_SIZE']) || 4;
+
 /**
- * Shared by all connections. Each job needs 100 KB and one of libuv's four threads, which disk I/O
- * also uses.
+ * Shared by all connections. Each job needs 100 KB and a thread of libuv's pool. Half of the threads
+ * are left for the disk.
  */
-export const inflations = new FairQueue(2);
+export const inflations = new FairQueue(Math.max(1, Math.floor(POOL_THREADS / 2)));
 
 /**
  * Decompresses one gzip message of at most `limitBytes`, charging each chunk to `target`.

@@ -80,7 +80,7 @@ export class Connection implements PausedConnection {
     this.socket = socket;
     this.peer = peer;
     this.options = options;
-    this.hold = options.budget.open(options.connectionHeldBytes, () => this.evicted());
+    this.hold = options.budget.open(options.connectionHeldBytes, () => this.evicted(), peer);
     this.share = this.join();
     this.receiver = new Receiver(this);
     this.sender = new Sender(

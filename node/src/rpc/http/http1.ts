@@ -6,6 +6,7 @@ import { stackOf } from '../../base/index.ts';
 import { present } from '../../base/assert.ts';
 import { GrpcStatus, StatusError } from '../../base/errors.ts';
 import type { Logger } from '../../base/logger.ts';
+import { activityOf, type Activity } from '../../platform/connections/victims.ts';
 import { http } from '../../platform/http.ts';
 import type { MemoryAccount, ProcessBudget } from '../budget.ts';
 import type { PeerInfo } from '../h2/connection.ts';
@@ -44,6 +45,7 @@ export interface Http1Options {
 export class Http1Front {
   readonly server: Server;
   private readonly options: Http1Options;
+  private readonly upgraded = new WeakSet<object>();
   private readonly clients = new WeakMap<object, Http1Connection>();
 
   constructor(options: Http1Options) {
@@ -66,6 +68,7 @@ export class Http1Front {
     this.server.on('upgrade', (request, socket, head) => {
       // node:http has removed its error listener, and an unhandled error would crash the process.
       socket.on('error', () => socket.destroy());
+      this.upgraded.add(request.socket);
       const { hold } = this.clientOf(request.socket);
       upgrade?.take(this.headOf(request), { request, socket, head, hold });
     });
@@ -92,14 +95,22 @@ export class Http1Front {
     return present(this.clients.get(socket), 'every socket was registered by accept');
   }
 
-  /** Takes ownership of a paused socket. Any bytes already read must have been unshifted. */
-  accept(socket: Socket, peer: PeerInfo): void {
+  /**
+   * Takes ownership of a paused socket. Any bytes already read must have been unshifted. Returns a
+   * function that reports the connection's activity.
+   */
+  accept(socket: Socket, peer: PeerInfo): () => Activity {
     const { budget, connectionHeldBytes } = this.options;
-    const hold = budget.open(connectionHeldBytes, () => socket.destroy());
+    const hold = budget.open(connectionHeldBytes, () => socket.destroy(), peer);
     socket.once('close', () => hold.close());
-    this.clients.set(socket, { peer, hold, exchanges: new Set() });
+    const client: Http1Connection = { peer, hold, exchanges: new Set() };
+    this.clients.set(socket, client);
     this.server.emit('connection', socket);
     socket.resume();
+    return () =>
+      this.upgraded.has(socket)
+        ? 'busy'
+        : activityOf(socket.bytesWritten > 0, client.exchanges.size);
   }
 
   close(): void {

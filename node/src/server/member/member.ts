@@ -5,6 +5,7 @@ import {
   NO_MEMBER,
   durationText,
   present,
+  resourceShares,
   type Logger,
   type MemberId,
   type World,
@@ -109,6 +110,7 @@ export class Member extends MemberServices implements MemberApi, StateEvents {
     this.hub = new WatchHub(state.store, {
       clock: world.clock,
       logger,
+      maxHeldBytes: resourceShares(world.memory).watcherBytes,
       fitsInMemory: (heapBytes, bufferBytes) => this.memory.budget.fits(heapBytes, bufferBytes),
     });
     this.leaderWatch = new LeaderWatch(world.clock, config.electionTimeoutMs);

@@ -7,6 +7,7 @@ import {
   SLICE_MS,
   assert,
   durationText,
+  resourceShares,
   runInSlices,
   type KeyChanges,
   type Logger,
@@ -124,7 +125,9 @@ export class StateMachine {
     this.store = store;
     this.leaseTable = leaseTable;
     this.alarms = new Alarms(backend);
-    const tokens = new SimpleTokens(options.world.clock, options.config.authTokenTtlSeconds);
+    const { clock, memory } = options.world;
+    const { simpleTokens } = resourceShares(memory);
+    const tokens = new SimpleTokens(clock, options.config.authTokenTtlSeconds, simpleTokens);
     this.auth = new AuthStore(backend, tokens, options.logger);
     this.quota = this.newQuota();
     this.applier = this.newApplier();

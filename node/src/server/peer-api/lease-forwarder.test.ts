@@ -10,6 +10,7 @@ import type { PeerCalls } from './peer-calls.ts';
 const TIMEOUT_MS = 7_000;
 const THIS = 1n;
 const OTHER = 2n;
+const CALLER = { remoteAddress: '10.0.0.1:4000', onCancel: () => () => {} };
 
 /** A member whose leases and leader responses the test controls. */
 function setUp() {
@@ -64,7 +65,7 @@ function setUp() {
     );
     return outcome;
   };
-  return { clock, happened, is, leases, told };
+  return { clock, happened, is, leases, told, calls };
 }
 
 const failing = (...errors: Error[]) => {
@@ -80,7 +81,7 @@ describe('on the leader', () => {
   test('requests are served locally, and synchronously if possible', async () => {
     const { happened, is, leases } = setUp();
     expect(await leases.renew(7n)).toBe(10);
-    expect(await leases.timeToLive(7n, true)).toMatchObject({ ttl: 5, grantedTtl: 10 });
+    expect(await leases.timeToLive(7n, true, CALLER)).toMatchObject({ ttl: 5, grantedTtl: 10 });
     is.isCertain = true;
     expect(leases.renew(7n)).toBe(30);
     expect(happened).toEqual([]);
@@ -128,8 +129,12 @@ describe('on a follower', () => {
     expect(happened).toEqual(['asked 2 for 7']);
     // Keys are latin1, one character per byte.
     const keys = [Buffer.from('clé').toString('latin1')];
-    expect(await leases.timeToLive(7n, true)).toEqual({ ttl: 6, grantedTtl: 12, keys });
-    expect(await leases.timeToLive(7n, false)).toEqual({ ttl: 6, grantedTtl: 12, keys: [] });
+    expect(await leases.timeToLive(7n, true, CALLER)).toEqual({ ttl: 6, grantedTtl: 12, keys });
+    expect(await leases.timeToLive(7n, false, CALLER)).toEqual({
+      ttl: 6,
+      grantedTtl: 12,
+      keys: [],
+    });
   });
 
   test('an unreachable leader is retried, but LeaseNotFound is not', async () => {
@@ -153,7 +158,7 @@ describe('on a follower', () => {
     expect(happened).toHaveLength(1);
 
     is.leader = NO_MEMBER;
-    const lost = told(leases.timeToLive(7n, false));
+    const lost = told(leases.timeToLive(7n, false, CALLER));
     await clock.run(TIMEOUT_MS - 50, 50);
     expect(lost.value).toBe('waiting');
     await clock.run(100, 50);
@@ -168,4 +173,18 @@ describe('on a follower', () => {
     await clock.run(TIMEOUT_MS + 50, 50);
     expect(outcome.value).toBe('Timeout');
   });
+});
+
+test('a flood of TTL queries uses half of the connections to the leader, and times out together', async () => {
+  const { clock, is, leases, told, calls } = setUp();
+  is.leader = OTHER;
+  let sent = 0;
+  calls.leaseTimeToLive = () => {
+    sent++;
+    return new Promise((_, reject) => clock.after(TIMEOUT_MS, () => reject(new Error('silent'))));
+  };
+  const flood = Array.from({ length: 100 }, () => told(leases.timeToLive(7n, false, CALLER)));
+  await clock.run(TIMEOUT_MS + 100, 10);
+  await expect.poll(() => flood.every(({ value }) => value === 'Timeout')).toBe(true);
+  expect(sent).toBe(32);
 });

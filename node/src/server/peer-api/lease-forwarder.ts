@@ -1,5 +1,13 @@
 // Only the leader tracks lease expiry, so followers forward renewals and TTL queries to it.
-import { EtcdError, NO_MEMBER, latin1FromBytes, type LeaseId, pause } from '../../base/index.ts';
+import {
+  EtcdError,
+  FairQueue,
+  NO_MEMBER,
+  latin1FromBytes,
+  type LeaseId,
+  pause,
+  type QueuedCaller,
+} from '../../base/index.ts';
 import { NotPrimaryError } from '../../lease/index.ts';
 import type { LeaseTimes } from '../../api/index.ts';
 import type { ClusterMember } from '../../apply/index.ts';
@@ -8,11 +16,14 @@ import type { PeerCalls } from './peer-calls.ts';
 import { Renewals } from './renewals.ts';
 
 const RETRY_MS = 50;
+/** Half of the connections to the leader. Renewals and the member's own requests need the rest. */
+const MAX_FORWARDED_QUERIES = 32;
 
 export class LeaseForwarder {
   private readonly member: Member;
   private readonly calls: PeerCalls;
   private readonly renewals: Renewals;
+  private readonly queries = new FairQueue(MAX_FORWARDED_QUERIES);
   /** Rejects the requests that wait for the leader. Undefined until a term has had one. */
   private forwarded: Set<(error: Error) => void> | undefined;
 
@@ -35,17 +46,19 @@ export class LeaseForwarder {
   }
 
   /** @throws EtcdError LeaseNotFound, Timeout */
-  timeToLive(id: LeaseId, keys: boolean): Promise<LeaseTimes> {
+  timeToLive(id: LeaseId, keys: boolean, caller: QueuedCaller): Promise<LeaseTimes> {
+    const { clock } = this.member.world;
+    const deadlineMs = clock.monotonicMs() + this.member.requestTimeoutMs;
+    const forward = async (leader: ClusterMember): Promise<LeaseTimes> => {
+      if (clock.monotonicMs() >= deadlineMs) throw new EtcdError('Timeout');
+      if (leader.id !== this.member.leader) throw new EtcdError('LeaderChanged');
+      const times = await this.withinTerm(this.calls.leaseTimeToLive(leader, id, keys));
+      const { ttl, grantedTtl, keys: attached } = times;
+      return { ttl, grantedTtl, keys: attached.map(latin1FromBytes) };
+    };
     return this.onLeader(
       () => this.member.timekeeper.timeLeft(id, keys),
-      async (leader) => {
-        const {
-          ttl,
-          grantedTtl,
-          keys: attached,
-        } = await this.calls.leaseTimeToLive(leader, id, keys);
-        return { ttl, grantedTtl, keys: attached.map(latin1FromBytes) };
-      },
+      (leader) => this.queries.run(caller, () => forward(leader)),
     );
   }
 

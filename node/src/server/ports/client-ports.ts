@@ -7,7 +7,7 @@ import {
   type HttpEndpoints,
   type Registration,
 } from '../../api/index.ts';
-import { Passwords } from '../../platform/index.ts';
+import { Passwords, passwordThreads } from '../../platform/index.ts';
 import { STATES_PATH, type StateReport } from '../../wire/member-states.ts';
 import {
   RpcServer,
@@ -25,6 +25,7 @@ import type { LeaseForwarder } from '../peer-api/lease-forwarder.ts';
 import { debugVars } from './debug-vars.ts';
 import type { Failover } from './failover.ts';
 import type { Member } from '../member/member.ts';
+import { registerConnectionMetrics } from '../metrics/connection-metrics.ts';
 import type { Metrics } from '../metrics/metrics.ts';
 import { MetricsPage } from './metrics-page.ts';
 import { bindTargetOf } from './port-check.ts';
@@ -84,13 +85,15 @@ export class ClientPorts {
       deps.member.world.clock,
     );
     this.server = this.newServer(clientHttp, webOptions(deps.config));
-    this.metricsServer = this.newServer((request, responder) =>
-      this.serveProbe(request, responder),
+    this.metricsServer = this.newServer(
+      (request, responder) => this.serveProbe(request, responder),
+      { port: 'metrics' },
     );
+    registerConnectionMetrics(deps.metrics.registry);
     if (deps.config.kubernetes !== undefined)
       deps.failover.reconnect = (addresses) => this.server.drain(addresses);
     deps.usage.held = () => this.server.holds();
-    this.passwords = new Passwords(deps.config.bcryptCost);
+    this.passwords = new Passwords(deps.config.bcryptCost, passwordThreads());
     this.limits = new ClientLimits(deps.member, deps.config.enforceLimits);
     registerLimitMetrics(deps.metrics.registry, this.limits);
     const member = deps.tracing?.member(deps.member) ?? deps.member;

@@ -62,7 +62,7 @@ export function clientServices(deps: ServiceDeps): Registration[][] {
         usage?.renewed(id);
         return leases.renew(id);
       },
-      leaseTimeToLive: (id, withKeys) => leases.timeToLive(id, withKeys),
+      leaseTimeToLive: (id, withKeys, call) => leases.timeToLive(id, withKeys, call),
     }),
     lockService(member, { hub: member.hub, random }),
     electionService(member, { hub: member.hub, random }),

@@ -1,9 +1,11 @@
 // The path of a client's call from the transport to its handler, for gRPC and JSON alike.
 import { interceptMethod, type Interceptor, type Registration } from '../../api/index.ts';
+import { resourceShares } from '../../base/index.ts';
 import type { Tracing } from '../../diagnostics/index.ts';
 import { withPipeline, type PipelineDeps } from '../../policy/index.ts';
 import { learnerGuard } from '../member/learner-guard.ts';
 import type { Failover } from './failover.ts';
+import { limitLongCalls } from './long-calls.ts';
 import type { Member } from '../member/member.ts';
 
 export interface RequestPathDeps extends Omit<PipelineDeps, 'access'> {
@@ -25,6 +27,7 @@ export function requestPath(deps: RequestPathDeps): Wrapper {
     (method) => tracing?.method(method) ?? method,
     (method) => failover.intercept(method),
     (method) => interceptMethod(method, admit(member)),
+    limitLongCalls(resourceShares(member.world.memory).longCalls),
   ];
   return (method) => interceptors.reduceRight((inner, wrap) => wrap(inner), method);
 }
