@@ -38,7 +38,7 @@ const SECTIONS: readonly Section[] = [
   },
   { title: 'Disk', names: /^(etcd_(disk|snap)|binnacle_(disk|slow))_/ },
   { title: 'Key-value store', names: /^(etcd_mvcc|binnacle_index)_/ },
-  { title: 'Network', names: /^(etcd_network|binnacle_peer)_/ },
+  { title: 'Network', names: /^(etcd_network_|binnacle_peer_|binnacle_connections)/ },
   {
     title: 'gRPC',
     names: /^grpc_/,

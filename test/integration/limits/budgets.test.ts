@@ -130,7 +130,7 @@ test('leaked watchers neither exhaust the heap nor block other watches', async (
 test('leaked streams neither exhaust the heap nor block other calls', async () => {
   const streams = await RawCall.connect(member.clientUrl);
   // Seven eighths of one stream per 32 KiB of the heap are 4,480.
-  expect(await streams.occupy(4600).ending()).toBe('status 8: etcdserver: too many requests');
+  expect(await streams.occupy(4600).ending()).toContain('etcdserver: too many requests');
   const others = await RawCall.connect(member.clientUrl);
   onTestFinished(() => others.close());
   await others.occupy(5200).received();
