@@ -71,6 +71,8 @@ test('differing data is critical, but a compaction in progress is not a differen
   );
   const compacted = endpointOf(3, { hash: { ...other, compactRevision: 50 } });
   expect(diagnose(seen({ endpoints: [endpointOf(1), endpointOf(2), compacted] }))).toEqual([]);
+  const withoutKeys = differing.map((one) => ({ ...one, isHashAmbiguous: true }));
+  expect(diagnose(seen({ endpoints: withoutKeys }))).toEqual([]);
 });
 
 test.each([

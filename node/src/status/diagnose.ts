@@ -138,7 +138,7 @@ function contents(responded: readonly EndpointObservation[]): Finding[] {
 
 function difference(hashed: readonly EndpointObservation[]): Finding[] {
   const groups = Map.groupBy(hashed, ({ hash }) => hash?.hash);
-  if (groups.size < 2) return [];
+  if (groups.size < 2 || hashed.every((one) => one.isHashAmbiguous)) return [];
   const parts = [...groups.values()].map((group) => group.map((one) => one.endpoint).join(', '));
   return [
     {

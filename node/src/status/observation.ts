@@ -37,6 +37,8 @@ export interface EndpointObservation {
   /** The hash at a revision common to all members. */
   readonly hash: HashResult | undefined;
   readonly hashError?: string;
+  /** No key exists after a compaction, so healthy members can have different hashes. */
+  readonly isHashAmbiguous?: boolean;
   readonly certificate: CertificateObservation | undefined;
 }
 

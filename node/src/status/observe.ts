@@ -208,17 +208,23 @@ async function withHashes(
   return Promise.all(
     asked.map(async (one) => {
       if (one.status === undefined) return one;
-      return withEndpoint(cluster, one.endpoint, async ({ maintenance }) => {
+      return withEndpoint(cluster, one.endpoint, async (client) => {
+        const { maintenance } = client;
         // For a revision that was compacted, a member may return the hash that it kept from that compaction.
         const isCurrent = revisions.every((each) => each === revision);
         const hashed = await maintenance.hashKv(one.endpoint, {
           revision: isCurrent ? 0 : revision,
         });
-        return hashed.hashRevision > revision
-          ? maintenance.hashKv(one.endpoint, { revision })
-          : hashed;
+        const hash =
+          hashed.hashRevision > revision
+            ? await maintenance.hashKv(one.endpoint, { revision })
+            : hashed;
+        if (hash.compactRevision <= 0) return { hash };
+        const options = { prefix: true, revision, serializable: true };
+        const keys = await client.count('', options).catch(() => undefined);
+        return { hash, isHashAmbiguous: keys === 0 };
       }).then(
-        (hash) => ({ ...one, hash }),
+        (found) => ({ ...one, ...found }),
         (error: unknown) => ({ ...one, hashError: plainMessageOf(error) }),
       );
     }),
