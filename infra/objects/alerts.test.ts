@@ -77,11 +77,18 @@ describe('alerts', () => {
   });
 
   /** Evaluates an alert's expression with the given numbers in place of its series. */
-  const fires = (runbook: string, found: { up: number; wanted?: number; voters?: number }) => {
+  const fires = (
+    runbook: string,
+    found: { up: number; stalled?: number; wanted?: number; voters?: number },
+  ) => {
     const { expr } = alerts.find((alert) => alert.runbook === runbook)!;
     const or = (value: number | undefined) => (value === undefined ? '$1' : String(value));
     const numbers = expr
       .replaceAll(/\(count\(up\{[^}]*\} == 1\) or vector\(0\)\)/g, String(found.up))
+      .replaceAll(
+        /\(count\(up\{[^}]*\} == 1 unless on \(instance\) binnacle_server_advancing\{[^}]*\} == 0\) or vector\(0\)\)/g,
+        String(found.up - (found.stalled ?? 0)),
+      )
       .replaceAll(/\(max\(binnacle_wanted\w+\{[^}]*\}\) or vector\((\d)\)\)/g, or(found.wanted))
       .replaceAll(/\(max\(binnacle_cluster\w+\{[^}]*\}\) or vector\((\d)\)\)/g, or(found.voters));
     expect(numbers).toMatch(/^[\d<+/ ()andflor]*$/);
@@ -96,6 +103,11 @@ describe('alerts', () => {
     const safe = (voters: number) =>
       [0, 1, 2, 3, 4, 5, 6, 7].find((up) => !fires('quorum-at-risk', { up, voters }));
     expect([1, 2, 3, 5, 7].map(safe)).toEqual([1, 2, 3, 4, 5]);
+  });
+
+  it('count a stalled member as failed, but not as down', () => {
+    expect(fires('quorum-at-risk', { up: 3, stalled: 1 })).toBe(true);
+    expect(fires('member-down', { up: 3, stalled: 1 })).toBe(false);
   });
 
   it('use the desired member count, not the one at installation', () => {

@@ -118,6 +118,11 @@ export class Router {
     return to?.report === undefined ? this.direct.canSend(id) : to.reachableSinceMs !== 0;
   }
 
+  /** False for etcd and versions before 0.4, and until the peer has reported. */
+  hasRouter(id: MemberId): boolean {
+    return this.map.neighbors.get(id)?.report !== undefined;
+  }
+
   /** Whether `calls` can reach the peer. */
   canCall(id: MemberId): boolean {
     return (this.map.neighbors.get(id)?.reachableSinceMs ?? 0) !== 0;

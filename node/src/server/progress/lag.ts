@@ -1,11 +1,15 @@
 // Detects that this member receives no entries although the cluster has committed more. Heartbeats
 // do not show that, because they carry only a commit index that the follower is known to have. A
-// read index does, from a leader of any version, so a follower whose log is quiet requests one.
+// read index does, from a leader of any version, so a follower requests one periodically.
+import { NO_MEMBER } from '../../base/index.ts';
 import type { Replica } from '../../raft/index.ts';
 
 /** Longer than the router takes to find another path. */
 const STUCK_ELECTIONS = 2;
 const POLL_ELECTIONS = 2;
+const RETRY_TICKS = 3;
+/** A leader without a quorum steps down sooner. */
+const UNHEARD_ELECTIONS = 3;
 /** One byte longer than the contexts of clients' reads, so that it matches none of them. */
 const CONTEXT_BYTES = 9;
 
@@ -16,7 +20,9 @@ export class Lag {
   /** The highest commit index that a leader has confirmed. */
   private clusterCommit = 0;
   private ownCommit = 0;
-  private quietTicks = 0;
+  private leader = NO_MEMBER;
+  /** Since the leader last responded, or became the leader. */
+  private ageTicks = 0;
   private stuckTicks = 0;
   /** A member that was stuck is behind until it has applied this index. */
   private target = 0;
@@ -36,8 +42,14 @@ export class Lag {
     return this.replica.log.applied < this.target;
   }
 
+  /** Whether the leader's heartbeats arrive, but it has not responded to any request. */
+  get isUnheard(): boolean {
+    return this.ageTicks >= (POLL_ELECTIONS + UNHEARD_ELECTIONS) * this.electionTicks;
+  }
+
   onReadIndex(index: number): void {
     this.clusterCommit = Math.max(this.clusterCommit, index);
+    this.ageTicks = 0;
   }
 
   /** Returns true if the replica has a request to send. */
@@ -47,9 +59,12 @@ export class Lag {
     this.ownCommit = replica.log.committed;
     this.stuckTicks = this.lacksCommits && !hasMoved ? this.stuckTicks + 1 : 0;
     if (this.stuckTicks >= STUCK_ELECTIONS * electionTicks) this.target = this.clusterCommit;
-    this.quietTicks = hasMoved || replica.isLeader ? 0 : this.quietTicks + 1;
-    if (this.quietTicks < POLL_ELECTIONS * electionTicks) return false;
-    this.quietTicks = 0;
+    const follows =
+      replica.leader === this.leader && this.leader !== NO_MEMBER && !replica.isLeader;
+    this.leader = replica.leader;
+    this.ageTicks = follows ? this.ageTicks + 1 : 0;
+    const overdueTicks = this.ageTicks - POLL_ELECTIONS * electionTicks;
+    if (overdueTicks < 0 || overdueTicks % RETRY_TICKS !== 0) return false;
     const context = new Uint8Array(CONTEXT_BYTES);
     new DataView(context.buffer).setBigUint64(0, this.nextId());
     replica.read(context);

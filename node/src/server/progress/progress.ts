@@ -27,7 +27,13 @@ const NO_COMMIT = 'the cluster does not commit writes';
 
 export type Links = Pick<
   Router,
-  'onBeat' | 'activeSince' | 'canSend' | 'brokenLinks' | 'isReportedStalled' | 'dropsLargePacketsTo'
+  | 'onBeat'
+  | 'activeSince'
+  | 'canSend'
+  | 'hasRouter'
+  | 'brokenLinks'
+  | 'isReportedStalled'
+  | 'dropsLargePacketsTo'
 >;
 
 export interface ProgressDeps {
@@ -181,8 +187,17 @@ export class Progress {
     return reachable.length < quorumOf(voters.length);
   }
 
+  private get isForwardingBlocked(): boolean {
+    const { replica, writeAgeMs, config } = this.deps;
+    // A leader without a router gets no probes, and etcd keeps a stream that a large write blocks.
+    if (!this.links?.hasRouter(replica.leader)) return this.lag.isUnheard;
+    // Small writes still work over such a link, so it takes a write that hangs to give up on it.
+    const hasHung = this.cannotForward || writeAgeMs() >= config.electionTimeoutMs;
+    return hasHung && this.links.dropsLargePacketsTo(replica.leader);
+  }
+
   private update(): void {
-    const { replica, wake, writeAgeMs, config, logger } = this.deps;
+    const { replica, wake, logger } = this.deps;
     const wasBehind = this.lag.isBehind;
     if (this.lag.tick()) wake();
     if (this.lag.isBehind && !wasBehind)
@@ -194,10 +209,7 @@ export class Progress {
       );
     this.cutOffTicks = this.isCutOff ? this.cutOffTicks + 1 : 0;
     this.leaderlessTicks = replica.leader === NO_MEMBER ? this.leaderlessTicks + 1 : 0;
-    // Small writes still work over such a link, so it takes a write that hangs to give up on it.
-    this.cannotForward =
-      this.links?.dropsLargePacketsTo(replica.leader) === true &&
-      (this.cannotForward || writeAgeMs() >= config.electionTimeoutMs);
+    this.cannotForward = this.isForwardingBlocked;
     this.obstacle = this.findObstacle();
     for (const listener of this.onUpdate) listener();
   }
