@@ -138,7 +138,10 @@ describe('a starting member', () => {
     vouching.start();
     await pass(500);
     expect(replica.diskCheck.isCollecting).toBe(true);
-    replies.set(2n, reportOf(2n, { term: 6, last: { term: 6, index: 9 }, voters: [1n, 2n], appliedIndex: 9 }));
+    replies.set(
+      2n,
+      reportOf(2n, { term: 6, last: { term: 6, index: 9 }, voters: [1n, 2n], appliedIndex: 9 }),
+    );
     await pass(200);
     expect(replica.diskCheck.isCollecting).toBe(false);
     expect(replica.status.term).toBe(6);
