@@ -7,7 +7,6 @@ import { serverStream, unary, type Registration } from './registration.ts';
 /** The serving status of the whole server, and its watchers. */
 export class HealthStatus implements DefragmentationListener {
   private serving = true;
-  private isHealthy = true;
   private readonly watchers = new Set<() => void>();
   private readonly stopsOnDefragmentation: boolean;
 
@@ -17,16 +16,13 @@ export class HealthStatus implements DefragmentationListener {
   }
 
   get status(): number {
-    return this.serving && this.isHealthy ? ServingStatus.SERVING : ServingStatus.NOT_SERVING;
+    return this.serving ? ServingStatus.SERVING : ServingStatus.NOT_SERVING;
   }
 
   set(serving: boolean): void {
-    this.change(serving, this.isHealthy);
-  }
-
-  /** Independent of `set`, so that the end of a defragmentation does not hide a fault. */
-  setHealthy(isHealthy: boolean): void {
-    this.change(this.serving, isHealthy);
+    if (serving === this.serving) return;
+    this.serving = serving;
+    for (const watcher of this.watchers) watcher();
   }
 
   started(): void {
@@ -41,13 +37,6 @@ export class HealthStatus implements DefragmentationListener {
   watch(changed: () => void): () => void {
     this.watchers.add(changed);
     return () => this.watchers.delete(changed);
-  }
-
-  private change(serving: boolean, isHealthy: boolean): void {
-    const before = this.status;
-    this.serving = serving;
-    this.isHealthy = isHealthy;
-    if (this.status !== before) for (const watcher of this.watchers) watcher();
   }
 }
 

@@ -51,7 +51,7 @@ async function healthOf(host: Host): Promise<boolean[]> {
   ]);
 }
 const HEALTHY = [true, true, true, true];
-const ONLY_LIVE = [false, false, false, true];
+const ONLY_LIVE = [false, false, true, true];
 
 function smallOnlyLinks(hosts: readonly Host[], viewer: Host): string[] {
   const position = (id: bigint) => hosts.findIndex((host) => memberOn(host).localId === id);

@@ -33,8 +33,6 @@ export function clientServices(deps: ServiceDeps): Registration[][] {
   const { access, logger, config } = member;
   const { clock, random } = member.world;
   const onLeaderLost = (lost: () => void): (() => void) => member.leaderWatch.onLeaderLost(lost);
-  const { progress } = member;
-  progress.onUpdate.add(() => health.setHealthy(progress.healthProblem === undefined));
   return [
     authService(member, { passwords, random, logger }),
     clusterService(member),
