@@ -4,7 +4,7 @@
 # An optional function prepare_NAME downloads and builds what the phase needs, or skips the phase. It runs at idle priority
 # during earlier phases, so it must not write to the checkout.
 
-DEFAULT_PHASES=(unit processes conformance robustness kubeadm compat kind pulumi simulation fuzz)
+DEFAULT_PHASES=(unit processes conformance clients robustness kubeadm compat kind pulumi simulation fuzz)
 SLOW_PHASES=(bench kubernetes image package helm kit)
 # These are deterministic, so they can run at idle priority while other phases wait for their members.
 IDLE_PHASES=(simulation fuzz)
@@ -60,7 +60,7 @@ has_shared() { # DIRECTORY
 }
 
 install_packages() {
-  local packages=(openssl curl iproute2 util-linux procps buildah debootstrap gcc libc6-dev libatomic1 chromium)
+  local packages=(openssl curl iproute2 util-linux procps buildah debootstrap gcc libc6-dev libatomic1 chromium strace iptables)
   local missing=() package
   if ! is_root || ! has apt-get; then
     echo "not installing system packages, which requires root and apt-get; tests that need one are skipped"
@@ -69,6 +69,7 @@ install_packages() {
   python3 -c 'import ensurepip' 2>/dev/null || packages+=(python3 python3-venv)
   has javac || packages+=(default-jdk-headless)
   has mvn || packages+=(maven)
+  compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null || has initdb || packages+=(postgresql)
   for package in "${packages[@]}"; do
     dpkg-query -W -f '${Status}' "$package" 2>/dev/null | grep -q 'ok installed' || missing+=("$package")
   done
@@ -116,6 +117,13 @@ phase_conformance() {
   # etcd's suites repeat each test for up to a dozen cluster configurations.
   repeats || export BEHAVIOUR_SAMPLE='^Test(KV|Txn|Watch$|Lease|Compact$|Alarm$|Status|MemberList|AuthTxn|CurlV3Watch|ReleaseUpgrade|V3Metrics)'
   npm run conformance
+}
+
+phase_clients() {
+  require_go
+  require python3 javac mvn
+  require_root "injecting network faults"
+  as_root npm run --silent test:clients
 }
 
 prepare_robustness() {

@@ -23,6 +23,7 @@ jobs:
           - unit simulation fuzz
           - processes
           - conformance robustness
+          - clients
           - compat package
           - kind
           - pulumi

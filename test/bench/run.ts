@@ -4,7 +4,8 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import { removeScratchDirectories } from '../conformance/lib/paths.ts';
-import { failureWorkloads, noFaultInjection } from './failures/all.ts';
+import { failureWorkloads } from './failures/all.ts';
+import { noFaultInjection } from './failures/faults.ts';
 import { growthCells } from './growth/check.ts';
 import { buildGenerators } from './lib/generator.ts';
 import { chosen, parseOptions, type Options } from './lib/options.ts';

@@ -1,80 +1,33 @@
 /**
  * Tests unmodified Go, Node, Python, Java and HTTP-only clients over mutual TLS.
  *
- * Dependencies are cached in directories named after the checksum of the files that pin them. Each
- * test prints `ok NAME`, `FAIL NAME: why` or `SKIP NAME: why` per line.
+ * Each test prints `ok NAME`, `FAIL NAME: why` or `SKIP NAME: why` per line.
  */
-import { createHash } from 'node:crypto';
-import { cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { freePortRange } from '../../node/src/platform/testing/ports.ts';
 import { eventually } from '../../node/src/platform/testing/waiting.ts';
+import { install, type ClientName } from './lib/client-libraries.ts';
 import { Cluster } from './lib/cluster.ts';
-import {
-  cacheSubdirectory,
-  conformanceDirectory,
-  scratchDirectory,
-  serverBinary,
-} from './lib/paths.ts';
+import { conformanceDirectory, scratchDirectory, serverBinary } from './lib/paths.ts';
 import { run } from './lib/process.ts';
 import type { Report } from './lib/report.ts';
 
-const sources = join(conformanceDirectory, 'clients');
-/** Without cgo, as in build-oracles.sh, so that gRPC comes from Go's build cache. */
-const GO = ['env', 'CGO_ENABLED=0', 'go'];
+/** The command that runs each client's test, given the directory of its dependencies. */
+const TESTS = {
+  go: (directory) => [join(directory, 'client')],
+  node: (directory) => [process.execPath, '--no-warnings', join(directory, 'test.mjs')],
+  python: inPython,
+  gateway: inPython,
+  java: (directory) => [
+    ...['java', '-cp', join(directory, 'lib/*')],
+    join(directory, 'src/ClientTest.java'),
+  ],
+} satisfies Partial<Record<ClientName, (directory: string) => string[]>>;
+const clients = Object.keys(TESTS) as (keyof typeof TESTS)[];
 
-interface Client {
-  readonly name: string;
-  /** Files that pin the dependencies. */
-  readonly pins: readonly string[];
-  /** Commands that install the dependencies in `directory`. */
-  install(directory: string): readonly string[][];
-  /** The command that runs the test. */
-  test(directory: string): string[];
-}
-
-const clients: readonly Client[] = [
-  {
-    name: 'go',
-    pins: ['go.mod', 'go.sum', 'main.go'],
-    install: (directory) => [
-      [...GO, '-C', join(sources, 'go'), 'build', '-trimpath', '-buildvcs=false', '-o', directory],
-    ],
-    test: (directory) => [join(directory, 'client')],
-  },
-  {
-    name: 'node',
-    pins: ['package.json', 'package-lock.json'],
-    install: (directory) => [
-      ['npm', 'ci', '--prefix', directory, '--ignore-scripts', '--no-audit'],
-    ],
-    test: (directory) => [process.execPath, '--no-warnings', join(directory, 'test.mjs')],
-  },
-  inPython('python'),
-  inPython('gateway'),
-  {
-    name: 'java',
-    pins: ['pom.xml'],
-    install: (directory) => [
-      ['mvn', '-q', '-B', '-f', directory, 'dependency:copy-dependencies', '-DoutputDirectory=lib'],
-    ],
-    test: (directory) => [
-      ...['java', '-cp', join(directory, 'lib/*')],
-      join(sources, 'java/src/ClientTest.java'),
-    ],
-  },
-];
-
-function inPython(name: string): Client {
-  return {
-    name,
-    pins: ['requirements.txt'],
-    install: (directory) => [
-      ['python3', '-m', 'venv', join(directory, 'venv')],
-      [join(directory, 'venv/bin/pip'), 'install', '-q', '-r', join(directory, 'requirements.txt')],
-    ],
-    test: (directory) => [join(directory, 'venv/bin/python'), join(sources, name, 'test.py')],
-  };
+function inPython(directory: string): string[] {
+  return [join(directory, 'venv/bin/python'), join(directory, 'test.py')];
 }
 
 export async function clientTests(report: Report): Promise<void> {
@@ -85,7 +38,7 @@ export async function clientTests(report: Report): Promise<void> {
   try {
     for (const client of clients) {
       await testClient(report, client, clientEnvironment(cluster)).catch((error: unknown) => {
-        report.fail(`${client.name}: the test itself`, error);
+        report.fail(`${client}: the test itself`, error);
       });
     }
   } finally {
@@ -110,7 +63,7 @@ async function testDeclaredClient(report: Report): Promise<void> {
   try {
     const { code, stderr } = await binnacle('up', '--detach');
     if (code !== 0) throw new Error(stderr);
-    await testClient(report, inPython('gateway'), {
+    await testClient(report, 'gateway', {
       ENDPOINTS: await eventually('the credentials', () => readFileSync(file('endpoints'), 'utf8')),
       CA_FILE: file('ca.crt'),
       CERT_FILE: file('tls.crt'),
@@ -125,11 +78,11 @@ async function testDeclaredClient(report: Report): Promise<void> {
 
 async function testClient(
   report: Report,
-  client: Client,
+  client: keyof typeof TESTS,
   env: Record<string, string>,
 ): Promise<void> {
   const directory = await install(client);
-  const [command, ...args] = client.test(directory);
+  const [command, ...args] = TESTS[client](directory);
   const outcome = await run(command!, args, {
     timeoutMs: 180_000,
     env,
@@ -138,21 +91,20 @@ async function testClient(
   for (const [, verdict, test, why] of outcome.stdout.matchAll(
     /^(ok|FAIL|SKIP) ([^:\n]+)(.*)$/gm,
   )) {
-    const name = `${client.name}: ${test}`;
+    const name = `${client}: ${test}`;
     if (verdict === 'ok') report.pass(name);
     else if (verdict === 'FAIL') report.fail(name, why);
     else console.log(`  skip ${name}${why}`);
   }
   const quiet = report.failures.length === failuresBefore;
   if (quiet && (outcome.code !== 0 || !/^ok /m.test(outcome.stdout))) {
-    report.fail(`${client.name}: the test itself`, `ended with ${outcome.code}: ${outcome.stderr}`);
+    report.fail(`${client}: the test itself`, `ended with ${outcome.code}: ${outcome.stderr}`);
   }
 }
 
 /** Runs the Go client to ask the first member of `cluster` for Maintenance.Hash. */
 export async function maintenanceHash(cluster: Cluster): Promise<number> {
-  const go = clients.find((client) => client.name === 'go')!;
-  const [command] = go.test(await install(go));
+  const [command] = TESTS.go(await install('go'));
   const outcome = await run(command!, ['hash'], { env: clientEnvironment(cluster) });
   if (outcome.code !== 0) throw new Error(`Hash: ${outcome.stderr}`);
   return Number(outcome.stdout);
@@ -168,27 +120,4 @@ function clientEnvironment(cluster: Cluster): Record<string, string> {
     CERT_FILE: clientCertFile,
     KEY_FILE: clientKeyFile,
   };
-}
-
-/** Installs a client's dependencies if they are not cached, and returns their directory. */
-async function install(client: Client): Promise<string> {
-  const source = join(sources, client.name);
-  const hash = createHash('sha256');
-  for (const pin of client.pins) hash.update(readFileSync(join(source, pin)));
-  const version = hash.digest('hex').slice(0, 12);
-  const directory = join(cacheSubdirectory('clients'), `${client.name}-${version}`);
-  mkdirSync(directory, { recursive: true });
-  cpSync(source, directory, { recursive: true });
-  const done = join(directory, '.installed');
-  if (existsSync(done)) return directory;
-  const began = Date.now();
-  for (const [command, ...args] of client.install(directory)) {
-    const outcome = await run(command!, args, { timeoutMs: 600_000, cwd: directory });
-    if (outcome.code !== 0) {
-      throw new Error(`${command} ${args.join(' ')}: ${outcome.stdout}${outcome.stderr}`);
-    }
-  }
-  writeFileSync(done, '');
-  console.log(`  installed ${client.name} in ${((Date.now() - began) / 1000).toFixed(1)} s`);
-  return directory;
 }

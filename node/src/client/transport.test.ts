@@ -41,6 +41,18 @@ describe('a failed call', () => {
     expect(server.calls).toHaveLength(3);
   });
 
+  test('is not reported as not executed if an earlier attempt may have been', async () => {
+    vi.useFakeTimers({ toFake: ['Date'] });
+    server.on(LeaseService.leaseRevoke, () => {
+      if (server.calls.length === 1)
+        throw new Failure(GrpcStatus.Unavailable, 'etcdserver: request timed out');
+      vi.setSystemTime(Date.now() + 3_600_000); // past the deadline
+      throw new Failure(GrpcStatus.Unavailable, 'there is no connection available');
+    });
+    await expect(client.leases.revoke(1n)).rejects.toThrow('request timed out');
+    expect(server.calls).toHaveLength(2);
+  });
+
   test.each([
     'etcdserver: request timed out',
     'etcdserver: leader changed',

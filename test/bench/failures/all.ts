@@ -1,25 +1,18 @@
 /** A real kube-apiserver under a light load, while one of its store's three members has a fault. */
-import { spawnSync } from 'node:child_process';
 import { sleep } from '../../../node/src/platform/testing/waiting.ts';
-import { BadNetwork, noBadNetwork } from '../../chaos/network/bad-network.ts';
+import { BadNetwork } from '../../chaos/network/bad-network.ts';
 import { Cluster, type ClusterOptions } from '../../conformance/lib/cluster.ts';
 import { ApiServer, apiServerVersion } from '../apiserver/api-server.ts';
-import { leaderOf } from '../lib/leader.ts';
+import { leaderOf, moveLeaderTo } from '../lib/leader.ts';
 import type { Sample, Workload } from '../lib/workload.ts';
 import { FAILURE_CASES, type FailureCase } from './cases.ts';
-import { LEADER, LOCAL } from './faults.ts';
+import { LEADER, LOCAL, noFaultInjection } from './faults.ts';
 import { runClients } from './load.ts';
 
 const SECONDS = { warmUp: 4, before: 2, fault: 15, after: 5 } as const;
 
 const networks = new WeakMap<Cluster, BadNetwork>();
 const apiServers = new WeakMap<Cluster, ApiServer>();
-
-/** Returns the reason if faults cannot be injected here. */
-export function noFaultInjection(): string | undefined {
-  const missing = ['strace', 'iptables'].find((name) => spawnSync(name, ['-V']).status !== 0);
-  return missing === undefined ? noBadNetwork() : `no ${missing}: apt-get install ${missing}`;
-}
 
 function check(): void {
   apiServerVersion();
@@ -67,9 +60,7 @@ async function open(options: ClusterOptions): Promise<Cluster> {
 async function start(cluster: Cluster, { endpoints }: FailureCase): Promise<void> {
   const urls = endpoints === 'all' ? cluster.endpoints : [cluster.endpoints[LOCAL]!];
   apiServers.set(cluster, await ApiServer.start(cluster, [], urls));
-  const members = (await cluster.ctl('member', 'list')).split('\n').map((line) => line.split(', '));
-  const [id = ''] = members.find(([, , name]) => name === cluster.members[LEADER]?.name) ?? [];
-  await cluster.ctl('move-leader', id);
+  await moveLeaderTo(cluster.members[LEADER]!, cluster);
 }
 
 async function measure(cluster: Cluster, { fault }: FailureCase, seconds: number): Promise<Sample> {

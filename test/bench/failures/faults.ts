@@ -1,5 +1,6 @@
 /** The faults of the failure table, on three members that each have a network namespace. */
-import type { BadNetwork, Side } from '../../chaos/network/bad-network.ts';
+import { spawnSync } from 'node:child_process';
+import { noBadNetwork, type BadNetwork, type Side } from '../../chaos/network/bad-network.ts';
 import { run } from '../../conformance/lib/process.ts';
 import { delaySyncs } from '../lib/delay-syncs.ts';
 import type { Cluster } from '../lib/workload.ts';
@@ -16,6 +17,12 @@ interface Site {
 /** Starts a fault, and returns a function that ends it. */
 export type Fault = (site: Site) => Promise<() => Promise<void>>;
 
+/** Returns the reason if faults cannot be injected here. */
+export function noFaultInjection(): string | undefined {
+  const missing = ['strace', 'iptables'].find((name) => spawnSync(name, ['-V']).status !== 0);
+  return missing === undefined ? noBadNetwork() : `no ${missing}: apt-get install ${missing}`;
+}
+
 export const NO_FAULT: Fault = async () => async () => {};
 
 export function signal(index: number, name: NodeJS.Signals): Fault {
@@ -26,6 +33,21 @@ export function signal(index: number, name: NodeJS.Signals): Fault {
       await exited;
       cluster.startMember(member, 'existing');
     };
+  };
+}
+
+export function freeze(index: number): Fault {
+  return async ({ cluster }) => {
+    const { pid } = cluster.members[index]!.process!;
+    process.kill(pid, 'SIGSTOP');
+    return async () => void process.kill(pid, 'SIGCONT');
+  };
+}
+
+export function together(...faults: Fault[]): Fault {
+  return async (site) => {
+    const ends = await Promise.all(faults.map((fault) => fault(site)));
+    return async () => void (await Promise.all(ends.map((end) => end())));
   };
 }
 
@@ -43,11 +65,11 @@ export function cut(index: number, ...others: Side[]): Fault {
   };
 }
 
-/** A firewall rule in the member's namespace. The connections that it opens still work. */
-export function blockPeerPort(index: number): Fault {
+/** A firewall rule in the member's namespace. Connections in the other direction still work. */
+export function blockPeerPort(index: number, chain: 'INPUT' | 'OUTPUT' = 'INPUT'): Fault {
   return async ({ cluster, network }) => {
-    const { port } = new URL(cluster.members[index]!.peerUrl);
-    const rule = ['INPUT', '-p', 'tcp', '--dport', port, '-j', 'DROP'];
+    const ports = cluster.members.map(({ peerUrl }) => new URL(peerUrl).port).join(',');
+    const rule = [chain, '-p', 'tcp', '-m', 'multiport', '--dports', ports, '-j', 'DROP'];
     const iptables = async (action: string): Promise<void> => {
       const [program = '', ...args] = [
         ...network.enter(index),

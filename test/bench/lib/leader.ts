@@ -1,4 +1,4 @@
-/** Finds the leader of a cluster. */
+/** Finds and moves the leader of a cluster. */
 import type { Member } from '../../conformance/lib/cluster.ts';
 import type { Cluster } from './workload.ts';
 
@@ -12,4 +12,10 @@ export async function leaderOf(cluster: Cluster): Promise<Member> {
   const leader = cluster.members.find(({ clientUrl }) => clientUrl === found?.Endpoint);
   if (leader === undefined) throw new Error('the cluster has no leader');
   return leader;
+}
+
+export async function moveLeaderTo(target: Member, cluster: Cluster): Promise<void> {
+  const members = (await cluster.ctl('member', 'list')).split('\n').map((line) => line.split(', '));
+  const [id = ''] = members.find(([, , name]) => name === target.name) ?? [];
+  await cluster.ctl('move-leader', id);
 }

@@ -22,6 +22,9 @@ import (
 type check func(ctx context.Context, client *clientv3.Client) error
 
 func main() {
+	if len(os.Args) == 2 && os.Args[1] == "matrix" {
+		runMatrix()
+	}
 	info := transport.TLSInfo{
 		CertFile: os.Getenv("CERT_FILE"), KeyFile: os.Getenv("KEY_FILE"), TrustedCAFile: os.Getenv("CA_FILE"),
 	}
