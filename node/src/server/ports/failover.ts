@@ -139,9 +139,9 @@ export class Failover {
   private async rejectAfter(call: CallContext, delayMs: number): Promise<undefined> {
     for (let waitedMs = 0; waitedMs < delayMs; waitedMs += REJECTION_DELAY_MS) {
       await pause(this.member.world.clock, REJECTION_DELAY_MS);
-      if (call.canceled) break;
+      // Whether the call gets "no leader" is decided when it comes back.
+      if (call.canceled || this.lacksLeader(call)) break;
       if (this.reason === undefined) return undefined;
-      if (this.lacksLeader(call)) break;
     }
     throw notConnected();
   }
