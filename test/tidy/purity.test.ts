@@ -61,6 +61,11 @@ const EXCEPTIONS: { path: string; may: readonly Impurity[]; because: string }[] 
       'it runs in other people’s processes: deadlines, backoff and the first endpoint are its own affair',
   },
   {
+    path: 'node/src/rpc/grpc/inflate.ts',
+    may: ['environment'],
+    because: "only the environment has the size of libuv's thread pool",
+  },
+  {
     path: 'node/src/client/environment.ts',
     may: ['environment'],
     because: 'a declared client receives its settings in variables',

@@ -167,22 +167,12 @@ describe('rule 34: lost entries and other histories', () => {
   });
 
   test.each([
-    [0, 3],
-    [1, 2],
-  ])(
-    'a snapshot from etcd whose HashKV differs by %i leads to revision %i',
-    async (difference, revision) => {
-      const subject = await withData();
-      const hash = (await subject.result(subject.member.store.hashKv(2))).hash + difference;
-      subject.http = (_, path) =>
-        path === '/members/hashkv' ? JSON.stringify({ hash }) : undefined;
-      await subject.deliver(
-        A,
-        'MsgSnap',
-        await offerSnapshot(subject, 2, [put('x'), put('y')]),
-        100,
-      );
-      expect(subject.member.store.revision).toBe(revision);
-    },
-  );
+    ['x', 3],
+    ['other', 2],
+  ])('a snapshot from etcd whose first key is %s leads to revision %i', async (key, revision) => {
+    const subject = await withData();
+    const snapshot = await offerSnapshot(subject, 2, [put(key), put('y')]);
+    await subject.deliver(A, 'MsgSnap', snapshot, 100);
+    expect(subject.member.store.revision).toBe(revision);
+  });
 });
