@@ -5,6 +5,7 @@ import { archiveFindings } from './archive.ts';
 import { backupFindings } from './backups.ts';
 import { clockFindings } from './clocks.ts';
 import { dataCheckFindings } from './data-check.ts';
+import { handshakeFindings } from './handshakes.ts';
 import { linkFindings } from './links.ts';
 import { MAX_UNAPPLIED_ENTRIES, stateFindings } from './member-states.ts';
 import { nameOf } from './names.ts';
@@ -25,11 +26,14 @@ const ORDER: readonly Severity[] = ['critical', 'warning', 'note'];
 /** Returns the most severe findings first; empty for a healthy cluster. */
 export function diagnose(seen: Observation): Finding[] {
   const responded = seen.endpoints.filter((one) => one.status !== undefined);
-  if (!seen.endpoints.some(responds)) return [allUnreachable(seen)];
+  const handshakes = handshakeFindings(seen);
+  if (!seen.endpoints.some(responds))
+    return handshakes.length > 0 ? handshakes : [allUnreachable(seen)];
   const findings = [
     ...stateFindings(seen),
     ...loginFindings(seen.endpoints),
-    ...quorumFindings(seen),
+    // Those members would count as down.
+    ...(handshakes.length > 0 ? handshakes : quorumFindings(seen)),
     ...(seen.members.length > 0 ? membership(seen) : []),
     ...linkFindings(seen),
     ...contents(responded),

@@ -18,6 +18,8 @@ export interface EndpointObservation {
   readonly progress?: Pick<StatusResult, 'leader' | 'raftIndex' | 'raftAppliedIndex'> | undefined;
   /** A linearizable read through this endpoint succeeded, so a quorum follows its leader. */
   readonly isConfirmed?: boolean;
+  /** Why a TLS handshake with the endpoint failed. */
+  readonly handshakeError?: string | undefined;
   /** The member list that this endpoint returned. */
   readonly members?: readonly Member[] | undefined;
   /** The request was rejected because credentials were missing or invalid. */

@@ -18,6 +18,7 @@ import { readMetrics, readStates } from '../client/member-pages.ts';
 import { statusFromMetrics } from './poll.ts';
 import { brokenLinksIn } from './links.ts';
 import { memberNodes } from './member-nodes.ts';
+import { handshakeErrorOf } from './handshakes.ts';
 import type { CertificateObservation, EndpointObservation, Observation } from './observation.ts';
 
 const REQUEST_TIMEOUT_MS = 3_000;
@@ -140,16 +141,20 @@ async function observeEndpoint(
   endpoint: string,
 ): Promise<EndpointObservation> {
   const status = observeStatus(cluster, endpoint);
-  const [seen, list, metrics, states] = await Promise.all([
+  const [seen, list, { metrics, ...handshake }, states] = await Promise.all([
     status,
     observeMembers(cluster, endpoint, status),
     // Metrics are served even while every request fails.
-    readMetrics(endpoint, cluster.tls, REQUEST_TIMEOUT_MS).catch(() => ''),
+    readMetrics(endpoint, cluster.tls, REQUEST_TIMEOUT_MS).then(
+      (metrics) => ({ metrics }),
+      (error: unknown) => ({ metrics: '', handshakeError: handshakeErrorOf(error) }),
+    ),
     observeStates(cluster, endpoint),
   ]);
   return {
     ...seen,
     ...list,
+    ...handshake,
     progress: statusFromMetrics(metrics),
     audit: auditFailureIn(metrics),
     brokenLinks: brokenLinksIn(metrics),

@@ -1,5 +1,6 @@
 // `binnacle ctl` in a member's pod with authentication enabled: the runbook commands must work
 // without flags.
+import { readFileSync } from 'node:fs';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { Authority } from '../../../node/src/platform/testing/certificates.ts';
 import { runBinnacle, type Outcome } from '../support/run-binnacle.ts';
@@ -39,3 +40,24 @@ test('the pod can recover from NOSPACE, but a client with a member’s certifica
   const own = `--cacert ${path}/server/ca.crt --cert ${path}/server/tls.crt --key ${path}/server/tls.key`;
   expect((await ctl(`put greeting hello ${own}`)).stderr).toContain('permission denied');
 });
+
+test.each([
+  ['the member', /TLS handshake with \S+ failed: .*certificate/],
+  ['the client', /TLS handshake with \S+ failed: the member rejected/],
+])(
+  'doctor names a TLS failure when %s is not trusted, and advises no restore',
+  async (side, text) => {
+    const other = await Authority.create('other');
+    const { directory } = cluster.member(0);
+    const trust =
+      side === 'the member' ? other.pem : readFileSync(`${directory.path}/server/ca.crt`, 'utf8');
+    directory.update({ client: { pair: await other.issueClient('root'), trust } });
+    const { code, stdout } = await runBinnacle(
+      ['doctor', '--endpoints', cluster.endpoints('https').join(), '-w', 'json'],
+      { BINNACLE_TLS_DIR: directory.path },
+    );
+    expect(code).toBe(1);
+    expect(stdout).toMatch(text);
+    expect(stdout).not.toMatch(/binnacle (restore|recover)/);
+  },
+);
