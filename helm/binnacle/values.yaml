@@ -71,10 +71,11 @@ tls:
   # Certificate source: self (a built-in CA, stored in Secrets), cert-manager, or provided (your own
   # Secrets).
   issuer: self
-  # Increment to rotate the CA without downtime (issuer: self).
+  # Increment to rotate the CA without downtime (issuer: self, or cert-manager without an
+  # issuerName).
   caGeneration: 1
   # Increment to reissue the server, peer and client certificates with new keys under the same CA
-  # (issuer: self).
+  # (issuer: self or cert-manager).
   certificateGeneration: 1
   # CA lifetime in days. A change applies to the next CA.
   caLifetimeDays: 3650
@@ -110,6 +111,15 @@ tls:
     peerSecret: ""
     # Secret with tls.crt, tls.key and ca.crt for clients, used by the jobs.
     clientSecret: ""
+  # Further CAs that members and clients trust, such as a trust-manager bundle. Members accept
+  # client certificates from all of them.
+  trustBundle:
+    # Name of the object, in the cluster's namespace. Empty for none.
+    name: ""
+    # Kind of the object. One of ConfigMap, Secret.
+    kind: ConfigMap
+    # Key that contains the CA certificates, in PEM format.
+    key: ca.crt
 
 # Applications by name. Each gets a Secret with its own credentials, a user, a role and limits.
 # Declaring the first one enables authentication.

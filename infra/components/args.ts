@@ -179,11 +179,14 @@ export interface TlsArgs {
    * (your own Secrets). Default: self.
    */
   issuer?: TlsIssuer;
-  /** Increment to rotate the CA without downtime (issuer: self). Default: 1. */
+  /**
+   * Increment to rotate the CA without downtime (issuer: self, or cert-manager without an
+   * issuerName). Default: 1.
+   */
   caGeneration?: Input<number>;
   /**
    * Increment to reissue the server, peer and client certificates with new keys under the same
-   * CA (issuer: self). Default: 1.
+   * CA (issuer: self or cert-manager). Default: 1.
    */
   certificateGeneration?: Input<number>;
   /** CA lifetime in days. A change applies to the next CA. Default: 3650. */
@@ -214,6 +217,11 @@ export interface TlsArgs {
   certManager?: CertManagerArgs;
   /** Settings for issuer: provided. */
   provided?: ProvidedArgs;
+  /**
+   * Further CAs that members and clients trust, such as a trust-manager bundle. Members accept
+   * client certificates from all of them.
+   */
+  trustBundle?: TrustBundleArgs;
 }
 
 /**
@@ -267,6 +275,23 @@ export interface ProvidedArgs {
   /** Secret with tls.crt, tls.key and ca.crt for clients, used by the jobs. */
   clientSecret?: Input<string>;
 }
+
+/**
+ * Further CAs that members and clients trust, such as a trust-manager bundle. Members accept
+ * client certificates from all of them.
+ */
+export interface TrustBundleArgs {
+  /** Name of the object, in the cluster's namespace. Empty for none. */
+  name?: string;
+  /** Kind of the object. Default: ConfigMap. */
+  kind?: Input<TrustBundleKind>;
+  /** Key that contains the CA certificates, in PEM format. Default: ca.crt. */
+  key?: Input<string>;
+}
+
+/** Kind of the object. */
+export const TrustBundleKind = { configMap: 'ConfigMap', secret: 'Secret' } as const;
+export type TrustBundleKind = (typeof TrustBundleKind)[keyof typeof TrustBundleKind];
 
 /** An application that connects to the cluster. */
 export interface ClientArgs {

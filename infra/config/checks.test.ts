@@ -24,8 +24,8 @@ describe('a configuration is rejected', () => {
     ['no Secrets', { tls: { issuer: 'provided' } }, 'tls.provided.peerSecret: is required'],
     [
       'a CA of others',
-      { tls: { issuer: 'cert-manager', caGeneration: 2 } },
-      'caGeneration: has no effect with issuer: cert-manager, because Binnacle does not manage that CA',
+      { tls: { issuer: 'cert-manager', certManager: { issuerName: 'own' }, caGeneration: 2 } },
+      'caGeneration: has no effect with your own CA',
     ],
     ['a domain', { tls: { clusterDomain: 'cluster.local.' } }, 'without a trailing dot'],
     ['a schedule', { tls: { renewal: { schedule: 'daily' } } }, 'a cron schedule with five fields'],

@@ -7,6 +7,7 @@ import { service as serviceShape } from './network.ts';
 import { autoMemory, quantityValue, quotaBytes } from './quantity.ts';
 import { memberResources, quotaSteps } from './sizing.ts';
 import { retentionProblem } from './store.ts';
+import { managesCa } from './tls.ts';
 
 /** Flags that the kit sets or that would break its assumptions. */
 export const OWN_FLAGS: ReadonlySet<string> = new Set([
@@ -128,14 +129,19 @@ const checks: readonly Check[] = [
     );
   },
   ({ tls }) =>
-    (['caGeneration', 'certificateGeneration'] as const)
-      .filter((key) => tls.issuer !== 'self' && tls[key] !== 1)
-      .flatMap((key) =>
-        finding(
-          `tls.${key}`,
-          `has no effect with issuer: ${tls.issuer}, because Binnacle does not manage that CA; remove it`,
+    tls.caGeneration === 1 || managesCa(tls)
+      ? []
+      : finding(
+          'tls.caGeneration',
+          'has no effect with your own CA; set it to 1. Replace the CA at its source, and Binnacle rotates to it',
         ),
-      ),
+  ({ tls }) =>
+    tls.certificateGeneration === 1 || tls.issuer !== 'provided'
+      ? []
+      : finding(
+          'tls.certificateGeneration',
+          'has no effect with issuer: provided; set it to 1, and put new certificates in your Secrets',
+        ),
   ({ backup: { enabled, waitForRestore } }) =>
     waitForRestore && !enabled
       ? finding(

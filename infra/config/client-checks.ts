@@ -1,6 +1,7 @@
 // Checks of `clients` that span several keys. The chart repeats them in _client-checks.tpl.
 import {
   issuedSecretName,
+  reissuedSecretName,
   SECRET_ITEMS,
   type KitClient,
   type KitPermission,
@@ -142,10 +143,14 @@ function quotaPrefixes({ permissions, limits }: KitClient): string[] {
 function secretProblems(config: ClusterConfig, { secret }: KitClient): Problem[] {
   const { name, tls, clients } = config;
   const suffixes = ['ca', 'server-tls', 'peer-tls', 'client-tls', 'login', 'clients'];
+  for (const role of ['server', 'peer', 'client'])
+    suffixes.push(`${role}-issued`, `${role}-active`);
   const own = [
+    `${name}-probe-issued`,
     ...suffixes.map((suffix) => `${name}-${suffix}`),
     ...Object.values(tls.provided),
     ...Object.keys(clients).map((client) => issuedSecretName(name, client)),
+    ...Object.keys(clients).map((client) => reissuedSecretName(name, client)),
   ];
   const found = problemsIf([
     own.includes(secret.name),

@@ -47,6 +47,20 @@ const provided = section({
   clientSecret: secretName('for clients, used by the jobs'),
 });
 
+const trustBundle = section({
+  name: objectName('the name of a ConfigMap or Secret')
+    .meta(structural)
+    .default('')
+    .describe("Name of the object, in the cluster's namespace. Empty for none."),
+  kind: choice('TrustBundleKind', ['ConfigMap', 'Secret'])
+    .default('ConfigMap')
+    .describe('Kind of the object.'),
+  key: text('a key, such as ca.crt')
+    .min(1, { error: 'must be a key, such as ca.crt' })
+    .default('ca.crt')
+    .describe('Key that contains the CA certificates, in PEM format.'),
+});
+
 export const tls = section({
   mode: choice('TlsMode', ['plain', 'server', 'mutual'], { off: 'plain' })
     .meta(structural)
@@ -62,11 +76,13 @@ export const tls = section({
     ),
   caGeneration: wholeNumber('the CA generation', 1, 1_000_000)
     .default(1)
-    .describe('Increment to rotate the CA without downtime (issuer: self).'),
+    .describe(
+      'Increment to rotate the CA without downtime (issuer: self, or cert-manager without an issuerName).',
+    ),
   certificateGeneration: wholeNumber('the certificate generation', 1, 1_000_000)
     .default(1)
     .describe(
-      'Increment to reissue the server, peer and client certificates with new keys under the same CA (issuer: self).',
+      'Increment to reissue the server, peer and client certificates with new keys under the same CA (issuer: self or cert-manager).',
     ),
   caLifetimeDays: lifetimeDays(3650)
     .default(3650)
@@ -95,4 +111,19 @@ export const tls = section({
     ),
   certManager: certManager.prefault({}).describe('Settings for issuer: cert-manager.'),
   provided: provided.prefault({}).describe('Settings for issuer: provided.'),
+  trustBundle: trustBundle
+    .prefault({})
+    .describe(
+      'Further CAs that members and clients trust, such as a trust-manager bundle. Members accept client certificates from all of them.',
+    ),
 });
+
+type Tls = z.output<typeof tls>;
+
+/** Whether the kit creates the CA, itself or through cert-manager. */
+export const managesCa = ({ issuer, certManager }: Tls): boolean =>
+  issuer === 'self' || (issuer === 'cert-manager' && certManager.issuerName === '');
+
+/** Whether certificates or CAs can change without a deployment. */
+export const followsIssuer = ({ mode, issuer, trustBundle }: Tls): boolean =>
+  mode !== 'plain' && (issuer !== 'self' || trustBundle.name !== '');

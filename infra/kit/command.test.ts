@@ -220,8 +220,8 @@ test.each([
   [['rotate'], 'config:\n  binnacle:tls: {mode: plain}\n', /no certificate to rotate/],
   [
     ['rotate'],
-    'config:\n  binnacle:tls: {issuer: cert-manager}\n',
-    /Cannot rotate certificates with tls.issuer: cert-manager/,
+    'config:\n  binnacle:tls: {issuer: cert-manager, certManager: {issuerName: own}}\n',
+    /Cannot rotate the CA of your issuer own/,
   ],
   [['scale', '12'], 'config: {}\n', /members: /],
   [['backup'], 'config: {}\n', /Backups are disabled\. Set backup\.enabled/],

@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { managesCa } from '../config/tls.ts';
 import { Problem } from '../local/problem.ts';
 import { kitObjects, type Kit } from '../objects/index.ts';
 import type { Arguments } from './arguments.ts';
@@ -77,19 +78,23 @@ export function wantedFile(args: Arguments): SettingsFile {
   }
   if (args.command === 'scale') file.set('members', args.members);
   if (args.command === 'rotate') {
-    refuseRotation(file.read());
+    refuseRotation(file.read(), args.isLeafOnly);
     const key = args.isLeafOnly ? 'certificateGeneration' : 'caGeneration';
     file.set(`tls.${key}`, file.read().config.tls[key] + 1);
   }
   return file;
 }
 
-function refuseRotation({ config: { tls } }: Settings): void {
+function refuseRotation({ config: { tls } }: Settings, isLeafOnly: boolean): void {
   if (tls.mode === 'plain')
     throw new Problem('There is no certificate to rotate: tls.mode is plain.');
-  if (tls.issuer !== 'self')
+  if (tls.issuer === 'provided')
     throw new Problem(
-      `Cannot rotate certificates with tls.issuer: ${tls.issuer}. Renew them at their source; members reload them automatically.`,
+      'Cannot rotate certificates with tls.issuer: provided. Put new ones in your Secrets, and Binnacle rotates to them.',
+    );
+  if (!isLeafOnly && !managesCa(tls))
+    throw new Problem(
+      `Cannot rotate the CA of your issuer ${tls.certManager.issuerName}. Replace it there, and Binnacle rotates to it.`,
     );
 }
 

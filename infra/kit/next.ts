@@ -1,4 +1,5 @@
 // Suggests commands to run next.
+import { managesCa } from '../config/tls.ts';
 import { stackFor, type Arguments } from './arguments.ts';
 import type { Settings } from './settings.ts';
 
@@ -23,7 +24,7 @@ export function nextAfterUp(args: Arguments, { config }: Settings, kubectl: stri
     `  ${kitCommand(args, 'status')}`,
     `  ${kubectl} exec ${name}-0 -- binnacle ctl put greeting hello`,
     `  ${kitCommand(args, `scale ${more}`)}`,
-    ...(config.tls.mode !== 'plain' && config.tls.issuer === 'self'
+    ...(config.tls.mode !== 'plain' && managesCa(config.tls)
       ? [`  ${kitCommand(args, 'rotate')}`]
       : []),
     backup.enabled

@@ -1,8 +1,10 @@
 // RBAC for members, the reconcile job and the backup job. Each gets only the verbs it uses,
 // restricted by resource name where Kubernetes allows it.
 import { MAX_MEMBERS } from '../../node/src/kubernetes/addresses.ts';
-import { issuedSecretName } from '../../node/src/kubernetes/kit-clients.ts';
+import { issuedSecretName, reissuedSecretName } from '../../node/src/kubernetes/kit-clients.ts';
 import { clientEntries, hasClients } from '../config/clients.ts';
+import { managesCa } from '../config/tls.ts';
+import { hasProvidedSecrets } from './kit-json.ts';
 import { metadataOf, namesOf, type Component } from './names.ts';
 import { rolloutGateName } from './stateful-set.ts';
 import type { Manifest, PolicyRule } from './manifest.ts';
@@ -53,18 +55,14 @@ function reconcileRules(kit: Kit): PolicyRule[] {
   const { statefulSet, config, record, policy, ca, serverTls, peerTls, clientTls } = namesOf(kit);
   const pods = ordinals.map((ordinal) => `${statefulSet}-${ordinal}`);
   const claims = pods.map((pod) => `data-${pod}`);
-  const isOwn = kit.config.tls.issuer === 'self';
-  const secrets = isOwn
-    ? [
-        rule('', 'secrets', ['create']),
-        rule('', 'secrets', ['get', 'update'], [ca, serverTls, peerTls, clientTls]),
-      ]
-    : [rule('', 'secrets', ['get'], [serverTls, peerTls, clientTls])];
+  const builtInCa = kit.config.tls.issuer === 'self' ? [ca] : [];
   return [
     rule('apps', 'statefulsets', ['get', 'patch'], [statefulSet]),
     rule('', 'pods', ['get', 'patch', 'delete'], pods),
     rule('', 'persistentvolumeclaims', ['get', 'patch'], claims),
-    ...secrets,
+    rule('', 'secrets', ['create']),
+    rule('', 'secrets', ['get', 'update'], [...builtInCa, serverTls, peerTls, clientTls]),
+    ...issuerRules(kit),
     ...clientRules(kit),
     rule('', 'configmaps', ['create']),
     rule('', 'configmaps', ['get'], [config, record]),
@@ -73,23 +71,37 @@ function reconcileRules(kit: Kit): PolicyRule[] {
   ];
 }
 
-/** The job reads the login, the seed of generated passwords, and what cert-manager issues for clients. */
-function clientRules(kit: Kit): PolicyRule[] {
+/** The job reads what the issuer supplies. It deletes a Secret of cert-manager to have it reissued. */
+function issuerRules(kit: Kit): PolicyRule[] {
   const { name, tls } = kit.config;
-  const { login, clients } = namesOf(kit);
-  // Without mutual TLS, the job needs the login to remove the last client.
-  if (!hasClients(kit.config))
-    return tls.mode === 'mutual' ? [] : [rule('', 'secrets', ['get'], [login])];
-  const issued = clientEntries(kit.config).map(([client]) => issuedSecretName(name, client));
+  const { ca, issued } = namesOf(kit);
+  const { name: bundle, kind } = tls.trustBundle;
+  const rules = bundle === '' ? [] : [rule('', `${kind.toLowerCase()}s`, ['get'], [bundle])];
+  if (hasProvidedSecrets(tls)) {
+    const { serverSecret, peerSecret, clientSecret } = tls.provided;
+    rules.push(rule('', 'secrets', ['get'], [serverSecret, peerSecret, clientSecret]));
+  }
+  if (tls.issuer !== 'cert-manager') return rules;
+  const clients = clientEntries(kit.config).map(([client]) => client);
+  const deployed = clients.map((client) => issuedSecretName(name, client));
+  const copies = clients.map((client) => reissuedSecretName(name, client));
+  const own = [...(managesCa(tls) ? [ca] : []), ...Object.values(issued)];
+  rules.push(rule('', 'secrets', ['get', 'delete'], [...own, ...deployed, ...copies]));
+  if (clients.length === 0) return rules;
   return [
-    rule(
-      '',
-      'secrets',
-      ['get'],
-      [login, clients, ...(tls.issuer === 'cert-manager' ? issued : [])],
-    ),
-    ...(tls.issuer === 'self' ? [] : [rule('', 'secrets', ['create'])]),
+    ...rules,
+    rule('cert-manager.io', 'certificates', ['get'], deployed),
+    // `create` is restricted by name too, because the job uses server-side apply.
+    rule('cert-manager.io', 'certificates', ['get', 'create', 'patch'], copies),
   ];
+}
+
+/** The job reads the login and the seed of generated passwords. */
+function clientRules(kit: Kit): PolicyRule[] {
+  const { login, clients } = namesOf(kit);
+  if (hasClients(kit.config)) return [rule('', 'secrets', ['get'], [login, clients])];
+  // Without mutual TLS, the job needs the login to remove the last client.
+  return kit.config.tls.mode === 'mutual' ? [] : [rule('', 'secrets', ['get'], [login])];
 }
 
 /**

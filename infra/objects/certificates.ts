@@ -1,7 +1,8 @@
-// cert-manager objects. With `issuer: cert-manager`, they maintain the three TLS Secrets instead of
-// the reconcile job.
+// cert-manager objects. With `issuer: cert-manager`, they issue the certificates, and the reconcile job
+// copies each to the Secret that pods mount once its CA is trusted.
 import { peerNames, serverNames } from '../../node/src/kubernetes/addresses.ts';
 import { clientUser, issuedSecretName } from '../../node/src/kubernetes/kit-clients.ts';
+import { runTimeMetadata } from '../../node/src/kubernetes/run-time-objects.ts';
 import { clientEntries } from '../config/clients.ts';
 import { metadataOf, namesOf, releaseOf } from './names.ts';
 import type { CertificateSpec, IssuerSpec, Manifest } from './manifest.ts';
@@ -11,17 +12,20 @@ import { isIP } from 'node:net';
 const API_VERSION = 'cert-manager.io/v1';
 const HOURS_PER_DAY = 24;
 
+type Names = readonly [certificate: string, secret: string];
+
 export function certManagerObjects(kit: Kit): Manifest[] {
   const { name, tls } = kit.config;
-  const { ca, serverTls, peerTls, clientTls } = namesOf(kit);
+  const { ca, issued } = namesOf(kit);
   const { issuerName, issuerKind, issuerGroup } = tls.certManager;
   const release = releaseOf(kit);
   const isOwn = issuerName === '';
   const issuerRef = isOwn
     ? { name: ca, kind: 'Issuer', group: 'cert-manager.io' }
     : { name: issuerName, kind: issuerKind, group: issuerGroup };
-  const leaf = (secret: string, commonName: string, names: string[], usages: string[]) =>
-    certificate(kit, secret, 'Always', {
+  const leaf = ([id, secretName]: Names, commonName: string, names: string[], usages: string[]) =>
+    certificate(kit, id, 'Always', {
+      secretName,
       ...lifetime(tls.certificateLifetimeDays),
       commonName,
       ...subjectNames(names),
@@ -29,15 +33,20 @@ export function certManagerObjects(kit: Kit): Manifest[] {
       issuerRef,
     });
   const both = ['server auth', 'client auth'];
+  const own = (role: keyof typeof issued): Names => [`${name}-${role}-tls`, issued[role]];
+  const hosts = [...serverNames(release), ...tls.extraSans];
   return [
     ...(isOwn ? ownIssuer(kit) : []),
-    leaf(serverTls, `${name}-server`, [...serverNames(release), ...tls.extraSans], both),
-    leaf(peerTls, `${name}-peer`, peerNames(release), both),
-    leaf(clientTls, 'root', [], ['client auth']),
+    leaf(own('server'), `${name}-server`, hosts, both),
+    leaf(own('peer'), `${name}-peer`, peerNames(release), both),
+    leaf(own('client'), 'root', [], ['client auth']),
+    // Shows which CA the issuer signs with. The issuer's policy already allows the server's subject.
+    leaf(own('probe'), `${name}-server`, hosts, both),
     // Issued here, where the issuer is. The reconcile job copies each to its client's Secret.
     ...(tls.mode === 'mutual' ? clientEntries(kit.config) : []).map(([client, each]) => {
       const user = clientUser(client, each.credentialGeneration);
-      return leaf(issuedSecretName(name, client), user, [], ['client auth']);
+      const secret = issuedSecretName(name, client);
+      return leaf([secret, secret], user, [], ['client auth']);
     }),
   ];
 }
@@ -48,9 +57,9 @@ function ownIssuer(kit: Kit): Manifest[] {
   const selfSigned = `${ca}-selfsigned`;
   return [
     issuer(kit, selfSigned, { selfSigned: {} }),
-    // Keep the key on renewal: cert-manager does not reissue the leaf certificates, and old and new
-    // ones must trust each other.
+    // Keep the key on renewal. For a new one, the reconcile job deletes the Secret.
     certificate(kit, ca, 'Never', {
+      secretName: ca,
       ...lifetime(kit.config.tls.caLifetimeDays),
       commonName: `${kit.config.name} CA`,
       isCA: true,
@@ -82,17 +91,17 @@ function subjectNames(names: readonly string[]): Pick<CertificateSpec, 'dnsNames
 
 function certificate(
   kit: Kit,
-  secretName: string,
+  name: string,
   rotationPolicy: 'Always' | 'Never',
-  spec: Omit<CertificateSpec, 'secretName' | 'privateKey'>,
+  spec: Omit<CertificateSpec, 'secretTemplate' | 'privateKey'>,
 ): Manifest<'Certificate'> {
   return {
     apiVersion: API_VERSION,
     kind: 'Certificate',
-    metadata: metadataOf(kit, secretName),
+    metadata: metadataOf(kit, name),
     spec: {
-      secretName,
       ...spec,
+      secretTemplate: runTimeMetadata(kit.config.name),
       privateKey: { algorithm: 'ECDSA', size: 256, rotationPolicy },
     },
   };

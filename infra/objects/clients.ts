@@ -37,7 +37,7 @@ function accessTo(kit: Kit, client: KitClient): Manifest[] {
   ];
 }
 
-/** Corrects drift within seconds. After a restore, the daily job would be too late. */
+/** Corrects drift and copies renewed certificates within seconds, where the daily job would be too late. */
 export function clientsDeployment(kit: Kit): Manifest<'Deployment'> {
   const pod = reconcilePodSpec(kit, ['reconcile', '--watch-clients']);
   return {

@@ -1,6 +1,7 @@
 // All Kubernetes objects of a cluster, grouped by Pulumi component.
 import type { ClusterConfig } from '../config.ts';
 import { hasClients } from '../config/clients.ts';
+import { followsIssuer } from '../config/tls.ts';
 import { backupAccess, memberAccess, reconcileAccess } from './access.ts';
 import { certManagerObjects } from './certificates.ts';
 import { clientAccess, clientsDeployment } from './clients.ts';
@@ -83,8 +84,9 @@ export function makersOf(config: ClusterConfig): Groups<Maker> {
     certificates: [
       maker(reconcileAccess, 'clients', 'serviceAccount'),
       ...(tls.issuer === 'cert-manager' ? [maker(certManagerObjects, 'clients')] : []),
-      ...(hasClients(config)
-        ? [maker(clientAccess, 'clients'), maker(clientsDeployment, ...POD, 'reconcile')]
+      ...(hasClients(config) ? [maker(clientAccess, 'clients')] : []),
+      ...(hasClients(config) || followsIssuer(tls)
+        ? [maker(clientsDeployment, ...POD, 'reconcile')]
         : []),
       maker(reconcileJob, ...MEMBER, ...KIT_FILE, 'reconcile'),
       maker(reconcileCronJob, ...POD, 'reconcile'),

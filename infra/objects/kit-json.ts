@@ -30,9 +30,14 @@ export function kitFileOf(kit: Kit): KitFile {
   };
 }
 
+/** Without TLS, their names are optional. */
+export const hasProvidedSecrets = ({ issuer, provided }: ClusterConfig['tls']): boolean =>
+  issuer === 'provided' && !Object.values(provided).includes('');
+
 function tlsOf(kit: Kit): KitTls {
   const { tls } = kit.config;
   const { serverTls, peerTls, clientTls } = namesOf(kit);
+  const { issuerName, issuerKind } = tls.certManager;
   return {
     mode: tls.mode,
     issuer: tls.issuer,
@@ -45,6 +50,9 @@ function tlsOf(kit: Kit): KitTls {
     serverSecret: serverTls,
     peerSecret: peerTls,
     clientSecret: clientTls,
+    ...(tls.issuer === 'cert-manager' && { certManager: { issuerName, issuerKind } }),
+    ...(hasProvidedSecrets(tls) && { provided: tls.provided }),
+    ...(tls.trustBundle.name !== '' && { trustBundle: tls.trustBundle }),
   };
 }
 

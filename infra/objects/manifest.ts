@@ -47,6 +47,7 @@ export interface Metadata {
 /** The fields that the kit sets in cert-manager's and the Prometheus Operator's resources. */
 export type CertificateSpec = Plain<{
   secretName: string;
+  secretTemplate: { labels: Strings; annotations: Strings };
   commonName: string;
   dnsNames?: string[];
   ipAddresses?: string[];

@@ -24,9 +24,10 @@ export const releaseOf = ({ config: { name, tls }, namespace }: Kit): Release =>
 });
 
 export function namesOf({ config: { name, tls } }: Kit) {
-  const isProvided = tls.issuer === 'provided';
-  const secretOf = (provided: string, suffix: string): string =>
-    isProvided && provided !== '' ? provided : `${name}-${suffix}`;
+  const provided = tls.issuer === 'provided' ? Object.values(tls.provided) : [];
+  // The reconcile job writes the Secrets that pods mount, so they must not be the user's.
+  const mounted = (role: string): string =>
+    `${name}-${role}-${provided.includes(`${name}-${role}-tls`) ? 'active' : 'tls'}`;
   return {
     statefulSet: name,
     headless: `${name}-headless`,
@@ -36,9 +37,16 @@ export function namesOf({ config: { name, tls } }: Kit) {
     policy: `${name}-tls`,
     backupStatus: `${name}-backup-status`,
     ca: `${name}-ca`,
-    serverTls: secretOf(tls.provided.serverSecret, 'server-tls'),
-    peerTls: secretOf(tls.provided.peerSecret, 'peer-tls'),
-    clientTls: secretOf(tls.provided.clientSecret, 'client-tls'),
+    serverTls: mounted('server'),
+    peerTls: mounted('peer'),
+    clientTls: mounted('client'),
+    /** What cert-manager issues. */
+    issued: {
+      server: `${name}-server-issued`,
+      peer: `${name}-peer-issued`,
+      client: `${name}-client-issued`,
+      probe: `${name}-probe-issued`,
+    },
     /** For the kit's tools, if they need a password. */
     login: `${name}-login`,
     members: name,

@@ -354,11 +354,11 @@ describe('the StatefulSet', () => {
     );
   });
 
-  it('mounts the certificates of the configuration', () => {
-    const provided = { serverSecret: 's', peerSecret: 'p', clientSecret: 'c' };
+  it("mounts the job's certificates, never the user's Secrets", () => {
+    const provided = { serverSecret: 's', peerSecret: 'binnacle-peer-tls', clientSecret: 'c' };
     const text = JSON.stringify(specOf({ tls: { issuer: 'provided', provided } }).template);
-    expect(text).toContain('"secret":{"name":"s","optional":true');
-    expect(JSON.stringify(specOf({}).template)).toContain('"name":"binnacle-server-tls"');
+    const mounted = [...text.matchAll(/"secret":\{"name":"binnacle-([^"]+)"/g)];
+    expect(mounted.map(([, name]) => name).join()).toBe('server-tls,peer-active,client-tls,login');
   });
 });
 
@@ -419,11 +419,12 @@ describe('rights', () => {
           expect(['["create"]', '["list"]', '["list","watch"]']).toContain(JSON.stringify(verbs));
   });
 
-  it('to Secrets belong only to the reconcile Job, and are read-only with an external issuer', () => {
+  it('to Secrets belong only to the reconcile Job, which cannot change those of the user', () => {
     expect(JSON.stringify(rulesOf({ backup: S3 }, ''))).not.toContain('secrets');
     expect(JSON.stringify(rulesOf({ backup: S3 }, '-backup'))).not.toContain('secrets');
-    const secrets = rulesOf({ tls: { issuer: 'cert-manager' } }, '-reconcile').filter((each) =>
-      JSON.stringify(each.resources).includes('secrets'),
+    const provided = { serverSecret: 'mine', peerSecret: 'p', clientSecret: 'c' };
+    const secrets = rulesOf({ tls: { issuer: 'provided', provided } }, '-reconcile').filter(
+      (each) => JSON.stringify(each).includes('"mine"'),
     );
     expect(secrets.map((each) => each.verbs)).toEqual([['get']]);
   });

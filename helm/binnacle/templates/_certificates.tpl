@@ -1,7 +1,31 @@
-{{- /* Fields common to all certificates. They renew when a third of the lifetime remains. (list DAYS ROTATIONPOLICY) */}}
+{{- /* Whether the kit creates the CA, itself or through cert-manager. */}}
+{{- define "binnacle.managesCa" -}}
+{{- $tls := .Values.tls }}
+{{- if or (eq $tls.issuer "self") (and (eq $tls.issuer "cert-manager") (not $tls.certManager.issuerName)) }}true{{ end }}
+{{- end }}
+
+{{- /* Without TLS, their names are optional. */}}
+{{- define "binnacle.hasProvidedSecrets" -}}
+{{- if and (eq .Values.tls.issuer "provided") (not (has "" (values .Values.tls.provided))) }}true{{ end }}
+{{- end }}
+
+{{- /* Whether certificates or CAs can change without a deployment. */}}
+{{- define "binnacle.followsIssuer" -}}
+{{- $tls := .Values.tls }}
+{{- if and (ne $tls.mode "plain") (or (ne $tls.issuer "self") $tls.trustBundle.name) }}true{{ end }}
+{{- end }}
+
+{{- /* Fields common to all certificates. They renew when a third of the lifetime remains. (list $ DAYS ROTATIONPOLICY) */}}
 {{- define "binnacle.certificate" -}}
-duration: {{ mul 24 (first .) }}h
-renewBefore: {{ mul 8 (first .) }}h
+duration: {{ mul 24 (index . 1) }}h
+renewBefore: {{ mul 8 (index . 1) }}h
+secretTemplate:
+  labels:
+    app.kubernetes.io/name: binnacle
+    app.kubernetes.io/instance: {{ include "binnacle.fullname" (first .) | quote }}
+    app.kubernetes.io/managed-by: binnacle
+  annotations:
+    {{- include "binnacle.outlivesRelease" . | nindent 4 }}
 privateKey:
   algorithm: ECDSA
   size: 256

@@ -144,10 +144,11 @@ none has this name, so a normal upgrade does not need the list permission.
 {{- end }}
 {{- end }}
 {{- end }}
-{{- range list "caGeneration" "certificateGeneration" }}
-{{- if and (ne $tls.issuer "self") (ne (int (index $tls .)) 1) }}
-{{- $found = append $found (printf "tls.%s: has no effect with issuer: %s, because Binnacle does not manage that CA; remove it" . $tls.issuer) }}
+{{- if and (ne (int $tls.caGeneration) 1) (not (include "binnacle.managesCa" .)) }}
+{{- $found = append $found "tls.caGeneration: has no effect with your own CA; set it to 1. Replace the CA at its source, and Binnacle rotates to it" }}
 {{- end }}
+{{- if and (ne (int $tls.certificateGeneration) 1) (eq $tls.issuer "provided") }}
+{{- $found = append $found "tls.certificateGeneration: has no effect with issuer: provided; set it to 1, and put new certificates in your Secrets" }}
 {{- end }}
 {{- toJson $found }}
 {{- end }}

@@ -107,8 +107,8 @@ the range is empty; rangeEnd must sort after key
 {{- $secret := (last .).secret }}
 {{- $name := include "binnacle.fullname" $root }}
 {{- $own := values $root.Values.tls.provided }}
-{{- range list "ca" "server-tls" "peer-tls" "client-tls" "login" "clients" }}{{ $own = append $own (printf "%s-%s" $name .) }}{{ end }}
-{{- range keys $root.Values.clients }}{{ $own = append $own (printf "%s-client-%s-tls" $name .) }}{{ end }}
+{{- range list "ca" "server-tls" "peer-tls" "client-tls" "login" "clients" "server-issued" "peer-issued" "client-issued" "probe-issued" "server-active" "peer-active" "client-active" }}{{ $own = append $own (printf "%s-%s" $name .) }}{{ end }}
+{{- range keys $root.Values.clients }}{{ $own = concat $own (list (printf "%s-client-%s-tls" $name .) (printf "%s-client-%s-reissued" $name .)) }}{{ end }}
 {{- $found := list }}
 {{- if has $secret.name $own }}
 {{- $found = append $found (printf ".secret.name: the cluster uses the name %s for its own Secret; choose another name" $secret.name) }}

@@ -22,6 +22,9 @@
 {{- if gt (int $tls.certificateGeneration) 1 }}
 {{- $_ := set $kit.tls "certificateGeneration" (int $tls.certificateGeneration) }}
 {{- end }}
+{{- if eq $tls.issuer "cert-manager" }}{{ $_ := set $kit.tls "certManager" (pick $tls.certManager "issuerName" "issuerKind") }}{{ end }}
+{{- if include "binnacle.hasProvidedSecrets" . }}{{ $_ := set $kit.tls "provided" $tls.provided }}{{ end }}
+{{- if $tls.trustBundle.name }}{{ $_ := set $kit.tls "trustBundle" $tls.trustBundle }}{{ end }}
 {{- if include "binnacle.hasBootstrap" . }}
 {{- $_ := set $kit "bootstrap" (include "binnacle.kitBootstrap" . | fromJson) }}
 {{- end }}

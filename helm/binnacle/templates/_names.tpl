@@ -62,12 +62,13 @@ argocd.argoproj.io/compare-options: IgnoreExtraneous
 {{ include "binnacle.fullname" . }}.{{ .Release.Namespace }}.svc.{{ .Values.tls.clusterDomain }}
 {{- end }}
 
-{{- /* The name of a TLS Secret. (list $ server|peer|client) */}}
+{{- /* The name of a TLS Secret that pods mount. The reconcile job writes it, so it must not be the user's. (list $ server|peer|client) */}}
 {{- define "binnacle.tlsSecret" -}}
 {{- $root := index . 0 }}
 {{- $tls := $root.Values.tls }}
-{{- $provided := eq $tls.issuer "provided" | ternary (index $tls.provided (printf "%sSecret" (index . 1))) "" }}
-{{- $provided | default (printf "%s-%s-tls" (include "binnacle.fullname" $root) (index . 1)) }}
+{{- $prefix := printf "%s-%s" (include "binnacle.fullname" $root) (index . 1) }}
+{{- $isTaken := and (eq $tls.issuer "provided") (has (printf "%s-tls" $prefix) (values $tls.provided)) }}
+{{- printf "%s-%s" $prefix (ternary "active" "tls" $isTaken) }}
 {{- end }}
 
 {{- /* Renders an extraDeploy entry. Only strings are treated as templates. (list $ OBJECT) */}}

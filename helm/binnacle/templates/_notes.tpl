@@ -30,7 +30,7 @@ To troubleshoot:
 {{ if eq .Values.tls.mode "mutual" }}Clients must present the certificate in Secret {{ $secret }} and trust its ca.crt{{ else }}Clients must trust the ca.crt in Secret {{ $secret }}{{ end }}:
   kubectl -n {{ $ns }} get secret {{ $secret }} -o go-template='{{ "{{range $k, $v := .data}}{{$k}}: {{len $v}} bytes{{\"\\n\"}}{{end}}" }}'
   kubectl -n {{ $ns }} get secret {{ $secret }} -o go-template='{{ "{{index .data \"ca.crt\" | base64decode}}" }}' > ca.crt
-{{- if eq .Values.tls.issuer "self" }}
+{{- if include "binnacle.managesCa" . }}
 To rotate the CA without downtime:
   {{ $upgrade }} --set tls.caGeneration={{ add 1 .Values.tls.caGeneration }}
 {{- end }}

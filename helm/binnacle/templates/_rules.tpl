@@ -43,30 +43,50 @@
 {{ include "binnacle.rule" (list "" "persistentvolumeclaims" "create") }}
 {{ include "binnacle.rule" (list "" "persistentvolumeclaims" "get patch" (printf "%s-backup" $name)) }}
 {{- end }}
-{{- if eq .Values.tls.issuer "self" }}
+{{- if eq .Values.tls.issuer "self" }}{{ $secrets = prepend $secrets (printf "%s-ca" $name) }}{{ end }}
 {{ include "binnacle.rule" (list "" "secrets" "create") }}
-{{ include "binnacle.rule" (concat (list "" "secrets" "get update" (printf "%s-ca" $name)) $secrets) }}
-{{- else }}
-{{ include "binnacle.rule" (concat (list "" "secrets" "get") $secrets) }}
-{{- end }}
+{{ include "binnacle.rule" (concat (list "" "secrets" "get update") $secrets) }}
+{{- include "binnacle.issuerRules" . }}
 {{- $clients := include "binnacle.clients" . | fromJsonArray }}
 {{- $read := list }}
 {{- /* Without mutual TLS, the job needs the login to remove the last client. */}}
 {{- if or $clients (ne .Values.tls.mode "mutual") }}{{ $read = append $read (printf "%s-login" $name) }}{{ end }}
 {{- if $clients }}{{ $read = append $read (printf "%s-clients" $name) }}{{ end }}
-{{- if eq .Values.tls.issuer "cert-manager" }}
-{{- range $clients }}{{ $read = append $read (printf "%s-client-%s-tls" $name .name) }}{{ end }}
-{{- end }}
 {{- with $read }}
 {{ include "binnacle.rule" (concat (list "" "secrets" "get") .) }}
-{{- end }}
-{{- if and $clients (ne .Values.tls.issuer "self") }}
-{{ include "binnacle.rule" (list "" "secrets" "create") }}
 {{- end }}
 {{ include "binnacle.rule" (list "" "configmaps" "create") }}
 {{ include "binnacle.rule" (list "" "configmaps" "get" (printf "%s-config" $name) (printf "%s-cluster" $name)) }}
 {{ include "binnacle.rule" (list "" "configmaps" "get update" (printf "%s-tls" $name) (printf "%s-tls-copy" $name)) }}
 {{ include "binnacle.rule" (list "" "events" "create patch") }}
+{{- end }}
+
+{{- /* The job reads what the issuer supplies. It deletes a Secret of cert-manager to have it reissued. */}}
+{{- define "binnacle.issuerRules" -}}
+{{- $name := include "binnacle.fullname" . }}
+{{- $tls := .Values.tls }}
+{{- with $tls.trustBundle.name }}
+{{ include "binnacle.rule" (list "" (printf "%ss" (lower $tls.trustBundle.kind)) "get" .) }}
+{{- end }}
+{{- if include "binnacle.hasProvidedSecrets" . }}
+{{ include "binnacle.rule" (list "" "secrets" "get" $tls.provided.serverSecret $tls.provided.peerSecret $tls.provided.clientSecret) }}
+{{- end }}
+{{- if eq $tls.issuer "cert-manager" }}
+{{- $own := include "binnacle.managesCa" . | empty | ternary list (list (printf "%s-ca" $name)) }}
+{{- range list "server" "peer" "client" "probe" }}{{ $own = append $own (printf "%s-%s-issued" $name .) }}{{ end }}
+{{- $deployed := list }}
+{{- $copies := list }}
+{{- range include "binnacle.clients" . | fromJsonArray }}
+{{- $deployed = append $deployed (printf "%s-client-%s-tls" $name .name) }}
+{{- $copies = append $copies (printf "%s-client-%s-reissued" $name .name) }}
+{{- end }}
+{{ include "binnacle.rule" (concat (list "" "secrets" "get delete") $own $deployed $copies) }}
+{{- if $deployed }}
+{{ include "binnacle.rule" (concat (list "cert-manager.io" "certificates" "get") $deployed) }}
+{{- /* `create` is restricted by name too, because the job uses server-side apply. */}}
+{{ include "binnacle.rule" (concat (list "cert-manager.io" "certificates" "get create patch") $copies) }}
+{{- end }}
+{{- end }}
 {{- end }}
 
 {{- define "binnacle.backupRules" -}}

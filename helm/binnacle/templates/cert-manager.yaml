@@ -23,8 +23,8 @@ spec:
   commonName: {{ $name }} CA
   isCA: true
   usages: [cert sign, crl sign, digital signature]
-  {{- /* Keep the key on renewal, because old and new leaf certificates must trust each other. */}}
-  {{- include "binnacle.certificate" (list $tls.caLifetimeDays "Never") | nindent 2 }}
+  {{- /* Keep the key on renewal. For a new one, the reconcile job deletes the Secret. */}}
+  {{- include "binnacle.certificate" (list $ $tls.caLifetimeDays "Never") | nindent 2 }}
   issuerRef:
     name: {{ $ca }}-selfsigned
     kind: Issuer
@@ -39,17 +39,19 @@ spec:
     secretName: {{ $ca | quote }}
 ---
 {{- end }}
-{{- range list "server" "peer" "client" }}
-{{- $subject := include "binnacle.subject" (list $ .) | fromYaml }}
+{{- range list "server" "peer" "client" "probe" }}
+{{- /* The probe has the server's subject, which the issuer's policy already allows. */}}
+{{- $subject := include "binnacle.subject" (list $ (eq . "probe" | ternary "server" .)) | fromYaml }}
 ---
+# {{ eq . "probe" | ternary "Reissued in each run of the reconcile job, to show which CA the issuer signs with." "The reconcile job copies it to the Secret that pods mount, once its CA is trusted." }}
 apiVersion: cert-manager.io/v1
 kind: Certificate
 metadata:
   {{- include "binnacle.metadata" (list $ (printf "%s-%s-tls" $name .) "member") | nindent 2 }}
 spec:
-  secretName: {{ $name }}-{{ . }}-tls
+  secretName: {{ $name }}-{{ . }}-issued
   {{- toYaml $subject | nindent 2 }}
-  {{- include "binnacle.certificate" (list $tls.certificateLifetimeDays "Always") | nindent 2 }}
+  {{- include "binnacle.certificate" (list $ $tls.certificateLifetimeDays "Always") | nindent 2 }}
   issuerRef:
     {{- toYaml $issuer | nindent 4 }}
 {{- end }}
@@ -66,7 +68,7 @@ spec:
   secretName: {{ $secret | quote }}
   commonName: {{ eq $generation 1 | ternary .name (printf "%s.%d" .name $generation) | quote }}
   usages: [digital signature, client auth]
-  {{- include "binnacle.certificate" (list $tls.certificateLifetimeDays "Always") | nindent 2 }}
+  {{- include "binnacle.certificate" (list $ $tls.certificateLifetimeDays "Always") | nindent 2 }}
   issuerRef:
     {{- toYaml $issuer | nindent 4 }}
 {{- end }}

@@ -31,9 +31,9 @@ subjects:
     namespace: {{ $.Release.Namespace | quote }}
 {{- end }}
 {{- end }}
-{{- if $clients }}
+{{- if or $clients (include "binnacle.followsIssuer" .) }}
 ---
-# Corrects drift within seconds. After a restore, the daily job would be too late.
+# Corrects drift and copies renewed certificates within seconds, where the daily job would be too late.
 apiVersion: apps/v1
 kind: Deployment
 metadata:

@@ -12,8 +12,8 @@ const schedule = (text: string): Values => ({ backup: { schedule: text } });
 export const CONTRADICTIONS: readonly Values[] = [
   { tls: { issuer: 'provided' } },
   { tls: { issuer: 'provided', mode: 'server', provided: { serverSecret: 'a' } } },
-  { tls: { issuer: 'cert-manager', caGeneration: 2 } },
-  { tls: { issuer: 'cert-manager', certificateGeneration: 2 } },
+  { tls: { issuer: 'cert-manager', certManager: { issuerName: 'own' }, caGeneration: 2 } },
+  { tls: { issuer: 'provided', mode: 'plain', caGeneration: 2, certificateGeneration: 2 } },
   { backup: { waitForRestore: true } },
   ...RECOVERY_CONTRADICTIONS,
   ...CLIENT_CONTRADICTIONS,

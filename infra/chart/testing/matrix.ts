@@ -133,6 +133,11 @@ const SINGLE: readonly Input[] = [
   { tls: { extraSans: ['db.example.com', '10.0.0.5', 'fd00::5'], issuer: 'cert-manager' } },
   { tls: { clusterDomain: 'cluster.example.com' } },
   { tls: { clusterDomain: 'cluster.example.com', issuer: 'cert-manager' } },
+  { tls: { issuer: 'cert-manager', caGeneration: 2, certificateGeneration: 3 } },
+  { tls: { trustBundle: { name: 'company-cas' } } },
+  { tls: { issuer: 'cert-manager', trustBundle: { name: 'cas', kind: 'Secret', key: 'all.pem' } } },
+  { tls: { issuer: 'provided', provided: { ...secrets, peerSecret: 'binnacle-peer-tls' } } },
+  { tls: { issuer: 'provided', mode: 'plain', provided: { serverSecret: 'web-tls' } } },
   {
     tls: {
       issuer: 'cert-manager',

@@ -16,8 +16,10 @@ export interface TlsPolicy {
   readonly accept: TlsAccept;
   /** The scheme of the members' own peer and client URLs. */
   readonly advertise: 'http' | 'https';
-  /** SHA-256 fingerprints of CAs that a rotation has replaced. Certificates that trust one are not loaded. */
+  /** IDs and fingerprints of CAs that a rotation has replaced. Certificates that trust one are not loaded. */
   readonly retiredCas?: readonly string[];
+  /** How often the operator has removed a CA from `retiredCas`. Lists with a lower count are outdated. */
+  readonly reinstatements?: number;
 }
 
 /** The file name within `--tls-dir`. */
@@ -54,14 +56,25 @@ export function parseTlsPolicy(text: string): TlsPolicy {
       `the TLS policy accepts ${JSON.stringify(accept)} and advertises ${advertise}, so no client could connect to the advertised URLs. Switch to "both" first`,
     );
   }
-  const { retiredCas } = fields;
+  const { retiredCas, reinstatements } = fields;
   return {
     accept,
     advertise,
     ...(Array.isArray(retiredCas) && {
       retiredCas: retiredCas.filter((one) => typeof one === 'string'),
     }),
+    ...(typeof reinstatements === 'number' && { reinstatements }),
   };
+}
+
+export type Retirements = Required<Pick<TlsPolicy, 'retiredCas' | 'reinstatements'>>;
+
+/** An old copy cannot undo a retirement or a reinstatement. */
+export function mergeRetirements(copies: readonly Partial<Retirements>[]): Retirements {
+  const reinstatements = Math.max(0, ...copies.map((copy) => copy.reinstatements ?? 0));
+  const newest = copies.filter((copy) => (copy.reinstatements ?? 0) === reinstatements);
+  const retiredCas = [...new Set(newest.flatMap((copy) => copy.retiredCas ?? []))].sort();
+  return { retiredCas, reinstatements };
 }
 
 export const samePolicy = (one: TlsPolicy, other: TlsPolicy): boolean =>

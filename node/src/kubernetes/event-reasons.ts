@@ -105,7 +105,9 @@ export const RECONCILE_EVENTS = {
   CertificateIssued: normal(
     'A server, peer or client certificate was issued. The message says why.',
   ),
-  RotationStarted: normal('CA rotation, step 1: the next CA was created.'),
+  RotationStarted: normal(
+    'CA rotation, step 1: the issuer has a new CA, which is now added to the trusted ones.',
+  ),
   TrustWidened: normal(
     'CA rotation, step 2: both CAs are trusted, and the new one now issues certificates.',
   ),

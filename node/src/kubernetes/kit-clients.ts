@@ -69,6 +69,10 @@ export const clientRoleName = (
 export const issuedSecretName = (cluster: string, client: string): string =>
   `${cluster}-client-${client}-tls`;
 
+/** The Certificate and Secret that the job adds when a client's user is not named after its generation. */
+export const reissuedSecretName = (cluster: string, client: string): string =>
+  `${cluster}-client-${client}-reissued`;
+
 export function parseClient(client: Fields): KitClient {
   const limits = client.object('limits');
   const secret = client.object('secret');

@@ -41,7 +41,26 @@ export interface KitBootstrap extends BootstrapPoint {
   readonly encryptionKeyFile: string;
 }
 
-export interface KitTls {
+export interface KitSecrets {
+  readonly serverSecret: string;
+  readonly peerSecret: string;
+  readonly clientSecret: string;
+}
+
+export interface KitCertManager {
+  /** '' if the kit asks cert-manager for a CA. */
+  readonly issuerName: string;
+  readonly issuerKind: string;
+}
+
+export interface KitTrustBundle {
+  readonly kind: 'ConfigMap' | 'Secret';
+  readonly name: string;
+  readonly key: string;
+}
+
+/** Its Secrets are those that members and clients mount. Only the reconcile job writes them. */
+export interface KitTls extends KitSecrets {
   readonly mode: 'plain' | 'server' | 'mutual';
   readonly issuer: 'self' | 'cert-manager' | 'provided';
   /** Incremented by the user to rotate the CA. */
@@ -51,9 +70,11 @@ export interface KitTls {
   readonly caLifetimeDays: number;
   readonly certificateLifetimeDays: number;
   readonly extraSans: readonly string[];
-  readonly serverSecret: string;
-  readonly peerSecret: string;
-  readonly clientSecret: string;
+  /** Set with that issuer, except by releases before 0.5, whose members mount the issuer's Secrets. */
+  readonly certManager?: KitCertManager;
+  readonly provided?: KitSecrets;
+  /** Further CAs to trust. */
+  readonly trustBundle?: KitTrustBundle;
   /**
    * How long a rotation waits for clients to load a Secret. Defaults to the reconcile job's flag.
    */
@@ -147,7 +168,18 @@ export function parseKitFile(text: string, path: string): KitFile {
   };
 }
 
+function parseSecrets(secrets: Fields): KitSecrets {
+  return {
+    serverSecret: secrets.text('serverSecret'),
+    peerSecret: secrets.text('peerSecret'),
+    clientSecret: secrets.text('clientSecret'),
+  };
+}
+
 function parseTls(tls: Fields): KitTls {
+  const certManager = tls.optional('certManager');
+  const provided = tls.optional('provided');
+  const bundle = tls.optional('trustBundle');
   return {
     mode: tls.oneOf('mode', ['plain', 'server', 'mutual']),
     issuer: tls.oneOf('issuer', ['self', 'cert-manager', 'provided']),
@@ -155,9 +187,21 @@ function parseTls(tls: Fields): KitTls {
     caLifetimeDays: tls.count('caLifetimeDays', 1),
     certificateLifetimeDays: tls.count('certificateLifetimeDays', 1),
     extraSans: tls.texts('extraSans'),
-    serverSecret: tls.text('serverSecret'),
-    peerSecret: tls.text('peerSecret'),
-    clientSecret: tls.text('clientSecret'),
+    ...parseSecrets(tls),
+    ...(certManager !== undefined && {
+      certManager: {
+        issuerName: certManager.text('issuerName', true),
+        issuerKind: certManager.text('issuerKind'),
+      },
+    }),
+    ...(provided !== undefined && { provided: parseSecrets(provided) }),
+    ...(bundle !== undefined && {
+      trustBundle: {
+        kind: bundle.oneOf('kind', ['ConfigMap', 'Secret']),
+        name: bundle.text('name'),
+        key: bundle.text('key'),
+      },
+    }),
     ...(tls.has('certificateGeneration') && {
       certificateGeneration: tls.count('certificateGeneration', 1),
     }),

@@ -1,5 +1,6 @@
 // API paths of the resource types in use.
 import type {
+  Certificate,
   ConfigMap,
   CoreEvent,
   Deployment,
@@ -24,7 +25,6 @@ export interface Resource<T extends KubernetesObject> {
   readonly shape?: T;
 }
 
-/** For example `resource<Certificate>('cert-manager.io', 'v1', 'Certificate', 'certificates')`. */
 export function resource<T extends KubernetesObject>(
   group: string,
   version: string,
@@ -46,6 +46,12 @@ export const PERSISTENT_VOLUME_CLAIMS = resource<PersistentVolumeClaim>(
 );
 export const DEPLOYMENTS = resource<Deployment>('apps', 'v1', 'Deployment', 'deployments');
 export const STATEFUL_SETS = resource<StatefulSet>('apps', 'v1', 'StatefulSet', 'statefulsets');
+export const CERTIFICATES = resource<Certificate>(
+  'cert-manager.io',
+  'v1',
+  'Certificate',
+  'certificates',
+);
 export const RBAC_ROLES = resource<KubernetesObject>(
   'rbac.authorization.k8s.io',
   'v1',

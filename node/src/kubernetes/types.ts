@@ -39,6 +39,11 @@ export interface Secret extends KubernetesObject {
   readonly stringData?: Readonly<Record<string, string>>;
 }
 
+/** cert-manager's Certificate. */
+export interface Certificate extends KubernetesObject {
+  readonly spec: { readonly secretName: string; readonly commonName: string };
+}
+
 export interface Condition {
   readonly type: string;
   readonly status: string;

@@ -27,7 +27,8 @@ export function reasonToIssue(
   try {
     const certificate = new X509Certificate(leaf.certificate);
     if (!certificate.checkPrivateKey(createPrivateKey(leaf.key))) return 'the key did not match';
-    const isIssuer = (one: X509Certificate) => certificate.verify(one.publicKey);
+    const isIssuer = (one: X509Certificate) =>
+      certificate.checkIssued(one) && certificate.verify(one.publicKey);
     if (!authorities.some(isIssuer)) return 'the CA changed';
     if (isDue(certificate, now)) return 'renewal';
     if (isNotYetValid(certificate, now)) return 'the old one was not valid yet';

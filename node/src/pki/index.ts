@@ -4,5 +4,5 @@ export type { Authority, AuthorityTerms } from './authority.ts';
 export { isDue, isNotYetValid, missingNames, missingUsages, reasonToIssue } from './due.ts';
 export { issueLeaf } from './leaf.ts';
 export type { LeafUsage, WantedLeaf } from './leaf.ts';
-export { bundleOf, certificatesOf, fingerprintOf } from './pem.ts';
+export { bundleOf, caIdOf, certificatesOf, fingerprintOf } from './pem.ts';
 export type { Pair } from './pem.ts';

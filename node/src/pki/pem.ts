@@ -1,5 +1,5 @@
 // PEM encoding of certificates and keys.
-import { X509Certificate } from 'node:crypto';
+import { createHash, X509Certificate } from 'node:crypto';
 
 /** A PEM certificate and its private key. Intermediate certificates may follow the first. */
 export interface Pair {
@@ -31,4 +31,10 @@ export function bundleOf(certificates: readonly X509Certificate[]): string {
 /** SHA-256 of the DER encoding, in lowercase hex. */
 export function fingerprintOf(certificate: X509Certificate): string {
   return certificate.fingerprint256.replaceAll(':', '').toLowerCase();
+}
+
+/** SHA-256 of the name and the key, which is how TLS identifies a CA. A renewal does not change it. */
+export function caIdOf({ subject, publicKey }: X509Certificate): string {
+  const key = publicKey.export({ type: 'spki', format: 'der' });
+  return createHash('sha256').update(key).update(subject).digest('hex');
 }

@@ -13,7 +13,7 @@ import {
 } from '../kubernetes/index.ts';
 import { createAuthority, issueLeaf, readAuthority, type Pair } from '../pki/index.ts';
 import { assert, present } from '../base/index.ts';
-import { writeAuthority, type AuthorityState } from './authority-state.ts';
+import { CA_ORGANIZATION, writeAuthority, type AuthorityState } from './authority-state.ts';
 import {
   authoritySecret,
   podName,
@@ -22,10 +22,18 @@ import {
   wantedLeaves,
   type Role,
 } from './names.ts';
-import { GENERATION, POLICY_KEY, WRITTEN_AT, type Api, type Snapshot } from './objects.ts';
-import { writePolicy, type Policy } from './policy.ts';
-import { CA_ORGANIZATION } from './retired-cas.ts';
-import type { Action } from './step.ts';
+import {
+  GENERATION,
+  REINSTATE,
+  SERIAL,
+  WRITTEN_AT,
+  policyData,
+  type Api,
+  type Snapshot,
+} from './objects.ts';
+import type { Policy } from './policy.ts';
+import type { Action, NewLeaf } from './step.ts';
+import type { Trust } from './trust.ts';
 
 export interface ActionContext {
   readonly api: Api;
@@ -34,66 +42,60 @@ export interface ActionContext {
   readonly now: Date;
 }
 
+type Texts = Readonly<Record<string, string>>;
+
 /** @throws KubernetesError (Conflict, AlreadyExists) if another run wrote first */
 export async function act(context: ActionContext, action: Action): Promise<void> {
-  const { authority } = context.snapshot.observed;
+  const { authority, policy, trust } = context.snapshot.observed;
+  if ('trust' in action)
+    return savePolicy(context, present(policy, 'trust is stored with the policy'), action.trust);
   switch (action.kind) {
     case 'create-authority': {
       const current = await newAuthority(context, 1);
       return saveAuthority(context, { number: 1, generation: action.generation, current });
     }
-    case 'begin-rotation': {
-      const { generation } = action;
-      const before =
-        action.adopted === undefined
-          ? present(authority, 'a rotation starts from an existing CA')
-          : {
-              number: authority?.number ?? 1,
-              generation: authority?.generation ?? generation,
-              current: { certificate: action.adopted, key: '' },
-            };
-      const pair = await newAuthority(context, before.number + 1);
-      const { number, current } = before;
-      const next = { pair, generation };
-      return saveAuthority(context, { number, generation: before.generation, current, next });
+    case 'create-next-authority': {
+      const { current, number, generation } = action;
+      const next = { pair: await newAuthority(context, number + 1), generation };
+      const before = authority?.generation ?? generation;
+      return saveAuthority(context, { number, generation: before, current, next });
     }
     case 'switch-authority': {
-      const { number, current, next } = present(authority, 'the plan requires the CA Secret');
+      const { number, next } = present(authority, 'the plan requires the CA Secret');
       const { pair, generation } = present(next, 'the next CA exists');
-      return saveAuthority(context, {
-        number: number + 1,
-        generation,
-        current: pair,
-        previous: current.certificate,
-      });
+      return saveAuthority(context, { number: number + 1, generation, current: pair });
     }
-    case 'end-rotation': {
-      const {
-        number,
-        generation,
-        current,
-        previous = '',
-      } = present(authority, 'the plan requires the CA Secret');
-      return saveAuthority(context, { number, generation, current, retired: previous });
-    }
+    case 'request-reissue':
+      return requestReissue(context.api, context.snapshot.secrets.get(action.secret));
     case 'write-leaf': {
-      const signer = await readAuthority(action.signer);
-      const pair = await issueLeaf(signer, wantedLeaves(context.kit)[action.role], context.now);
       // A rollback lowers the setting. Raising it to the same value again must not rotate twice.
       const generation = Math.max(
         context.kit.tls.certificateGeneration ?? 1,
         context.snapshot.observed.leaves[action.role]?.generation ?? 1,
       );
+      const pair = await pairOf(context, action.role, action.leaf);
       return saveLeaf(context, action.role, pair, action.bundle, { [GENERATION]: `${generation}` });
     }
     case 'write-bundle':
-      return saveLeaf(context, action.role, action.leaf.pair, action.bundle);
+      return saveLeaf(context, action.role, action.pair, action.bundle);
     case 'set-policy':
       if (action.from === undefined) await holdForRestore(context);
-      return savePolicy(context, action.policy);
+      return savePolicy(context, action.policy, trust);
     default:
       assert(false, `${action.kind} is not an executable action`);
   }
+}
+
+/** @throws KubernetesError (Conflict) if cert-manager has already replaced the Secret */
+export async function requestReissue(api: Api, secret: Secret | undefined): Promise<void> {
+  if (secret === undefined) return;
+  const { namespace = '', name = '', uid } = secret.metadata;
+  await api.delete(SECRETS, { namespace, name }, uid === undefined ? {} : { uid });
+}
+
+async function pairOf({ kit, now }: ActionContext, role: Role, leaf: NewLeaf): Promise<Pair> {
+  if ('pair' in leaf) return leaf.pair;
+  return issueLeaf(await readAuthority(leaf.signer), wantedLeaves(kit)[role], now);
 }
 
 function newAuthority({ kit, now }: ActionContext, number: number): Promise<Pair> {
@@ -104,11 +106,9 @@ function newAuthority({ kit, now }: ActionContext, number: number): Promise<Pair
 async function saveAuthority(context: ActionContext, state: AuthorityState): Promise<void> {
   const { api, kit, snapshot } = context;
   const data = base64(writeAuthority(state));
-  const before = snapshot.authoritySecret;
-  if (before !== undefined) {
-    const metadata = annotated(before, kit, {});
-    return void (await api.replace(SECRETS, { ...before, metadata, data }));
-  }
+  const before = snapshot.secrets.get(authoritySecret(kit));
+  if (before !== undefined)
+    return void (await api.replace(SECRETS, { ...before, metadata: adopted(before, kit), data }));
   const metadata = metadataOf(kit, authoritySecret(kit), {});
   await api.create(SECRETS, { metadata, type: 'Opaque', data });
 }
@@ -118,12 +118,13 @@ async function saveLeaf(
   role: Role,
   pair: Pair,
   bundle: string,
-  marks: Readonly<Record<string, string>> = {},
+  marks: Texts = {},
 ): Promise<void> {
   const { api, kit, snapshot, now } = context;
   const texts = { 'tls.crt': pair.certificate, 'tls.key': pair.key, 'ca.crt': bundle };
-  const annotations = { ...marks, [WRITTEN_AT]: now.toISOString() };
-  const before = snapshot.secrets[role];
+  const { serial } = snapshot.observed.trust;
+  const annotations = { ...marks, [SERIAL]: `${serial}`, [WRITTEN_AT]: now.toISOString() };
+  const before = snapshot.secrets.get(secretNames(kit)[role]);
   if (before === undefined) {
     const metadata = metadataOf(kit, secretNames(kit)[role], annotations);
     await api.create(SECRETS, { metadata, type: 'kubernetes.io/tls', data: base64(texts) });
@@ -131,11 +132,28 @@ async function saveLeaf(
   }
   const after: Secret = {
     ...before,
-    metadata: annotated(before, kit, annotations),
+    metadata: adopted(before, kit, annotations),
     data: { ...before.data, ...base64(texts) },
   };
   await api.replace(SECRETS, after);
 }
+
+/** A Secret that cert-manager used to write gets the release's labels, and must outlive its Certificate. */
+function adopted({ metadata }: Secret, kit: KitFile, annotations: Texts = {}): ObjectMeta {
+  const isOwn = (key: string) => !key.includes('cert-manager.io/');
+  const { ownerReferences, ...rest } = metadata;
+  const owners = ownerReferences?.filter((owner) => isOwn(JSON.stringify(owner))) ?? [];
+  const own = {
+    ...rest,
+    labels: { ...runTimeMetadata(kit.name).labels, ...only(metadata.labels, isOwn) },
+    annotations: only(metadata.annotations, isOwn),
+    ...(owners.length > 0 && { ownerReferences: owners }),
+  };
+  return annotated({ metadata: own }, kit, annotations);
+}
+
+const only = (texts: Texts | undefined, isKept: (key: string) => boolean): Texts =>
+  Object.fromEntries(Object.entries(texts ?? {}).filter(([key]) => isKept(key)));
 
 /**
  * Members do not start until the first policy exists, so none can bootstrap an empty cluster before
@@ -153,15 +171,18 @@ async function holdForRestore({ api, kit, now }: ActionContext): Promise<void> {
 async function savePolicy(
   { api, kit, snapshot, now }: ActionContext,
   policy: Policy,
+  trust: Trust,
 ): Promise<void> {
-  const data = { [POLICY_KEY]: writePolicy(policy, snapshot.observed.retiredCas) };
-  const annotations = { [WRITTEN_AT]: now.toISOString() };
+  const data = policyData(policy, trust);
+  const written = { [WRITTEN_AT]: now.toISOString() };
   for (const [name, before] of snapshot.policyMaps) {
-    const metadata = before
-      ? annotated(before, kit, annotations)
-      : metadataOf(kit, name, annotations);
-    if (before === undefined) await api.create(CONFIG_MAPS, { metadata, data });
-    else await api.replace(CONFIG_MAPS, { ...before, metadata, data: { ...before.data, ...data } });
+    if (before === undefined) {
+      await api.create(CONFIG_MAPS, { metadata: metadataOf(kit, name, written), data });
+      continue;
+    }
+    const { annotations, ...rest } = annotated(before, kit, written);
+    const metadata = { ...rest, annotations: only(annotations, (key) => key !== REINSTATE) };
+    await api.replace(CONFIG_MAPS, { ...before, metadata, data: { ...before.data, ...data } });
   }
 }
 

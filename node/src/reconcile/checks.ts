@@ -1,73 +1,68 @@
 // Validates certificates from any issuer.
-import { createPrivateKey, X509Certificate } from 'node:crypto';
+import { createPrivateKey, type X509Certificate } from 'node:crypto';
 import { messageOf } from '../base/index.ts';
 import { missingNames, missingUsages, type Pair, type WantedLeaf } from '../pki/index.ts';
-import { readableCertificates, type StoredLeaf } from './step.ts';
+import {
+  cached,
+  caName,
+  newestCopies,
+  readableCertificates,
+  type StoredLeaf,
+} from './certificates.ts';
 
 const MAX_CHAIN_LENGTH = 8;
 
-/** Whether the key matches the first certificate. */
-export function keyMatches({ certificate, key }: Pair): boolean {
+/** The curve of a key that matches the first certificate, '' for another type, or why it does not match. */
+const inspectKey = cached((certificate: string, key: string): { curve: string } | string => {
   try {
-    return new X509Certificate(certificate).checkPrivateKey(createPrivateKey(key));
-  } catch {
-    return false;
+    const privateKey = createPrivateKey(key);
+    if (readableCertificates(certificate)[0]?.checkPrivateKey(privateKey) !== true)
+      return 'has a tls.key that does not match its tls.crt';
+    return { curve: privateKey.asymmetricKeyDetails?.namedCurve ?? '' };
+  } catch (error) {
+    return `has no valid private key in tls.key (${messageOf(error)})`;
   }
+});
+
+function keyProblem({ certificate, key }: Pair): string | undefined {
+  const found = inspectKey(certificate, key);
+  return typeof found === 'string' ? found : undefined;
 }
+
+export const keyMatches = (pair: Pair): boolean => keyProblem(pair) === undefined;
 
 /**
  * Whether the job can issue with this CA: the key matches and is ECDSA P-256. A CA from another
  * issuer may not be.
  */
-export function canIssue(pair: Pair): boolean {
-  if (!keyMatches(pair)) return false;
-  const { asymmetricKeyType, asymmetricKeyDetails } = createPrivateKey(pair.key);
-  return asymmetricKeyType === 'ec' && asymmetricKeyDetails?.namedCurve === 'prime256v1';
-}
-
-/**
- * Whether a member can still present the certificate: the key matches, it has not expired, and a
- * trusted CA issued it.
- */
-export function isUsable(
-  leaf: StoredLeaf | undefined,
-  trusted: readonly X509Certificate[],
-  now: Date,
-): boolean {
-  if (leaf === undefined || !keyMatches(leaf.pair)) return false;
-  const [certificate] = readableCertificates(leaf.pair.certificate);
-  if (certificate === undefined || certificate.validToDate < now) return false;
-  return trusted.some((one) => certificate.verify(one.publicKey));
+export function canIssue({ certificate, key }: Pair): boolean {
+  const found = inspectKey(certificate, key);
+  return typeof found !== 'string' && found.curve === 'prime256v1';
 }
 
 /** Describes what is wrong with a TLS Secret, or returns undefined if it is valid. */
-export function problemOf(leaf: StoredLeaf, wanted: WantedLeaf, now: Date): string | undefined {
+export function problemOf(
+  leaf: StoredLeaf | undefined,
+  wanted: WantedLeaf,
+  now: Date,
+): string | undefined {
+  if (leaf === undefined) return 'does not exist';
   for (const [field, text] of [
     ['tls.crt', leaf.pair.certificate],
     ['tls.key', leaf.pair.key],
     ['ca.crt', leaf.bundle],
   ] as const)
     if (text.trim() === '') return `has no ${field}`;
-  const chain = readableCertificates(leaf.pair.certificate);
-  const [certificate] = chain;
+  const [certificate] = readableCertificates(leaf.pair.certificate);
   if (certificate === undefined) return 'has no valid certificate in tls.crt';
   const trusted = readableCertificates(leaf.bundle);
   if (trusted.length === 0) return 'has no valid certificate in ca.crt';
   return (
-    keyProblem(leaf.pair, certificate) ??
+    keyProblem(leaf.pair) ??
     timeProblem(certificate, now) ??
-    chainProblem(chain, trusted) ??
+    chainProblem(leaf.pair, trusted, now) ??
     fitProblem(certificate, wanted)
   );
-}
-
-function keyProblem({ key }: Pair, certificate: X509Certificate): string | undefined {
-  try {
-    const fits = certificate.checkPrivateKey(createPrivateKey(key));
-    return fits ? undefined : 'has a tls.key that does not match its tls.crt';
-  } catch (error) {
-    return `has no valid private key in tls.key (${messageOf(error)})`;
-  }
 }
 
 function timeProblem(certificate: X509Certificate, now: Date): string | undefined {
@@ -79,24 +74,43 @@ function timeProblem(certificate: X509Certificate, now: Date): string | undefine
   return undefined;
 }
 
-export const chainsTo = ({ certificate }: Pair, trusted: readonly X509Certificate[]): boolean =>
-  chainProblem(readableCertificates(certificate), trusted) === undefined;
-
-/** Follows the chain in tls.crt up to a CA in ca.crt. */
-function chainProblem(
-  chain: readonly X509Certificate[],
+/** The trusted CAs on the path from a certificate to its root, nearest first. */
+export function anchorsOf(
+  { certificate }: Pair,
   trusted: readonly X509Certificate[],
-): string | undefined {
+): X509Certificate[] {
+  const chain = readableCertificates(certificate);
+  const anchors: X509Certificate[] = [];
   let at = chain[0];
   for (let depth = 0; at !== undefined && depth < MAX_CHAIN_LENGTH; depth++) {
     const below: X509Certificate = at;
     const issued = (one: X509Certificate) => below.checkIssued(one) && below.verify(one.publicKey);
-    if (trusted.some(issued)) return undefined;
-    at = chain.find((one) => one !== below && one.ca && issued(one));
+    const anchor = trusted.find((one) => !anchors.includes(one) && issued(one));
+    if (anchor !== undefined) anchors.push(anchor);
+    if (anchor?.checkIssued(anchor) === true) break;
+    at = anchor ?? chain.find((one) => one !== below && one.ca && issued(one));
   }
+  return anchors;
+}
+
+export const chainsTo = (pair: Pair, trusted: readonly X509Certificate[]): boolean =>
+  anchorsOf(pair, trusted).length > 0;
+
+function chainProblem(
+  pair: Pair,
+  trusted: readonly X509Certificate[],
+  now: Date,
+): string | undefined {
+  const anchors = anchorsOf(pair, newestCopies(trusted, now));
+  if (anchors.length === 0)
+    return (
+      'has a certificate that was not issued by a CA in its ca.crt; add the issuing CA to ca.crt or tls.trustBundle, and append any ' +
+      'intermediate certificates to tls.crt'
+    );
+  const expired = anchors.find(({ validToDate }) => validToDate < now);
   return (
-    'has a certificate that was not issued by a CA in its ca.crt; add the issuing CA to ca.crt, and append any ' +
-    'intermediate certificates to tls.crt'
+    expired &&
+    `has a certificate whose CA ${caName(expired)} expired at ${expired.validToDate.toISOString()}; renew the CA`
   );
 }
 

@@ -44,14 +44,16 @@ it('reports what each pod still uses', () => {
   expect(against(GATE, known)).toBe('still has the peer URL http://binnacle-0.h.c.svc:2380');
   const dialed = { dialedUrls: ['http://binnacle-0.h.c.svc:2380'] };
   expect(against(GATE, dialed)).toBe('still has a stream through http://binnacle-0.h.c.svc:2380');
-  expect(against({ title: '', trusts: ['03'] })).toBe('does not trust CA 03 yet (server)');
-  expect(against({ title: '', trusts: ['01'] })).toBeUndefined();
-  expect(against({ title: '', trustsOnly: ['01'] })).toBe('still trusts CA 02 (server)');
+  const trusting = (...cas: string[]) => ({ title: '', trusts: { server: cas, peer: cas } });
+  expect(against(trusting('03'))).toBe('does not trust CA 03 yet (server)');
+  expect(against(trusting('01', '02'))).toBeUndefined();
+  expect(against(trusting('01'))).toBe('still trusts CA 02 (server)');
   const leaves = { server: 'aa', peer: 'cc' };
   expect(against({ title: '', leaves })).toBe('still presents peer certificate bb instead of cc');
   expect(against({ title: '', leaves }, { peer: undefined })).toBe(
     'has not loaded peer certificates',
   );
+  expect(against({ title: '', leaves, onlyRunning: true }, { peer: undefined })).toBeUndefined();
 });
 
 it('ignores the URL of a member that was scaled away, but waits for an unknown one', () => {

@@ -32,14 +32,17 @@ export interface Gate {
   /** Completes "waiting until …", for example `every member trusts both CAs`. */
   readonly title: string;
   readonly policy?: Policy;
+  /** The fingerprints of exactly the CAs that each port must trust. */
+  readonly trusts?: Readonly<Record<Port, readonly string[]>>;
+  readonly leaves?: Readonly<Record<Port, string>>;
   /**
-   * CA fingerprints that must be trusted on both the client and the peer port. Others are allowed.
+   * Ignores members that are down or have no certificates. While a Secret has none to start with,
+   * they could never meet the gate.
    */
-  readonly trusts?: readonly string[];
-  /** Exactly these CAs must be trusted. */
-  readonly trustsOnly?: readonly string[];
-  readonly leaves?: { readonly server: string; readonly peer: string };
+  readonly onlyRunning?: boolean;
 }
+
+type Port = 'server' | 'peer';
 
 export interface Shortfall {
   readonly pod: string;
@@ -57,6 +60,8 @@ export function shortfalls(
   for (let i = 0; i < replicas; i++) {
     const pod = podName(kit, i);
     const report = reports.get(pod) ?? 'was not queried';
+    const isRunning = typeof report !== 'string' && report.server && report.peer;
+    if (gate.onlyRunning === true && !isRunning) continue;
     const reason = typeof report === 'string' ? report : shortfall(gate, kit, replicas, report);
     if (reason !== undefined) found.push({ pod, reason });
   }
@@ -101,16 +106,16 @@ function wrongUrl(
 }
 
 function certificateShortfall(
-  { trusts, trustsOnly, leaves }: Gate,
-  role: 'server' | 'peer',
+  { trusts, leaves }: Gate,
+  role: Port,
   loaded: LoadedCertificates | undefined,
 ): string | undefined {
-  const wanted = trusts ?? trustsOnly;
+  const wanted = trusts?.[role];
   if (wanted === undefined && leaves === undefined) return undefined;
   if (loaded === undefined) return `has not loaded ${role} certificates`;
   const missing = wanted?.find((one) => !loaded.trust.includes(one));
   if (missing !== undefined) return `does not trust CA ${short(missing)} yet (${role})`;
-  const extra = loaded.trust.find((one) => trustsOnly?.includes(one) === false);
+  const extra = loaded.trust.find((one) => wanted?.includes(one) === false);
   if (extra !== undefined) return `still trusts CA ${short(extra)} (${role})`;
   if (leaves !== undefined && loaded.leaf !== leaves[role])
     return `still presents ${role} certificate ${short(loaded.leaf)} instead of ${short(leaves[role])}`;

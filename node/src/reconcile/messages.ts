@@ -8,17 +8,29 @@ export function textOf(action: Action, kit: KitFile): string {
   switch (action.kind) {
     case 'create-authority':
       return `create the CA in Secret ${kit.name}-ca`;
-    case 'begin-rotation':
-      return `CA rotation 1/3, trust both: create the next CA (${action.reason})`;
+    case 'create-next-authority':
+      return `create the next CA in Secret ${kit.name}-ca (${action.reason})`;
     case 'switch-authority':
-      return 'CA rotation 2/3, reissue: switch to the new CA';
+      return `sign with the next CA in Secret ${kit.name}-ca`;
+    case 'request-reissue':
+      return `have cert-manager reissue Secret ${action.secret} (${action.reason})`;
+    case 'record-ca':
+      return `trust CA ${action.cas}`;
+    case 'reinstate':
+      return `reinstate the retired CA ${action.cas}`;
+    case 'begin-rotation':
+      return `CA rotation 1/3, trust both: add CA ${action.cas}`;
+    case 'activate-ca':
+      return `CA rotation 2/3, reissue: switch to CA ${action.cas}`;
     case 'end-rotation':
-      return 'CA rotation 3/3, remove the old CA';
+      return `CA rotation 3/3, remove the old CA ${action.cas}`;
     case 'write-leaf':
       return `issue Secret ${secretNames(kit)[action.role]} (${action.reason})`;
     case 'write-bundle':
       return `update the trusted CAs in Secret ${secretNames(kit)[action.role]}`;
     case 'set-policy':
+      if (action.from === action.policy)
+        return `record the policy and the trusted CAs in ConfigMap ${kit.name}-tls`;
       return `set the policy in ConfigMap ${kit.name}-tls: ${policyText(action.policy)}`;
     case 'wait':
     case 'fail':
@@ -35,8 +47,8 @@ export function eventOf(action: Action, kit: KitFile): EventText | undefined {
     case 'create-authority':
       return event('CaCreated', `created the cluster CA in Secret ${kit.name}-ca`);
     case 'begin-rotation':
-      return event('RotationStarted', `CA rotation started: ${action.reason}`);
-    case 'switch-authority':
+      return event('RotationStarted', `CA rotation started: the new CA is ${action.cas}`);
+    case 'activate-ca':
       return event(
         'TrustWidened',
         'both the old and the new CA are trusted; the new CA now issues certificates',
@@ -58,6 +70,8 @@ export function eventOf(action: Action, kit: KitFile): EventText | undefined {
       return undefined;
   }
 }
+
+export const UP_TO_DATE = 'certificates and policy are up to date';
 
 export const ROTATION_DONE: EventText = {
   reason: 'RotationDone',

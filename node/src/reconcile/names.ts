@@ -9,9 +9,20 @@ export type Role = (typeof ROLES)[number];
 /** With authentication enabled, the common name is the user name. */
 const CLIENT_NAME = 'root';
 
-export function secretNames({ tls }: KitFile): Record<Role, string> {
-  return { server: tls.serverSecret, peer: tls.peerSecret, client: tls.clientSecret };
+export function byRole<T>(valueOf: (role: Role) => T): Record<Role, T> {
+  return { server: valueOf('server'), peer: valueOf('peer'), client: valueOf('client') };
 }
+
+/** The Secrets that members and clients mount. */
+export const secretNames = ({ tls }: KitFile): Record<Role, string> =>
+  byRole((role) => tls[`${role}Secret`]);
+
+/** The Secrets that cert-manager or the user supply, and that the job copies from. */
+export const sourceNames = ({ name, tls }: KitFile): Record<Role, string> =>
+  byRole((role) => tls.provided?.[`${role}Secret`] ?? `${name}-${role}-issued`);
+
+/** cert-manager reissues it in each run of the job, which shows the CA that it would sign with next. */
+export const probeSecret = ({ name }: KitFile): string => `${name}-probe-issued`;
 
 export const authoritySecret = ({ name }: KitFile): string => `${name}-ca`;
 export const policyConfigMap = ({ name }: KitFile): string => `${name}-tls`;

@@ -14,25 +14,34 @@ import {
   type Secret,
   type StatefulSet,
 } from '../kubernetes/index.ts';
+import { mergeRetirements } from '../config/tls-policy.ts';
 import { parseAuthority } from './authority-state.ts';
+import type { StoredLeaf } from './certificates.ts';
 import {
   authoritySecret,
+  byRole,
   kitConfigMap,
   policyConfigMap,
   policyCopyConfigMap,
+  probeSecret,
   recordConfigMap,
   secretNames,
-  type Role,
+  sourceNames,
 } from './names.ts';
-import { mergePolicies, parsePolicy, targetPolicy, writePolicy } from './policy.ts';
-import { withoutRetired } from './retired-cas.ts';
-import type { Observed, StoredLeaf } from './step.ts';
+import { mergePolicies, parsePolicy, targetPolicy, writePolicy, type Policy } from './policy.ts';
+import type { Observed } from './step.ts';
+import { TRUST_KEY, parseTrust, trustFrom, writeTrust, type Trust } from './trust.ts';
 
-export type Api = Pick<KubernetesApi, 'find' | 'create' | 'replace' | 'patch'>;
+export type Api = Pick<KubernetesApi, 'find' | 'create' | 'replace' | 'patch' | 'delete'>;
+
+export type ClientApi = Api & Pick<KubernetesApi, 'apply'>;
 
 export const WRITTEN_AT = 'binnacle.dev/written-at';
 export const GENERATION = 'binnacle.dev/certificate-generation';
-export const POLICY_KEY = 'policy.json';
+export const SERIAL = 'binnacle.dev/trust-serial';
+/** The operator sets it on the policy's ConfigMap, and the job removes it. */
+export const REINSTATE = 'binnacle.dev/reinstate-ca';
+const POLICY_KEY = 'policy.json';
 const KIT_KEY = 'kit.json';
 
 export interface Snapshot {
@@ -40,8 +49,8 @@ export interface Snapshot {
   readonly statefulSet: StatefulSet | undefined;
   /** The policy's ConfigMap and its copy, by name. */
   readonly policyMaps: ReadonlyMap<string, ConfigMap | undefined>;
-  readonly authoritySecret: Secret | undefined;
-  readonly secrets: Readonly<Record<Role, Secret | undefined>>;
+  /** All Secrets that were read, by name. */
+  readonly secrets: ReadonlyMap<string, Secret | undefined>;
 }
 
 /**
@@ -57,51 +66,85 @@ export async function newestKit(api: Api, mounted: KitFile): Promise<KitFile | u
 }
 
 /**
- * Reads the CA Secret after the Secrets that are derived from it, so that a plan is never older
- * than they are. If another run wrote one meanwhile, its resourceVersion has changed.
+ * Reads the mounted Secrets before the objects that they are derived from, so that a plan is never
+ * older than they are. If another run wrote one meanwhile, its resourceVersion has changed.
  */
-export async function observe(api: Api, kit: KitFile): Promise<Snapshot> {
+export async function observe(api: Api, kit: KitFile, now: Date): Promise<Snapshot> {
   const { namespace } = kit;
-  const names = secretNames(kit);
-  const secret = (name: string) => api.find(SECRETS, { namespace, name });
-  const [server, peer, client, policyMaps, record, statefulSet] = await Promise.all([
-    secret(names.server),
-    secret(names.peer),
-    secret(names.client),
-    readPolicyMaps(api, kit),
+  const secrets = new Map<string, Secret | undefined>();
+  const read = (names: readonly string[]) =>
+    Promise.all(
+      names.map(async (name) => secrets.set(name, await api.find(SECRETS, { namespace, name }))),
+    );
+  const [record, statefulSet] = await Promise.all([
     api.find(CONFIG_MAPS, { namespace, name: recordConfigMap(kit) }),
     api.find(STATEFUL_SETS, { namespace, name: kit.name }),
+    read(Object.values(secretNames(kit))),
   ]);
-  const isOwn = kit.tls.issuer === 'self';
-  const authority = isOwn ? await secret(authoritySecret(kit)) : undefined;
-  const secrets = { server, peer, client };
+  const policyMaps = await readPolicyMaps(api, kit);
+  const [trustBundle] = await Promise.all([readTrustBundle(api, kit), read(issuerSecrets(kit))]);
+  const leafIn = (name: string) => storedLeaf(secrets.get(name));
+  const authority = secrets.get(authoritySecret(kit));
   const policyMap = policyMaps.get(policyConfigMap(kit));
   const policyWrittenAt = writtenAt(policyMap);
-  const texts = [...policyMaps.values()].map((map) => map?.data?.[POLICY_KEY] ?? '');
-  const copies = texts.flatMap((text) => parsePolicy(text) ?? []);
+  const stored = [...policyMaps.values()].map((map) => map?.data ?? {});
+  const copies = stored.flatMap((data) => parsePolicy(data[POLICY_KEY] ?? '') ?? []);
   // A copy alone is left over from an earlier installation.
   const policy = (policyMap ?? record) && mergePolicies(copies, targetPolicy(kit.tls.mode));
-  const trust = withoutRetired({
-    authority: authority && parseAuthority(textsOf(authority)),
-    leaves: { server: storedLeaf(server), peer: storedLeaf(peer), client: storedLeaf(client) },
-    retiredCas: copies.flatMap((copy) => copy.retiredCas ?? []),
+  const { trust, leaves } = trustFrom({
+    copies: policy ? stored.flatMap((data) => parseTrust(data[TRUST_KEY]) ?? []) : [],
+    retirements: mergeRetirements(copies),
+    leaves: byRole((role) => leafIn(secretNames(kit)[role])),
+    // The CA of an existing cluster may be older than the configured generation.
+    origin: { issuer: kit.tls.issuer, generation: record ? 1 : kit.tls.caGeneration },
+    now,
   });
+  const wanted = policy && policyData(policy, trust);
+  const isSaved = (data: Readonly<Record<string, string>>) =>
+    wanted !== undefined && Object.entries(wanted).every(([key, text]) => data[key] === text);
   return {
     observed: {
-      ...trust,
       policy,
-      isPolicySaved: texts.every(
-        (text) => policy && text === writePolicy(policy, trust.retiredCas),
-      ),
+      trust,
+      isPolicySaved: stored.every(isSaved),
       ...(policyWrittenAt !== undefined && { policyWrittenAt }),
+      reinstated: policyMap?.metadata.annotations?.[REINSTATE] ?? '',
       hasRecord: record !== undefined && !isPlaceholder(record),
       replicas: statefulSet?.metadata.deletionTimestamp ? 0 : (statefulSet?.spec?.replicas ?? 0),
+      leaves,
+      authority: authority && parseAuthority(textsOf(authority)),
+      sources: byRole((role) => leafIn(sourceNames(kit)[role])),
+      probe: leafIn(probeSecret(kit)),
+      trustBundle,
     },
     statefulSet,
     policyMaps,
-    authoritySecret: authority,
     secrets,
   };
+}
+
+export const policyData = (policy: Policy, trust: Trust): Record<string, string> => ({
+  [POLICY_KEY]: writePolicy(policy, trust),
+  ...((trust.serial > 0 || trust.signers.length > 0) && { [TRUST_KEY]: writeTrust(trust) }),
+});
+
+/** The Secrets that belong to the issuer. */
+export function issuerSecrets(kit: KitFile): string[] {
+  const { issuer, certManager, provided } = kit.tls;
+  return [
+    ...(issuer === 'self' || certManager?.issuerName === '' ? [authoritySecret(kit)] : []),
+    ...((certManager ?? provided) === undefined ? [] : Object.values(sourceNames(kit))),
+    ...(certManager === undefined ? [] : [probeSecret(kit)]),
+  ];
+}
+
+async function readTrustBundle(api: Api, { namespace, tls }: KitFile): Promise<string> {
+  if (tls.trustBundle === undefined) return '';
+  const { kind, name, key } = tls.trustBundle;
+  if (kind === 'ConfigMap')
+    return (await api.find(CONFIG_MAPS, { namespace, name }))?.data?.[key] ?? '';
+  const secret = await api.find(SECRETS, { namespace, name });
+  return (secret && textsOf(secret)[key]) ?? '';
 }
 
 export async function readPolicyMaps(api: Api, kit: KitFile): Promise<Snapshot['policyMaps']> {
@@ -129,12 +172,17 @@ export function storedLeaf(secret: Secret | undefined): StoredLeaf | undefined {
   if (secret === undefined) return undefined;
   const texts = textsOf(secret);
   const at = writtenAt(secret);
-  const generation = Number(secret.metadata.annotations?.[GENERATION]);
+  const { annotations = {} } = secret.metadata;
+  const [generation, serial] = [Number(annotations[GENERATION]), Number(annotations[SERIAL])];
+  const issuer = annotations['cert-manager.io/issuer-name'];
+  const kind = annotations['cert-manager.io/issuer-kind'] || 'Issuer';
   return {
     pair: { certificate: texts['tls.crt'] ?? '', key: texts['tls.key'] ?? '' },
     bundle: texts['ca.crt'] ?? '',
     ...(at !== undefined && { writtenAt: at }),
     ...(Number.isSafeInteger(generation) && { generation }),
+    ...(Number.isSafeInteger(serial) && { serial }),
+    ...(issuer !== undefined && { issuedBy: `${kind}/${issuer}` }),
   };
 }
 

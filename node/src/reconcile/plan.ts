@@ -1,13 +1,16 @@
 // Plans the next step toward the desired state. It depends only on the observed objects and the
 // time, so a new job can resume wherever the last one stopped.
-import { fingerprintOf } from '../pki/index.ts';
+import { readableCertificates } from './certificates.ts';
 import type { Gate } from './gates.ts';
+import { builtInOffer } from './issuers/built-in.ts';
+import { certManagerOffer, planProbe } from './issuers/cert-manager.ts';
+import { mountedProblems, providedOffer } from './issuers/supplied.ts';
 import { ROLES } from './names.ts';
-import { planExternal } from './plan-external.ts';
-import { planSelfIssued } from './plan-self-issued.ts';
 import { nextPolicy, policyText, targetPolicy, type Policy } from './policy.ts';
-import { leafFingerprint, readableCertificates, type Observed, type Step } from './step.ts';
-import type { PlanInput } from './plan-input.ts';
+import { loadedGate, planRotation } from './rotation.ts';
+import type { Observed, PlanInput, Step } from './step.ts';
+
+const OFFERS = { self: builtInOffer, 'cert-manager': certManagerOffer, provided: providedOffer };
 
 export function plan(input: PlanInput): Step {
   const { kit, observed, changed } = input;
@@ -19,20 +22,34 @@ export function plan(input: PlanInput): Step {
   if (isInUse || target.accept !== 'plain') {
     const step = planCertificates(input, isInUse);
     // Members need not load unused certificates, but all of them must have stopped using TLS first.
-    if (step !== undefined) return isInUse ? step : gated(step, loadedGate(observed, policy));
+    if (step !== undefined) return isInUse ? step : gated(step, policyGate(observed, policy));
   }
   const next = nextPolicy(policy, target);
-  const gate = loadedGate(observed, policy);
+  const gate = policyGate(observed, policy);
   if (next !== undefined) {
     const action = { kind: 'set-policy', from: policy, policy: next } as const;
     return { gate, ...clientsMoved(input, next), action };
   }
+  const probe = isInUse ? planProbe(input) : undefined;
+  if (probe !== undefined) return { action: probe };
   return changed ? { gate, action: { kind: 'done' } } : { action: { kind: 'done' } };
 }
 
 /** Returns undefined if the certificates need no action. */
 function planCertificates(input: PlanInput, isInUse: boolean): Step | undefined {
-  return input.kit.tls.issuer === 'self' ? planSelfIssued(input, isInUse) : planExternal(input);
+  const { issuer, certManager, provided, trustBundle } = input.kit.tls;
+  const fail = (message: string): Step => ({ action: { kind: 'fail', message } });
+  // After a rollback to a release before 0.5, the issuer writes the mounted Secrets itself.
+  if (issuer !== 'self' && (certManager ?? provided) === undefined) {
+    const problems = mountedProblems(input);
+    return problems === '' ? undefined : fail(`tls.issuer is ${issuer}, but ${problems}`);
+  }
+  if (trustBundle !== undefined && readableCertificates(input.observed.trustBundle).length === 0)
+    return fail(
+      `tls.trustBundle: ${trustBundle.kind} ${trustBundle.name} does not exist, or has no valid certificates in ${trustBundle.key}; create it in namespace ${input.kit.namespace}`,
+    );
+  const offer = OFFERS[issuer](input);
+  return 'kind' in offer ? { action: offer } : planRotation(input, offer, isInUse);
 }
 
 /**
@@ -43,14 +60,10 @@ function planFirstPolicy(input: PlanInput, target: Policy): Step {
   const { observed } = input;
   const hasLeaves = ROLES.some((role) => observed.leaves[role] !== undefined);
   const isPlain = target.accept === 'plain' && !(observed.hasRecord && hasLeaves);
-  if (!isPlain) {
+  if (!isPlain && mountedProblems(input) !== '') {
     const step = planCertificates(input, observed.hasRecord);
-    // Members without a policy cannot report what they have loaded, so a rotation waits until they
-    // have one.
-    const waits =
-      step?.action.kind === 'begin-rotation' || step?.action.kind === 'switch-authority';
-    const mayWait = observed.hasRecord && observed.leaves.server !== undefined;
-    if (step !== undefined && !(waits && mayWait)) return step;
+    // The steps of a rotation are recorded with the policy, so they wait for it.
+    if (step !== undefined && !('trust' in step.action)) return step;
   }
   const policy: Policy =
     target.accept === 'plain' && !isPlain
@@ -64,15 +77,10 @@ function gated(step: Step, gate: Gate): Step {
 }
 
 /** Requires the members to have loaded everything that was written. */
-function loadedGate({ leaves }: Observed, policy: Policy): Gate {
+function policyGate(observed: Observed, policy: Policy): Gate {
   const title = `every member has applied "${policyText(policy)}"`;
   if (policy.accept === 'plain') return { title, policy };
-  return {
-    title: `${title} with the newest certificates`,
-    policy,
-    trustsOnly: readableCertificates(leaves.server?.bundle ?? '').map(fingerprintOf),
-    leaves: { server: leafFingerprint(leaves.server), peer: leafFingerprint(leaves.peer) },
-  };
+  return { ...loadedGate(observed, `${title} with the newest certificates`), policy };
 }
 
 /**

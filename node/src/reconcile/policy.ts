@@ -5,6 +5,7 @@ import {
   parseTlsPolicy,
   samePolicy,
   strictestFirst,
+  type Retirements,
   type TlsPolicy,
 } from '../config/tls-policy.ts';
 
@@ -54,9 +55,13 @@ export function parsePolicy(text: string): Policy | undefined {
 
 export function writePolicy(
   { accept, advertise }: Policy,
-  retiredCas: readonly string[] = [],
+  { retiredCas = [], reinstatements = 0 }: Partial<Retirements> = {},
 ): string {
-  return `${JSON.stringify({ accept, advertise, ...(retiredCas.length > 0 && { retiredCas }) })}\n`;
+  const retirements = {
+    ...(retiredCas.length > 0 && { retiredCas }),
+    ...(reinstatements > 0 && { reinstatements }),
+  };
+  return `${JSON.stringify({ accept, advertise, ...retirements })}\n`;
 }
 
 function usesOnlyTls({ accept }: Policy): boolean {

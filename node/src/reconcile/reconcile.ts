@@ -14,6 +14,7 @@ import { realClock } from '../platform/index.ts';
 import { ClientJob } from './clients/job.ts';
 import { settleClients, watchClients } from './clients/loops.ts';
 import { startRolloutOfFirstRelease } from './first-release.ts';
+import { followIssuer } from './follow-issuer.ts';
 import { newestKit } from './objects.ts';
 import { queryOverHttp } from './pods.ts';
 import { ReconcileError, TlsJob, type JobOptions } from './run.ts';
@@ -42,7 +43,7 @@ export async function reconcile(
   const { emitEvent } = world;
   if (options.dryRun) return print(`next: ${await new TlsJob(world, mounted, options).nextStep()}`);
   const clients = new ClientJob(world, mounted, options);
-  const syncClientSecrets = () => clients.syncSecrets();
+  const syncClientSecrets = () => clients.passOn();
   const job = new TlsJob({ ...world, syncClientSecrets }, mounted, options);
   try {
     const kit = (await newestKit(api, mounted)) ?? mounted;
@@ -79,14 +80,18 @@ export async function reconcile(
   }
 }
 
-/** Keeps the declared clients reconciled until the process is stopped. */
+/** Keeps the declared clients and external certificates reconciled until the process is stopped. */
 export function reconcileClients(
   api: KubernetesApi,
   mounted: KitFile,
   options: ReconcileOptions,
 ): Promise<never> {
   const world = worldOf(api, mounted, options.print);
-  return watchClients(new ClientJob(world, mounted, options), world);
+  const clients = new ClientJob(world, mounted, options);
+  return Promise.race([
+    watchClients(clients, world),
+    followIssuer({ ...world, syncClientSecrets: () => clients.passOn() }, mounted, options),
+  ]);
 }
 
 function worldOf(api: KubernetesApi, mounted: KitFile, print: (line: string) => void) {

@@ -2,12 +2,13 @@
 import { isKubernetesError, type EventText, type KitFile } from '../kubernetes/index.ts';
 import { act } from './act.ts';
 import { shortfalls } from './gates.ts';
-import { ROLES } from './names.ts';
+import { leafFingerprint } from './certificates.ts';
+import { ROLES, probeSecret } from './names.ts';
 import { newestKit, observe, type Api, type Snapshot } from './objects.ts';
 import { plan } from './plan.ts';
 import { queryAll, refresh, type QueryMember } from './pods.ts';
-import { leafFingerprint, type Action, type Step } from './step.ts';
-import { ROTATION_DONE, eventOf, textOf } from './messages.ts';
+import type { Action, PlanInput, Step } from './step.ts';
+import { ROTATION_DONE, UP_TO_DATE, eventOf, textOf } from './messages.ts';
 
 const LOADING_MS = 30_000;
 
@@ -18,6 +19,8 @@ export interface JobOptions {
   readonly clientGraceMs: number;
   /** Replace the leaf certificates that exist when the job starts. */
   readonly reissue?: boolean;
+  /** Do not have cert-manager sign a probe certificate. */
+  readonly skipsProbe?: boolean;
 }
 
 export interface JobWorld {
@@ -29,7 +32,14 @@ export interface JobWorld {
   /** Records an Event on the StatefulSet. Never rejects. */
   readonly emitEvent: (event: EventText) => Promise<void>;
   /** Brings the Secrets of declared clients up to date with the cluster's own. */
-  readonly syncClientSecrets?: () => Promise<unknown>;
+  readonly syncClientSecrets?: () => Promise<ClientProgress>;
+}
+
+export interface ClientProgress {
+  /** One line for each client whose certificate cert-manager has yet to replace. */
+  readonly awaited: readonly string[];
+  /** When a client's Secret was last written, or 0. */
+  readonly writtenMs: number;
 }
 
 const POLL_MS = 1000;
@@ -67,19 +77,30 @@ interface Obstacle {
   readonly hasKnownEnd: boolean;
 }
 
+const unissued = (lines: readonly string[]): Obstacle => ({
+  title: 'cert-manager has issued its Secrets',
+  lines,
+  pods: [],
+  hasKnownEnd: false,
+});
+
 /** One run that reconciles the certificates and the TLS policy with kit.json. */
 export class TlsJob {
   private readonly world: JobWorld;
   private kit: KitFile;
   private readonly options: JobOptions;
   private writes = 0;
+  private hasChanged = false;
+  private probe: PlanInput['probe'];
+  /** Whether the job began before the installation, and whether only its members are missing. */
+  private isNew = false;
   private isFirst = false;
   private hasRotated = false;
   private retired: readonly string[] | undefined;
   /** The write times annotated on the Secrets and the policy, and when this job first saw them. */
   private seen = { writes: '', sinceMs: 0 };
   /** The writes that the Secrets of declared clients are known to include. */
-  private passedOn: string | undefined;
+  private passedOn: { writes: string; writtenMs: number } | undefined;
   private waiting:
     { title: string; sinceMs: number; refreshedMs: number; shown: readonly string[] } | undefined;
 
@@ -87,6 +108,7 @@ export class TlsJob {
     this.world = world;
     this.kit = mounted;
     this.options = options;
+    this.probe = options.skipsProbe === true ? undefined : 'due';
   }
 
   /** Describes the next step. */
@@ -117,15 +139,18 @@ export class TlsJob {
   private async planStep(): Promise<{ kit: KitFile; snapshot: Snapshot; step: Step }> {
     this.kit = (await newestKit(this.world.api, this.kit)) ?? this.kit;
     const { kit } = this;
-    const snapshot = await observe(this.world.api, kit);
+    const snapshot = await observe(this.world.api, kit, this.world.now());
     this.noteWrites(snapshot);
+    if (snapshot.observed.policy === undefined) this.isNew = !snapshot.observed.hasRecord;
+    this.isFirst = this.isNew && snapshot.observed.policy !== undefined;
     if (this.options.reissue === true) this.retired ??= leavesToRetire(kit, snapshot);
     const step = plan({
       kit,
       observed: snapshot.observed,
       now: this.world.now(),
       clientGraceMs: graceMs(kit, this.options),
-      changed: this.writes > 0,
+      changed: this.hasChanged,
+      probe: this.probe,
       retired: this.retired,
     });
     return { kit, snapshot, step };
@@ -134,7 +159,10 @@ export class TlsJob {
   private noteWrites({ observed: { leaves, policyWrittenAt } }: Snapshot): void {
     const times = [policyWrittenAt, ...ROLES.map((role) => leaves[role]?.writtenAt)];
     const writes = times.map((time) => time?.toISOString()).join();
-    if (writes !== this.seen.writes) this.seen = { writes, sinceMs: this.world.now().getTime() };
+    if (writes === this.seen.writes) return;
+    // Another run may have made the change.
+    this.hasChanged ||= this.seen.writes !== '';
+    this.seen = { writes, sinceMs: this.world.now().getTime() };
   }
 
   private async obstacleTo(
@@ -143,14 +171,9 @@ export class TlsJob {
     { gate, notBefore, action }: Step,
   ): Promise<Obstacle | undefined> {
     if (action.kind === 'fail') throw new ReconcileError(action.message);
-    if (action.kind === 'wait')
-      return {
-        title: 'cert-manager has issued its Secrets',
-        lines: [action.message],
-        pods: [],
-        hasKnownEnd: false,
-      };
-    if (notBefore !== undefined) await this.passOnToClients(kit);
+    if (action.kind === 'wait') return unissued([action.message]);
+    const awaited = notBefore === undefined ? [] : await this.passOnToClients(kit, action);
+    if (awaited.length > 0) return unissued(awaited);
     if (gate !== undefined) {
       const { replicas } = snapshot.observed;
       const reports = await queryAll(this.world.api, kit, replicas, this.world.query);
@@ -164,18 +187,24 @@ export class TlsJob {
     if (notBefore === undefined) return undefined;
     // Another job with a slow clock may have written them.
     const seenMs = this.seen.sinceMs + Math.min(graceMs(kit, this.options), MAX_SKEW_WAIT_MS);
-    const leftMs = Math.max(notBefore.getTime(), seenMs) - this.world.now().getTime();
+    const clientsMs = (this.passedOn?.writtenMs ?? 0) + graceMs(kit, this.options);
+    const leftMs = Math.max(notBefore.getTime(), seenMs, clientsMs) - this.world.now().getTime();
     if (leftMs <= 0) return undefined;
     const title = 'clients have had time to load the Secrets';
     return { title, lines: [], pods: [], hasKnownEnd: true };
   }
 
-  /** The grace period starts only when the declared clients' Secrets have been written too. */
-  private async passOnToClients({ clients }: KitFile): Promise<void> {
-    if (clients === undefined || this.passedOn === this.seen.writes) return;
-    await this.world.syncClientSecrets?.();
-    this.passedOn = this.seen.writes;
+  /**
+   * The grace period starts only when the declared clients' Secrets have been written too.
+   * @returns the clients that still depend on a CA that the action removes
+   */
+  private async passOnToClients({ clients }: KitFile, action: Action): Promise<readonly string[]> {
+    if (clients === undefined || this.passedOn?.writes === this.seen.writes) return [];
+    const { awaited = [], writtenMs = 0 } = (await this.world.syncClientSecrets?.()) ?? {};
+    if (awaited.length > 0 && action.kind === 'end-rotation') return awaited;
+    this.passedOn = { writes: this.seen.writes, writtenMs };
     this.seen.sinceMs = this.world.now().getTime();
+    return [];
   }
 
   /** Waits for one poll interval. @returns false to stop waiting */
@@ -212,6 +241,7 @@ export class TlsJob {
   private async perform(kit: KitFile, snapshot: Snapshot, action: Action): Promise<void> {
     const { api, print, emitEvent } = this.world;
     this.writes++;
+    const isProbe = action.kind === 'request-reissue' && action.secret === probeSecret(kit);
     try {
       await act({ api, kit, snapshot, now: this.world.now() }, action);
     } catch (error) {
@@ -222,8 +252,8 @@ export class TlsJob {
       return;
     }
     print(textOf(action, kit));
-    if (action.kind === 'set-policy' && action.from === undefined)
-      this.isFirst = !snapshot.observed.hasRecord;
+    if (isProbe) this.probe = 'requested';
+    else this.hasChanged = true;
     if (action.kind === 'end-rotation') this.hasRotated = true;
     const event = eventOf(action, kit);
     if (event !== undefined) await emitEvent(event);
@@ -231,7 +261,7 @@ export class TlsJob {
 
   private async finish(): Promise<void> {
     if (this.hasRotated) await this.world.emitEvent(ROTATION_DONE);
-    this.world.print(this.writes === 0 ? 'certificates and policy are up to date' : 'done');
+    this.world.print(this.hasChanged ? 'done' : UP_TO_DATE);
   }
 }
 
@@ -239,9 +269,9 @@ export class TlsJob {
 function leavesToRetire({ tls }: KitFile, { observed }: Snapshot): string[] {
   if (tls.mode === 'plain')
     throw new ReconcileError('there are no certificates to rotate: tls.mode is plain');
-  if (tls.issuer !== 'self')
+  if (tls.issuer !== 'self' && tls.certManager === undefined)
     throw new ReconcileError(
-      `no certificate was rotated: tls.issuer is ${tls.issuer}. Renew them at their issuer; members reload them automatically`,
+      `no certificate was rotated: tls.issuer is ${tls.issuer}. Put new certificates in its Secrets; members load them automatically`,
     );
   return ROLES.map((role) => leafFingerprint(observed.leaves[role]));
 }

@@ -1,32 +1,24 @@
 // The planner's input and output types.
-import type { X509Certificate } from 'node:crypto';
-import { certificatesOf, fingerprintOf, type Pair } from '../pki/index.ts';
+import type { KitFile } from '../kubernetes/index.ts';
+import type { Pair } from '../pki/index.ts';
 import type { AuthorityState } from './authority-state.ts';
+import type { Leaves, StoredLeaf } from './certificates.ts';
 import type { Gate } from './gates.ts';
 import type { Role } from './names.ts';
 import type { Policy } from './policy.ts';
-
-/** A TLS Secret that members or clients mount. */
-export interface StoredLeaf {
-  readonly pair: Pair;
-  /** ca.crt: the trusted CAs. */
-  readonly bundle: string;
-  /** When the job last wrote it. */
-  readonly writtenAt?: Date;
-  /** The highest tls.certificateGeneration that it was issued for. Defaults to 1. */
-  readonly generation?: number;
-}
+import type { Trust } from './trust.ts';
 
 /** The state in the cluster's Secrets and ConfigMaps. */
 export interface Observed {
   /** Undefined until the first installation writes it. */
   readonly policy: Policy | undefined;
-  /** The CAs that the policy must list as retired. Secrets that still contain one count as missing. */
-  readonly retiredCas: readonly string[];
-  /** Whether both of the policy's ConfigMaps contain `policy` and `retiredCas`. */
+  readonly trust: Trust;
+  /** Whether both of the policy's ConfigMaps contain `policy` and `trust`. */
   readonly isPolicySaved: boolean;
   /** When the job last wrote the policy. */
   readonly policyWrittenAt?: Date;
+  /** The start of the ID of a retired CA that the operator wants to use again, or ''. */
+  readonly reinstated: string;
   /**
    * Whether the cluster state ConfigMap shows a bootstrapped cluster that is not a restore
    * placeholder.
@@ -34,37 +26,69 @@ export interface Observed {
   readonly hasRecord: boolean;
   /** spec.replicas, or 0 if there is no StatefulSet. */
   readonly replicas: number;
+  /** What members and clients mount. */
+  readonly leaves: Leaves;
+  /** The Secret <name>-ca, unless the CA is the user's. */
   readonly authority: AuthorityState | undefined;
-  readonly leaves: Readonly<Record<Role, StoredLeaf | undefined>>;
+  /** What cert-manager or the user supply. */
+  readonly sources: Leaves;
+  readonly probe: StoredLeaf | undefined;
+  /** The text of tls.trustBundle, or '' if there is none. */
+  readonly trustBundle: string;
 }
+
+export interface PlanInput {
+  readonly kit: KitFile;
+  readonly observed: Observed;
+  readonly now: Date;
+  /** How long clients may take to load an updated Secret. */
+  readonly clientGraceMs: number;
+  /** Whether anything has changed during this run. If so, it waits for the members to load it. */
+  readonly changed: boolean;
+  /** Fingerprints of leaf certificates that the operator wants replaced. */
+  readonly retired?: readonly string[] | undefined;
+  /** How far this run is in checking what cert-manager would sign next. Undefined if it does not. */
+  readonly probe?: 'due' | 'requested' | undefined;
+}
+
+/** A new certificate: either the CA to sign it with, or the one that an issuer supplied. */
+export type NewLeaf = { readonly signer: Pair } | { readonly pair: Pair };
 
 /** At most one write. After a crash, the next run observes the result and continues. */
 export type Action =
   | { readonly kind: 'create-authority'; readonly generation: number }
-  /** `adopted`: already trusted CAs, in PEM, whose keys the job does not have. */
+  /** `current` stays in the Secret, to issue certificates until the next CA is trusted. */
   | {
-      readonly kind: 'begin-rotation';
+      readonly kind: 'create-next-authority';
+      readonly current: Pair;
+      readonly number: number;
       readonly generation: number;
       readonly reason: string;
-      readonly adopted?: string;
     }
   | { readonly kind: 'switch-authority' }
-  | { readonly kind: 'end-rotation' }
+  /** Deletes a Secret of cert-manager, which then issues it again with a new key. */
+  | { readonly kind: 'request-reissue'; readonly secret: string; readonly reason: string }
+  /** `cas` names the CAs that the step is about. */
+  | {
+      readonly kind: 'record-ca' | 'begin-rotation' | 'activate-ca' | 'end-rotation' | 'reinstate';
+      readonly trust: Trust;
+      readonly cas: string;
+    }
   | {
       readonly kind: 'write-leaf';
       readonly role: Role;
       readonly reason: string;
-      readonly signer: Pair;
+      readonly leaf: NewLeaf;
       readonly bundle: string;
     }
   | {
       readonly kind: 'write-bundle';
       readonly role: Role;
-      readonly leaf: StoredLeaf;
+      readonly pair: Pair;
       readonly bundle: string;
     }
   | { readonly kind: 'set-policy'; readonly from: Policy | undefined; readonly policy: Policy }
-  /** Wait for another component. */
+  /** Wait for cert-manager. */
   | { readonly kind: 'wait'; readonly message: string }
   /** The operator must fix something first. */
   | { readonly kind: 'fail'; readonly message: string }
@@ -76,18 +100,4 @@ export interface Step {
   /** The earliest time for the action. Clients cannot be queried, so they get a grace period. */
   readonly notBefore?: Date;
   readonly action: Action;
-}
-
-/** The certificates in a PEM text, or none if it is invalid. */
-export function readableCertificates(pem: string): X509Certificate[] {
-  try {
-    return certificatesOf(pem);
-  } catch {
-    return [];
-  }
-}
-
-export function leafFingerprint(leaf: StoredLeaf | undefined): string {
-  const [first] = readableCertificates(leaf?.pair.certificate ?? '');
-  return first === undefined ? '' : fingerprintOf(first);
 }

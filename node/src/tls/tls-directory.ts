@@ -7,7 +7,10 @@ import { TlsFiles, type TlsFilesOptions } from './tls-files.ts';
 
 const POLL_INTERVAL_MS = 500;
 
-export type TlsDirectoryOptions = Pick<TlsFilesOptions, 'settings' | 'check' | 'pollIntervalMs'>;
+export type TlsDirectoryOptions = Pick<
+  TlsFilesOptions,
+  'settings' | 'check' | 'allowsTrustAlone' | 'pollIntervalMs'
+>;
 
 export class TlsDirectory {
   readonly path: string;

@@ -11,6 +11,7 @@ import {
   pathsOf,
   signatureOf,
   summaryOf,
+  trustedCasOf,
   type TlsContents,
   type TlsContexts,
   type TlsPaths,
@@ -25,8 +26,10 @@ const CONFIRM_INTERVAL_MS = 500;
 
 export interface TlsFilesOptions extends TlsPaths {
   readonly settings?: TlsSettings | undefined;
-  /** Called before a set of files is used. @throws Error to reject it */
-  readonly check?: (summary: TlsSummary) => void;
+  /** Called with the trusted CAs before a set of files is used. @throws Error to reject it */
+  readonly check?: (trusted: readonly X509Certificate[]) => void;
+  /** Whether an empty certificate and key keep the loaded ones, so that only the CAs are reloaded. */
+  readonly allowsTrustAlone?: boolean;
   /** For tests. */
   readonly pollIntervalMs?: number | undefined;
 }
@@ -133,7 +136,7 @@ export class TlsFiles {
     const isStable = signature === this.lastSeen;
     this.lastSeen = signature;
     if (!isStable || signature === this.settled) return;
-    const contents = this.read();
+    const contents = this.withLoadedPair(this.read());
     if ((await signatureOf(this.paths)) !== signature) return; // changed while it was being read
     if (this.closed) return;
     this.settled = signature;
@@ -149,9 +152,16 @@ export class TlsFiles {
     for (const listener of this.listeners) listener();
   }
 
+  private withLoadedPair(contents: TlsContents): TlsContents {
+    const { certFile, keyFile, allowsTrustAlone = false } = this.options;
+    const pair = [certFile, keyFile];
+    if (!allowsTrustAlone || pair.some((path) => contents.get(path)?.length !== 0)) return contents;
+    return new Map([...contents, ...[...this.contents].filter(([path]) => pair.includes(path))]);
+  }
+
   private contextsOf(contents: TlsContents): TlsContexts {
     const contexts = contextsFrom(this.options, contents, this.settings);
-    this.options.check?.(summaryOf(this.options, contents));
+    this.options.check?.(trustedCasOf(this.options, contents));
     return contexts;
   }
 

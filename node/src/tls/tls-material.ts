@@ -3,6 +3,7 @@ import { constants, createPrivateKey, X509Certificate } from 'node:crypto';
 import * as fs from 'node:fs';
 import type { SecureContext, SecureContextOptions } from 'node:tls';
 import { messageOf } from '../base/index.ts';
+import { fingerprintOf } from '../pki/pem.ts';
 import { revocationCheck, type RevocationCheck } from './revocation.ts';
 import type { TlsSettings } from '../config/tls-settings.ts';
 import { createTlsContext, machineCas, PEM_CERTIFICATE } from '../platform/x509/trust.ts';
@@ -68,9 +69,7 @@ export function contextsFrom(
   contents: TlsContents,
   settings: TlsSettings,
 ): TlsContexts {
-  const trusted = isGiven(paths.trustedCaFile)
-    ? parseCertificates(paths.trustedCaFile, contentOf(contents, paths.trustedCaFile))
-    : [];
+  const trusted = trustedCasOf(paths, contents);
   const server = readPair(paths.certFile, paths.keyFile, contents, trusted);
   const own = paths.clientCertFile ?? '';
   const client = own === '' ? server : readPair(own, paths.clientKeyFile ?? '', contents, trusted);
@@ -120,18 +119,20 @@ function contextOf(certFile: string, options: SecureContextOptions): SecureConte
 /** @throws Error if `contents` was not validated by `contextsFrom` */
 export function summaryOf(paths: TlsPaths, contents: TlsContents): TlsSummary {
   const [leaf] = parseCertificates(paths.certFile, contentOf(contents, paths.certFile));
-  const trust = isGiven(paths.trustedCaFile)
-    ? parseCertificates(paths.trustedCaFile, contentOf(contents, paths.trustedCaFile))
-    : [];
   return {
     leaf: leaf === undefined ? '' : fingerprintOf(leaf),
-    trust: trust.map(fingerprintOf),
+    trust: trustedCasOf(paths, contents).map(fingerprintOf),
     notAfter: leaf === undefined ? '' : new Date(leaf.validTo).toISOString(),
   };
 }
 
-function fingerprintOf(certificate: X509Certificate): string {
-  return certificate.fingerprint256.replaceAll(':', '').toLowerCase();
+/** @throws Error if the file is invalid */
+export function trustedCasOf(
+  { trustedCaFile }: TlsPaths,
+  contents: TlsContents,
+): X509Certificate[] {
+  if (!isGiven(trustedCaFile)) return [];
+  return parseCertificates(trustedCaFile, contentOf(contents, trustedCaFile));
 }
 
 function isGiven(path: string | undefined): path is string {

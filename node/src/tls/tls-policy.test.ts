@@ -1,8 +1,10 @@
+import { X509Certificate } from 'node:crypto';
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { SILENT_LOGGER, type LogFields } from '../base/index.ts';
+import { caIdOf } from '../pki/pem.ts';
 import { ensureSelfSigned } from '../pki/self-signed.ts';
 import { type TlsPolicy } from '../config/tls-policy.ts';
 import { eventually } from '../platform/testing/waiting.ts';
@@ -167,4 +169,31 @@ test('certificates that trust a retired CA are not loaded, before or after a res
   expect(live?.server.current?.summary()).toEqual(before);
   live?.close();
   expect(open().waitingFor).toContain('run the reconcile job');
+});
+
+test('a retired CA is recognized by its name and key, and only a newer policy reinstates it', async () => {
+  await fill('server');
+  await fill('peer');
+  const ca = new X509Certificate(fs.readFileSync(join(directory, 'server/ca.crt')));
+  write({ ...MUTUAL, retiredCas: [caIdOf(ca)] });
+  const live = open();
+  write(MUTUAL);
+  await pause();
+  expect(live.waitingFor).toContain('a rotation has replaced');
+  write({ ...MUTUAL, reinstatements: 1 });
+  expect(await live.waitUntilReady()).toEqual(MUTUAL);
+});
+
+test('an empty certificate and key keep the loaded ones, with the new CAs', async () => {
+  await fill('server');
+  await fill('peer');
+  const files = open().server.current!;
+  const { leaf } = files.summary();
+  for (const name of ['tls.crt', 'tls.key']) write('', `server/${name}`);
+  fs.appendFileSync(
+    join(directory, 'server/ca.crt'),
+    fs.readFileSync(join(directory, 'peer/ca.crt')),
+  );
+  await eventually('the reload', () => files.summary().trust.length === 2);
+  expect(files.summary().leaf).toBe(leaf);
 });

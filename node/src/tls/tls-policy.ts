@@ -7,20 +7,22 @@
 //
 // The kubelet updates such a directory by swapping one symbolic link. Incomplete or inconsistent
 // files are not loaded, and the previous policy and certificates stay active.
+import type { X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
 import { messageOf, codeOf } from '../base/index.ts';
 import type { Clock, Logger, Timer } from '../base/index.ts';
 import {
   POLICY_COPY_FILE,
   POLICY_FILE,
+  mergeRetirements,
   readTlsPolicies,
   samePolicy,
   type TlsPolicy,
 } from '../config/tls-policy.ts';
 import type { TlsSettings } from '../config/tls-settings.ts';
+import { caIdOf, fingerprintOf } from '../pki/pem.ts';
 import { realClock, readTextFile } from '../platform/index.ts';
 import { TlsDirectory } from './tls-directory.ts';
-import type { TlsSummary } from './tls-material.ts';
 
 /** A change is loaded once two consecutive polls read the same content. */
 const POLL_INTERVAL_MS = 500;
@@ -42,7 +44,7 @@ export class LiveTls {
   readonly peer: TlsDirectory;
   private readonly directory: string;
   private readonly path: string;
-  private readonly retiredCas = new Set<string>();
+  private retirements = mergeRetirements([]);
   private readonly madeBy: string;
   private readonly logger: Logger;
   private readonly clock: Clock = realClock;
@@ -67,7 +69,7 @@ export class LiveTls {
     this.madeBy = options.madeBy ?? `the program that populates ${directory}`;
     this.logger = logger;
     this.load();
-    const sides = { settings, pollIntervalMs, check: this.checkTrust };
+    const sides = { settings, pollIntervalMs, check: this.checkTrust, allowsTrustAlone: true };
     this.server = new TlsDirectory(join(directory, 'server'), sides, logger);
     this.peer = new TlsDirectory(join(directory, 'peer'), sides, logger);
     for (const side of [this.server, this.peer]) side.onChange(() => this.enforce());
@@ -127,11 +129,19 @@ export class LiveTls {
     });
   }
 
-  private readonly checkTrust = ({ trust }: TlsSummary): void => {
-    const retired = trust.find((one) => this.retiredCas.has(one));
+  private readonly checkTrust = (trusted: readonly X509Certificate[]): void => {
+    try {
+      this.readPolicies(); // a reinstatement can arrive together with the files
+    } catch {
+      // The next poll reports it.
+    }
+    const { retiredCas } = this.retirements;
+    const retired = trusted.find(
+      (ca) => retiredCas.includes(caIdOf(ca)) || retiredCas.includes(fingerprintOf(ca)),
+    );
     if (retired !== undefined)
       throw new Error(
-        `ca.crt contains CA ${retired.slice(0, 8)}, which a rotation has replaced; run the reconcile job to reissue the certificates`,
+        `ca.crt contains CA ${fingerprintOf(retired).slice(0, 8)}, which a rotation has replaced; run the reconcile job to reissue the certificates`,
       );
   };
 
@@ -155,10 +165,15 @@ export class LiveTls {
     this.enforce();
   }
 
+  private readPolicies(): [TlsPolicy, ...TlsPolicy[]] {
+    const copies = readTlsPolicies(this.directory);
+    this.retirements = mergeRetirements([this.retirements, ...copies]);
+    return copies;
+  }
+
   private load(): void {
     try {
-      const copies = readTlsPolicies(this.directory);
-      for (const ca of copies.flatMap((copy) => copy.retiredCas ?? [])) this.retiredCas.add(ca);
+      const copies = this.readPolicies();
       const [{ accept, advertise }] = copies;
       if (this.policy === undefined || copies.every((copy) => samePolicy(copy, copies[0])))
         this.wanted = { accept, advertise };

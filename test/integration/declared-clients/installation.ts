@@ -13,7 +13,6 @@ import {
   SECRETS,
   STATEFUL_SETS,
   clientRoleName,
-  clientUser,
   type KitClient,
   type KitFile,
   type KitTls,
@@ -21,11 +20,13 @@ import {
 import { issueLeaf, readAuthority } from '../../../node/src/pki/index.ts';
 import { freePorts } from '../../../node/src/platform/testing/ports.ts';
 import { eventually, sleep } from '../../../node/src/platform/testing/waiting.ts';
-import { base64 } from '../../../node/src/reconcile/act.ts';
 import { ClientJob } from '../../../node/src/reconcile/clients/job.ts';
 import { parseReport } from '../../../node/src/reconcile/gates.ts';
 import { textsOf } from '../../../node/src/reconcile/objects.ts';
+import { ROLES } from '../../../node/src/reconcile/names.ts';
 import { TlsJob } from '../../../node/src/reconcile/run.ts';
+import { CertManager } from '../../../node/src/reconcile/testing/cert-manager.ts';
+import { ISSUER_SETTINGS, putLeaf } from '../../../node/src/reconcile/testing/issuers.ts';
 import { testKit } from '../../../node/src/reconcile/testing/kit.ts';
 import { MemoryApi } from '../../../node/src/reconcile/testing/memory-api.ts';
 import { restore } from '../../../node/src/recovery/index.ts';
@@ -41,6 +42,7 @@ export class Installation {
   readonly api = new MemoryApi();
   readonly address: string;
   kit: KitFile = testKit({ mode: 'plain' }, 1);
+  private readonly certManager = new CertManager(this.api);
   private readonly directory = mkdtempSync(join(tmpdir(), 'binnacle-access-'));
   private readonly mount = new MountedDirectory(join(this.directory, 'tls'));
   private readonly member: TestMember;
@@ -87,7 +89,7 @@ export class Installation {
   async deploy(tls: Partial<KitTls>, clients: readonly KitClient[]): Promise<void> {
     const { api } = this;
     this.kit = {
-      ...testKit({ ...this.kit.tls, ...tls }, 1),
+      ...testKit({ ...this.kit.tls, ...tls, ...(tls.issuer && ISSUER_SETTINGS[tls.issuer]) }, 1),
       ...(clients.length > 0 && { clients }),
     };
     api.put(CONFIG_MAPS, {
@@ -98,8 +100,14 @@ export class Installation {
     api.put(PODS, { metadata: { name: 'binnacle-0' }, status: { podIP: '127.0.0.1' } });
     for (const client of clients) {
       api.put(RBAC_ROLES, { metadata: { name: clientRoleName(this.kit, client) } });
-      if (this.kit.tls.issuer !== 'self') await this.issueExternally(client);
+      if (this.kit.tls.issuer === 'provided') await this.issueExternally(client);
     }
+    // The user's CA is the one that was built in, so that no rotation is needed.
+    for (const role of tls.issuer === 'provided' ? ROLES : []) {
+      const { metadata, ...secret } = api.peek(SECRETS, `binnacle-${role}-tls`)!;
+      api.put(SECRETS, { ...secret, metadata: { ...metadata, name: `my-${role}` } });
+    }
+    this.certManager.deploy(this.kit);
   }
 
   secret(suffix: string): Entries {
@@ -140,8 +148,12 @@ export class Installation {
   }
 
   /** One pass of the Deployment. @returns the problems of individual clients */
-  checkClients(): Promise<string[]> {
-    return (this.clientJob ??= new ClientJob(this.world, this.kit, OPTIONS)).sync();
+  async checkClients(): Promise<string[]> {
+    this.clientJob ??= new ClientJob(this.world, this.kit, OPTIONS);
+    // The first pass may ask cert-manager for a certificate.
+    if (this.kit.tls.certManager !== undefined) await this.clientJob.sync();
+    await this.certManager.issue(new Date());
+    return this.clientJob.sync();
   }
 
   async reconcile(): Promise<string[]> {
@@ -231,25 +243,18 @@ export class Installation {
       endpoint: `https://${this.address}`,
       query: async () => parseReport(await (await fetch(`${this.probeUrl}/probe/tls`)).text()),
       now: () => new Date(),
-      sleep: () => sleep(500),
+      sleep: () => this.certManager.issue(new Date()).then(() => sleep(500)),
       print: ignore,
       emitEvent: () => Promise.resolve(),
     };
   }
 
-  private async issueExternally(client: KitClient): Promise<void> {
-    const commonName = client.commonName || clientUser(client.name, client.credentialGeneration);
-    const suffix = `client-${client.name}-tls`;
-    const held = this.secret(suffix)['tls.crt'];
+  private async issueExternally({ name, commonName }: KitClient): Promise<void> {
+    const held = this.secret(`client-${name}-tls`)['tls.crt'];
     if (held !== undefined && new X509Certificate(held).subject === `CN=${commonName}`) return;
     const { 'tls.crt': certificate = '', 'tls.key': key = '' } = this.secret('ca');
     const wanted = { commonName, subjectNames: [], usages: ['client' as const], lifetimeDays: 9 };
     const pair = await issueLeaf(await readAuthority({ certificate, key }), wanted, new Date());
-    const data = base64({
-      'tls.crt': pair.certificate,
-      'tls.key': pair.key,
-      'ca.crt': certificate,
-    });
-    this.api.put(SECRETS, { metadata: { name: `binnacle-${suffix}` }, data });
+    putLeaf(this.api, `binnacle-client-${name}-tls`, pair, certificate);
   }
 }

@@ -7,6 +7,7 @@ import {
   type ClientOptions,
 } from '../../../node/src/client/index.ts';
 import {
+  CERTIFICATES,
   CONFIG_MAPS,
   KubernetesError,
   parseClientState,
@@ -16,12 +17,12 @@ import {
   type KitClient,
   type KitTls,
 } from '../../../node/src/kubernetes/index.ts';
-import { createAuthority, issueLeaf, readAuthority } from '../../../node/src/pki/index.ts';
 import { base64 } from '../../../node/src/reconcile/act.ts';
 import { ClientJob } from '../../../node/src/reconcile/clients/job.ts';
 import { settleClients } from '../../../node/src/reconcile/clients/loops.ts';
 import { textsOf } from '../../../node/src/reconcile/objects.ts';
 import { TlsJob } from '../../../node/src/reconcile/run.ts';
+import { ISSUER_SETTINGS } from '../../../node/src/reconcile/testing/issuers.ts';
 import { START_MS, testClient, testKit } from '../../../node/src/reconcile/testing/kit.ts';
 import { SimulatedCluster } from '../../../node/src/reconcile/testing/simulated-cluster.ts';
 import { isTrusted } from '../../../node/src/reconcile/testing/trust.ts';
@@ -73,11 +74,7 @@ function configure(tls: Partial<KitTls>, ...clients: KitClient[]): void {
 }
 
 const runTlsJob = () =>
-  new TlsJob(
-    { ...world(), syncClientSecrets: () => job.syncSecrets() },
-    cluster.kit,
-    OPTIONS,
-  ).run();
+  new TlsJob({ ...world(), syncClientSecrets: () => job.passOn() }, cluster.kit, OPTIONS).run();
 
 async function install(tls: Partial<KitTls>, ...clients: KitClient[]): Promise<void> {
   configure(tls, ...clients);
@@ -279,31 +276,36 @@ describe('with certificates', () => {
     expect(new X509Certificate(tls!.cert!).subject).toBe('CN=shop');
   });
 
-  test("those of cert-manager are copied, and reported if they are from another CA than the cluster's", async () => {
-    await install({}, shop);
-    configure({ issuer: 'cert-manager' }, shop);
+  test('those of cert-manager are copied, and hold up a CA rotation until they are replaced', async () => {
+    await install(ISSUER_SETTINGS['cert-manager'], shop);
     provision('shop');
-    expect(await job.syncSecrets()).toEqual([expect.stringContaining('does not exist')]);
-    const { now } = cluster;
-    const ca = await createAuthority('CN=next', { lifetimeDays: 9, now });
-    const wanted = { commonName: 'shop', subjectNames: [], usages: [], lifetimeDays: 9 };
-    const pair = await issueLeaf(await readAuthority(ca), { ...wanted, usages: ['client'] }, now);
-    const issued = { 'tls.crt': pair.certificate, 'tls.key': pair.key, 'ca.crt': ca.certificate };
-    cluster.api.put(SECRETS, {
-      metadata: { name: 'binnacle-client-shop-tls' },
-      data: base64(issued),
-    });
-    expect(await job.syncSecrets()).toEqual([expect.stringContaining('the members reject its')]);
-    const data = base64({
-      ...secret('server-tls'),
-      'ca.crt': secret('server-tls')['ca.crt'] + ca.certificate,
-    });
-    cluster.api.put(SECRETS, { metadata: { name: 'binnacle-server-tls' }, data });
-    expect(await job.syncSecrets()).toEqual([
-      expect.stringContaining('cmctl renew -n c binnacle-client-shop-tls'),
+    expect(await job.syncSecrets()).toEqual([]);
+    const old = secret('shop')['tls.crt']!;
+    expect(old).toBe(secret('client-shop-tls')['tls.crt']);
+    const next = { ...ISSUER_SETTINGS['cert-manager'], caGeneration: 2 };
+    configure(next, shop);
+    const { api } = cluster;
+    const certificate = api.peek(CERTIFICATES, 'binnacle-client-shop-tls')!;
+    api.remove(CERTIFICATES, 'binnacle-client-shop-tls');
+    await expect(runTlsJob()).rejects.toThrow(
+      'clients.shop: its certificate is still from the old CA',
+    );
+    expect(isTrusted(old, secret('server-tls')['ca.crt']!, cluster.now)).toBe(true);
+    api.put(CERTIFICATES, certificate);
+    await runTlsJob();
+    expect(isTrusted(old, secret('server-tls')['ca.crt']!, cluster.now)).toBe(false);
+    expect(cluster.broken).toEqual([]);
+  });
+
+  test('the job fails if a client is left without a working certificate', async () => {
+    await install(ISSUER_SETTINGS['cert-manager'], shop);
+    provision('shop');
+    cluster.api.remove(CERTIFICATES, 'binnacle-client-shop-tls');
+    cluster.api.remove(SECRETS, 'binnacle-client-shop-tls');
+    job.sync = () => job.syncSecrets();
+    expect(await settleClients(job, world(), OPTIONS)).toEqual([
+      expect.stringContaining('clients.shop: it has no working certificate'),
     ]);
-    expect(secret('shop')['tls.crt']).toBe(pair.certificate);
-    expect(secret('shop')['ca.crt']?.match(/BEGIN/g)).toHaveLength(2);
   });
 
   test('a provided one stays with its owner, so the Secret has no key', async () => {

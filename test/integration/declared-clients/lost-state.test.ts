@@ -130,9 +130,8 @@ class Story {
     this.noteRevocations();
     await this.expectClosed();
     if (problem !== undefined) {
-      expect(problem).toMatch(/revoked.*(set commonName|set credentialGeneration to)/);
-      if (client?.commonName) await this.change('raise', 0);
-      else await this.declare({ ...client!, credentialGeneration: Number(/\d+$/.exec(problem)) });
+      expect(problem).toMatch(/revoked.*set commonName/);
+      await this.change('raise', 0);
       expect(await cluster.reconcile()).toEqual([]);
       return this.settle();
     }

@@ -4,21 +4,25 @@ import { NO_CLIENT_STATE, parseClientState, writeClientState } from '../../kuber
 import { testClient } from '../testing/kit.ts';
 import { assignUsers } from './accounts.ts';
 
-/** Generation 0 removes the client. A generation that the job asks for follows the user. */
+/** Generation 0 removes the client. */
 test.each([
-  [false, [1, 2, 1, 2, 0, 1], 'shop, shop.2, shop.2, shop.3, , shop.4'],
-  [true, [1, 2, 1, 2, 3, 0, 3, 4], 'shop, shop.2, shop.2 3, 3, shop.3, , 4, shop.4'],
+  [undefined, [1, 2, 1, 2, 0, 1], 'shop, shop.2, shop.2, shop.3, , shop.4'],
+  [['shop.3'], [1, 2, 1, 2, 0, 1], 'shop, shop.2, shop.2, shop.3, , shop.4'],
+  // Only an increase that may be a retry waits for the successor's certificate.
+  [[], [1, 2, 1, 2, 3, 0, 1], 'shop, shop.2, shop.2, shop.2 shop.3, shop.3, , shop.4'],
 ])(
-  'every increase revokes, and no user returns (cert-manager: %s)',
-  (isNamedByGeneration, generations, expected) => {
+  'every increase revokes, and no user returns (issued: %j)',
+  (issuedUsers, generations, expected) => {
     let { ledger } = NO_CLIENT_STATE;
     const seen = generations.map((credentialGeneration) => {
       const clients =
         credentialGeneration === 0 ? [] : [testClient({ name: 'shop', credentialGeneration })];
-      const result = assignUsers(ledger, { clients, isNamedByGeneration });
+      const declaration = { clients, ...(issuedUsers && { issuedUsers }) };
+      const result = assignUsers(ledger, declaration);
       ledger = result.ledger;
-      expect(assignUsers(ledger, { clients, isNamedByGeneration })).toEqual(result);
-      return [...result.users.values(), ...result.problems.map((text) => text.at(-1))].join(' ');
+      expect(assignUsers(ledger, declaration)).toEqual(result);
+      expect(result.problems.length).toBe(result.successors.size);
+      return [...result.users.values(), ...result.successors.values()].join(' ');
     });
     expect(seen.join(', ')).toBe(expected);
   },

@@ -34,27 +34,30 @@ export interface Account {
 
 export interface Declaration {
   readonly clients: readonly KitClient[];
-  /** Whether the deployment tool names certificates after credentialGeneration, as it does for cert-manager. */
-  readonly isNamedByGeneration?: boolean;
+  /** If certificates take time to be issued: the users that have one. */
+  readonly issuedUsers?: readonly string[];
 }
 
 export interface Assignment {
   readonly ledger: Ledger;
   /** A client whose only certificate is revoked has no user. */
   readonly users: ReadonlyMap<KitClient, string>;
+  /** The users that replace those in `users` once they have a certificate. */
+  readonly successors: ReadonlyMap<KitClient, string>;
   readonly problems: readonly string[];
 }
+
+/** Part of each problem that makes the job fail. */
+export const LOCKED_OUT = 'it has no working certificate';
 
 /**
  * Gives a client a new user when its generation rises, or when it is declared again after its removal,
  * and revokes every user that no client has.
  */
-export function assignUsers(
-  ledger: Ledger,
-  { clients, isNamedByGeneration }: Declaration,
-): Assignment {
+export function assignUsers(ledger: Ledger, { clients, issuedUsers }: Declaration): Assignment {
   const after = new Map([...ledger.keys()].map((user) => [user, REVOKED]));
   const users = new Map<KitClient, string>();
+  const successors = new Map<KitClient, string>();
   const problems: string[] = [];
   const known = [...ledger.keys()].map(splitClientUser);
   for (const client of clients) {
@@ -63,25 +66,31 @@ export function assignUsers(
       0,
       ...known.flatMap((user) => (user.client === name ? user.serial : [])),
     );
-    const isKept = (ledger.get(clientUser(name, newest)) ?? REVOKED) >= generation;
-    const serial = isKept ? newest : Math.max(newest + 1, generation);
+    const current = clientUser(name, newest);
+    const lowest = ledger.get(current) ?? REVOKED;
+    const serial = lowest >= generation ? newest : Math.max(newest + 1, generation);
     const user = commonName || clientUser(name, serial);
     if (ledger.get(user) === REVOKED) {
       problems.push(
-        `clients.${name}: the certificates of ${user} were revoked; issue one with another common name, and set commonName to it`,
+        `clients.${name}: ${LOCKED_OUT}, because those of ${user} were revoked; issue one with another common name, and set commonName to it`,
       );
       continue;
     }
-    if (isNamedByGeneration === true && serial !== generation) {
+    // A generation that was used before may be a retried upgrade, which must not lock the client out.
+    const isRepeated = lowest !== REVOKED && lowest < generation && generation <= newest;
+    if (isRepeated && issuedUsers?.includes(user) === false) {
       problems.push(
-        `clients.${name}: the certificate of generation ${generation} was revoked; set credentialGeneration to ${newest + 1}`,
+        `clients.${name}: ${current} stays valid until cert-manager has issued a certificate for ${user}. Check "kubectl describe certificates"`,
       );
-      if (!isKept) continue;
+      successors.set(client, user);
+      users.set(client, current);
+      after.set(current, lowest);
+      continue;
     }
     users.set(client, user);
     after.set(user, generation);
   }
-  return { ledger: mergeLedgers(after), users, problems };
+  return { ledger: mergeLedgers(after), users, successors, problems };
 }
 
 /** @param problems each starts with `clients.NAME: `, or with `clients: ` if it affects all */

@@ -6,6 +6,7 @@ import type { ClientOptions } from '../../client/index.ts';
 import {
   CLIENT_STATE_FILE,
   CONFIG_MAPS,
+  isKubernetesError,
   mergeLedgers,
   parseClientState,
   writeClientState,
@@ -13,16 +14,17 @@ import {
   type ConfigMap,
   type KitFile,
 } from '../../kubernetes/index.ts';
+import { commonNameOf, type StoredLeaf } from '../certificates.ts';
 import { kitConfigMap, recordConfigMap } from '../names.ts';
-import { isPlaceholder, newestKit, observe, readPolicyMaps } from '../objects.ts';
+import { isPlaceholder, newestKit, observe, readPolicyMaps, type ClientApi } from '../objects.ts';
 import type { Policy } from '../policy.ts';
 import { graceMs, type JobOptions, type JobWorld } from '../run.ts';
-import { readableCertificates, type StoredLeaf } from '../step.ts';
-import { accountOf, assignUsers, passwordOf, withReport, type Declaration } from './accounts.ts';
+import { accountOf, assignUsers, passwordOf, withReport } from './accounts.ts';
+import { declarationOf } from './cert-manager.ts';
 import { AccountKeeper, type KeeperPass } from './keeper.ts';
 import { ensureLogin, ensureSeed, loginSecret, type StoredLogin } from './passwords.ts';
 import { endpointOf, usesPasswords } from './secret-contents.ts';
-import { writeSecrets, type ClientApi } from './secrets.ts';
+import { writeSecrets, type SecretsResult } from './secrets.ts';
 import { ROOT } from './store.ts';
 
 export interface ClientWorld extends Omit<JobWorld, 'query'> {
@@ -81,19 +83,39 @@ export class ClientJob {
 
   /** Writes the Secrets of the clients whose users exist. @returns the problems of individual clients */
   async syncSecrets(): Promise<string[]> {
+    return (await this.writeSecrets()).problems;
+  }
+
+  /** Passes a step of a CA rotation on to the clients' Secrets. */
+  async passOn(): Promise<SecretsResult> {
+    try {
+      return await this.writeSecrets();
+    } catch (error) {
+      // The Deployment writes the same Secrets.
+      if (!isKubernetesError(error, 'Conflict')) throw error;
+      return this.writeSecrets();
+    }
+  }
+
+  private async writeSecrets(): Promise<SecretsResult> {
     const { api, now, print, emitEvent } = this.world;
     const { kit, state } = await this.read();
-    if (kit.clients === undefined) return [];
+    if (kit.clients === undefined) return { written: [], problems: [], awaited: [], writtenMs: 0 };
     const seed = await ensureSeed(api, kit);
-    const targets = [...assignUsers(state.ledger, declarationOf(kit)).users]
+    const { users, successors } = assignUsers(state.ledger, await declarationOf(api, kit, now()));
+    const targets = [...users]
       .filter(([client, user]) => state.users[client.name] === user)
-      .map(([client, user]) => ({ client, account: accountOf(client, user, seed) }));
-    const { written, problems } = await writeSecrets(api, kit, targets, now());
-    for (const message of written) {
+      .map(([client, user]) => ({
+        client,
+        account: accountOf(client, user, seed),
+        successor: successors.get(client),
+      }));
+    const result = await writeSecrets(api, kit, targets, now());
+    for (const message of result.written) {
       print(message);
       await emitEvent({ reason: 'ClientSecretWritten', message });
     }
-    return problems;
+    return result;
   }
 
   close(): void {
@@ -139,18 +161,19 @@ export class ClientJob {
   private async syncStore(kit: KitFile, { maps, state }: Stored): Promise<readonly string[]> {
     const { api, now } = this.world;
     // A revocation is recorded even while the store is down.
-    const { ledger } = assignUsers(state.ledger, declarationOf(kit));
+    const declaration = await declarationOf(api, kit, now());
+    const { ledger } = assignUsers(state.ledger, declaration);
     await this.update(() => ({ ledger }));
     const seed = await ensureSeed(api, kit);
     const login = await ensureLogin(api, kit, seed, maps[0] && now());
-    const { policy, leaves } = (await observe(api, kit)).observed;
+    const { policy, leaves } = (await observe(api, kit, now())).observed;
     if (policy === undefined) throw new NotYet('the TLS policy exists');
     await this.checkBootstrapped(kit);
     const byPassword = usesPasswords(kit, policy);
     const result = await this.keeper
       .sync({
         connection: this.connection(kit, policy, leaves.client, byPassword ? login : undefined),
-        ...declarationOf(kit),
+        ...declaration,
         state: { ...state, ledger },
         seed,
         admin: byPassword ? (login?.user ?? ROOT) : commonNameOf(leaves.client),
@@ -212,16 +235,6 @@ export class ClientJob {
     const reason = isDrift ? 'ClientDriftCorrected' : 'ClientsUpdated';
     await this.world.emitEvent({ reason, message: changes.join('; ') });
   };
-}
-
-const declarationOf = ({ clients = [], tls }: KitFile): Declaration => ({
-  clients,
-  isNamedByGeneration: tls.issuer === 'cert-manager' && tls.mode === 'mutual',
-});
-
-function commonNameOf(leaf: StoredLeaf | undefined): string {
-  const [certificate] = readableCertificates(leaf?.pair.certificate ?? '');
-  return String(certificate?.toLegacyObject().subject.CN ?? '');
 }
 
 const loginAdvice = (kit: KitFile): string =>

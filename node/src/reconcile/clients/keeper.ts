@@ -107,7 +107,7 @@ async function versionOf(client: Client, pass: KeeperPass): Promise<string> {
   const { enabled, authRevision } = await client.auth.status();
   const { header, kvs } = await client.range(LIMITS_PREFIX, { prefix: true, keysOnly: true });
   const limits = kvs.map((kv) => kv.modRevision);
-  const wanted = [pass.clients, pass.isNamedByGeneration, pass.seed, [...pass.state.ledger]];
+  const wanted = [pass.clients, pass.issuedUsers, pass.seed, [...pass.state.ledger]];
   return [
     header.clusterId,
     enabled,

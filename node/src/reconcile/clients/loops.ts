@@ -2,6 +2,7 @@
 import { messageOf } from '../../base/index.ts';
 import { failed } from '../messages.ts';
 import type { JobOptions } from '../run.ts';
+import { LOCKED_OUT } from './accounts.ts';
 import { NotYet, type ClientJob, type ClientWorld } from './job.ts';
 
 const RETRY_MS = 2_000;
@@ -26,8 +27,9 @@ function attempt(job: ClientJob): Promise<Outcome> {
 }
 
 /**
- * One client's problem is only reported, because a failed Job would block the deployment for all.
- * @returns the problems that affect all clients and remain after a reasonable wait
+ * One client's problem is only reported, because a failed Job would block the deployment for all. But
+ * a deployment that locks a client out must not report success.
+ * @returns the problems that make the job fail, after a reasonable wait
  */
 export async function settleClients(
   job: ClientJob,
@@ -46,7 +48,7 @@ export async function settleClients(
     if (wasError && error === undefined) [sinceMs, wasError] = [now().getTime(), false];
     const limitMs = error === undefined ? PROBLEM_WAIT_MS : gateTimeoutMs;
     if (now().getTime() - sinceMs > limitMs) {
-      if (error !== undefined) return problems;
+      if (error !== undefined || text.includes(LOCKED_OUT)) return problems;
       await emitEvent(failed(text));
       return [];
     }

@@ -2,12 +2,7 @@
 // and its certificate is reissued when that one is, by the same CA. A rotation therefore needs no
 // steps of its own for clients.
 import { posix } from 'node:path';
-import {
-  CLIENT_PORT,
-  issuedSecretName,
-  type KitClient,
-  type KitFile,
-} from '../../kubernetes/index.ts';
+import { CLIENT_PORT, type KitClient, type KitFile } from '../../kubernetes/index.ts';
 import {
   bundleOf,
   issueLeaf,
@@ -16,9 +11,10 @@ import {
   type Pair,
   type WantedLeaf,
 } from '../../pki/index.ts';
+import { leafFingerprint, readableCertificates } from '../certificates.ts';
 import { canIssue, chainsTo, problemOf } from '../checks.ts';
 import type { Policy } from '../policy.ts';
-import { leafFingerprint, readableCertificates, type Observed, type StoredLeaf } from '../step.ts';
+import type { Observed } from '../step.ts';
 import type { Account } from './accounts.ts';
 
 /** etcdctl reads certificates only from files. */
@@ -31,18 +27,23 @@ const FILE_VARIABLES = [
 /** A problem with one client, which must not stop the others or the cluster's own certificates. */
 export class ClientProblem extends Error {}
 
-export interface ContentsInput {
-  readonly kit: KitFile;
+export interface SecretTarget {
   readonly client: KitClient;
   readonly account: Account;
+  /** The user that is to replace the account's, and needs a certificate first. */
+  readonly successor: string | undefined;
+}
+
+export interface ContentsInput extends SecretTarget {
+  readonly kit: KitFile;
   readonly policy: Policy;
   readonly observed: Observed;
   /** The Secret's current entries. */
   readonly held: Readonly<Record<string, string>>;
   /** The root certificate's fingerprint when the Secret's certificate was issued. */
   readonly follows: string;
-  /** What cert-manager issued for the client. */
-  readonly issued: StoredLeaf | undefined;
+  /** Gets the certificate from cert-manager, if that is the issuer. */
+  readonly request: (held: Pair | undefined, wanted: WantedLeaf) => Promise<OwnCertificate>;
   readonly now: Date;
 }
 
@@ -51,7 +52,9 @@ export interface Contents {
   readonly follows: string;
   /** Why a certificate was issued, if one was. */
   readonly reason: string | undefined;
-  /** The contents work now, but the operator must act. */
+  /** The contents work now, but cert-manager has yet to replace the certificate. */
+  readonly awaited: string | undefined;
+  /** Why the contents have no working certificate. */
   readonly problem: string | undefined;
 }
 
@@ -65,15 +68,17 @@ export const usesPasswords = ({ tls }: KitFile, { accept }: Policy): boolean =>
 
 /** @throws ClientProblem */
 export async function contentsOf(input: ContentsInput): Promise<Contents> {
-  const { kit, client, account, policy, observed, issued } = input;
+  const { kit, client, account, policy, observed } = input;
   let ca: string | undefined;
   let own: OwnCertificate | undefined;
   if (policy.accept !== 'plain') {
-    const bundles = [observed.leaves.client?.bundle, issued?.bundle];
-    ca = bundleOf(bundles.flatMap((bundle) => readableCertificates(bundle ?? '')));
+    ca = bundleOf(readableCertificates(observed.leaves.client?.bundle));
     if (ca === '') throw new ClientProblem(`Secret ${kit.tls.clientSecret} has no CA yet`);
     if (kit.tls.mode === 'mutual' || policy.accept === 'mutual') own = await certificateOf(input);
   }
+  // An existing Secret still gets the CAs. A new one is not created, so that the client's pods wait.
+  if (own?.problem !== undefined && Object.keys(input.held).length === 0)
+    throw new ClientProblem(own.problem);
   const connection = {
     endpoints: endpointOf(kit, policy),
     ca,
@@ -81,7 +86,13 @@ export async function contentsOf(input: ContentsInput): Promise<Contents> {
     logsIn: usesPasswords(kit, policy),
   };
   const texts = Object.fromEntries(secretEntries(client.secret, account, connection));
-  return { texts, follows: own?.follows ?? '', reason: own?.reason, problem: own?.problem };
+  return {
+    texts,
+    follows: own?.follows ?? '',
+    reason: own?.reason,
+    awaited: own?.awaited,
+    problem: own?.problem,
+  };
 }
 
 export interface SecretConnection extends Partial<Pair> {
@@ -109,26 +120,52 @@ export function secretEntries(
     .set('ETCDCTL_ENDPOINTS', connection.endpoints);
 }
 
-interface OwnCertificate {
-  readonly pair: Pair;
+export interface OwnCertificate {
+  readonly pair: Pair | undefined;
   readonly follows: string;
-  readonly reason?: string;
   readonly problem?: string;
+  readonly reason?: string;
+  readonly awaited?: string;
 }
 
-async function certificateOf(input: ContentsInput): Promise<OwnCertificate | undefined> {
+async function certificateOf(input: ContentsInput): Promise<OwnCertificate> {
   const { issuer, certificateLifetimeDays: lifetimeDays } = input.kit.tls;
-  if (issuer === 'provided') return undefined;
   const commonName = input.account.user;
   const wanted: WantedLeaf = { commonName, subjectNames: [], usages: ['client'], lifetimeDays };
-  return issuer === 'self' ? selfIssued(input, wanted) : copied(input, wanted);
+  const { keys } = input.client.secret;
+  const [certificate, key] = [input.held[keys.certificate], input.held[keys.key]];
+  const pair = certificate === undefined || key === undefined ? undefined : { certificate, key };
+  if (issuer === 'self') return selfIssued(input, pair, wanted);
+  if (issuer === 'cert-manager') return input.request(pair, wanted);
+  // The previous issuer's certificate is kept for as long as it works.
+  const problem = certificateProblem(input, pair, wanted);
+  return { pair: problem === undefined ? pair : undefined, follows: '' };
 }
 
-async function selfIssued(input: ContentsInput, wanted: WantedLeaf): Promise<OwnCertificate> {
-  const { client, held, follows, now } = input;
-  const { authority, leaves } = input.observed;
-  const [certificate, key] = [held[client.secret.keys.certificate], held[client.secret.keys.key]];
-  const pair = certificate === undefined || key === undefined ? undefined : { certificate, key };
+/** The CAs whose client certificates every member accepts. */
+export const acceptedCas = ({ trust }: Observed) =>
+  trust.signers.flatMap(({ ca, role, stage }) =>
+    role === 'client' && stage === 'active' ? ca : [],
+  );
+
+/** Why the members would not accept a certificate as the client's. */
+export function certificateProblem(
+  { observed, now }: Pick<ContentsInput, 'observed' | 'now'>,
+  pair: Pair | undefined,
+  wanted: WantedLeaf,
+): string | undefined {
+  const cas = acceptedCas(observed);
+  if (pair !== undefined && !chainsTo(pair, cas))
+    return 'has a certificate from a CA that the members do not trust';
+  return problemOf(pair && { pair, bundle: bundleOf(cas) }, wanted, now);
+}
+
+async function selfIssued(
+  { observed, follows, now }: ContentsInput,
+  pair: Pair | undefined,
+  wanted: WantedLeaf,
+): Promise<OwnCertificate> {
+  const { authority, leaves } = observed;
   const [root] = readableCertificates(leaves.client?.pair.certificate ?? '');
   // Members certainly trust the CA that issued the root certificate.
   const signer = [authority?.current, authority?.next?.pair].find(
@@ -138,8 +175,9 @@ async function selfIssued(input: ContentsInput, wanted: WantedLeaf): Promise<Own
       readableCertificates(one.certificate).some((ca) => root?.verify(ca.publicKey)),
   );
   if (signer === undefined) {
-    if (pair !== undefined) return { pair, follows };
-    throw new ClientProblem('no certificate can be issued until the CA rotation has completed');
+    if (certificateProblem({ observed, now }, pair, wanted) === undefined) return { pair, follows };
+    const problem = 'no certificate can be issued until step 2 of the CA rotation';
+    return { pair, follows, problem };
   }
   const current = leafFingerprint(leaves.client);
   const reason =
@@ -148,31 +186,4 @@ async function selfIssued(input: ContentsInput, wanted: WantedLeaf): Promise<Own
   if (reason === undefined && pair !== undefined) return { pair, follows };
   const fresh = await issueLeaf(await readAuthority(signer), wanted, now);
   return { pair: fresh, follows: current, ...(reason !== undefined && { reason }) };
-}
-
-function copied(
-  { kit, client, issued, observed, now }: ContentsInput,
-  wanted: WantedLeaf,
-): OwnCertificate {
-  const problem = issued === undefined ? 'does not exist' : problemOf(issued, wanted, now);
-  if (issued === undefined || problem !== undefined)
-    throw new ClientProblem(
-      `its Secret from cert-manager ${problem}. Check "kubectl describe certificates"`,
-    );
-  // cert-manager does not reissue certificates when its CA changes.
-  const advice = `renew it with "cmctl renew -n ${kit.namespace} ${issuedSecretName(kit.name, client.name)}"`;
-  const { server, client: root } = observed.leaves;
-  const issuers = readableCertificates(server?.bundle ?? '').filter((ca) =>
-    chainsTo(issued.pair, [ca]),
-  );
-  if (issuers.length === 0)
-    throw new ClientProblem(
-      `the members reject its certificate, because the issuing CA is not in ca.crt of Secret ${kit.tls.serverSecret}; add that CA, or ${advice}`,
-    );
-  const own = { pair: issued.pair, follows: '' };
-  if (root === undefined || chainsTo(root.pair, issuers)) return own;
-  return {
-    ...own,
-    problem: `its certificate and the cluster's are from different CAs; before you remove the old CA, ${advice}`,
-  };
 }

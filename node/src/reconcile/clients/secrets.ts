@@ -6,32 +6,25 @@ import {
   SECRETS,
   clientRoleName,
   isKubernetesError,
-  issuedSecretName,
   runTimeMetadata,
   type KitClient,
   type KitFile,
-  type KubernetesApi,
   type ObjectName,
   type Secret,
 } from '../../kubernetes/index.ts';
 import { base64 } from '../act.ts';
-import { observe, storedLeaf, textsOf, type Api } from '../objects.ts';
-import type { Account } from './accounts.ts';
-import { ClientProblem, contentsOf, type Contents } from './secret-contents.ts';
-
-export type ClientApi = Api & Pick<KubernetesApi, 'apply'>;
+import { WRITTEN_AT, observe, textsOf, writtenAt, type Api, type ClientApi } from '../objects.ts';
+import { requestCertificate } from './cert-manager.ts';
+import { ClientProblem, contentsOf, type Contents, type SecretTarget } from './secret-contents.ts';
 
 const OWNER = 'binnacle.dev/client';
 const FOLLOWS = 'binnacle.dev/issued-with';
 
-export interface SecretTarget {
-  readonly client: KitClient;
-  readonly account: Account;
-}
-
 export interface SecretsResult {
   readonly written: string[];
   readonly problems: string[];
+  readonly awaited: string[];
+  writtenMs: number;
 }
 
 /** @throws KubernetesError if the API server is unavailable, or another run wrote a Secret first */
@@ -41,7 +34,7 @@ export async function writeSecrets(
   targets: readonly SecretTarget[],
   now: Date,
 ): Promise<SecretsResult> {
-  const result: SecretsResult = { written: [], problems: [] };
+  const result: SecretsResult = { written: [], problems: [], awaited: [], writtenMs: 0 };
   const attempt = async ({ client }: SecretTarget, work: () => Promise<unknown>) => {
     try {
       await work();
@@ -54,7 +47,7 @@ export async function writeSecrets(
   for (const target of targets)
     await attempt(target, async () => found.set(target, await ownSecret(api, kit, target.client)));
   if (found.size === 0) return result;
-  const { observed } = await observe(api, kit);
+  const { observed } = await observe(api, kit, now);
   const { policy } = observed;
   if (policy === undefined) return result;
   // Concurrently, because a webhook that is down can delay a write for 30 seconds.
@@ -62,13 +55,20 @@ export async function writeSecrets(
     attempt(target, async () => {
       const held = before === undefined ? {} : textsOf(before);
       const follows = before?.metadata.annotations?.[FOLLOWS] ?? '';
-      const issued = await issuedFor(api, kit, target.client);
-      const input = { ...target, kit, policy, observed, held, follows, issued, now };
-      const contents = await contentsOf(input);
+      const input = { ...target, kit, policy, observed, held, follows, now };
+      const contents = await contentsOf({
+        ...input,
+        request: (pair, wanted) => requestCertificate(api, input, pair, wanted),
+      });
       if (contents.problem !== undefined)
         result.problems.push(`clients.${target.client.name}: ${contents.problem}`);
-      if (isDeepStrictEqual(contents.texts, held)) return;
-      await save(api, kit, target.client, before, contents);
+      if (contents.awaited !== undefined)
+        result.awaited.push(`clients.${target.client.name}: ${contents.awaited}`);
+      const isSame = isDeepStrictEqual(contents.texts, held);
+      if (!isSame) await save(api, kit, target.client, before, contents, now);
+      const at = isSame ? writtenAt(before) : now;
+      result.writtenMs = Math.max(result.writtenMs, at?.getTime() ?? 0);
+      if (isSame) return;
       const { namespace, name } = placeOf(kit, target.client);
       const reason = contents.reason ?? changedKeys(held, contents.texts);
       result.written.push(`wrote Secret ${namespace}/${name} (${reason})`);
@@ -76,7 +76,8 @@ export async function writeSecrets(
   );
   await Promise.allSettled(writes);
   await Promise.all(writes);
-  return { written: result.written.sort(), problems: result.problems.sort() };
+  const problems = [...result.problems, ...result.awaited].sort();
+  return { ...result, written: result.written.sort(), problems };
 }
 
 const placeOf = (kit: KitFile, { namespace, secret }: KitClient): ObjectName => ({
@@ -97,21 +98,20 @@ async function ownSecret(api: Api, kit: KitFile, client: KitClient): Promise<Sec
   );
 }
 
-async function issuedFor(api: Api, { name, namespace, tls }: KitFile, client: KitClient) {
-  if (tls.issuer !== 'cert-manager') return undefined;
-  const place = { namespace, name: issuedSecretName(name, client.name) };
-  return storedLeaf(await api.find(SECRETS, place));
-}
-
 async function save(
   api: ClientApi,
   kit: KitFile,
   client: KitClient,
   before: Secret | undefined,
   { texts, follows }: Contents,
+  now: Date,
 ): Promise<unknown> {
   const data = base64(texts);
-  const marks = { [OWNER]: ownerOf(kit, client), [FOLLOWS]: follows };
+  const marks = {
+    [OWNER]: ownerOf(kit, client),
+    [FOLLOWS]: follows,
+    [WRITTEN_AT]: now.toISOString(),
+  };
   if (before !== undefined) {
     const annotations = { ...before.metadata.annotations, ...marks };
     return api.replace(SECRETS, { ...before, metadata: { ...before.metadata, annotations }, data });

@@ -12,7 +12,7 @@ import type { Api } from '../objects.ts';
 export class Crash extends Error {}
 
 export interface Asked {
-  readonly verb: 'get' | 'create' | 'update' | 'patch';
+  readonly verb: 'get' | 'create' | 'update' | 'patch' | 'delete';
   readonly group: string;
   readonly plural: string;
   readonly name: string;
@@ -71,6 +71,16 @@ export class MemoryApi implements Api {
       if (before === undefined) throw new KubernetesError(404, 'NotFound', name, 'patch');
       return this.put(of, merged(before, body) as T); // an object stays an object
     });
+  }
+
+  delete(of: Resource<KubernetesObject>, { name }: ObjectName): Promise<boolean> {
+    this.note('delete', of, name);
+    return this.write(() => this.objects.delete(keyOf(of, name)));
+  }
+
+  all<T extends KubernetesObject>(of: Resource<T>): T[] {
+    const keys = [...this.objects.keys()].filter((key) => key.startsWith(keyOf(of, '')));
+    return keys.map((key) => this.objects.get(key) as T); // stored under this resource by `put`
   }
 
   peek<T extends KubernetesObject>(of: Resource<T>, name: string): T | undefined {

@@ -12,6 +12,7 @@ import {
   recordConfigMap,
   secretNames,
 } from '../names.ts';
+import { issuerSecrets } from '../objects.ts';
 import { MAX_MEMBERS } from '../../kubernetes/index.ts';
 
 /** A rule of rbac.authorization.k8s.io/v1. */
@@ -27,6 +28,7 @@ export function rbacRulesOf(kit: KitFile): Rule[] {
   const ordinals = Array.from({ length: MAX_MEMBERS }, (_, i) => i);
   const leaves = Object.values(secretNames(kit));
   const isOwn = kit.tls.issuer === 'self';
+  const reissues = kit.tls.issuer === 'cert-manager' ? ['delete'] : [];
   const core = (resources: string, verbs: string[], resourceNames?: string[]): Rule => ({
     apiGroups: [''],
     resources: [resources],
@@ -37,12 +39,9 @@ export function rbacRulesOf(kit: KitFile): Rule[] {
     core('configmaps', ['get'], [kitConfigMap(kit), recordConfigMap(kit)]),
     core('configmaps', ['get', 'update'], [policyConfigMap(kit), policyCopyConfigMap(kit)]),
     core('configmaps', ['create']),
-    ...(isOwn
-      ? [
-          core('secrets', ['get', 'update'], [authoritySecret(kit), ...leaves]),
-          core('secrets', ['create']),
-        ]
-      : [core('secrets', ['get'], leaves)]),
+    core('secrets', ['get', 'update'], [...(isOwn ? [authoritySecret(kit)] : []), ...leaves]),
+    core('secrets', ['create']),
+    ...(isOwn ? [] : [core('secrets', ['get', ...reissues], issuerSecrets(kit))]),
     core(
       'pods',
       ['get', 'patch', 'delete'],

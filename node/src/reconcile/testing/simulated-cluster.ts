@@ -1,5 +1,6 @@
 // Simulated members and clients that load the job's Secrets and policy late, in any order, and
 // restart at random. After each change, the simulation checks that all of them can still connect.
+import { isDeepStrictEqual } from 'node:util';
 import {
   CONFIG_MAPS,
   PODS,
@@ -8,15 +9,22 @@ import {
   type KitFile,
   type Secret,
 } from '../../kubernetes/index.ts';
-import { certificatesOf, fingerprintOf } from '../../pki/index.ts';
-import { samePolicy, strictestFirst } from '../../config/tls-policy.ts';
+import { fingerprintOf } from '../../pki/index.ts';
+import {
+  mergeRetirements,
+  samePolicy,
+  strictestFirst,
+  type Retirements,
+} from '../../config/tls-policy.ts';
+import { idOf, readableCertificates } from '../certificates.ts';
 import type { MemberReport } from '../gates.ts';
 import { parsePolicy, type Policy } from '../policy.ts';
+import { CertManager } from './cert-manager.ts';
 import { MemoryApi } from './memory-api.ts';
 import { isTrusted, type Side } from './trust.ts';
 
 /** Coarse, because each check takes a few milliseconds. */
-const STEP_MS = 5000;
+const STEP_MS = 15_000;
 
 export interface Member {
   readonly ordinal: number;
@@ -24,6 +32,7 @@ export interface Member {
   policy: Policy | undefined;
   server: Side | undefined;
   peer: Side | undefined;
+  retirements: Retirements;
   /** The scheme of its own URLs. Undefined before it joins. */
   scheme: Policy['advertise'] | undefined;
   /** The scheme of each peer's URL, as known to this member. */
@@ -31,7 +40,11 @@ export interface Member {
 }
 
 export interface Client {
+  /** The Secret that it mounts. */
+  readonly name: string;
   secret: Side | undefined;
+  /** Since when the Secret has been newer than what it has loaded. */
+  staleSinceMs?: number | undefined;
 }
 
 export interface SimulationOptions {
@@ -42,23 +55,31 @@ export interface SimulationOptions {
   readonly clientGraceMs: number;
 }
 
+export const casOf = (side: Side | undefined): string[] =>
+  readableCertificates(side?.bundle).map(idOf);
+
 export class SimulatedCluster {
   readonly api = new MemoryApi();
   readonly members = new Map<number, Member>();
-  readonly clients: Client[] = [1, 2].map(() => ({ secret: undefined }));
+  readonly certManager = new CertManager(this.api);
+  clients: Client[] = [];
+  /** The IDs of CAs that a completed rotation has replaced. */
+  readonly retiredCas = new Set<string>();
   /** Invariant violations. Must stay empty. */
   readonly broken: string[] = [];
   nowMs: number;
   kit: KitFile;
   private readonly options: SimulationOptions;
-  private clientSecret: { text: string; sinceMs: number } = { text: '', sinceMs: 0 };
 
   constructor(kit: KitFile, options: SimulationOptions) {
     this.kit = kit;
     this.options = options;
     this.nowMs = options.startMs;
     this.configure(kit);
-    this.api.onWrite = () => this.check();
+    this.api.onWrite = () => {
+      this.noteStaleClients();
+      this.check();
+    };
   }
 
   get now(): Date {
@@ -69,6 +90,12 @@ export class SimulatedCluster {
   configure(kit: KitFile): void {
     const { namespace, name } = kit;
     this.kit = kit;
+    this.certManager.deploy(kit);
+    const secrets = [kit.tls.clientSecret, ...(kit.clients ?? []).map(({ secret }) => secret.name)];
+    this.clients = secrets.flatMap((secret) => {
+      const running = this.clients.filter((client) => client.name === secret);
+      return running.length > 0 ? running : [1, 2].map(() => ({ name: secret, secret: undefined }));
+    });
     this.api.put(CONFIG_MAPS, {
       metadata: { namespace, name: `${name}-config` },
       data: { 'kit.json': JSON.stringify(kit) },
@@ -94,6 +121,7 @@ export class SimulatedCluster {
       policy: undefined,
       server: undefined,
       peer: undefined,
+      retirements: mergeRetirements([]),
       scheme: undefined,
       known: new Map(),
     };
@@ -108,6 +136,7 @@ export class SimulatedCluster {
 
   restart(member: Member): void {
     Object.assign(member, { isUp: true, policy: undefined, server: undefined, peer: undefined });
+    member.retirements = mergeRetirements([]);
     this.load(member);
   }
 
@@ -117,8 +146,8 @@ export class SimulatedCluster {
     if (member?.isUp !== true) return Promise.reject(new Error('connection refused'));
     const loaded = (side: Side | undefined) =>
       side && {
-        leaf: fingerprintOf(certificatesOf(side.pair.certificate)[0]!),
-        trust: certificatesOf(side.bundle).map(fingerprintOf),
+        leaf: fingerprintOf(readableCertificates(side.pair.certificate)[0]!),
+        trust: readableCertificates(side.bundle).map(fingerprintOf),
       };
     const { name } = this.kit;
     const knownPeerUrls = [...member.known].map(([i, scheme]) => `${scheme}://${name}-${i}.x:2380`);
@@ -133,15 +162,17 @@ export class SimulatedCluster {
   }
 
   /** Advances the time and triggers random events. */
-  sleep(milliseconds: number): Promise<void> {
+  async sleep(milliseconds: number): Promise<void> {
+    this.noteStaleClients();
     this.nowMs += Math.max(milliseconds, STEP_MS);
-    for (let happenings = 0; happenings < 5; happenings++) this.happen();
+    await this.certManager.issue(this.now, () => this.options.random() < 0.7);
+    for (let happenings = 0; happenings < 15; happenings++) this.happen();
     for (const client of this.clients) {
-      const isLate = this.nowMs - this.clientSecret.sinceMs >= this.options.clientGraceMs * 0.9;
+      const isLate =
+        this.nowMs - (client.staleSinceMs ?? this.nowMs) >= this.options.clientGraceMs * 0.9;
       if (isLate || this.options.random() < 0.02) this.loadClient(client);
     }
     this.check();
-    return Promise.resolve();
   }
 
   /** Starts every member and lets everyone load the latest data. */
@@ -179,8 +210,12 @@ export class SimulatedCluster {
     const copies = ['tls', 'tls-copy']
       .map((suffix) => this.api.peek(CONFIG_MAPS, `${this.kit.name}-${suffix}`))
       .flatMap((map) => parsePolicy(map?.data?.['policy.json'] ?? '') ?? []);
+    member.retirements = mergeRetirements([member.retirements, ...copies]);
     if (what !== 'policy') {
-      member[what] = this.side(this.kit.tls[`${what}Secret`]) ?? member[what];
+      const side = this.side(this.kit.tls[`${what}Secret`]);
+      const pair = side?.pair.certificate === '' ? member[what]?.pair : side?.pair;
+      const isRetired = casOf(side).some((id) => member.retirements.retiredCas.includes(id));
+      if (side !== undefined && pair !== undefined && !isRetired) member[what] = { ...side, pair };
       return;
     }
     const [first, other] = copies.sort(strictestFirst);
@@ -202,7 +237,18 @@ export class SimulatedCluster {
   }
 
   private loadClient(client: Client): void {
-    client.secret = this.side(this.kit.tls.clientSecret) ?? client.secret;
+    client.secret = this.loadable(client);
+    client.staleSinceMs = undefined;
+  }
+
+  /** No job could protect a client that loads an old copy of its Secret, so these do not. */
+  private loadable({ name, secret }: Client): Side | undefined {
+    const side = this.side(name);
+    return side === undefined || this.trustsRetired(side) ? secret : side;
+  }
+
+  trustsRetired(side: Side | undefined): boolean {
+    return casOf(side).some((id) => this.retiredCas.has(id));
   }
 
   side(name: string): Side | undefined {
@@ -213,11 +259,17 @@ export class SimulatedCluster {
     return { pair, bundle: text('ca.crt') };
   }
 
+  private noteStaleClients(): void {
+    for (const client of this.clients)
+      if (!isDeepStrictEqual(this.loadable(client), client.secret))
+        client.staleSinceMs ??= this.nowMs;
+  }
+
   private check(): void {
-    const text = JSON.stringify(this.api.peek(SECRETS, this.kit.tls.clientSecret)?.data ?? '');
-    if (text !== this.clientSecret.text) this.clientSecret = { text, sinceMs: this.nowMs };
     const up = [...this.members.values()].filter((one) => one.isUp && one.policy !== undefined);
     for (const to of up) {
+      if ([to.server, to.peer].some((side) => this.trustsRetired(side)))
+        this.note(`member ${to.ordinal} trusts a retired CA`);
       for (const from of up) if (from !== to) this.note(this.peerProblem(from, to));
       for (const client of this.clients) this.note(this.clientProblem(client, to));
     }
@@ -243,14 +295,22 @@ export class SimulatedCluster {
     return undefined;
   }
 
-  private clientProblem({ secret }: Client, to: Member): string | undefined {
+  private clientProblem({ name, secret }: Client, to: Member): string | undefined {
     const accept = to.policy?.accept;
-    if (secret === undefined || accept === 'plain' || to.server === undefined) return undefined;
+    if (
+      secret === undefined ||
+      secret.bundle === '' ||
+      accept === 'plain' ||
+      to.server === undefined
+    )
+      return undefined;
     if (to.scheme === 'http') return undefined; // the client uses plaintext too
-    const names = `client to ${to.ordinal} (accepts ${accept})`;
+    const names = `client of ${name} to ${to.ordinal} (accepts ${accept})`;
     if (!isTrusted(to.server.pair.certificate, secret.bundle, this.now))
       return `${names}: the client does not trust it`;
-    const isShown = accept !== 'server';
+    // With provided Secrets, a declared client has a certificate of its own.
+    const isOwn = this.kit.tls.issuer === 'provided' && name !== this.kit.tls.clientSecret;
+    const isShown = accept !== 'server' && !isOwn && secret.pair.certificate !== '';
     if (isShown && !isTrusted(secret.pair.certificate, to.server.bundle, this.now))
       return `${names}: it does not trust the client`;
     return undefined;

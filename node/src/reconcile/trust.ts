@@ -1,0 +1,144 @@
+// trust.json: the CAs that sign the cluster's certificates, and how far each is in its rotation. It is
+// stored with the TLS policy, so that no issuer and no old copy of a Secret can change it.
+import { createHash, type X509Certificate } from 'node:crypto';
+import { mergeRetirements, type Retirements } from '../config/tls-policy.ts';
+import { bundleOf, fingerprintOf } from '../pki/index.ts';
+import { hasCa, idOf, newestCopies, readableCertificates, type Leaves } from './certificates.ts';
+import { anchorsOf } from './checks.ts';
+import { ROLES, byRole, type Role } from './names.ts';
+
+export const TRUST_KEY = 'trust.json';
+
+/**
+ * `pending`: in ca.crt, but not every member and client has loaded it. `active`: its certificates may
+ * be presented. `removed`: leaving ca.crt, and retired once no Secret contains it.
+ */
+const STAGES = ['pending', 'active', 'removed'] as const;
+
+/** A CA for the certificates of one role. Provided Secrets can have a different CA for each. */
+export interface Signer {
+  readonly ca: X509Certificate;
+  readonly role: Role;
+  readonly stage: (typeof STAGES)[number];
+  /** tls.issuer and tls.caGeneration when the CA was first seen. */
+  readonly issuer: string;
+  readonly generation: number;
+}
+
+export interface Trust extends Retirements {
+  /** Increases with each step. The Secrets are annotated with it, which reveals an outdated record. */
+  readonly serial: number;
+  readonly signers: readonly Signer[];
+}
+
+type Stored = Pick<Trust, 'serial' | 'signers'>;
+type Origin = Pick<Signer, 'issuer' | 'generation'>;
+
+export const signerOf = ({ signers }: Stored, ca: X509Certificate, role?: Role) =>
+  signers.find((one) => idOf(one.ca) === idOf(ca) && one.role === (role ?? one.role));
+
+/** Whether certificates that chain to these CAs may be presented. */
+export const areActive = (trust: Trust, cas: readonly X509Certificate[], role: Role): boolean =>
+  cas.length > 0 && cas.every((ca) => signerOf(trust, ca, role)?.stage === 'active');
+
+const keyIdOf = ({ publicKey }: X509Certificate): string =>
+  createHash('sha256')
+    .update(publicKey.export({ type: 'spki', format: 'der' }))
+    .digest('hex');
+
+/** How a retired CA is listed. Releases before 0.5 list and check only fingerprints. */
+export const marksOf = (ca: X509Certificate): string[] => [
+  idOf(ca),
+  fingerprintOf(ca),
+  keyIdOf(ca),
+];
+
+const isListed = ({ retiredCas }: Retirements, ca: X509Certificate): boolean =>
+  retiredCas.includes(idOf(ca)) || retiredCas.includes(fingerprintOf(ca));
+
+/** Whether a CA of any name, in use or retired, has had this key. */
+export const isUsedKey = ({ signers, retiredCas }: Trust, ca: X509Certificate): boolean =>
+  retiredCas.includes(keyIdOf(ca)) || signers.some((one) => one.ca.publicKey.equals(ca.publicKey));
+
+export const isRetired = (trust: Trust, ca: X509Certificate): boolean =>
+  isListed(trust, ca) || signerOf(trust, ca)?.stage === 'removed';
+
+/** Returns undefined if the text is invalid. */
+export function parseTrust(text: string | undefined): Stored | undefined {
+  try {
+    const json = JSON.parse(text ?? '') as { serial: number; signers: StoredSigner[] }; // checked below
+    const signers = json.signers.flatMap(({ ca: pem, role, stage, issuer, generation }) =>
+      readableCertificates(pem).map((ca) => ({ ca, role, stage, issuer, generation })),
+    );
+    const isValid = ({ role, stage, generation }: Signer) =>
+      ROLES.includes(role) && STAGES.includes(stage) && Number.isSafeInteger(generation);
+    if (!Number.isSafeInteger(json.serial) || !signers.every(isValid)) return undefined;
+    return { serial: json.serial, signers };
+  } catch {
+    return undefined;
+  }
+}
+
+type StoredSigner = Omit<Signer, 'ca'> & { readonly ca: string };
+
+export function writeTrust({ serial, signers }: Stored): string {
+  const stored = signers.map(({ role, stage, issuer, generation, ca }): StoredSigner => {
+    return { role, stage, issuer, generation, ca: bundleOf([ca]) };
+  });
+  return JSON.stringify({ serial, signers: stored });
+}
+
+export interface TrustSources {
+  readonly copies: readonly Stored[];
+  readonly retirements: Retirements;
+  readonly leaves: Leaves;
+  /** For CAs that are in use but not recorded. */
+  readonly origin: Origin;
+  readonly now: Date;
+}
+
+/**
+ * Combines the record with what the Secrets show, because either can be missing or outdated. A Secret
+ * that trusts a retired CA counts as missing, as it does for the members.
+ */
+export function trustFrom(sources: TrustSources): { trust: Trust; leaves: Leaves } {
+  const { copies, retirements, origin, now } = sources;
+  const leaves = byRole((role) => {
+    const leaf = sources.leaves[role];
+    const isOld = readableCertificates(leaf?.bundle).some((ca) => isListed(retirements, ca));
+    return isOld ? undefined : leaf;
+  });
+  const held = ROLES.flatMap((role) => readableCertificates(leaves[role]?.bundle));
+  const [record] = copies.toSorted((a, b) => b.serial - a.serial);
+  const serial = Math.max(record?.serial ?? 0, ...ROLES.map((role) => leaves[role]?.serial ?? 0));
+  const isCurrent = record?.serial === serial;
+  const recorded = (record?.signers ?? []).filter(({ ca }) => !isListed(retirements, ca));
+  const gone = recorded.filter(
+    ({ ca, stage }) =>
+      (stage === 'removed' || (stage === 'active' && !isCurrent)) && !hasCa(held, ca),
+  );
+  const signers = recorded.filter((one) => !gone.includes(one));
+  for (const role of ROLES) {
+    const leaf = leaves[role];
+    if (leaf === undefined) continue;
+    const trusted = readableCertificates(leaf.bundle);
+    const anchors = anchorsOf(leaf.pair, trusted);
+    // Without a record, any other CA may belong to a rotation that is under way.
+    for (const ca of isCurrent ? anchors : trusted)
+      if (signerOf({ serial, signers }, ca, role) === undefined)
+        signers.push({ ca, role, stage: hasCa(anchors, ca) ? 'active' : 'pending', ...origin });
+  }
+  const newest = newestCopies([...held, ...signers.map(({ ca }) => ca)], now);
+  const retiredCas = gone.flatMap(({ ca }) => marksOf(ca));
+  return {
+    leaves,
+    trust: {
+      ...mergeRetirements([retirements, { ...retirements, retiredCas }]),
+      serial,
+      signers: signers.map((one) => ({
+        ...one,
+        ca: newest.find((ca) => idOf(ca) === idOf(one.ca)) ?? one.ca,
+      })),
+    },
+  };
+}
