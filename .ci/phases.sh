@@ -5,7 +5,7 @@
 # during earlier phases, so it must not write to the checkout.
 
 DEFAULT_PHASES=(unit processes conformance clients robustness kubeadm compat kind pulumi simulation fuzz)
-SLOW_PHASES=(bench kubernetes image package helm kit)
+SLOW_PHASES=(bench kubernetes certificates image package helm kit)
 # These are deterministic, so they can run at idle priority while other phases wait for their members.
 IDLE_PHASES=(simulation fuzz)
 
@@ -218,6 +218,18 @@ phase_kubernetes() {
   else
     echo "skipped: leader kills under a cluster with nodes, which requires the cluster scripts"
   fi
+}
+
+prepare_certificates() {
+  require_go
+  require_history
+  step test/kubernetes/cert-manager/build.sh
+}
+
+phase_certificates() {
+  local programs=(kube-apiserver kube-controller-manager kubectl)
+  if has_shared kubernetes; then "$shared/kubernetes/install.sh" "${programs[@]}"; else require "${programs[@]}"; fi
+  "$node" test/kubernetes/cert-manager/run.ts
 }
 
 phase_image() {

@@ -30,6 +30,7 @@ jobs:
           - kubeadm
           - kit
           - kubernetes image
+          - certificates
     steps:
       - uses: actions/checkout@v5
         with:
@@ -48,10 +49,12 @@ jobs:
         uses: pulumi/actions@v6
       - if: matrix.phases == 'pulumi'
         run: sudo apt-get update -qq
-      - if: startsWith(matrix.phases, 'kubernetes')
-        name: Install kube-apiserver
+      - if: startsWith(matrix.phases, 'kubernetes') || matrix.phases == 'certificates'
+        name: Install kube-apiserver and kube-controller-manager
         run: |
-          curl -fsSLo "$RUNNER_TEMP/kube-apiserver" https://dl.k8s.io/v1.36.3/bin/linux/amd64/kube-apiserver
-          sudo install "$RUNNER_TEMP/kube-apiserver" /usr/local/bin
+          for name in kube-apiserver kube-controller-manager; do
+            curl -fsSLo "$RUNNER_TEMP/$name" "https://dl.k8s.io/v1.36.3/bin/linux/amd64/$name"
+            sudo install "$RUNNER_TEMP/$name" /usr/local/bin
+          done
       # The runner image includes Docker, Buildah, kind and kubectl.
       - run: .ci/run ${{ github.event_name == 'schedule' && '--all' || '' }} ${{ matrix.phases }}

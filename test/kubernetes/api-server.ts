@@ -12,6 +12,8 @@ const binDir = join(
   'bin',
 );
 
+export const kubernetesProgram = (name: string): string => findProgram(name, binDir);
+
 export function exitWithoutApiServer(): void {
   if (existsSync(findProgram('kube-apiserver', binDir))) return;
   console.log(`skipped: kube-apiserver is neither on PATH nor in ${binDir}`);
@@ -83,6 +85,14 @@ export class ApiServer implements AsyncDisposable {
     );
     if (outcome.code !== 0) throw new Error(`kubectl ${args.join(' ')}: ${outcome.stderr}`);
     return outcome.stdout;
+  }
+
+  /** Serves the API without TLS or credentials until this process exits. @returns its URL */
+  async proxy(user?: string): Promise<string> {
+    const args = [...this.#connection, 'proxy', '--port=0', ...(user ? [`--as=${user}`] : [])];
+    const proxy = new Background(findProgram('kubectl', binDir), args);
+    const output = await proxy.until((text) => /:\d+\n/.test(text), 120_000);
+    return `http://${output.trim().split(' ').at(-1)}`;
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

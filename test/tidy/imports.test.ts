@@ -107,6 +107,7 @@ const DIRECTORIES: Record<string, readonly string[]> = {
   'test/kubernetes': [
     'test/conformance',
     'test/chaos',
+    ...['test/integration', 'pki', 'reconcile'],
     'infra',
     'images',
     'base',
@@ -207,6 +208,7 @@ const ENTRIES = new Map([
   ['test/kubernetes/kit/run.ts', '.ci/run'],
   ['test/kubernetes/kind/run.ts', '.ci/run'],
   ['test/kubernetes/kubeadm/run.ts', '.ci/run'],
+  ['test/kubernetes/cert-manager/run.ts', '.ci/run'],
   ['test/package/run.ts', 'npm run test:package'],
   ['images/npm/build.ts', 'images/npm/prepare.sh'],
   ['images/npm/as-installed.ts', 'npm run test:all, npm run conformance'],

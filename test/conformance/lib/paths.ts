@@ -35,6 +35,7 @@ export function oracle(
     | 'helm'
     | 'helm4'
     | 'versitygw'
+    | 'cert-manager'
     | 'cosign'
     | 'registry',
 ): string {

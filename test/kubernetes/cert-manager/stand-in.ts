@@ -1,0 +1,137 @@
+// Makes the same changes under the real cert-manager and under the stand-in of the default tests, and
+// compares what each does to its Secrets.
+import assert from 'node:assert/strict';
+import { CERTIFICATES, SECRETS, type Secret } from '../../../node/src/kubernetes/index.ts';
+import { createAuthority } from '../../../node/src/pki/index.ts';
+import { sleep } from '../../../node/src/platform/testing/waiting.ts';
+import { base64 } from '../../../node/src/reconcile/act.ts';
+import { leafCertificate, readableCertificates } from '../../../node/src/reconcile/certificates.ts';
+import { storedLeaf } from '../../../node/src/reconcile/objects.ts';
+import {
+  CertManager,
+  type CertificateSpec,
+} from '../../../node/src/reconcile/testing/cert-manager.ts';
+import { MemoryApi } from '../../../node/src/reconcile/testing/memory-api.ts';
+import { caIssuer, type ControlPlane } from './control-plane.ts';
+
+const namespace = 'stand-in';
+
+interface World {
+  /** Without a spec, deletes the Certificate. */
+  declare(name: string, spec?: CertificateSpec): Promise<unknown>;
+  /** Without data, deletes the Secret. */
+  write(name: string, data?: Secret['data']): Promise<unknown>;
+  read(name: string): Promise<Secret | undefined>;
+  settle(): Promise<void>;
+}
+
+export async function compareStandIn(plane: ControlPlane): Promise<void> {
+  await plane.server.kubectl(['create', 'namespace', namespace]);
+  const selfSigned = { ...caIssuer('selfsigned'), spec: { selfSigned: {} } };
+  await plane.apply(namespace, selfSigned, caIssuer('ca'), caIssuer('other'));
+  assert.deepEqual(await historyOf(standIn()), await historyOf(real(plane)));
+}
+
+async function historyOf(world: World): Promise<string[]> {
+  const secretTemplate = { labels: { app: 'test' } };
+  const ca = {
+    secretName: 'ca',
+    commonName: 'CA',
+    isCA: true,
+    duration: '2400h',
+    secretTemplate,
+    issuerRef: { name: 'selfsigned' },
+  };
+  const leaf = {
+    secretName: 'leaf',
+    commonName: 'a',
+    duration: '240h',
+    secretTemplate,
+    issuerRef: { name: 'ca' },
+  };
+  const pair = await createAuthority('CN=Other', { lifetimeDays: 90, now: new Date() });
+  const other = base64({ 'tls.crt': pair.certificate, 'tls.key': pair.key });
+  const history: string[] = [];
+  const describe = describer();
+  const after = async (change: string, work: Promise<unknown>) => {
+    await work;
+    await world.settle();
+    const secrets = await Promise.all(['ca', 'leaf', 'moved'].map((name) => world.read(name)));
+    history.push(`${change}: ${secrets.map(describe).join(' | ')}`);
+  };
+  await world.write('other', other);
+  await after(
+    'a CA over another one',
+    world.write('ca', other).then(() => world.declare('ca', ca)),
+  );
+  await after('a certificate', world.declare('leaf', leaf));
+  const first = await world.read('leaf');
+  await after('its Secret is deleted', world.write('leaf'));
+  await after('an old copy is put back', world.write('leaf', first?.data));
+  await after('the CA is renewed', world.declare('ca', { ...ca, duration: '4800h' }));
+  await after('another name', world.declare('leaf', { ...leaf, commonName: 'b' }));
+  await after("the CA's Secret is deleted", world.write('ca'));
+  await after('its Secret is deleted again', world.write('leaf'));
+  await after('another issuer', world.declare('leaf', { ...leaf, issuerRef: { name: 'other' } }));
+  await after('another Secret', world.declare('leaf', { ...leaf, secretName: 'moved' }));
+  await after('the Certificate is deleted', world.declare('leaf'));
+  return history;
+}
+
+/** Numbers keys and certificates in the order in which they appear. */
+function describer(): (secret: Secret | undefined) => string {
+  const seen: string[] = [];
+  const numberOf = (text: string) => seen.indexOf(text) + 1 || seen.push(text);
+  return (secret) => {
+    const leaf = storedLeaf(secret);
+    const certificate = leafCertificate(leaf);
+    if (leaf === undefined || certificate === undefined) return 'none';
+    const key = certificate.publicKey.export({ type: 'spki', format: 'pem' }).toString();
+    const cas = readableCertificates(leaf.bundle).map((ca) => numberOf(ca.fingerprint256));
+    const label = secret?.metadata.labels?.['app'];
+    return `${certificate.subject} #${numberOf(certificate.fingerprint256)}, key #${numberOf(key)}, ca.crt #${cas.join()}, ${leaf.issuedBy}, ${label}`;
+  };
+}
+
+function standIn(): World {
+  const api = new MemoryApi();
+  const certManager = new CertManager(api);
+  return {
+    declare: (name, spec) =>
+      Promise.resolve(
+        spec ? api.put(CERTIFICATES, { metadata: { name }, spec }) : api.remove(CERTIFICATES, name),
+      ),
+    write: (name, data) => {
+      const { metadata = { name } } = api.peek(SECRETS, name) ?? {};
+      return Promise.resolve(
+        data ? api.put(SECRETS, { metadata, data }) : api.remove(SECRETS, name),
+      );
+    },
+    read: (name) => api.find(SECRETS, { namespace, name }),
+    settle: () => certManager.issue(new Date()),
+  };
+}
+
+function real(plane: ControlPlane): World {
+  const { api } = plane;
+  return {
+    declare: (name, spec) => {
+      if (spec === undefined) return api.delete(CERTIFICATES, { namespace, name });
+      const rotationPolicy = spec.isCA === true ? 'Never' : 'Always';
+      const full = { ...spec, privateKey: { algorithm: 'ECDSA', size: 256, rotationPolicy } };
+      return api.apply(CERTIFICATES, { metadata: { namespace, name }, spec: full });
+    },
+    write: async (name, data) => {
+      if (data === undefined) return api.delete(SECRETS, { namespace, name });
+      const before = await api.find(SECRETS, { namespace, name });
+      if (before !== undefined) return api.replace(SECRETS, { ...before, data });
+      return api.create(SECRETS, { metadata: { namespace, name }, data });
+    },
+    read: (name) => api.find(SECRETS, { namespace, name }),
+    settle: async () => {
+      // Nothing shows that the controllers have seen a change of a Secret.
+      await sleep(3000);
+      await plane.untilIssued(namespace);
+    },
+  };
+}
