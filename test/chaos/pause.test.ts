@@ -18,12 +18,14 @@ const KEY = 'chaos/stale';
 
 /** Always resumes the members, because a paused process cannot shut down cleanly. */
 async function asleep(members: readonly TestMember[], run: () => Promise<void>): Promise<void> {
+  expectRunning(members);
   for (const member of members) member.pause();
   try {
     await run();
   } finally {
-    for (const member of members) member.resume();
+    for (const member of members) if (member.isRunning) member.resume();
   }
+  expectRunning(members);
 }
 
 const longSleep = (): Promise<void> => sleep(1.2 * ELECTION_MS + Math.random() * ELECTION_MS);

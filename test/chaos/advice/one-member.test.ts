@@ -9,7 +9,7 @@ import { Operator, TEST_MS, operate } from './operator.ts';
 
 test('every state has a test', () => {
   const directory = import.meta.dirname;
-  const text = readdirSync(directory)
+  const text = [...readdirSync(directory), '../progress.test.ts']
     .map((name) => readFileSync(join(directory, name)))
     .join();
   const tested = [...text.matchAll(/\.sees\(\s*'([\w-]+)'/g)].map(([, state]) => state);
