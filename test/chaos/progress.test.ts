@@ -97,7 +97,6 @@ test('links drop large packets, and then one member is cut off', async ({ skip }
   await eventually('m2 to send its clients away', isRedirecting, WAIT_MS);
   await operator.sees('not-advancing', 'MTU');
 
-  await network.mend();
   await network.partition([[0, 2], [1]]);
   const findings = await operator.finds(
     (all) => all.some(({ what }) => what.includes('m2 is cut off')) && all,

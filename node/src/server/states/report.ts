@@ -64,10 +64,11 @@ function startState(member: Member, phase: Phase): ReportedState | undefined {
   return { code: 'waiting-for-quorum', detail };
 }
 
-/** /metrics shows a stalled disk. */
+/** /metrics shows a stalled disk. A member that is cut off as well has a more pressing problem. */
 function linkState({ progress }: Member): ReportedState | undefined {
-  const detail = progress.diskStalledMs > 0 ? undefined : progress.ownFault;
-  return detail === undefined ? undefined : { code: 'not-advancing', detail };
+  const { ownFault, obstacle, diskStalledMs } = progress;
+  if (ownFault === undefined || ownFault !== obstacle || diskStalledMs > 0) return undefined;
+  return { code: 'not-advancing', detail: ownFault };
 }
 
 function namesOf({ membership }: Member, ids: readonly MemberId[]): string {
