@@ -196,14 +196,15 @@ export class Elections {
   }
 
   private tickLeader(leader: Leader): void {
-    const { options, isSoleVoter } = this.state;
+    const { options } = this.state;
     leader.tick();
     // Later than its followers time out, so that a pause of theirs does not end the term.
     if (leader.silentTicks > 1.5 * options.electionTicks) return this.resign('no quorum responds');
     if (leader.isEstablished) this.stalledTerms = 0;
     // Heartbeats need neither a disk nor a large packet, so the followers would never time out.
     const limitTicks = STALLED_ELECTIONS * options.electionTicks * 2 ** this.stalledTerms;
-    if (leader.stalledTicks < limitTicks || isSoleVoter) return;
+    // If no other leader is possible, this one still serves reads and renews leases.
+    if (leader.stalledTicks < limitTicks || !leader.isReplaceable) return;
     this.resign('no quorum stores new entries');
     this.stalledTerms = Math.min(this.stalledTerms + 1, MAX_DOUBLINGS);
     this.remainingTicks += (ABSTENTION_ELECTIONS - 1) * options.electionTicks;

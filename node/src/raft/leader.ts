@@ -78,6 +78,13 @@ export class Leader {
     return Math.abs(this.reachedByQuorum(-writeTicks, (feed) => -ticksOf(feed)));
   }
 
+  /** Whether the other voters that respond are a quorum without this member. */
+  get isReplaceable(): boolean {
+    const { quorum, options } = this.state;
+    const voters = this.feeds.slice(0, this.peerVotes);
+    return voters.filter(({ silentTicks }) => silentTicks < options.electionTicks).length >= quorum;
+  }
+
   feedTo(id: MemberId): Feed | undefined {
     for (const feed of this.feeds) if (feed.id === id) return feed;
     return undefined;

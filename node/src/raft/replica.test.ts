@@ -113,24 +113,31 @@ describe('a member whose disk hangs', () => {
 });
 
 describe('a leader that cannot commit', () => {
-  test.each([1n, 2n])('steps down until the disk of member %i works again', (id) => {
+  test.each([1n, 2n])('keeps leading if no other could, with a hung disk on member %i', (id) => {
     const group = new Group(3);
     group.hungDisks.add(id);
     group.delivers = without(3n);
     write(group);
-    group.tick(40);
-    expect([group.member(1n).isLeader, group.member(2n).uncommittedTicks]).toEqual([true, 39]);
     group.tick(100);
-    expect(leadersOf(group)).toEqual([0n, 0n, 0n]);
-    // A member that cannot vote must not encourage an election.
-    expect(group.member(1n).status.term).toBe(2);
+    expect([group.member(1n).isLeader, group.member(2n).uncommittedTicks]).toEqual([true, 99]);
+    group.hungDisks.clear();
+    group.tick();
+    expect(group.member(1n).log.committed).toBe(2);
+  });
+
+  test('steps down, and starts no election while the disks of the others hang', () => {
+    const group = new Group(3);
+    group.hungDisks.add(2n).add(3n);
+    write(group);
+    group.tick(140);
+    expect([leadersOf(group), group.member(1n).status.term]).toEqual([[0n, 0n, 0n], 2]);
     group.hungDisks.clear();
     group.tick(20);
     expect(group.member(2n).log.committed).toBe(3);
   });
 
   test.each([
-    { hungDisks: [], keepsLeading: true },
+    { hungDisks: [2n], keepsLeading: true },
     { hungDisks: [1n], keepsLeading: false },
   ])(
     'waits for a snapshot only if its disk works: $keepsLeading',
@@ -141,8 +148,7 @@ describe('a leader that cannot commit', () => {
       write(group);
       leader.log.release(leader.log.lastIndex);
       for (const id of hungDisks) group.hungDisks.add(id);
-      const isPresent = hungDisks.length > 0 ? () => true : without(2n);
-      group.delivers = (message) => isPresent(message) && message.type !== MessageType.MsgSnap;
+      group.delivers = ({ type }) => type !== MessageType.MsgSnap;
       leader.unreachable(3n);
       write(group);
       group.tick(3);
