@@ -1,12 +1,21 @@
 // The Backup component.
+import k8s from '@pulumi/kubernetes';
 import * as pulumi from '@pulumi/pulumi';
+import { backupAccess } from '../objects/access.ts';
+import {
+  backupBindingJob,
+  backupClaim,
+  backupCronJob,
+  hasOwnBackupClaim,
+} from '../objects/jobs.ts';
+import { hasBootstrap } from '../objects/kit-json.ts';
 import { namesOf } from '../objects/names.ts';
+import { archiveDeployment, bootstrapDeployment } from '../objects/recovery.ts';
+import { declareAccess } from './access.ts';
 import type { ClusterArgs } from './args.ts';
 import { warnOfClass } from './existing.ts';
-import { registerInOrder } from './register.ts';
-import { resolveCluster } from './resolve.ts';
-
-const CLAIM = 'PersistentVolumeClaim';
+import { DELETE_FIRST, JOB_TIMEOUT, RETRY_FAILED, SKIP_AWAIT } from './provider-options.ts';
+import { settingsOf, type Settings } from './settings.ts';
 
 /** Arguments for the Backup component. */
 export interface ClusterBackupArgs {
@@ -27,19 +36,73 @@ export class Backup extends pulumi.ComponentResource {
   readonly statusConfigMapName: pulumi.Output<string>;
 
   constructor(name: string, args: ClusterBackupArgs, opts?: pulumi.ComponentResourceOptions) {
-    const { kit, groups } = resolveCluster(args.cluster ?? {}, args.namespace);
+    const settings = settingsOf(args.cluster, args.namespace);
     super('binnacle:index:Backup', name, {}, opts);
-    const resources = registerInOrder(groups.backup, { parent: this, name });
-    const claim = groups.backup.find(({ outline }) => outline.kind === CLAIM);
-    const made = resources.find(({ kind }) => kind === CLAIM);
-    if (claim !== undefined && made !== undefined)
-      warnOfClass(made.resource, claim, 'backup.destination.volume.class');
+    const { config, kit } = settings;
+    if (config.backup.enabled || hasBootstrap(config)) declareBackups(name, settings, this);
     const names = kit.apply(namesOf);
-    this.cronJobName = names.apply(({ backup }) => backup);
-    this.statusConfigMapName = names.apply(({ backupStatus }) => backupStatus);
+    this.cronJobName = names.backup;
+    this.statusConfigMapName = names.backupStatus;
     this.registerOutputs({
       cronJobName: this.cronJobName,
       statusConfigMapName: this.statusConfigMapName,
     });
   }
 }
+
+function declareBackups(name: string, settings: Settings, parent: pulumi.Resource): void {
+  const { config, kit, from } = settings;
+  const isBootstrapped = hasBootstrap(config);
+  const needed = declareAccess(
+    name,
+    'backup',
+    settings,
+    (known) => backupAccess(known, isBootstrapped),
+    parent,
+  );
+
+  if (config.backup.enabled && hasOwnBackupClaim(config.backup)) {
+    // Many StorageClasses bind a volume only when its first pod starts, which is the Job's.
+    const claim = new k8s.core.v1.PersistentVolumeClaim(
+      `${name}-persistent-volume-claim-backup`,
+      from(backupClaim, SKIP_AWAIT),
+      { parent, ...CLAIM },
+    );
+    warnOfClass(
+      claim,
+      'backup.destination.volume.class',
+      kit.config.backup.destination.volume.class,
+      claim.spec,
+    );
+    needed.push(claim);
+    new k8s.batch.v1.Job(`${name}-job-backup-bind`, from(backupBindingJob, RETRY_FAILED), {
+      parent,
+      dependsOn: needed,
+      ...JOB_TIMEOUT,
+      ...DELETE_FIRST,
+    });
+  }
+
+  const opts = { parent, dependsOn: needed };
+  if (config.backup.enabled)
+    new k8s.batch.v1.CronJob(`${name}-cron-job-backup`, from(backupCronJob), opts);
+  // These pods wait for the members, and the bootstrap Deployment scales itself to zero.
+  if (config.backup.enabled && config.backup.continuous)
+    new k8s.apps.v1.Deployment(
+      `${name}-deployment-archive`,
+      from(archiveDeployment, SKIP_AWAIT),
+      opts,
+    );
+  if (isBootstrapped)
+    new k8s.apps.v1.Deployment(
+      `${name}-deployment-bootstrap`,
+      from(bootstrapDeployment, SKIP_AWAIT),
+      opts,
+    );
+}
+
+/** Backups outlive the cluster, and a claim must never be replaced by an empty one. */
+const CLAIM = {
+  retainOnDelete: true,
+  ignoreChanges: ['spec.storageClassName', 'spec.accessModes', 'spec.volumeName'],
+};

@@ -1,26 +1,34 @@
-// The main component: a complete cluster.
+// The main component: a complete cluster. Renaming a resource requires an alias; a test pins the names.
+import k8s from '@pulumi/kubernetes';
 import * as pulumi from '@pulumi/pulumi';
 import { CLIENT_PORT, podHosts, serviceHost } from '../../node/src/kubernetes/addresses.ts';
 import { warningsOf } from '../config.ts';
-import { namesOf, releaseOf } from '../objects/names.ts';
-import { IMAGE_CHECK, type Kit } from '../objects/index.ts';
+import { memberAccess } from '../objects/access.ts';
+import { disruptionBudget } from '../objects/disruption.ts';
+import type { Kit } from '../objects/index.ts';
+import { imageCheckJob } from '../objects/jobs.ts';
+import { hasBootstrap, kitConfigMap } from '../objects/kit-json.ts';
+import { imageOf, namesOf, releaseOf } from '../objects/names.ts';
+import { networkPolicy } from '../objects/network-policy.ts';
+import { bootstrappedStatefulSet } from '../objects/recovery.ts';
+import { rolloutGate } from '../objects/rollout-gate.ts';
+import { clientService, headlessService, memberService } from '../objects/services.ts';
+import { statefulSet } from '../objects/stateful-set.ts';
 import type { ClusterArgs } from './args.ts';
 import { Backup } from './backup.ts';
 import { BinnacleImage } from './binnacle-image.ts';
-import { CertificateAuthority } from './certificate-authority.ts';
-import { Monitoring } from './monitoring.ts';
 import {
   RECORDED_FIELDS,
   sameCluster,
-  sameStorage,
   sameVolumes,
   warnOfClass,
   withStorageLabel,
 } from './existing.ts';
-import { afterCheck, GATE_KEY, register, type Precondition } from './register.ts';
-import { resolveCluster, splitOff, type PendingObject } from './resolve.ts';
-import { failDeploymentWith, knownValue } from './sdk-workarounds.ts';
-import { claimName } from './unique-name.ts';
+import { Monitoring } from './monitoring.ts';
+import { DELETE_FIRST, JOB_TIMEOUT, RETRY_FAILED } from './provider-options.ts';
+import { Reconciler } from './reconciler.ts';
+import { settingsOf, type Settings } from './settings.ts';
+import { validAndUnique } from './unique-name.ts';
 
 /**
  * Cluster settings and namespace. All are optional; the default is three members with mutual TLS.
@@ -33,7 +41,7 @@ export interface BinnacleClusterArgs extends ClusterArgs {
   namespace?: pulumi.Input<string>;
   /**
    * Runs the image in a Job before the members are changed, so that the update stops if the nodes
-   * cannot pull or execute it. Default: true if `image` is a BinnacleImage.
+   * cannot pull or execute it. Default: true.
    */
   verifyImage?: boolean;
 }
@@ -49,6 +57,8 @@ export class BinnacleCluster extends pulumi.ComponentResource {
   readonly memberEndpoints: pulumi.Output<string[]>;
   /** Namespace of the cluster. */
   readonly namespace: pulumi.Output<string>;
+  /** The image that the members run. */
+  readonly image: pulumi.Output<string>;
   /** Name of the members' StatefulSet. */
   readonly statefulSetName: pulumi.Output<string>;
   /** Name of the client Service. */
@@ -66,42 +76,63 @@ export class BinnacleCluster extends pulumi.ComponentResource {
     args: BinnacleClusterArgs = {},
     opts?: pulumi.ComponentResourceOptions,
   ) {
-    const { namespace = 'default', verifyImage, ...cluster } = withPlainImage(args);
-    const { structure, kit, groups, objectsOf } = resolveCluster(cluster, namespace);
+    const { namespace = 'default', verifyImage = true, ...cluster } = withPlainImage(args);
+    const settings = settingsOf(cluster, namespace);
     super('binnacle:index:BinnacleCluster', name, {}, opts);
-    kit.apply(({ config }) => warningsOf(config).map((text) => void pulumi.log.warn(text, this)));
-    // Waiting for the validation delays the resources without making them depend on every argument.
-    const validated = knownValue(kit).then(() => undefined);
+    const { config, kit, from } = settings;
+    kit.apply((known) => warningsOf(known.config).map((text) => void pulumi.log.warn(text, this)));
 
-    const where = pulumi.output(namespace).apply((known) => `${known}/${structure.name}`);
-    const { config, checked } = registerMembers(this, name, groups.cluster, {
-      validated,
-      where,
-      imageChecks: verifyImage === true ? objectsOf(IMAGE_CHECK) : [],
-      isEphemeral: structure.storage.ephemeral,
-    });
+    // The account records how the cluster was first deployed, and the Job runs the image. Nothing
+    // else changes until both checks have passed.
+    const account: k8s.core.v1.ServiceAccount = new k8s.core.v1.ServiceAccount(
+      `${name}-service-account`,
+      from((known) => withStorageLabel(memberAccess(known, false).account, settings)),
+      {
+        parent: this,
+        dependsOn: validAndUnique(this, settings, () => account),
+        ignoreChanges: RECORDED_FIELDS,
+      },
+    );
+    const checks: pulumi.Input<pulumi.Resource>[] = [sameCluster(account, settings)];
+    if (verifyImage) {
+      const options = { parent: this, dependsOn: [...checks], ...JOB_TIMEOUT, ...DELETE_FIRST };
+      checks.push(
+        new k8s.batch.v1.Job(`${name}-job-image`, from(imageCheckJob, RETRY_FAILED), options),
+      );
+    }
+    const checked = { parent: this, dependsOn: checks };
+
+    const configMap = new k8s.core.v1.ConfigMap(
+      `${name}-config-map-config`,
+      from(kitConfigMap),
+      checked,
+    );
+    declareMembers(name, settings, checked, configMap);
+
+    // The members and the reconcile job must not depend on each other: members wait for
+    // certificates, and the job waits for any existing members.
     const part = { namespace, cluster };
-    const after = { parent: this, dependsOn: afterCheck(checked, [config]) };
-    // The StatefulSet and the job must not depend on each other: members wait for certificates, and
-    // the job waits for any existing members.
-    const certificates = new CertificateAuthority(name, part, after);
-    if (groups.backup.length > 0) new Backup(name, part, after);
-    if (structure.monitoring.serviceMonitor.enabled)
-      new Monitoring(name, part, { parent: this, dependsOn: afterCheck(checked, []) });
+    const configured = { parent: this, dependsOn: [configMap] };
+    const reconciler = new Reconciler(name, part, configured);
+    if (config.backup.enabled || hasBootstrap(config)) new Backup(name, part, configured);
+    const { serviceMonitor, scrapedOtherwise } = config.monitoring;
+    if (serviceMonitor.enabled || scrapedOtherwise) new Monitoring(name, part, checked);
 
-    this.namespace = kit.apply((known) => known.namespace);
+    const names = kit.apply(namesOf);
     this.endpoint = kit.apply(endpointOf);
     this.memberEndpoints = kit.apply(memberEndpointsOf);
-    const names = kit.apply(namesOf);
-    this.statefulSetName = names.apply(({ statefulSet }) => statefulSet);
-    this.serviceName = names.apply(({ client }) => client);
-    const hasTls = structure.tls.mode !== 'plain';
-    this.clientSecretName = hasTls ? certificates.clientSecretName : pulumi.output('');
-    this.clientSecretNames = certificates.clientSecretNames;
+    this.namespace = kit.apply((known) => known.namespace);
+    this.image = kit.apply(imageOf);
+    this.statefulSetName = names.statefulSet;
+    this.serviceName = names.client;
+    this.clientSecretName =
+      config.tls.mode === 'plain' ? pulumi.output('') : reconciler.clientSecretName;
+    this.clientSecretNames = reconciler.clientSecretNames;
     this.registerOutputs({
       endpoint: this.endpoint,
       memberEndpoints: this.memberEndpoints,
       namespace: this.namespace,
+      image: this.image,
       statefulSetName: this.statefulSetName,
       serviceName: this.serviceName,
       clientSecretName: this.clientSecretName,
@@ -110,64 +141,82 @@ export class BinnacleCluster extends pulumi.ComponentResource {
   }
 }
 
+/** The StatefulSet, after what its pods need and before what waits for them. */
+function declareMembers(
+  name: string,
+  settings: Settings,
+  opts: pulumi.CustomResourceOptions,
+  configMap: k8s.core.v1.ConfigMap,
+): void {
+  const { config, kit, from } = settings;
+  const access = (known: Kit) => memberAccess(known, hasBootstrap(config));
+  const needed: pulumi.Resource[] = [
+    configMap,
+    new k8s.rbac.v1.Role(
+      `${name}-role`,
+      from((known) => access(known).role),
+      opts,
+    ),
+    new k8s.rbac.v1.RoleBinding(
+      `${name}-role-binding`,
+      from((known) => access(known).binding),
+      opts,
+    ),
+    new k8s.core.v1.Service(`${name}-service-headless`, from(headlessService), opts),
+  ];
+  if (config.networkPolicy.enabled)
+    needed.push(
+      new k8s.networking.v1.NetworkPolicy(`${name}-network-policy`, from(networkPolicy), opts),
+    );
+  if (config.disruptionBudget.enabled)
+    needed.push(
+      new k8s.policy.v1.PodDisruptionBudget(
+        `${name}-pod-disruption-budget`,
+        from(disruptionBudget),
+        opts,
+      ),
+    );
+
+  const members = new k8s.apps.v1.StatefulSet(
+    `${name}-stateful-set`,
+    from(hasBootstrap(config) ? bootstrappedStatefulSet : statefulSet),
+    { ...opts, dependsOn: needed, ...MEMBERS },
+  );
+  const claim = members.spec.apply((spec) => spec?.volumeClaimTemplates?.[0]?.spec);
+  warnOfClass(members, 'storage.class', kit.config.storage.class, claim);
+
+  // Pulumi waits for a Service's endpoints, which exist only once members are ready.
+  const running = { ...opts, dependsOn: [sameVolumes(members, settings)] };
+  new k8s.apps.v1.Deployment(`${name}-deployment-rollout`, from(rolloutGate, GATE_OPEN), {
+    ...running,
+    ...GATE,
+  });
+  new k8s.core.v1.Service(`${name}-service`, from(clientService), running);
+  for (let ordinal = 0; config.memberServices.enabled && ordinal < config.members; ordinal++) {
+    const service = from((known) => memberService(known, ordinal));
+    new k8s.core.v1.Service(`${name}-service-${ordinal}`, service, running);
+  }
+}
+
+const MEMBERS = {
+  // The field is immutable, so the provider would replace the StatefulSet and stop every member.
+  // The reconcile job expands volumes instead.
+  ignoreChanges: ['spec.volumeClaimTemplates'],
+  // A rolling update waits for each member to catch up before the next.
+  customTimeouts: { create: '20m', update: '40m' },
+};
+
+/**
+ * The provider can take a StatefulSet's status from before an update for its result. The leader scales
+ * the gate to zero only when the rollout has finished.
+ */
+const GATE_OPEN = { 'pulumi.com/waitFor': 'jsonpath={.spec.replicas}=0' };
+const GATE = { customTimeouts: { create: '40m', update: '40m' }, ...DELETE_FIRST };
+
 function withPlainImage(args: BinnacleClusterArgs): BinnacleClusterArgs {
   if (!(args.image instanceof BinnacleImage)) return args;
   const { repository, tag, digest } = args.image;
-  return { ...args, image: { repository, tag, digest }, verifyImage: args.verifyImage ?? true };
-}
-
-interface Members {
-  /** The ConfigMap that the jobs read. */
-  readonly config: pulumi.Resource;
-  /** Rejects if the configuration is invalid or does not fit the existing cluster. */
-  readonly checked: Precondition;
-}
-
-interface Preconditions {
-  /** Rejects if an output makes the configuration invalid. */
-  readonly validated: Promise<void>;
-  /** `namespace/name` of the cluster. */
-  readonly where: pulumi.Output<string>;
-  readonly imageChecks: readonly PendingObject[];
-  readonly isEphemeral: boolean;
-}
-
-function registerMembers(
-  parent: pulumi.ComponentResource,
-  name: string,
-  objects: readonly PendingObject[],
-  { validated, where, imageChecks, isEphemeral }: Preconditions,
-): Members {
-  const { main: account, others: rest } = splitOff(objects, 'ServiceAccount');
-  const { main, others } = splitOff(rest, 'StatefulSet');
-  const { main: gate, others: ungated } = splitOff(others, 'Deployment', GATE_KEY);
-  const { main: client, others: early } = splitOff(ungated, 'Service', 'service');
-  // The account's provider, because a transformation can assign it.
-  const claimed: Promise<void> = validated.then(() =>
-    claimName(parent, first.getProvider('kubernetes:core:ServiceAccount'), where),
-  );
-  // It records how the cluster was first deployed. Nothing else changes until that has been checked.
-  const first = register(withStorageLabel(account, isEphemeral), {
-    parent,
-    name,
-    after: claimed,
-    ignoreChanges: RECORDED_FIELDS,
-  });
-  const fits = claimed
-    .then(() => sameCluster(first, where))
-    .then(() => sameStorage(first, isEphemeral));
-  const jobs = imageChecks.map((pending) => register(pending, { parent, name, after: fits }));
-  const after = fits.then(() => jobs);
-  const before = early.map((pending) => register(pending, { parent, name, after }));
-  const members = register(main, { parent, name, dependsOn: [first, ...before] });
-  warnOfClass(members, main, 'storage.class');
-  const keepsVolumes = fits.then(() => sameVolumes(members, isEphemeral));
-  failDeploymentWith(name, keepsVolumes);
-  register(gate, { parent, name, dependsOn: [members], after: keepsVolumes });
-  // Pulumi waits for a Service's endpoints, which exist only once members are ready.
-  register(client, { parent, name, dependsOn: [members], after: keepsVolumes });
-  const config = before[early.findIndex(({ key }) => key === 'config-map-config')]!;
-  return { config, checked: after };
+  return { ...args, image: { repository, tag, digest } };
 }
 
 const scheme = ({ config }: Kit): string => (config.tls.mode === 'plain' ? 'http' : 'https');

@@ -7,7 +7,8 @@ import { BEGINS_WITH_REGISTRY, repositoryOf } from '../objects/names.ts';
 import { daemonOfDockerContext, dockerSdk, kindNodeIds } from './docker.ts';
 import { prepareBuild, type ImageBuild } from './image-context.ts';
 import { LoadedImage } from './kind-loader.ts';
-import { failDeploymentWith, knownValue, rejection } from './sdk-workarounds.ts';
+import { knownValue } from './known-value.ts';
+import { rejection, stopDeployment } from './stop.ts';
 
 /** Where the image goes and how it is built. Set `registry`, `repository` or `kindCluster`. */
 export interface BinnacleImageArgs {
@@ -48,7 +49,6 @@ export class BinnacleImage extends pulumi.ComponentResource {
     const repository = pulumi.output(
       args.kindCluster === undefined ? pushTarget(name, args) : 'localhost/binnacle',
     );
-    failDeploymentWith(name, knownValue(repository));
     this.reference = publish(this, name, args, { ...build, repository });
     this.repository = previewedAs('binnacle', repository);
     this.tag = pulumi.output(build.tag);
@@ -75,13 +75,13 @@ function checkedBuild(name: string, args: BinnacleImageArgs): ImageBuild {
 }
 
 function pushTarget(name: string, args: BinnacleImageArgs): pulumi.Output<string> {
-  return pulumi.all([args.registry ?? '', args.repository ?? 'binnacle']).apply((parts) => {
+  return pulumi.all([args.registry ?? '', args.repository ?? 'binnacle']).apply(async (parts) => {
     const place = { registry: parts[0], repository: parts[1] };
     const [issue] = imageShape.safeParse(place).error?.issues ?? [];
     const target = repositoryOf(place);
     if (issue === undefined && BEGINS_WITH_REGISTRY.test(target)) return target;
     const reason = issue && `${issue.path.join('.')} ${issue.message}`;
-    throw rejection(
+    return stopDeployment(
       `BinnacleImage ${name}: cannot push to ${target}: ${reason ?? 'it has no registry host. For Docker Hub, start it with docker.io/'}`,
     );
   });

@@ -1,5 +1,6 @@
 import * as pulumi from '@pulumi/pulumi';
 import { describe, expect, it } from 'vitest';
+import { configurations } from '../chart/testing/matrix.ts';
 import { clusterSchema } from '../config.ts';
 import { kitObjects } from '../objects/index.ts';
 import { STORAGE_LABEL } from './existing.ts';
@@ -26,6 +27,32 @@ function named({ resources }: Capture, name: string): Registration {
 
 const nameOf = ({ inputs }: Registration): string => (inputs['metadata'] as { name: string }).name;
 
+/** Those of the chart's tests that are the first to add or omit an object. */
+function distinctConfigurations() {
+  const keysOf = (input: object) =>
+    kitObjects(clusterSchema.parse({ ...input, name: 'x' }), {
+      namespace: 'x',
+      managedBy: 'Pulumi',
+    }).map(({ kind, metadata }) => `${kind} ${metadata.name.replace(/-[0-9a-f]{8}$/, '')}`);
+  const usual = keysOf({});
+  const seen = new Set<string>();
+  return configurations().filter(([, input]) => {
+    const [keys, before] = [keysOf(input), seen.size];
+    for (const key of keys) seen.add(key);
+    for (const key of usual) if (!keys.includes(key)) seen.add(`no ${key}`);
+    return seen.size > before;
+  });
+}
+
+/** The kind and the object's name, without the cluster's name, a hash or the end of a client Role's name. */
+function releasedName(resource: Registration, cluster: string): string {
+  const kind = resource.type.split(':').at(-1)!;
+  const word = kind.replaceAll(/(?<=[a-z])[A-Z]/g, '-$&').toLowerCase();
+  return `db-${word}${nameOf(resource)
+    .slice(cluster.length)
+    .replace(/:.*|-[0-9a-f]{8}$/, '')}`;
+}
+
 /** An output that is unknown until deployment, like that of another resource. */
 const later = <T>(value: T): Promise<T> =>
   new Promise((resolve) => setImmediate(() => resolve(value)));
@@ -44,9 +71,12 @@ describe('BinnacleCluster', () => {
     expect(outputs['endpoint']).toBe('https://binnacle.default.svc.cluster.local:2379');
   });
 
-  it('registers the objects that infra/objects makes, and nothing else', async () => {
-    const captured = await run({ ...ALL, namespace: 'shop' });
-    const expected = kitObjects(clusterSchema.parse(ALL), {
+  it.each(distinctConfigurations())('registers the objects of the chart: %s', async (_, input) => {
+    const args = input as BinnacleClusterArgs;
+    const captured = await capture(() => {
+      new BinnacleCluster('db', { ...args, namespace: 'shop', verifyImage: false });
+    });
+    const expected = kitObjects(clusterSchema.parse(input), {
       namespace: 'shop',
       managedBy: 'Pulumi',
     });
@@ -59,6 +89,8 @@ describe('BinnacleCluster', () => {
       );
     const registered = objectsOf(captured).map((each) => withoutPulumiFields(manifestOf(each)));
     expect(keyed(registered)).toEqual(keyed(expected));
+    const cluster = input.name ?? 'binnacle';
+    for (const each of objectsOf(captured)) expect(each.name).toBe(releasedName(each, cluster));
   });
 
   it('uses resource names that later versions must keep or alias', async () => {
@@ -68,14 +100,15 @@ describe('BinnacleCluster', () => {
       [
         "binnacle:index:Backup::db",
         "binnacle:index:BinnacleCluster::db",
-        "binnacle:index:CertificateAuthority::db",
         "binnacle:index:Monitoring::db",
+        "binnacle:index:Reconciler::db",
         "kubernetes:apps/v1:Deployment::db-deployment-clients",
         "kubernetes:apps/v1:Deployment::db-deployment-rollout",
         "kubernetes:apps/v1:StatefulSet::db-stateful-set",
         "kubernetes:batch/v1:CronJob::db-cron-job-backup",
         "kubernetes:batch/v1:CronJob::db-cron-job-reconcile",
         "kubernetes:batch/v1:Job::db-job-backup-bind",
+        "kubernetes:batch/v1:Job::db-job-image",
         "kubernetes:batch/v1:Job::db-job-reconcile",
         "kubernetes:cert-manager.io/v1:Certificate::db-certificate-ca",
         "kubernetes:cert-manager.io/v1:Certificate::db-certificate-client-tls",
@@ -150,9 +183,13 @@ describe('dependencies', () => {
     expect(namesOf(members)).not.toContain('db-job-reconcile');
     expect(namesOf(job)).not.toContain('db-stateful-set');
     expect(namesOf(members)).toEqual(
-      expect.arrayContaining(['db-service-headless', 'db-role-binding', 'db-service-account']),
+      expect.arrayContaining(['db-service-headless', 'db-role-binding', 'db-config-map-config']),
     );
     expect(namesOf(job)).toContain('db-role-binding-reconcile');
+    expect(namesOf(named(captured, 'db-config-map-config'))).toEqual([
+      'db-service-account',
+      'db-job-image',
+    ]);
   });
 
   it('make the client Service wait for the members, since Pulumi waits for its endpoints', async () => {

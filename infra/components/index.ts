@@ -7,3 +7,4 @@ export { BinnacleImage, type BinnacleImageArgs } from './binnacle-image.ts';
 export { CertificateAuthority, type CertificateAuthorityArgs } from './certificate-authority.ts';
 export { readClientCredentials, type ClientCredentials } from './client-credentials.ts';
 export { Monitoring, type ClusterMonitoringArgs } from './monitoring.ts';
+export { Reconciler, type ReconcilerArgs } from './reconciler.ts';

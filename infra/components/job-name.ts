@@ -1,44 +1,45 @@
 // Gives each reconcile Job a name that no earlier one had. A failed update leaves the previous Job
 // in place, so reverting to its name would fail with "already exists". The Job cannot be deleted
 // first: in stacks from 0.2.0, Pulumi would also delete everything that uses clientSecretName.
-import type kubernetes from '@pulumi/kubernetes';
+import type k8s from '@pulumi/kubernetes';
 import * as pulumi from '@pulumi/pulumi';
+import type { Manifest } from '../objects/index.ts';
 import { withJobName } from '../objects/jobs.ts';
 import { jobHash } from '../objects/kit-json.ts';
-import type { PendingObject } from './resolve.ts';
-import { knownValue } from './sdk-workarounds.ts';
+import { knownValue } from './known-value.ts';
+import type { ArgsOf, Mutable } from './settings.ts';
 
 export const JOB_ANNOTATION = 'binnacle.dev/reconcile-job';
 
 /** Puts the Job's name into the CronJob's spec, so that its generation counts the Jobs. */
 export function countingJobs(
-  cronJob: PendingObject<'CronJob'>,
-  job: PendingObject<'Job'>,
-): PendingObject {
-  const object = cronJob.object.apply(async (known) => {
-    // The SDK serializes this marker as an unknown value of any type.
-    const name =
-      (await knownValue(job.object))?.metadata.name ?? (pulumi.unknown as unknown as string);
-    const { spec } = known;
-    const metadata = { annotations: { [JOB_ANNOTATION]: name } };
-    return { ...known, spec: { ...spec, jobTemplate: { ...spec.jobTemplate, metadata } } };
+  cronJob: ArgsOf<Manifest<'CronJob'>>,
+  job: ArgsOf<Manifest<'Job'>>,
+): k8s.batch.v1.CronJobArgs {
+  // The SDK serializes this marker as an unknown value of any type.
+  const name = knownValue(job.metadata).then(
+    (known) => known?.name ?? (pulumi.unknown as unknown as string),
+  );
+  const spec = cronJob.spec.apply(async (known) => {
+    const metadata = { annotations: { [JOB_ANNOTATION]: await name } };
+    return { ...known, jobTemplate: { ...known.jobTemplate, metadata } };
   });
-  return { ...cronJob, object };
+  return { ...cronJob, spec };
 }
 
 /** Mixes the CronJob's generation, which a preview also reports, into the hash in the Job's name. */
 export function withUniqueName(
-  job: PendingObject<'Job'>,
-  cronJob: pulumi.CustomResource,
-): PendingObject {
-  const object = job.object.apply(async (known) => {
-    const metadata = await knownValue((cronJob as kubernetes.batch.v1.CronJob).metadata);
-    const generation = metadata?.generation ?? 1;
-    if (generation === 1) return known;
-    const name = known.metadata.name.replace(/[0-9a-f]{8}$/, (hash) =>
-      jobHash({ hash, generation }),
+  job: ArgsOf<Manifest<'Job'>>,
+  cronJob: k8s.batch.v1.CronJob,
+): k8s.batch.v1.JobArgs {
+  const renamed = pulumi.all([job.metadata, job.spec]).apply(async ([metadata, spec]) => {
+    const generation = (await knownValue(cronJob.metadata))?.generation ?? 1;
+    const name = metadata.name.replace(/[0-9a-f]{8}$/, (hash) =>
+      generation === 1 ? hash : jobHash({ hash, generation }),
     );
-    return withJobName(known, name);
+    return withJobName({ apiVersion: 'batch/v1', kind: 'Job', metadata, spec }, name) as Mutable<
+      Manifest<'Job'>
+    >;
   });
-  return { ...job, object };
+  return { metadata: renamed.metadata, spec: renamed.spec };
 }

@@ -1,9 +1,12 @@
 // The Monitoring component.
+import k8s from '@pulumi/kubernetes';
 import * as pulumi from '@pulumi/pulumi';
 import { alertsOf } from '../objects/alerts.ts';
+import { dashboardConfigMap, prometheusRule, serviceMonitor } from '../objects/monitoring.ts';
 import type { ClusterArgs } from './args.ts';
-import { registerInOrder } from './register.ts';
-import { resolveCluster } from './resolve.ts';
+import { settingsOf } from './settings.ts';
+
+const apiVersion = 'monitoring.coreos.com/v1';
 
 /** Arguments for the Monitoring component. */
 export interface ClusterMonitoringArgs {
@@ -19,9 +22,27 @@ export class Monitoring extends pulumi.ComponentResource {
   readonly alerts: pulumi.Output<string[]>;
 
   constructor(name: string, args: ClusterMonitoringArgs, opts?: pulumi.ComponentResourceOptions) {
-    const { kit, groups } = resolveCluster(args.cluster ?? {}, args.namespace);
+    const { config, kit, from } = settingsOf(args.cluster, args.namespace);
     super('binnacle:index:Monitoring', name, {}, opts);
-    registerInOrder(groups.monitoring, { parent: this, name });
+    const { monitoring } = config;
+    const isScraped = monitoring.serviceMonitor.enabled || monitoring.scrapedOtherwise;
+    const child = { parent: this };
+
+    if (monitoring.serviceMonitor.enabled)
+      new k8s.apiextensions.CustomResource(
+        `${name}-service-monitor`,
+        { apiVersion, ...from(serviceMonitor) },
+        child,
+      );
+    if (isScraped && monitoring.prometheusRule.enabled)
+      new k8s.apiextensions.CustomResource(
+        `${name}-prometheus-rule`,
+        { apiVersion, ...from(prometheusRule) },
+        child,
+      );
+    if (isScraped && monitoring.dashboard.enabled)
+      new k8s.core.v1.ConfigMap(`${name}-config-map-dashboard`, from(dashboardConfigMap), child);
+
     this.alerts = kit.apply((known) => alertsOf(known).map(({ alert }) => alert));
     this.registerOutputs({ alerts: this.alerts });
   }

@@ -2,7 +2,9 @@
 // `name` argument, whose default is the same for every component.
 import { setImmediate as nextIteration } from 'node:timers/promises';
 import * as pulumi from '@pulumi/pulumi';
-import { knownValue, rejection } from './sdk-workarounds.ts';
+import { knownValue } from './known-value.ts';
+import type { Settings } from './settings.ts';
+import { stopDeployment } from './stop.ts';
 
 /**
  * The component URNs for each `namespace/name`, by provider, because another provider may be another
@@ -11,26 +13,28 @@ import { knownValue, rejection } from './sdk-workarounds.ts';
 const claims = new WeakMap<object, Map<string, Set<string>>>();
 
 /**
- * @param where the cluster's `namespace/name`
- * @throws pulumi.RunError if another component has claimed it
+ * For `dependsOn`. Resolves once all arguments are valid and no other component has claimed the cluster.
+ * @param first returns the component's first resource, to which a transformation can assign a provider
  */
-export async function claimName(
+export async function validAndUnique(
   component: pulumi.Resource,
-  provider: pulumi.ProviderResource | undefined,
-  where: pulumi.Output<string>,
-): Promise<void> {
-  const scope = provider ?? pulumi.runtime.getMonitor();
-  const [place, urn] = await Promise.all([knownValue(where), knownValue(component.urn)]);
-  if (scope === undefined || place === undefined || urn === undefined) return;
+  settings: Settings,
+  first: () => pulumi.Resource,
+): Promise<pulumi.Resource[]> {
+  await knownValue(settings.kit);
+  const [namespace, urn] = await Promise.all([settings.namespace, component.urn].map(knownValue));
+  const scope =
+    first().getProvider('kubernetes:core:ServiceAccount') ?? pulumi.runtime.getMonitor();
+  if (scope === undefined || namespace === undefined || urn === undefined) return [];
+  const { name } = settings.config;
   const places = claims.get(scope) ?? new Map<string, Set<string>>();
-  const owners = (places.get(place) ?? new Set<string>()).add(urn);
-  claims.set(scope, places.set(place, owners));
+  const owners = (places.get(`${namespace}/${name}`) ?? new Set<string>()).add(urn);
+  claims.set(scope, places.set(`${namespace}/${name}`, owners));
   // Lets a component that is declared next to this one claim it too, so that neither proceeds.
   await nextIteration();
-  if (owners.size === 1) return;
-  const [namespace, name] = place.split('/');
+  if (owners.size === 1) return [];
   const names = [...owners].map((each) => each.split('::').at(-1)!).sort();
-  throw rejection(
+  return stopDeployment(
     `The BinnacleCluster components ${names.join(' and ')} would both manage cluster ${name} in namespace ${namespace}. Set a different name or namespace argument on the one that is not deployed yet.`,
   );
 }

@@ -126,43 +126,49 @@ function bootstrapRules(kit: Kit, hasBootstrap: boolean): PolicyRule[] {
     : [];
 }
 
-export function memberAccess(kit: Kit, hasBootstrap: boolean): Manifest[] {
+export function memberAccess(kit: Kit, hasBootstrap: boolean): Access {
   const rules = [...memberRules(kit), ...bootstrapRules(kit, hasBootstrap)];
   return account(kit, namesOf(kit).members, 'member', rules);
 }
 
-export function reconcileAccess(kit: Kit): Manifest[] {
+export function reconcileAccess(kit: Kit): Access {
   return account(kit, namesOf(kit).reconcile, 'reconcile', reconcileRules(kit));
 }
 
-export function backupAccess(kit: Kit, hasBootstrap: boolean): Manifest[] {
+export function backupAccess(kit: Kit, hasBootstrap: boolean): Access {
   const rules = [...backupRules(kit), ...bootstrapRules(kit, hasBootstrap)];
   return account(kit, namesOf(kit).backup, 'backup', rules);
 }
 
 /** A ServiceAccount, Role and RoleBinding with the same name. */
+export interface Access {
+  readonly account: Manifest<'ServiceAccount'>;
+  readonly role: Manifest<'Role'>;
+  readonly binding: Manifest<'RoleBinding'>;
+}
+
 function account(
   kit: Kit,
   name: string,
   component: Component,
   rules: readonly PolicyRule[],
-): Manifest[] {
+): Access {
   const metadata = metadataOf(kit, name, component);
   const { annotations } = kit.config.serviceAccount;
-  return [
-    {
+  return {
+    account: {
       apiVersion: 'v1',
       kind: 'ServiceAccount',
       metadata: Object.keys(annotations).length === 0 ? metadata : { ...metadata, annotations },
       automountServiceAccountToken: false,
     },
-    { apiVersion: `${RBAC}/v1`, kind: 'Role', metadata, rules },
-    {
+    role: { apiVersion: `${RBAC}/v1`, kind: 'Role', metadata, rules },
+    binding: {
       apiVersion: `${RBAC}/v1`,
       kind: 'RoleBinding',
       metadata,
       roleRef: { apiGroup: RBAC, kind: 'Role', name },
       subjects: [{ kind: 'ServiceAccount', name, namespace: kit.namespace }],
     },
-  ];
+  };
 }

@@ -12,63 +12,77 @@ import { isIP } from 'node:net';
 const API_VERSION = 'cert-manager.io/v1';
 const HOURS_PER_DAY = 24;
 
-type Names = readonly [certificate: string, secret: string];
+/** The probe certificate shows which CA the issuer signs with. */
+export const CERTIFICATE_ROLES = ['server', 'peer', 'client', 'probe'] as const;
 
-export function certManagerObjects(kit: Kit): Manifest[] {
+export function roleCertificate(
+  kit: Kit,
+  role: (typeof CERTIFICATE_ROLES)[number],
+): Manifest<'Certificate'> {
   const { name, tls } = kit.config;
-  const { ca, issued } = namesOf(kit);
-  const { issuerName, issuerKind, issuerGroup } = tls.certManager;
   const release = releaseOf(kit);
-  const isOwn = issuerName === '';
-  const issuerRef = isOwn
-    ? { name: ca, kind: 'Issuer', group: 'cert-manager.io' }
-    : { name: issuerName, kind: issuerKind, group: issuerGroup };
-  const leaf = ([id, secretName]: Names, commonName: string, names: string[], usages: string[]) =>
-    certificate(kit, id, 'Always', {
-      secretName,
-      ...lifetime(tls.certificateLifetimeDays),
-      commonName,
-      ...subjectNames(names),
-      usages: ['digital signature', ...usages],
-      issuerRef,
-    });
-  const both = ['server auth', 'client auth'];
-  const own = (role: keyof typeof issued): Names => [`${name}-${role}-tls`, issued[role]];
-  const hosts = [...serverNames(release), ...tls.extraSans];
-  return [
-    ...(isOwn ? ownIssuer(kit) : []),
-    leaf(own('server'), `${name}-server`, hosts, both),
-    leaf(own('peer'), `${name}-peer`, peerNames(release), both),
-    leaf(own('client'), 'root', [], ['client auth']),
-    // Shows which CA the issuer signs with. The issuer's policy already allows the server's subject.
-    leaf(own('probe'), `${name}-server`, hosts, both),
-    // Issued here, where the issuer is. The reconcile job copies each to its client's Secret.
-    ...(tls.mode === 'mutual' ? clientEntries(kit.config) : []).map(([client, each]) => {
-      const user = clientUser(client, each.credentialGeneration);
-      const secret = issuedSecretName(name, client);
-      return leaf([secret, secret], user, [], ['client auth']);
-    }),
-  ];
+  const server = {
+    commonName: `${name}-server`,
+    hosts: [...serverNames(release), ...tls.extraSans],
+  };
+  const peer = { commonName: `${name}-peer`, hosts: peerNames(release) };
+  // The issuer's policy already allows the server's subject.
+  const subjects = { server, peer, client: { commonName: 'root', hosts: [] }, probe: server };
+  return leaf(kit, `${name}-${role}-tls`, namesOf(kit).issued[role], subjects[role]);
 }
 
-/** A self-signed CA and an Issuer that signs with it. */
-function ownIssuer(kit: Kit): Manifest[] {
-  const { ca } = namesOf(kit);
-  const selfSigned = `${ca}-selfsigned`;
-  return [
-    issuer(kit, selfSigned, { selfSigned: {} }),
-    // Keep the key on renewal. For a new one, the reconcile job deletes the Secret.
-    certificate(kit, ca, 'Never', {
-      secretName: ca,
-      ...lifetime(kit.config.tls.caLifetimeDays),
-      commonName: `${kit.config.name} CA`,
-      isCA: true,
-      usages: ['cert sign', 'crl sign', 'digital signature'],
-      issuerRef: { name: selfSigned, kind: 'Issuer', group: 'cert-manager.io' },
-    }),
-    issuer(kit, ca, { ca: { secretName: ca } }),
-  ];
+/** The declared clients that get a certificate. */
+export const certifiedClients = (config: Kit['config']): string[] =>
+  config.tls.mode === 'mutual' ? clientEntries(config).map(([client]) => client) : [];
+
+/** Issued here, where the issuer is. The reconcile job copies it to the client's Secret. */
+export function clientCertificate(kit: Kit, client: string): Manifest<'Certificate'> {
+  const commonName = clientUser(client, kit.config.clients[client]!.credentialGeneration);
+  const secret = issuedSecretName(kit.config.name, client);
+  return leaf(kit, secret, secret, { commonName, hosts: [] });
 }
+
+function leaf(
+  kit: Kit,
+  name: string,
+  secretName: string,
+  { commonName, hosts }: { readonly commonName: string; readonly hosts: readonly string[] },
+): Manifest<'Certificate'> {
+  const { certManager, certificateLifetimeDays } = kit.config.tls;
+  const { issuerName, issuerKind, issuerGroup } = certManager;
+  return certificate(kit, name, 'Always', {
+    secretName,
+    ...lifetime(certificateLifetimeDays),
+    commonName,
+    ...subjectNames(hosts),
+    usages: ['digital signature', ...(hosts.length > 0 ? ['server auth'] : []), 'client auth'],
+    issuerRef:
+      issuerName === ''
+        ? { name: namesOf(kit).ca, kind: 'Issuer', group: 'cert-manager.io' }
+        : { name: issuerName, kind: issuerKind, group: issuerGroup },
+  });
+}
+
+// Without tls.certManager.issuerName: a self-signed CA, and an Issuer that signs with it.
+
+export const selfSignedIssuer = (kit: Kit): Manifest<'Issuer'> =>
+  issuer(kit, `${namesOf(kit).ca}-selfsigned`, { selfSigned: {} });
+
+/** Keeps the key on renewal. For a new one, the reconcile job deletes the Secret. */
+export function caCertificate(kit: Kit): Manifest<'Certificate'> {
+  const { ca } = namesOf(kit);
+  return certificate(kit, ca, 'Never', {
+    secretName: ca,
+    ...lifetime(kit.config.tls.caLifetimeDays),
+    commonName: `${kit.config.name} CA`,
+    isCA: true,
+    usages: ['cert sign', 'crl sign', 'digital signature'],
+    issuerRef: { name: `${ca}-selfsigned`, kind: 'Issuer', group: 'cert-manager.io' },
+  });
+}
+
+export const caIssuer = (kit: Kit): Manifest<'Issuer'> =>
+  issuer(kit, namesOf(kit).ca, { ca: { secretName: namesOf(kit).ca } });
 
 function issuer(kit: Kit, name: string, spec: IssuerSpec): Manifest<'Issuer'> {
   return { apiVersion: API_VERSION, kind: 'Issuer', metadata: metadataOf(kit, name), spec };

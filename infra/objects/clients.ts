@@ -1,20 +1,17 @@
 // Objects for declared clients. The Secrets themselves are written at run time, so that private keys
 // never enter a manifest.
-import { clientRoleName, type KitClient } from '../../node/src/kubernetes/kit-clients.ts';
+import { clientRoleName } from '../../node/src/kubernetes/kit-clients.ts';
 import { clientEntries, kitClientsOf } from '../config/clients.ts';
-import { RBAC, rule } from './access.ts';
+import { RBAC, rule, type Access } from './access.ts';
 import { reconcilePodSpec } from './jobs.ts';
 import { metadataOf, namesOf, releaseOf, selectorOf } from './names.ts';
 import { podTemplate } from './pods.ts';
 import type { Manifest, NetworkPeer } from './manifest.ts';
 import type { Kit } from './types.ts';
 
-/** In each client's namespace, a Role for its Secret and nothing else. */
-export function clientAccess(kit: Kit): Manifest[] {
-  return kitClientsOf(kit.config).flatMap((client) => accessTo(kit, client));
-}
-
-function accessTo(kit: Kit, client: KitClient): Manifest[] {
+/** In the client's namespace, a Role for its Secret and nothing else. */
+export function clientAccess(kit: Kit, clientName: string): Omit<Access, 'account'> {
+  const client = kitClientsOf(kit.config).find((each) => each.name === clientName)!;
   const name = clientRoleName(releaseOf(kit), client);
   const namespace = client.namespace || kit.namespace;
   const metadata = { ...metadataOf(kit, name, 'clients'), namespace };
@@ -23,9 +20,9 @@ function accessTo(kit: Kit, client: KitClient): Manifest[] {
     rule('', 'secrets', ['get', 'create', 'update', 'patch'], [client.secret.name]),
     rule(RBAC, 'roles', ['get'], [name]),
   ];
-  return [
-    { apiVersion: `${RBAC}/v1`, kind: 'Role', metadata, rules },
-    {
+  return {
+    role: { apiVersion: `${RBAC}/v1`, kind: 'Role', metadata, rules },
+    binding: {
       apiVersion: `${RBAC}/v1`,
       kind: 'RoleBinding',
       metadata,
@@ -34,7 +31,7 @@ function accessTo(kit: Kit, client: KitClient): Manifest[] {
         { kind: 'ServiceAccount', name: namesOf(kit).reconcile, namespace: kit.namespace },
       ],
     },
-  ];
+  };
 }
 
 /** Corrects drift and copies renewed certificates within seconds, where the daily job would be too late. */

@@ -1,9 +1,17 @@
-// All Kubernetes objects of a cluster, grouped by Pulumi component.
+// All Kubernetes objects of a cluster as a list. Tests check that the Pulumi components and the chart create the same ones.
 import type { ClusterConfig } from '../config.ts';
-import { hasClients } from '../config/clients.ts';
+import { clientEntries, hasClients } from '../config/clients.ts';
 import { followsIssuer } from '../config/tls.ts';
-import { backupAccess, memberAccess, reconcileAccess } from './access.ts';
-import { certManagerObjects } from './certificates.ts';
+import { backupAccess, memberAccess, reconcileAccess, type Access } from './access.ts';
+import {
+  caCertificate,
+  caIssuer,
+  CERTIFICATE_ROLES,
+  certifiedClients,
+  clientCertificate,
+  roleCertificate,
+  selfSignedIssuer,
+} from './certificates.ts';
 import { clientAccess, clientsDeployment } from './clients.ts';
 import { disruptionBudget } from './disruption.ts';
 import {
@@ -11,7 +19,6 @@ import {
   backupClaim,
   backupCronJob,
   hasOwnBackupClaim,
-  imageCheckJob,
   reconcileCronJob,
   reconcileJob,
 } from './jobs.ts';
@@ -21,113 +28,80 @@ import { dashboardConfigMap, prometheusRule, serviceMonitor } from './monitoring
 import { networkPolicy } from './network-policy.ts';
 import { archiveDeployment, bootstrapDeployment, bootstrappedStatefulSet } from './recovery.ts';
 import { rolloutGate } from './rollout-gate.ts';
-import { clientService, headlessService, memberServices } from './services.ts';
+import { clientService, headlessService, memberService } from './services.ts';
 import { statefulSet } from './stateful-set.ts';
-import type { Deployment, Kit, KubernetesObject } from './types.ts';
+import type { Deployment, Kit } from './types.ts';
 
 export type { Manifest } from './manifest.ts';
 export type { Deployment, JsonObject, Kit, KubernetesObject } from './types.ts';
 
-type Section = keyof ClusterConfig;
-
-/** Builds a set of related objects. */
-export interface Maker {
-  readonly make: (kit: Kit) => readonly Manifest[];
-  /** The sections that it reads. In Pulumi, its objects depend only on the outputs in these. */
-  readonly reads: readonly Section[];
-}
-
-/** One group per Pulumi component. */
-export interface Groups<Member> {
-  readonly cluster: readonly Member[];
-  readonly certificates: readonly Member[];
-  readonly backup: readonly Member[];
-  readonly monitoring: readonly Member[];
-}
-
-const maker = (make: (kit: Kit) => Manifest | Manifest[], ...reads: Section[]): Maker => ({
-  make: (kit) => [make(kit)].flat(),
-  reads: ['name', 'tls', ...reads],
-});
-
-const EXTRAS = ['extraEnv', 'extraVolumes', 'extraVolumeMounts'] as const;
-const POD = ['image', 'placement', 'podAnnotations', 'podSecurityContext', ...EXTRAS] as const;
-const DATA_POD = [...POD, 'resources', 'storage'] as const;
-const FLAGS = ['audit', 'autoCompaction', 'extraFlags'] as const;
-const MEMBER = [...DATA_POD, ...FLAGS, 'initContainers', 'sidecars'] as const;
-const KIT_FILE = ['backup', 'bootstrap', 'clients', 'members', 'storage'] as const;
-
-/** Only Pulumi can hold the other objects back until this one has succeeded. */
-export const IMAGE_CHECK = maker(imageCheckJob, ...POD, 'reconcile');
-
-/** Selects the objects to create. Reads only structural keys, which are never Pulumi Outputs. */
-export function makersOf(config: ClusterConfig): Groups<Maker> {
-  const { tls, networkPolicy: policy, disruptionBudget: budget, backup, monitoring } = config;
-  const isScraped = monitoring.serviceMonitor.enabled || monitoring.scrapedOtherwise;
-  // Decided here, so that in Pulumi the members do not depend on outputs in bootstrap.from.
-  const isBootstrapped = hasBootstrap(config);
-  const backupAccount = maker((kit) => backupAccess(kit, isBootstrapped), 'serviceAccount');
-  return {
-    cluster: [
-      maker((kit) => memberAccess(kit, isBootstrapped), ...MEMBER, 'serviceAccount'),
-      maker(kitConfigMap, ...KIT_FILE, 'audit'),
-      maker(headlessService, 'service'),
-      ...(policy.enabled ? [maker(networkPolicy, 'clients', 'networkPolicy')] : []),
-      ...(budget.enabled ? [maker(disruptionBudget, 'disruptionBudget')] : []),
-      maker(isBootstrapped ? bootstrappedStatefulSet : statefulSet, ...MEMBER, 'members'),
-      maker(rolloutGate, ...MEMBER),
-      maker(clientService, 'service'),
-      ...(config.memberServices.enabled
-        ? [maker(memberServices, 'memberServices', 'members', 'service')]
-        : []),
-    ],
-    certificates: [
-      maker(reconcileAccess, 'clients', 'serviceAccount'),
-      ...(tls.issuer === 'cert-manager' ? [maker(certManagerObjects, 'clients')] : []),
-      ...(hasClients(config) ? [maker(clientAccess, 'clients')] : []),
-      ...(hasClients(config) || followsIssuer(tls)
-        ? [maker(clientsDeployment, ...POD, 'reconcile')]
-        : []),
-      maker(reconcileJob, ...MEMBER, ...KIT_FILE, 'reconcile'),
-      maker(reconcileCronJob, ...POD, 'reconcile'),
-    ],
-    backup: [
-      ...(backup.enabled || isBootstrapped ? [backupAccount] : []),
-      ...(backup.enabled && hasOwnBackupClaim(backup)
-        ? [maker(backupClaim, 'backup'), maker(backupBindingJob, ...POD, 'reconcile')]
-        : []),
-      ...(backup.enabled ? [maker(backupCronJob, ...DATA_POD, 'backup')] : []),
-      ...(backup.enabled && backup.continuous
-        ? [maker(archiveDeployment, ...DATA_POD, ...KIT_FILE)]
-        : []),
-      ...(isBootstrapped ? [maker(bootstrapDeployment, ...DATA_POD, ...KIT_FILE)] : []),
-    ],
-    monitoring: [
-      ...(monitoring.serviceMonitor.enabled ? [maker(serviceMonitor, 'monitoring')] : []),
-      ...(isScraped && monitoring.prometheusRule.enabled
-        ? [maker(prometheusRule, 'backup', 'members', 'monitoring')]
-        : []),
-      ...(isScraped && monitoring.dashboard.enabled
-        ? [maker(dashboardConfigMap, 'monitoring')]
-        : []),
-    ],
-  };
-}
-
-/** A pure function of the configuration. The chart renders the same objects. */
+/** A pure function of the configuration. */
 export function kitObjects(config: ClusterConfig, deployment: Deployment): Manifest[] {
-  const { cluster, certificates, backup, monitoring } = makersOf(config);
-  const makers = [...cluster, ...certificates, ...backup, ...monitoring];
-  return makers.flatMap(({ make }) => make({ config, ...deployment }));
+  return [members, reconciler, backups, monitoring].flatMap((part) =>
+    part({ config, ...deployment }),
+  );
 }
 
-/**
- * A key for an object that does not depend on the cluster name, such as `service-headless`. It
- * omits the hash of a Job or rollout gate and the end of a client Role's name, so that Pulumi treats
- * successive ones as the same resource.
- */
-export function keyOf({ kind, metadata }: KubernetesObject, cluster: string): string {
-  const word = kind.replaceAll(/(?<=[a-z])[A-Z]/g, (letter) => `-${letter}`).toLowerCase();
-  const rest = metadata.name.slice(cluster.length).replace(/:.*/, '');
-  return `${word}${kind === 'Job' || kind === 'Deployment' ? rest.replace(/-[0-9a-f]{8}$/, '') : rest}`;
+const all = ({ account, role, binding }: Access): Manifest[] => [account, role, binding];
+
+function members(kit: Kit): Manifest[] {
+  const { config } = kit;
+  const isBootstrapped = hasBootstrap(config);
+  const addressed = config.memberServices.enabled ? config.members : 0;
+  return [
+    ...all(memberAccess(kit, isBootstrapped)),
+    kitConfigMap(kit),
+    headlessService(kit),
+    ...(config.networkPolicy.enabled ? [networkPolicy(kit)] : []),
+    ...(config.disruptionBudget.enabled ? [disruptionBudget(kit)] : []),
+    isBootstrapped ? bootstrappedStatefulSet(kit) : statefulSet(kit),
+    rolloutGate(kit),
+    clientService(kit),
+    ...Array.from({ length: addressed }, (_, ordinal) => memberService(kit, ordinal)),
+  ];
+}
+
+function reconciler(kit: Kit): Manifest[] {
+  const { config } = kit;
+  return [
+    ...all(reconcileAccess(kit)),
+    ...(config.tls.issuer === 'cert-manager' ? certManagerObjects(kit) : []),
+    ...clientEntries(config).flatMap(([client]) => Object.values(clientAccess(kit, client))),
+    ...(hasClients(config) || followsIssuer(config.tls) ? [clientsDeployment(kit)] : []),
+    reconcileJob(kit),
+    reconcileCronJob(kit),
+  ];
+}
+
+function certManagerObjects(kit: Kit): Manifest[] {
+  const hasOwnCa = kit.config.tls.certManager.issuerName === '';
+  return [
+    ...(hasOwnCa ? [selfSignedIssuer(kit), caCertificate(kit), caIssuer(kit)] : []),
+    ...CERTIFICATE_ROLES.map((role) => roleCertificate(kit, role)),
+    ...certifiedClients(kit.config).map((client) => clientCertificate(kit, client)),
+  ];
+}
+
+function backups(kit: Kit): Manifest[] {
+  const { backup } = kit.config;
+  const isBootstrapped = hasBootstrap(kit.config);
+  return [
+    ...(backup.enabled || isBootstrapped ? all(backupAccess(kit, isBootstrapped)) : []),
+    ...(backup.enabled && hasOwnBackupClaim(backup)
+      ? [backupClaim(kit), backupBindingJob(kit)]
+      : []),
+    ...(backup.enabled ? [backupCronJob(kit)] : []),
+    ...(backup.enabled && backup.continuous ? [archiveDeployment(kit)] : []),
+    ...(isBootstrapped ? [bootstrapDeployment(kit)] : []),
+  ];
+}
+
+function monitoring(kit: Kit): Manifest[] {
+  const wanted = kit.config.monitoring;
+  const isScraped = wanted.serviceMonitor.enabled || wanted.scrapedOtherwise;
+  return [
+    ...(wanted.serviceMonitor.enabled ? [serviceMonitor(kit)] : []),
+    ...(isScraped && wanted.prometheusRule.enabled ? [prometheusRule(kit)] : []),
+    ...(isScraped && wanted.dashboard.enabled ? [dashboardConfigMap(kit)] : []),
+  ];
 }

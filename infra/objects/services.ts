@@ -55,34 +55,32 @@ export function clientService(kit: Kit): Manifest<'Service'> {
 }
 
 /** One address per member, so that clients outside Kubernetes can fail over between members. */
-export function memberServices(kit: Kit): Manifest[] {
+export function memberService(kit: Kit, ordinal: number): Manifest<'Service'> {
   const { type, annotations } = kit.config.memberServices;
-  return Array.from({ length: kit.config.members }, (_, index) => {
-    const pod = `${namesOf(kit).statefulSet}-${index}`;
-    const named = Object.entries(annotations).map(([key, value]): [string, string] => [
-      key,
-      value.replaceAll('%POD%', pod),
-    ]);
-    return {
-      apiVersion: 'v1',
-      kind: 'Service',
-      metadata: {
-        ...metadataOf(kit, pod),
-        ...withoutEmpty({ annotations: Object.fromEntries(named) }),
-      },
-      spec: {
-        type,
-        // Clients do their own load balancing, so an address must reach only its own member.
-        externalTrafficPolicy: 'Local',
-        selector: { ...selectorOf(kit, 'member'), 'statefulset.kubernetes.io/pod-name': pod },
-        ports: [
-          servicePort(
-            'client',
-            CLIENT_PORT,
-            withoutEmpty({ appProtocol: kit.config.service.appProtocol }),
-          ),
-        ],
-      },
-    };
-  });
+  const pod = `${namesOf(kit).statefulSet}-${ordinal}`;
+  const named = Object.entries(annotations).map(([key, value]): [string, string] => [
+    key,
+    value.replaceAll('%POD%', pod),
+  ]);
+  return {
+    apiVersion: 'v1',
+    kind: 'Service',
+    metadata: {
+      ...metadataOf(kit, pod),
+      ...withoutEmpty({ annotations: Object.fromEntries(named) }),
+    },
+    spec: {
+      type,
+      // Clients do their own load balancing, so an address must reach only its own member.
+      externalTrafficPolicy: 'Local',
+      selector: { ...selectorOf(kit, 'member'), 'statefulset.kubernetes.io/pod-name': pod },
+      ports: [
+        servicePort(
+          'client',
+          CLIENT_PORT,
+          withoutEmpty({ appProtocol: kit.config.service.appProtocol }),
+        ),
+      ],
+    },
+  };
 }

@@ -72,5 +72,5 @@ function builtImage(settings: StackSettings): BinnacleClusterArgs {
   );
   const pullPolicy = isKind ? pullPolicyOnKind(config) : config.image.pullPolicy;
   const image = { ...cluster.image, registry: '', repository, tag, digest, pullPolicy };
-  return { image, verifyImage: true };
+  return { image };
 }

@@ -1,0 +1,14 @@
+// The fallback for SDKs before 3.182, which have no hooks, and the only code that uses SDK internals.
+// CI's pulumi phase runs engine.test.ts with the oldest and the newest SDK of the peer range.
+import * as pulumi from '@pulumi/pulumi';
+import * as state from '@pulumi/pulumi/runtime/state.js';
+
+/** @throws `error` under the CLI, where that is enough */
+export async function stopWithoutHooks(error: Error): Promise<never> {
+  const isInline = (state as { getLocalStore?: () => unknown }).getLocalStore?.() !== undefined;
+  if (!isInline) throw error;
+  await pulumi.log.error(error.message);
+  // The engine stops at a resource of an unknown type.
+  new (class extends pulumi.CustomResource {})('pulumi:pulumi:Rejected', 'checks');
+  return new Promise<never>(() => undefined);
+}

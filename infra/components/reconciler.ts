@@ -1,0 +1,138 @@
+// The component for the reconcile job: certificates, TLS mode, volumes and declared clients.
+import k8s from '@pulumi/kubernetes';
+import * as pulumi from '@pulumi/pulumi';
+import { clientEntries, hasClients, kitClientsOf } from '../config/clients.ts';
+import { followsIssuer } from '../config/tls.ts';
+import { reconcileAccess } from '../objects/access.ts';
+import {
+  caCertificate,
+  caIssuer,
+  CERTIFICATE_ROLES,
+  certifiedClients,
+  clientCertificate,
+  roleCertificate,
+  selfSignedIssuer,
+} from '../objects/certificates.ts';
+import { clientAccess, clientsDeployment } from '../objects/clients.ts';
+import type { Kit, Manifest } from '../objects/index.ts';
+import { reconcileCronJob, reconcileJob } from '../objects/jobs.ts';
+import { namesOf } from '../objects/names.ts';
+import { declareAccess } from './access.ts';
+import type { ClusterArgs } from './args.ts';
+import { countingJobs, withUniqueName } from './job-name.ts';
+import { knownValue } from './known-value.ts';
+import { JOB_TIMEOUT, RETRY_FAILED, SKIP_AWAIT } from './provider-options.ts';
+import { settingsOf, type Settings } from './settings.ts';
+
+/** Arguments for the Reconciler component. */
+export interface ReconcilerArgs {
+  /** An existing namespace. Default: default. */
+  namespace?: pulumi.Input<string>;
+  /** The cluster's settings. */
+  cluster?: ClusterArgs;
+}
+
+/**
+ * The reconcile job of a cluster. It issues and renews certificates, rotates the CA, changes the
+ * TLS mode, expands volumes and maintains declared clients, all without downtime. Private keys are
+ * generated inside Kubernetes and never enter Pulumi's state.
+ */
+export class Reconciler extends pulumi.ComponentResource {
+  /** The client Secret (tls.crt, tls.key and ca.crt). Resolves once the Secret exists. */
+  readonly clientSecretName: pulumi.Output<string>;
+  /** The Secret of each declared client, in its namespace. Resolves once the Secrets exist. */
+  readonly clientSecretNames: pulumi.Output<{ [client: string]: string }>;
+  /** The server certificate Secret. Resolves once the Secret exists. */
+  readonly serverSecretName: pulumi.Output<string>;
+  /** The Job that applies the current configuration. Resolves once the Job has completed. */
+  readonly jobName: pulumi.Output<string>;
+
+  constructor(name: string, args: ReconcilerArgs, opts?: pulumi.ComponentResourceOptions) {
+    const settings = settingsOf(args.cluster, args.namespace);
+    const aliases = [{ type: 'binnacle:index:CertificateAuthority' }];
+    super('binnacle:index:Reconciler', name, {}, pulumi.mergeOptions(opts, { aliases }));
+    const outputs = declareReconciler(name, settings, this);
+    this.clientSecretName = outputs.clientSecretName;
+    this.clientSecretNames = outputs.clientSecretNames;
+    this.serverSecretName = outputs.serverSecretName;
+    this.jobName = outputs.jobName;
+    this.registerOutputs(outputs);
+  }
+}
+
+/** @returns the component's outputs */
+export function declareReconciler(name: string, settings: Settings, parent: pulumi.Resource) {
+  const { config, kit, from } = settings;
+  const needed = declareAccess(name, 'reconcile', settings, reconcileAccess, parent);
+  if (config.tls.issuer === 'cert-manager')
+    needed.push(...declareCertificates(name, settings, parent));
+  for (const [client] of clientEntries(config)) {
+    const role = from((known) => clientAccess(known, client).role);
+    const binding = from((known) => clientAccess(known, client).binding);
+    needed.push(
+      new k8s.rbac.v1.Role(`${name}-role-client-${client}`, role, { parent }),
+      new k8s.rbac.v1.RoleBinding(`${name}-role-binding-client-${client}`, binding, { parent }),
+    );
+  }
+  // Its pod waits for the members.
+  if (hasClients(config) || followsIssuer(config.tls))
+    needed.push(
+      new k8s.apps.v1.Deployment(
+        `${name}-deployment-clients`,
+        from(clientsDeployment, SKIP_AWAIT),
+        { parent, dependsOn: [...needed] },
+      ),
+    );
+
+  const opts = { parent, dependsOn: needed };
+  const jobArgs = from(reconcileJob, RETRY_FAILED);
+  const cronJob = new k8s.batch.v1.CronJob(
+    `${name}-cron-job-reconcile`,
+    countingJobs(from(reconcileCronJob), jobArgs),
+    opts,
+  );
+  const job = new k8s.batch.v1.Job(`${name}-job-reconcile`, withUniqueName(jobArgs, cronJob), {
+    ...opts,
+    ...JOB_TIMEOUT,
+  });
+
+  // The Secret names wait for the Job without depending on it. Otherwise, when the provider
+  // recreates a failed Job, Pulumi would first delete every workload that mounts a Secret.
+  const jobId = pulumi.output(knownValue(job.id).then((id) => id ?? pulumi.unknown));
+  const done = pulumi.all([kit, jobId]).apply(([known]) => known);
+  return {
+    clientSecretName: done.apply((known) => namesOf(known).clientTls),
+    clientSecretNames: done.apply((known) =>
+      Object.fromEntries(kitClientsOf(known.config).map((each) => [each.name, each.secret.name])),
+    ),
+    serverSecretName: done.apply((known) => namesOf(known).serverTls),
+    jobName: pulumi.all([job.metadata, job.id]).apply(([metadata]) => metadata.name),
+  };
+}
+
+function declareCertificates(
+  name: string,
+  { config, from }: Settings,
+  parent: pulumi.Resource,
+): pulumi.Resource[] {
+  const declare = (id: string, builder: (kit: Kit) => Manifest<'Issuer' | 'Certificate'>) =>
+    new k8s.apiextensions.CustomResource(
+      `${name}-${id}`,
+      { apiVersion: 'cert-manager.io/v1', ...from(builder) },
+      { parent },
+    );
+  const ownCa = () => [
+    declare('issuer-ca-selfsigned', selfSignedIssuer),
+    declare('certificate-ca', caCertificate),
+    declare('issuer-ca', caIssuer),
+  ];
+  return [
+    ...(config.tls.certManager.issuerName === '' ? ownCa() : []),
+    ...CERTIFICATE_ROLES.map((role) =>
+      declare(`certificate-${role}-tls`, (kit) => roleCertificate(kit, role)),
+    ),
+    ...certifiedClients(config).map((client) =>
+      declare(`certificate-client-${client}-tls`, (kit) => clientCertificate(kit, client)),
+    ),
+  ];
+}

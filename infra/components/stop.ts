@@ -1,0 +1,40 @@
+// Stops a deployment after its program has started to register resources. Throwing is not enough: with
+// an inline program of the Automation API, Pulumi would hang, or delete the resources that are still waiting.
+import * as pulumi from '@pulumi/pulumi';
+import { knownValue } from './known-value.ts';
+import { stopWithoutHooks } from './old-sdk.ts';
+
+/** By resource monitor, because one process can run several deployments. */
+const stops = new WeakMap<object, Promise<never>>();
+
+/** Reports the first reason. The result never resolves, so nothing that waits for it is changed. */
+export function stopDeployment(reason: string): Promise<never> {
+  const monitor = pulumi.runtime.getMonitor();
+  if (monitor === undefined || !pulumi.runtime.hasEngine()) throw rejection(reason);
+  if (!stops.has(monitor))
+    stops.set(
+      monitor,
+      'ResourceHook' in pulumi ? failHook(reason) : stopWithoutHooks(rejection(reason)),
+    );
+  return stops.get(monitor)!;
+}
+
+async function failHook(reason: string): Promise<never> {
+  await pulumi.log.error(reason);
+  const error = rejection('the change was rejected');
+  const hook = new pulumi.ResourceHook('binnacle-checks', () => Promise.reject(error), {
+    onDryRun: true,
+  });
+  const options = { hooks: { beforeCreate: [hook] } };
+  await knownValue(
+    new pulumi.ComponentResource('binnacle:index:Checks', 'checks', {}, options).urn,
+  );
+  // With --continue-on-error, a failed hook does not stop the engine.
+  return stopWithoutHooks(error);
+}
+
+/** An error that Pulumi prints without a stack trace, and without the name of every dependent output. */
+export function rejection(message: string): Error {
+  const readOnly = { get: () => message, set: () => undefined };
+  return Object.defineProperty(new pulumi.RunError(), 'message', readOnly);
+}
