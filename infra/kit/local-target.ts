@@ -1,7 +1,7 @@
 // The `local` target: maps the kit's commands to `binnacle up`, `backup` and `restore`.
 import { spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { isS3Url } from '../../node/src/backup/s3-url.ts';
+import { isS3Url } from '../../node/src/backup/destinations/s3-url.ts';
 import type { BackupLocation } from '../../node/src/recovery/bootstrap-from/source.ts';
 import { clusterSchema, type ClusterConfig } from '../config.ts';
 import { keyFlags, ownLocation } from '../local/backup-location.ts';

@@ -1,6 +1,6 @@
 // Where a local cluster's backups are stored, from the same keys that the chart has.
 import { dirname, join, resolve } from 'node:path';
-import { s3UrlOf } from '../../node/src/backup/s3-url.ts';
+import { s3UrlOf } from '../../node/src/backup/destinations/s3-url.ts';
 import type { BackupLocation } from '../../node/src/recovery/bootstrap-from/source.ts';
 import type { ClusterConfig } from '../config.ts';
 import { destinationOf, type DestinationConfig } from '../objects/kit-json.ts';

@@ -7,7 +7,7 @@ import {
   CREDENTIALS_FILE,
   STATE_DIR,
 } from '../../node/src/backup/control-plane/settings.ts';
-import { s3UrlOf } from '../../node/src/backup/s3-url.ts';
+import { s3UrlOf } from '../../node/src/backup/destinations/s3-url.ts';
 import { NODE_FILES_DIR } from '../../node/src/kubernetes/node-files.ts';
 import type { ClusterConfig } from '../config.ts';
 import { destinationOf } from '../objects/kit-json.ts';

@@ -1,7 +1,7 @@
 // A bootstrap marker records that bootstrap.from was applied. Every backup rewrites the markers, so that a lifecycle rule cannot
 // expire one while the cluster still has a backup.
 import { createHash } from 'node:crypto';
-import { objectsBetween, type Destination } from './destination.ts';
+import { objectsBetween, type Destination } from './destinations/destination.ts';
 import { isBackupError } from './errors.ts';
 
 const MARKER = /^bootstrap-[0-9a-f]{16}\.json$/;

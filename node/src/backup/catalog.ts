@@ -5,7 +5,7 @@ import {
   type Destination,
   type Listing,
   type StoredObject,
-} from './destination.ts';
+} from './destinations/destination.ts';
 import { BackupError, isBackupError } from './errors.ts';
 import {
   backupOf,

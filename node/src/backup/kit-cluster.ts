@@ -14,7 +14,7 @@ import { POLICY_FILE, readTlsPolicies } from '../config/tls-policy.ts';
 import { readLogin } from '../kubernetes/login-secret.ts';
 import type { ClusterAccess } from './access.ts';
 import { BackupError } from './errors.ts';
-import { s3UrlOf } from './s3-url.ts';
+import { s3UrlOf } from './destinations/s3-url.ts';
 
 const CLIENT_DIR = '/etc/binnacle/client';
 const TLS_DIR = '/etc/binnacle/tls';

@@ -1,6 +1,6 @@
 // `binnacle backup prune`: deletes expired backups and the remains of interrupted uploads.
 import { loadCatalog, type Catalog } from './catalog.ts';
-import type { Destination } from './destination.ts';
+import type { Destination } from './destinations/destination.ts';
 import { manifestObject, type Manifest } from './manifest.ts';
 import { isOwnedBy, ownerText, type Owner } from './owner.ts';
 import { expired, type Retention } from './retention.ts';

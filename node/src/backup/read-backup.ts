@@ -2,7 +2,7 @@
 // against the manifest.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '../base/index.ts';
-import type { Destination } from './destination.ts';
+import type { Destination } from './destinations/destination.ts';
 import { decryptionKey, open, type SealingKey } from './encryption.ts';
 import { BackupError, isBackupError } from './errors.ts';
 import type { Manifest } from './manifest.ts';

@@ -6,7 +6,7 @@ import type { Client } from '../client/index.ts';
 import { loadArchive } from './archive/catalog.ts';
 import { isRestored } from './archive/record.ts';
 import { acceptanceOf, loadCatalog } from './catalog.ts';
-import type { Destination } from './destination.ts';
+import type { Destination } from './destinations/destination.ts';
 import { isBackupError } from './errors.ts';
 import { isHashConclusive, type Manifest } from './manifest.ts';
 import { isOwnedBy, type Owner } from './owner.ts';

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { loadCatalog } from './catalog.ts';
-import { DirectoryDestination } from './directory.ts';
+import { DirectoryDestination } from './destinations/directory.ts';
 import { manifestObject, manifestText } from './manifest.ts';
 import { run } from './run.ts';
 import { recordVerified, statusAfter, statusFile, type StatusSink } from './status.ts';

@@ -3,7 +3,7 @@
 import { messageOf } from '../base/index.ts';
 import type { ClusterAccess } from './access.ts';
 import { loadCatalog } from './catalog.ts';
-import type { Destination } from './destination.ts';
+import type { Destination } from './destinations/destination.ts';
 import type { SealingKey } from './encryption.ts';
 import type { Manifest } from './manifest.ts';
 import { isOwnedBy } from './owner.ts';

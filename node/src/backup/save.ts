@@ -5,7 +5,7 @@ import { formatId, messageOf } from '../base/index.ts';
 import type { Client } from '../client/index.ts';
 import type { ClusterAccess } from './access.ts';
 import { renewMarkers } from './bootstrap-markers.ts';
-import type { Destination } from './destination.ts';
+import type { Destination } from './destinations/destination.ts';
 import { seal, type SealingKey } from './encryption.ts';
 import { BackupError, isBackupError } from './errors.ts';
 import {

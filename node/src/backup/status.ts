@@ -15,7 +15,7 @@ import {
 } from '../kubernetes/index.ts';
 import { writeAtomically } from '../platform/atomic-file.ts';
 import { loadCatalog } from './catalog.ts';
-import type { Destination } from './destination.ts';
+import type { Destination } from './destinations/destination.ts';
 import type { Manifest } from './manifest.ts';
 import { isOwnedBy, type Owner } from './owner.ts';
 import { isAhead, newestOfCluster } from './retention.ts';

@@ -4,7 +4,7 @@ import { formatId, messageOf } from '../base/index.ts';
 import { isEtcdError } from '../client/index.ts';
 import type { ClusterAccess } from './access.ts';
 import { updateManifest } from './catalog.ts';
-import type { Destination } from './destination.ts';
+import type { Destination } from './destinations/destination.ts';
 import type { SealingKey } from './encryption.ts';
 import { BackupError, isBackupError } from './errors.ts';
 import { isHashConclusive, type ContentMark, type Manifest, type Verified } from './manifest.ts';

@@ -10,8 +10,8 @@ import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { getCACertificates, setDefaultCACertificates } from 'node:tls';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest';
-import { parseS3Url } from '../../../node/src/backup/s3-url.ts';
-import { S3Destination } from '../../../node/src/backup/s3.ts';
+import { parseS3Url } from '../../../node/src/backup/destinations/s3-url.ts';
+import { S3Destination } from '../../../node/src/backup/destinations/s3.ts';
 import { freePorts } from '../../../node/src/platform/testing/ports.ts';
 import {
   makeCertificates,

@@ -1,6 +1,6 @@
 // A destination whose requests take time, get lost, arrive twice, arrive late, or leave half an object behind.
 import { BackupError, type Destination } from '../../../node/src/backup/index.ts';
-import { s3Listing } from '../../../node/src/backup/s3-listing.ts';
+import { pagedListing } from '../../../node/src/backup/destinations/paged-listing.ts';
 import { MemoryDestination } from '../../../node/src/backup/testing/memory-destination.ts';
 import type { ProcessClock } from '../world/clock.ts';
 import type { SimRandom } from '../world/random.ts';
@@ -40,7 +40,7 @@ export class SimBucket {
       label: 'the bucket',
       prepare: () => request(() => store.prepare()),
       openListing: () =>
-        s3Listing(async ({ after, limit, token = after }) => {
+        pagedListing(async ({ after, limit, token = after }) => {
           const objects = await request(() => store.openListing()(token, limit));
           return { objects, token: objects.length < limit ? undefined : objects.at(-1)?.name };
         }),

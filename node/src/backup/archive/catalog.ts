@@ -1,7 +1,7 @@
 // Loads the timelines at a destination. A large archive is listed only as far as the caller needs it.
 import { messageOf } from '../../base/index.ts';
 import { catalogOf, isAccepted, listBackupObjects, type Catalog } from '../catalog.ts';
-import { objectsBetween, type Destination, type Listing } from '../destination.ts';
+import { objectsBetween, type Destination, type Listing } from '../destinations/destination.ts';
 import { isBackupError } from '../errors.ts';
 import { compareTimelines } from './history.ts';
 import {

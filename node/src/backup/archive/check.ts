@@ -2,7 +2,7 @@
 // objects that are new or have changed.
 import { messageOf } from '../../base/index.ts';
 import { catalogOf, listBackupObjects } from '../catalog.ts';
-import type { Destination, StoredObject } from '../destination.ts';
+import type { Destination, StoredObject } from '../destinations/destination.ts';
 import { keyIdsOf } from '../encryption.ts';
 import { isBackupError } from '../errors.ts';
 import { manifestObject } from '../manifest.ts';

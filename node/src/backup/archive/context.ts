@@ -1,7 +1,7 @@
 // What the parts of an archiver share. Time, randomness, the cluster and the destination are injected, so that the simulation can run it.
 import { present, type Clock, type Random } from '../../base/index.ts';
 import type { ArchiveReportResponse } from '../../wire/gen/archive.ts';
-import type { Destination } from '../destination.ts';
+import type { Destination } from '../destinations/destination.ts';
 import type { SealingKey } from '../encryption.ts';
 import { BackupError } from '../errors.ts';
 import type { Manifest } from '../manifest.ts';

@@ -1,5 +1,5 @@
 // Merges small segments, so that a restore makes few requests and a listing stays short.
-import { objectsBetween } from '../destination.ts';
+import { objectsBetween } from '../destinations/destination.ts';
 import { isBackupError } from '../errors.ts';
 import type { ArchiveContext } from './context.ts';
 import { readSegment, writeSegment } from './segment.ts';

@@ -1,5 +1,5 @@
 // Deletes what has left the recovery window, and parts of merged segments that were left behind.
-import { objectsBetween } from '../destination.ts';
+import { objectsBetween } from '../destinations/destination.ts';
 import { ownTimelines } from './attach.ts';
 import { loadArchive } from './catalog.ts';
 import type { ArchiveContext } from './context.ts';

@@ -2,7 +2,7 @@
 import type { ArchiveCatalog } from './catalog.ts';
 import type { Point } from './names.ts';
 import type { BaseBackup, Segment, Timeline } from './timeline.ts';
-import type { Destination } from '../destination.ts';
+import type { Destination } from '../destinations/destination.ts';
 import { keyIdsOf, type SealingKey } from '../encryption.ts';
 import { BackupError } from '../errors.ts';
 import { backupsToChooseFrom, ownerText, type Owner } from '../owner.ts';

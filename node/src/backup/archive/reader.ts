@@ -1,6 +1,6 @@
 // Reads a timeline's log. A missing or damaged segment is an error, never the end of the log.
 import type { Entry } from '../../wire/gen/raft.ts';
-import type { Destination } from '../destination.ts';
+import type { Destination } from '../destinations/destination.ts';
 import type { SealingKey } from '../encryption.ts';
 import { BackupError, isBackupError } from '../errors.ts';
 import type { Point } from './names.ts';

@@ -1,6 +1,6 @@
 // A timeline's record: whose history it is, and why it began. Each base backup holds a copy, because a lifecycle rule expires
 // the object long before the timeline ends.
-import type { Destination } from '../destination.ts';
+import type { Destination } from '../destinations/destination.ts';
 import { BackupError } from '../errors.ts';
 import type { Manifest } from '../manifest.ts';
 import { ownerText } from '../owner.ts';

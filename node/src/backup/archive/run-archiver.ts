@@ -3,9 +3,9 @@ import { formatId, messageOf } from '../../base/index.ts';
 import type { Client } from '../../client/index.ts';
 import { realWorld } from '../../platform/index.ts';
 import type { ClusterAccess } from '../access.ts';
-import type { Destination } from '../destination.ts';
+import type { Destination } from '../destinations/destination.ts';
 import type { SealingKey } from '../encryption.ts';
-import { isS3Url } from '../s3-url.ts';
+import { isS3Url } from '../destinations/s3-url.ts';
 import { save } from '../save.ts';
 import {
   openClient,

@@ -1,6 +1,6 @@
 // Lists a part of one timeline's log. Without permission to delete, every small segment stays next to the merged one that replaces
 // it, so the listing skips them: its cost depends on the part, not on the destination.
-import { PAGE_OBJECTS, type Listing, type StoredObject } from '../destination.ts';
+import { PAGE_OBJECTS, type Listing, type StoredObject } from '../destinations/destination.ts';
 import { damageMarker, parseSegmentObject, segmentPrefix } from './names.ts';
 import type { Segment, Span } from './timeline.ts';
 

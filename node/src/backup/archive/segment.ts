@@ -10,7 +10,7 @@ import { timestampOf } from '../../apply/index.ts';
 import { messageOf, present } from '../../base/index.ts';
 import { decode, Writer } from '../../wire/index.ts';
 import { Entry } from '../../wire/gen/raft.ts';
-import type { Destination } from '../destination.ts';
+import type { Destination } from '../destinations/destination.ts';
 import { decryptionKey, open, seal, type SealingKey } from '../encryption.ts';
 import { BackupError, isBackupError } from '../errors.ts';
 import { damageMarker, segmentObject, type Point, type SegmentInfo } from './names.ts';

@@ -8,7 +8,7 @@ import type { Client, Member } from '../../client/index.ts';
 import { readNodeRecord } from '../../kubernetes/node-files.ts';
 import type { ClusterAccess } from '../access.ts';
 import { loadCatalog } from '../catalog.ts';
-import { openDestination } from '../open-destination.ts';
+import { openDestination } from '../destinations/open-destination.ts';
 import { isOwnedBy } from '../owner.ts';
 import { isAhead } from '../retention.ts';
 import type { Schedule } from '../schedule.ts';

@@ -10,7 +10,7 @@ import { compressEntries, describeEntries, pointOf, writeSegment } from '../arch
 import { writeRecord } from '../archive/record.ts';
 import type { TimelineRecord } from '../archive/base-link.ts';
 import { updateManifest } from '../catalog.ts';
-import type { Destination } from '../destination.ts';
+import type { Destination } from '../destinations/destination.ts';
 import type { SealingKey } from '../encryption.ts';
 import type { Manifest } from '../manifest.ts';
 

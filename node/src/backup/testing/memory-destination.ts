@@ -1,5 +1,5 @@
 // An in-memory destination that can simulate interrupted reads.
-import type { Destination, Listing } from '../destination.ts';
+import type { Destination, Listing } from '../destinations/destination.ts';
 import { BackupError } from '../errors.ts';
 
 export class MemoryDestination implements Destination {

@@ -2,7 +2,7 @@
 // or in the cluster that keeps running.
 import { messageOf } from '../../base/index.ts';
 import type { ClusterAccess } from '../../backup/access.ts';
-import type { Destination } from '../../backup/destination.ts';
+import type { Destination } from '../../backup/destinations/destination.ts';
 import type { SealingKey } from '../../backup/encryption.ts';
 import { BackupError, isBackupError } from '../../backup/errors.ts';
 import { HeldWrites } from './held-writes.ts';

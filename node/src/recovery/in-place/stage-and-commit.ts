@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { formatId, isEtcdError, messageOf } from '../../base/index.ts';
 import { commitStaged } from '../../server/index.ts';
 import type { ClusterAccess } from '../../backup/access.ts';
-import type { Destination } from '../../backup/destination.ts';
+import type { Destination } from '../../backup/destinations/destination.ts';
 import type { SealingKey } from '../../backup/encryption.ts';
 import { BackupError, isBackupError } from '../../backup/errors.ts';
 import type { HeldWrites } from './held-writes.ts';

@@ -5,7 +5,7 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { loadArchive } from '../../backup/archive/catalog.ts';
-import { openDestination } from '../../backup/open-destination.ts';
+import { openDestination } from '../../backup/destinations/open-destination.ts';
 import { sealingKey } from '../../backup/encryption.ts';
 import { valuesOf } from '../testing/archived-cluster.ts';
 import { findRestorePoint, type PointChoice } from './restore-point.ts';

@@ -1,7 +1,7 @@
 // Months of one-second segments at a destination that never deleted any, without storing them: their names are computed when they
 // are listed. They have no content, and a real archive can follow them.
 import { segmentObject, type Point } from '../../backup/archive/names.ts';
-import type { Listing, StoredObject } from '../../backup/destination.ts';
+import type { Listing, StoredObject } from '../../backup/destinations/destination.ts';
 import { at } from './archived-cluster.ts';
 import { TestTimeline } from '../../backup/testing/archives.ts';
 import { manifestAt } from '../../backup/testing/manifests.ts';

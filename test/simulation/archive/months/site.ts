@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Archiver } from '../../../../node/src/backup/archive/archiver.ts';
 import { ClusterSource } from '../../../../node/src/backup/archive/source.ts';
-import type { Listing } from '../../../../node/src/backup/destination.ts';
+import type { Listing } from '../../../../node/src/backup/destinations/destination.ts';
 import { BackupError, type SealingKey } from '../../../../node/src/backup/index.ts';
 import type { RestorePoint } from '../../../../node/src/recovery/index.ts';
 import { restoreNew } from '../../../../node/src/recovery/new-cluster/data-dirs.ts';

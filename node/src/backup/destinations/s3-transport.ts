@@ -1,10 +1,10 @@
 // Sends the AWS SDK's requests, each directly or through the proxy that the environment names for its host.
 import { Agent as HttpsAgent } from 'node:https';
 import { NodeHttpHandler } from '@smithy/node-http-handler';
-import { http } from '../platform/http.ts';
-import { proxyFor, type ProxySetting } from '../platform/proxy-settings.ts';
-import { messageOf } from '../base/index.ts';
-import { BackupError } from './errors.ts';
+import { http } from '../../platform/http.ts';
+import { proxyFor, type ProxySetting } from '../../platform/proxy-settings.ts';
+import { messageOf } from '../../base/index.ts';
+import { BackupError } from '../errors.ts';
 
 const CONNECT_TIMEOUT_MS = 5_000;
 

@@ -9,8 +9,8 @@ import { buffer, text } from 'node:stream/consumers';
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import type { Destination } from './destination.ts';
 import { openDestination } from './open-destination.ts';
-import { readSnapshot } from './read-backup.ts';
-import { manifestAt, sha256Of } from './testing/manifests.ts';
+import { readSnapshot } from '../read-backup.ts';
+import { manifestAt, sha256Of } from '../testing/manifests.ts';
 
 const CONTENT = 'the content of an object';
 const LISTING = `<ListBucketResult><Name>b</Name><IsTruncated>false</IsTruncated>${['a', 'b']

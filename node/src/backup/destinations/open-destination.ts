@@ -2,7 +2,7 @@
 import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { Destination } from './destination.ts';
-import { BackupError } from './errors.ts';
+import { BackupError } from '../errors.ts';
 import { DirectoryDestination } from './directory.ts';
 import { isS3Url, parseS3Url } from './s3-url.ts';
 

@@ -1,6 +1,6 @@
 // Parses and formats s3://bucket/prefix?endpoint=https://…&region=… URLs.
-import { SERVER_SIDE_ENCRYPTIONS, type Bucket } from '../kubernetes/index.ts';
-import { BackupError } from './errors.ts';
+import { SERVER_SIDE_ENCRYPTIONS, type Bucket } from '../../kubernetes/index.ts';
+import { BackupError } from '../errors.ts';
 
 /** `prefix` has no leading or trailing slashes. */
 export interface S3Location extends Bucket {

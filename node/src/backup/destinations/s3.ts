@@ -19,12 +19,12 @@ import {
 import { defaultProvider } from '@aws-sdk/credential-provider-node';
 import { Upload } from '@aws-sdk/lib-storage';
 import { loadConfig } from '@smithy/core/config';
-import { asError } from '../base/index.ts';
+import { asError } from '../../base/index.ts';
 import type { Destination, Listing } from './destination.ts';
-import { backupOf } from './manifest.ts';
+import { backupOf } from '../manifest.ts';
 import { NotS3Error, explainS3, isMissing } from './s3-errors.ts';
 import { addRetries, retryDelayMs } from './s3-retries.ts';
-import { s3Listing } from './s3-listing.ts';
+import { pagedListing } from './paged-listing.ts';
 import { S3Transport } from './s3-transport.ts';
 import { s3UrlOf, type S3Location } from './s3-url.ts';
 
@@ -64,7 +64,7 @@ export class S3Destination implements Destination {
   }
 
   openListing(): Listing {
-    const listing = s3Listing(async ({ after, limit, token }) => {
+    const listing = pagedListing(async ({ after, limit, token }) => {
       const page = await this.listPage({
         Delimiter: '/',
         MaxKeys: limit,

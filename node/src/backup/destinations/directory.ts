@@ -14,15 +14,15 @@ import {
   stat,
 } from 'node:fs/promises';
 import { join } from 'node:path';
-import { codeOf } from '../base/index.ts';
-import { syncDirectory } from '../platform/real-disk.ts';
-import { isArchiveObject } from './archive/names.ts';
-import { assertMounted } from './control-plane/mount.ts';
-import { nodeBackup } from './control-plane/settings.ts';
+import { codeOf } from '../../base/index.ts';
+import { syncDirectory } from '../../platform/real-disk.ts';
+import { isArchiveObject } from '../archive/names.ts';
+import { assertMounted } from '../control-plane/mount.ts';
+import { nodeBackup } from '../control-plane/settings.ts';
 import type { Destination, Listing } from './destination.ts';
 import { directoryListing } from './directory-listing.ts';
-import { BackupError } from './errors.ts';
-import { backupOf } from './manifest.ts';
+import { BackupError } from '../errors.ts';
+import { backupOf } from '../manifest.ts';
 
 const PART_SUFFIX = '.part';
 /** The object name, followed by a number that identifies the writer. */

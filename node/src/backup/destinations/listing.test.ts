@@ -6,7 +6,7 @@ import fc from 'fast-check';
 import { expect, onTestFinished, test } from 'vitest';
 import type { Listing } from './destination.ts';
 import { directoryListing } from './directory-listing.ts';
-import { s3Listing } from './s3-listing.ts';
+import { pagedListing } from './paged-listing.ts';
 
 const NAMES = Array.from({ length: 40 }, (_, i) => String(100 + 2 * i));
 
@@ -49,7 +49,7 @@ test.each([
   ['does not sort', NAMES.toReversed(), false],
 ])('a bucket that %s', async (_, stored, startsAfter) => {
   await expectOrdered(() =>
-    s3Listing(async ({ after, limit, token = '0' }) => {
+    pagedListing(async ({ after, limit, token = '0' }) => {
       const names = stored.filter((name) => !startsAfter || name > after);
       const end = Number(token) + Math.min(limit, 7);
       const objects = names

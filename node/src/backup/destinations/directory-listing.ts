@@ -2,10 +2,10 @@
 // keeps only the next batch of them.
 import { lstat, opendir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { codeOf } from '../base/index.ts';
-import { isArchiveObject } from './archive/names.ts';
+import { codeOf } from '../../base/index.ts';
+import { isArchiveObject } from '../archive/names.ts';
 import type { Listing, StoredObject } from './destination.ts';
-import { backupOf } from './manifest.ts';
+import { backupOf } from '../manifest.ts';
 
 const BATCH_NAMES = 100_000;
 const PARALLEL_STATS = 64;

@@ -11,11 +11,11 @@ export type ListPage = (request: {
 }) => Promise<{ objects: StoredObject[]; token: string | undefined }>;
 
 /** @param canSeek false if the server rejects StartAfter; everything is then listed once */
-export function s3Listing(listPage: ListPage, canSeek = true): Listing {
+export function pagedListing(listPage: ListPage, canSeek = true): Listing {
   /** Set if one page holds everything, or if the server does not sort. */
   let all: readonly StoredObject[] | undefined;
   return async (after, limit) => {
-    if (!canSeek) all ??= await s3Listing(listPage)('', Infinity);
+    if (!canSeek) all ??= await pagedListing(listPage)('', Infinity);
     if (all !== undefined) return all.filter(({ name }) => name > after).slice(0, limit);
     const objects: StoredObject[] = [];
     let isSorted = true;

@@ -1,7 +1,7 @@
 // Turns S3 errors into actionable messages.
-import { withoutAdvice } from '../base/index.ts';
-import { BackupError } from './errors.ts';
-import type { ProxySetting } from '../platform/proxy-settings.ts';
+import { withoutAdvice } from '../../base/index.ts';
+import { BackupError } from '../errors.ts';
+import type { ProxySetting } from '../../platform/proxy-settings.ts';
 import type { S3Location } from './s3-url.ts';
 
 const MIB = 1 << 20;
