@@ -20,8 +20,7 @@ image:
   # Image pull Secrets.
   pullSecrets: []
 
-# Resource requests and limits for members. Also used by the backup job, which restores each backup
-# to verify it.
+# Resource requests and limits for members. The defaults of backup.resources follow them.
 resources:
   # Resource requests for each member.
   requests:
@@ -218,12 +217,13 @@ backup:
   schedule: 0 */6 * * *
   # Where backups are stored.
   destination:
-    # Destination type: volume (a PersistentVolumeClaim), s3 (an S3-compatible store) or directory
-    # (see path).
+    # Destination type: volume (a PersistentVolumeClaim), s3 (an S3-compatible store), azure (Azure
+    # Blob Storage), gcs (Google Cloud Storage) or directory (see path).
     kind: volume
     # Settings for kind: volume.
     volume:
-      # Size of the backup volume.
+      # Size of the backup volume. When it is full, the oldest backups are deleted before their
+      # retention ends.
       size: 10Gi
       # StorageClass of the backup volume. Empty uses the default class. Cannot be changed after the
       # volume is created.
@@ -250,11 +250,36 @@ backup:
       serverSideEncryption: none
       # KMS key ID for aws:kms. Empty uses the default key of the bucket or the AWS managed key.
       kmsKeyId: ""
+    # Settings for kind: azure.
+    azure:
+      # Storage account name.
+      account: ""
+      # Container name.
+      container: ""
+      # Object key prefix. Defaults to <namespace>/<name>/. It must be unique per cluster, so set it
+      # if two Kubernetes clusters share a bucket.
+      prefix: ""
+      # URL of the account's Blob service. Empty uses the public Azure cloud.
+      endpoint: ""
+      # Secret with AZURE_STORAGE_KEY, or AZURE_STORAGE_SAS_TOKEN, or AZURE_TENANT_ID,
+      # AZURE_CLIENT_ID and AZURE_CLIENT_SECRET. Empty uses workload identity.
+      credentialsSecret: ""
+    # Settings for kind: gcs.
+    gcs:
+      # Bucket name.
+      bucket: ""
+      # Object key prefix. Defaults to <namespace>/<name>/. It must be unique per cluster, so set it
+      # if two Kubernetes clusters share a bucket.
+      prefix: ""
+      # URL of a private or regional endpoint. Empty uses storage.googleapis.com.
+      endpoint: ""
+      # Secret whose "key.json" entry holds a service account key. Empty uses workload identity.
+      credentialsSecret: ""
     # Path for kind: directory. It is relative to cluster.yaml or, on Kubernetes, under one of
     # extraVolumeMounts.
     path: ""
-  # Archive every write for point-in-time recovery. Requires S3 or a volume that several nodes can
-  # mount.
+  # Archive every write for point-in-time recovery. Requires object storage or a volume that several
+  # nodes can mount.
   continuous: false
   # Settings for continuous: true.
   archive:
@@ -279,6 +304,14 @@ backup:
     keyFile: ""
   # Verify each backup by restoring it into a temporary member and comparing it with the source.
   verify: true
+  # Resources of the backup Jobs, the archiver and the bootstrap pod.
+  resources:
+    # Requests, used as set. The defaults are 100m of CPU, the memory of a member (for the archiver,
+    # 256Mi per 4 GiB of storage.quota), and ephemeral-storage for the database, up to 10Gi.
+    requests: {}
+    # Limits, used as set. The defaults are those of a member, and ephemeral-storage for the
+    # database.
+    limits: {}
   # Make a new installation wait for a restore before serving clients, instead of starting empty.
   # Has no effect on an existing cluster.
   waitForRestore: false
@@ -292,8 +325,8 @@ bootstrap:
   from:
     # Where the backups or the archive are stored.
     destination:
-      # Source type: none (start empty), backup (use backup.destination), or volume, s3 or directory
-      # for another location.
+      # Source type: none (start empty), backup (use backup.destination), or volume, s3, azure, gcs
+      # or directory for another location.
       kind: none
       # Settings for kind: volume.
       volume:
@@ -312,6 +345,30 @@ bootstrap:
         # Use path-style URLs instead of virtual-hosted-style URLs.
         forcePathStyle: true
         # Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Empty uses the backup pod's
+        # credentials.
+        credentialsSecret: ""
+      # Settings for kind: azure.
+      azure:
+        # Storage account name.
+        account: ""
+        # Container name.
+        container: ""
+        # Object key prefix. Defaults to <namespace>/<name>/ of bootstrap.from.cluster.
+        prefix: ""
+        # URL of the account's Blob service. Empty uses the public Azure cloud.
+        endpoint: ""
+        # Secret with the same entries as for backup.destination.azure. Empty uses the backup pod's
+        # credentials.
+        credentialsSecret: ""
+      # Settings for kind: gcs.
+      gcs:
+        # Bucket name.
+        bucket: ""
+        # Object key prefix. Defaults to <namespace>/<name>/ of bootstrap.from.cluster.
+        prefix: ""
+        # URL of a private or regional endpoint. Empty uses storage.googleapis.com.
+        endpoint: ""
+        # Secret whose "key.json" entry holds a service account key. Empty uses the backup pod's
         # credentials.
         credentialsSecret: ""
       # Path for kind: directory. It is relative to cluster.yaml or, on Kubernetes, under one of

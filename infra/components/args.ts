@@ -20,10 +20,7 @@ export interface ClusterArgs {
   members?: Input<number>;
   /** Container image for members and jobs. */
   image?: ImageArgs;
-  /**
-   * Resource requests and limits for members. Also used by the backup job, which restores each
-   * backup to verify it.
-   */
+  /** Resource requests and limits for members. The defaults of backup.resources follow them. */
   resources?: ResourcesArgs;
   /** Storage for member data. */
   storage?: StorageArgs;
@@ -109,10 +106,7 @@ export const PullPolicy = {
 } as const;
 export type PullPolicy = (typeof PullPolicy)[keyof typeof PullPolicy];
 
-/**
- * Resource requests and limits for members. Also used by the backup job, which restores each
- * backup to verify it.
- */
+/** Resource requests and limits for members. The defaults of backup.resources follow them. */
 export interface ResourcesArgs {
   /** Resource requests for each member. */
   requests?: Input<{ [key: string]: Input<string> }>;
@@ -568,8 +562,8 @@ export interface BackupArgs {
   /** Where backups are stored. */
   destination?: DestinationArgs;
   /**
-   * Archive every write for point-in-time recovery. Requires S3 or a volume that several nodes
-   * can mount. Default: false.
+   * Archive every write for point-in-time recovery. Requires object storage or a volume that
+   * several nodes can mount. Default: false.
    */
   continuous?: boolean;
   /** Settings for continuous: true. */
@@ -583,6 +577,8 @@ export interface BackupArgs {
    * source. Default: true.
    */
   verify?: boolean;
+  /** Resources of the backup Jobs, the archiver and the bootstrap pod. */
+  resources?: BackupResourcesArgs;
   /**
    * Make a new installation wait for a restore before serving clients, instead of starting
    * empty. Has no effect on an existing cluster. Default: false.
@@ -598,14 +594,18 @@ export interface BackupArgs {
 /** Where backups are stored. */
 export interface DestinationArgs {
   /**
-   * Destination type: volume (a PersistentVolumeClaim), s3 (an S3-compatible store) or
-   * directory (see path). Default: volume.
+   * Destination type: volume (a PersistentVolumeClaim), s3 (an S3-compatible store), azure
+   * (Azure Blob Storage), gcs (Google Cloud Storage) or directory (see path). Default: volume.
    */
   kind?: DestinationKind;
   /** Settings for kind: volume. */
   volume?: VolumeArgs;
   /** Settings for kind: s3. */
   s3?: S3Args;
+  /** Settings for kind: azure. */
+  azure?: AzureArgs;
+  /** Settings for kind: gcs. */
+  gcs?: GcsArgs;
   /**
    * Path for kind: directory. It is relative to cluster.yaml or, on Kubernetes, under one of
    * extraVolumeMounts.
@@ -614,15 +614,24 @@ export interface DestinationArgs {
 }
 
 /**
- * Destination type: volume (a PersistentVolumeClaim), s3 (an S3-compatible store) or directory
- * (see path).
+ * Destination type: volume (a PersistentVolumeClaim), s3 (an S3-compatible store), azure (Azure
+ * Blob Storage), gcs (Google Cloud Storage) or directory (see path).
  */
-export const DestinationKind = { volume: 'volume', s3: 's3', directory: 'directory' } as const;
+export const DestinationKind = {
+  volume: 'volume',
+  s3: 's3',
+  azure: 'azure',
+  gcs: 'gcs',
+  directory: 'directory',
+} as const;
 export type DestinationKind = (typeof DestinationKind)[keyof typeof DestinationKind];
 
 /** Settings for kind: volume. */
 export interface VolumeArgs {
-  /** Size of the backup volume. Default: 10Gi. */
+  /**
+   * Size of the backup volume. When it is full, the oldest backups are deleted before their
+   * retention ends. Default: 10Gi.
+   */
   size?: Input<string>;
   /**
    * StorageClass of the backup volume. Empty uses the default class. Cannot be changed after
@@ -663,6 +672,41 @@ export interface S3Args {
 export const ServerSideEncryption = { none: 'none', aes256: 'AES256', kms: 'aws:kms' } as const;
 export type ServerSideEncryption = (typeof ServerSideEncryption)[keyof typeof ServerSideEncryption];
 
+/** Settings for kind: azure. */
+export interface AzureArgs {
+  /** Storage account name. */
+  account?: Input<string>;
+  /** Container name. */
+  container?: Input<string>;
+  /**
+   * Object key prefix. Defaults to <namespace>/<name>/. It must be unique per cluster, so set
+   * it if two Kubernetes clusters share a bucket.
+   */
+  prefix?: Input<string>;
+  /** URL of the account's Blob service. Empty uses the public Azure cloud. */
+  endpoint?: Input<string>;
+  /**
+   * Secret with AZURE_STORAGE_KEY, or AZURE_STORAGE_SAS_TOKEN, or AZURE_TENANT_ID,
+   * AZURE_CLIENT_ID and AZURE_CLIENT_SECRET. Empty uses workload identity.
+   */
+  credentialsSecret?: Input<string>;
+}
+
+/** Settings for kind: gcs. */
+export interface GcsArgs {
+  /** Bucket name. */
+  bucket?: Input<string>;
+  /**
+   * Object key prefix. Defaults to <namespace>/<name>/. It must be unique per cluster, so set
+   * it if two Kubernetes clusters share a bucket.
+   */
+  prefix?: Input<string>;
+  /** URL of a private or regional endpoint. Empty uses storage.googleapis.com. */
+  endpoint?: Input<string>;
+  /** Secret whose "key.json" entry holds a service account key. Empty uses workload identity. */
+  credentialsSecret?: Input<string>;
+}
+
 /** Settings for continuous: true. */
 export interface ArchiveArgs {
   /**
@@ -694,6 +738,21 @@ export interface EncryptionArgs {
    * Kubernetes, under one of extraVolumeMounts.
    */
   keyFile?: Input<string>;
+}
+
+/** Resources of the backup Jobs, the archiver and the bootstrap pod. */
+export interface BackupResourcesArgs {
+  /**
+   * Requests, used as set. The defaults are 100m of CPU, the memory of a member (for the
+   * archiver, 256Mi per 4 GiB of storage.quota), and ephemeral-storage for the database, up to
+   * 10Gi.
+   */
+  requests?: Input<{ [key: string]: Input<string> }>;
+  /**
+   * Limits, used as set. The defaults are those of a member, and ephemeral-storage for the
+   * database.
+   */
+  limits?: Input<{ [key: string]: Input<string> }>;
 }
 
 /** How a cluster without data starts. */
@@ -738,14 +797,18 @@ export interface BootstrapFromArgs {
 /** Where the backups or the archive are stored. */
 export interface BootstrapDestinationArgs {
   /**
-   * Source type: none (start empty), backup (use backup.destination), or volume, s3 or
-   * directory for another location. Default: none.
+   * Source type: none (start empty), backup (use backup.destination), or volume, s3, azure, gcs
+   * or directory for another location. Default: none.
    */
   kind?: BootstrapKind;
   /** Settings for kind: volume. */
   volume?: BootstrapVolumeArgs;
   /** Settings for kind: s3. */
   s3?: BootstrapS3Args;
+  /** Settings for kind: azure. */
+  azure?: BootstrapAzureArgs;
+  /** Settings for kind: gcs. */
+  gcs?: BootstrapGcsArgs;
   /**
    * Path for kind: directory. It is relative to cluster.yaml or, on Kubernetes, under one of
    * extraVolumeMounts.
@@ -754,14 +817,16 @@ export interface BootstrapDestinationArgs {
 }
 
 /**
- * Source type: none (start empty), backup (use backup.destination), or volume, s3 or directory
- * for another location.
+ * Source type: none (start empty), backup (use backup.destination), or volume, s3, azure, gcs
+ * or directory for another location.
  */
 export const BootstrapKind = {
   none: 'none',
   backup: 'backup',
   volume: 'volume',
   s3: 's3',
+  azure: 'azure',
+  gcs: 'gcs',
   directory: 'directory',
 } as const;
 export type BootstrapKind = (typeof BootstrapKind)[keyof typeof BootstrapKind];
@@ -786,6 +851,38 @@ export interface BootstrapS3Args {
   forcePathStyle?: Input<boolean>;
   /**
    * Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Empty uses the backup pod's
+   * credentials.
+   */
+  credentialsSecret?: Input<string>;
+}
+
+/** Settings for kind: azure. */
+export interface BootstrapAzureArgs {
+  /** Storage account name. */
+  account?: Input<string>;
+  /** Container name. */
+  container?: Input<string>;
+  /** Object key prefix. Defaults to <namespace>/<name>/ of bootstrap.from.cluster. */
+  prefix?: Input<string>;
+  /** URL of the account's Blob service. Empty uses the public Azure cloud. */
+  endpoint?: Input<string>;
+  /**
+   * Secret with the same entries as for backup.destination.azure. Empty uses the backup pod's
+   * credentials.
+   */
+  credentialsSecret?: Input<string>;
+}
+
+/** Settings for kind: gcs. */
+export interface BootstrapGcsArgs {
+  /** Bucket name. */
+  bucket?: Input<string>;
+  /** Object key prefix. Defaults to <namespace>/<name>/ of bootstrap.from.cluster. */
+  prefix?: Input<string>;
+  /** URL of a private or regional endpoint. Empty uses storage.googleapis.com. */
+  endpoint?: Input<string>;
+  /**
+   * Secret whose "key.json" entry holds a service account key. Empty uses the backup pod's
    * credentials.
    */
   credentialsSecret?: Input<string>;

@@ -2,13 +2,8 @@
 import k8s from '@pulumi/kubernetes';
 import * as pulumi from '@pulumi/pulumi';
 import { backupAccess } from '../objects/access.ts';
-import {
-  backupBindingJob,
-  backupClaim,
-  backupCronJob,
-  hasOwnBackupClaim,
-} from '../objects/jobs.ts';
-import { hasBootstrap } from '../objects/kit-json.ts';
+import { backupBindingJob, backupClaim, backupCronJob } from '../objects/jobs.ts';
+import { hasBootstrap, hasOwnBackupClaim } from '../objects/kit-json.ts';
 import { namesOf } from '../objects/names.ts';
 import { archiveDeployment, bootstrapDeployment } from '../objects/recovery.ts';
 import { declareAccess } from './access.ts';

@@ -1,23 +1,16 @@
 // Backup schedule, destination and retention.
+import { z } from 'zod';
+import { azure, gcs, s3 } from './cloud-storage.ts';
 import { schedule } from './cron.ts';
-import {
-  choice,
-  flag,
-  objectName,
-  patternOrEmpty,
-  section,
-  structural,
-  text,
-  wholeNumber,
-} from './fields.ts';
-import { volumeSize } from './quantity.ts';
-
-/** Legacy S3 buckets and other object stores allow more characters than new S3 buckets do. */
-const BUCKET = /^[A-Za-z0-9][A-Za-z0-9._-]{1,253}[A-Za-z0-9]$/;
-const WEB_ADDRESS = /^https?:\/\/[^/]+/;
+import { choice, flag, objectName, section, structural, text, wholeNumber } from './fields.ts';
+import { quantityOrNone, volumeSize } from './quantity.ts';
 
 const volume = section({
-  size: volumeSize('10Gi').default('10Gi').describe('Size of the backup volume.'),
+  size: volumeSize('10Gi')
+    .default('10Gi')
+    .describe(
+      'Size of the backup volume. When it is full, the oldest backups are deleted before their retention ends.',
+    ),
   class: objectName('the name of a StorageClass')
     .default('')
     .describe(
@@ -29,48 +22,6 @@ const volume = section({
     .describe('Existing PersistentVolumeClaim to use instead of creating one.'),
 });
 
-export const s3 = section({
-  bucket: text('a bucket name')
-    .refine((value) => value === '' || BUCKET.test(value), {
-      error:
-        'must be a bucket name without s3:// or slashes: letters, digits, dots, dashes and underscores',
-    })
-    .meta(patternOrEmpty(BUCKET))
-    .default('')
-    .describe('Bucket name.'),
-  prefix: text('an object key prefix, such as binnacle/')
-    .default('')
-    .describe(
-      'Object key prefix. Defaults to <namespace>/<name>/. It must be unique per cluster, so set it if two Kubernetes clusters share a bucket.',
-    ),
-  endpoint: text('a URL, such as https://s3.example.com')
-    .refine((value) => value === '' || WEB_ADDRESS.test(value), {
-      error: 'must be a URL, such as https://s3.example.com',
-    })
-    .meta(patternOrEmpty(WEB_ADDRESS))
-    .default('')
-    .describe('URL of an S3-compatible store. Empty uses Amazon S3.'),
-  region: text('a region, such as eu-central-1').default('us-east-1').describe('Bucket region.'),
-  forcePathStyle: flag()
-    .default(true)
-    .describe('Use path-style URLs instead of virtual-hosted-style URLs.'),
-  credentialsSecret: objectName('the name of a Secret')
-    .default('')
-    .describe(
-      'Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Empty uses the credentials that the platform provides to the pod.',
-    ),
-  serverSideEncryption: choice('ServerSideEncryption', ['none', 'AES256', 'aws:kms'], {
-    names: { 'aws:kms': 'kms' },
-  })
-    .default('none')
-    .describe('Server-side encryption.'),
-  kmsKeyId: text('a KMS key ID')
-    .default('')
-    .describe(
-      'KMS key ID for aws:kms. Empty uses the default key of the bucket or the AWS managed key.',
-    ),
-});
-
 export const directoryPath = text('the path of a directory')
   .default('')
   .describe(
@@ -78,14 +29,16 @@ export const directoryPath = text('the path of a directory')
   );
 
 const destination = section({
-  kind: choice('DestinationKind', ['volume', 's3', 'directory'])
+  kind: choice('DestinationKind', ['volume', 's3', 'azure', 'gcs', 'directory'])
     .meta(structural)
     .default('volume')
     .describe(
-      'Destination type: volume (a PersistentVolumeClaim), s3 (an S3-compatible store) or directory (see path).',
+      'Destination type: volume (a PersistentVolumeClaim), s3 (an S3-compatible store), azure (Azure Blob Storage), gcs (Google Cloud Storage) or directory (see path).',
     ),
   volume: volume.prefault({}).describe('Settings for kind: volume.'),
   s3: s3.prefault({}).describe('Settings for kind: s3.'),
+  azure: azure.prefault({}).describe('Settings for kind: azure.'),
+  gcs: gcs.prefault({}).describe('Settings for kind: gcs.'),
   path: directoryPath,
 });
 
@@ -128,6 +81,21 @@ const archive = section({
     .describe('How far back any point in time can be restored.'),
 });
 
+const amounts = z
+  .record(z.string(), quantityOrNone('1Gi'), {
+    error: 'must be a map of resource quantities, such as {cpu: 250m, memory: 1Gi}',
+  })
+  .default({});
+
+const resources = section({
+  requests: amounts.describe(
+    'Requests, used as set. The defaults are 100m of CPU, the memory of a member (for the archiver, 256Mi per 4 GiB of storage.quota), and ephemeral-storage for the database, up to 10Gi.',
+  ),
+  limits: amounts.describe(
+    'Limits, used as set. The defaults are those of a member, and ephemeral-storage for the database.',
+  ),
+});
+
 export const backup = section({
   enabled: flag().meta(structural).default(false).describe('Enable scheduled backups.'),
   schedule: schedule('0 */6 * * *')
@@ -138,7 +106,7 @@ export const backup = section({
     .meta(structural)
     .default(false)
     .describe(
-      'Archive every write for point-in-time recovery. Requires S3 or a volume that several nodes can mount.',
+      'Archive every write for point-in-time recovery. Requires object storage or a volume that several nodes can mount.',
     ),
   archive: archive.prefault({}).describe('Settings for continuous: true.'),
   retention: retention.prefault({}).describe('Retention policy.'),
@@ -149,6 +117,10 @@ export const backup = section({
     .describe(
       'Verify each backup by restoring it into a temporary member and comparing it with the source.',
     ),
+  resources: resources
+    .prefault({})
+    .meta({ argsName: 'BackupResources' })
+    .describe('Resources of the backup Jobs, the archiver and the bootstrap pod.'),
   waitForRestore: flag()
     .default(false)
     .describe(

@@ -1,5 +1,6 @@
 // bootstrap.from: the backup or archive that a cluster without data is created from.
-import { directoryPath, encryption, s3 } from './backup.ts';
+import { directoryPath, encryption } from './backup.ts';
+import { azure, gcs, s3 } from './cloud-storage.ts';
 import {
   choice,
   objectName,
@@ -27,11 +28,13 @@ const volume = section({
     .describe('PersistentVolumeClaim that holds the backups. It is mounted read-only.'),
 });
 
+const prefix = s3.shape.prefix.describe(
+  'Object key prefix. Defaults to <namespace>/<name>/ of bootstrap.from.cluster.',
+);
+
 const bucket = section({
   bucket: s3.shape.bucket,
-  prefix: s3.shape.prefix.describe(
-    'Object key prefix. Defaults to <namespace>/<name>/ of bootstrap.from.cluster.',
-  ),
+  prefix,
   endpoint: s3.shape.endpoint,
   region: s3.shape.region,
   forcePathStyle: s3.shape.forcePathStyle,
@@ -40,18 +43,42 @@ const bucket = section({
   ),
 });
 
+const container = section({
+  ...azure.shape,
+  prefix,
+  credentialsSecret: azure.shape.credentialsSecret.describe(
+    "Secret with the same entries as for backup.destination.azure. Empty uses the backup pod's credentials.",
+  ),
+});
+
+const gcsBucket = section({
+  ...gcs.shape,
+  prefix,
+  credentialsSecret: gcs.shape.credentialsSecret.describe(
+    `Secret whose "key.json" entry holds a service account key. Empty uses the backup pod's credentials.`,
+  ),
+});
+
 const destination = section({
-  kind: choice('BootstrapKind', ['none', 'backup', 'volume', 's3', 'directory'])
+  kind: choice('BootstrapKind', ['none', 'backup', 'volume', 's3', 'azure', 'gcs', 'directory'])
     .meta(structural)
     .default('none')
     .describe(
-      'Source type: none (start empty), backup (use backup.destination), or volume, s3 or directory for another location.',
+      'Source type: none (start empty), backup (use backup.destination), or volume, s3, azure, gcs or directory for another location.',
     ),
   volume: volume
     .prefault({})
     .meta({ argsName: 'BootstrapVolume' })
     .describe('Settings for kind: volume.'),
   s3: bucket.prefault({}).meta({ argsName: 'BootstrapS3' }).describe('Settings for kind: s3.'),
+  azure: container
+    .prefault({})
+    .meta({ argsName: 'BootstrapAzure' })
+    .describe('Settings for kind: azure.'),
+  gcs: gcsBucket
+    .prefault({})
+    .meta({ argsName: 'BootstrapGcs' })
+    .describe('Settings for kind: gcs.'),
   path: directoryPath,
 });
 

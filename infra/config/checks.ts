@@ -1,6 +1,6 @@
 // Checks that span several keys: errors for conflicts, and warnings for valid but risky settings.
 import type { ClusterConfig } from './shape.ts';
-import { backupProblems } from './backup-checks.ts';
+import { backupProblems, diskWarnings } from './backup-checks.ts';
 import { clientProblems, clientWarnings } from './client-checks.ts';
 import { portClash } from './local.ts';
 import { service as serviceShape } from './network.ts';
@@ -71,7 +71,7 @@ const isUnset = (value: unknown): boolean =>
 
 const requestsAboveLimits = (
   path: readonly string[],
-  { requests, limits }: ClusterConfig['resources'],
+  { requests, limits }: ClusterConfig['backup']['resources'],
 ): Finding[] =>
   Object.entries(requests)
     .filter(([key, value]) => quantityValue(value) > quantityValue(limits[key] ?? value))
@@ -190,6 +190,7 @@ const checks: readonly Check[] = [
   (config) => [
     ...requestsAboveLimits(['resources'], memberResources(config)),
     ...requestsAboveLimits(['reconcile', 'resources'], config.reconcile.resources),
+    ...requestsAboveLimits(['backup', 'resources'], config.backup.resources),
   ],
   ({ extraVolumes }) =>
     extraVolumes.flatMap(({ name }, index) =>
@@ -249,6 +250,7 @@ export function warningsOf(config: ClusterConfig): string[] {
       found.push(
         `resources.${kind}.memory: ${usual[kind]} is used as set; a ${storage.quota} database gets ${auto[kind]} with memory: auto`,
       );
+  found.push(...diskWarnings(config));
   if (tls.certificateLifetimeDays > tls.caLifetimeDays)
     found.push(
       `tls.certificateLifetimeDays: ${tls.certificateLifetimeDays} days is capped at the CA lifetime of ${tls.caLifetimeDays} days`,

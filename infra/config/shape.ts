@@ -52,7 +52,7 @@ export const clusterShape = section({
   resources: resources
     .prefault({})
     .describe(
-      'Resource requests and limits for members. Also used by the backup job, which restores each backup to verify it.',
+      'Resource requests and limits for members. The defaults of backup.resources follow them.',
     ),
   storage: storage.prefault({}).describe('Storage for member data.'),
   tls: tls.prefault({}).describe('TLS and certificates.'),

@@ -20,3 +20,11 @@ export function memberResources(config: ClusterConfig): ClusterConfig['resources
   const request = requests.memory === AUTO ? fitting : requests.memory;
   return { requests: { ...requests, memory: request }, limits: { ...limits, memory: limit } };
 }
+
+export const DISK = 'ephemeral-storage';
+/** Headroom for a few WAL segments and for database growth beyond the quota. */
+const HEADROOM_MIB = 512;
+
+/** The disk space for one copy of a full database. */
+export const databaseDisk = ({ storage }: Sized): string =>
+  `${Math.ceil(quotaBytes(storage.quota) / 2 ** 20) + HEADROOM_MIB}Mi`;

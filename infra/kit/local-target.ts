@@ -1,7 +1,7 @@
 // The `local` target: maps the kit's commands to `binnacle up`, `backup` and `restore`.
 import { spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { isS3Url } from '../../node/src/backup/destinations/s3-url.ts';
+import { serviceOf } from '../../node/src/backup/destinations/urls.ts';
 import type { BackupLocation } from '../../node/src/recovery/bootstrap-from/source.ts';
 import { clusterSchema, type ClusterConfig } from '../config.ts';
 import { keyFlags, ownLocation } from '../local/backup-location.ts';
@@ -50,7 +50,7 @@ export async function runLocally(args: Arguments, screen: Screen): Promise<numbe
 function backupLine({ task }: Arguments): string[] {
   const own = backupsHere();
   if (task !== undefined) return [...task.args, own.url, ...keyFlags(own)];
-  const statusDirectory = isS3Url(own.url) ? '.binnacle' : own.url;
+  const statusDirectory = serviceOf(own.url) === undefined ? own.url : '.binnacle';
   return [
     'backup',
     'run',

@@ -1,6 +1,6 @@
 // Where a local cluster's backups are stored, from the same keys that the chart has.
 import { dirname, join, resolve } from 'node:path';
-import { s3UrlOf } from '../../node/src/backup/destinations/s3-url.ts';
+import { urlOf } from '../../node/src/backup/destinations/urls.ts';
 import type { BackupLocation } from '../../node/src/recovery/bootstrap-from/source.ts';
 import type { ClusterConfig } from '../config.ts';
 import { destinationOf, type DestinationConfig } from '../objects/kit-json.ts';
@@ -33,7 +33,7 @@ function locationOf(
   const base = dirname(paths.configFile);
   const place = destinationOf(destination, cluster, join(paths.root, 'backups'));
   return {
-    url: place.kind === 's3' ? s3UrlOf(place) : resolve(base, place.path),
+    url: place.kind === 'volume' ? resolve(base, place.path) : urlOf(place),
     keyFile: keyFile === '' ? '' : resolve(base, keyFile),
   };
 }

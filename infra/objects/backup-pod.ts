@@ -1,5 +1,7 @@
 // The pod that reaches both the members and the backup destination: of backup Jobs, the archiver and the bootstrap Deployment.
-import { BACKUP_KEY_DIR, BACKUP_VOLUME_PATH } from './kit-json.ts';
+import { backupResources } from './backup-resources.ts';
+import { credentialsOf } from './cloud-credentials.ts';
+import { BACKUP_KEY_DIR, BACKUP_VOLUME_PATH, type DestinationConfig } from './kit-json.ts';
 import { namesOf } from './names.ts';
 import {
   certificateSource,
@@ -16,9 +18,9 @@ import {
   resourcesOf,
   SECRET_MODE,
   TLS_DIR,
-  withDisk,
+  withoutEmpty,
 } from './pods.ts';
-import type { EnvVar, PodSpec, Volume, VolumeMount } from './manifest.ts';
+import type { PodSpec, Volume, VolumeMount } from './manifest.ts';
 import type { Kit } from './types.ts';
 
 const CLIENT_TLS_DIR = '/etc/binnacle/client';
@@ -29,13 +31,14 @@ export type Mounted = readonly [volume: Volume, mount: VolumeMount];
 interface BackupPodOptions {
   readonly name: 'backup' | 'archive' | 'bootstrap';
   readonly args: readonly string[];
-  readonly variables?: readonly EnvVar[];
+  /** A second destination that the pod reads. */
+  readonly source?: DestinationConfig;
   readonly mounted?: readonly Mounted[];
 }
 
 export function backupPodSpec(
   kit: Kit,
-  { name, args, variables = [], mounted = [] }: BackupPodOptions,
+  { name, args, source, mounted = [] }: BackupPodOptions,
 ): PodSpec {
   const names = namesOf(kit);
   const { enabled, destination, encryption } = kit.config.backup;
@@ -47,6 +50,10 @@ export function backupPodSpec(
     ...policySources(names.policy, name === 'backup'),
   ]);
   const client = { secretName: names.clientTls, defaultMode: SECRET_MODE, optional: true };
+  const credentials = [
+    credentialsOf(enabled ? destination : undefined, 'backup'),
+    credentialsOf(source, 'bootstrap'),
+  ];
   const all: Mounted[] = [
     [kitVolume(kit), mount('kit', KIT_DIR)],
     [{ name: 'client', secret: client }, mount('client', CLIENT_TLS_DIR)],
@@ -56,11 +63,16 @@ export function backupPodSpec(
       : []),
     ...(enabled ? secretAt('backup-key', encryption.secret, BACKUP_KEY_DIR) : []),
     ...mounted,
+    ...credentials.flatMap(({ files }) =>
+      files ? secretAt(files.volume, files.secret, files.path) : [],
+    ),
   ];
-  const own = enabled && destination.kind === 's3' ? destination.s3.credentialsSecret : '';
+  const variables = credentials.flatMap((each) => each.variables);
+  const envFrom = credentials.flatMap((each) => each.envFrom);
+  const resources = resourcesOf(backupResources(kit.config, name === 'archive'));
   const main = container(kit, name, {
     args,
-    variables: [KIT_ENV, env('BINNACLE_TLS_DIR', TLS_DIR), ...credentials(own), ...variables],
+    variables: [KIT_ENV, env('BINNACLE_TLS_DIR', TLS_DIR), ...variables],
     mounts: all.map(([, where]) => where),
   });
   return {
@@ -69,8 +81,7 @@ export function backupPodSpec(
       names.backup,
       all.map(([volume]) => volume),
     ),
-    // A member's resources, because it opens a copy of the database.
-    containers: [{ ...main, ...resourcesOf(withDisk(kit.config)) }],
+    containers: [{ ...main, ...withoutEmpty({ envFrom }), ...resources }],
   };
 }
 
@@ -89,13 +100,4 @@ export function claimAt(
 ): Mounted[] {
   if (claimName === '') return [];
   return [[{ name, persistentVolumeClaim: { claimName } }, mount(name, path, isReadOnly)]];
-}
-
-/** S3 credentials as environment variables; none when the Secret is not named. */
-export function credentials(secret: string, prefix = ''): EnvVar[] {
-  if (secret === '') return [];
-  return ['AWS_ACCESS_KEY_ID', 'AWS_SECRET_ACCESS_KEY'].map((key) => ({
-    name: `${prefix}${key}`,
-    valueFrom: { secretKeyRef: { name: secret, key } },
-  }));
 }

@@ -18,11 +18,10 @@ import {
   backupBindingJob,
   backupClaim,
   backupCronJob,
-  hasOwnBackupClaim,
   reconcileCronJob,
   reconcileJob,
 } from './jobs.ts';
-import { hasBootstrap, kitConfigMap } from './kit-json.ts';
+import { hasBootstrap, hasOwnBackupClaim, kitConfigMap } from './kit-json.ts';
 import type { Manifest } from './manifest.ts';
 import { dashboardConfigMap, prometheusRule, serviceMonitor } from './monitoring.ts';
 import { networkPolicy } from './network-policy.ts';

@@ -1,7 +1,7 @@
 // The reconcile job (certificates, TLS mode, volumes) and the backup job.
 import { OUTLIVES_RELEASE } from '../../node/src/kubernetes/run-time-objects.ts';
-import type { ClusterConfig } from '../config.ts';
 import { backupPodSpec } from './backup-pod.ts';
+import { identityLabels } from './cloud-credentials.ts';
 import { jobHash, kitFileOf, BACKUP_VOLUME_PATH } from './kit-json.ts';
 import { metadataOf, namesOf } from './names.ts';
 import {
@@ -106,10 +106,15 @@ export function backupCronJob(kit: Kit): Manifest<'CronJob'> {
     spec: cronSpec(backup.schedule, FAILED_BACKUPS_KEPT, 'Forbid', {
       backoffLimit: 3,
       activeDeadlineSeconds: BACKUP_DEADLINE_SECONDS * quotaSteps(kit.config, BACKUP_STEP_GIB),
-      template: podTemplate(kit, 'backup', {
-        ...backupPodSpec(kit, { name: 'backup', args: ['backup', 'run'] }),
-        restartPolicy: 'OnFailure',
-      }),
+      template: podTemplate(
+        kit,
+        'backup',
+        {
+          ...backupPodSpec(kit, { name: 'backup', args: ['backup', 'run'] }),
+          restartPolicy: 'OnFailure',
+        },
+        identityLabels(backup),
+      ),
     }),
   };
 }
@@ -171,9 +176,4 @@ export function imageCheckJob(kit: Kit): Manifest<'Job'> {
   });
   const spec = { backoffLimit: 1, activeDeadlineSeconds: IMAGE_CHECK_DEADLINE_SECONDS, template };
   return job(metadataOf(kit, `${name}-image`, 'image-check'), spec);
-}
-
-/** Whether to create `backupClaim`. */
-export function hasOwnBackupClaim({ destination }: ClusterConfig['backup']): boolean {
-  return destination.kind === 'volume' && destination.volume.existingClaim === '';
 }

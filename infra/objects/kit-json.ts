@@ -64,7 +64,13 @@ function backupOf({ config, namespace }: Kit): KitBackup {
     encryptionKeyFile: keyFileOf(encryption, BACKUP_KEY_DIR),
     verify,
     ...(waitForRestore && { waitForRestore }),
+    ...(hasOwnBackupClaim(config.backup) && { pruneWhenFull: true }),
   };
+}
+
+/** Whether the kit creates the backup volume. */
+export function hasOwnBackupClaim({ destination }: ClusterConfig['backup']): boolean {
+  return destination.kind === 'volume' && destination.volume.existingClaim === '';
 }
 
 export const hasBootstrap = ({ bootstrap }: ClusterConfig): boolean =>
@@ -98,19 +104,20 @@ export type DestinationConfig =
 
 /** @param cluster names the default prefix in a bucket @param volumePath where a volume is mounted */
 export function destinationOf(
-  { kind, s3, path }: DestinationConfig,
+  destination: DestinationConfig,
   cluster: string,
   volumePath: string,
 ): KitBackup['destination'] {
-  if (kind !== 's3') return { kind: 'volume', path: kind === 'directory' ? path : volumePath };
-  const { credentialsSecret: _, prefix, ...bucket } = s3;
-  return {
-    kind,
-    serverSideEncryption: 'none',
-    kmsKeyId: '',
-    ...bucket,
-    prefix: prefix || `${cluster}/`,
+  const { kind, path } = destination;
+  const placeOf = <T extends { prefix: string; credentialsSecret: string }>(settings: T) => {
+    const { credentialsSecret: _, ...place } = settings;
+    return { ...place, prefix: settings.prefix || `${cluster}/` };
   };
+  if (kind === 'azure') return { kind, ...placeOf(destination.azure) };
+  if (kind === 'gcs') return { kind, ...placeOf(destination.gcs) };
+  if (kind === 's3')
+    return { kind, serverSideEncryption: 'none', kmsKeyId: '', ...placeOf(destination.s3) };
+  return { kind: 'volume', path: kind === 'directory' ? path : volumePath };
 }
 
 function keyFileOf(

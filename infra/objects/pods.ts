@@ -1,7 +1,7 @@
 // Pod settings shared by members and jobs: the restricted security profile, the image and mounts.
-import { quantityValue, quotaBytes, type ClusterConfig } from '../config.ts';
+import { quantityValue, type ClusterConfig } from '../config.ts';
 import { imageOf, namesOf, podLabels, type Component } from './names.ts';
-import { memberResources } from '../config/sizing.ts';
+import { DISK, databaseDisk, memberResources } from '../config/sizing.ts';
 import type {
   Container,
   CronJobSpec,
@@ -70,7 +70,7 @@ export function podSecurity({ config }: Kit): PodSecurityContext {
 export function resourcesOf({
   requests,
   limits,
-}: ClusterConfig['resources']): Pick<Container, 'resources'> {
+}: ClusterConfig['backup']['resources']): Pick<Container, 'resources'> {
   const amounts = (of: typeof requests) =>
     Object.fromEntries(
       Object.entries(of).flatMap(([key, amount]) => (amount === '' ? [] : [[key, String(amount)]])),
@@ -80,22 +80,18 @@ export function resourcesOf({
   });
 }
 
-const DISK = 'ephemeral-storage';
-/** Headroom for a few WAL segments and for database growth beyond the quota. */
-const HEADROOM_MIB = 512;
-
 /**
  * Resources for a pod that stores a database on the node's disk. Some cloud providers give a pod
- * only the ephemeral storage that it requests. The user's values apply if they are large enough. A
- * limit is always set, because a smaller LimitRange default would make the pod invalid.
+ * only the ephemeral storage that it requests. A limit that would evict the pod is raised, with a
+ * warning. One is always set, because a smaller LimitRange default would make the pod invalid.
  * @param limitFloor the minimum default limit
  */
 export function withDisk(config: ClusterConfig, limitFloor = ''): ClusterConfig['resources'] {
   const { requests, limits } = memberResources(config);
-  const least = `${Math.ceil(quotaBytes(config.storage.quota) / 2 ** 20) + HEADROOM_MIB}Mi`;
+  const least = databaseDisk(config);
   const enough = (amount: string | number) =>
     quantityValue(amount) < quantityValue(least) ? least : amount;
-  const request = enough(requests[DISK] ?? least);
+  const request = requests[DISK] ?? least;
   const limit =
     quantityValue(request) > quantityValue(limitFloor || least) ? request : limitFloor || least;
   return {
@@ -221,10 +217,16 @@ export function projected(name: string, sources: readonly VolumeProjection[]): V
 export const mount = (name: string, mountPath: string, isReadOnly = true): VolumeMount =>
   isReadOnly ? { name, mountPath, readOnly: true } : { name, mountPath };
 
-export function podTemplate(kit: Kit, component: Component, spec: PodSpec): PodTemplate {
+export function podTemplate(
+  kit: Kit,
+  component: Component,
+  spec: PodSpec,
+  moreLabels: Record<string, string> = {},
+): PodTemplate {
+  const labels = { ...podLabels(kit, component), ...moreLabels };
   const annotations = kit.config.podAnnotations;
   return {
-    metadata: { labels: podLabels(kit, component), ...withoutEmpty({ annotations }) },
+    metadata: { labels, ...withoutEmpty({ annotations }) },
     spec,
   };
 }

@@ -1,7 +1,8 @@
 // The Deployments of point-in-time recovery: the archiver, and the one that restores bootstrap.from. Neither runs in the members'
 // pods, so turning them on or off restarts no member, and members never hold the destination's credentials.
 import { BOOTSTRAP_MEMBERS } from '../../node/src/kubernetes/bootstrap-deployment.ts';
-import { backupPodSpec, claimAt, credentials, secretAt } from './backup-pod.ts';
+import { backupPodSpec, claimAt, secretAt } from './backup-pod.ts';
+import { identityLabels } from './cloud-credentials.ts';
 import {
   BOOTSTRAP_KEY_DIR,
   BOOTSTRAP_VOLUME_PATH,
@@ -43,7 +44,7 @@ export function bootstrapDeployment(kit: Kit): Manifest<'Deployment'> {
   const pod = backupPodSpec(kit, {
     name: 'bootstrap',
     args: ['bootstrap'],
-    variables: credentials(destination.s3.credentialsSecret, 'BOOTSTRAP_'),
+    source: destination,
     mounted: [
       ...claimAt('bootstrap', bootstrapClaimOf(kit), BOOTSTRAP_VOLUME_PATH, true),
       ...secretAt('bootstrap-key', encryption.secret, BOOTSTRAP_KEY_DIR),
@@ -70,6 +71,8 @@ function deployment(
   { pod, spec, settings }: { pod: PodSpec; spec: Partial<DeploymentSpec>; settings: object },
 ): Manifest<'Deployment'> {
   const annotations = { ...kit.config.podAnnotations, [SETTINGS_CHECKSUM]: jobHash(settings) };
+  const source = component === 'bootstrap' ? kit.config.bootstrap.from.destination : undefined;
+  const labels = { ...podLabels(kit, component), ...identityLabels(kit.config.backup, source) };
   return {
     apiVersion: 'apps/v1',
     kind: 'Deployment',
@@ -77,7 +80,7 @@ function deployment(
     spec: {
       ...spec,
       selector: { matchLabels: selectorOf(kit, component) },
-      template: { metadata: { labels: podLabels(kit, component), annotations }, spec: pod },
+      template: { metadata: { labels, annotations }, spec: pod },
     },
   };
 }

@@ -16,6 +16,11 @@ const EMPTIED = [
 ];
 const API_OBJECT =
   /"(?:secret|secretKeyRef|configMap|configMapKeyRef|persistentVolumeClaim|projected)":/;
+const CREDENTIAL_FORMATS = {
+  s3: 'in the format of ~/.aws/credentials',
+  azure: 'as NAME=VALUE lines',
+  gcs: 'as a service account key in JSON',
+};
 
 const when = (isWrong: boolean, path: string, message: string): KeyProblem[] =>
   isWrong ? [[path, message]] : [];
@@ -29,12 +34,14 @@ export function staticPodProblems(config: ClusterConfig): KeyProblem[] {
     ...when(
       destination.kind === 'volume',
       'backup.destination.kind',
-      'a static pod cannot use a PersistentVolumeClaim; set kind: s3, or kind: directory with a path on the node',
+      'a static pod cannot use a PersistentVolumeClaim; set kind: s3, azure or gcs, or kind: directory with a path on the node',
     ),
-    ...when(
-      destination.s3.credentialsSecret !== '',
-      'backup.destination.s3.credentialsSecret',
-      'a static pod cannot read a Secret; put the credentials in /etc/kubernetes/binnacle/credentials on each node, in the format of ~/.aws/credentials',
+    ...(['s3', 'azure', 'gcs'] as const).flatMap((kind) =>
+      when(
+        destination[kind].credentialsSecret !== '',
+        `backup.destination.${kind}.credentialsSecret`,
+        `a static pod cannot read a Secret; put the credentials in /etc/kubernetes/binnacle/credentials on each node, ${CREDENTIAL_FORMATS[kind]}`,
+      ),
     ),
     ...when(
       encryption.secret !== '',

@@ -7,7 +7,7 @@ import {
   CREDENTIALS_FILE,
   STATE_DIR,
 } from '../../node/src/backup/control-plane/settings.ts';
-import { s3UrlOf } from '../../node/src/backup/destinations/s3-url.ts';
+import { urlOf } from '../../node/src/backup/destinations/urls.ts';
 import { NODE_FILES_DIR } from '../../node/src/kubernetes/node-files.ts';
 import type { ClusterConfig } from '../config.ts';
 import { destinationOf } from '../objects/kit-json.ts';
@@ -85,7 +85,7 @@ export function agentFlags({ name, backup }: ClusterConfig): string[] {
   const { schedule, retention, encryption, verify, continuous, archive } = backup;
   const place = destinationOf(backup.destination, name, '');
   return [
-    `--destination=${place.kind === 's3' ? s3UrlOf(place) : place.path}`,
+    `--destination=${urlOf(place)}`,
     `--cluster-name=${name}`,
     `--schedule=${schedule}`,
     `--keep=${retention.count}`,

@@ -13,14 +13,17 @@
 {{- else if $destination.path }}
 {{- $found = append $found (printf "backup.destination.path: has no effect with kind: %s; set kind: directory, or remove it" $destination.kind) }}
 {{- end }}
+{{- if or $backup.enabled $backup.continuous }}
+{{- $found = concat $found (include "binnacle.checkPlaces" (list "backup" $destination "azure.account" "azure.container" "gcs.bucket") | fromJsonArray) }}
+{{- end }}
 {{- if and $backup.enabled $backup.continuous (eq $destination.kind "volume") }}
 {{- with $destination.volume.existingClaim }}
 {{- $modes := lookup "v1" "PersistentVolumeClaim" $.Release.Namespace . | default dict | dig "spec" "accessModes" (list "ReadWriteMany") }}
 {{- if not (has "ReadWriteMany" $modes) }}
-{{- $found = append $found (printf "backup.continuous: cannot use claim %s, which is %s: the archiver and the backup Jobs may run on different nodes. Set backup.destination.kind: s3, or name a ReadWriteMany claim" . (join ", " $modes)) }}
+{{- $found = append $found (printf "backup.continuous: cannot use claim %s, which is %s: the archiver and the backup Jobs may run on different nodes. Set backup.destination.kind: s3, azure or gcs, or name a ReadWriteMany claim" . (join ", " $modes)) }}
 {{- end }}
 {{- else }}
-{{- $found = append $found "backup.continuous: cannot use the default backup volume, which is ReadWriteOnce: the archiver and the backup Jobs may run on different nodes. Set backup.destination.kind: s3, or name a ReadWriteMany claim in backup.destination.volume.existingClaim" }}
+{{- $found = append $found "backup.continuous: cannot use the default backup volume, which is ReadWriteOnce: the archiver and the backup Jobs may run on different nodes. Set backup.destination.kind: s3, azure or gcs, or name a ReadWriteMany claim in backup.destination.volume.existingClaim" }}
 {{- end }}
 {{- end }}
 {{- range $name, $section := dict "backup" $backup "bootstrap.from" .Values.bootstrap.from }}
@@ -40,30 +43,65 @@
 {{- toJson $found }}
 {{- end }}
 
+{{- /* Each KEY is required by its kind, and used by no other. (list SECTION DESTINATION KEY...) */}}
+{{- define "binnacle.checkPlaces" -}}
+{{- $found := list }}
+{{- $section := index . 0 }}
+{{- $destination := index . 1 }}
+{{- range $key := slice . 2 }}
+{{- $own := eq $key "path" | ternary "directory" (splitList "." $key | first) }}
+{{- $value := $destination }}
+{{- range splitList "." $key }}{{ $value = get $value . }}{{ end }}
+{{- if and (eq $destination.kind $own) (not $value) }}
+{{- $found = append $found (printf "%s.destination.%s: is required with kind: %s" $section $key $own) }}
+{{- else if and (ne $destination.kind $own) $value }}
+{{- $found = append $found (printf "%s.destination.%s: has no effect with kind: %s; set kind: %s, or remove it" $section $key $destination.kind $own) }}
+{{- end }}
+{{- end }}
+{{- toJson $found }}
+{{- end }}
+
 {{- define "binnacle.checkBootstrap" -}}
 {{- $found := list }}
 {{- $from := .Values.bootstrap.from }}
 {{- $destination := $from.destination }}
 {{- $kind := $destination.kind }}
-{{- range list (list "volume" "volume.existingClaim" $destination.volume.existingClaim) (list "s3" "s3.bucket" $destination.s3.bucket) (list "directory" "path" $destination.path) }}
-{{- if and (eq $kind (first .)) (not (last .)) }}
-{{- $found = append $found (printf "bootstrap.from.destination.%s: is required with kind: %s" (index . 1) $kind) }}
-{{- else if and (ne $kind (first .)) (last .) }}
-{{- $found = append $found (printf "bootstrap.from.destination.%s: has no effect with kind: %s; set kind: %s, or remove it" (index . 1) $kind (first .)) }}
-{{- end }}
-{{- end }}
+{{- $found = include "binnacle.checkPlaces" (list "bootstrap.from" $destination "volume.existingClaim" "s3.bucket" "azure.account" "azure.container" "gcs.bucket" "path") | fromJsonArray }}
 {{- $selectors := list }}
 {{- range list "name" "time" "revision" }}
 {{- if get $from . }}{{ $selectors = append $selectors . }}{{ end }}
 {{- end }}
 {{- if and (eq $kind "none") (or $selectors $from.cluster $from.timeline) }}
-{{- $found = append $found "bootstrap.from.destination.kind: is none, so the cluster would start empty; set it to backup, volume, s3 or directory" }}
+{{- $found = append $found "bootstrap.from.destination.kind: is none, so the cluster would start empty; set it to backup, volume, s3, azure, gcs or directory" }}
 {{- end }}
 {{- if and (eq $kind "backup") (not .Values.backup.enabled) }}
 {{- $found = append $found "bootstrap.from.destination.kind: is backup, but backups are disabled; set backup.enabled, or name another destination" }}
 {{- end }}
 {{- if gt (len $selectors) 1 }}
 {{- $found = append $found (printf "bootstrap.from: sets %s; set only one of name, time and revision" (join " and " $selectors)) }}
+{{- end }}
+{{- toJson $found }}
+{{- end }}
+
+{{- /* Disks that are too small for a database at its quota. */}}
+{{- define "binnacle.diskWarnings" -}}
+{{- $found := list }}
+{{- $backup := .Values.backup }}
+{{- $storage := .Values.storage }}
+{{- $needed := include "binnacle.databaseDisk" . }}
+{{- $hasPods := or $backup.enabled (include "binnacle.hasBootstrap" .) }}
+{{- range $kind := list "limits" "requests" }}
+{{- $amount := get (get $.Values.resources $kind) "ephemeral-storage" }}
+{{- $isUsed := or $storage.ephemeral (and $hasPods (not (hasKey (get $backup.resources $kind) "ephemeral-storage"))) }}
+{{- if and $isUsed (include "binnacle.exceeds" (list $needed $amount)) }}
+{{- $effect := printf "is raised to %s in pods that store a %s database on their node" $needed $storage.quota }}
+{{- if eq $kind "requests" }}{{ $effect = printf "is used as set, but pods that store a %s database on their node need %s" $storage.quota $needed }}{{ end }}
+{{- $found = append $found (printf "resources.%s.ephemeral-storage: %s %s; backup.resources sets it for backup pods only" $kind (include "binnacle.amount" $amount) $effect) }}
+{{- end }}
+{{- end }}
+{{- $size := $backup.destination.volume.size }}
+{{- if and (include "binnacle.backupClaimOwner" .) (lt (include "binnacle.quantity" $size | float64) (include "binnacle.quotaBytes" $storage.quota | float64 | mulf 2.2)) }}
+{{- $found = append $found (printf "backup.destination.volume.size: %s is too small for two backups of a %s database, so backups would stop before the quota is reached; raise it, or back up to object storage" $size $storage.quota) }}
 {{- end }}
 {{- toJson $found }}
 {{- end }}

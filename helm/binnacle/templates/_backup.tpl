@@ -42,23 +42,17 @@ It is in the manifest when there is no release (helm template, Argo CD: lookups 
 {{- $name := include "binnacle.fullname" $root }}
 {{- $backup := $root.Values.backup }}
 {{- $from := $root.Values.bootstrap.from }}
-{{- /* What the pod has of each destination; S3 credentials become variables with that prefix. */}}
+{{- /* What the pod has of each destination. */}}
 {{- $places := list }}
 {{- if $backup.enabled }}
-{{- $credentials := eq $backup.destination.kind "s3" | ternary $backup.destination.s3.credentialsSecret "" }}
-{{- $places = append $places (dict "name" "backup" "claim" (include "binnacle.backupClaim" $root) "key" $backup.encryption.secret "credentials" $credentials "prefix" "") }}
+{{- $places = append $places (dict "name" "backup" "claim" (include "binnacle.backupClaim" $root) "key" $backup.encryption.secret) }}
 {{- end }}
 {{- if eq $component "bootstrap" }}
-{{- $places = append $places (dict "name" "bootstrap" "claim" (include "binnacle.bootstrapClaim" $root) "key" $from.encryption.secret "credentials" $from.destination.s3.credentialsSecret "prefix" "BOOTSTRAP_") }}
+{{- $places = append $places (dict "name" "bootstrap" "claim" (include "binnacle.bootstrapClaim" $root) "key" $from.encryption.secret) }}
 {{- end }}
-{{- $variables := list }}
+{{- $credentials := include "binnacle.cloudCredentials" . | fromJson }}
 {{- $taken := list $root "BINNACLE_KIT_FILE" "BINNACLE_TLS_DIR" }}
-{{- range $place := $places }}
-{{- range $place.credentials | empty | ternary list (list "AWS_ACCESS_KEY_ID" "AWS_SECRET_ACCESS_KEY") }}
-{{- $variables = append $variables (dict "name" (print $place.prefix .) "valueFrom" (dict "secretKeyRef" (dict "name" $place.credentials "key" .))) }}
-{{- $taken = append $taken (print $place.prefix .) }}
-{{- end }}
-{{- end }}
+{{- range $credentials.env }}{{ $taken = append $taken .name }}{{ end }}
 {{- $tls := include "binnacle.tlsVolume" (list $root "peer") | fromYaml }}
 {{- /* Deployments start during the installation. The policy is written last, so they start with their certificates. */}}
 {{- $_ := set (last $tls.projected.sources).configMap "optional" (eq $component "backup") }}
@@ -72,11 +66,14 @@ containers:
         value: /etc/binnacle/kit/kit.json
       - name: BINNACLE_TLS_DIR
         value: /etc/binnacle/tls
-      {{- with $variables }}
+      {{- with $credentials.env }}
       {{- toYaml . | nindent 6 }}
       {{- end }}
-    # A member's resources, because it opens a copy of the database.
-    {{- include "binnacle.resourcesWithDisk" (list $root "") | nindent 4 }}
+    {{- with $credentials.envFrom }}
+    envFrom:
+      {{- toYaml . | nindent 6 }}
+    {{- end }}
+    {{- include "binnacle.backupResources" . | nindent 4 }}
     volumeMounts:
       - name: kit
         mountPath: /etc/binnacle/kit
@@ -100,6 +97,9 @@ containers:
         mountPath: /etc/binnacle/{{ .name }}-key
         readOnly: true
       {{- end }}
+      {{- end }}
+      {{- with $credentials.volumeMounts }}
+      {{- toYaml . | nindent 6 }}
       {{- end }}
       {{- include "binnacle.commonMounts" $root | nindent 6 }}
 volumes:
@@ -125,12 +125,15 @@ volumes:
       defaultMode: 288 # 0440: readable by the pod's fsGroup
   {{- end }}
   {{- end }}
+  {{- with $credentials.volumes }}
+  {{- toYaml . | nindent 2 }}
+  {{- end }}
   {{- include "binnacle.commonVolumes" $root | nindent 2 }}
 {{- end }}
 
 {{- define "binnacle.backupPod" -}}
 metadata:
-  {{- include "binnacle.podMetadata" (list . "backup") | nindent 2 }}
+  {{- include "binnacle.podMetadata" (list . "backup" (include "binnacle.cloudCredentials" (list . "backup") | fromJson).labels) | nindent 2 }}
 spec:
   restartPolicy: OnFailure
   {{- include "binnacle.backupPodSpec" (list . "backup" (list "backup" "run")) | nindent 2 }}
@@ -146,7 +149,7 @@ selector:
 template:
   metadata:
     labels:
-      {{- include "binnacle.podLabels" (list $root (index . 1)) | nindent 6 }}
+      {{- include "binnacle.podLabels" (list $root (index . 1)) | fromYaml | merge (include "binnacle.cloudCredentials" . | fromJson).labels | toYaml | nindent 6 }}
     annotations:
       {{- merge (dict "binnacle.dev/settings-checksum" $checksum) $root.Values.podAnnotations | toYaml | nindent 6 }}
   spec:

@@ -186,7 +186,7 @@ none has this name, so a normal upgrade does not need the list permission.
 {{- $found = append $found (printf "service.%s: has no effect %s" $key $why) }}
 {{- end }}
 {{- end }}
-{{- range $path, $resources := dict "resources" (include "binnacle.memberResources" . | fromJson) "reconcile.resources" .Values.reconcile.resources }}
+{{- range $path, $resources := dict "resources" (include "binnacle.memberResources" . | fromJson) "reconcile.resources" .Values.reconcile.resources "backup.resources" .Values.backup.resources }}
 {{- range $kind, $amounts := $resources }}
 {{- range $resource, $amount := $amounts }}
 {{- if and $amount (le (include "binnacle.amount" $amount | include "binnacle.quantity" | float64) 0.0) }}

@@ -46,6 +46,10 @@
       "forcePathStyle" $s3.forcePathStyle
       "serverSideEncryption" ($s3.serverSideEncryption | default "none")
       "kmsKeyId" ($s3.kmsKeyId | default "") | toRawJson }}
+{{- else if has $destination.kind (list "azure" "gcs") }}
+{{- $place := get $destination $destination.kind }}
+{{- $own := dict "kind" $destination.kind "prefix" ($place.prefix | default (printf "%s/" (index . 1))) }}
+{{- merge $own (pick $place "account" "container" "bucket" "endpoint") | toRawJson }}
 {{- else }}
 {{- dict "kind" "volume" "path" (eq $destination.kind "directory" | ternary $destination.path (index . 2)) | toRawJson }}
 {{- end }}
@@ -76,7 +80,9 @@
       "encryptionKeyFile" (ternary "/etc/binnacle/backup-key/key" $backup.encryption.keyFile (ne $backup.encryption.secret ""))
       "verify" $backup.verify }}
 {{- if $backup.waitForRestore }}{{ $_ := set $kit "waitForRestore" true }}{{ end }}
-{{- if eq (include "binnacle.backupClaimOwner" .) "job" }}
+{{- $claimOwner := include "binnacle.backupClaimOwner" . }}
+{{- if $claimOwner }}{{ $_ := set $kit "pruneWhenFull" true }}{{ end }}
+{{- if eq $claimOwner "job" }}
 {{- $_ := set $kit "claim" (dict "size" $backup.destination.volume.size "storageClass" (include "binnacle.backupClass" .)) }}
 {{- end }}
 {{- toRawJson $kit }}

@@ -45,7 +45,7 @@ ports:
   - name: metrics
     containerPort: 2381
     protocol: TCP
-{{- if .Values.storage.ephemeral }}{{ include "binnacle.resourcesWithDisk" (list . .Values.storage.size) }}
+{{- if .Values.storage.ephemeral }}{{ include "binnacle.resourcesWithDisk" (list . .Values.storage.size) | fromJson | include "binnacle.resources" }}
 {{- else }}{{ include "binnacle.memberResources" . | fromJson | include "binnacle.resources" }}
 {{- end }}
 # Allow 30 minutes per 4 GiB of quota to join or receive certificates. A restart would not help.

@@ -87,10 +87,10 @@ where NAME lists the other variables that the container sets.
 {{- end }}
 {{- end }}
 
-{{- /* (list $ COMPONENT) */}}
+{{- /* (list $ COMPONENT [LABELS]) */}}
 {{- define "binnacle.podMetadata" -}}
 labels:
-  {{- include "binnacle.podLabels" . | nindent 2 }}
+  {{- include "binnacle.podLabels" . | fromYaml | merge (slice . 2 | first | default dict) | toYaml | nindent 2 }}
 {{- with (first .).Values.podAnnotations }}
 annotations:
   {{- toYaml . | nindent 2 }}
@@ -111,31 +111,29 @@ resources:
 {{- end }}
 {{- end }}
 
+{{- /* The disk space for one copy of a full database, with its WAL and growth beyond the quota. */}}
+{{- define "binnacle.databaseDisk" -}}
+{{ divf (include "binnacle.quotaBytes" .Values.storage.quota | float64) 1048576 | ceil | add 512 }}Mi
+{{- end }}
+
 {{- /*
-Resources for a pod that stores a database on the node's disk. Some cloud providers give a pod only the ephemeral
-storage that it requests, so request enough for the database, the WAL and growth beyond the quota. The user's values
-apply if they are large enough. (list $ MINIMUM-DEFAULT-LIMIT)
+Resources, as JSON, for a pod that stores a database on the node's disk. Some cloud providers give a pod only the ephemeral
+storage that it requests. A limit that would evict the pod is raised, with a warning. (list $ MINIMUM-DEFAULT-LIMIT)
 */}}
 {{- define "binnacle.resourcesWithDisk" -}}
-{{- $values := (index . 0).Values }}
-{{- $least := printf "%dMi" (divf (include "binnacle.quotaBytes" $values.storage.quota | float64) 1048576 | ceil | add 512) }}
+{{- $least := include "binnacle.databaseDisk" (index . 0) }}
 {{- $resources := include "binnacle.memberResources" (index . 0) | fromJson }}
 {{- if not (hasKey $resources.requests "ephemeral-storage") }}{{ $_ := set $resources.requests "ephemeral-storage" $least }}{{ end }}
 {{- /* Always set a limit, because a smaller LimitRange default would make the pod invalid. */}}
 {{- if not (hasKey $resources.limits "ephemeral-storage") }}
 {{- $limit := index . 1 | default $least }}
-{{- with get $resources.requests "ephemeral-storage" }}
-{{- if gt (include "binnacle.amount" . | include "binnacle.quantity" | float64) (include "binnacle.quantity" $limit | float64) }}{{ $limit = . }}{{ end }}
+{{- $request := get $resources.requests "ephemeral-storage" }}
+{{- $_ := set $resources.limits "ephemeral-storage" (include "binnacle.exceeds" (list $request $limit) | empty | ternary $limit $request) }}
 {{- end }}
-{{- $_ := set $resources.limits "ephemeral-storage" $limit }}
+{{- if include "binnacle.exceeds" (list $least (get $resources.limits "ephemeral-storage")) }}
+{{- $_ := set $resources.limits "ephemeral-storage" $least }}
 {{- end }}
-{{- range list $resources.requests $resources.limits }}
-{{- $own := get . "ephemeral-storage" }}
-{{- if and $own (lt (include "binnacle.amount" $own | include "binnacle.quantity" | float64) (include "binnacle.quantity" $least | float64)) }}
-{{- $_ := set . "ephemeral-storage" $least }}
-{{- end }}
-{{- end }}
-{{- include "binnacle.resources" $resources }}
+{{- toJson $resources }}
 {{- end }}
 
 {{- /* The volume at /etc/binnacle/tls. Sources are optional and appear once they exist. (list $ server|peer...) */}}

@@ -11,6 +11,13 @@
 {{- printf "%f" (mulf ($number | float64) (index $factors (trimPrefix $number .) | float64)) }}
 {{- end }}
 
+{{- /* Not empty if both quantities are set, and the first is larger. (list A B) */}}
+{{- define "binnacle.exceeds" -}}
+{{- if and (first .) (last .) }}
+{{- if gt (first . | include "binnacle.amount" | include "binnacle.quantity" | float64) (last . | include "binnacle.amount" | include "binnacle.quantity" | float64) }}true{{ end }}
+{{- end }}
+{{- end }}
+
 {{- /* Converts a size such as 2GiB or 512MiB to bytes. */}}
 {{- define "binnacle.quotaBytes" -}}
 {{- regexReplaceAll "[ B]" . "" | include "binnacle.quantity" | float64 | printf "%.0f" }}

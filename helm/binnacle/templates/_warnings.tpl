@@ -21,6 +21,7 @@
 {{- $found = append $found (printf "resources.%s.memory: %s is used as set; a %s database gets %s with memory: auto" $kind $usual $storage.quota (get $auto $kind)) }}
 {{- end }}
 {{- end }}
+{{- $found = concat $found (include "binnacle.diskWarnings" . | fromJsonArray) }}
 {{- $class := .Values.backup.destination.volume.class }}
 {{- if and .Values.backup.enabled $class }}
 {{- $claim := lookup "v1" "PersistentVolumeClaim" .Release.Namespace (printf "%s-backup" (include "binnacle.fullname" .)) | default dict }}

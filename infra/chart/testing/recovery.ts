@@ -8,8 +8,34 @@ const nas = {
   extraVolumeMounts: [{ name: 'nas', mountPath: '/mnt/nas/' }],
 };
 const claim = (existingClaim: string) => ({ kind: 'volume', volume: { existingClaim } }) as const;
+const place = { prefix: 'a/b', endpoint: 'https://storage.example.com/x' };
+const azure = (more = {}) =>
+  ({ kind: 'azure', azure: { account: 'example', container: 'backups', ...more } }) as const;
+const gcs = (more = {}) => ({ kind: 'gcs', gcs: { bucket: 'backups', ...more } }) as const;
 
 export const RECOVERY: readonly ClusterConfigInput[] = [
+  ...[azure, gcs].map((destination) => ({
+    backup: {
+      enabled: true,
+      destination: destination({ ...place, credentialsSecret: 'own-login' }),
+    },
+    bootstrap: { from: { destination: destination({ ...place, credentialsSecret: 'other' }) } },
+  })),
+  {
+    backup: { enabled: true, continuous: true, destination: azure() },
+    bootstrap: { from: { destination: gcs() } },
+    resources: { requests: { cpu: 1, memory: '3Gi' }, limits: { memory: '3Gi' } },
+    reconcile: { resources: { requests: { cpu: '250m' } } },
+    storage: { quota: '10GiB', size: '40Gi' },
+  },
+  {
+    backup: {
+      enabled: true,
+      destination: gcs(),
+      resources: { requests: { memory: '4Gi', cpu: '' }, limits: { 'ephemeral-storage': '1Gi' } },
+    },
+    bootstrap: { from: { destination: azure() } },
+  },
   {
     backup: { ...toS3, continuous: true, archive: { interval: '500ms', recoveryWindow: '36h' } },
     bootstrap: { from: { destination: { kind: 'backup' }, cluster: 'prod/db', name: 'a' } },
@@ -58,6 +84,14 @@ export const RECOVERY: readonly ClusterConfigInput[] = [
 ];
 
 export const RECOVERY_CONTRADICTIONS: readonly ClusterConfigInput[] = [
+  {
+    backup: {
+      enabled: true,
+      destination: { ...gcs(), kind: 'azure' },
+      resources: { requests: { cpu: 2 }, limits: { cpu: 1 } },
+    },
+    bootstrap: { from: { destination: { ...azure(), kind: 'gcs' } } },
+  },
   { backup: { continuous: true }, bootstrap: { from: { destination: { kind: 'backup' } } } },
   {
     backup: { enabled: true, continuous: true, destination: { path: '/mnt/nas2' } },

@@ -14,7 +14,7 @@ import { POLICY_FILE, readTlsPolicies } from '../config/tls-policy.ts';
 import { readLogin } from '../kubernetes/login-secret.ts';
 import type { ClusterAccess } from './access.ts';
 import { BackupError } from './errors.ts';
-import { s3UrlOf } from './destinations/s3-url.ts';
+import { urlOf } from './destinations/urls.ts';
 
 const CLIENT_DIR = '/etc/binnacle/client';
 const TLS_DIR = '/etc/binnacle/tls';
@@ -51,7 +51,7 @@ export function kitCluster(
 
 /** Returns the URL of the destination configured in kit.json. */
 export function kitDestination({ destination }: Pick<KitBackup, 'destination'>): string {
-  return destination.kind === 'volume' ? destination.path : s3UrlOf(destination);
+  return urlOf(destination);
 }
 
 function advertisesTls({ tls }: KitFile, tlsDir: string): boolean {

@@ -25,6 +25,7 @@ export { KubernetesError, isKubernetesError } from './errors.ts';
 export * from './event-reasons.ts';
 export * from './events.ts';
 export * from './kit-clients.ts';
+export * from './kit-destination.ts';
 export * from './kit-file.ts';
 export { sharedNodeWarning } from './node-majority.ts';
 export * from './pod-problems.ts';

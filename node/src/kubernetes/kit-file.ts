@@ -2,6 +2,7 @@
 // the <name>-config ConfigMap.
 import { readTextFile } from '../platform/user-files.ts';
 import { parseClient, type KitClient } from './kit-clients.ts';
+import { parseDestination, type KitDestination } from './kit-destination.ts';
 import { Fields, KitFileError } from './kit-fields.ts';
 
 export { KitFileError };
@@ -36,7 +37,7 @@ export interface BootstrapPoint {
 }
 
 export interface KitBootstrap extends BootstrapPoint {
-  readonly destination: KitVolume | KitS3;
+  readonly destination: KitDestination;
   /** '' when the source has no keys of its own. */
   readonly encryptionKeyFile: string;
 }
@@ -82,13 +83,15 @@ export interface KitTls extends KitSecrets {
 }
 
 export interface KitBackup {
-  readonly destination: KitVolume | KitS3;
+  readonly destination: KitDestination;
   readonly retention: { readonly count: number; readonly days: number };
   /** '' disables client-side encryption. */
   readonly encryptionKeyFile: string;
   readonly verify: boolean;
   /** A new installation serves no clients until a backup is restored. */
   readonly waitForRestore?: boolean;
+  /** The oldest backups are deleted before their retention ends if the next one would not fit. */
+  readonly pruneWhenFull?: boolean;
   /**
    * Set if the reconcile job, rather than the deployment tool, creates and expands the backup
    * volume.
@@ -101,29 +104,6 @@ export interface KitClaim {
   /** '' is the default StorageClass. */
   readonly storageClass: string;
 }
-
-export interface KitVolume {
-  readonly kind: 'volume';
-  readonly path: string;
-}
-
-export interface KitS3 extends Bucket {
-  readonly kind: 's3';
-}
-
-export interface Bucket {
-  readonly bucket: string;
-  readonly prefix: string;
-  /** '' for Amazon S3. */
-  readonly endpoint: string;
-  readonly region: string;
-  /** Use path-style URLs, as most S3-compatible stores require. */
-  readonly forcePathStyle: boolean;
-  readonly serverSideEncryption: (typeof SERVER_SIDE_ENCRYPTIONS)[number];
-  readonly kmsKeyId: string;
-}
-
-export const SERVER_SIDE_ENCRYPTIONS = ['none', 'AES256', 'aws:kms'] as const;
 
 /**
  * The pod's namespace takes precedence, because in a copied namespace the file still names the
@@ -220,6 +200,7 @@ function parseBackup(backup: Fields): KitBackup {
     encryptionKeyFile: backup.text('encryptionKeyFile', true),
     verify: backup.flag('verify'),
     ...(backup.has('waitForRestore') && { waitForRestore: backup.flag('waitForRestore') }),
+    ...(backup.has('pruneWhenFull') && { pruneWhenFull: backup.flag('pruneWhenFull') }),
     ...(claim !== undefined && {
       claim: { size: claim.text('size'), storageClass: claim.text('storageClass', true) },
     }),
@@ -236,23 +217,5 @@ function parseBootstrap(from: Fields): KitBootstrap {
     revision: from.count('revision', 0),
     timeline: from.text('timeline', true),
     allowUnverified: from.flag('allowUnverified'),
-  };
-}
-
-function parseDestination(destination: Fields): KitVolume | KitS3 {
-  const kind = destination.oneOf('kind', ['volume', 's3']);
-  return kind === 'volume' ? { kind, path: destination.text('path') } : parseS3(destination);
-}
-
-function parseS3(s3: Fields): KitS3 {
-  return {
-    kind: 's3',
-    bucket: s3.text('bucket'),
-    prefix: s3.text('prefix', true),
-    endpoint: s3.text('endpoint', true),
-    region: s3.text('region', true),
-    forcePathStyle: s3.flag('forcePathStyle'),
-    serverSideEncryption: s3.oneOf('serverSideEncryption', SERVER_SIDE_ENCRYPTIONS),
-    kmsKeyId: s3.text('kmsKeyId', true),
   };
 }

@@ -5,7 +5,7 @@ import { realWorld } from '../../platform/index.ts';
 import type { ClusterAccess } from '../access.ts';
 import type { Destination } from '../destinations/destination.ts';
 import type { SealingKey } from '../encryption.ts';
-import { isS3Url } from '../destinations/s3-url.ts';
+import { serviceOf } from '../destinations/urls.ts';
 import { save } from '../save.ts';
 import {
   openClient,
@@ -77,7 +77,7 @@ async function withArchiver<T>(
     settings: {
       ...options.settings,
       mergeCount: MERGE_COUNT,
-      rereads: !isS3Url(destination.label),
+      rereads: serviceOf(destination.label) === undefined,
     },
     owner: connection.access,
     clock,

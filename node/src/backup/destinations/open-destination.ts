@@ -4,7 +4,8 @@ import { fileURLToPath } from 'node:url';
 import type { Destination } from './destination.ts';
 import { BackupError } from '../errors.ts';
 import { DirectoryDestination } from './directory.ts';
-import { isS3Url, parseS3Url } from './s3-url.ts';
+import { parseS3Url } from './s3-url.ts';
+import { URL_FORMS, serviceOf } from './urls.ts';
 
 /**
  * Accepts `/path`, `file:///path` or `s3://bucket/prefix?endpoint=…&region=…`.
@@ -12,7 +13,7 @@ import { isS3Url, parseS3Url } from './s3-url.ts';
  * @throws BackupError Destination for any other URL
  */
 export async function openDestination(url: string, outageMs = 0): Promise<Destination> {
-  if (isS3Url(url)) {
+  if (serviceOf(url) === 's3') {
     // The S3 client is slow to load, and most commands do not need it.
     const { S3Destination } = await import('./s3.ts');
     return new S3Destination(parseS3Url(url), undefined, outageMs);
@@ -30,7 +31,7 @@ export async function openDestination(url: string, outageMs = 0): Promise<Destin
   if (url === '' || /^[a-z][a-z0-9+.-]*:\/\//i.test(url)) {
     throw new BackupError(
       'Destination',
-      `${JSON.stringify(url)} is not a valid backup destination: use a directory (/path) or s3://bucket/prefix?endpoint=https://…&region=…`,
+      `${JSON.stringify(url)} is not a valid backup destination: use a directory (/path), ${URL_FORMS}`,
     );
   }
   return new DirectoryDestination(resolve(url));

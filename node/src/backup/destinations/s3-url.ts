@@ -13,10 +13,6 @@ const DEFAULT_PART_MIB = 16;
 const SMALLEST_PART_MIB = 5;
 const PARAMETERS = ['endpoint', 'region', 'pathStyle', 'sse', 'kmsKeyId', 'partSizeMiB'];
 
-export function isS3Url(url: string): boolean {
-  return url.startsWith('s3://');
-}
-
 /** @throws BackupError Destination, naming the invalid part */
 export function parseS3Url(text: string): S3Location {
   const match = /^s3:\/\/(?<bucket>[^/?]+)(?:\/(?<prefix>[^?]*))?(?:\?(?<query>.*))?$/.exec(text);
