@@ -80,10 +80,21 @@ export class Application {
     });
   }
 
-  /** It dials each member with the peer certificate that the next one has mounted. */
-  static asPeer(members: readonly MemberPod[]): Application {
+  /**
+   * It dials each member with the peer certificate that the next one has mounted. Like a member, it
+   * ignores a Secret with a retired CA, and keeps its certificate while the Secret has none.
+   */
+  static asPeer(members: readonly MemberPod[], retiredCas: readonly string[]): Application {
+    const loaded = new Map<MemberPod, Side>();
     return new Application('a peer', members, async ({ ordinal }) => {
-      const { isReady, peer } = members[(ordinal + 1) % members.length]!;
+      for (const member of members) {
+        const { peer: mounted } = member;
+        if (mounted === undefined || retiredCas.some((ca) => mounted.trust.includes(ca))) continue;
+        const pair = mounted.pair.certificate === '' ? loaded.get(member)?.pair : mounted.pair;
+        if (pair !== undefined) loaded.set(member, { ...mounted, pair });
+      }
+      const next = members[(ordinal + 1) % members.length]!;
+      const [isReady, peer] = [next.isReady, loaded.get(next)];
       return isReady && peer !== undefined ? attemptAsPeer(peer, ordinal) : '';
     });
   }

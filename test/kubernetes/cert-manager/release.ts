@@ -23,6 +23,8 @@ export class Release {
   readonly plane: ControlPlane;
   readonly members: readonly MemberPod[];
   readonly directory: string;
+  /** As PEM. A scenario that puts one back into the Secrets lists it here. */
+  readonly retiredCas: string[] = [];
   private readonly jobApi: string;
   /** The repository whose chart and binary are deployed. */
   private checkout = '';
@@ -94,7 +96,7 @@ export class Release {
    */
   async withClients(secrets: readonly string[], work: () => Promise<unknown>): Promise<number> {
     const applications = [
-      Application.asPeer(this.members),
+      Application.asPeer(this.members, this.retiredCas),
       ...secrets.flatMap((secret) =>
         [0, LATE_RELOAD_MS].map((reloadMs) =>
           Application.mounting(this.plane.api, this.members, secret, reloadMs),

@@ -2,24 +2,18 @@
  * Tests certificate rotation with cert-manager's real controllers, a real API server, the chart, and
  * members and jobs as processes. Run build.sh first.
  *
- *   run.ts [stand-in] [own-ca] [users-ca] [old-copies] [upgrades]
+ *   run.ts [stand-in] [own-ca] [users-ca] [old-copies] [trust-bundle] [upgrades]
  *
  * KUBERNETES_CACHE names the directory whose bin/ has kube-apiserver, kube-controller-manager and kubectl, unless they are on PATH.
  */
-import { execFileSync } from 'node:child_process';
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
-import {
-  removeScratchDirectories,
-  repositoryDirectory,
-  scratchDirectory,
-} from '../../conformance/lib/paths.ts';
+import { removeScratchDirectories, scratchDirectory } from '../../conformance/lib/paths.ts';
 import { killChildren } from '../../conformance/lib/process.ts';
 import { Report } from '../../conformance/lib/report.ts';
 import { exitWithoutApiServer } from '../api-server.ts';
+import { lastRelease } from '../last-release.ts';
 import { ControlPlane, isolate, resolveNames } from './control-plane.ts';
 import { NAMESPACE, ORDINALS, addressOf, hostOf } from './pods.ts';
-import { oldCopies, ownCa, upgrades, usersCa, type Step } from './scenarios.ts';
+import { oldCopies, ownCa, trustBundle, upgrades, usersCa, type Step } from './scenarios.ts';
 import { compareStandIn } from './stand-in.ts';
 
 const PARTS: Record<string, (plane: ControlPlane, step: Step) => Promise<void>> = {
@@ -27,15 +21,9 @@ const PARTS: Record<string, (plane: ControlPlane, step: Step) => Promise<void>> 
   'own-ca': ownCa,
   'users-ca': usersCa,
   'old-copies': oldCopies,
+  'trust-bundle': trustBundle,
   upgrades: (plane, step) => upgrades(plane, step, lastRelease()),
 };
-
-/** @returns its directory */
-function lastRelease(): string {
-  const compat = join(repositoryDirectory, 'test/compat');
-  const [commit = ''] = readFileSync(join(compat, 'releases.txt'), 'utf8').split(' ');
-  return execFileSync(join(compat, 'install.sh'), [commit], { encoding: 'utf8' }).trim();
-}
 
 const names = process.argv.length > 2 ? process.argv.slice(2) : Object.keys(PARTS);
 const unknown = names.find((name) => !(name in PARTS));

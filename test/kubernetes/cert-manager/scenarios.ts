@@ -230,7 +230,9 @@ export function oldCopies(plane: ControlPlane, step: Step): Promise<void> {
         name: `binnacle-${suffix}`,
       }));
       const copies = await Promise.all(places.map((place) => plane.api.get(SECRETS, place)));
+      const { trust } = await held(release, ROOT);
       await step('tls.caGeneration', () => rotating(release, () => release.upgrade(values(2))));
+      release.retiredCas.push(trust.trim());
       const putBack = async () => {
         for (const [index, place] of places.entries()) {
           const { metadata, data } = copies[index]!;
@@ -239,8 +241,41 @@ export function oldCopies(plane: ControlPlane, step: Step): Promise<void> {
         }
         await release.reconcile();
       };
-      // Whoever loads one of the old copies is rejected, so only the declared client is checked.
+      // A client that loads one of the old copies is rejected, so only the declared client is checked.
       await step('the old copies are put back', () => rotating(release, putBack, [SHOP]));
+    },
+  );
+}
+
+/** A ConfigMap that another controller, such as trust-manager, changes at any time. */
+export async function trustBundle(plane: ControlPlane, step: Step): Promise<void> {
+  const publish = (pem: string) =>
+    plane.apply(NAMESPACE, {
+      apiVersion: 'v1',
+      kind: 'ConfigMap',
+      metadata: { name: 'cas' },
+      data: { 'ca.crt': pem },
+    });
+  const [first, second] = [await newCa(), await newCa()];
+  const { client } = wantedLeaves(testKit());
+  await publish(first.certificate);
+  const values = { tls: { trustBundle: { name: 'cas' } } };
+  return withRelease(
+    step,
+    () => Release.install(plane, repositoryDirectory, values),
+    async (release) => {
+      const accepts = async (ca: Pair): Promise<boolean> => {
+        const pair = await issueLeaf(await readAuthority(ca), client, new Date());
+        return (await attempt({ pair, trust: (await held(release, ROOT)).trust })) === '';
+      };
+      await step('only the CAs of the bundle are trusted, also after it changes', () =>
+        release.withClients([ROOT], async () => {
+          assert.deepEqual([await accepts(first), await accepts(second)], [true, false]);
+          await publish(second.certificate);
+          const hasSwitched = async () => (await accepts(second)) && !(await accepts(first));
+          await eventually('the new bundle', hasSwitched, WAIT_MS);
+        }),
+      );
     },
   );
 }
