@@ -128,7 +128,7 @@ function marginFindings(seen: Observation, voters: readonly Voter[], spare: numb
 
 function hiddenFindings(seen: Observation, voters: readonly Voter[]): Finding[] {
   const hidden = having(voters, 'hidden');
-  if (hidden.length === 0) return [];
+  if (hidden.length === 0 || seen.endpoints.some((one) => one.handshakeError)) return [];
   // Without the member list, doctor has tried only the given endpoints.
   if (seen.members.length === 0) return unreachableEndpoints(seen);
   return [

@@ -117,7 +117,7 @@ export class Progress {
     return this.cannotForward ? OBSTACLES.forwarding : undefined;
   }
 
-  /** Why health checks fail. An ordinary election is no reason. */
+  /** Why health checks fail. An ordinary election does not fail them. */
   get healthProblem(): string | undefined {
     const problem = this.ownFault ?? this.obstacle;
     if (problem !== undefined) return problem;
