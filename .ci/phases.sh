@@ -210,7 +210,8 @@ phase_bench() {
 }
 
 phase_kubernetes() {
-  if has_shared kubernetes; then install_kubernetes; else require kube-apiserver kubectl; fi
+  if has_shared kubernetes; then install_kubernetes; else require kube-apiserver kube-scheduler kubectl; fi
+  "$node" test/kubernetes/placement.ts
   "$node" test/kubernetes/encryption-at-rest.ts
   "$node" test/kubernetes/shared-store.ts
   if has_shared kubernetes; then

@@ -37,14 +37,21 @@ resources:
 
 # Storage for member data.
 storage:
-  # Size of each member volume. Volumes can be expanded online but cannot shrink.
+  # Size of each member volume. Volumes can be expanded online. To shrink them, also raise
+  # generation.
   # size: 8Gi
   # Size in the volumeClaimTemplate, which is immutable. Only needed with tools that render the
-  # chart without cluster access: after increasing size, set this to the original size.
+  # chart without cluster access: after changing size, set this to the original size.
   # templateSize:
-  # StorageClass of the member volumes. Empty uses the default class. Cannot be changed after the
-  # cluster is created.
+  # StorageClass of the member volumes. Empty uses the default class. To move existing volumes to
+  # it, also raise generation.
   class: ""
+  # Like templateSize: after changing class, set this to the original class, or to an empty string
+  # if none was set.
+  # templateClass:
+  # Raise to replace each member's volume, one at a time, with one of the current class, size and
+  # placement. Lowering it has no effect.
+  generation: 1
   # Use emptyDir instead of persistent volumes. A replaced pod recovers its data from the other
   # members, but all data is lost if every pod is deleted. Intended for tests and Kubernetes Events.
   # Cannot be changed after the cluster is created.
@@ -124,10 +131,15 @@ tls:
 # Declaring the first one enables authentication.
 clients: {}
 
+# Kubernetes distribution, for those whose admission rules need different pods. The chart and the
+# Pulumi program detect it; set it for the Pulumi component, and when rendering without cluster
+# access. One of auto, generic, openshift, gke-autopilot.
+platform: auto
+
 # Security context for member and job pods.
 podSecurityContext:
-  # Run pods as user and group 65532. Set to false to let the platform assign runAsUser, runAsGroup
-  # and fsGroup, as OpenShift requires.
+  # Run pods as user and group 65532. Set to false if the platform assigns runAsUser, runAsGroup and
+  # fsGroup. Ignored on OpenShift, which does.
   fixedUser: true
 
 # Scheduling of member pods.
@@ -136,17 +148,19 @@ placement:
   nodeSelector: {}
   # Tolerations for member and job pods.
   tolerations: []
-  # Affinity for member pods, in addition to the topology spread constraint.
+  # Affinity for member pods, in addition to the spreading over zones and nodes.
   affinity: {}
-  # Node label across whose values members are spread.
+  # Node label that whenUnsatisfiable applies to. Members are also spread over zones and nodes where
+  # possible.
   topologyKey: kubernetes.io/hostname
-  # With DoNotSchedule, a member stays Pending rather than violate the spread constraint. One of
-  # ScheduleAnyway, DoNotSchedule.
+  # With DoNotSchedule, a new member stays Pending rather than share a node with another, or rather
+  # than leave fewer than three values of another topologyKey in use. One of ScheduleAnyway,
+  # DoNotSchedule.
   whenUnsatisfiable: ScheduleAnyway
-  # Topology spread constraints that replace the one built from topologyKey and whenUnsatisfiable.
-  # labelSelector defaults to the member pods.
+  # Topology spread constraints that replace the default spreading, topologyKey and
+  # whenUnsatisfiable. labelSelector defaults to the member pods.
   topologySpreadConstraints: []
-  # PriorityClass for member pods.
+  # PriorityClass for member and job pods.
   priorityClassName: ""
 
 # PodDisruptionBudget for member pods.
@@ -178,6 +192,9 @@ service:
   # Application protocol of the client port, for service meshes and gateways: for example
   # kubernetes.io/h2c, grpc or tls.
   # appProtocol:
+  # Route clients to a member in their zone or on their node, if one is ready. PreferClose needs
+  # Kubernetes 1.31, and the others 1.34. One of PreferClose, PreferSameZone, PreferSameNode.
+  # trafficDistribution:
   # IP family policy of the Service on a dual-stack cluster. One of SingleStack, PreferDualStack,
   # RequireDualStack.
   # ipFamilyPolicy:
@@ -192,9 +209,9 @@ memberServices:
   # example to build DNS names.
   annotations: {}
 
-# The reconcile job, which manages certificates, TLS mode changes and volume expansion.
+# The reconcile job, which manages certificates, TLS mode changes and volumes.
 reconcile:
-  # Resource requests and limits for the reconcile job.
+  # Resource requests and limits for the reconcile job and the other small pods.
   resources:
     # Resource requests for the job.
     requests:
@@ -455,15 +472,18 @@ monitoring:
     # Labels for the Grafana sidecar to select, in addition to grafana_dashboard: '1'.
     labels: {}
 
-# NetworkPolicy for member pods.
+# NetworkPolicies.
 networkPolicy:
   # Create a NetworkPolicy that restricts the peer port to members and Binnacle jobs.
   enabled: true
+  # Set this if the namespace denies all traffic by default. It allows the connections that members
+  # and jobs open, and denies them any others.
+  defaultDeny: false
   # NetworkPolicy peers that may connect to the client port, in addition to the declared clients.
   # Empty allows all.
   clients: []
-  # Egress rules for members. Traffic to other members, DNS and the API server (ports 443 and 6443)
-  # is always allowed. Empty allows all egress.
+  # Egress rules for members, and with defaultDeny for jobs too. Traffic to members, DNS and the API
+  # server (ports 443 and 6443) is always allowed. Without defaultDeny, empty allows all egress.
   egress: []
 
 # Additional command-line flags for members.

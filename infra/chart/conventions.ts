@@ -1,6 +1,6 @@
 // Standard Helm chart values, in addition to the keys in infra/config.ts.
 import { z } from 'zod';
-import { labels, objectName, section, text, verbatim } from '../config/fields.ts';
+import { domain, labels, objectName, section, text, verbatim } from '../config/fields.ts';
 
 const globals = z
   .looseObject({
@@ -32,7 +32,7 @@ export const conventions = section({
     .describe(
       'Prefix for resource names. Defaults to a prefix derived from the release name. Cannot be changed after the cluster is created.',
     ),
-  clusterDomain: text('a domain, such as cluster.local')
+  clusterDomain: domain('a domain, such as cluster.local')
     .default('cluster.local')
     .describe('Alias for tls.clusterDomain, which parent charts read under this name.'),
   commonLabels: labels().default({}).describe('Additional labels for all resources and pods.'),

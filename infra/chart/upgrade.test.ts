@@ -153,7 +153,9 @@ describe.concurrent('volume expansion', () => {
       immutable(installed['spec'] as StatefulSetSpec),
     );
     const config = objects.find(({ metadata }) => metadata.name === 'binnacle-config');
-    expect(JSON.stringify(config)).toContain('\\"storage\\":{\\"size\\":\\"20Gi\\"}');
+    expect(JSON.stringify(config)).toContain(
+      '\\"storage\\":{\\"class\\":\\"fast\\",\\"size\\":\\"20Gi\\"}',
+    );
   });
 
   it('keeps the class, too, when the values or the defaults name another', async (test) => {
@@ -241,7 +243,7 @@ describe('a change that would abandon the data', () => {
     expect(statefulSetIn(await upgradeOf([live], {})).replicas).toBe(3);
   });
 
-  it('is rejected for a storage class that the volumes do not have', async (test) => {
+  it('keeps the claim template when the storage class changes', async (test) => {
     needsHelm(test);
     const live = await installed({});
     const claim: KubernetesObject = {
@@ -250,11 +252,13 @@ describe('a change that would abandon the data', () => {
       metadata: { name: 'data-binnacle-0', namespace: 'shop', labels: {} },
       spec: { storageClassName: 'usual' },
     };
-    await expect(upgradeOf([live, claim], { storage: { class: 'fast' } })).rejects.toThrow(
-      'storage.class: is fast, but the member volumes use usual',
+    for (const storage of [{ class: 'fast' }, { class: 'fast', size: '5Gi', generation: 2 }]) {
+      const objects = await upgradeOf([live, claim], { storage });
+      expect(immutable(statefulSetIn(objects))).toEqual(immutable(live['spec'] as StatefulSetSpec));
+    }
+    await expect(upgradeOf([live], { storage: { templateClass: 'fast' } })).rejects.toThrow(
+      'storage.templateClass: must be ""',
     );
-    const objects = await upgradeOf([live, claim], { storage: { class: 'usual' } });
-    expect(immutable(statefulSetIn(objects))).toEqual(immutable(live['spec'] as StatefulSetSpec));
   });
 });
 

@@ -32,6 +32,7 @@ test('arguments that determine which resources exist are plain values', () => {
         'kind',
       ],
       ...['verify', 'existingClaim', 'ephemeral', 'continuous', 'scrapedOtherwise'],
+      ...['defaultDeny', 'generation'],
     ]),
   );
   expect(text).not.toMatch(/enabled\?: Input/);

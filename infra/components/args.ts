@@ -31,6 +31,12 @@ export interface ClusterArgs {
    * limits. Declaring the first one enables authentication.
    */
   clients?: { [key: string]: ClientArgs };
+  /**
+   * Kubernetes distribution, for those whose admission rules need different pods. The chart and
+   * the Pulumi program detect it; set it for the Pulumi component, and when rendering without
+   * cluster access. Default: auto.
+   */
+  platform?: Input<Platform>;
   /** Security context for member and job pods. */
   podSecurityContext?: PodSecurityContextArgs;
   /** Scheduling of member pods. */
@@ -41,7 +47,7 @@ export interface ClusterArgs {
   service?: ServiceArgs;
   /** One Service per member, for clients outside Kubernetes. */
   memberServices?: MemberServicesArgs;
-  /** The reconcile job, which manages certificates, TLS mode changes and volume expansion. */
+  /** The reconcile job, which manages certificates, TLS mode changes and volumes. */
   reconcile?: ReconcileArgs;
   /** Scheduled backups. */
   backup?: BackupArgs;
@@ -53,7 +59,7 @@ export interface ClusterArgs {
   audit?: AuditArgs;
   /** Prometheus metrics, alerts and a Grafana dashboard. */
   monitoring?: MonitoringArgs;
-  /** NetworkPolicy for member pods. */
+  /** NetworkPolicies. */
   networkPolicy?: NetworkPolicyArgs;
   /** Additional command-line flags for members. */
   extraFlags?: Input<Input<string>[]>;
@@ -116,18 +122,31 @@ export interface ResourcesArgs {
 
 /** Storage for member data. */
 export interface StorageArgs {
-  /** Size of each member volume. Volumes can be expanded online but cannot shrink. Default: 8Gi. */
+  /**
+   * Size of each member volume. Volumes can be expanded online. To shrink them, also raise
+   * generation. Default: 8Gi.
+   */
   size?: Input<string>;
   /**
    * Size in the volumeClaimTemplate, which is immutable. Only needed with tools that render the
-   * chart without cluster access: after increasing size, set this to the original size.
+   * chart without cluster access: after changing size, set this to the original size.
    */
   templateSize?: Input<string>;
   /**
-   * StorageClass of the member volumes. Empty uses the default class. Cannot be changed after
-   * the cluster is created.
+   * StorageClass of the member volumes. Empty uses the default class. To move existing volumes
+   * to it, also raise generation.
    */
   class?: Input<string>;
+  /**
+   * Like templateSize: after changing class, set this to the original class, or to an empty
+   * string if none was set.
+   */
+  templateClass?: Input<string>;
+  /**
+   * Raise to replace each member's volume, one at a time, with one of the current class, size
+   * and placement. Lowering it has no effect. Default: 1.
+   */
+  generation?: number;
   /**
    * Use emptyDir instead of persistent volumes. A replaced pod recovers its data from the other
    * members, but all data is lost if every pod is deleted. Intended for tests and Kubernetes
@@ -383,11 +402,24 @@ export interface ClientSecretKeysArgs {
   password?: Input<string>;
 }
 
+/**
+ * Kubernetes distribution, for those whose admission rules need different pods. The chart and
+ * the Pulumi program detect it; set it for the Pulumi component, and when rendering without
+ * cluster access.
+ */
+export const Platform = {
+  auto: 'auto',
+  generic: 'generic',
+  openshift: 'openshift',
+  gkeAutopilot: 'gke-autopilot',
+} as const;
+export type Platform = (typeof Platform)[keyof typeof Platform];
+
 /** Security context for member and job pods. */
 export interface PodSecurityContextArgs {
   /**
-   * Run pods as user and group 65532. Set to false to let the platform assign runAsUser,
-   * runAsGroup and fsGroup, as OpenShift requires. Default: true.
+   * Run pods as user and group 65532. Set to false if the platform assigns runAsUser,
+   * runAsGroup and fsGroup. Ignored on OpenShift, which does. Default: true.
    */
   fixedUser?: Input<boolean>;
 }
@@ -398,21 +430,25 @@ export interface PlacementArgs {
   nodeSelector?: Input<{ [key: string]: Input<string> }>;
   /** Tolerations for member and job pods. */
   tolerations?: Input<Input<TolerationArgs>[]>;
-  /** Affinity for member pods, in addition to the topology spread constraint. */
+  /** Affinity for member pods, in addition to the spreading over zones and nodes. */
   affinity?: Input<{ [key: string]: any }>;
-  /** Node label across whose values members are spread. Default: kubernetes.io/hostname. */
+  /**
+   * Node label that whenUnsatisfiable applies to. Members are also spread over zones and nodes
+   * where possible. Default: kubernetes.io/hostname.
+   */
   topologyKey?: Input<string>;
   /**
-   * With DoNotSchedule, a member stays Pending rather than violate the spread constraint.
-   * Default: ScheduleAnyway.
+   * With DoNotSchedule, a new member stays Pending rather than share a node with another, or
+   * rather than leave fewer than three values of another topologyKey in use. Default:
+   * ScheduleAnyway.
    */
   whenUnsatisfiable?: Input<WhenUnsatisfiable>;
   /**
-   * Topology spread constraints that replace the one built from topologyKey and
+   * Topology spread constraints that replace the default spreading, topologyKey and
    * whenUnsatisfiable. labelSelector defaults to the member pods.
    */
   topologySpreadConstraints?: Input<Input<{ [key: string]: any }>[]>;
-  /** PriorityClass for member pods. */
+  /** PriorityClass for member and job pods. */
   priorityClassName?: Input<string>;
 }
 
@@ -447,7 +483,10 @@ export const TaintEffect = {
 } as const;
 export type TaintEffect = (typeof TaintEffect)[keyof typeof TaintEffect];
 
-/** With DoNotSchedule, a member stays Pending rather than violate the spread constraint. */
+/**
+ * With DoNotSchedule, a new member stays Pending rather than share a node with another, or
+ * rather than leave fewer than three values of another topologyKey in use.
+ */
 export const WhenUnsatisfiable = {
   scheduleAnyway: 'ScheduleAnyway',
   doNotSchedule: 'DoNotSchedule',
@@ -502,6 +541,11 @@ export interface ServiceArgs {
    * kubernetes.io/h2c, grpc or tls.
    */
   appProtocol?: Input<string>;
+  /**
+   * Route clients to a member in their zone or on their node, if one is ready. PreferClose
+   * needs Kubernetes 1.31, and the others 1.34.
+   */
+  trafficDistribution?: Input<TrafficDistribution>;
   /** IP family policy of the Service on a dual-stack cluster. */
   ipFamilyPolicy?: Input<IpFamilyPolicy>;
 }
@@ -518,6 +562,17 @@ export type ServiceType = (typeof ServiceType)[keyof typeof ServiceType];
 export const ExternalTrafficPolicy = { cluster: 'Cluster', local: 'Local' } as const;
 export type ExternalTrafficPolicy =
   (typeof ExternalTrafficPolicy)[keyof typeof ExternalTrafficPolicy];
+
+/**
+ * Route clients to a member in their zone or on their node, if one is ready. PreferClose needs
+ * Kubernetes 1.31, and the others 1.34.
+ */
+export const TrafficDistribution = {
+  preferClose: 'PreferClose',
+  preferSameZone: 'PreferSameZone',
+  preferSameNode: 'PreferSameNode',
+} as const;
+export type TrafficDistribution = (typeof TrafficDistribution)[keyof typeof TrafficDistribution];
 
 /** IP family policy of the Service on a dual-stack cluster. */
 export const IpFamilyPolicy = {
@@ -547,9 +602,9 @@ export interface MemberServicesArgs {
 export const MemberServiceType = { loadBalancer: 'LoadBalancer', nodePort: 'NodePort' } as const;
 export type MemberServiceType = (typeof MemberServiceType)[keyof typeof MemberServiceType];
 
-/** The reconcile job, which manages certificates, TLS mode changes and volume expansion. */
+/** The reconcile job, which manages certificates, TLS mode changes and volumes. */
 export interface ReconcileArgs {
-  /** Resource requests and limits for the reconcile job. */
+  /** Resource requests and limits for the reconcile job and the other small pods. */
   resources?: ResourcesArgs;
 }
 
@@ -1068,7 +1123,7 @@ export interface DashboardArgs {
   labels?: Input<{ [key: string]: Input<string> }>;
 }
 
-/** NetworkPolicy for member pods. */
+/** NetworkPolicies. */
 export interface NetworkPolicyArgs {
   /**
    * Create a NetworkPolicy that restricts the peer port to members and Binnacle jobs. Default:
@@ -1076,13 +1131,19 @@ export interface NetworkPolicyArgs {
    */
   enabled?: boolean;
   /**
+   * Set this if the namespace denies all traffic by default. It allows the connections that
+   * members and jobs open, and denies them any others. Default: false.
+   */
+  defaultDeny?: boolean;
+  /**
    * NetworkPolicy peers that may connect to the client port, in addition to the declared
    * clients. Empty allows all.
    */
   clients?: Input<Input<{ [key: string]: any }>[]>;
   /**
-   * Egress rules for members. Traffic to other members, DNS and the API server (ports 443 and
-   * 6443) is always allowed. Empty allows all egress.
+   * Egress rules for members, and with defaultDeny for jobs too. Traffic to members, DNS and
+   * the API server (ports 443 and 6443) is always allowed. Without defaultDeny, empty allows
+   * all egress.
    */
   egress?: Input<Input<{ [key: string]: any }>[]>;
 }

@@ -5,6 +5,7 @@ import { backupAccess } from '../objects/access.ts';
 import { backupBindingJob, backupClaim, backupCronJob } from '../objects/jobs.ts';
 import { hasBootstrap, hasOwnBackupClaim } from '../objects/kit-json.ts';
 import { namesOf } from '../objects/names.ts';
+import { destinationPolicy, hasEgressPolicies } from '../objects/network-policy.ts';
 import { archiveDeployment, bootstrapDeployment } from '../objects/recovery.ts';
 import { declareAccess } from './access.ts';
 import type { ClusterArgs } from './args.ts';
@@ -55,6 +56,14 @@ function declareBackups(name: string, settings: Settings, parent: pulumi.Resourc
     (known) => backupAccess(known, isBootstrapped),
     parent,
   );
+  if (hasEgressPolicies(config))
+    needed.push(
+      new k8s.networking.v1.NetworkPolicy(
+        `${name}-network-policy-backup`,
+        from(destinationPolicy),
+        { parent },
+      ),
+    );
 
   if (config.backup.enabled && hasOwnBackupClaim(config.backup)) {
     // Many StorageClasses bind a volume only when its first pod starts, which is the Job's.

@@ -9,7 +9,7 @@ import type { Kit } from '../objects/index.ts';
 import { imageCheckJob } from '../objects/jobs.ts';
 import { hasBootstrap, kitConfigMap } from '../objects/kit-json.ts';
 import { imageOf, namesOf, releaseOf } from '../objects/names.ts';
-import { networkPolicy } from '../objects/network-policy.ts';
+import { egressPolicy, hasEgressPolicies, networkPolicy } from '../objects/network-policy.ts';
 import { bootstrappedStatefulSet } from '../objects/recovery.ts';
 import { rolloutGate } from '../objects/rollout-gate.ts';
 import { clientService, headlessService, memberService } from '../objects/services.ts';
@@ -168,6 +168,14 @@ function declareMembers(
     needed.push(
       new k8s.networking.v1.NetworkPolicy(`${name}-network-policy`, from(networkPolicy), opts),
     );
+  if (hasEgressPolicies(config))
+    needed.push(
+      new k8s.networking.v1.NetworkPolicy(
+        `${name}-network-policy-egress`,
+        from(egressPolicy),
+        opts,
+      ),
+    );
   if (config.disruptionBudget.enabled)
     needed.push(
       new k8s.policy.v1.PodDisruptionBudget(
@@ -183,7 +191,9 @@ function declareMembers(
     { ...opts, dependsOn: needed, ...MEMBERS },
   );
   const claim = members.spec.apply((spec) => spec?.volumeClaimTemplates?.[0]?.spec);
-  warnOfClass(members, 'storage.class', kit.config.storage.class, claim);
+  // After a replacement the template is outdated, and only the job knows the volumes' class.
+  if (config.storage.generation === 1)
+    warnOfClass(members, 'storage.class', kit.config.storage.class, claim);
 
   // Pulumi waits for a Service's endpoints, which exist only once members are ready.
   const running = { ...opts, dependsOn: [sameVolumes(members, settings)] };
@@ -200,7 +210,7 @@ function declareMembers(
 
 const MEMBERS = {
   // The field is immutable, so the provider would replace the StatefulSet and stop every member.
-  // The reconcile job expands volumes instead.
+  // The reconcile job expands and replaces volumes instead.
   ignoreChanges: ['spec.volumeClaimTemplates'],
   // A rolling update waits for each member to catch up before the next.
   customTimeouts: { create: '20m', update: '40m' },

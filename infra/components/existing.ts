@@ -73,8 +73,10 @@ export function warnOfClass(
   pulumi.all([wanted, existing]).apply(([name, claim]) => {
     const now = claim?.storageClassName;
     if (name === '' || claim === undefined || now === name) return;
+    const fix =
+      key === 'storage.class' ? 'raise storage.generation to replace them' : 'use another claim';
     void pulumi.log.warn(
-      `${key}: ${name} is ignored, because the existing volumes use ${now === undefined ? 'the default class' : `class ${now}`} and their class cannot be changed. Use the existing class, or restore a backup into a new cluster.`,
+      `${key}: ${name} is ignored, because the existing volumes use ${now === undefined ? 'the default class' : `class ${now}`} and their class cannot be changed. Use the existing class, or ${fix}.`,
       resource,
     );
   });

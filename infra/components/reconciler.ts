@@ -1,8 +1,7 @@
 // The component for the reconcile job: certificates, TLS mode, volumes and declared clients.
 import k8s from '@pulumi/kubernetes';
 import * as pulumi from '@pulumi/pulumi';
-import { clientEntries, hasClients, kitClientsOf } from '../config/clients.ts';
-import { followsIssuer } from '../config/tls.ts';
+import { clientEntries, kitClientsOf } from '../config/clients.ts';
 import { reconcileAccess } from '../objects/access.ts';
 import {
   caCertificate,
@@ -13,7 +12,7 @@ import {
   roleCertificate,
   selfSignedIssuer,
 } from '../objects/certificates.ts';
-import { clientAccess, clientsDeployment } from '../objects/clients.ts';
+import { clientAccess, clientsDeployment, needsClientsDeployment } from '../objects/clients.ts';
 import type { Kit, Manifest } from '../objects/index.ts';
 import { reconcileCronJob, reconcileJob } from '../objects/jobs.ts';
 import { namesOf } from '../objects/names.ts';
@@ -34,7 +33,7 @@ export interface ReconcilerArgs {
 
 /**
  * The reconcile job of a cluster. It issues and renews certificates, rotates the CA, changes the
- * TLS mode, expands volumes and maintains declared clients, all without downtime. Private keys are
+ * TLS mode, expands and replaces volumes and maintains declared clients, all without downtime. Private keys are
  * generated inside Kubernetes and never enter Pulumi's state.
  */
 export class Reconciler extends pulumi.ComponentResource {
@@ -75,7 +74,7 @@ export function declareReconciler(name: string, settings: Settings, parent: pulu
     );
   }
   // Its pod waits for the members.
-  if (hasClients(config) || followsIssuer(config.tls))
+  if (needsClientsDeployment(config))
     needed.push(
       new k8s.apps.v1.Deployment(
         `${name}-deployment-clients`,
@@ -93,7 +92,8 @@ export function declareReconciler(name: string, settings: Settings, parent: pulu
   );
   const job = new k8s.batch.v1.Job(`${name}-job-reconcile`, withUniqueName(jobArgs, cronJob), {
     ...opts,
-    ...JOB_TIMEOUT,
+    // Replacing the volumes copies the database twice for each member.
+    ...(config.storage.generation > 1 ? { customTimeouts: { create: '3h' } } : JOB_TIMEOUT),
   });
 
   // The Secret names wait for the Job without depending on it. Otherwise, when the provider

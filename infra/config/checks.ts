@@ -97,7 +97,7 @@ const checks: readonly Check[] = [
       `would allow loss of quorum: ${members} members tolerate ${spare} unavailable; set it to ${Math.max(1, spare)} or less`,
     );
   },
-  ({ storage: { size, templateSize, quota } }) => {
+  ({ storage: { size, templateSize, quota, generation } }) => {
     const sizeBytes = quantityValue(size);
     const found: Finding[] = [];
     if (quotaBytes(quota) >= sizeBytes)
@@ -107,7 +107,7 @@ const checks: readonly Check[] = [
           `does not fit on a volume of ${size}; lower it to half of storage.size, or increase storage.size`,
         ),
       );
-    if (templateSize !== undefined && quantityValue(templateSize) > sizeBytes)
+    if (generation === 1 && templateSize !== undefined && quantityValue(templateSize) > sizeBytes)
       found.push(
         ...finding(
           'storage.templateSize',

@@ -58,6 +58,15 @@ export const service = section({
     .describe(
       'Application protocol of the client port, for service meshes and gateways: for example kubernetes.io/h2c, grpc or tls.',
     ),
+  trafficDistribution: choice('TrafficDistribution', [
+    'PreferClose',
+    'PreferSameZone',
+    'PreferSameNode',
+  ])
+    .optional()
+    .describe(
+      'Route clients to a member in their zone or on their node, if one is ready. PreferClose needs Kubernetes 1.31, and the others 1.34.',
+    ),
   ipFamilyPolicy: choice('IpFamilyPolicy', ['SingleStack', 'PreferDualStack', 'RequireDualStack'])
     .optional()
     .describe('IP family policy of the Service on a dual-stack cluster.'),
@@ -85,6 +94,12 @@ export const networkPolicy = section({
     .meta(structural)
     .default(true)
     .describe('Create a NetworkPolicy that restricts the peer port to members and Binnacle jobs.'),
+  defaultDeny: flag()
+    .meta(structural)
+    .default(false)
+    .describe(
+      'Set this if the namespace denies all traffic by default. It allows the connections that members and jobs open, and denies them any others.',
+    ),
   clients: z
     .array(verbatim('a NetworkPolicy peer, such as {podSelector: {matchLabels: {app: web}}}'), {
       error: 'must be a list of NetworkPolicy peers, such as [{podSelector: {}}]',
@@ -99,6 +114,6 @@ export const networkPolicy = section({
     })
     .default([])
     .describe(
-      'Egress rules for members. Traffic to other members, DNS and the API server (ports 443 and 6443) is always allowed. Empty allows all egress.',
+      'Egress rules for members, and with defaultDeny for jobs too. Traffic to members, DNS and the API server (ports 443 and 6443) is always allowed. Without defaultDeny, empty allows all egress.',
     ),
 });

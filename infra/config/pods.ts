@@ -133,14 +133,20 @@ const jobResources = section({
 export const reconcile = section({
   resources: jobResources
     .prefault({})
-    .describe('Resource requests and limits for the reconcile job.'),
+    .describe('Resource requests and limits for the reconcile job and the other small pods.'),
 });
+
+export const platform = choice('Platform', ['auto', 'generic', 'openshift', 'gke-autopilot'])
+  .default('auto')
+  .describe(
+    'Kubernetes distribution, for those whose admission rules need different pods. The chart and the Pulumi program detect it; set it for the Pulumi component, and when rendering without cluster access.',
+  );
 
 export const podSecurityContext = section({
   fixedUser: flag()
     .default(true)
     .describe(
-      'Run pods as user and group 65532. Set to false to let the platform assign runAsUser, runAsGroup and fsGroup, as OpenShift requires.',
+      'Run pods as user and group 65532. Set to false if the platform assigns runAsUser, runAsGroup and fsGroup. Ignored on OpenShift, which does.',
     ),
 });
 
@@ -173,15 +179,17 @@ export const placement = section({
     .describe('Tolerations for member and job pods.'),
   affinity: verbatim('a Kubernetes affinity object')
     .default({})
-    .describe('Affinity for member pods, in addition to the topology spread constraint.'),
+    .describe('Affinity for member pods, in addition to the spreading over zones and nodes.'),
   topologyKey: text('a node label')
     .min(1, { error: 'must be a node label, such as topology.kubernetes.io/zone' })
     .default('kubernetes.io/hostname')
-    .describe('Node label across whose values members are spread.'),
+    .describe(
+      'Node label that whenUnsatisfiable applies to. Members are also spread over zones and nodes where possible.',
+    ),
   whenUnsatisfiable: choice('WhenUnsatisfiable', ['ScheduleAnyway', 'DoNotSchedule'])
     .default('ScheduleAnyway')
     .describe(
-      'With DoNotSchedule, a member stays Pending rather than violate the spread constraint.',
+      'With DoNotSchedule, a new member stays Pending rather than share a node with another, or rather than leave fewer than three values of another topologyKey in use.',
     ),
   topologySpreadConstraints: z
     .array(
@@ -193,12 +201,18 @@ export const placement = section({
     )
     .default([])
     .describe(
-      'Topology spread constraints that replace the one built from topologyKey and whenUnsatisfiable. labelSelector defaults to the member pods.',
+      'Topology spread constraints that replace the default spreading, topologyKey and whenUnsatisfiable. labelSelector defaults to the member pods.',
     ),
   priorityClassName: objectName('the name of a PriorityClass')
     .default('')
-    .describe('PriorityClass for member pods.'),
+    .describe('PriorityClass for member and job pods.'),
 });
+
+/** Whether a constraint can leave a member Pending. */
+export function hasStrictSpread(of: z.output<typeof placement>): boolean {
+  const constraints = of.topologySpreadConstraints.length > 0 ? of.topologySpreadConstraints : [of];
+  return constraints.some(({ whenUnsatisfiable }) => whenUnsatisfiable === 'DoNotSchedule');
+}
 
 export const disruptionBudget = section({
   enabled: flag().meta(structural).default(true).describe('Create a PodDisruptionBudget.'),

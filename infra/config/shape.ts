@@ -22,6 +22,7 @@ import {
   disruptionBudget,
   image,
   placement,
+  platform,
   podSecurityContext,
   reconcile,
   resources,
@@ -57,6 +58,7 @@ export const clusterShape = section({
   storage: storage.prefault({}).describe('Storage for member data.'),
   tls: tls.prefault({}).describe('TLS and certificates.'),
   clients,
+  platform,
   podSecurityContext: podSecurityContext
     .prefault({})
     .describe('Security context for member and job pods.'),
@@ -68,9 +70,7 @@ export const clusterShape = section({
     .describe('One Service per member, for clients outside Kubernetes.'),
   reconcile: reconcile
     .prefault({})
-    .describe(
-      'The reconcile job, which manages certificates, TLS mode changes and volume expansion.',
-    ),
+    .describe('The reconcile job, which manages certificates, TLS mode changes and volumes.'),
   backup: backup.prefault({}).describe('Scheduled backups.'),
   bootstrap: bootstrap.prefault({}).describe('How a cluster without data starts.'),
   autoCompaction: autoCompaction.prefault({}).describe('Automatic compaction of key history.'),
@@ -78,7 +78,7 @@ export const clusterShape = section({
   monitoring: monitoring
     .prefault({})
     .describe('Prometheus metrics, alerts and a Grafana dashboard.'),
-  networkPolicy: networkPolicy.prefault({}).describe('NetworkPolicy for member pods.'),
+  networkPolicy: networkPolicy.prefault({}).describe('NetworkPolicies.'),
   extraFlags: z
     .array(text('a flag').regex(/^--[a-z][a-z0-9-]*(=.*)?$/s, { error: 'must be --name=value' }), {
       error: 'must be a list of flags, such as [--heartbeat-interval=200]',

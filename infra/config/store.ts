@@ -1,6 +1,15 @@
 // Storage and compaction settings.
 import { z } from 'zod';
-import { annotations, choice, flag, labels, objectName, section, structural } from './fields.ts';
+import {
+  annotations,
+  choice,
+  flag,
+  labels,
+  objectName,
+  section,
+  structural,
+  wholeNumber,
+} from './fields.ts';
 import { quotaSize, volumeSize } from './quantity.ts';
 
 const DURATION = /^(\d+)(m|h|d)$/;
@@ -9,16 +18,29 @@ const MINUTES_PER_UNIT: Readonly<Record<string, number>> = { m: 1, h: 60, d: 24 
 export const storage = section({
   size: volumeSize('8Gi')
     .default('8Gi')
-    .describe('Size of each member volume. Volumes can be expanded online but cannot shrink.'),
+    .describe(
+      'Size of each member volume. Volumes can be expanded online. To shrink them, also raise generation.',
+    ),
   templateSize: volumeSize('8Gi')
     .optional()
     .describe(
-      'Size in the volumeClaimTemplate, which is immutable. Only needed with tools that render the chart without cluster access: after increasing size, set this to the original size.',
+      'Size in the volumeClaimTemplate, which is immutable. Only needed with tools that render the chart without cluster access: after changing size, set this to the original size.',
     ),
   class: objectName('the name of a StorageClass')
     .default('')
     .describe(
-      'StorageClass of the member volumes. Empty uses the default class. Cannot be changed after the cluster is created.',
+      'StorageClass of the member volumes. Empty uses the default class. To move existing volumes to it, also raise generation.',
+    ),
+  templateClass: objectName('the name of a StorageClass')
+    .optional()
+    .describe(
+      'Like templateSize: after changing class, set this to the original class, or to an empty string if none was set.',
+    ),
+  generation: wholeNumber('a generation, such as 2', 1, 1_000_000)
+    .meta(structural)
+    .default(1)
+    .describe(
+      "Raise to replace each member's volume, one at a time, with one of the current class, size and placement. Lowering it has no effect.",
     ),
   ephemeral: flag()
     .meta(structural)

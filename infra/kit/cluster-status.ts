@@ -1,6 +1,8 @@
 // Collects the status of a cluster on Kubernetes from its objects and members.
 import { X509Certificate } from 'node:crypto';
 import { CLIENT_STATE_FILE, parseClientState } from '../../node/src/kubernetes/client-state.ts';
+import { memberSlices, zonesOf } from '../../node/src/kubernetes/failure-domains.ts';
+import type { EndpointSlice } from '../../node/src/kubernetes/types.ts';
 import { clientStatuses } from '../../node/src/status/clients.ts';
 import type { Finding } from '../../node/src/status/finding.ts';
 import type { MemberNote } from '../../node/src/status/member-notes.ts';
@@ -31,13 +33,19 @@ export async function gatherStatus(
     readData(kubectl, 'configmap', names.backupStatus, 'status.json'),
     gatherArchiveState(kubectl, names.statefulSet, reachable),
   ]);
+  // Not every user may list them.
+  const zones = zonesOf(
+    await kubectl
+      .list<EndpointSlice>('endpointslices', memberSlices(names.statefulSet))
+      .catch(() => []),
+  );
   const responses = findings.flatMap(({ member }) => member ?? []);
   return {
     name: names.statefulSet,
     image: set.spec.template.spec.containers[0]?.image ?? '',
     desired: set.spec.replicas,
     members: pods
-      .map((pod) => memberRow(pod, responses))
+      .map((pod) => ({ ...memberRow(pod, responses), zone: zones.get(pod.metadata.name) ?? '' }))
       .sort((a, b) => (a.name < b.name ? -1 : 1)),
     alarms: findings.flatMap(({ severity, what }) => (severity === 'critical' ? what : [])),
     policy: policy === undefined ? undefined : (JSON.parse(policy) as StatusModel['policy']), // written by the reconcile job
@@ -63,7 +71,10 @@ async function askMembers(kubectl: Kubectl, pod: string | undefined): Promise<Re
   }
 }
 
-function memberRow(pod: PrintedPod, responses: readonly MemberNote['member'][]): MemberRow {
+function memberRow(
+  pod: PrintedPod,
+  responses: readonly MemberNote['member'][],
+): Omit<MemberRow, 'zone'> {
   const { name, deletionTimestamp } = pod.metadata;
   const response = responses.find((member) => member.name === name);
   const container = pod.status.containerStatuses?.[0];

@@ -26,8 +26,8 @@ export async function planWarnings(
   const problem = volumesProblem(haveVolumes, storage.ephemeral);
   if (problem !== undefined) throw new Problem(problem);
   const found = members.spec.volumeClaimTemplates?.[0]?.spec?.storageClassName ?? '';
-  if (storage.class === '' || storage.class === found) return [];
+  if (storage.generation > 1 || storage.class === '' || storage.class === found) return [];
   return [
-    `storage.class: ${storage.class} is ignored, because the volumes use ${found === '' ? 'the default class' : `class ${found}`} and their class cannot be changed`,
+    `storage.class: ${storage.class} is ignored, because the volumes use ${found === '' ? 'the default class' : `class ${found}`}; raise storage.generation to replace them`,
   ];
 }

@@ -16,6 +16,8 @@ export interface KitNames {
 export interface MemberRow {
   readonly name: string;
   readonly node: string;
+  /** '' if it is unknown. */
+  readonly zone: string;
   /**
    * `ready`, `starting`, `terminating`, `unreachable` (the pod is Ready but the member does not
    * respond), or the container's waiting reason, such as ErrImagePull.

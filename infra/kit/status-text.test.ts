@@ -4,7 +4,7 @@ import { statusLines } from './status-text.ts';
 import type { StatusModel } from './status-model.ts';
 
 const NOW = new Date('2026-11-21T12:00:00Z');
-const member = { node: 'node-1', restarts: 0, revision: 1_234, dbSize: 25_000 };
+const member = { node: 'node-1', zone: 'zone-a', restarts: 0, revision: 1_234, dbSize: 25_000 };
 const model: StatusModel = {
   name: 'binnacle',
   image: 'localhost/binnacle:1',
@@ -53,13 +53,15 @@ const textOf = (more: Partial<StatusModel>): string =>
 test('members, certificates and the last verified backup', () => {
   expect(textOf({})).toBe(`binnacle  2 of 3 members ready · localhost/binnacle:1
 
-  MEMBER       STATE          ROLE       REVISION   DB SIZE   RESTARTS   NODE
-  binnacle-0   ready          leader        1,234     25 kB          0   node-1
-  binnacle-1   ready          follower      1,234     25 kB          0   node-1
-  binnacle-2   ErrImagePull   –                 –         –          0   node-1
+  MEMBER       STATE          ROLE       REVISION   DB SIZE   RESTARTS   NODE     ZONE
+  binnacle-0   ready          leader        1,234     25 kB          0   node-1   zone-a
+  binnacle-1   ready          follower      1,234     25 kB          0   node-1   zone-a
+  binnacle-2   ErrImagePull   –                 –         –          0   node-1   zone-a
 
   ! node node-1 runs 3 of 3 members (binnacle-0, binnacle-1, binnacle-2): if it fails, the cluster loses quorum
-    → add nodes and set placement.whenUnsatisfiable to DoNotSchedule, then delete these pods one at a time; a member with a local volume moves only if its PersistentVolumeClaim is deleted too
+    → add nodes and set placement.whenUnsatisfiable to DoNotSchedule, then raise storage.generation to move the members and their volumes
+  ! zone zone-a runs 3 of 3 members (binnacle-0, binnacle-1, binnacle-2): if it fails, the cluster loses quorum
+    → make sure that nodes in three zones have free capacity, then raise storage.generation to move the members and their volumes
   TLS         mutual · certificates expire 2027-11-21 (365 days), renewed automatically
   backup      verified: b1, 60 minutes ago, revision 1,200, 1 key, 30 kB · 4 in /backup`);
 });

@@ -1,6 +1,6 @@
 // Formats the status of a cluster on Kubernetes.
 import { sizeText } from '../../node/src/base/humanize.ts';
-import { sharedNodeWarning } from '../../node/src/kubernetes/index.ts';
+import { placementRisks } from '../../node/src/kubernetes/index.ts';
 import { paint, type Paint } from '../local/table.ts';
 import { ageText } from '../../node/src/base/index.ts';
 import type { MemberRow, StatusModel } from './status-model.ts';
@@ -11,7 +11,7 @@ type Line = readonly [text: string, style?: Paint | undefined];
 const NOTHING = '–';
 const DAY_MS = 86_400_000;
 
-const HEADERS = ['MEMBER', 'STATE', 'ROLE', 'REVISION', 'DB SIZE', 'RESTARTS', 'NODE'];
+const HEADERS = ['MEMBER', 'STATE', 'ROLE', 'REVISION', 'DB SIZE', 'RESTARTS', 'NODE', 'ZONE'];
 /** Numeric columns are right-aligned. */
 const RIGHT = new Set([3, 4, 5]);
 
@@ -38,7 +38,16 @@ export function statusLines(model: StatusModel, now: Date, color: boolean): stri
   ];
 }
 
-function cellsOf({ name, state, role, revision, dbSize, restarts, node }: MemberRow): string[] {
+function cellsOf({
+  name,
+  state,
+  role,
+  revision,
+  dbSize,
+  restarts,
+  node,
+  zone,
+}: MemberRow): string[] {
   return [
     name,
     state,
@@ -47,6 +56,7 @@ function cellsOf({ name, state, role, revision, dbSize, restarts, node }: Member
     dbSize === undefined ? NOTHING : sizeText(dbSize),
     `${restarts}`,
     node === '' ? NOTHING : node,
+    zone === '' ? NOTHING : zone,
   ];
 }
 
@@ -70,8 +80,8 @@ function upkeepLines(
   now: Date,
 ): Line[] {
   const lines: Line[] = alarms.map((alarm) => [`! ${alarm}`, 'red']);
-  const shared = sharedNodeWarning(members.filter(({ role }) => role !== 'learner'));
-  if (shared !== undefined) lines.push([`! ${shared.what}`, 'yellow'], [`  → ${shared.advice}`]);
+  for (const { what, advice } of placementRisks(members.filter(({ role }) => role !== 'learner')))
+    lines.push([`! ${what}`, 'yellow'], [`  → ${advice}`]);
   lines.push(tlsLine(policy, certificateNotAfter, now));
   if (reconcile !== undefined && reconcile.state !== 'done')
     lines.push([

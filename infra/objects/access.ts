@@ -1,7 +1,7 @@
 // RBAC for members, the reconcile job and the backup job. Each gets only the verbs it uses,
 // restricted by resource name where Kubernetes allows it.
-import { MAX_MEMBERS } from '../../node/src/kubernetes/addresses.ts';
 import { issuedSecretName, reissuedSecretName } from '../../node/src/kubernetes/kit-clients.ts';
+import { SPARE_ORDINAL, claimOfPod } from '../../node/src/kubernetes/volume-marks.ts';
 import { clientEntries, hasClients } from '../config/clients.ts';
 import { managesCa } from '../config/tls.ts';
 import { hasProvidedSecrets } from './kit-json.ts';
@@ -29,10 +29,12 @@ export function rule(
 /** RBAC cannot restrict `create` by resource name. */
 const EVENTS = rule('', 'events', ['create', 'patch']);
 
-const ordinals = Array.from({ length: MAX_MEMBERS }, (_, ordinal) => ordinal);
+/** The last is the temporary member of a volume replacement. */
+const ordinals = Array.from({ length: SPARE_ORDINAL + 1 }, (_, ordinal) => ordinal);
 
 /**
- * Members drive rollouts, look up their peers' addresses and maintain the cluster state ConfigMap.
+ * Members drive rollouts, look up their peers' addresses and zones, check whether their volume is being
+ * replaced, and maintain the cluster state ConfigMap.
  */
 function memberRules(kit: Kit): PolicyRule[] {
   const { statefulSet, record } = namesOf(kit);
@@ -41,6 +43,8 @@ function memberRules(kit: Kit): PolicyRule[] {
     rule('apps', 'statefulsets', ['get', 'patch'], [statefulSet]),
     rule('apps', 'deployments', ['get', 'patch'], [rolloutGateName(kit)]),
     rule('', 'pods', ['get', 'delete'], pods),
+    rule('', 'persistentvolumeclaims', ['get'], pods.map(claimOfPod)),
+    rule('discovery.k8s.io', 'endpointslices', ['list']),
     rule('', 'configmaps', ['create']),
     rule('', 'configmaps', ['get', 'update'], [record]),
     EVENTS,
@@ -49,17 +53,21 @@ function memberRules(kit: Kit): PolicyRule[] {
 
 /**
  * The job reads the configuration, issues certificates, writes the TLS policy, triggers mount
- * refreshes and expands volumes.
+ * refreshes, and expands and replaces volumes.
  */
 function reconcileRules(kit: Kit): PolicyRule[] {
-  const { statefulSet, config, record, policy, ca, serverTls, peerTls, clientTls } = namesOf(kit);
+  const { statefulSet, headless, config, record, policy } = namesOf(kit);
+  const { ca, serverTls, peerTls, clientTls } = namesOf(kit);
   const pods = ordinals.map((ordinal) => `${statefulSet}-${ordinal}`);
-  const claims = pods.map((pod) => `data-${pod}`);
   const builtInCa = kit.config.tls.issuer === 'self' ? [ca] : [];
   return [
     rule('apps', 'statefulsets', ['get', 'patch'], [statefulSet]),
     rule('', 'pods', ['get', 'patch', 'delete'], pods),
-    rule('', 'persistentvolumeclaims', ['get', 'patch'], claims),
+    // `create` is restricted by name too, because the job uses server-side apply.
+    rule('', 'pods', ['create'], [`${statefulSet}-${SPARE_ORDINAL}`]),
+    rule('', 'services', ['get'], [headless]),
+    rule('', 'persistentvolumeclaims', ['get', 'patch', 'delete'], pods.map(claimOfPod)),
+    rule('', 'persistentvolumeclaims', ['create']),
     rule('', 'secrets', ['create']),
     rule('', 'secrets', ['get', 'update'], [...builtInCa, serverTls, peerTls, clientTls]),
     ...issuerRules(kit),
@@ -67,7 +75,8 @@ function reconcileRules(kit: Kit): PolicyRule[] {
     rule('', 'configmaps', ['create']),
     rule('', 'configmaps', ['get'], [config, record]),
     rule('', 'configmaps', ['get', 'update'], [policy, `${policy}-copy`]),
-    EVENTS,
+    // Only its Events say why a claim gets no volume.
+    rule('', 'events', ['create', 'patch', 'list']),
   ];
 }
 

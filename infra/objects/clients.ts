@@ -1,7 +1,10 @@
 // Objects for declared clients. The Secrets themselves are written at run time, so that private keys
 // never enter a manifest.
 import { clientRoleName } from '../../node/src/kubernetes/kit-clients.ts';
-import { clientEntries, kitClientsOf } from '../config/clients.ts';
+import type { ClusterConfig } from '../config.ts';
+import { clientEntries, hasClients, kitClientsOf } from '../config/clients.ts';
+import { hasStrictSpread } from '../config/pods.ts';
+import { followsIssuer } from '../config/tls.ts';
 import { RBAC, rule, type Access } from './access.ts';
 import { reconcilePodSpec } from './jobs.ts';
 import { metadataOf, namesOf, releaseOf, selectorOf } from './names.ts';
@@ -34,7 +37,14 @@ export function clientAccess(kit: Kit, clientName: string): Omit<Access, 'accoun
   };
 }
 
-/** Corrects drift and copies renewed certificates within seconds, where the daily job would be too late. */
+/** Whether anything can come up that must not wait for the daily job. */
+export const needsClientsDeployment = (config: ClusterConfig): boolean =>
+  hasClients(config) ||
+  followsIssuer(config.tls) ||
+  hasStrictSpread(config.placement) ||
+  config.storage.generation > 1;
+
+/** Corrects drift, copies renewed certificates and unblocks waiting members within seconds. */
 export function clientsDeployment(kit: Kit): Manifest<'Deployment'> {
   const pod = reconcilePodSpec(kit, ['reconcile', '--watch-clients']);
   return {

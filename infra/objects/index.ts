@@ -1,7 +1,6 @@
 // All Kubernetes objects of a cluster as a list. Tests check that the Pulumi components and the chart create the same ones.
 import type { ClusterConfig } from '../config.ts';
-import { clientEntries, hasClients } from '../config/clients.ts';
-import { followsIssuer } from '../config/tls.ts';
+import { clientEntries } from '../config/clients.ts';
 import { backupAccess, memberAccess, reconcileAccess, type Access } from './access.ts';
 import {
   caCertificate,
@@ -12,7 +11,7 @@ import {
   roleCertificate,
   selfSignedIssuer,
 } from './certificates.ts';
-import { clientAccess, clientsDeployment } from './clients.ts';
+import { clientAccess, clientsDeployment, needsClientsDeployment } from './clients.ts';
 import { disruptionBudget } from './disruption.ts';
 import {
   backupBindingJob,
@@ -24,7 +23,12 @@ import {
 import { hasBootstrap, hasOwnBackupClaim, kitConfigMap } from './kit-json.ts';
 import type { Manifest } from './manifest.ts';
 import { dashboardConfigMap, prometheusRule, serviceMonitor } from './monitoring.ts';
-import { networkPolicy } from './network-policy.ts';
+import {
+  destinationPolicy,
+  egressPolicy,
+  hasEgressPolicies,
+  networkPolicy,
+} from './network-policy.ts';
 import { archiveDeployment, bootstrapDeployment, bootstrappedStatefulSet } from './recovery.ts';
 import { rolloutGate } from './rollout-gate.ts';
 import { clientService, headlessService, memberService } from './services.ts';
@@ -52,6 +56,7 @@ function members(kit: Kit): Manifest[] {
     kitConfigMap(kit),
     headlessService(kit),
     ...(config.networkPolicy.enabled ? [networkPolicy(kit)] : []),
+    ...(hasEgressPolicies(config) ? [egressPolicy(kit)] : []),
     ...(config.disruptionBudget.enabled ? [disruptionBudget(kit)] : []),
     isBootstrapped ? bootstrappedStatefulSet(kit) : statefulSet(kit),
     rolloutGate(kit),
@@ -66,7 +71,7 @@ function reconciler(kit: Kit): Manifest[] {
     ...all(reconcileAccess(kit)),
     ...(config.tls.issuer === 'cert-manager' ? certManagerObjects(kit) : []),
     ...clientEntries(config).flatMap(([client]) => Object.values(clientAccess(kit, client))),
-    ...(hasClients(config) || followsIssuer(config.tls) ? [clientsDeployment(kit)] : []),
+    ...(needsClientsDeployment(config) ? [clientsDeployment(kit)] : []),
     reconcileJob(kit),
     reconcileCronJob(kit),
   ];
@@ -84,8 +89,10 @@ function certManagerObjects(kit: Kit): Manifest[] {
 function backups(kit: Kit): Manifest[] {
   const { backup } = kit.config;
   const isBootstrapped = hasBootstrap(kit.config);
+  if (!backup.enabled && !isBootstrapped) return [];
   return [
-    ...(backup.enabled || isBootstrapped ? all(backupAccess(kit, isBootstrapped)) : []),
+    ...all(backupAccess(kit, isBootstrapped)),
+    ...(hasEgressPolicies(kit.config) ? [destinationPolicy(kit)] : []),
     ...(backup.enabled && hasOwnBackupClaim(backup)
       ? [backupClaim(kit), backupBindingJob(kit)]
       : []),

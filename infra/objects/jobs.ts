@@ -113,7 +113,7 @@ export function backupCronJob(kit: Kit): Manifest<'CronJob'> {
           ...backupPodSpec(kit, { name: 'backup', args: ['backup', 'run'] }),
           restartPolicy: 'OnFailure',
         },
-        identityLabels(backup),
+        { labels: identityLabels(backup) },
       ),
     }),
   };

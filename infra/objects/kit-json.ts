@@ -4,6 +4,7 @@ import type { KitBackup, KitBootstrap, KitFile, KitTls } from '../../node/src/ku
 import type { ClusterConfig } from '../config.ts';
 import { hasClients, kitClientsOf } from '../config/clients.ts';
 import { metadataOf, namesOf } from './names.ts';
+import { withoutEmpty } from './pods.ts';
 import type { Manifest } from './manifest.ts';
 import type { Kit } from './types.ts';
 
@@ -23,11 +24,17 @@ export function kitFileOf(kit: Kit): KitFile {
     clusterDomain: config.tls.clusterDomain,
     members: config.members,
     tls: tlsOf(kit),
-    storage: { size: config.storage.size },
+    storage: storageOf(config.storage),
     backup: config.backup.enabled ? backupOf(kit) : null,
     ...(hasBootstrap(config) && { bootstrap: bootstrapOf(kit) }),
     ...(hasClients(config) && { clients: kitClientsOf(config) }),
   };
+}
+
+function storageOf(storage: ClusterConfig['storage']): KitFile['storage'] {
+  const { size, generation, labels, annotations } = storage;
+  const optional = withoutEmpty({ class: storage.class, labels, annotations });
+  return { size, ...(generation > 1 && { generation }), ...optional };
 }
 
 /** Without TLS, their names are optional. */

@@ -291,7 +291,12 @@ describe('pods', () => {
       priorityClassName: 'high',
       imagePullSecrets: [{ name: 'login' }],
       topologySpreadConstraints: [
-        { topologyKey: 'topology.kubernetes.io/zone', whenUnsatisfiable: 'DoNotSchedule' },
+        {
+          topologyKey: 'topology.kubernetes.io/zone',
+          whenUnsatisfiable: 'DoNotSchedule',
+          minDomains: 3,
+        },
+        { topologyKey: 'kubernetes.io/hostname', whenUnsatisfiable: 'ScheduleAnyway' },
       ],
     });
   });

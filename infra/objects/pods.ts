@@ -1,4 +1,6 @@
-// Pod settings shared by members and jobs: the restricted security profile, the image and mounts.
+// The definition that every pod is built from: the restricted security profile, the image, probes,
+// priority and mounts.
+import { PROBE_PORT } from '../../node/src/kubernetes/addresses.ts';
 import { quantityValue, type ClusterConfig } from '../config.ts';
 import { imageOf, namesOf, podLabels, type Component } from './names.ts';
 import { DISK, databaseDisk, memberResources } from '../config/sizing.ts';
@@ -7,9 +9,11 @@ import type {
   CronJobSpec,
   EnvVar,
   JobSpec,
+  Metadata,
   PodSecurityContext,
   PodSpec,
   PodTemplate,
+  Probe,
   SecurityContext,
   Volume,
   VolumeMount,
@@ -44,7 +48,7 @@ export function withoutEmpty<T extends object>(value: T): Present<T> {
 /** Casts user-supplied objects, which the API server validates. */
 export const verbatim = <T>(objects: readonly object[]) => objects as readonly T[];
 
-export const CONTAINER_SECURITY: SecurityContext = {
+const CONTAINER_SECURITY: SecurityContext = {
   allowPrivilegeEscalation: false,
   capabilities: { drop: ['ALL'] },
   readOnlyRootFilesystem: true,
@@ -62,8 +66,9 @@ const POD_SECURITY: PodSecurityContext = {
   seccompProfile: { type: 'RuntimeDefault' },
 };
 
-export function podSecurity({ config }: Kit): PodSecurityContext {
-  return { ...POD_SECURITY, ...(config.podSecurityContext.fixedUser ? FIXED_USER : {}) };
+function podSecurity({ config }: Kit): PodSecurityContext {
+  const isFixed = config.podSecurityContext.fixedUser && config.platform !== 'openshift';
+  return { ...POD_SECURITY, ...(isFixed ? FIXED_USER : {}) };
 }
 
 /** A container's `resources` field, omitted if all quantities are empty. */
@@ -146,6 +151,7 @@ export function podSpec(
       imagePullSecrets: [
         ...new Set(image.pullSecrets.map((each) => (typeof each === 'string' ? each : each.name))),
       ].map((name) => ({ name })),
+      priorityClassName: placement.priorityClassName,
       nodeSelector: placement.nodeSelector,
       tolerations: placement.tolerations.map(withoutEmpty),
     }),
@@ -159,7 +165,21 @@ interface ContainerOptions {
   readonly mounts: readonly VolumeMount[];
 }
 
-export function container(
+export function probe(path: string, timing: Probe): Probe {
+  return { httpGet: { path: `/probe/${path}`, port: PROBE_PORT }, ...timing };
+}
+
+/** A container of a job or Deployment. Verifying a backup can keep the process busy for a while. */
+export function container(kit: Kit, name: string, options: ContainerOptions): Container {
+  const variables = [env('BINNACLE_PROBE_PORT', `${PROBE_PORT}`), ...options.variables];
+  return {
+    ...containerWithoutProbes(kit, name, { ...options, variables }),
+    livenessProbe: probe('live', { periodSeconds: 30, failureThreshold: 20, timeoutSeconds: 10 }),
+    readinessProbe: probe('ready', { periodSeconds: 5, failureThreshold: 12, timeoutSeconds: 5 }),
+  };
+}
+
+export function containerWithoutProbes(
   kit: Kit,
   name: string,
   { args, variables, mounts }: ContainerOptions,
@@ -217,18 +237,18 @@ export function projected(name: string, sources: readonly VolumeProjection[]): V
 export const mount = (name: string, mountPath: string, isReadOnly = true): VolumeMount =>
   isReadOnly ? { name, mountPath, readOnly: true } : { name, mountPath };
 
+/** The cluster autoscaler does not remove a node whose pods have other emptyDir volumes. */
+const EVICTABLE = { 'cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes': 'tmp' };
+
 export function podTemplate(
   kit: Kit,
   component: Component,
   spec: PodSpec,
-  moreLabels: Record<string, string> = {},
+  own: Partial<Pick<Metadata, 'labels' | 'annotations'>> = {},
 ): PodTemplate {
-  const labels = { ...podLabels(kit, component), ...moreLabels };
-  const annotations = kit.config.podAnnotations;
-  return {
-    metadata: { labels, ...withoutEmpty({ annotations }) },
-    spec,
-  };
+  const labels = { ...podLabels(kit, component), ...own.labels };
+  const annotations = { ...EVICTABLE, ...kit.config.podAnnotations, ...own.annotations };
+  return { metadata: { labels, annotations }, spec };
 }
 
 /**

@@ -10,7 +10,8 @@ import {
   jobHash,
   kitFileOf,
 } from './kit-json.ts';
-import { metadataOf, namesOf, podLabels, selectorOf } from './names.ts';
+import { metadataOf, namesOf, selectorOf } from './names.ts';
+import { podTemplate } from './pods.ts';
 import { statefulSet } from './stateful-set.ts';
 import type { DeploymentSpec, Manifest, PodSpec } from './manifest.ts';
 import type { Kit } from './types.ts';
@@ -70,9 +71,9 @@ function deployment(
   component: 'archive' | 'bootstrap',
   { pod, spec, settings }: { pod: PodSpec; spec: Partial<DeploymentSpec>; settings: object },
 ): Manifest<'Deployment'> {
-  const annotations = { ...kit.config.podAnnotations, [SETTINGS_CHECKSUM]: jobHash(settings) };
+  const annotations = { [SETTINGS_CHECKSUM]: jobHash(settings) };
   const source = component === 'bootstrap' ? kit.config.bootstrap.from.destination : undefined;
-  const labels = { ...podLabels(kit, component), ...identityLabels(kit.config.backup, source) };
+  const labels = identityLabels(kit.config.backup, source);
   return {
     apiVersion: 'apps/v1',
     kind: 'Deployment',
@@ -80,7 +81,7 @@ function deployment(
     spec: {
       ...spec,
       selector: { matchLabels: selectorOf(kit, component) },
-      template: { metadata: { labels, annotations }, spec: pod },
+      template: podTemplate(kit, component, pod, { labels, annotations }),
     },
   };
 }

@@ -2,13 +2,14 @@
 // backups, so those can change without a restart.
 import { OUTLIVES_RELEASE } from '../../node/src/kubernetes/run-time-objects.ts';
 import { HELD_PARTITION, ROLLOUT_GATE } from '../../node/src/kubernetes/rollout-fields.ts';
+import { STORAGE_GENERATION } from '../../node/src/kubernetes/volume-marks.ts';
 import { auditFlags, compactionFlags, quotaBytes } from '../config.ts';
 import { AUDIT_POLICY, jobHash } from './kit-json.ts';
 import { CLIENT_PORT, PEER_PORT, PROBE_PORT } from '../../node/src/kubernetes/addresses.ts';
 import { metadataOf, namesOf, selectorOf } from './names.ts';
 import {
   certificateSource,
-  container,
+  containerWithoutProbes,
   env,
   loginSource,
   mount,
@@ -16,12 +17,14 @@ import {
   podTemplate,
   policySources,
   withoutEmpty,
+  probe,
   projected,
   resourcesOf,
   TLS_DIR,
   verbatim,
   withDisk,
 } from './pods.ts';
+import { memberPlacement } from './placement.ts';
 import { memberResources, quotaSteps } from '../config/sizing.ts';
 import type {
   ClaimTemplate,
@@ -29,8 +32,6 @@ import type {
   Manifest,
   PodSpec,
   PodTemplate,
-  Probe,
-  SpreadConstraint,
   Volume,
 } from './manifest.ts';
 import type { Kit } from './types.ts';
@@ -43,6 +44,7 @@ const GRACE_SECONDS = 60;
 
 export function statefulSet(kit: Kit): Manifest<'StatefulSet'> {
   const { config } = kit;
+  const { generation } = config.storage;
   const names = namesOf(kit);
   return {
     apiVersion: 'apps/v1',
@@ -51,6 +53,7 @@ export function statefulSet(kit: Kit): Manifest<'StatefulSet'> {
       ...metadataOf(kit, names.statefulSet),
       annotations: {
         [ROLLOUT_GATE]: rolloutGateName(kit),
+        ...(generation > 1 && { [STORAGE_GENERATION]: `${generation}` }),
         // Tells the chart that the memory is as configured (templates/_memory.tpl).
         ...(quotaSteps(config) > 1 && { 'binnacle.dev/kept-memory': 'none' }),
       },
@@ -79,7 +82,7 @@ export const rolloutGateName = (kit: Kit): string =>
   `${kit.config.name}-rollout-${jobHash(memberTemplate(kit))}`;
 
 function memberSpec(kit: Kit): PodSpec {
-  const { audit, placement, storage, sidecars, initContainers } = kit.config;
+  const { audit, storage, sidecars, initContainers } = kit.config;
   const names = namesOf(kit);
   const volumes = [
     projected('tls', [
@@ -96,11 +99,7 @@ function memberSpec(kit: Kit): PodSpec {
   return {
     ...podSpec(kit, names.members, volumes),
     terminationGracePeriodSeconds: GRACE_SECONDS,
-    ...withoutEmpty({
-      affinity: placement.affinity,
-      priorityClassName: placement.priorityClassName,
-    }),
-    topologySpreadConstraints: spreadOf(kit),
+    ...memberPlacement(kit),
     ...withoutEmpty({ initContainers: verbatim<Container>(initContainers) }),
     containers: [memberContainer(kit), ...verbatim<Container>(sidecars)],
   };
@@ -111,21 +110,10 @@ function auditPolicyVolume(name: string): Volume {
   return { name: 'audit', configMap: { name, items: [{ key: AUDIT_POLICY, path: AUDIT_POLICY }] } };
 }
 
-function spreadOf(kit: Kit): SpreadConstraint[] {
-  const { topologyKey, whenUnsatisfiable, topologySpreadConstraints } = kit.config.placement;
-  const labelSelector = { matchLabels: selectorOf(kit, 'member') };
-  if (topologySpreadConstraints.length === 0)
-    return [{ maxSkew: 1, topologyKey, whenUnsatisfiable, labelSelector }];
-  return verbatim<SpreadConstraint>(topologySpreadConstraints).map((each) => ({
-    labelSelector,
-    ...each,
-  }));
-}
-
 function memberContainer(kit: Kit): Container {
   const port = (name: string, containerPort: number) => ({ name, containerPort, protocol: 'TCP' });
   return {
-    ...container(kit, 'binnacle', {
+    ...containerWithoutProbes(kit, 'binnacle', {
       args: memberArgs(kit),
       variables: [env('BINNACLE_TLS_DIR', TLS_DIR)],
       mounts: [
@@ -152,10 +140,6 @@ function memberContainer(kit: Kit): Container {
   };
 }
 
-function probe(path: string, timing: Probe): Probe {
-  return { httpGet: { path: `/probe/${path}`, port: 'metrics' }, ...timing };
-}
-
 function memberArgs(kit: Kit): string[] {
   const { config } = kit;
   const names = namesOf(kit);
@@ -178,9 +162,10 @@ function memberArgs(kit: Kit): string[] {
   ];
 }
 
-/** The template is immutable, so the reconcile job expands existing volumes. */
+/** The template is immutable, so the reconcile job expands and replaces volumes. */
 function claimTemplate(kit: Kit): ClaimTemplate {
-  const { size, templateSize, class: storageClassName, labels, annotations } = kit.config.storage;
+  const { size, templateSize, templateClass, labels, annotations } = kit.config.storage;
+  const storageClassName = templateClass ?? kit.config.storage.class;
   return {
     apiVersion: 'v1',
     kind: 'PersistentVolumeClaim',

@@ -205,6 +205,7 @@ const ENTRIES = new Map([
   ['test/kubernetes/run.ts', '.ci/run'],
   ['test/kubernetes/encryption-at-rest.ts', 'docs/tasks/security.md'],
   ['test/kubernetes/shared-store.ts', 'docs/tasks/declare-clients.md'],
+  ['test/kubernetes/placement.ts', '.ci/run kubernetes'],
   ['test/kubernetes/kit/run.ts', '.ci/run'],
   ['test/kubernetes/kind/run.ts', '.ci/run'],
   ['test/kubernetes/kubeadm/run.ts', '.ci/run'],

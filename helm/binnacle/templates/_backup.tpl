@@ -148,10 +148,9 @@ selector:
     {{- include "binnacle.selector" $root | fromYaml | merge (dict "app.kubernetes.io/component" (index . 1)) | toYaml | nindent 4 }}
 template:
   metadata:
-    labels:
-      {{- include "binnacle.podLabels" (list $root (index . 1)) | fromYaml | merge (include "binnacle.cloudCredentials" . | fromJson).labels | toYaml | nindent 6 }}
-    annotations:
-      {{- merge (dict "binnacle.dev/settings-checksum" $checksum) $root.Values.podAnnotations | toYaml | nindent 6 }}
+    {{- $own := dict "annotations" (dict "binnacle.dev/settings-checksum" $checksum) }}
+    {{- $labels := (include "binnacle.cloudCredentials" . | fromJson).labels }}
+    {{- include "binnacle.podMetadata" (list $root (index . 1) $labels) | fromYaml | merge $own | toYaml | nindent 4 }}
   spec:
     {{- index . 2 | toYaml | nindent 4 }}
 {{- end }}

@@ -76,8 +76,9 @@ none has this name, so a normal upgrade does not need the list permission.
 {{- if ge $quota $bytes }}
 {{- $found = append $found (printf "storage.quota: does not fit on a volume of %s; lower it to half of storage.size, or increase storage.size" $storage.size) }}
 {{- end }}
+{{- $isFirstGeneration := eq (int $storage.generation) 1 }}
 {{- with $storage.templateSize }}
-{{- if gt (include "binnacle.quantity" . | float64) $bytes }}
+{{- if and $isFirstGeneration (gt (include "binnacle.quantity" . | float64) $bytes) }}
 {{- $found = append $found (printf "storage.templateSize: exceeds storage.size (%s); set it to the size used at first installation" $storage.size) }}
 {{- end }}
 {{- end }}
@@ -90,16 +91,12 @@ none has this name, so a normal upgrade does not need the list permission.
 {{- end }}
 {{- range dig "spec" "volumeClaimTemplates" list $existing }}
 {{- $first := .spec.resources.requests.storage }}
-{{- if gt (include "binnacle.quantity" $first | float64) $bytes }}
-{{- $found = append $found (printf "storage.size: %s is less than the original size of the member volumes (%s); volumes cannot shrink" $storage.size $first) }}
+{{- if and $isFirstGeneration (gt (include "binnacle.quantity" $first | float64) $bytes) }}
+{{- $found = append $found (printf "storage.size: %s is less than the original size of the member volumes (%s); volumes cannot shrink, so raise storage.generation to replace them" $storage.size $first) }}
 {{- end }}
 {{- $class := .spec.storageClassName | default "" }}
-{{- if and $storage.class (ne $storage.class $class) }}
-{{- $claim := lookup "v1" "PersistentVolumeClaim" $.Release.Namespace (printf "data-%s-0" (include "binnacle.fullname" $)) | default dict }}
-{{- $class = dig "spec" "storageClassName" $class $claim }}
-{{- if ne $storage.class $class }}
-{{- $found = append $found (printf "storage.class: is %s, but the member volumes use %s, and the class of a volume cannot be changed; set it to %s, or restore a backup into a new release" $storage.class ($class | default "the default class") ($class | default "an empty string")) }}
-{{- end }}
+{{- if and (kindIs "string" $storage.templateClass) (ne (toString $storage.templateClass) $class) }}
+{{- $found = append $found (printf "storage.templateClass: must be %q, the class that the StatefulSet was created with" $class) }}
 {{- end }}
 {{- with $storage.templateSize }}
 {{- if ne (include "binnacle.quantity" .) (include "binnacle.quantity" $first) }}

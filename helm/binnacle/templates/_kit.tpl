@@ -19,6 +19,12 @@
         "clientSecret" (include "binnacle.tlsSecret" (list . "client")))
       "storage" (dict "size" .Values.storage.size)
       "backup" (.Values.backup.enabled | ternary (include "binnacle.kitBackup" . | fromJson) nil) }}
+{{- with .Values.storage }}
+{{- if gt (int .generation) 1 }}{{ $_ := set $kit.storage "generation" (int .generation) }}{{ end }}
+{{- range $key, $value := dict "class" (include "binnacle.storageClass" $) "labels" .labels "annotations" .annotations }}
+{{- if $value }}{{ $_ := set $kit.storage $key $value }}{{ end }}
+{{- end }}
+{{- end }}
 {{- if gt (int $tls.certificateGeneration) 1 }}
 {{- $_ := set $kit.tls "certificateGeneration" (int $tls.certificateGeneration) }}
 {{- end }}

@@ -1,5 +1,5 @@
 {{- define "binnacle.memberContainer" -}}
-{{- include "binnacle.container" (list . "binnacle") }}
+{{- include "binnacle.containerWithoutProbes" (list . "binnacle") }}
 args:
   - --discovery-mode=kubernetes
   - --kubernetes-statefulset={{ include "binnacle.fullname" . }}
@@ -32,7 +32,7 @@ args:
   - {{ toJson . }}
   {{- end }}
 env:
-  {{- include "binnacle.podEnv" (list . "BINNACLE_TLS_DIR") | nindent 2 }}
+  {{- include "binnacle.commonEnv" (list . "BINNACLE_TLS_DIR") | nindent 2 }}
   - name: BINNACLE_TLS_DIR
     value: /etc/binnacle/tls
 ports:
@@ -52,21 +52,21 @@ ports:
 startupProbe:
   httpGet:
     path: /probe/startup
-    port: metrics
+    port: 2381
   periodSeconds: 2
   failureThreshold: {{ include "binnacle.quotaSteps" (list . 4) | mul 900 }}
   timeoutSeconds: 2
 livenessProbe:
   httpGet:
     path: /probe/live
-    port: metrics
+    port: 2381
   periodSeconds: 10
   failureThreshold: 6
   timeoutSeconds: 5
 readinessProbe:
   httpGet:
     path: /probe/ready
-    port: metrics
+    port: 2381
   periodSeconds: 2
   failureThreshold: 2
   timeoutSeconds: 2
@@ -87,13 +87,18 @@ volumeMounts:
   {{- include "binnacle.commonMounts" . | nindent 2 }}
 {{- end }}
 
+{{- define "binnacle.storageClass" -}}
+{{ .Values.storage.class | default .Values.global.defaultStorageClass | default .Values.global.storageClass | default "" }}
+{{- end }}
+
 {{- /*
-The claim template is immutable, so an existing one is kept and the reconcile job expands the claims. Tools that render
-without cluster access (GitOps) set storage.templateSize instead.
+The claim template is immutable, so an existing one is kept and the reconcile job expands or replaces the claims. Tools that
+render without cluster access (GitOps) set storage.templateSize and storage.templateClass instead.
 */}}
 {{- define "binnacle.claimTemplate" -}}
 {{- $size := .Values.storage.templateSize | default .Values.storage.size }}
-{{- $class := .Values.storage.class | default (.Values.global.defaultStorageClass | default .Values.global.storageClass) }}
+{{- $class := include "binnacle.storageClass" . }}
+{{- if kindIs "string" .Values.storage.templateClass }}{{ $class = .Values.storage.templateClass }}{{ end }}
 {{- $annotations := merge (include "binnacle.outlivesRelease" . | fromYaml) .Values.storage.annotations }}
 {{- $labels := merge (include "binnacle.selector" . | fromYaml) .Values.storage.labels }}
 {{- $existing := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "binnacle.fullname" .) }}

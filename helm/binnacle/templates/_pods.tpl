@@ -1,8 +1,10 @@
+{{- /* The definition that every pod is built from. */}}
+
 {{- /* The restricted Pod Security profile. */}}
 {{- define "binnacle.podSecurity" -}}
 securityContext:
   runAsNonRoot: true
-  {{- if .Values.podSecurityContext.fixedUser }}
+  {{- if and .Values.podSecurityContext.fixedUser (ne (include "binnacle.platform" .) "openshift") }}
   runAsUser: 65532
   runAsGroup: 65532
   fsGroup: 65532
@@ -23,6 +25,9 @@ enableServiceLinks: false
 imagePullSecrets:
   {{- toYaml . | nindent 2 }}
 {{- end }}
+{{- with $root.Values.placement.priorityClassName }}
+priorityClassName: {{ . | quote }}
+{{- end }}
 {{- with $root.Values.placement.nodeSelector }}
 nodeSelector:
   {{- toYaml . | nindent 2 }}
@@ -33,8 +38,30 @@ tolerations:
 {{- end }}
 {{- end }}
 
-{{- /* Fields common to all containers. (list $ NAME) */}}
+{{- /* A container of a job or Deployment. Verifying a backup can keep the process busy for a while. (list $ NAME) */}}
 {{- define "binnacle.container" -}}
+{{- include "binnacle.containerWithoutProbes" . }}
+livenessProbe:
+  httpGet: { path: /probe/live, port: 2381 }
+  periodSeconds: 30
+  failureThreshold: 20
+  timeoutSeconds: 10
+readinessProbe:
+  httpGet: { path: /probe/ready, port: 2381 }
+  periodSeconds: 5
+  failureThreshold: 12
+  timeoutSeconds: 5
+{{- end }}
+
+{{- /* The variables of such a container. (list $ NAME...), as for binnacle.commonEnv. */}}
+{{- define "binnacle.podEnv" -}}
+{{ include "binnacle.commonEnv" (append . "BINNACLE_PROBE_PORT") }}
+- name: BINNACLE_PROBE_PORT
+  value: "2381"
+{{- end }}
+
+{{- /* Fields common to all containers. (list $ NAME) */}}
+{{- define "binnacle.containerWithoutProbes" -}}
 {{- $root := index . 0 }}
 name: {{ index . 1 | quote }}
 image: {{ include "binnacle.image" $root | quote }}
@@ -51,7 +78,7 @@ terminationMessagePolicy: FallbackToLogsOnError
 extraEnv, followed by the pod's name and namespace. Drops duplicates, which server-side apply rejects. (list $ NAME...),
 where NAME lists the other variables that the container sets.
 */}}
-{{- define "binnacle.podEnv" -}}
+{{- define "binnacle.commonEnv" -}}
 {{- $taken := concat (rest .) (list "POD_NAME" "POD_NAMESPACE") }}
 {{- $own := list }}
 {{- range reverse (first .).Values.extraEnv }}
@@ -91,10 +118,10 @@ where NAME lists the other variables that the container sets.
 {{- define "binnacle.podMetadata" -}}
 labels:
   {{- include "binnacle.podLabels" . | fromYaml | merge (slice . 2 | first | default dict) | toYaml | nindent 2 }}
-{{- with (first .).Values.podAnnotations }}
 annotations:
-  {{- toYaml . | nindent 2 }}
-{{- end }}
+  {{- /* The cluster autoscaler does not remove a node whose pods have other emptyDir volumes. */}}
+  {{- $evictable := dict "cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes" "tmp" }}
+  {{- mergeOverwrite $evictable (first .).Values.podAnnotations | toYaml | nindent 2 }}
 {{- end }}
 
 {{- /* A container's resources, from `resources` or `reconcile.resources`. Empty quantities are omitted. */}}

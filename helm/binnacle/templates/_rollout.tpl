@@ -1,26 +1,13 @@
 {{- /* The members' pod template. */}}
 {{- define "binnacle.memberPod" -}}
-{{- $name := include "binnacle.fullname" . }}
-{{- $placement := .Values.placement -}}
+{{- $name := include "binnacle.fullname" . -}}
 metadata:
   {{- include "binnacle.podMetadata" (list . "member") | nindent 2 }}
 spec:
   {{- include "binnacle.podSpec" (list . $name) | nindent 2 }}
   # Time for a member to leave the cluster or transfer leadership before it exits.
   terminationGracePeriodSeconds: 60
-  {{- with $placement.affinity }}
-  affinity:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
-  {{- with $placement.priorityClassName }}
-  priorityClassName: {{ . | quote }}
-  {{- end }}
-  topologySpreadConstraints:
-    {{- $spread := pick $placement "topologyKey" "whenUnsatisfiable" | merge (dict "maxSkew" 1) }}
-    {{- range $placement.topologySpreadConstraints | default (list $spread) }}
-    {{- $selector := .labelSelector | default (dict "matchLabels" (include "binnacle.selector" $ | fromYaml)) }}
-    - {{- merge (dict "labelSelector" $selector) . | toYaml | nindent 6 }}
-    {{- end }}
+  {{- include "binnacle.memberPlacement" . | nindent 2 }}
   {{- with .Values.initContainers }}
   initContainers:
     {{- toYaml . | nindent 4 }}

@@ -13,12 +13,17 @@
 {{- define "binnacle.memberRules" -}}
 {{- $name := include "binnacle.fullname" . -}}
 {{- $pods := list }}
-{{- range until 9 }}
+{{- $claims := list }}
+{{- /* Ordinal 9 is the temporary member of a volume replacement. */}}
+{{- range until 10 }}
 {{- $pods = append $pods (printf "%s-%d" $name .) }}
+{{- $claims = append $claims (printf "data-%s-%d" $name .) }}
 {{- end -}}
 {{ include "binnacle.rule" (list "apps" "statefulsets" "get patch" $name) }}
 {{ include "binnacle.rule" (list "apps" "deployments" "get patch" (include "binnacle.rolloutGate" .)) }}
 {{ include "binnacle.rule" (concat (list "" "pods" "get delete") $pods) }}
+{{ include "binnacle.rule" (concat (list "" "persistentvolumeclaims" "get") $claims) }}
+{{ include "binnacle.rule" (list "discovery.k8s.io" "endpointslices" "list") }}
 {{ include "binnacle.rule" (list "" "configmaps" "create") }}
 {{ include "binnacle.rule" (list "" "configmaps" "get update" (printf "%s-cluster" $name)) }}
 {{ include "binnacle.rule" (list "" "events" "create patch") }}
@@ -32,15 +37,18 @@
 {{- end }}
 {{- $pods := list }}
 {{- $claims := list }}
-{{- range until 9 }}
+{{- range until 10 }}
 {{- $pods = append $pods (printf "%s-%d" $name .) }}
 {{- $claims = append $claims (printf "data-%s-%d" $name .) }}
 {{- end -}}
 {{ include "binnacle.rule" (list "apps" "statefulsets" "get patch" $name) }}
 {{ include "binnacle.rule" (concat (list "" "pods" "get patch delete") $pods) }}
-{{ include "binnacle.rule" (concat (list "" "persistentvolumeclaims" "get patch") $claims) }}
-{{- if eq (include "binnacle.backupClaimOwner" .) "job" }}
+{{- /* `create` is restricted by name too, because the job uses server-side apply. */}}
+{{ include "binnacle.rule" (list "" "pods" "create" (last $pods)) }}
+{{ include "binnacle.rule" (list "" "services" "get" (include "binnacle.headless" .)) }}
+{{ include "binnacle.rule" (concat (list "" "persistentvolumeclaims" "get patch delete") $claims) }}
 {{ include "binnacle.rule" (list "" "persistentvolumeclaims" "create") }}
+{{- if eq (include "binnacle.backupClaimOwner" .) "job" }}
 {{ include "binnacle.rule" (list "" "persistentvolumeclaims" "get patch" (printf "%s-backup" $name)) }}
 {{- end }}
 {{- if eq .Values.tls.issuer "self" }}{{ $secrets = prepend $secrets (printf "%s-ca" $name) }}{{ end }}
@@ -58,7 +66,7 @@
 {{ include "binnacle.rule" (list "" "configmaps" "create") }}
 {{ include "binnacle.rule" (list "" "configmaps" "get" (printf "%s-config" $name) (printf "%s-cluster" $name)) }}
 {{ include "binnacle.rule" (list "" "configmaps" "get update" (printf "%s-tls" $name) (printf "%s-tls-copy" $name)) }}
-{{ include "binnacle.rule" (list "" "events" "create patch") }}
+{{ include "binnacle.rule" (list "" "events" "create patch list") }}
 {{- end }}
 
 {{- /* The job reads what the issuer supplies. It deletes a Secret of cert-manager to have it reissued. */}}

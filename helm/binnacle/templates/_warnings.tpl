@@ -12,6 +12,12 @@
 {{- if gt (include "binnacle.quotaBytes" $storage.quota | float64 | mulf 2) (include "binnacle.quantity" $storage.size | float64) }}
 {{- $found = append $found (printf "storage.size: %s is too small for a second copy of a %s database, which an in-place restore needs" $storage.size $storage.quota) }}
 {{- end }}
+{{- $first := lookup "v1" "PersistentVolumeClaim" .Release.Namespace (printf "data-%s-0" (include "binnacle.fullname" .)) | default dict }}
+{{- $used := dig "spec" "storageClassName" "" $first }}
+{{- $isKept := ge (dig "metadata" "annotations" "binnacle.dev/storage-generation" "1" $first | int) (int $storage.generation) }}
+{{- if and $first $isKept $storage.class (ne $storage.class $used) }}
+{{- $found = append $found (printf "storage.class: %s is ignored, because the member volumes use %s; raise storage.generation to replace them" $storage.class ($used | default "no class")) }}
+{{- end }}
 {{- $kept := include "binnacle.keptMemory" . | fromJson }}
 {{- $auto := include "binnacle.autoMemory" (include "binnacle.quotaSteps" (list . 4)) | fromJson }}
 {{- range $kind, $usual := include "binnacle.autoMemory" 1 | fromJson }}

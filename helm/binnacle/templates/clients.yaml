@@ -31,9 +31,9 @@ subjects:
     namespace: {{ $.Release.Namespace | quote }}
 {{- end }}
 {{- end }}
-{{- if or $clients (include "binnacle.followsIssuer" .) }}
+{{- if or $clients (include "binnacle.followsIssuer" .) (include "binnacle.hasStrictSpread" .) (gt (int .Values.storage.generation) 1) }}
 ---
-# Corrects drift and copies renewed certificates within seconds, where the daily job would be too late.
+# Corrects drift, copies renewed certificates and unblocks waiting members within seconds, where the daily job would be too late.
 apiVersion: apps/v1
 kind: Deployment
 metadata:

@@ -4,6 +4,10 @@
 {{- $ownPods := dict "podSelector" (dict "matchLabels" (dict
       "app.kubernetes.io/name" "binnacle"
       "app.kubernetes.io/instance" (include "binnacle.fullname" .))) }}
+{{- /* DNS and the API server, which no pod selector can match. OpenShift's DNS pods listen on 5353. */}}
+{{- $needed := list (dict "port" 53 "protocol" "UDP") (dict "port" 5353 "protocol" "UDP") }}
+{{- range list 53 5353 443 6443 }}{{ $needed = append $needed (dict "port" . "protocol" "TCP") }}{{ end }}
+{{- $egress := concat (list (dict "to" (list $ownPods)) (dict "ports" $needed)) $policy.egress }}
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -32,18 +36,54 @@ spec:
     - ports:
         - port: 2381
           protocol: TCP
-  {{- with $policy.egress }}
+  {{- if $policy.egress }}
   egress:
-    - to:
-        {{- toYaml (list $ownPods) | nindent 8 }}
-    # DNS and the API server, which no pod selector can match.
-    - ports:
-        - port: 53
-          protocol: UDP
-        {{- range list 53 443 6443 }}
-        - port: {{ . }}
-          protocol: TCP
-        {{- end }}
-    {{- toYaml . | nindent 4 }}
+    {{- toYaml $egress | nindent 4 }}
   {{- end }}
+{{- if $policy.defaultDeny }}
+---
+# The connections that every pod opens.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  {{- include "binnacle.metadata" (list . (printf "%s-egress" (include "binnacle.fullname" .)) "member") | nindent 2 }}
+spec:
+  {{- toYaml $ownPods | nindent 2 }}
+  policyTypes: [Egress]
+  egress:
+    {{- toYaml $egress | nindent 4 }}
+{{- if or .Values.backup.enabled (include "binnacle.hasBootstrap" .) }}
+{{- $kit := include "binnacle.kit" . | fromJson }}
+{{- $ports := list 443 }}
+{{- range list $kit.backup $kit.bootstrap }}
+{{- with dig "destination" "endpoint" "" (. | default dict) }}
+{{- $port := regexFind ":[0-9]+$" (urlParse .).host | trimPrefix ":" | default (hasPrefix "http:" . | ternary 80 443) }}
+{{- $ports = append $ports (int $port) | uniq }}
+{{- end }}
+{{- end }}
+---
+# The way to the backup destinations, which members do not need.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  {{- include "binnacle.metadata" (list . (printf "%s-backup" (include "binnacle.fullname" .)) "backup") | nindent 2 }}
+spec:
+  {{- toYaml $ownPods | nindent 2 }}
+    matchExpressions:
+      - { key: app.kubernetes.io/component, operator: In, values: [backup, archive, bootstrap] }
+  policyTypes: [Egress]
+  egress:
+    - ports:
+        {{- range $ports }}
+        - { port: {{ . }}, protocol: TCP }
+        {{- end }}
+    # Where EKS and GKE give pods their cloud credentials. GKE redirects port 80 to 988.
+    - to:
+        - ipBlock: { cidr: 169.254.0.0/16 }
+        - ipBlock: { cidr: "fd00:ec2::23/128" }
+      ports:
+        - { port: 80, protocol: TCP }
+        - { port: 988, protocol: TCP }
+{{- end }}
+{{- end }}
 {{- end }}

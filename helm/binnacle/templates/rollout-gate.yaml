@@ -29,16 +29,20 @@ spec:
       {{- merge (dict "app.kubernetes.io/component" "rollout") $own (include "binnacle.selector" $ | fromYaml) | toYaml | nindent 6 }}
   template:
     metadata:
-      labels:
-        {{- merge (dict) $own (include "binnacle.podLabels" (list $ "rollout") | fromYaml) | toYaml | nindent 8 }}
+      {{- include "binnacle.podMetadata" (list $ "rollout" (deepCopy $own)) | nindent 6 }}
+    # It never runs, but must pass admission like any other pod.
     spec:
       schedulingGates:
         - name: binnacle.dev/rollout
-      automountServiceAccountToken: false
-      {{- include "binnacle.podSecurity" $ | nindent 6 }}
+      {{- include "binnacle.podSpec" (list $ (include "binnacle.fullname" $)) | nindent 6 }}
       containers:
         - {{- include "binnacle.container" (list $ "gate") | nindent 10 }}
-          resources:
-            requests: { cpu: 10m, memory: 16Mi }
-            limits: { cpu: 10m, memory: 16Mi }
+          args: [--version]
+          env:
+            {{- include "binnacle.podEnv" (list $) | nindent 12 }}
+          {{- include "binnacle.resources" $.Values.reconcile.resources | nindent 10 }}
+          volumeMounts:
+            {{- include "binnacle.commonMounts" $ | nindent 12 }}
+      volumes:
+        {{- include "binnacle.commonVolumes" $ | nindent 8 }}
 {{- end }}

@@ -10,6 +10,9 @@ metadata:
     {{- if or $kept (ne (include "binnacle.quotaSteps" (list . 4)) "1") }}
     binnacle.dev/kept-memory: {{ keys $kept | sortAlpha | join "," | default "none" }}
     {{- end }}
+    {{- if gt (int .Values.storage.generation) 1 }}
+    binnacle.dev/storage-generation: {{ int .Values.storage.generation | toString | quote }}
+    {{- end }}
     {{- if include "binnacle.hasBootstrap" . }}
     binnacle.dev/bootstrap-members: {{ int .Values.members | toString | quote }}
     {{- end }}

@@ -110,6 +110,36 @@ const SINGLE: readonly Input[] = [
   { resources: { requests: { 'ephemeral-storage': '' } }, backup: { enabled: true } },
   { podSecurityContext: { fixedUser: false }, backup: { enabled: true } },
   { storage: { size: '20Gi', templateSize: '8Gi', class: 'fast', quota: '1.5 GiB' } },
+  { storage: { size: '5Gi', templateSize: '8Gi', class: 'new', templateClass: '', generation: 2 } },
+  { storage: { templateClass: 'old', generation: 3 } },
+  { platform: 'openshift', backup: { enabled: true } },
+  { platform: 'gke-autopilot' },
+  { placement: { whenUnsatisfiable: 'DoNotSchedule' } },
+  { placement: { topologyKey: 'example.com/rack', whenUnsatisfiable: 'DoNotSchedule' } },
+  {
+    placement: {
+      priorityClassName: 'important',
+      affinity: {
+        podAntiAffinity: {
+          preferredDuringSchedulingIgnoredDuringExecution: [
+            { weight: 1, podAffinityTerm: { topologyKey: 'example.com/rack' } },
+          ],
+        },
+      },
+    },
+    backup: { enabled: true },
+  },
+  { service: { trafficDistribution: 'PreferClose' } },
+  { networkPolicy: { defaultDeny: true }, backup: { enabled: true } },
+  ...['http://store.example', 'https://store.example:9000/', 'http://[fd00::1]:9000'].map(
+    (endpoint) => ({
+      networkPolicy: { defaultDeny: true, egress: [{ ports: [{ port: 4317 }] }] },
+      backup: {
+        enabled: true,
+        destination: { kind: 's3' as const, s3: { bucket: 'example', endpoint } },
+      },
+    }),
+  ),
   { storage: { quota: '500MB', autoDefragment: false, dataCheck: false } },
   { storage: { size: '100Gi', quota: '33GB' }, backup: { enabled: true } },
   { storage: { size: '100Gi', quota: '32GiB' }, resources: { limits: { memory: 1_000_000_000 } } },

@@ -14,6 +14,9 @@ export async function dispatch(word: string, argv: readonly string[]): Promise<v
     word === 'help' ? argv.filter((one) => !/^--?h(elp)?$/.test(one)) : [word];
   const entry = ENTRIES.find(({ name }) => name === asked);
   if (word === 'help' && (asked === '' || entry !== undefined)) return runHelp([asked, ...topic]);
+  const probePort = Number(process.env['BINNACLE_PROBE_PORT']);
+  if (probePort > 0 && probePort < 2 ** 16)
+    (await import('./job-probes.ts')).serveJobProbes(Math.floor(probePort));
   if (entry !== undefined) return runEntry(entry, argv);
   process.stderr.write(
     `binnacle: unknown command ${printable(JSON.stringify(asked))}; ${await hint(asked)}\n`,

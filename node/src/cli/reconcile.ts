@@ -37,7 +37,7 @@ export const RECONCILE: Program = {
         boolFlag('once', 'Run once and exit. This is the default.'),
         boolFlag(
           'watch-clients',
-          'Reconcile the declared clients, and certificates from an external issuer, every ten seconds until stopped.',
+          'Reconcile the declared clients, certificates from an external issuer, new volumes and unschedulable members every ten seconds until stopped.',
         ),
         boolFlag('dry-run', 'Print the next step without performing it.'),
         boolFlag(

@@ -36,6 +36,8 @@ export interface DeleteOptions {
   readonly propagationPolicy?: 'Orphan' | 'Background' | 'Foreground';
   /** Deletes the object only if it has this UID, not a newer one with the same name. */
   readonly uid?: string;
+  /** Deletes the object only if it has not changed since this version. */
+  readonly resourceVersion?: string;
 }
 
 /** JSON merge patch (RFC 7396), JSON patch (RFC 6902) or strategic merge patch. */
@@ -187,13 +189,13 @@ export class KubernetesApi {
   async delete<T extends KubernetesObject>(
     of: Resource<T>,
     name: ObjectName,
-    { propagationPolicy, uid }: DeleteOptions = {},
+    { propagationPolicy, ...preconditions }: DeleteOptions = {},
   ): Promise<boolean> {
     const body = {
       apiVersion: 'v1',
       kind: 'DeleteOptions',
       ...(propagationPolicy === undefined ? {} : { propagationPolicy }),
-      ...(uid === undefined ? {} : { preconditions: { uid } }),
+      ...(Object.keys(preconditions).length > 0 && { preconditions }),
     };
     try {
       await this.send('DELETE', of, name, { body });

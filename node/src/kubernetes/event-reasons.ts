@@ -21,6 +21,7 @@ const warning = (meaning: string, action: string): EventInfo => ({
 });
 
 const RECOVERY = '../tasks/disaster-recovery.md';
+const REPLACE_VOLUMES = '../tasks/replace-volumes.md';
 
 export const MEMBERSHIP_EVENTS = {
   AllVolumesEmpty: warning(
@@ -70,6 +71,10 @@ export const ROLLOUT_EVENTS = {
     'A rolling update is paused, because replacing a running member while another is down could lose quorum.',
     'Bring back the member named in the message. See [Rolling updates](../tasks/rolling-updates.md).',
   ),
+  SpreadRelaxed: warning(
+    'An existing member could not be scheduled under a new `DoNotSchedule` constraint, so it was started without it.',
+    `Add nodes, then [move the members](${REPLACE_VOLUMES}).`,
+  ),
 };
 
 export const STORAGE_EVENTS = {
@@ -94,8 +99,17 @@ export const STORAGE_EVENTS = {
     'Bring the member back, or [compact, defragment and disarm the alarm](../tasks/disk-space.md) manually.',
   ),
   VolumeLargerThanRequested: warning(
-    'A volume is larger than its configured size, for example after a rollback. It keeps working, but cannot shrink.',
-    'Set the key named in the message to the actual size.',
+    'A volume is larger than its configured size, for example after a rollback. It keeps working, but cannot shrink in place.',
+    `Set the key named in the message to the actual size, or [replace the volumes](${REPLACE_VOLUMES}).`,
+  ),
+  VolumeClassIgnored: warning(
+    '`storage.class` differs from the class of existing volumes, which keep theirs.',
+    `Raise \`storage.generation\` to [replace the volumes](${REPLACE_VOLUMES}), or set the class back.`,
+  ),
+  VolumeReplacement: normal('A step in the replacement of a volume. The message says which.'),
+  VolumeReplacementWaiting: warning(
+    'The replacement of a volume has made no progress for a minute.',
+    `Fix the cause given in the message, or [revert the change](${REPLACE_VOLUMES}#if-it-does-not-finish).`,
   ),
   VolumesGrown: normal('The reconcile job requested the expansion of volumes.'),
 };

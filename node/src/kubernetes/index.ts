@@ -24,10 +24,11 @@ export {
 export { KubernetesError, isKubernetesError } from './errors.ts';
 export * from './event-reasons.ts';
 export * from './events.ts';
+export * from './failure-domains.ts';
 export * from './kit-clients.ts';
 export * from './kit-destination.ts';
 export * from './kit-file.ts';
-export { sharedNodeWarning } from './node-majority.ts';
+export * from './placement-labels.ts';
 export * from './pod-problems.ts';
 export { parseQuantity } from './quantity.ts';
 export * from './resources.ts';
@@ -43,3 +44,4 @@ export {
 } from './rollout-strategy.ts';
 export { runTimeMetadata } from './run-time-objects.ts';
 export * from './types.ts';
+export * from './volume-marks.ts';

@@ -57,6 +57,11 @@ export class Fields {
     return value;
   }
 
+  textMap(name: string): Record<string, string> {
+    const map = this.object(name);
+    return Object.fromEntries(Object.keys(map.values).map((key) => [key, map.text(key, true)]));
+  }
+
   count(name: string, least: number): number {
     const value = this.values[name];
     if (typeof value !== 'number' || !Number.isInteger(value) || value < least) {

@@ -4,6 +4,7 @@ import { readTextFile } from '../platform/user-files.ts';
 import { parseClient, type KitClient } from './kit-clients.ts';
 import { parseDestination, type KitDestination } from './kit-destination.ts';
 import { Fields, KitFileError } from './kit-fields.ts';
+import { parseStorage, type KitStorage } from './kit-storage.ts';
 
 export { KitFileError };
 
@@ -14,10 +15,7 @@ export interface KitFile {
   readonly clusterDomain: string;
   readonly members: number;
   readonly tls: KitTls;
-  readonly storage: {
-    /** A Kubernetes quantity, such as 8Gi. */
-    readonly size: string;
-  };
+  readonly storage: KitStorage;
   readonly backup: KitBackup | null;
   /** bootstrap.from; absent when it is not set. */
   readonly bootstrap?: KitBootstrap;
@@ -141,7 +139,7 @@ export function parseKitFile(text: string, path: string): KitFile {
     clusterDomain: kit.text('clusterDomain'),
     members: kit.count('members', 1),
     tls: parseTls(kit.object('tls')),
-    storage: { size: kit.object('storage').text('size') },
+    storage: parseStorage(kit.object('storage')),
     backup: backup === undefined ? null : parseBackup(backup),
     ...(bootstrap !== undefined && { bootstrap: parseBootstrap(bootstrap) }),
     ...(kit.has('clients') && { clients: kit.objects('clients').map(parseClient) }),

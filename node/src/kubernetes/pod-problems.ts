@@ -6,6 +6,7 @@ import type { Condition, ObjectMeta } from './types.ts';
 interface Terminated {
   readonly exitCode?: number;
   readonly reason?: string;
+  readonly message?: string;
 }
 
 interface ContainerStatus {

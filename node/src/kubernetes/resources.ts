@@ -4,6 +4,7 @@ import type {
   ConfigMap,
   CoreEvent,
   Deployment,
+  EndpointSlice,
   KubernetesObject,
   PersistentVolumeClaim,
   Pod,
@@ -37,6 +38,13 @@ export function resource<T extends KubernetesObject>(
 export const CONFIG_MAPS = resource<ConfigMap>('', 'v1', 'ConfigMap', 'configmaps');
 export const SECRETS = resource<Secret>('', 'v1', 'Secret', 'secrets');
 export const PODS = resource<Pod>('', 'v1', 'Pod', 'pods');
+export const SERVICES = resource<KubernetesObject>('', 'v1', 'Service', 'services');
+export const ENDPOINT_SLICES = resource<EndpointSlice>(
+  'discovery.k8s.io',
+  'v1',
+  'EndpointSlice',
+  'endpointslices',
+);
 export const EVENTS = resource<CoreEvent>('', 'v1', 'Event', 'events');
 export const PERSISTENT_VOLUME_CLAIMS = resource<PersistentVolumeClaim>(
   '',

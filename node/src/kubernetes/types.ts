@@ -11,6 +11,7 @@ export interface ObjectMeta {
   readonly deletionTimestamp?: string;
   readonly labels?: Readonly<Record<string, string>>;
   readonly annotations?: Readonly<Record<string, string>>;
+  readonly finalizers?: readonly string[];
   readonly ownerReferences?: readonly unknown[];
   /** Field ownership for server-side apply. */
   readonly managedFields?: readonly {
@@ -62,6 +63,7 @@ export interface Pod extends KubernetesObject {
       readonly ready: boolean;
       readonly restartCount: number;
       readonly state?: { readonly running?: object };
+      readonly lastState?: { readonly terminated?: { readonly message?: string } };
       readonly imageID?: string;
     }[];
   };
@@ -96,6 +98,10 @@ export interface PersistentVolumeClaim extends KubernetesObject {
   readonly spec?: {
     readonly accessModes?: readonly string[];
     readonly storageClassName?: string;
+    readonly volumeName?: string;
+    readonly selector?: object;
+    readonly dataSource?: object;
+    readonly dataSourceRef?: object;
     readonly resources?: { readonly requests?: Readonly<Record<string, string>> };
   };
   readonly status?: {
@@ -103,6 +109,11 @@ export interface PersistentVolumeClaim extends KubernetesObject {
     readonly capacity?: Readonly<Record<string, string>>;
     readonly conditions?: readonly Condition[];
   };
+}
+
+export interface EndpointSlice extends KubernetesObject {
+  readonly endpoints?:
+    readonly { readonly targetRef?: { readonly name: string }; readonly zone?: string }[] | null;
 }
 
 /** core/v1 Event. */

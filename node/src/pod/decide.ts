@@ -10,6 +10,7 @@ import {
   type ClusterRecord,
   isAbandoned,
   isSameData,
+  SPARE_ORDINAL,
   type EventReason,
 } from '../kubernetes/index.ts';
 import type { Decision, MembershipResponse, PeerReport, Situation } from './situation.ts';
@@ -36,6 +37,19 @@ const WAITING_FOR_RESTORE =
 type Data = Extract<DiskState, { kind: 'data' }>;
 
 export function decide(situation: Situation): Decision {
+  const decision = decideWithBootstrap(situation);
+  const { claim, name } = situation;
+  const writesNewData = ['create', 'bootstrap', 'join', 'replace'].includes(decision.kind);
+  // New data must not reach a volume that is about to be deleted, or one of a class that was left.
+  if (!writesNewData || !(claim?.isRetiring || (claim?.isOutdated && claim.isBlank)))
+    return decision;
+  return wait(
+    'WaitingForVolume',
+    `${name} is waiting for the reconcile job to give it a volume of the current storage.generation`,
+  );
+}
+
+function decideWithBootstrap(situation: Situation): Decision {
   const decision = decideByData(situation);
   const { record, bootstrapMembers } = situation;
   if (bootstrapMembers === undefined) return decision;
@@ -192,7 +206,7 @@ function whileBootstrapping(situation: Situation, record: ClusterRecord): Decisi
 /** Joins a running cluster. `why` completes the sentence "the member must join because …". */
 function join(situation: Situation, setAside: boolean, why: string): Decision {
   const { name, host, ordinal, record, replicas } = situation;
-  if (replicas !== undefined && ordinal >= replicas) {
+  if (replicas !== undefined && ordinal >= replicas && ordinal !== SPARE_ORDINAL) {
     return wait(
       'NotWanted',
       `${name} will not join, because the StatefulSet has only ${replicas} replicas`,

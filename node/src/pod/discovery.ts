@@ -17,7 +17,7 @@ import type { DiskState } from './disk.ts';
 import { prepareBootstrap, prepareJoin, type StartPlan, type JoinDeps } from './join.ts';
 import { foreignVolume } from './foreign-volume.ts';
 import { gather, type GatherDeps, type Gathered } from './gather.ts';
-import type { Decision, Situation } from './situation.ts';
+import type { ClaimState, Decision, Situation } from './situation.ts';
 import { surveyVolume } from './volume-survey.ts';
 
 const RETRY_MS = 400;
@@ -30,6 +30,8 @@ export class Discovery {
   /** What startup is waiting for. */
   problem = 'the member is starting';
   disk: DiskState | undefined;
+  /** Undefined unless the last attempt read the claim and left the volume untouched. */
+  claim: ClaimState | undefined;
   private surveyed: Promise<object> | undefined;
   /** The members recorded in the volume's data, read once. */
   private members: Promise<ClusterMember[]> | undefined;
@@ -101,6 +103,7 @@ export class Discovery {
   private async act({ situation }: Gathered, disk: DiskState): Promise<StartPlan | undefined> {
     const { reporter, config, logger } = this.deps;
     const decision = await this.decideOn(situation);
+    this.claim = ['wait', 'refuse'].includes(decision.kind) ? situation.claim : undefined;
     switch (decision.kind) {
       case 'wait':
         this.problem = decision.reason;

@@ -133,3 +133,11 @@ test('a log with a damaged head is not mistaken for an empty volume', async () =
   await writeFile(join(walDir, name), new Uint8Array(64).fill(0xff));
   await expect(volume.inspect()).rejects.toThrow(name);
 });
+
+test('a volume is blank until anything is written to it', async () => {
+  await mkdir(join(directory, 'lost+found'));
+  await volume.inspect();
+  expect(await volume.isBlank()).toBe(true);
+  await writeFile(join(directory, 'audit.log'), '');
+  expect(await volume.isBlank()).toBe(false);
+});

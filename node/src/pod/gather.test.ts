@@ -57,8 +57,9 @@ test('while the API server is down it waits, then queries the members that its v
 });
 
 test('a slow API server does not extend that wait', async () => {
-  vi.spyOn(api, 'find').mockImplementation(async () => {
-    clock.advance(5_000);
+  vi.spyOn(api, 'find').mockImplementation(async ({ kind }) => {
+    // The requests of one attempt wait at the same time.
+    if (kind === 'StatefulSet') clock.advance(10_000);
     throw new KubernetesError(0, 'Timeout', 'no answer', 'get');
   });
   await expect(look()).rejects.toThrow('Timeout');

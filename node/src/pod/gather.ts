@@ -1,6 +1,14 @@
 // Collects the inputs for the startup decision.
 import type { Logger, MemberId, World } from '../base/index.ts';
-import { isKubernetesError, type KubernetesApi, type RecordStore } from '../kubernetes/index.ts';
+import {
+  SPARE_ORDINAL,
+  isKubernetesError,
+  isRetiring,
+  storageGenerationOf,
+  type KubernetesApi,
+  type RecordStore,
+} from '../kubernetes/index.ts';
+import { findClaim } from './claims.ts';
 import type { DiskState, Volume } from './disk.ts';
 import type { PeerClient } from './peer-client.ts';
 import type { Pods } from './pods.ts';
@@ -41,11 +49,27 @@ export async function gather(
   const { ordinal } = pods;
   const place = { name: pods.nameOf(ordinal), ordinal, host: pods.hostOf(ordinal), disk, waitedMs };
   try {
-    const [record, wanted] = await Promise.all([records.read(), wantedMembers(api, pods)]);
+    const [record, wanted, own, spare] = await Promise.all([
+      records.read(),
+      wantedMembers(api, pods),
+      findClaim(api, pods, ordinal),
+      findClaim(api, pods, SPARE_ORDINAL),
+    ]);
     const replicas = wanted.isTerminating ? undefined : wanted.replicas;
     const peers = await client.survey(replicas ?? ordinal + 1, about);
-    const { bootstrapMembers } = wanted;
-    return { situation: { ...place, replicas, record, peers, bootstrapMembers }, wanted };
+    // In a cluster of one member, the temporary member may hold the only copy of the data.
+    if (spare !== undefined && ordinal !== SPARE_ORDINAL) {
+      const state = await client.stateOf(SPARE_ORDINAL, about);
+      peers.push({ name: pods.nameOf(SPARE_ORDINAL), state });
+    }
+    const { bootstrapMembers, storageGeneration = 1 } = wanted;
+    const claim = own && {
+      uid: own.metadata.uid ?? '',
+      isBlank: disk.kind === 'empty' && (await volume.isBlank()),
+      isRetiring: isRetiring(own),
+      isOutdated: storageGenerationOf(own) < storageGeneration,
+    };
+    return { situation: { ...place, replicas, record, peers, bootstrapMembers, claim }, wanted };
   } catch (error) {
     // A restart must succeed while the control plane is down, so trust the volume. This is safe
     // because a cluster that was restored meanwhile has a different ID, and members of different

@@ -61,7 +61,7 @@ export function memberRoutes(member: Member, generation: () => number): Record<s
 }
 
 /** Whether this member has applied everything that the cluster has committed. */
-async function isConfirmed(member: Member): Promise<boolean> {
+export async function isConfirmed(member: Member): Promise<boolean> {
   if (member.leader === NO_MEMBER) return false;
   const confirmed = member.linearizableRead().then(
     () => true,

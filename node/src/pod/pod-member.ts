@@ -2,7 +2,7 @@
 // restarts the member when its data is replaced or it is removed from the cluster, and shuts down
 // on request.
 import { present, type Logger, type World, pause } from '../base/index.ts';
-import { KubernetesApi, RecordStore } from '../kubernetes/index.ts';
+import { KubernetesApi, RecordStore, type PodReport } from '../kubernetes/index.ts';
 import { realWorld } from '../platform/index.ts';
 import {
   type Certificates,
@@ -11,6 +11,7 @@ import {
   type ProcessExitHooks,
   type ServerConfig,
 } from '../server/index.ts';
+import { viewOfCluster } from './cluster-view.ts';
 import { StatusReporter } from './status-reporter.ts';
 import { Discovery, type DiscoveryDeps } from './discovery.ts';
 import { Volume } from './disk.ts';
@@ -179,7 +180,21 @@ export class PodMember {
       readyProblem: instance?.readyProblem,
       undecided: discovery?.disk === undefined ? undefined : isEmpty ? 'empty' : 'holding',
       survey: () => discovery?.survey(),
+      report: () => this.report(),
       rest: instance?.serveProbe,
+    };
+  }
+
+  private async report(): Promise<PodReport> {
+    const { instance } = this;
+    const problem = instance === undefined ? this.problem() : instance.readyProblem;
+    if (instance !== undefined && problem === undefined)
+      return { blankClaim: null, ...(await viewOfCluster(instance.member, this.pods)) };
+    const { uid = '', isBlank = false, isRetiring = false } = this.discovery?.claim ?? {};
+    return {
+      problem: problem ?? null,
+      blankClaim: isBlank ? { uid, isRetiring } : null,
+      cluster: null,
     };
   }
 }

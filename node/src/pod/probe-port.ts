@@ -3,7 +3,7 @@
 import type { Clock, Logger } from '../base/index.ts';
 import { RpcServer, type HttpHandler, type HttpRequest, type HttpResponder } from '../rpc/index.ts';
 import { DISCOVERY_PATH } from './peer-client.ts';
-import { PROBE_PORT } from '../kubernetes/index.ts';
+import { POD_REPORT_PATH, PROBE_PORT, type PodReport } from '../kubernetes/index.ts';
 import { VOLUME_SURVEY_PATH } from './volume-survey.ts';
 
 const TEXT = { 'Content-Type': 'text/plain; charset=utf-8' };
@@ -22,6 +22,8 @@ export interface ProbeState {
    * running.
    */
   readonly survey: () => Promise<object> | undefined;
+  /** For the reconcile job. */
+  readonly report: () => Promise<PodReport>;
   /** Handles all other paths once the member is running. */
   readonly rest: HttpHandler | undefined;
 }
@@ -50,7 +52,7 @@ export class ProbePort {
   }
 
   private async serve(request: HttpRequest, responder: HttpResponder): Promise<void> {
-    const { startProblem, readyProblem, undecided, rest } = this.state();
+    const { startProblem, readyProblem, undecided, report, rest } = this.state();
     const [path = ''] = request.url.split('?', 1);
     // kubectl prints the body of a 500 but replaces that of a 503. The kubelet treats both as
     // failures.
@@ -64,6 +66,8 @@ export class ProbePort {
     else if (path === DISCOVERY_PATH) {
       const body = JSON.stringify({ state: undecided ?? 'decided' });
       responder.respond(200, JSON_TYPE, `${body}\n`);
+    } else if (path === POD_REPORT_PATH) {
+      responder.respond(200, JSON_TYPE, `${JSON.stringify(await report())}\n`);
     } else if (path === VOLUME_SURVEY_PATH) {
       await this.serveSurvey(responder);
     } else if (rest !== undefined) await rest(request, responder);

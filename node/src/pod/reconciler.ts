@@ -3,7 +3,7 @@
 // learners, and updates the cluster state ConfigMap.
 import { NO_MEMBER, formatId, type MemberId, type Timer } from '../base/index.ts';
 import type { ClusterMember } from '../apply/index.ts';
-import type { KubernetesApi } from '../kubernetes/index.ts';
+import { SPARE_ORDINAL, type KubernetesApi } from '../kubernetes/index.ts';
 import type { Member } from '../server/index.ts';
 import type { PeerClient } from './peer-client.ts';
 import type { Pods } from './pods.ts';
@@ -96,7 +96,9 @@ export class Reconciler {
     const { member, pods, client, logger } = this.deps;
     const ordinal = pods.ordinalOf(other);
     if (ordinal === undefined) return false;
-    if (!isScaledBelow(wanted, ordinal)) return this.removeDeadLearner(other, ordinal);
+    const isJoiningSpare = ordinal === SPARE_ORDINAL && other.isLearner;
+    if (isJoiningSpare || !isScaledBelow(wanted, ordinal))
+      return this.removeDeadLearner(other, ordinal);
     if (member.activeSinceMs(other.id) !== 0) return false;
     // Raft's connections can be slow to find a pod's new address, so check with a fresh request.
     const responses = await client.membership(ordinal).then(

@@ -1,5 +1,6 @@
 // Graceful shutdown in a pod. The member transfers leadership. If the StatefulSet was scaled down
-// past it, it also leaves the cluster, provided that the others keep quorum.
+// past it, or its volume is being replaced, it also leaves the cluster, provided that the others keep
+// quorum.
 import {
   EtcdError,
   formatId,
@@ -8,8 +9,14 @@ import {
   messageOf,
   pause,
 } from '../base/index.ts';
-import type { KubernetesApi, EventReason } from '../kubernetes/index.ts';
+import {
+  SPARE_ORDINAL,
+  isRetiring,
+  type KubernetesApi,
+  type EventReason,
+} from '../kubernetes/index.ts';
 import type { Member } from '../server/index.ts';
+import { findClaim } from './claims.ts';
 import type { Volume } from './disk.ts';
 import type { PeerClient } from './peer-client.ts';
 import type { Pods } from './pods.ts';
@@ -37,24 +44,46 @@ export interface ShutdownDeps {
 /** Resolves when the member can be stopped. Never rejects, because shutdown must proceed. */
 export async function prepareShutdown(deps: ShutdownDeps): Promise<void> {
   const { member, pods, logger } = deps;
-  const wanted = await tryReadScale(deps);
-  if (wanted === undefined || !isScaledBelow(wanted, pods.ordinal)) {
+  const departure = await findDeparture(deps);
+  if (departure === undefined) {
     await transferLeadership(deps, () => true);
     return;
   }
-  logger.info('StatefulSet was scaled down; leaving the cluster', {
-    replicas: wanted.replicas,
+  logger.info(`${departure.reason}; leaving the cluster`, {
+    replicas: departure.replicas,
     'local-member-id': formatId(member.localId),
   });
-  const problem = await leave(deps, wanted.replicas);
+  const problem = await leave(deps, departure);
   if (problem === '') return;
-  if (problem !== undefined) {
+  // With a retiring volume, the member restarts and the reconcile job tries again.
+  if (problem !== undefined && pods.ordinal >= departure.replicas) {
     await deps.warn(
       'NotLeft',
       `${pods.nameOf(pods.ordinal)} is stopping but failed to leave the cluster: ${problem}. The leader will remove it once the other members have quorum; until then, scaling up again brings it back`,
     );
   }
   await transferLeadership(deps, () => true);
+}
+
+interface Departure {
+  readonly reason: string;
+  readonly replicas: number;
+}
+
+/** Undefined if the member stays in the cluster. */
+async function findDeparture(deps: ShutdownDeps): Promise<Departure | undefined> {
+  const { api, pods } = deps;
+  const scale = await tryReadScale(deps);
+  if (scale === undefined || scale.isTerminating || scale.replicas === 0) return undefined;
+  const { replicas } = scale;
+  if (pods.ordinal === SPARE_ORDINAL)
+    return { reason: 'the temporary member is stopping', replicas };
+  if (isScaledBelow(scale, pods.ordinal))
+    return { reason: 'the StatefulSet was scaled down', replicas };
+  const claim = await findClaim(api, pods, pods.ordinal).catch(() => undefined);
+  return claim && isRetiring(claim)
+    ? { reason: 'the volume is being replaced', replicas }
+    : undefined;
 }
 
 /**
@@ -85,21 +114,26 @@ async function tryReadScale({
 }
 
 /**
- * Returns why the member could not leave, '' if it left, or undefined if the StatefulSet was scaled
- * up again.
+ * Returns why the member could not leave, '' if it left, or undefined if it no longer has a
+ * reason to.
  */
-async function leave(deps: ShutdownDeps, replicas: number): Promise<string | undefined> {
-  const { member, pods, volume, logger } = deps;
+async function leave(
+  deps: ShutdownDeps,
+  { reason: why, replicas }: Departure,
+): Promise<string | undefined> {
+  const { member, volume, logger } = deps;
   const { clock } = member.world;
   const deadlineMs = clock.monotonicMs() + LEAVE_LIMIT_MS;
-  const stays = (id: MemberId): boolean => (ordinalOf(deps, id) ?? 0) < replicas;
+  const stays = (id: MemberId): boolean => {
+    const ordinal = ordinalOf(deps, id) ?? 0;
+    return ordinal < replicas || (ordinal === SPARE_ORDINAL && replicas === 1);
+  };
   let problem = '';
   for (;;) {
-    const now = await tryReadScale(deps);
-    if (now === undefined || !isScaledBelow(now, pods.ordinal)) return undefined;
+    if ((await findDeparture(deps)) === undefined) return undefined;
     try {
       await transferLeadership(deps, stays);
-      if (!(await hasLeft(deps))) await removeSelf(deps);
+      if (!(await hasLeft(deps))) await removeSelf(deps, why);
       await volume.markLeft(member.localId);
       logger.info('left the cluster', { 'local-member-id': formatId(member.localId) });
       return '';
@@ -118,14 +152,14 @@ async function leave(deps: ShutdownDeps, replicas: number): Promise<string | und
  * The leader stops sending to a removed member, which may only find out when its connections are
  * rejected.
  */
-async function removeSelf(deps: ShutdownDeps): Promise<void> {
+async function removeSelf(deps: ShutdownDeps, reason: string): Promise<void> {
   const { member, isRemoved } = deps;
   assertHealthyQuorumStays(member);
   let isOver = false;
   const untilRejected = async (): Promise<void> => {
     while (!isOver && !isRemoved()) await pause(member.world.clock, POLL_MS);
   };
-  const removal = requestRemoval(deps);
+  const removal = requestRemoval(deps, reason);
   removal.catch(() => {}); // irrelevant if the rejection comes first
   try {
     await Promise.race([removal, untilRejected()]);
@@ -152,11 +186,14 @@ export function assertHealthyQuorumStays({ membership, localId, progress }: Memb
  * The leader queues a change until raft accepts it. A forwarded change is dropped if another is in
  * progress.
  */
-async function requestRemoval({ member, pods, client }: ShutdownDeps): Promise<void> {
+async function requestRemoval(
+  { member, pods, client }: ShutdownDeps,
+  reason: string,
+): Promise<void> {
   const leader = member.membership.get(member.leader);
   const ordinal = leader === undefined ? undefined : pods.ordinalOf(leader);
   if (ordinal === undefined) throw new EtcdError('NoLeader');
-  if (member.isLeader) await member.removeMember(member.localId, 'the StatefulSet was scaled down');
+  if (member.isLeader) await member.removeMember(member.localId, reason);
   else await client.remove(ordinal, member.localId);
 }
 

@@ -43,12 +43,23 @@ export interface Situation {
   /** Undefined if the cluster state ConfigMap is missing or unreachable. */
   readonly record: ClusterRecord | undefined;
   readonly disk: DiskState;
-  /** One report for each of the StatefulSet's other pods. */
+  /** One report for each of the StatefulSet's other pods, and for the temporary member. */
   readonly peers: readonly PeerReport[];
   /** Time since discovery started or a new restore or recovery request was seen. */
   readonly waitedMs: number;
   /** While bootstrap.from is set: the configured number of members. */
   readonly bootstrapMembers?: number | undefined;
+  /** Undefined if the pod has no PersistentVolumeClaim, or it could not be read. */
+  readonly claim?: ClaimState | undefined;
+}
+
+export interface ClaimState {
+  readonly uid: string;
+  /** Nothing has ever been written to the volume. */
+  readonly isBlank: boolean;
+  readonly isRetiring: boolean;
+  /** It was not created for the configured storage.generation. */
+  readonly isOutdated: boolean;
 }
 
 /** Why a pod is waiting to start. */

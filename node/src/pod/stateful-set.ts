@@ -2,6 +2,7 @@
 import {
   BOOTSTRAP_MEMBERS,
   STATEFUL_SETS,
+  storageGenerationOf,
   type KubernetesApi,
   type ObjectReference,
 } from '../kubernetes/index.ts';
@@ -15,6 +16,7 @@ export interface Scale {
   readonly reference: ObjectReference;
   /** While bootstrap.from is set: the configured number of members. */
   readonly bootstrapMembers?: number;
+  readonly storageGeneration?: number;
 }
 
 /** @throws KubernetesError if the API server is unreachable or rejects the request */
@@ -29,6 +31,7 @@ export async function wantedMembers(api: KubernetesApi, pods: Pods): Promise<Sca
     replicas: found.spec?.replicas ?? 1,
     isTerminating: deletionTimestamp !== undefined,
     reference: uid === undefined ? reference : { ...reference, uid },
+    storageGeneration: storageGenerationOf(found),
     ...(bootstrap !== undefined && { bootstrapMembers: Number(bootstrap) || 1 }),
   };
 }

@@ -1,6 +1,6 @@
 // Conditions that every member must meet before the next step, checked against each pod's
 // /probe/tls.
-import type { KitFile } from '../kubernetes/index.ts';
+import { SPARE_ORDINAL, type KitFile } from '../kubernetes/index.ts';
 import { samePolicy } from '../config/tls-policy.ts';
 import { ordinalOf, podName } from './names.ts';
 import { parsePolicy, policyText, type Policy } from './policy.ts';
@@ -57,8 +57,10 @@ export function shortfalls(
   reports: Reports,
 ): Shortfall[] {
   const found: Shortfall[] = [];
-  for (let i = 0; i < replicas; i++) {
-    const pod = podName(kit, i);
+  const pods = Array.from({ length: replicas }, (_, ordinal) => podName(kit, ordinal));
+  // The temporary member of a volume replacement usually does not exist.
+  const spare = podName(kit, SPARE_ORDINAL);
+  for (const pod of typeof reports.get(spare) === 'object' ? [...pods, spare] : pods) {
     const report = reports.get(pod) ?? 'was not queried';
     const isRunning = typeof report !== 'string' && report.server && report.peer;
     if (gate.onlyRunning === true && !isRunning) continue;

@@ -1,5 +1,5 @@
 // Object names and certificate specifications of a release.
-import { peerNames, serverNames, type KitFile } from '../kubernetes/index.ts';
+import { claimOfPod, peerNames, serverNames, type KitFile } from '../kubernetes/index.ts';
 import type { WantedLeaf } from '../pki/index.ts';
 
 /** `server` is presented to clients, `peer` to other members, and `client` by users. */
@@ -31,7 +31,8 @@ export const recordConfigMap = ({ name }: KitFile): string => `${name}-cluster`;
 export const kitConfigMap = ({ name }: KitFile): string => `${name}-config`;
 export const podName = ({ name }: KitFile, ordinal: number): string => `${name}-${ordinal}`;
 export const backupClaimName = ({ name }: KitFile): string => `${name}-backup`;
-export const claimName = ({ name }: KitFile, ordinal: number): string => `data-${name}-${ordinal}`;
+export const claimName = ({ name }: KitFile, ordinal: number): string =>
+  claimOfPod(`${name}-${ordinal}`);
 
 /** The ordinal of the pod that a URL points to, or undefined if it is not one of ours. */
 export function ordinalOf({ name }: KitFile, url: string): number | undefined {

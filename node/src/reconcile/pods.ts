@@ -3,6 +3,7 @@ import { messageOf } from '../base/index.ts';
 import {
   PODS,
   PROBE_PORT,
+  SPARE_ORDINAL,
   isKubernetesError,
   type KitFile,
   type Pod,
@@ -16,19 +17,24 @@ const PROBE_TIMEOUT_MS = 3000;
  * Changing an annotation makes the kubelet sync the pod, including its mounted Secrets and
  * ConfigMaps.
  */
-const REFRESH = 'binnacle.dev/refresh';
+export const REFRESH = 'binnacle.dev/refresh';
 
 /** Queries the member at a pod IP. @throws Error if there is no valid response */
 export type QueryMember = (address: string) => Promise<MemberReport>;
 
 export async function queryOverHttp(address: string): Promise<MemberReport> {
+  return parseReport(await getProbe(address, '/probe/tls'));
+}
+
+/** @throws Error unless the pod responds with success */
+export async function getProbe(address: string, path: string): Promise<string> {
   const host = address.includes(':') ? `[${address}]` : address;
-  const response = await fetch(`http://${host}:${PROBE_PORT}/probe/tls`, {
+  const response = await fetch(`http://${host}:${PROBE_PORT}${path}`, {
     signal: AbortSignal.timeout(PROBE_TIMEOUT_MS),
   });
   const body = await response.text();
   if (!response.ok) throw new Error(`status ${response.status}: ${body.trim().slice(0, 200)}`);
-  return parseReport(body);
+  return body;
 }
 
 /** Queries all pods. Uses pod IPs from the API, because DNS can be stale after a restart. */
@@ -38,20 +44,22 @@ export async function queryAll(
   replicas: number,
   query: QueryMember,
 ): Promise<Reports> {
-  const names = Array.from({ length: replicas }, (_, i) => podName(kit, i));
+  const ordinals = [...Array.from({ length: replicas }, (_, i) => i), SPARE_ORDINAL];
   const all = await Promise.all(
-    names.map(async (name) => [name, await queryOne(api, kit, name, query)] as const),
+    ordinals.map(async (ordinal) => {
+      const name = podName(kit, ordinal);
+      const pod = await api.find(PODS, { namespace: kit.namespace, name });
+      return [name, await queryPod(pod, query)] as const;
+    }),
   );
   return new Map(all);
 }
 
-async function queryOne(
-  api: Api,
-  { namespace }: KitFile,
-  name: string,
-  query: QueryMember,
-): Promise<MemberReport | string> {
-  const pod = await api.find(PODS, { namespace, name });
+/** The pod's response, or the reason why there is none. */
+export async function queryPod<Report>(
+  pod: Pod | undefined,
+  query: (address: string) => Promise<Report>,
+): Promise<Report | string> {
   if (pod === undefined) return 'has no pod';
   if (pod.metadata.deletionTimestamp !== undefined) return 'is being deleted';
   const address = pod.status?.podIP ?? '';

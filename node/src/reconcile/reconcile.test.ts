@@ -12,11 +12,11 @@ import {
 } from '../kubernetes/index.ts';
 import { FakeApi } from '../kubernetes/testing/fake-api.ts';
 import { reconcile } from './reconcile.ts';
-import { rbacRulesOf } from './testing/rbac.ts';
+import { allows, rbacRulesOf } from './testing/rbac.ts';
 import { TlsJob } from './run.ts';
 import { START_MS, testKit } from './testing/kit.ts';
 import { SimulatedCluster } from './testing/simulated-cluster.ts';
-import { growVolumes } from './volumes.ts';
+import { growVolumes } from './volumes/grow.ts';
 
 let server: FakeApi;
 let api: KubernetesApi;
@@ -260,19 +260,13 @@ it('makes only requests that its rules allow', async () => {
   }
   const rules = rbacRulesOf(kit);
   const used = new Set<number>();
-  for (const { verb, group, plural, name } of cluster.api.asked) {
-    const at = rules.findIndex(
-      (rule) =>
-        rule.verbs.includes(verb) &&
-        rule.apiGroups.includes(group) &&
-        rule.resources.includes(plural) &&
-        (rule.resourceNames?.includes(name) ?? true),
-    );
-    expect(at, `${verb} ${plural}/${name}`).toBeGreaterThanOrEqual(0);
+  for (const request of cluster.api.asked) {
+    const at = rules.findIndex((rule) => allows(rule, request));
+    expect(at, JSON.stringify(request)).toBeGreaterThanOrEqual(0);
     used.add(at);
   }
-  // Events are written elsewhere; everything else in the rules is needed.
+  // These are for Events and the replacement of volumes. Everything else in the rules is needed here.
   const unused = rules.filter((_, i) => !used.has(i)).flatMap(({ resources }) => resources);
-  expect(unused).toEqual(['events']);
+  expect(unused).toEqual(['persistentvolumeclaims', 'pods', 'services', 'events']);
   expect(cluster.api.peek(SECRETS, 'binnacle-ca')?.data?.['next.key']).toBeUndefined();
 });

@@ -1,5 +1,5 @@
-// One run of the job: volumes first, which is quick, then certificates and the TLS policy, which
-// may wait, then the declared clients.
+// One run of the job: it expands volumes, which is quick, then reconciles the certificates, the TLS
+// policy and the declared clients, and replaces volumes last, which can take hours.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '../base/index.ts';
 import {
@@ -11,14 +11,16 @@ import {
   type KubernetesApi,
 } from '../kubernetes/index.ts';
 import { realClock } from '../platform/index.ts';
+import { followIssuer, followMembers } from './between-jobs.ts';
 import { ClientJob } from './clients/job.ts';
 import { settleClients, watchClients } from './clients/loops.ts';
 import { startRolloutOfFirstRelease } from './first-release.ts';
-import { followIssuer } from './follow-issuer.ts';
 import { newestKit } from './objects.ts';
 import { queryOverHttp } from './pods.ts';
 import { ReconcileError, TlsJob, type JobOptions } from './run.ts';
-import { growVolumes } from './volumes.ts';
+import { growVolumes } from './volumes/grow.ts';
+import { queryPodOverHttp } from './volumes/observe.ts';
+import { VolumeJob } from './volumes/replace.ts';
 import { failed } from './messages.ts';
 
 export interface ReconcileOptions extends JobOptions {
@@ -67,10 +69,20 @@ export async function reconcile(
       print(`warning: ${message}`);
       await emitEvent({ reason: 'VolumeLargerThanRequested', message });
     }
+    if (volumes.classWarning !== undefined) {
+      print(`warning: ${volumes.classWarning}`);
+      await emitEvent({ reason: 'VolumeClassIgnored', message: volumes.classWarning });
+    }
     // A revocation must not wait for a CA rotation. Failures are reported by the second attempt.
     await clients.sync().catch(() => undefined);
+    // Certificates wait for every member, including one whose volume an earlier job was replacing.
+    const replacement = new VolumeJob(world, kit, options);
+    const unfinished = await replacement.run('finish');
+    if (unfinished !== undefined) await emitEvent(failed(unfinished));
     await job.run();
     const problems = [...volumes.problems, ...(await settleClients(clients, world, options))];
+    const unreplaced = unfinished ?? (await replacement.run('replace'));
+    if (unreplaced !== undefined) problems.push(unreplaced);
     if (problems.length > 0) throw new ReconcileError(problems.join('; '));
   } catch (error) {
     await emitEvent(failed(messageOf(error)));
@@ -80,7 +92,7 @@ export async function reconcile(
   }
 }
 
-/** Keeps the declared clients and external certificates reconciled until the process is stopped. */
+/** Keeps the declared clients, external certificates and new claims reconciled until the process is stopped. */
 export function reconcileClients(
   api: KubernetesApi,
   mounted: KitFile,
@@ -90,6 +102,7 @@ export function reconcileClients(
   const clients = new ClientJob(world, mounted, options);
   return Promise.race([
     watchClients(clients, world),
+    followMembers(world, mounted, options),
     followIssuer({ ...world, syncClientSecrets: () => clients.passOn() }, mounted, options),
   ]);
 }
@@ -98,6 +111,7 @@ function worldOf(api: KubernetesApi, mounted: KitFile, print: (line: string) => 
   return {
     api,
     query: queryOverHttp,
+    queryPod: queryPodOverHttp,
     now: () => earlierClock(api),
     sleep: (milliseconds: number) => sleep(milliseconds),
     print,

@@ -1,6 +1,6 @@
 // Derives findings and advice from an observation, as a pure function.
 import { formatId, sizeText } from '../base/index.ts';
-import { sharedNodeWarning } from '../kubernetes/index.ts';
+import { placementRisks } from '../kubernetes/index.ts';
 import { archiveFindings } from './archive.ts';
 import { backupFindings } from './backups.ts';
 import { clockFindings } from './clocks.ts';
@@ -12,6 +12,7 @@ import { nameOf } from './names.ts';
 import type { EndpointObservation, Observation } from './observation.ts';
 import { quorumFindings } from './quorum.ts';
 import { isReachable, loginFindings, responds } from './rejections.ts';
+import { bestView } from './views.ts';
 import type { Finding } from './finding.ts';
 import type { Severity } from './states.ts';
 
@@ -32,8 +33,9 @@ export function diagnose(seen: Observation): Finding[] {
   const findings = [
     ...stateFindings(seen),
     ...loginFindings(seen.endpoints),
-    // Those members would count as down.
-    ...(handshakes.length > 0 ? handshakes : quorumFindings(seen)),
+    ...handshakes,
+    // A member that fails the handshake would count as down, unless another reports that it works.
+    ...(handshakes.length > 0 && bestView(seen)?.canCommit !== true ? [] : quorumFindings(seen)),
     ...(seen.members.length > 0 ? membership(seen) : []),
     ...linkFindings(seen),
     ...contents(responded),
@@ -50,7 +52,7 @@ export function diagnose(seen: Observation): Finding[] {
     ...clockFindings(seen),
     ...backupFindings(seen),
     ...archiveFindings(seen),
-    ...placement(seen),
+    ...placementRisks(seen.nodes ?? []),
   ];
   if (findings.every(({ severity }) => severity === 'note')) findings.push(...unchecked(seen));
   return findings.sort((a, b) => ORDER.indexOf(a.severity) - ORDER.indexOf(b.severity));
@@ -80,11 +82,6 @@ function allUnreachable({ endpoints }: Observation): Finding {
       ? 'use certificates that the cluster trusts (--cacert, --cert, --key) and the correct scheme in --endpoints'
       : 'check that the members are running and that --endpoints lists their client URLs. A member that has exited logs the reason; if their disks are lost, use `binnacle recover` or `binnacle restore`',
   };
-}
-
-function placement({ nodes = [] }: Observation): Finding[] {
-  const warning = sharedNodeWarning(nodes);
-  return warning === undefined ? [] : [{ severity: 'warning', ...warning }];
 }
 
 function membership(seen: Observation): Finding[] {

@@ -1,4 +1,5 @@
 // The state that `binnacle doctor` collects. It is plain data, so diagnosis needs no cluster.
+import type { PlacedMember } from '../kubernetes/index.ts';
 import type { Alarm, ArchiveStatus, HashResult, Member, StatusResult } from '../client/index.ts';
 import type { StateReport } from '../wire/member-states.ts';
 import type {
@@ -76,15 +77,9 @@ export interface NodeObservation {
   readonly mountError: string | undefined;
 }
 
-/** A voting member and its Kubernetes node; '' if its pod is not scheduled. */
-export interface MemberNode {
-  readonly name: string;
-  readonly node: string;
-}
-
 export interface Observation {
-  /** Only known inside a member's pod. */
-  readonly nodes?: readonly MemberNode[];
+  /** Where the voting members run. Only known inside a member's pod. */
+  readonly nodes?: readonly PlacedMember[];
   readonly node?: NodeObservation | undefined;
   readonly nowMs: number;
   readonly endpoints: readonly EndpointObservation[];

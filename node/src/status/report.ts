@@ -2,6 +2,7 @@
 import { styleText } from 'node:util';
 import { printable } from '../base/index.ts';
 import { archiveSummary } from '../client/archive-summary.ts';
+import { toleratedFailures } from '../kubernetes/index.ts';
 import type { Observation } from './observation.ts';
 import { responds } from './rejections.ts';
 import type { Finding } from './finding.ts';
@@ -15,15 +16,17 @@ const MARKS = {
 } as const;
 
 export function report(
-  { endpoints, members, archive }: Observation,
+  { endpoints, members, archive, nodes = [] }: Observation,
   findings: readonly Finding[],
   facts: readonly Finding[] = [],
 ): string {
   const responding = endpoints.filter(responds).length;
   const voters = members.filter((one) => !one.isLearner).length;
   const votes = members.length === 0 ? '' : `; ${voters} voting`;
+  const tolerated = toleratedFailures(nodes);
   const lines = [
     `${responding} of ${endpoints.length} members responded${votes}.`,
+    ...(tolerated === undefined ? [] : [`Placement: ${tolerated}.`]),
     ...(archive === undefined ? [] : [`Archive: ${printable(archiveSummary(archive))}`]),
     ...facts.map(({ what }) => printable(what)),
     ...findings.flatMap(findingLines),

@@ -2,6 +2,7 @@
 // or after any write.
 import {
   KubernetesError,
+  type DeleteOptions,
   type KubernetesObject,
   type ObjectName,
   type PatchKind,
@@ -12,7 +13,7 @@ import type { Api } from '../objects.ts';
 export class Crash extends Error {}
 
 export interface Asked {
-  readonly verb: 'get' | 'create' | 'update' | 'patch' | 'delete';
+  readonly verb: 'get' | 'list' | 'create' | 'update' | 'patch' | 'delete';
   readonly group: string;
   readonly plural: string;
   readonly name: string;
@@ -24,6 +25,8 @@ export class MemoryApi implements Api {
   onWrite: () => void = () => {};
   /** When to crash, counted in writes. */
   crash: { writesLeft: number; isAfterwards: boolean } | undefined;
+  /** By plural: the finalizers that new objects get. */
+  finalizers: Readonly<Record<string, readonly string[]>> = {};
   private readonly objects = new Map<string, KubernetesObject>();
   private version = 0;
 
@@ -32,13 +35,18 @@ export class MemoryApi implements Api {
     return Promise.resolve(this.peek(of, name));
   }
 
+  list<T extends KubernetesObject>(of: Resource<T>): Promise<T[]> {
+    this.note('list', of, '');
+    return Promise.resolve(this.all(of));
+  }
+
   create<T extends KubernetesObject>(of: Resource<T>, object: T): Promise<T> {
     const name = object.metadata.name ?? '';
     this.note('create', of, name);
     return this.write(() => {
       if (this.objects.has(keyOf(of, name)))
         throw new KubernetesError(409, 'AlreadyExists', name, 'create');
-      return this.put(of, object);
+      return this.add(of, object);
     });
   }
 
@@ -56,7 +64,11 @@ export class MemoryApi implements Api {
 
   apply<T extends KubernetesObject>(of: Resource<T>, object: T): Promise<T> {
     this.note('patch', of, object.metadata.name ?? '');
-    return this.write(() => this.put(of, object));
+    return this.write(() => {
+      const before = this.peek(of, object.metadata.name ?? '');
+      if (before === undefined) return this.add(of, object);
+      return of.kind === 'Pod' ? before : this.put(of, object);
+    });
   }
 
   patch<T extends KubernetesObject>(
@@ -69,13 +81,41 @@ export class MemoryApi implements Api {
     return this.write(() => {
       const before = this.peek(of, name);
       if (before === undefined) throw new KubernetesError(404, 'NotFound', name, 'patch');
-      return this.put(of, merged(before, body) as T); // an object stays an object
+      const after = merged(before, body) as T; // an object stays an object
+      if (after.metadata.resourceVersion !== before.metadata.resourceVersion)
+        throw new KubernetesError(409, 'Conflict', name, 'patch');
+      return this.put(of, after);
     });
   }
 
-  delete(of: Resource<KubernetesObject>, { name }: ObjectName): Promise<boolean> {
+  delete(
+    of: Resource<KubernetesObject>,
+    { name }: ObjectName,
+    options: DeleteOptions = {},
+  ): Promise<boolean> {
     this.note('delete', of, name);
-    return this.write(() => this.objects.delete(keyOf(of, name)));
+    return this.write(() => {
+      const before = this.peek(of, name);
+      if (before === undefined) return false;
+      const { metadata } = before;
+      const { uid = metadata.uid, resourceVersion = metadata.resourceVersion } = options;
+      if (uid !== metadata.uid || resourceVersion !== metadata.resourceVersion)
+        throw new KubernetesError(409, 'Conflict', name, 'delete');
+      this.put(of, { ...before, metadata: { ...metadata, deletionTimestamp: 'now' } });
+      return true;
+    });
+  }
+
+  /** Stores a new object, with the fields that the API server adds. */
+  add<T extends KubernetesObject>(of: Resource<T>, object: T): T {
+    const finalizers = this.finalizers[of.plural];
+    const metadata = {
+      ...object.metadata,
+      uid: `uid-${this.version}`,
+      ...(finalizers && { finalizers }),
+    };
+    const isClaim = of.kind === 'PersistentVolumeClaim';
+    return this.put(of, { ...(isClaim && { status: { phase: 'Pending' } }), ...object, metadata });
   }
 
   all<T extends KubernetesObject>(of: Resource<T>): T[] {
@@ -90,7 +130,9 @@ export class MemoryApi implements Api {
   put<T extends KubernetesObject>(of: Resource<T>, object: T | (T & Record<string, unknown>)): T {
     const resourceVersion = `${++this.version}`;
     const stored = { ...object, metadata: { ...object.metadata, resourceVersion } };
-    this.objects.set(keyOf(of, object.metadata.name ?? ''), stored);
+    const { name = '', deletionTimestamp, finalizers = [] } = object.metadata;
+    if (deletionTimestamp === 'now' && finalizers.length === 0) this.remove(of, name);
+    else this.objects.set(keyOf(of, name), stored);
     return stored;
   }
 
@@ -120,11 +162,11 @@ function keyOf({ plural }: Resource<KubernetesObject>, name: string): string {
   return `${plural}/${name}`;
 }
 
-/** RFC 7396, without lists. */
+/** RFC 7396. */
 function merged(target: unknown, patch: unknown): unknown {
-  if (typeof patch !== 'object' || patch === null) return patch;
+  if (typeof patch !== 'object' || patch === null || Array.isArray(patch)) return patch;
   const result: Record<string, unknown> =
     typeof target === 'object' && target !== null ? { ...target } : {};
   for (const [key, value] of Object.entries(patch)) result[key] = merged(result[key], value);
-  return result;
+  return Object.fromEntries(Object.entries(result).filter(([, value]) => value !== null));
 }

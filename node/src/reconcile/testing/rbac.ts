@@ -13,7 +13,8 @@ import {
   secretNames,
 } from '../names.ts';
 import { issuerSecrets } from '../objects.ts';
-import { MAX_MEMBERS } from '../../kubernetes/index.ts';
+import type { Asked } from './memory-api.ts';
+import { SPARE_ORDINAL } from '../../kubernetes/index.ts';
 
 /** A rule of rbac.authorization.k8s.io/v1. */
 export interface Rule {
@@ -25,7 +26,7 @@ export interface Rule {
 }
 
 export function rbacRulesOf(kit: KitFile): Rule[] {
-  const ordinals = Array.from({ length: MAX_MEMBERS }, (_, i) => i);
+  const ordinals = Array.from({ length: SPARE_ORDINAL + 1 }, (_, i) => i);
   const leaves = Object.values(secretNames(kit));
   const isOwn = kit.tls.issuer === 'self';
   const reissues = kit.tls.issuer === 'cert-manager' ? ['delete'] : [];
@@ -49,16 +50,16 @@ export function rbacRulesOf(kit: KitFile): Rule[] {
     ),
     core(
       'persistentvolumeclaims',
-      ['get', 'patch'],
+      ['get', 'patch', 'delete'],
       ordinals.map((i) => claimName(kit, i)),
     ),
+    core('persistentvolumeclaims', ['create']),
+    core('pods', ['create'], [podName(kit, SPARE_ORDINAL)]),
+    core('services', ['get'], [`${kit.name}-headless`]),
     ...(kit.backup?.claim === undefined
       ? []
-      : [
-          core('persistentvolumeclaims', ['create']),
-          core('persistentvolumeclaims', ['get', 'patch'], [backupClaimName(kit)]),
-        ]),
-    core('events', ['create', 'patch']),
+      : [core('persistentvolumeclaims', ['get', 'patch'], [backupClaimName(kit)])]),
+    core('events', ['create', 'patch', 'list']),
     {
       apiGroups: ['apps'],
       resources: ['statefulsets'],
@@ -67,3 +68,12 @@ export function rbacRulesOf(kit: KitFile): Rule[] {
     },
   ];
 }
+
+export const allows = (rule: Rule, { verb, group, plural, name }: Asked): boolean =>
+  rule.verbs.includes(verb) &&
+  rule.apiGroups.includes(group) &&
+  rule.resources.includes(plural) &&
+  (rule.resourceNames?.includes(name) ?? true);
+
+export const isAllowed = (kit: KitFile, request: Asked): boolean =>
+  rbacRulesOf(kit).some((rule) => allows(rule, request));

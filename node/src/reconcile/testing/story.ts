@@ -22,6 +22,7 @@ import { ReconcileError, TlsJob } from '../run.ts';
 import { ISSUER_SETTINGS, OutsideCa } from './issuers.ts';
 import { START_MS, testClient, testKit } from './kit.ts';
 import { Crash } from './memory-api.ts';
+import { randomFrom } from './random.ts';
 import { SimulatedCluster, casOf } from './simulated-cluster.ts';
 import { isTrusted, type Side } from './trust.ts';
 
@@ -53,17 +54,6 @@ const OPTIONS = { gateTimeoutMs: 120_000, clientGraceMs: GRACE_MS };
 const MAX_RUNS = 60;
 /** Each job may run on another node, and their clocks differ. */
 const SKEWS_MS = [0, -150_000, 150_000];
-
-/** mulberry32: 0 ≤ value < 1, evenly. */
-function randomFrom(seed: number): () => number {
-  let state = seed >>> 0;
-  return () => {
-    state = (state + 0x6d2b79f5) >>> 0;
-    let mixed = Math.imul(state ^ (state >>> 15), 1 | state);
-    mixed ^= mixed + Math.imul(mixed ^ (mixed >>> 7), 61 | mixed);
-    return ((mixed ^ (mixed >>> 14)) >>> 0) / 2 ** 32;
-  };
-}
 
 export class Story {
   readonly cluster: SimulatedCluster;

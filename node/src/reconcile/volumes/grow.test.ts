@@ -4,10 +4,10 @@ import {
   PERSISTENT_VOLUME_CLAIMS,
   STATEFUL_SETS,
   type KitFile,
-} from '../kubernetes/index.ts';
-import { testKit } from './testing/kit.ts';
-import { MemoryApi } from './testing/memory-api.ts';
-import { growVolumes } from './volumes.ts';
+} from '../../kubernetes/index.ts';
+import { testKit } from '../testing/kit.ts';
+import { MemoryApi } from '../testing/memory-api.ts';
+import { growVolumes } from './grow.ts';
 
 const kit: KitFile = { ...testKit(), storage: { size: '20Gi' } };
 let api: MemoryApi;

@@ -9,9 +9,10 @@ import {
   runTimeMetadata,
   type KitFile,
   type PersistentVolumeClaim,
-} from '../kubernetes/index.ts';
-import { backupClaimName, claimName } from './names.ts';
-import type { Api } from './objects.ts';
+} from '../../kubernetes/index.ts';
+import { backupClaimName, claimName } from '../names.ts';
+import type { Api } from '../objects.ts';
+import { isOutdated } from './claims.ts';
 
 export interface VolumeResult {
   /** The actions taken. */
@@ -21,6 +22,8 @@ export interface VolumeResult {
    * shrink.
    */
   readonly warnings: string[];
+  /** Set if storage.class differs from the class of volumes that are not being replaced. */
+  classWarning?: string;
   /** Why claims could not be expanded. */
   readonly problems: string[];
 }
@@ -46,7 +49,14 @@ export async function growVolumes(
   await reconcileBackupClaim(api, kit, result);
   const { size } = kit.storage;
   const { claims, unbound } = await claimsOf(api, kit, parseQuantity(size) ?? 0, sleep, waitMs);
-  await resize(api, kit, claims, { key: 'storage.size', size }, result);
+  const kept = claims.filter((claim) => !isOutdated(claim, kit));
+  await resize(api, kit, kept, { key: 'storage.size', size }, result);
+  const { class: wanted } = kit.storage;
+  const others = kept.filter(
+    ({ spec }) => wanted !== undefined && spec?.storageClassName !== wanted,
+  );
+  if (others.length > 0)
+    result.classWarning = `storage.class is ${wanted}, but these volumes keep their class: ${others.map(({ metadata, spec }) => `${metadata.name} (${spec?.storageClassName ?? 'none'})`).join(', ')}. Raise storage.generation to replace them`;
   if (unbound.length > 0)
     result.problems.push(`cannot expand unbound claims to ${size}: ${unbound.join(', ')}`);
   return result;
@@ -105,7 +115,7 @@ async function resize(
   }
   if (larger.length > 0)
     warnings.push(
-      `${key} is ${size}, but these volumes are larger and cannot shrink: ${larger.join(', ')}. Set ${key} to their size`,
+      `${key} is ${size}, but these volumes are larger and cannot shrink: ${larger.join(', ')}. Set ${key} to their size${key === 'storage.size' ? ', or raise storage.generation to replace them' : ''}`,
     );
 }
 
@@ -139,6 +149,8 @@ function isBound(claim: PersistentVolumeClaim | undefined): claim is Claim {
 
 /** How many claims to wait for: all replicas if the template is too small, otherwise 0. */
 async function replicasToGrow(api: Api, kit: KitFile, wanted: number): Promise<number> {
+  // Claims from the template are replaced, not expanded.
+  if (kit.storage.generation !== undefined) return 0;
   const { namespace, name } = kit;
   const statefulSet = await api.find(STATEFUL_SETS, { namespace, name });
   const [template] = statefulSet?.spec?.volumeClaimTemplates ?? [];
@@ -170,7 +182,7 @@ async function grow(
       return `failed to expand volume ${name}: ${error.message}`;
     return (
       `cannot expand volume ${name} to ${storage}: StorageClass ${of === '' ? '(none)' : of} does not allow it. ` +
-      'If its driver supports expansion, set allowVolumeExpansion: true; otherwise restore a backup into a cluster with larger volumes'
+      'If its driver supports expansion, set allowVolumeExpansion: true; otherwise raise storage.generation to replace the volumes of members'
     );
   }
 }

@@ -1,0 +1,23 @@
+// The `storage` section of kit.json: what the claims of members should be.
+import type { Fields } from './kit-fields.ts';
+
+/** Fields that have their default value are absent. */
+export interface KitStorage {
+  /** A Kubernetes quantity, such as 8Gi. */
+  readonly size: string;
+  /** Raised by the user to replace the volumes. Defaults to 1. */
+  readonly generation?: number;
+  readonly class?: string;
+  readonly labels?: Readonly<Record<string, string>>;
+  readonly annotations?: Readonly<Record<string, string>>;
+}
+
+export function parseStorage(storage: Fields): KitStorage {
+  return {
+    size: storage.text('size'),
+    ...(storage.has('generation') && { generation: storage.count('generation', 1) }),
+    ...(storage.has('class') && { class: storage.text('class') }),
+    ...(storage.has('labels') && { labels: storage.textMap('labels') }),
+    ...(storage.has('annotations') && { annotations: storage.textMap('annotations') }),
+  };
+}

@@ -1,0 +1,42 @@
+// The names and annotations through which the reconcile job and the members coordinate the
+// replacement of volumes. See docs/design/volume-replacement.md.
+import { MAX_MEMBERS } from './addresses.ts';
+import type { KubernetesObject } from './types.ts';
+
+/** The temporary member is outside the range of the StatefulSet, so scaling never reaches it. */
+export const SPARE_ORDINAL = MAX_MEMBERS;
+
+/** On the StatefulSet: the configured storage.generation. On a claim: the one it was created for. */
+export const STORAGE_GENERATION = 'binnacle.dev/storage-generation';
+
+/** On a claim that is about to be deleted. Its member leaves when it stops, and does not rejoin. */
+export const RETIRING = 'binnacle.dev/retiring';
+
+export const claimOfPod = (pod: string): string => `data-${pod}`;
+
+export const storageGenerationOf = ({ metadata }: KubernetesObject): number =>
+  Number(metadata.annotations?.[STORAGE_GENERATION]) || 1;
+
+export const isRetiring = ({ metadata }: KubernetesObject): boolean =>
+  metadata.annotations?.[RETIRING] !== undefined;
+
+export const POD_REPORT_PATH = '/probe/member';
+
+/** The response at POD_REPORT_PATH. */
+export interface PodReport {
+  /** Why the member is not fully working, or null. */
+  readonly problem: string | null;
+  /** Set while the pod waits to start on a volume that holds no data at all. */
+  readonly blankClaim: { readonly uid: string; readonly isRetiring: boolean } | null;
+  /** Set if a quorum has just confirmed that this member has applied every committed entry. */
+  readonly cluster: ClusterView | null;
+}
+
+/** Members are identified by their ordinal, or by -1 if they are not pods of the StatefulSet. */
+export interface ClusterView {
+  readonly voters: readonly number[];
+  readonly learners: readonly number[];
+  /** Members that are unreachable or stalled, or have a broken peer link. */
+  readonly impaired: readonly number[];
+  readonly databaseBytes: number;
+}

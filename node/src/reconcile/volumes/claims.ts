@@ -1,0 +1,76 @@
+// The claims that the job creates for members, and how an existing one compares with the configuration.
+import {
+  STORAGE_GENERATION,
+  parseQuantity,
+  runTimeMetadata,
+  storageGenerationOf,
+  type KitFile,
+  type PersistentVolumeClaim as Claim,
+  type StatefulSet,
+} from '../../kubernetes/index.ts';
+import { claimName } from '../names.ts';
+
+/** storage.class when the claim was created. The API server replaces an empty one in the spec. */
+const REQUESTED_CLASS = 'binnacle.dev/storage-class';
+
+/** On the temporary member's claim: the ordinal of the member that it stands in for. */
+export const STANDS_IN_FOR = 'binnacle.dev/stands-in-for';
+
+/**
+ * Keeps a deleted claim until the job is ready to create its successor. Otherwise the StatefulSet
+ * controller would create one first, from its immutable template.
+ */
+export const HANDOVER = 'binnacle.dev/handover';
+
+export const isOutdated = (claim: Claim, { storage }: KitFile): boolean =>
+  storageGenerationOf(claim) < (storage.generation ?? 1);
+
+export const isCreatedByJob = ({ metadata }: Claim): boolean =>
+  metadata.annotations?.[REQUESTED_CLASS] !== undefined;
+
+export const sizeOf = ({ spec }: Claim): string => spec?.resources?.requests?.['storage'] ?? '';
+
+/** Whether it has the configured class and size. */
+export function isAsConfigured(claim: Claim, { storage }: KitFile, set: StatefulSet): boolean {
+  const [template] = set.spec?.volumeClaimTemplates ?? [];
+  const requested =
+    claim.metadata.annotations?.[REQUESTED_CLASS] ?? template?.spec?.storageClassName ?? '';
+  const hasClass =
+    storage.class === undefined ? requested === '' : claim.spec?.storageClassName === storage.class;
+  return hasClass && parseQuantity(sizeOf(claim)) === parseQuantity(storage.size);
+}
+
+/** Whether it has no volume yet, and will not get one that has data. */
+export function isUnused({ spec, status }: Claim): boolean {
+  const source = spec?.volumeName ?? spec?.selector ?? spec?.dataSource ?? spec?.dataSourceRef;
+  return status?.phase === 'Pending' && source === undefined;
+}
+
+/** The annotations of a claim that belongs to the configured generation. */
+export const generationMarks = ({ storage }: KitFile): Record<string, string> => ({
+  [STORAGE_GENERATION]: `${storage.generation ?? 1}`,
+  [REQUESTED_CLASS]: storage.class ?? '',
+});
+
+export function newClaim(kit: KitFile, ordinal: number, standsInFor?: number): Claim {
+  const { labels, annotations } = runTimeMetadata(kit.name);
+  const { storage } = kit;
+  return {
+    metadata: {
+      namespace: kit.namespace,
+      name: claimName(kit, ordinal),
+      labels: { ...storage.labels, ...labels, 'app.kubernetes.io/component': 'member' },
+      annotations: {
+        ...storage.annotations,
+        ...annotations,
+        ...generationMarks(kit),
+        ...(standsInFor !== undefined && { [STANDS_IN_FOR]: `${standsInFor}` }),
+      },
+    },
+    spec: {
+      accessModes: ['ReadWriteOnce'],
+      ...(storage.class !== undefined && { storageClassName: storage.class }),
+      resources: { requests: { storage: storage.size } },
+    },
+  };
+}
