@@ -8,7 +8,6 @@ import type { Config, Installation } from './installation.ts';
 import type { Kubectl } from './kubectl.ts';
 import { RELEASE } from './kit.ts';
 
-const CHART = join(repositoryDirectory, 'helm/binnacle');
 const HELM_TIMEOUT_MS = 240_000;
 
 export const HOW_TO_BUILD_HELM_4 = `go build -C test/conformance/helm4 -o ${oracle('helm4')} helm.sh/helm/v4/cmd/helm`;
@@ -21,7 +20,13 @@ export const chart = (kubectl: Kubectl, directory: string): Installation =>
 export const chartByHelm4 = (kubectl: Kubectl, directory: string): Installation =>
   chartBy('helm4', kubectl, directory);
 
-function chartBy(program: 'helm' | 'helm4', kubectl: Kubectl, directory: string): Installation {
+/** @param root the checkout whose chart is installed */
+export function chartBy(
+  program: 'helm' | 'helm4',
+  kubectl: Kubectl,
+  directory: string,
+  root = repositoryDirectory,
+): Installation {
   const helm = async (...args: string[]): Promise<string> => {
     const outcome = await run(oracle(program), ['--namespace', kubectl.namespace, ...args], {
       timeoutMs: HELM_TIMEOUT_MS,
@@ -34,7 +39,15 @@ function chartBy(program: 'helm' | 'helm4', kubectl: Kubectl, directory: string)
     const { local: _, ...values } = config;
     const file = join(directory, 'values.json');
     writeFileSync(file, JSON.stringify(values, null, 2));
-    await helm('upgrade', '--install', RELEASE, CHART, '--values', file, ...flags);
+    await helm(
+      'upgrade',
+      '--install',
+      RELEASE,
+      join(root, 'helm/binnacle'),
+      '--values',
+      file,
+      ...flags,
+    );
   };
   return {
     name: program === 'helm' ? 'chart' : 'chart, Helm 4',

@@ -8,7 +8,11 @@ const BUILD_TIMEOUT_MS = 10 * 60_000;
 const BASE = 'localhost/debian:bookworm-slim';
 
 /** Builds it as localhost/binnacle:TAG and writes the archive. */
-export async function buildImage(tag: string, archive: string): Promise<void> {
+export async function buildImage(
+  tag: string,
+  archive: string,
+  root = repositoryDirectory,
+): Promise<void> {
   const how = await builder();
   const { code, stdout, stderr } = await run(
     'npm',
@@ -16,7 +20,7 @@ export async function buildImage(tag: string, archive: string): Promise<void> {
       ...['run', '--silent', 'image', '--', ...how],
       ...['--tag', `localhost/binnacle:${tag}`, '--output', archive],
     ],
-    { cwd: repositoryDirectory, timeoutMs: BUILD_TIMEOUT_MS },
+    { cwd: root, timeoutMs: BUILD_TIMEOUT_MS },
   );
   if (code !== 0) throw new Error(`npm run image: ${stdout.slice(-2_000)}${stderr.slice(-4_000)}`);
 }

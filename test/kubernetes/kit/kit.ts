@@ -20,6 +20,13 @@ export interface KitOptions {
   readonly directory: string;
 }
 
+export interface StartOptions {
+  /** Sets up the empty namespace. */
+  readonly prepare?: (kubectl: Kubectl) => Promise<void>;
+  /** For the first deployment, if it differs from the later ones. */
+  readonly install?: (kubectl: Kubectl, directory: string) => Installation;
+}
+
 /** A member's pod and its status. */
 export interface RunningMember {
   readonly pod: Pod;
@@ -63,10 +70,11 @@ export class Kit {
   }
 
   /** Installs, and starts the clients. */
-  async start(): Promise<void> {
+  async start({ prepare, install }: StartOptions = {}): Promise<void> {
     await this.kubectl.freshNamespace();
+    await prepare?.(this.kubectl);
     this.#logs = new PodLogs(this.kubectl, join(this.directory, 'pods'));
-    await this.installation.apply(this.#config);
+    await (install?.(this.kubectl, this.directory) ?? this.installation).apply(this.#config);
     await this.untilJobs();
     await this.access.start();
     await this.settled(this.members);
@@ -84,8 +92,14 @@ export class Kit {
     return this.#config.members ?? 3;
   }
 
-  /** Changes the configuration (top-level sections are merged) and waits for the jobs that this starts. */
-  async configure(change: Config): Promise<void> {
+  /** Deploys a change, and waits for the jobs that this starts. */
+  async configure(change: Config, timeoutMs = SETTLE_MS): Promise<void> {
+    await this.deploy(change);
+    await this.untilJobs(timeoutMs);
+  }
+
+  /** Changes the configuration. Top-level sections are merged. */
+  async deploy(change: Config): Promise<void> {
     const merged: Record<string, unknown> = { ...this.#config };
     for (const [key, value] of Object.entries(change)) {
       const before = merged[key];
@@ -94,11 +108,10 @@ export class Kit {
     }
     this.#config = merged; // a Config with the keys of a Config laid over it
     await this.installation.apply(this.#config);
-    await this.untilJobs();
   }
 
   /** Waits until every reconcile Job has succeeded. */
-  async untilJobs(): Promise<void> {
+  async untilJobs(timeoutMs = SETTLE_MS): Promise<void> {
     await eventually(
       'the reconcile jobs',
       async () => {
@@ -107,7 +120,7 @@ export class Kit {
         if (open.length === 0) return true;
         throw new Error(open.map((job) => job.metadata.name).join(', '));
       },
-      SETTLE_MS,
+      timeoutMs,
     );
   }
 
@@ -210,7 +223,7 @@ export class Kit {
   }
 
   /** Waits until a rollout has replaced every pod of `before`. */
-  async replaced(before: readonly string[]): Promise<void> {
+  async replaced(before: readonly string[], timeoutMs = SETTLE_MS): Promise<void> {
     // `kubectl rollout status` does not wait for pods below the partition.
     await eventually(
       'the rollout',
@@ -219,7 +232,7 @@ export class Kit {
         if (left.length > 0) throw new Error(`not replaced: ${left.join(', ')}`);
         return true;
       },
-      SETTLE_MS,
+      timeoutMs,
     );
   }
 }

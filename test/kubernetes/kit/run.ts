@@ -6,7 +6,7 @@
  *
  * Works on the cluster that KUBECONFIG names; without it, one is brought up by the scripts of
  * ${BINNACLE_SHARED:-../shared}/kubernetes, or else by kind, and taken down again. --only takes groups
- * of steps: scale restart drain volume kill rotate rollout upgrade copy backup refusal pitr helm4 tls again. --keep leaves the objects there; --loaded
+ * of steps: scale restart drain volume kill rotate rollout upgrade copy backup refusal pitr helm4 tls again zones hardened. --keep leaves the objects there; --loaded
  * takes the image that the nodes have from the last run.
  * The last line is `N passed, N failed`.
  */
@@ -20,14 +20,15 @@ import {
 } from '../../conformance/lib/paths.ts';
 import { run } from '../../conformance/lib/process.ts';
 import { Report } from '../../conformance/lib/report.ts';
+import { lastRelease } from '../last-release.ts';
 import { hasScripts } from '../scripts.ts';
 import { testAdmission } from './admission.ts';
-import { chart, chartByHelm4, hasHelm4, HOW_TO_BUILD_HELM_4 } from './chart.ts';
+import { chart, chartBy, chartByHelm4, hasHelm4, HOW_TO_BUILD_HELM_4 } from './chart.ts';
 import { kubernetesCluster, type KubernetesCluster } from './cluster.ts';
 import { buildImage, tagAnew } from './image.ts';
-import type { Installation } from './installation.ts';
+import type { Config, Installation } from './installation.ts';
 import { HOW_TO_GET_ENGINE, hasEngine } from '../../../infra/components/testing/engine.ts';
-import { Kit } from './kit.ts';
+import { Kit, type StartOptions } from './kit.ts';
 import type { Kubectl } from './kubectl.ts';
 import { program } from './program.ts';
 import { Runner } from './runner.ts';
@@ -39,6 +40,7 @@ import { clone } from './steps/clone.ts';
 import { copied } from './steps/copy.ts';
 import { disruptions } from './steps/disruption.ts';
 import { growths } from './steps/grow.ts';
+import { hardened } from './steps/hardened.ts';
 import { pointInTime } from './steps/point-in-time.ts';
 import { recoveries } from './steps/recover.ts';
 import { rotations } from './steps/rotate.ts';
@@ -47,6 +49,7 @@ import { refusals } from './steps/refusals.ts';
 import { deployedAfterScaling, scaling } from './steps/scale.ts';
 import { tlsModes } from './steps/tls-mode.ts';
 import { upgradeTo } from './steps/upgrade.ts';
+import { IN_ONE_ZONE, zones } from './steps/zones.ts';
 import { failuresOf, tableOf } from './table.ts';
 
 const INSTALLATIONS = { chart, program, helm4: chartByHelm4 };
@@ -54,6 +57,7 @@ type InstallationName = keyof typeof INSTALLATIONS;
 
 const TAG = 'kit-test';
 const NEXT_TAG = 'kit-test-next';
+const RELEASED_TAG = 'kit-test-released';
 
 const options = parseArgs({
   options: {
@@ -65,6 +69,7 @@ const options = parseArgs({
   },
 }).values;
 
+const isSelected = (group: string) => options.only.length === 0 || options.only.includes(group);
 const installations = options.install.filter((name) => name !== 'program' || hasEngine());
 if (installations.length < options.install.length)
   console.log(`\n  THE PULUMI PROGRAM IS NOT TESTED: ${HOW_TO_GET_ENGINE}.\n`);
@@ -103,6 +108,10 @@ async function prepare(cluster: KubernetesCluster): Promise<void> {
     await cluster.load(archive);
     await tagAnew(TAG, NEXT_TAG, next);
     await cluster.load(next);
+    if (!hasScripts || !isSelected('zones')) return;
+    const released = join(directory, `${RELEASED_TAG}.tar`);
+    await buildImage(RELEASED_TAG, released, lastRelease());
+    await cluster.load(released);
   });
 }
 
@@ -111,7 +120,7 @@ async function testAll(cluster: KubernetesCluster): Promise<void> {
   if (options.only.length === 0) await testAdmission(report, `${options.namespace}-admission`);
   if (!hasScripts)
     console.log(
-      '  skipped: volume expansion and a second control plane, which kind does not provide',
+      '  skipped: volume expansion, a second control plane, zones and connection tracking, which kind does not provide',
     );
   const steps = [
     ...scaling,
@@ -140,7 +149,17 @@ async function testAll(cluster: KubernetesCluster): Promise<void> {
         ...pointInTime(s3),
         ...(hasScripts ? [clone(s3)] : []),
       ]);
-    if (installations.includes('chart')) await testByHelm4();
+    if (first !== undefined && hasScripts) {
+      const { steps: inHardened, ...setup } = hardened(s3);
+      await testInstallation(first, 'hardened', 'mutual', inHardened, setup);
+    }
+    if (!installations.includes('chart')) return;
+    await testByHelm4();
+    if (hasScripts)
+      await testInstallation('chart', 'zones', 'mutual', zones(TAG), {
+        config: { ...IN_ONE_ZONE, image: { tag: RELEASED_TAG } },
+        install: (kubectl, own) => chartBy('helm', kubectl, own, lastRelease()),
+      });
   } finally {
     await s3.stop();
   }
@@ -170,23 +189,29 @@ async function testInstallation(
   suffix: string,
   mode: 'plain' | 'mutual',
   all: readonly Step[],
+  setup: StartOptions & { readonly config?: Config } = {},
 ): Promise<void> {
-  const steps = all.filter(
-    ({ group }) => options.only.length === 0 || options.only.includes(group),
-  );
+  const steps = all.filter(({ group }) => isSelected(group));
   if (steps.length === 0) return;
   const own = join(directory, suffix);
   mkdirSync(own);
   const kit = new Kit({
     namespace: `${options.namespace}-${suffix}`,
     // This test's clients see a changed Secret at once; a kubelet takes up to 90 s.
-    config: { members: 3, image: { tag: TAG }, tls: { mode, clientGraceSeconds: 3 } },
+    config: {
+      members: 3,
+      image: { tag: TAG },
+      tls: { mode, clientGraceSeconds: 3 },
+      ...setup.config,
+    },
     installation: (kubectl: Kubectl): Installation => INSTALLATIONS[name](kubectl, own),
     directory: own,
   });
+  // These steps take minutes each, and leave the CPU to the copies and the extra pods.
+  if (setup.config !== undefined) kit.workload.pauseMs = 400;
   const runner = new Runner(kit, report);
   try {
-    if (!(await report.test(`${suffix}: installed`, () => kit.start()))) return;
+    if (!(await report.test(`${suffix}: installed`, () => kit.start(setup)))) return;
     for (const step of steps) await runner.run(step);
     await runner.finish();
   } finally {

@@ -9,8 +9,6 @@ import { EventWatcher } from './event-watcher.ts';
 
 const WRITERS = 5;
 const READERS = 2;
-/** Rest between two requests of one client. */
-const PAUSE_MS = 20;
 /** Rest after a request that failed. */
 const FAILURE_PAUSE_MS = 50;
 /** What an application gives one request. */
@@ -59,6 +57,8 @@ export class Workload {
   readonly watcher: EventWatcher;
   /** Reads that did not find what was acknowledged before them. */
   readonly staleReads: (Write & { readonly found: number | undefined })[] = [];
+  /** Rest between two requests of one client. */
+  pauseMs = 20;
   readonly #access: ApplicationAccess;
   readonly #delay = monitorEventLoopDelay({ resolution: 20 });
   #running: Promise<void>[] = [];
@@ -124,7 +124,7 @@ export class Workload {
         this.ledger.add({ key, revision });
         this.#acknowledged(writer);
       });
-      await sleep(done ? PAUSE_MS : FAILURE_PAUSE_MS);
+      await sleep(done ? this.pauseMs : FAILURE_PAUSE_MS);
     }
     connection.close();
   }
@@ -152,7 +152,7 @@ export class Workload {
         }
         this.#reads++;
       });
-      await sleep(done ? PAUSE_MS : FAILURE_PAUSE_MS);
+      await sleep(done ? this.pauseMs : FAILURE_PAUSE_MS);
     }
     connection.close();
   }

@@ -35,7 +35,7 @@ async function backupStatus(kit: Kit): Promise<BackupStatus> {
 }
 
 /** `kubectl binnacle`, whatever its exit code. */
-function tryPlugin(kit: Kit, ...args: string[]): Promise<Outcome> {
+export function tryPlugin(kit: Kit, ...args: string[]): Promise<Outcome> {
   const program = join(repositoryDirectory, 'node/bin/kubectl-binnacle');
   return run(program, ['-n', kit.namespace, ...args], { timeoutMs: PLUGIN_TIMEOUT_MS });
 }
@@ -57,7 +57,7 @@ async function listBackups(kit: Kit): Promise<Listed[]> {
   return JSON.parse(await plugin(kit, 'backup', 'list', '-o', 'json')) as Listed[]; // the command's own output
 }
 
-async function backUp(kit: Kit): Promise<NonNullable<BackupStatus['lastVerified']>> {
+export async function backUp(kit: Kit): Promise<NonNullable<BackupStatus['lastVerified']>> {
   const { revision: before } = await kit.client.range('kit/', { limit: 1 });
   await plugin(kit, 'backup');
   const { lastError, lastVerified } = await backupStatus(kit);
