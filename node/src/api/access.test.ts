@@ -1,5 +1,4 @@
-// Which calls each user may make with authentication enabled (etcd: server/etcdserver/api/v3rpc,
-// server/etcdserver/v3_server.go).
+// Which calls each user may make with authentication enabled.
 import { beforeEach, describe, expect, test } from 'vitest';
 import { EtcdError, SILENT_LOGGER, utf8FromText } from '../base/index.ts';
 import { PermissionType } from '../wire/gen/auth.ts';

@@ -1,6 +1,4 @@
-// Identifies the caller and checks permissions for requests that do not go through raft (etcd:
-// AuthInfoFromCtx and doSerialize in server/etcdserver/v3_server.go, AuthAdmin in
-// server/etcdserver/api/v3rpc/auth.go).
+// Identifies the caller and checks permissions for requests that do not go through raft.
 import {
   ANONYMOUS,
   COMPACTION_ROLE,

@@ -140,8 +140,7 @@ class ReleasingOutcome extends CallOutcome {
 }
 
 /**
- * Rejects a request that would exceed the quota. This check precedes all others (etcd:
- * server/etcdserver/api/v3rpc/quota.go).
+ * Rejects a request that would exceed the quota. This check precedes all others.
  * @throws EtcdError NoSpace
  */
 export async function rejectNoSpace(member: MemberApi): Promise<never> {

@@ -2,7 +2,8 @@ import { beforeEach, expect, test } from 'vitest';
 import { SILENT_LOGGER, utf8FromText } from '../base/index.ts';
 import type { InternalRaftRequest } from '../wire/gen/raft-internal.ts';
 import { AuthUserAddRequest, type AuthenticateResponse } from '../wire/gen/rpc.ts';
-import { authService, type AuthDependencies } from './auth.ts';
+import { authService } from './auth.ts';
+import type { AuthDependencies } from './login.ts';
 import type { MemberApi } from './member-api.ts';
 import type { Registration } from './registration.ts';
 import { FakeCall, callUnary } from './testing/fake-call.ts';
@@ -78,6 +79,17 @@ test('a password that changes during the comparison is compared again', async ()
     });
   };
   await expect(authenticate('secret')).rejects.toMatchObject({ code: 'AuthFailed' });
+});
+
+test('a change to another user does not repeat the comparison', async () => {
+  fake.auth.enable();
+  let comparisons = 0;
+  meanwhile = () => {
+    if (comparisons++ === 0)
+      fake.auth.apply({ authUserAdd: AuthUserAddRequest.create({ name: 'other' }) });
+  };
+  expect((await authenticate('secret')).token).not.toBe('');
+  expect(comparisons).toBe(1);
 });
 
 test('a name that is too long for the database is never proposed', async () => {

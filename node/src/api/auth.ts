@@ -1,41 +1,17 @@
-// The Auth service (etcd: server/etcdserver/api/v3rpc/auth.go, and Authenticate, UserAdd, UserChangePassword in
-// server/etcdserver/v3_server.go).
-import {
-  EtcdError,
-  GrpcStatus,
-  StatusError,
-  type CallContext,
-  type Logger,
-  utf8FromText,
-  type Random,
-} from '../base/index.ts';
+// The Auth service: users, roles and permissions.
+import { GrpcStatus, StatusError, type CallContext, utf8FromText } from '../base/index.ts';
 import {
   AuthService,
   type AuthUserAddRequest,
   type AuthUserChangePasswordRequest,
-  type AuthenticateRequest,
-  type AuthenticateResponse,
   type ResponseHeader,
 } from '../wire/gen/rpc.ts';
 import type { InternalRaftRequest } from '../wire/gen/raft-internal.ts';
 import type { Method } from '../wire/index.ts';
 import { proposed } from './applied.ts';
-import { headerOf, type MemberApi } from './member-api.ts';
+import { logIn, type AuthDependencies } from './login.ts';
+import type { MemberApi } from './member-api.ts';
 import { unary, type Registration } from './registration.ts';
-
-export interface AuthDependencies {
-  readonly passwords: {
-    /**
-     * Returns a base64 bcrypt hash. @throws StatusError if the password is too long, EtcdError
-     * RequestTooManyRequests
-     */
-    hash(password: string, caller: CallContext): Promise<string>;
-    /** @throws EtcdError RequestTooManyRequests */
-    matches(password: string, hash: Uint8Array, caller: CallContext): Promise<boolean>;
-  };
-  readonly random: Random;
-  readonly logger: Logger;
-}
 
 export function authService(member: MemberApi, dependencies: AuthDependencies): Registration[] {
   /** Hashing is expensive, so check for the root role first. The applier checks it again. */
@@ -59,9 +35,7 @@ export function authService(member: MemberApi, dependencies: AuthDependencies): 
       return proposed<Res>(member, await entry(request, call), call);
     });
   return [
-    unary(AuthService.authenticate, (request, call) =>
-      authenticate(member, dependencies, request, call),
-    ),
+    unary(AuthService.authenticate, (request, call) => logIn(member, dependencies, request, call)),
     viaRaft(AuthService.authEnable, (authEnable) => ({ authEnable })),
     viaRaft(AuthService.authDisable, (authDisable) => ({ authDisable })),
     viaRaft(AuthService.authStatus, (authStatus) => ({ authStatus })),
@@ -117,49 +91,4 @@ async function withHash<Req extends AuthUserAddRequest | AuthUserChangePasswordR
 ): Promise<Req> {
   const hashedPassword = isNeeded ? await hash(request.password) : request.hashedPassword;
   return { ...request, password: '', hashedPassword };
-}
-
-/**
- * The password is checked outside raft, so the check is repeated if users or roles change
- * meanwhile.
- */
-async function authenticate(
-  member: MemberApi,
-  { passwords, random, logger }: AuthDependencies,
-  { name, password }: AuthenticateRequest,
-  call: CallContext,
-): Promise<AuthenticateResponse> {
-  const { auth, signedTokens, suspension } = member.access;
-  await member.linearizableRead(call);
-  const token = suspension?.logIn(name, password);
-  if (token !== undefined) return { header: headerOf(member), token };
-  for (;;) {
-    const { hash, authRevision } = auth.passwordOf(name);
-    if (!(await passwords.matches(password, hash, call))) {
-      logger.warn('rejected a login', { user: name });
-      throw new EtcdError('AuthFailed');
-    }
-    suspension?.check(name);
-    const simpleToken = signedTokens === undefined ? tokenPrefix(random) : '';
-    const request = { authenticate: { name, password: '', simpleToken } };
-    const response = await proposed<AuthenticateResponse>(member, request);
-    if (authRevision !== auth.revision) continue;
-    if (signedTokens !== undefined)
-      response.token = await signedTokens.issue({ username: name, authRevision });
-    return response;
-  }
-}
-
-const LETTERS = 'abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ';
-const PREFIX_LENGTH = 16;
-
-function tokenPrefix(random: Random): string {
-  let prefix = '';
-  while (prefix.length < PREFIX_LENGTH)
-    for (const byte of random.bytes(PREFIX_LENGTH)) {
-      // Discard high bytes to avoid modulo bias.
-      if (byte < 4 * LETTERS.length && prefix.length < PREFIX_LENGTH)
-        prefix += LETTERS[byte % LETTERS.length];
-    }
-  return prefix;
 }

@@ -1,4 +1,4 @@
-// The Cluster service (etcd: server/etcdserver/api/v3rpc/member.go).
+// The Cluster service: lists and changes the members.
 import { EtcdError } from '../base/index.ts';
 import type { ClusterMember } from '../apply/index.ts';
 import { ClusterService, type Member } from '../wire/gen/rpc.ts';

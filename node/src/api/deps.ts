@@ -7,8 +7,8 @@ import type { Watcher, WatchHub, WatchOptions } from '../watch/index.ts';
 
 export interface LeaderWatch {
   /**
-   * Calls `lost` once there has been no leader for three election timeouts (etcd: monitorLeader in
-   * api/v3rpc/interceptor.go). Returns a function that unsubscribes.
+   * Calls `lost` once there has been no leader for three election timeouts. Returns a function that
+   * unsubscribes.
    */
   onLeaderLost(lost: () => void): () => void;
   /** Calls `end` if the stream should move to another member. */

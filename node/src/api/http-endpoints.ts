@@ -1,5 +1,4 @@
-// The plain HTTP endpoints of the client port: /health, /livez, /readyz and /version (etcd:
-// server/etcdserver/api/etcdhttp/health.go, version.go).
+// The plain HTTP endpoints of the client port: /health, /livez, /readyz and /version.
 import { EMPTY_BYTES, type Logger, messageOf, type Timer } from '../base/index.ts';
 import { AlarmType } from '../wire/gen/rpc.ts';
 import type { MemberApi } from './member-api.ts';

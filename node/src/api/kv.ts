@@ -1,4 +1,4 @@
-// The KV service (etcd: server/etcdserver/api/v3rpc/key.go, v3_server.go).
+// The KV service: reads, writes, transactions and compaction.
 import { ANONYMOUS, type Identity } from '../auth/index.ts';
 import { EtcdError, type CallContext } from '../base/index.ts';
 import { checkOperations, isReadOnly, isSerializable, txnOperations } from '../apply/index.ts';

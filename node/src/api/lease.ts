@@ -1,4 +1,4 @@
-// The Lease service (etcd: server/etcdserver/api/v3rpc/lease.go and v3_server.go).
+// The Lease service: grants, renewals, revocations and queries.
 import {
   EtcdError,
   bytesFromLatin1,

@@ -1,4 +1,4 @@
-// The Maintenance service (etcd: server/etcdserver/api/v3rpc/maintenance.go).
+// The Maintenance service: status, alarms, hashes, snapshots and defragmentation.
 import {
   EtcdError,
   FairQueue,

@@ -27,6 +27,8 @@ import { HealthCheckRequest, ServingStatus, type HealthCheckResponse } from '../
 import { clusterService } from './cluster.ts';
 import { HealthStatus, healthService } from './grpc-health.ts';
 import { kvService } from './kv.ts';
+import { PAGE_KEYS } from './range/stream.ts';
+import { KeyValue } from '../wire/gen/kv.ts';
 import { leaseService } from './lease.ts';
 import { maintenanceService } from './maintenance.ts';
 import type { MemberApi } from './member-api.ts';
@@ -167,7 +169,7 @@ describe('KV', () => {
 
   test('the chunks of a streamed range add up to the range', async () => {
     for (let i = 0; i < 100; i++) await fake.put(`k${String(i).padStart(3, '0')}`, 'v'.repeat(50));
-    const small: MemberApi = { ...api, maxRequestBytes: 1000 };
+    const small: MemberApi = { ...api, maxRequestBytes: 250 };
     const limits = [-1, 0, 1, 10, 33, 100, 200];
     for (const [limit, keysOnly] of limits.flatMap((one) => [
       [one, false] as const,
@@ -191,6 +193,27 @@ describe('KV', () => {
       });
       expect(parts.slice(0, -1).every((one) => one.header === undefined)).toBe(true);
       if (whole.kvs.length > 50) expect(parts.length).toBeGreaterThan(3);
+    }
+  });
+
+  test('a streamed range spans pages, and no chunk exceeds the budget', async () => {
+    const keys = Array.from({ length: PAGE_KEYS + 2 }, (_, i) => `k${String(i).padStart(5, '0')}`);
+    for (const key of keys) await fake.put(key, 'v');
+    const service = kvService({ ...api, maxRequestBytes: 10_000 });
+    for (const limit of [0, PAGE_KEYS, PAGE_KEYS + 1]) {
+      const request = RangeRequest.create({ key: text('k'), rangeEnd: text('l'), limit });
+      const stream = callServerStream<RangeRequest, RangeStreamResponse>(
+        service,
+        'RangeStream',
+        request,
+      );
+      expect(await stream.ended).toBe('OK');
+      const parts = stream.responses.received.map((one) => one.rangeResponse!);
+      const received = parts.flatMap(({ kvs }) => kvs.map((kv) => Buffer.from(kv.key).toString()));
+      expect(received).toEqual(keys.slice(0, limit || undefined));
+      expect(parts.at(-1)).toMatchObject({ count: keys.length, more: limit > 0 });
+      const sizes = parts.map(({ kvs }) => kvs.reduce((sum, kv) => sum + KeyValue.sizeOf(kv), 0));
+      expect(Math.max(...sizes)).toBeLessThanOrEqual(10_000);
     }
   });
 

@@ -1,5 +1,5 @@
 // Detects when a long-running call must end: the client canceled it, or it requires a leader and
-// there is none (etcd: newStreamInterceptor in api/v3rpc/interceptor.go).
+// there is none.
 import { EtcdError, type CallContext, type ErrorCode } from '../base/index.ts';
 import type { LeaderWatch } from './deps.ts';
 import type { MemberApi } from './member-api.ts';

@@ -183,7 +183,7 @@ function idField(watcher: Watcher): Uint8Array {
 
 /**
  * Like `eventParts`, but splits the events into responses below `maxBytes` where possible. All but
- * the last are marked as fragments (etcd: sendFragments in api/v3rpc/watch.go).
+ * the last are marked as fragments.
  */
 export function fragmentParts(
   headerField: Uint8Array,

@@ -1,4 +1,4 @@
-// The Watch service (etcd: server/etcdserver/api/v3rpc/watch.go). One call carries any number of watchers.
+// The Watch service. One call carries any number of watchers.
 import {
   EtcdError,
   GrpcStatus,

@@ -1,4 +1,4 @@
-// The permissions that requests need when they are applied (etcd: server/etcdserver/apply/auth.go).
+// The permissions that requests need when they are applied.
 import { beforeEach, expect, test } from 'vitest';
 import { utf8FromText } from '../base/index.ts';
 import { PermissionType } from '../wire/gen/auth.ts';

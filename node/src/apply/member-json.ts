@@ -96,10 +96,8 @@ function stringsOf(value: unknown): string[] {
 
 /** Maps etcd's error text, from the response to a forwarded promotion, back to the error. */
 export function promotionError(text: string): EtcdError | undefined {
-  if (text.includes('can only promote a learner member which is in sync')) {
-    return new EtcdError('LearnerNotReady');
-  }
-  if (text.includes('can only promote a learner member')) return new EtcdError('MemberNotLearner');
+  if (text.includes('can only promote a learner member'))
+    return new EtcdError(text.includes('in sync') ? 'LearnerNotReady' : 'MemberNotLearner');
   if (text.includes('ID not found') || text.includes('member not found')) {
     return new EtcdError('MemberNotFound');
   }

@@ -1,5 +1,5 @@
-// Permission checks for requests (etcd: server/etcdserver/apply/auth.go). Each throws EtcdError
-// UserEmpty, AuthOldRevision or PermissionDenied.
+// Permission checks for requests. Each throws EtcdError UserEmpty, AuthOldRevision or
+// PermissionDenied.
 import type { AccessKind, AuthStore, Identity } from '../auth/index.ts';
 import { EMPTY_BYTES, bytesFromLatin1, type LeaseId } from '../base/index.ts';
 import { isWrite, type KeyOperation } from './key-operations.ts';

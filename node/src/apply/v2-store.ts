@@ -1,6 +1,5 @@
 // Encodes the membership in etcd's v2 store format. etcd 3.6 reads it from every snapshot and exits
-// if it is missing. 3.7 still writes it but no longer reads it (etcd: GetMembershipInfoInV2Format
-// in server/etcdserver/cluster_util.go, api/v2store).
+// if it is missing. 3.7 still writes it but no longer reads it.
 import { formatId, textFromUtf8, utf8FromText, type MemberId } from '../base/index.ts';
 import { isStarted, memberFromJson, type ClusterMember } from './member-json.ts';
 

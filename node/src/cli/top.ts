@@ -65,7 +65,9 @@ export const TOP: Program = {
 async function show(flags: Flags, members: Members): Promise<void> {
   const format = formatOf(flags);
   if (format !== 'simple' && format !== 'json' && format !== 'table')
-    throw new UnsupportedError(`${format} not supported as output format`);
+    throw new UnsupportedError(
+      `this command has no ${format} output; omit --write-out, or see --help`,
+    );
   const intervalMs = flags.durationMs('interval');
   if (intervalMs < 100) throw new UsageError('--interval must be at least 100ms');
   const view = new View(flags.text('sort'));

@@ -1,4 +1,4 @@
-// Retry rules, as in etcd's client/v3/retry.go. Reads and idempotent calls are retried on any
+// Retry rules, the same as those of etcd's client. Reads and idempotent calls are retried on any
 // Unavailable error. Writes are retried only if they provably never reached the server application.
 import { EtcdError, GrpcStatus, isEtcdError, StatusError } from '../base/errors.ts';
 import { NOT_CONNECTED } from '../base/resend.ts';

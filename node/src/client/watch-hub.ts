@@ -1,5 +1,5 @@
 // Multiplexes all of a client's watches on one stream. If it breaks, each watch is recreated on a
-// new stream, starting after the last revision that it received (as in etcd's client/v3/watch.go).
+// new stream, starting after the last revision that it received.
 import type { ClientDuplexStream } from '@grpc/grpc-js';
 import { GrpcStatus, StatusError } from '../base/errors.ts';
 import {

@@ -1,4 +1,4 @@
-// Command errors and their exit codes (etcd: pkg/cobrautl/error.go).
+// Command errors and their exit codes, which scripts know from etcdctl.
 import { printableLines } from '../base/printable.ts';
 import { messageOf } from '../base/thrown.ts';
 import { hasEtcdName } from '../platform/process/identity.ts';

@@ -6,7 +6,9 @@ import { UsageError } from './errors.ts';
 /** Prompts on the terminal without echo. @throws UsageError if there is no terminal */
 export async function promptPassword(prompt: string): Promise<string> {
   if (!process.stdin.isTTY)
-    throw new UsageError('failed to ask password: standard input is not a terminal');
+    throw new UsageError(
+      'cannot prompt for a password, because standard input is not a terminal; pass it with a flag (see --help)',
+    );
   process.stderr.write(prompt);
   const nowhere = new Writable({ write: (_chunk, _encoding, done) => done() });
   const terminal = createInterface({ input: process.stdin, output: nowhere, terminal: true });
@@ -21,8 +23,9 @@ export async function promptPassword(prompt: string): Promise<string> {
 /** Prompts twice. @throws UsageError */
 export async function promptNewPassword(user: string): Promise<string> {
   const password = await promptPassword(`Password of ${user}: `);
-  if (password === '') throw new UsageError('empty password');
-  const again = await promptPassword(`Type password of ${user} again for confirmation: `);
-  if (password !== again) throw new UsageError('given passwords are different');
+  if (password === '')
+    throw new UsageError('the password is empty; run the command again and enter one');
+  const again = await promptPassword('Repeat the password: ');
+  if (password !== again) throw new UsageError('the two passwords differ; run the command again');
   return password;
 }

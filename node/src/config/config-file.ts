@@ -1,7 +1,6 @@
-// Reads --config-file, which holds the flags as YAML (etcd: server/embed/config.go). etcd ignores
-// unknown keys, and many files still contain obsolete ones, so these are only logged.
-// A key that is one typo away from a real one is an error, because the intended setting would be
-// ignored silently.
+// Reads --config-file, which holds the flags as YAML. etcd ignores unknown keys, and many files
+// still contain obsolete ones, so these are only logged. A key that is one typo away from a real
+// one is an error, because the intended setting would be ignored silently.
 import { isOneEditAway, messageOf, nameOfUnusualSpace, withLineFeeds } from '../base/index.ts';
 import { readTextFileSync } from '../platform/user-files.ts';
 import { blamingSpaces } from './yaml-text.ts';

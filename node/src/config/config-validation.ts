@@ -1,67 +1,18 @@
-// Checks that a member's settings are consistent with each other (etcd: Validate in
-// server/embed/config.go).
+// Checks that a member's settings are consistent with each other. Each topic yields its problems.
 import type { ServerConfig, TlsConfig } from './config.ts';
 import { ConfigError, type FlagValues } from './flag-values.ts';
 import { allListenUrls, isSecure, urlsForClients } from './listen-urls.ts';
+import { tlsConflict } from './tls-settings.ts';
 
-const MAX_ELECTION_TIMEOUT_MS = 50_000;
+type Topic = (config: ServerConfig, values: FlagValues) => Iterable<string>;
+
+/** Kubernetes is first, because it forbids flags that the other topics would ask to complete. */
+const TOPICS: readonly Topic[] = [kubernetes, bootstrap, addresses, timing, tls, logging];
 
 /** @throws ConfigError that names the conflicting flags */
 export function validateConfig(config: ServerConfig, values: FlagValues): void {
-  const { heartbeatIntervalMs, electionTimeoutMs } = config;
-  if (5 * heartbeatIntervalMs > electionTimeoutMs) {
-    throw new ConfigError(
-      `--election-timeout[${electionTimeoutMs}ms] should be at least as 5 times as --heartbeat-interval[${heartbeatIntervalMs}ms]`,
-    );
-  }
-  if (electionTimeoutMs > MAX_ELECTION_TIMEOUT_MS) {
-    throw new ConfigError(
-      `--election-timeout[${electionTimeoutMs}ms] is too long, and should be set less than ${MAX_ELECTION_TIMEOUT_MS}ms`,
-    );
-  }
-  if (values.has('listen-client-urls') && !values.has('advertise-client-urls')) {
-    throw new ConfigError(
-      '--advertise-client-urls is required when --listen-client-urls is set explicitly',
-    );
-  }
-  const ways = [values.has('initial-cluster'), config.discoverySrv !== '', config.discovery];
-  if (ways.filter(Boolean).length > 1) {
-    throw new ConfigError(
-      'multiple discovery or bootstrap flags are set. Choose one of "initial-cluster", "discovery-srv" or "discovery-endpoints"',
-    );
-  }
-  if (config.compactHashCheckTimeMs <= 0) {
-    throw new ConfigError(
-      `--compact-hash-check-time must be >0 (set to ${config.compactHashCheckTimeMs}ms)`,
-    );
-  }
-  if (config.tlsMaxVersion !== '' && config.tlsMinVersion > config.tlsMaxVersion) {
-    throw new ConfigError(
-      `min version (${config.tlsMinVersion}) is greater than max version (${config.tlsMaxVersion})`,
-    );
-  }
-  if (config.tlsMinVersion === 'TLS1.3' && config.cipherSuites.length > 0) {
-    throw new ConfigError('cipher suites cannot be configured when only TLS1.3 is enabled');
-  }
-  checkKubernetes(config, values);
-  checkPeerSockets(config);
-  checkListenAddresses(config);
-  if (config.tlsDir !== '') checkTlsDirAlone(values);
-  else {
-    const secureMetrics = config.listenMetricsUrls.find(isSecure);
-    if (secureMetrics !== undefined && config.clientTls.certFile === '' && !config.clientTls.auto)
-      throw new ConfigError(
-        `client TLS key/cert (--cert-file, --key-file) must be provided for metrics secure url ${secureMetrics}`,
-      );
-    checkTlsFiles('--', config.clientTls, urlsForClients(config));
-    checkTlsFiles('--peer-', config.peerTls, config.listenPeerUrls);
-  }
-  // capnslog is the default of etcd 3.4.
-  if (!['', 'zap', 'capnslog'].includes(values.get('logger') ?? '')) {
-    throw new ConfigError(
-      `unknown logger option ${JSON.stringify(values.get('logger'))}; only "zap" is supported`,
-    );
-  }
+  const [problem] = TOPICS.flatMap((topic) => [...topic(config, values)]);
+  if (problem !== undefined) throw new ConfigError(problem);
 }
 
 /** Flags that are derived from the pod and must not be set. */
@@ -80,47 +31,53 @@ const DERIVED_IN_KUBERNETES = [
   'force-new-cluster',
 ];
 
-function checkKubernetes(config: ServerConfig, values: FlagValues): void {
-  const { kubernetes } = config;
-  if (kubernetes === undefined) {
-    const stray = ['kubernetes-statefulset', 'kubernetes-service'].find((flag) => values.has(flag));
-    if (stray === undefined) return;
-    throw new ConfigError(`--${stray} requires --discovery-mode=kubernetes`);
+function* kubernetes({ kubernetes: pod }: ServerConfig, values: FlagValues): Iterable<string> {
+  if (pod === undefined) {
+    for (const flag of ['kubernetes-statefulset', 'kubernetes-service'])
+      if (values.has(flag)) yield `--${flag} requires --discovery-mode=kubernetes`;
+    return;
   }
-  if (kubernetes.statefulSet === '') {
-    throw new ConfigError(
-      '--discovery-mode=kubernetes requires --kubernetes-statefulset, the name of the StatefulSet that this pod belongs to',
-    );
-  }
-  const taken = DERIVED_IN_KUBERNETES.find((flag) => values.has(flag));
-  if (taken !== undefined) {
-    throw new ConfigError(
-      `--${taken} cannot be set with --discovery-mode=kubernetes, because it is derived from the pod's name`,
-    );
-  }
+  if (pod.statefulSet === '')
+    yield '--discovery-mode=kubernetes requires --kubernetes-statefulset, the name of the StatefulSet that this pod belongs to';
+  for (const flag of DERIVED_IN_KUBERNETES.filter((one) => values.has(one)))
+    yield `--${flag} cannot be set with --discovery-mode=kubernetes, because it is derived from the pod's name`;
 }
 
-/**
- * etcd ignores a path after the port, so two URLs that look different could name the same socket.
- */
-function checkPeerSockets({ listenPeerUrls }: ServerConfig): void {
-  const url = listenPeerUrls.find((one) => /^unixs?:\/\/[^/]*:\d+\/./.test(one));
-  if (url !== undefined)
-    throw new ConfigError(
-      `--listen-peer-urls: URL must not contain a path after the port: ${url}; name the socket file as unix://HOST:PORT or unix:///PATH`,
-    );
+function* bootstrap(config: ServerConfig, values: FlagValues): Iterable<string> {
+  const sources = [
+    values.has('initial-cluster') && '--initial-cluster',
+    config.discoverySrv !== '' && '--discovery-srv',
+    config.discovery !== undefined && '--discovery-endpoints',
+  ].filter((flag) => flag !== false);
+  if (sources.length > 1)
+    yield `${sources.join(' and ')} each provide the initial members; keep only one of them`;
 }
 
-/** A listener is bound to an address, so its URL must not name a host other than localhost. */
-function checkListenAddresses(config: ServerConfig): void {
-  for (const url of allListenUrls(config)) {
-    const { protocol, hostname } = new URL(url);
-    if (protocol.startsWith('unix')) continue;
-    const isAddress = /^[\d.]+$/.test(hostname) || hostname.startsWith('[');
-    if (hostname !== 'localhost' && hostname !== '' && !isAddress) {
-      throw new ConfigError(`expected IP in URL for binding (${url})`);
-    }
-  }
+function* addresses(config: ServerConfig, values: FlagValues): Iterable<string> {
+  // Members ignore such a path, so two URLs that look different could name the same socket.
+  for (const url of config.listenPeerUrls.filter((one) => /^unixs?:\/\/[^/]*:\d+\/./.test(one)))
+    yield `--listen-peer-urls: ${url} has a path after the port; name the socket file as unix://HOST:PORT or unix:///PATH`;
+  for (const url of allListenUrls(config).filter((one) => !isBindable(one)))
+    yield `cannot listen on ${url}, because it has a host name; use an IP address such as 0.0.0.0, or localhost`;
+  if (values.has('listen-client-urls') && !values.has('advertise-client-urls'))
+    yield '--listen-client-urls needs --advertise-client-urls; set it to the URLs at which clients reach this member';
+}
+
+function isBindable(url: string): boolean {
+  const { protocol, hostname } = new URL(url);
+  return protocol.startsWith('unix') || /^(localhost|[\d.]*|\[.*)$/.test(hostname);
+}
+
+const MIN_HEARTBEATS_PER_ELECTION = 5;
+const MAX_ELECTION_TIMEOUT_MS = 50_000;
+
+function* timing(config: ServerConfig): Iterable<string> {
+  const { heartbeatIntervalMs, electionTimeoutMs, compactHashCheckTimeMs } = config;
+  const minMs = MIN_HEARTBEATS_PER_ELECTION * heartbeatIntervalMs;
+  if (electionTimeoutMs < minMs || electionTimeoutMs > MAX_ELECTION_TIMEOUT_MS)
+    yield `--election-timeout is ${electionTimeoutMs} ms, but must be between ${MIN_HEARTBEATS_PER_ELECTION} times --heartbeat-interval (${minMs} ms) and ${MAX_ELECTION_TIMEOUT_MS} ms`;
+  if (compactHashCheckTimeMs <= 0)
+    yield `--compact-hash-check-time is ${compactHashCheckTimeMs} ms, but must be a positive duration such as 1m`;
 }
 
 /** The client flags that --tls-dir replaces, along with their peer equivalents. */
@@ -134,24 +91,39 @@ const REPLACED = [
   'auto-tls',
 ];
 
-function checkTlsDirAlone(values: FlagValues): void {
-  const replaced = [...REPLACED, ...REPLACED.map((name) => `peer-${name}`)];
-  const given = [...replaced, 'client-crl-file', 'peer-crl-file'].find((name) => values.has(name));
-  if (given !== undefined) {
-    throw new ConfigError(
-      `--tls-dir and --${given} cannot be used together: the directory provides the certificates and the TLS policy`,
-    );
+function* tls(config: ServerConfig, values: FlagValues): Iterable<string> {
+  const conflict = tlsConflict(config.tlsMinVersion, config.tlsMaxVersion, config.cipherSuites);
+  if (conflict !== undefined) yield conflict;
+  if (config.tlsDir !== '') {
+    const peerFlags = REPLACED.map((name) => `peer-${name}`);
+    for (const flag of [...REPLACED, ...peerFlags, 'client-crl-file', 'peer-crl-file'])
+      if (values.has(flag))
+        yield `--tls-dir and --${flag} cannot be used together: the directory provides the certificates and the TLS policy`;
+    return;
   }
+  // etcd's end-to-end suite waits for the exact message about a metrics URL.
+  yield* certificate('client', config.clientTls, config.listenMetricsUrls, 'metrics secure url');
+  yield* certificate('client', config.clientTls, urlsForClients(config), 'the client URL');
+  yield* certificate('peer', config.peerTls, config.listenPeerUrls, 'the peer URL');
 }
 
-function checkTlsFiles(prefix: string, tls: TlsConfig, urls: readonly string[]): void {
-  if ((tls.certFile === '') !== (tls.keyFile === '')) {
-    throw new ConfigError(`${prefix}cert-file and ${prefix}key-file must be set together`);
-  }
-  const secure = urls.filter(isSecure);
-  if (secure.length > 0 && tls.certFile === '' && !tls.auto) {
-    throw new ConfigError(
-      `TLS key/cert (${prefix}cert-file, ${prefix}key-file) must be provided for urls with HTTPS scheme: ${secure.join(',')}`,
-    );
-  }
+function* certificate(
+  side: 'client' | 'peer',
+  { certFile, keyFile, auto }: TlsConfig,
+  urls: readonly string[],
+  kindOfUrl: string,
+): Iterable<string> {
+  const prefix = side === 'peer' ? '--peer-' : '--';
+  const flags = [`${prefix}cert-file`, `${prefix}key-file`];
+  if ((certFile === '') !== (keyFile === '')) yield `${flags.join(' and ')} must be set together`;
+  if (certFile !== '' || auto) return;
+  for (const url of urls.filter(isSecure))
+    yield `${side} TLS key/cert (${flags.join(', ')}) must be provided for ${kindOfUrl} ${url}; set them or ${prefix}auto-tls, or use http://`;
+}
+
+function* logging(_config: ServerConfig, values: FlagValues): Iterable<string> {
+  const logger = values.get('logger') ?? '';
+  // capnslog is the default of etcd 3.4.
+  if (!['', 'zap', 'capnslog'].includes(logger))
+    yield `--logger ${JSON.stringify(logger)} is not supported; remove the flag, or set it to zap`;
 }

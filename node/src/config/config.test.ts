@@ -112,18 +112,15 @@ describe('values', () => {
     ['--initial-cluster-state=maybe', '"maybe" for --initial-cluster-state'],
     ['--auto-compaction-retention=often', '"often"'],
     ['--listen-peer-urls=127.0.0.1:2380', '--listen-peer-urls'],
-    ['--listen-peer-urls=ftp://127.0.0.1:1', 'URL scheme must be http'],
-    ['--listen-peer-urls=http://127.0.0.1', 'host:port'],
-    ['--listen-peer-urls=http:2380', 'host:port'],
-    ['--listen-peer-urls=http://127.0.0.1:1/x', 'must not contain a path'],
-    ['--listen-peer-urls=unix://localhost:1/x', 'must not contain a path after the port'],
-    ['--listen-peer-urls=http://example.com:1', 'expected IP in URL for binding'],
-    ['--feature-gates=Nonsense=true', 'unrecognized feature gate: Nonsense'],
+    ['--listen-peer-urls=ftp://127.0.0.1:1', 'has an unsupported scheme'],
+    ['--listen-peer-urls=http://127.0.0.1', 'lacks a host or a port'],
+    ['--listen-peer-urls=http:2380', 'lacks a host or a port'],
+    ['--listen-peer-urls=http://127.0.0.1:1/x', 'has a path'],
+    ['--listen-peer-urls=unix://localhost:1/x', 'has a path after the port'],
+    ['--listen-peer-urls=http://example.com:1', 'because it has a host name'],
+    ['--feature-gates=Nonsense=true', 'Nonsense is not a known gate'],
     ['--feature-gates=InitialCorruptCheck=yes', 'InitialCorruptCheck must be true or false'],
-    [
-      '--feature-gates=LeaseCheckpointPersist=true',
-      'requires enabling feature gate LeaseCheckpoint',
-    ],
+    ['--feature-gates=LeaseCheckpointPersist=true', 'add LeaseCheckpoint=true'],
     ['--logger=syslog', '"syslog"'],
     ['--tls-min-version=TLS1.0', '"TLS1.0" for --tls-min-version'],
     ['--discovery-token=x', '--discovery-token'],
@@ -195,8 +192,8 @@ describe('values', () => {
   });
 
   test('that conflict are rejected', () => {
-    expect(refusal(['--heartbeat-interval=300'])).toContain('--election-timeout[1000ms]');
-    expect(refusal(['--election-timeout=60000'])).toContain('too long');
+    expect(refusal(['--heartbeat-interval=300'])).toContain('--election-timeout is 1000 ms');
+    expect(refusal(['--election-timeout=60000'])).toContain('and 50000 ms');
     expect(refusal(['--listen-client-urls=http://127.0.0.1:1'])).toContain(
       '--advertise-client-urls',
     );
@@ -208,8 +205,12 @@ describe('values', () => {
       expect(text).toContain('--cert-file, --key-file');
       expect(text).toContain('https://127.0.0.1:1');
     }
-    expect(refusal(['--tls-min-version=TLS1.3', '--tls-max-version=TLS1.2'])).toContain('greater');
-    expect(refusal(['--discovery-srv=x', '--initial-cluster=a=http://b:1'])).toContain('multiple');
+    expect(refusal(['--tls-min-version=TLS1.3', '--tls-max-version=TLS1.2'])).toContain(
+      'allow no version',
+    );
+    expect(refusal(['--discovery-srv=x', '--initial-cluster=a=http://b:1'])).toContain(
+      'keep only one of them',
+    );
     expect(refusal(['--compact-hash-check-time=0s'])).toContain('--compact-hash-check-time');
   });
 });
@@ -316,7 +317,7 @@ test('an initial cluster lists members and their URLs', () => {
   expect(() => parseInitialCluster('=http://x:1')).toThrow('is not NAME=URL');
   expect(() => parseInitialCluster(' =http://x:1')).toThrow('is not NAME=URL');
   expect(() => parseInitialCluster('a=x:1')).toThrow('--initial-cluster');
-  expect(() => parseInitialCluster('a=http://x:1,b=http://x:1')).toThrow('duplicate url');
+  expect(() => parseInitialCluster('a=http://x:1,b=http://x:1')).toThrow('lists http://x:1 twice');
 });
 
 test('flags without effect are reported if they are set', () => {

@@ -228,8 +228,11 @@ export function parseInitialCluster(text: string): Map<string, string[]> {
     members.set(name, [...(members.get(name) ?? []), url]);
   }
   const urls = [...members.values()].flat();
-  if (new Set(urls).size !== urls.length)
-    throw new ConfigError(`initial cluster ${text} has duplicate url`);
+  const repeated = urls.find((url, at) => urls.indexOf(url) !== at);
+  if (repeated !== undefined)
+    throw new ConfigError(
+      `--initial-cluster lists ${repeated} twice; give each member its own URL`,
+    );
   return members;
 }
 

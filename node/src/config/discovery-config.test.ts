@@ -20,9 +20,9 @@ test.each([
 });
 
 test('incomplete settings or a second discovery method are rejected', () => {
-  const both = 'both --discovery-token and --discovery-endpoints';
+  const both = 'needs --discovery-token as well as --discovery-endpoints';
   expect(() => buildConfig(new Map([HOW]))).toThrow(both);
   expect(() => buildConfig(new Map([WHERE]))).toThrow(both);
   const more = ['initial-cluster', 'default=http://localhost:2380'] as const;
-  expect(() => buildConfig(new Map([HOW, WHERE, more]))).toThrow('Choose one of');
+  expect(() => buildConfig(new Map([HOW, WHERE, more]))).toThrow('keep only one of them');
 });

@@ -1,5 +1,4 @@
-// Parses the v3 discovery flags, which let the members of a new cluster find each other (etcd:
-// server/embed/config.go).
+// Parses the v3 discovery flags, which let the members of a new cluster find each other.
 import type { Logger } from '../base/index.ts';
 import type { FlagReader } from './flag-reader.ts';
 import { ConfigError } from './flag-values.ts';
@@ -30,7 +29,9 @@ export function discoveryConfig(read: FlagReader): DiscoveryConfig | undefined {
   const endpoints = read.list('discovery-endpoints');
   if (token === '' && endpoints.length === 0) return undefined;
   if (token === '' || endpoints.length === 0)
-    throw new ConfigError('both --discovery-token and --discovery-endpoints must be set');
+    throw new ConfigError(
+      `--discovery-${token === '' ? 'token' : 'endpoints'} is missing; discovery needs --discovery-token as well as --discovery-endpoints`,
+    );
   const [, user = '', password = read.text('discovery-password')] =
     /^([^:]*)(?::(.*))?$/s.exec(read.text('discovery-user')) ?? [];
   return {

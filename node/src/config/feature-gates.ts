@@ -24,7 +24,10 @@ export function featureGates(text: string) {
     const [name = '', value = ''] = part.split('=').map((one) => one.trim());
     const isOn = booleanOf(value);
     if (!KNOWN_GATES.includes(name))
-      throw new ConfigError(`--feature-gates: unrecognized feature gate: ${name}`, 'feature-gates');
+      throw new ConfigError(
+        `--feature-gates: ${name} is not a known gate; use one of ${KNOWN_GATES.join(', ')}`,
+        'feature-gates',
+      );
     if (isOn === undefined) {
       throw new ConfigError(
         `--feature-gates: ${name} must be true or false, not ${JSON.stringify(value)}`,
@@ -37,7 +40,7 @@ export function featureGates(text: string) {
   const on = (name: string) => gates.get(name) ?? alpha;
   if (on('LeaseCheckpointPersist') && !on('LeaseCheckpoint')) {
     throw new ConfigError(
-      'enabling feature gate LeaseCheckpointPersist requires enabling feature gate LeaseCheckpoint',
+      '--feature-gates: LeaseCheckpointPersist has no checkpoints to store; add LeaseCheckpoint=true',
     );
   }
   return {

@@ -5,29 +5,33 @@ import { FLAG_BY_NAME } from './flag-specs.ts';
 import { ConfigError, type FlagValues } from './flag-values.ts';
 import { integerOf } from './go-integer.ts';
 
-/**
- * @throws ConfigError unless `url` is a valid listen or advertise URL, with a scheme, host and port
- */
+const URL_FORMS = 'http://HOST:PORT, https://HOST:PORT, or unix:// or unixs:// with a socket file';
+
+/** @throws ConfigError unless `url` has one of the forms that members listen on and advertise */
 export function checkUrl(flag: string, url: string): void {
-  if (!URL.canParse(url))
-    throw new ConfigError(`--${flag}: ${JSON.stringify(url)} is not a URL`, flag);
-  const { protocol, port, pathname } = new URL(url);
-  if (!['http:', 'https:', 'unix:', 'unixs:'].includes(protocol)) {
-    throw new ConfigError(
-      `--${flag}: URL scheme must be http, https, unix, or unixs: ${url}`,
-      flag,
-    );
+  const fault = faultOf(url);
+  if (fault === undefined) return;
+  throw new ConfigError(`--${flag}: ${JSON.stringify(url)} ${fault}; use ${URL_FORMS}`, flag);
+}
+
+function faultOf(text: string): string | undefined {
+  const url = URL.parse(text);
+  switch (url?.protocol) {
+    case undefined:
+      return 'is not a URL';
+    case 'unix:':
+    case 'unixs:':
+      return undefined;
+    case 'http:':
+    case 'https:': {
+      if (url.pathname !== '/') return 'has a path';
+      // The URL parser drops a scheme's default port, so look for it in the text.
+      const hasPort = url.port !== '' || /:\d+\/?$/.test(text);
+      return hasPort && text.includes('://') ? undefined : 'lacks a host or a port';
+    }
+    default:
+      return 'has an unsupported scheme';
   }
-  if (protocol.startsWith('unix')) return;
-  // The URL parser drops a scheme's default port, so look for it in the text.
-  if (!url.includes('://') || (port === '' && !/:\d+\/?$/.test(url))) {
-    throw new ConfigError(
-      `--${flag}: URL address does not have the form "host:port": ${url}`,
-      flag,
-    );
-  }
-  if (pathname !== '/' && pathname !== '')
-    throw new ConfigError(`--${flag}: URL must not contain a path: ${url}`, flag);
 }
 
 /** Member IDs are derived from URLs, so this matches Go's url.Parse, which lowercases the scheme. */
@@ -88,7 +92,7 @@ export class FlagReader {
     }
     // The largest integer of a type is a common way to say "unlimited".
     const value = Math.min(Number(integer), Number.MAX_SAFE_INTEGER);
-    if (value < min) throw new ConfigError(`--${name} must be at least ${min} (set to ${value})`);
+    if (value < min) throw new ConfigError(`--${name} must be at least ${min}, not ${value}`);
     return value;
   }
 

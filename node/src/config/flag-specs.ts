@@ -1,6 +1,5 @@
-// Every server flag with its type and default (etcd: server/embed/config.go, etcdmain/help.go). A
-// flag's name is also its key in the configuration file. Its environment variable is `ETCD_` plus
-// the name in upper case.
+// Every server flag with its type and default. A flag's name is also its key in the configuration
+// file. Its environment variable is `ETCD_` plus the name in upper case.
 import { group, type FlagSpec } from './flag-group.ts';
 import { OBSERVABILITY_FLAGS } from './observability-flag-specs.ts';
 import { SECURITY_FLAGS } from './security-flag-specs.ts';

@@ -3,7 +3,7 @@ import type { ServerConfig } from './config.ts';
 
 /**
  * Returns one URL per client address. If `http://` and `https://` share a port, the secure URL is
- * used (etcd: configureClientListeners in server/embed/etcd.go).
+ * used.
  */
 export function clientAddresses({ listenClientUrls }: ServerConfig): readonly string[] {
   const urls = new Map<string, string>();

@@ -1,4 +1,3 @@
-// The errors were recorded from etcd 3.7.3, except that for a negative size.
 import { expect, test } from 'vitest';
 import { FlagReader } from './flag-reader.ts';
 import { logRotation } from './log-rotation-config.ts';
@@ -33,22 +32,15 @@ test('settings match etcd’s', () => {
 });
 
 test.each(['stdout', 'stderr,a.log,b.log'])('%s cannot be rotated', (outputs) => {
-  expect(() => parse(outputs)).toThrow(
-    '--log-outputs requires a single file path when --log-rotate-config-json is defined',
-  );
+  expect(() => parse(outputs)).toThrow('set --log-outputs to the path of one log file');
 });
 
-const FIELD = 'Go struct field logRotationConfig.Logger';
 test.each([
-  [
-    '{"maxbackups":4,"compress":',
-    'improperly formatted log rotation config: unexpected end of JSON input',
-  ],
-  ['{compress}', 'improperly formatted log rotation config: '],
-  ['{"maxbackups":"four"}', `cannot unmarshal string into ${FIELD}.maxbackups of type int`],
-  ['{"MaxAge":0.25}', `cannot unmarshal number 0.25 into ${FIELD}.maxage of type int`],
-  ['{"compress":0}', `cannot unmarshal number into ${FIELD}.compress of type bool`],
-  ['"daily"', 'cannot unmarshal string into Go value of type embed.logRotationConfig'],
+  ['{"maxbackups":4,"compress":', '--log-rotation-config-json: the value is not valid JSON'],
+  ['{"maxbackups":"four"}', 'maxbackups must be a whole number, not "four"'],
+  ['{"MaxAge":0.25}', 'MaxAge must be a whole number, not 0.25'],
+  ['{"compress":0}', 'compress must be true or false, not 0'],
+  ['"daily"', 'must be a JSON object'],
   ['{"maxsize": -1}', 'maxsize must be a non-negative number of megabytes'],
 ])('%s is rejected', (json, reason) => {
   expect(() => parse('/logs/m1', json)).toThrow(reason);

@@ -1,5 +1,4 @@
-// Parses --enable-log-rotation and --log-rotation-config-json, with etcd's error texts
-// (server/embed/config_logging.go, Go's encoding/json).
+// Parses --enable-log-rotation and --log-rotation-config-json.
 import { messageOf } from '../base/index.ts';
 import type { LogRotation } from '../platform/index.ts';
 import type { FlagReader } from './flag-reader.ts';
@@ -8,15 +7,20 @@ import { ConfigError } from './flag-values.ts';
 const BYTES_PER_MEGABYTE = 1024 * 1024;
 const DEFAULT_MAX_SIZE_MEGABYTES = 100;
 
-/** The Go types of lumberjack's settings. The file name always comes from --log-outputs. */
-const TYPES = {
-  filename: 'string',
-  maxsize: 'int',
-  maxage: 'int',
-  maxbackups: 'int',
-  localtime: 'bool',
-  compress: 'bool',
-} as const;
+const FLAG = 'log-rotation-config-json';
+
+const WHOLE_NUMBER = { name: 'a whole number', fits: Number.isSafeInteger };
+const BOOLEAN = { name: 'true or false', fits: (value: unknown) => typeof value === 'boolean' };
+
+const TYPES = new Map([
+  // Accepted, but the file name always comes from --log-outputs.
+  ['filename', { name: 'a string', fits: (value: unknown) => typeof value === 'string' }],
+  ['maxsize', WHOLE_NUMBER],
+  ['maxage', WHOLE_NUMBER],
+  ['maxbackups', WHOLE_NUMBER],
+  ['localtime', BOOLEAN],
+  ['compress', BOOLEAN],
+]);
 
 /** Returns undefined if rotation is disabled. @throws ConfigError */
 export function logRotation(read: FlagReader): LogRotation | undefined {
@@ -25,15 +29,13 @@ export function logRotation(read: FlagReader): LogRotation | undefined {
   const files = outputs.filter((output) => !['default', 'stderr', 'stdout'].includes(output));
   if (files.length > 1 || (files.length === 0 && outputs.length <= 1))
     throw new ConfigError(
-      '--log-outputs requires a single file path when --log-rotate-config-json is defined',
+      `--enable-log-rotation rotates one file, but --log-outputs names ${files.length}; set --log-outputs to the path of one log file`,
     );
-  const settings = settingsOf(parse(read.text('log-rotation-config-json')));
-  const number = (name: keyof typeof TYPES): number => Number(settings.get(name) ?? 0);
+  const settings = settingsOf(parse(read.text(FLAG)));
+  const number = (name: string): number => Number(settings.get(name) ?? 0);
   const maxSize = number('maxsize');
   if (maxSize < 0)
-    throw new ConfigError(
-      `invalid log rotation config: maxsize must be a non-negative number of megabytes, not ${maxSize}`,
-    );
+    throw invalid(`maxsize must be a non-negative number of megabytes, not ${maxSize}`);
   return {
     maxSizeBytes: (maxSize || DEFAULT_MAX_SIZE_MEGABYTES) * BYTES_PER_MEGABYTE,
     maxAgeDays: number('maxage'),
@@ -47,52 +49,23 @@ function parse(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch (error) {
-    const reason = messageOf(error);
-    const isCutOff = reason.includes('end of JSON') || reason.includes(`position ${text.length} `);
-    throw new ConfigError(
-      `improperly formatted log rotation config: ${isCutOff ? 'unexpected end of JSON input' : reason}`,
-    );
+    throw invalid(`the value is not valid JSON (${messageOf(error)})`);
   }
 }
 
-/**
- * Decodes like a Go struct: names are case-insensitive, null means unset, and unknown names are
- * ignored.
- */
+/** Names are case-insensitive, null means unset, and unknown names are ignored. */
 function settingsOf(config: unknown): Map<string, unknown> {
-  if (config === null) return new Map();
   if (typeof config !== 'object' || Array.isArray(config))
-    throw wrongType(config, 'value of type embed.logRotationConfig');
+    throw invalid('the value must be a JSON object, such as {"maxsize": 100}');
   const settings = new Map<string, unknown>();
-  for (const [key, value] of Object.entries(config)) {
-    const name = key.toLowerCase();
-    if (!isSetting(name) || value === null) continue;
-    const type = TYPES[name];
-    if (!isOfType(value, type))
-      throw wrongType(value, `struct field logRotationConfig.Logger.${name} of type ${type}`);
-    settings.set(name, value);
+  for (const [key, value] of Object.entries(config ?? {})) {
+    const type = TYPES.get(key.toLowerCase());
+    if (type === undefined || value === null) continue;
+    if (!type.fits(value))
+      throw invalid(`${key} must be ${type.name}, not ${JSON.stringify(value)}`);
+    settings.set(key.toLowerCase(), value);
   }
   return settings;
 }
 
-const isSetting = (name: string): name is keyof typeof TYPES => Object.hasOwn(TYPES, name);
-
-function isOfType(value: unknown, type: (typeof TYPES)[keyof typeof TYPES]): boolean {
-  if (type === 'int') return Number.isSafeInteger(value);
-  return typeof value === (type === 'bool' ? 'boolean' : 'string');
-}
-
-function wrongType(value: unknown, target: string): ConfigError {
-  return new ConfigError(
-    `invalid log rotation config: json: cannot unmarshal ${goKindOf(value, target)} into Go ${target}`,
-  );
-}
-
-/**
- * Go's name for the type of a JSON value. Includes the number itself if an integer was expected.
- */
-function goKindOf(value: unknown, target: string): string {
-  if (Array.isArray(value)) return 'array';
-  if (typeof value === 'number') return target.endsWith('int') ? `number ${value}` : 'number';
-  return typeof value === 'boolean' ? 'bool' : typeof value;
-}
+const invalid = (reason: string): ConfigError => new ConfigError(`--${FLAG}: ${reason}`, FLAG);

@@ -1,5 +1,4 @@
-// Translates Go's TLS version and cipher suite names, which etcd's flags use, to OpenSSL's (etcd
-// client/pkg/tlsutil/cipher_suites.go, versions.go).
+// Translates the names of TLS versions and cipher suites in the flags, which are Go's, to OpenSSL's.
 import { DEFAULT_CIPHERS, type SecureVersion } from 'node:tls';
 
 const VERSIONS: Readonly<Record<string, SecureVersion>> = {
@@ -60,7 +59,7 @@ export interface TlsSettings {
  * @param minVersion `TLS1.2`, `TLS1.3`, or empty for TLS1.2
  * @param maxVersion the same values, or empty for TLS1.3
  * @param cipherSuites Go's names; empty for the default
- * @throws Error with etcd's message if a value is unknown or the values conflict
+ * @throws Error if a value is unknown or the values conflict
  */
 export function parseTlsSettings(
   minVersion: string,
@@ -69,17 +68,28 @@ export function parseTlsSettings(
 ): TlsSettings {
   const min = minVersion === '' ? 'TLSv1.2' : versionOf(minVersion);
   const max = maxVersion === '' ? 'TLSv1.3' : versionOf(maxVersion);
-  if (min > max)
-    throw new Error(`min version (${minVersion}) is greater than max version (${maxVersion})`);
-  if (min === 'TLSv1.3' && cipherSuites.length > 0)
-    throw new Error('cipher suites cannot be configured when only TLS1.3 is enabled');
+  const conflict = tlsConflict(minVersion, maxVersion, cipherSuites);
+  if (conflict !== undefined) throw new Error(conflict);
   return { minVersion: min, maxVersion: max, ciphers: cipherList(cipherSuites, max) };
+}
+
+/** Explains why the three flags cannot be used together. Undefined if they can. */
+export function tlsConflict(
+  minVersion: string,
+  maxVersion: string,
+  cipherSuites: readonly string[],
+): string | undefined {
+  if (maxVersion !== '' && minVersion > maxVersion)
+    return `--tls-min-version=${minVersion} and --tls-max-version=${maxVersion} allow no version; lower the first or raise the second`;
+  if (minVersion === 'TLS1.3' && cipherSuites.length > 0)
+    return '--cipher-suites applies only to TLS 1.2, which --tls-min-version=TLS1.3 disables; remove one of the two flags';
+  return undefined;
 }
 
 function versionOf(name: string): SecureVersion {
   const version = VERSIONS[name];
   if (version === undefined)
-    throw new Error(`unexpected TLS version "${name}" (must be one of: TLS1.2, TLS1.3)`);
+    throw new Error(`the TLS version "${name}" is not supported; use TLS1.2 or TLS1.3`);
   return version;
 }
 
@@ -89,7 +99,9 @@ function cipherList(suites: readonly string[], max: SecureVersion): string {
     const name = OPENSSL_NAMES[suite];
     if (name !== undefined) names.push(name);
     else if (!TLS13_SUITES.includes(suite))
-      throw new Error(`unexpected TLS cipher suite "${suite}"`);
+      throw new Error(
+        `--cipher-suites: "${suite}" is not a known suite; use IANA names, such as TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256`,
+      );
   }
   // Node.js disables TLS 1.3 if the list has none of its suites.
   if (max === 'TLSv1.3') names.push(...TLS13_SUITES);

@@ -1,4 +1,4 @@
-// Parses --enable-distributed-tracing and the related flags (etcd: server/embed/config_tracing.go).
+// Parses --enable-distributed-tracing and the related flags.
 import type { FlagReader } from './flag-reader.ts';
 import { ConfigError } from './flag-values.ts';
 

@@ -78,7 +78,10 @@ test('an unknown sender becomes a remote and is reached through the pipeline', a
   const response = await peerGet(a.url, '/raft/stream/message/2', {
     headers: { ...headers, 'X-PeerURLs': b.url },
   });
-  expect([response.status, text(response.body)]).toEqual([404, 'error sender not found\n']);
+  expect([response.status, text(response.body)]).toEqual([
+    404,
+    'the sender is not a known member\n',
+  ]);
   a.send([heartbeat(1n, 2n, 3)]);
   await eventually('b was answered', () => b.received.length === 1);
   expect(b.received).toEqual([heartbeat(1n, 2n, 3)]);
@@ -96,8 +99,11 @@ test('rejects streams with a wrong recipient, ID, path or method', async () => {
     412,
     'to field mismatch\n',
   ]);
-  expect(await get('/raft/stream/message/xyz')).toEqual([404, 'invalid from\n']);
-  expect(await get('/raft/stream/other/2')).toEqual([404, 'invalid path\n']);
+  expect(await get('/raft/stream/message/xyz')).toEqual([
+    404,
+    'the path does not end in a member ID\n',
+  ]);
+  expect(await get('/raft/stream/other/2')).toEqual([404, 'unknown stream type\n']);
   expect(await get('/raft')).toEqual([405, 'Method Not Allowed\n']);
   expect(await get('/raft/snapshot')).toEqual([405, 'Method Not Allowed\n']);
   expect(await get('/nothing')).toEqual([404, '404 page not found\n']);
@@ -113,10 +119,10 @@ test('posted messages are processed, or rejected as in etcd', async () => {
   const vote = Message.create({ type: MessageType.MsgVote, from: 2n, to: 1n, term: 3 });
   expect(await post(encode(Message, vote))).toEqual([204, '']);
   expect(a.received).toEqual([vote]);
-  expect(await post(Uint8Array.of(8))).toEqual([400, 'error unmarshalling raft message\n']);
+  expect(await post(Uint8Array.of(8))).toEqual([400, 'the body is not a valid Raft message\n']);
   expect(await post(encode(Message, { ...vote, to: 5n }))).toEqual([
     500,
-    'error processing raft message\n',
+    'the Raft message was not delivered\n',
   ]);
   a.removed.add(2n);
   expect(await post(encode(Message, vote))).toEqual([
@@ -136,7 +142,7 @@ test('a failing handler responds with 500, and the sender reports the message as
   a.transport.addPeer(2n, [b.url]);
   a.send([heartbeat(1n, 2n)]);
   await eventually('reported', () => a.unreachable.length === 1);
-  expect(b.logger.count('error processing raft message')).toBe(1);
+  expect(b.logger.count('the Raft message was not delivered')).toBe(1);
 });
 
 test('messages to an unreachable member are reported, and the queue is bounded', async () => {

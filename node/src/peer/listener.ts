@@ -60,7 +60,9 @@ export class PeerListener {
     const { isSecure, socketPath } = destinationOf(parsed);
     const { tls: peerTls } = context;
     if (isSecure && peerTls === undefined) {
-      throw new Error('KeyFile and CertFile are not presented: cannot listen on TLS');
+      throw new Error(
+        `cannot listen on ${url} without a certificate; set --peer-cert-file and --peer-key-file`,
+      );
     }
     if (!isSecure && peerTls !== undefined && peerTls.accepts === undefined) {
       context.logger.warn(

@@ -1,5 +1,5 @@
-// Serves the peer port. A raft route rejects a request by throwing a Rejection, with the status and
-// text that an etcd peer expects.
+// Serves the peer port. A raft route rejects a request by throwing a Rejection, with the status
+// that an etcd peer expects. Peers also match the texts of 403 and 412.
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { formatId, messageOf, NO_MEMBER, parseId, type MemberId } from '../base/index.ts';
 import { readBody } from '../platform/http.ts';
@@ -104,11 +104,11 @@ export class Routes {
     const [name, id = '', ...rest] = pathOf(request).slice(STREAM_PREFIX.length).split('/');
     const kind = STREAM_KINDS.find((one) => one === name);
     const from = parseId(id);
-    if (kind === undefined || rest.length > 0) throw new Rejection(404, 'invalid path');
-    if (from === undefined) throw new Rejection(404, 'invalid from');
+    if (kind === undefined || rest.length > 0) throw new Rejection(404, 'unknown stream type');
+    if (from === undefined) throw new Rejection(404, 'the path does not end in a member ID');
     if (this.context.handlers.isIdRemoved(from)) throw new Rejection(410, 'removed member');
     const channel = this.channelOf(from, []);
-    if (channel?.isMember !== true) throw new Rejection(404, 'error sender not found');
+    if (channel?.isMember !== true) throw new Rejection(404, 'the sender is not a known member');
     const to = headerOf(request.headers, 'x-raft-to');
     if (to !== formatId(this.context.memberId))
       throw new Rejection(412, 'to field mismatch', `the stream is meant for member ${to}`);
@@ -132,7 +132,7 @@ export class Routes {
       parse(body, messages);
       metrics.receivedBytes?.(from, body.length);
     } catch (error) {
-      throw new Rejection(400, 'error unmarshalling raft message', error);
+      throw new Rejection(400, 'the body is not a valid Raft message', error);
     } finally {
       timer.cancel();
     }
@@ -156,7 +156,7 @@ export class Routes {
       });
       const index = message.snapshot?.metadata?.index;
       if (message.type !== MessageType.MsgSnap || index === undefined)
-        throw new Rejection(400, 'wrong raft message type');
+        throw new Rejection(400, 'the first message is not a snapshot');
       this.admit(message);
       await observeReceive(context, message, async () => {
         await context.handlers.saveDatabaseSnapshot(message.from, body.rest(), index);
@@ -182,6 +182,7 @@ export class Routes {
   }
 }
 
-const notProcessed = (cause: unknown) => new Rejection(500, 'error processing raft message', cause);
+const notProcessed = (cause: unknown) =>
+  new Rejection(500, 'the Raft message was not delivered', cause);
 const pathOf = ({ url = '' }: IncomingMessage): string => url.replace(/\?.*$/s, '');
 const isPeerUrl = (url: string): boolean => /^(http|unix)s?:$/.test(URL.parse(url)?.protocol ?? '');

@@ -203,7 +203,10 @@ test('rejects an oversized envelope, a wrong message type, random bytes and a wr
   expect((await post(Uint8Array.of(0, 0, 0, 1, 0, 0, 0, 0)))[1]).toContain('too large');
   expect((await post(Uint8Array.of(1, 2)))[1]).toContain('unexpected EOF');
   expect((await post(new Uint8Array(40).fill(9)))[0]).toBe(400);
-  expect(await post(encodeMessageFrame(heartbeat))).toEqual([400, 'wrong raft message type']);
+  expect(await post(encodeMessageFrame(heartbeat))).toEqual([
+    400,
+    'the first message is not a snapshot',
+  ]);
   const misled = encodeMessageFrame({ ...snapshotMessage(1), to: 4n });
   expect((await post(concatBytes([misled, new Uint8Array(10)])))[0]).toBe(500);
   expect(b.received).toEqual([]);

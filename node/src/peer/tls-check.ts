@@ -1,5 +1,4 @@
-// Certificate checks in addition to chain validation (etcd: client/pkg/transport/listener.go,
-// listener_tls.go).
+// Certificate checks in addition to chain validation.
 import type { X509Certificate } from 'node:crypto';
 import type { PeerCertificate } from 'node:tls';
 import { messageOf } from '../base/thrown.ts';

@@ -162,7 +162,7 @@ test('plaintext connections, random bytes and scans neither disrupt a TLS port n
 
 test('listening on https requires certificates; http with certificates logs a warning', async () => {
   const bare = new TestMember(1n);
-  await expect(bare.listen('https://127.0.0.1:0')).rejects.toThrow('cannot listen on TLS');
+  await expect(bare.listen('https://127.0.0.1:0')).rejects.toThrow('without a certificate');
   const member = new TestMember(1n, { tls: tlsOptions({ pair }, authority) });
   members = [member];
   await member.listen();

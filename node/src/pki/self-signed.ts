@@ -1,9 +1,10 @@
 // --auto-tls and --peer-auto-tls: a self-signed certificate that is generated once and stored in
-// the data directory (SelfCert in etcd client/pkg/transport/listener.go).
+// the data directory.
 import * as fs from 'node:fs';
 import { isIP } from 'node:net';
-import { join, resolve } from 'node:path';
+import { resolve } from 'node:path';
 import type { JsonGeneralNames } from '@peculiar/x509';
+import { assert } from '../base/assert.ts';
 import { withoutPort } from '../base/call.ts';
 import type { Logger } from '../base/logger.ts';
 import { keyPem, loadX509, newKeys, sign } from './signing.ts';
@@ -20,30 +21,34 @@ export interface SelfSignedOptions {
 }
 
 /**
- * Creates `cert.pem` and `key.pem` unless both exist.
- * @throws Error if the validity is not positive or the files cannot be written
+ * Returns the paths of `cert.pem` and `key.pem`, which are issued unless both exist.
+ * @throws Error if the files cannot be written
  */
 export async function ensureSelfSigned(
   directory: string,
   options: SelfSignedOptions,
   logger: Logger,
 ): Promise<{ certFile: string; keyFile: string }> {
-  if (options.validityYears <= 0)
-    throw new Error('selfSignedCertValidity is invalid,it should be greater than 0');
-  const certFile = resolve(join(directory, 'cert.pem'));
-  const keyFile = resolve(join(directory, 'key.pem'));
-  if (fs.existsSync(certFile) && fs.existsSync(keyFile)) return { certFile, keyFile };
-  fs.mkdirSync(directory, { recursive: true, mode: 0o700 });
+  const files = {
+    certFile: resolve(directory, 'cert.pem'),
+    keyFile: resolve(directory, 'key.pem'),
+  };
+  if (Object.values(files).every((path) => fs.existsSync(path))) return files;
+  assert(options.validityYears > 0, 'a certificate is valid for at least a year');
   const notAfter = new Date(Date.now() + options.validityYears * MS_PER_YEAR);
-  logger.warn('creating a self-signed certificate', {
+  const { certificate, key } = await selfSign(options, notAfter);
+  fs.mkdirSync(directory, { recursive: true, mode: 0o700 });
+  // The certificate appears last and whole, so a start that is interrupted here issues a new pair.
+  const pending = `${files.certFile}.tmp`;
+  fs.rmSync(files.certFile, { force: true });
+  fs.writeFileSync(files.keyFile, key, { mode: 0o600, flush: true });
+  fs.writeFileSync(pending, certificate, { mode: 0o644, flush: true });
+  fs.renameSync(pending, files.certFile);
+  logger.warn('issued a self-signed certificate; to renew it, delete it and restart the member', {
+    path: files.certFile,
     'certificate-validity-bound-not-after': notAfter.toISOString(),
   });
-  const { certificate, key } = await selfSign(options, notAfter);
-  fs.writeFileSync(certFile, certificate, { mode: 0o644 });
-  logger.info('wrote the self-signed certificate', { path: certFile });
-  fs.writeFileSync(keyFile, key, { mode: 0o600 });
-  logger.info('wrote the private key of the self-signed certificate', { path: keyFile });
-  return { certFile, keyFile };
+  return files;
 }
 
 async function selfSign(

@@ -348,7 +348,8 @@ test('gzip requests are inflated up to the limit', async () => {
   });
   client.send(headersFrame(9, to('Echo')), frame(FrameType.Data, 1, 9, grpcMessage(message, 1)));
   expect(await client.status(9)).toMatchObject({
-    'grpc-message': 'grpc: compressed flag set with identity or empty encoding',
+    'grpc-message':
+      'the message has the compressed flag 1; use 0, or 1 with the header grpc-encoding: gzip',
   });
   client.close();
 });
@@ -410,9 +411,9 @@ test.each<[string, HeaderPair[], Record<string, string>]>([
   [
     'a path without a method',
     to('Echo').map(([key, value]) => [key, key === ':path' ? '/x' : value]),
-    { 'grpc-status': '12', 'grpc-message': 'malformed method name: "/x"' },
+    { 'grpc-status': '12', 'grpc-message': 'the path "/x" is not /SERVICE/METHOD' },
   ],
-])('%s gets the same response as from grpc-go', async (_name, head, expected) => {
+])('%s gets the status that gRPC clients expect', async (_name, head, expected) => {
   await start();
   const client = await RawClient.open(fixture.port);
   client.send(headersFrame(1, head, true));
@@ -426,7 +427,7 @@ test('an undecodable message results in Internal', async () => {
   client.send(headersFrame(1, REQUEST), messageFrame(1, Buffer.from([0x0a, 0xff])));
   const status = await client.status(1);
   expect(status?.['grpc-status']).toBe('13');
-  expect(status?.['grpc-message']).toMatch(/^grpc: error unmarshalling request: /);
+  expect(status?.['grpc-message']).toMatch(/^the request is not a valid protobuf message/);
   client.close();
 });
 

@@ -9,9 +9,7 @@ import type { HttpAccess } from './http/access.ts';
 import type { HttpHandler } from './http/exchange.ts';
 import type { SlowCallFields } from './slow-calls.ts';
 
-/**
- * How far a gRPC message may exceed --max-request-bytes (etcd: embed/config.go, grpcOverheadBytes).
- */
+/** How far a gRPC message may exceed --max-request-bytes. */
 export const grpcOverheadBytes = 512 * 1024;
 
 export interface RpcServerOptions {

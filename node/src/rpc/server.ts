@@ -65,7 +65,7 @@ interface AcceptedSocket {
 }
 
 const PREFACE_TIMEOUT_MS = 30_000;
-/** TCP keepalive as in etcd (client/pkg/transport/keepalive_listener.go). */
+/** TCP keepalive as in etcd. */
 const SOCKET_OPTIONS = { noDelay: true, keepAlive: true, keepAliveInitialDelay: 30_000 } as const;
 
 export class RpcServer {
@@ -131,7 +131,7 @@ export class RpcServer {
       streamWindowBytes: 64 * 1024,
       connectionWindowBytes: 4 * 1024 * 1024,
       maxHeaderListBytes: options.maxHeaderListBytes ?? 64 * 1024,
-      // As in grpc-go (server.go, MaxConcurrentStreams).
+      // gRPC clients queue their calls above this limit.
       maxConcurrentStreams: maxConcurrentStreams === 0 ? 0xffff_ffff : maxConcurrentStreams,
       pauseBytes: 1024 * 1024,
       keepaliveMinTimeMs: options.keepaliveMinTimeMs ?? 5000,

@@ -1,4 +1,4 @@
-// Logs slow calls (etcd: logUnaryRequestStats in server/etcdserver/api/v3rpc/interceptor.go).
+// Logs slow calls.
 import type { CallContext } from '../base/call.ts';
 import { durationText } from '../base/humanize.ts';
 import type { Logger } from '../base/logger.ts';

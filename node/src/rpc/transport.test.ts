@@ -202,7 +202,7 @@ test('without an HTTP handler, a non-gRPC request gets the same response as from
     ':status': '415',
     'content-type': 'application/grpc',
     'grpc-status': '3',
-    'grpc-message': 'invalid gRPC request content-type "text/plain"',
+    'grpc-message': 'the content-type must be application/grpc, not "text/plain"',
   });
   client.close();
 });

@@ -1,4 +1,4 @@
-// Starts and stops a member's components in the correct order (etcd: server/embed/etcd.go).
+// Starts and stops a member's components in the correct order.
 import { formatId, type Logger, type World } from '../base/index.ts';
 import type { ClusterMember } from '../apply/index.ts';
 import { healthService, HealthStatus } from '../api/index.ts';

@@ -1,6 +1,5 @@
 // TLS for the client and peer ports, from one of three sources: certificate files that are reloaded
-// when they change, self-signed certificates (etcd: client/pkg/transport/listener.go), or a live
-// policy (--tls-dir).
+// when they change, self-signed certificates, or a live policy (--tls-dir).
 import type { LookupFunction } from 'node:net';
 import { join } from 'node:path';
 import type { SecureContext } from 'node:tls';

@@ -1,6 +1,6 @@
-// Certificate revocation lists. As in etcd (client/pkg/transport/listener_tls.go, checkCRL), only
-// serial numbers are compared: an expired list still revokes its certificates and rejects no
-// others. docs/design/dependencies.md explains why this does not use `@peculiar/x509`.
+// Certificate revocation lists. As in etcd, only serial numbers are compared: an expired list still
+// revokes its certificates and rejects no others. docs/design/dependencies.md explains why this
+// does not use `@peculiar/x509`.
 import type { X509Certificate } from 'node:crypto';
 import { contentOf, INTEGER, SEQUENCE, valuesIn } from '../platform/x509/der.ts';
 

@@ -93,9 +93,16 @@ test('a self-signed pair is created once, lists its hosts, and works', async () 
   expect(certificate.subject).toBe('O=etcd');
   expect(fs.statSync(made.keyFile).mode & 0o777).toBe(0o600);
   expect(await servedSerial(watch(made.certFile, made.keyFile))).toBe(serialOf(made.certFile));
-  await expect(
-    ensureSelfSigned(directory, { hosts: [], validityYears: 0, forClients: false }, logger),
-  ).rejects.toThrow('selfSignedCertValidity is invalid');
+});
+
+test('a self-signed pair that lacks a file is issued again', async () => {
+  const { certFile, keyFile } = await issue('own');
+  for (const lost of [certFile, keyFile]) {
+    const before = serialOf(certFile);
+    fs.rmSync(lost);
+    await issue('own');
+    expect(await servedSerial(watch(certFile, keyFile))).not.toBe(before);
+  }
 });
 
 test('a client cannot renegotiate', async () => {
@@ -220,13 +227,15 @@ test('versions and cipher suites are translated, or rejected with etcd’s messa
   const both = parseTlsSettings('', '', ['TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384']);
   expect(both.ciphers).toMatch(/^ECDHE-ECDSA-AES256-GCM-SHA384:TLS_AES_/);
   expect(() => parseTlsSettings('TLS1.1', '', [])).toThrow(
-    'unexpected TLS version "TLS1.1" (must be one of: TLS1.2, TLS1.3)',
+    'the TLS version "TLS1.1" is not supported; use TLS1.2 or TLS1.3',
   );
   expect(() => parseTlsSettings('TLS1.3', 'TLS1.2', [])).toThrow(
-    'min version (TLS1.3) is greater than max version (TLS1.2)',
+    '--tls-min-version=TLS1.3 and --tls-max-version=TLS1.2 allow no version',
   );
   expect(() => parseTlsSettings('TLS1.3', '', ['TLS_AES_128_GCM_SHA256'])).toThrow(
-    'cipher suites cannot be configured when only TLS1.3 is enabled',
+    '--cipher-suites applies only to TLS 1.2',
   );
-  expect(() => parseTlsSettings('', '', ['NULL'])).toThrow('unexpected TLS cipher suite "NULL"');
+  expect(() => parseTlsSettings('', '', ['NULL'])).toThrow(
+    '--cipher-suites: "NULL" is not a known suite',
+  );
 });

@@ -1,8 +1,7 @@
-// Serves watchers that are behind (etcd: syncWatchers in storage/mvcc/watchable_store.go). Each
-// step reads one batch starting at the first watcher's revision, serves every watcher whose
-// revision is in that batch, and moves them to the back of the queue. Every watcher therefore makes
-// progress, and watchers at the same revision stay together. A very large revision takes several
-// steps and is delivered after the last one.
+// Serves watchers that are behind. Each step reads one batch starting at the first watcher's
+// revision, serves every watcher whose revision is in that batch, and moves them to the back of the
+// queue. Every watcher therefore makes progress, and watchers at the same revision stay together. A
+// very large revision takes several steps and is delivered after the last one.
 import { assert } from '../base/assert.ts';
 import { latin1FromBytes } from '../base/bytes.ts';
 import { DataLossError } from '../base/errors.ts';

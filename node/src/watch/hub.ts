@@ -1,4 +1,4 @@
-// Delivers the store's events to watchers (etcd: storage/mvcc/watchable_store.go). Each watcher
+// Delivers the store's events to watchers. Each watcher
 // receives every event in its range from its start revision onward, in order and exactly once, with
 // the events of one revision together.
 //

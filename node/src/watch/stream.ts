@@ -14,7 +14,7 @@ const MAX_COMPACTED = 1000;
 /** The watch ID of a response that is not for a specific watcher. */
 export const INVALID_WATCH_ID: WatchId = -1n;
 
-/** A watch request was rejected. `message` is etcd's text (storage/mvcc/watcher.go). */
+/** A watch request was rejected. `message` is etcd's text. */
 export class WatchRejectedError extends Error {
   constructor(message: string) {
     super(message);

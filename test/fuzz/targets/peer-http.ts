@@ -86,7 +86,10 @@ class World {
       info() {},
       warn: (message, fields) => {
         const error = String(fields?.['error']);
-        if (message.endsWith('processing raft message') && !/meant for|EOF|abort/.test(error))
+        if (
+          message.endsWith('Raft message was not delivered') &&
+          !/meant for|EOF|abort/.test(error)
+        )
           this.unexpected.push(error);
       },
       error: (message) => void this.unexpected.push(message),

@@ -60,7 +60,7 @@ describe('keys', () => {
     await ctl('put full 1');
     const { code, stdout, stderr } = await run('put full');
     expect([code, stdout]).toEqual([128, '']);
-    expect(stderr).toContain('put command needs 1 argument and input from stdin or 2 arguments');
+    expect(stderr).toContain('put needs a value');
     expect(await ctl('get full')).toBe('full\n1\n');
     expect(await ctl('put full ')).toBe('OK\n');
     expect(await ctl('get full')).toBe('full\n\n');
@@ -69,8 +69,10 @@ describe('keys', () => {
   test('in a range are deleted immediately with --range, and otherwise after a warning', async () => {
     await Promise.all(['d/a', 'd/b', 'd/c'].map((key) => ctl(`put ${key} 1`)));
     const deletion = start('del d/a d/c');
-    await eventually('the warning', () => deletion.stderr.includes('flag to avoid the delay.\n'));
-    expect(deletion.stderr).toContain('Warning: Keys between "d/a" and "d/c" will be deleted.');
+    await eventually('the warning', () =>
+      deletion.stderr.includes('With --range, there is no wait.\n'),
+    );
+    expect(deletion.stderr).toContain('Warning: deleting all keys from "d/a" up to "d/c"');
     deletion.interrupt();
     expect((await deletion.outcome).stdout).toBe('');
     expect(await ctl('del d/a d/c --range')).toBe('2\n');
@@ -113,9 +115,9 @@ $`,
       ['\nput cut 1\n\n', 3, 'Error: EOF'],
       ['\nput cut 1\n\n ', 3, 'Error: EOF'],
       ['', 3, 'Error: EOF'],
-      ['mod("cut") = 0\n\nput cut 1\n\n\n', 3, 'malformed comparison: mod("cut") = 0'],
-      ['\nput cut 1\nputt cut 1\n\n\n', 3, 'invalid txn request: putt cut 1'],
-      ['\nput cut\n\n\n', 128, 'put command needs 1 argument'],
+      ['mod("cut") = 0\n\nput cut 1\n\n\n', 3, 'invalid line in the transaction: mod("cut") = 0'],
+      ['\nput cut 1\nputt cut 1\n\n\n', 3, 'invalid line in the transaction: putt cut 1'],
+      ['\nput cut\n\n\n', 128, 'put needs a value'],
     ];
     const outcomes = await Promise.all(cases.map(([input]) => run('txn', input)));
     outcomes.forEach(({ code, stdout, stderr }, i) => {
@@ -268,7 +270,7 @@ describe('the cluster', () => {
     );
     const several = await run('snapshot save other.db');
     expect(several.code).toBe(128);
-    expect(several.stderr).toContain('must be requested to one selected node');
+    expect(several.stderr).toContain('give --endpoints a single URL');
   });
 
   test('reports a downgrade in progress', async () => {
@@ -315,15 +317,15 @@ test('errors are reported on standard error and in the exit status', async () =>
   const cases: [string, number, string][] = [
     ['put --lease=77 x y', 1, 'Error: etcdserver: requested lease not found'],
     ['member remove abc', 1, 'Error: etcdserver: member not found'],
-    ['member promote zz', 128, 'expecting ID in Hex'],
+    ['member promote zz', 128, 'invalid member ID "zz"'],
     ['get', 128, 'get command needs one argument as key'],
     ['put a b -w xml', 4, 'simple, json, fields, protobuf, table'],
-    ['put refused 1 -w table', 4, 'Error: table not supported as output format'],
-    ['get refused -w table', 4, 'Error: table not supported as output format'],
-    ['user list -w fields', 4, 'Error: fields not supported as output format'],
-    ['get a --print-value-only -w json', 128, 'only for `--write-out=simple`'],
-    ['check perf --load huge', 4, 'unknown load option huge'],
-    ['watch a --', 128, 'found separator --, but no commands'],
+    ['put refused 1 -w table', 4, 'Error: this command has no table output'],
+    ['get refused -w table', 4, 'Error: this command has no table output'],
+    ['user list -w fields', 4, 'Error: this command has no fields output'],
+    ['get a --print-value-only -w json', 128, '--print-value-only has no effect with -w'],
+    ['check perf --load huge', 4, '--load=huge is not a known size'],
+    ['watch a --', 128, 'nothing follows --'],
     ['get a --no-such-flag', 128, 'no-such-flag'],
     ['get a --cert=', 128, '--cert and --key must be used together'],
     ['txn surplus', 128, 'txn'],

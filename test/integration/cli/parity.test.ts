@@ -262,9 +262,7 @@ describe.skipIf(etcdctl === undefined || etcd === undefined)('together with etcd
     ours.input.end();
     const { code, stderr } = await ours.ended;
     expect(code).toBe(3);
-    expect(stderr).toMatch(
-      /^Invalid command sail .*\nInvalid command watch w\/ .*\nError: .*EOF\n$/,
-    );
+    expect(stderr).toMatch(/^Ignored "sail.*\nIgnored "watch w\/.*\nError: .*\(EOF\).*\n$/);
   });
 
   test('a mirror copies existing keys and follows changes', async () => {

@@ -1,19 +1,24 @@
-// RangeStream: sends a range in chunks, built from stored bytes as in read.ts (etcd: rangeStream in
-// server/etcdserver/v3_server.go).
+// RangeStream: sends a range as a series of messages of bounded size, so that neither side holds all
+// of it. Keys are read in pages, and their stored bytes are copied into chunks as in read.ts.
 import { executeRange } from '../../apply/index.ts';
 import {
-  EMPTY_BYTES,
-  runToCompletion,
   concatBytes,
   type CallContext,
   type ResponseStream,
+  type Steps,
 } from '../../base/index.ts';
 import type { EncodedSink } from '../../storage/index.ts';
 import { KeyValue } from '../../wire/gen/kv.ts';
-import { SortTarget, type RangeRequest, type RangeStreamResponse } from '../../wire/gen/rpc.ts';
+import {
+  RangeResponse,
+  SortTarget,
+  type RangeRequest,
+  type RangeStreamResponse,
+} from '../../wire/gen/rpc.ts';
 import {
   Writer,
   decode,
+  encode,
   encodedMessage,
   varintSize,
   type EncodedMessage,
@@ -22,64 +27,101 @@ import { headerOf, type MemberApi } from '../member-api.ts';
 import { RangeResponseBuilder } from './response-builder.ts';
 import { readPlain } from './read.ts';
 
-const FIRST_CHUNK_KEYS = 10;
+type Responses = ResponseStream<RangeStreamResponse | EncodedMessage>;
+
+/** Well below the 4 MiB that gRPC clients accept by default. */
+const MAX_CHUNK_BYTES = 1024 * 1024;
+/** A stream holds the revisions of one page while it waits for its client. */
+export const PAGE_KEYS = 8192;
 /** RangeStreamResponse.range_response: field 1, length-delimited. */
 const RANGE_RESPONSE_TAG = 10;
 
 /**
- * Sends a range in chunks of about maxRequestBytes, all at the same revision. The last chunk
- * carries the header, the count of the whole range, and whether more keys follow the limit.
+ * Sends a range in chunks, all at the same revision. The last chunk carries the header, the count
+ * of the whole range, and whether more keys follow the limit.
  */
 export async function streamRange(
   member: MemberApi,
   request: RangeRequest,
   call: CallContext,
-  responses: ResponseStream<RangeStreamResponse | EncodedMessage>,
+  responses: Responses,
 ): Promise<void> {
+  const { store } = member;
   if (request.countOnly || request.sortTarget !== SortTarget.KEY) {
-    // Other sort orders need the whole range at once. etcd sorts each chunk separately, which loses
-    // keys between chunks.
-    const rangeResponse = { ...executeRange(member.store, request), header: headerOf(member) };
+    // Other sort orders need the whole range at once.
+    const rangeResponse = { ...executeRange(store, request), header: headerOf(member) };
     responses.send({ rangeResponse });
     return;
   }
-  const totalLimit = request.limit > 0 ? request.limit : Infinity;
-  const headerRevision = member.store.revision;
-  const revision = request.revision > 0 ? request.revision : headerRevision;
-  const chunk = { ...request, revision, limit: Math.min(FIRST_CHUNK_KEYS, totalLimit) };
-  let sent = 0;
-  while (!call.canceled) {
-    // The count includes this chunk's keys and all later ones.
-    const count = member.store.count(chunk.key, chunk.rangeEnd, revision);
-    const more = count > chunk.limit;
-    const isLast = !more || sent + chunk.limit === totalLimit;
-    // No pool is used, because a stream is not notified when each message has been written.
-    const response = new RangeResponseBuilder(
-      isLast ? headerOf(member, headerRevision) : undefined,
-    );
-    chunk.key = readInto(response, member, chunk);
-    const { parts, sizeBytes } = response.finish(isLast && more, isLast ? sent + count : 0);
-    if (!responses.send(encodedMessage([prefixOf(sizeBytes), ...parts]))) await responses.drained();
-    if (isLast) return;
-    sent += chunk.limit;
-    const limit = nextLimit(chunk.limit, sizeBytes, member.maxRequestBytes);
-    chunk.limit = Math.min(limit, totalLimit - sent);
+  const { revision } = store;
+  const chunks = new Chunks(responses, Math.min(member.maxRequestBytes, MAX_CHUNK_BYTES));
+  const pages = readPages(store, request.revision > 0 ? request : { ...request, revision }, chunks);
+  let step = pages.next();
+  for (; step.done !== true; step = pages.next()) {
+    if (chunks.isBlocked) await chunks.drained();
+    if (call.canceled) return;
+  }
+  const count = step.value;
+  const more = request.limit > 0 && count > request.limit;
+  chunks.send(encode(RangeResponse, { header: headerOf(member, revision), kvs: [], more, count }));
+  if (chunks.isBlocked) await chunks.drained();
+}
+
+/** Passes the keys to `sink`, up to the request's limit. Returns the count of the whole range. */
+function* readPages(
+  store: MemberApi['store'],
+  request: RangeRequest,
+  sink: EncodedSink,
+): Steps<number> {
+  let { key } = request;
+  const add: EncodedSink['add'] = (encoded, following) => {
+    sink.add(encoded, following);
+    if (following === 0) key = concatBytes([decode(KeyValue, encoded).key, Uint8Array.of(0)]);
+  };
+  const wanted = request.limit > 0 ? request.limit : Infinity;
+  for (let read = 0; ; read += PAGE_KEYS) {
+    const limit = Math.min(wanted - read, PAGE_KEYS);
+    const count = read + (yield* readPlain(store, { ...request, key, limit }, { add }));
+    if (read + limit >= Math.min(count, wanted)) return count;
+    yield;
   }
 }
 
-/** Returns the key that immediately follows the chunk's last key. */
-function readInto(
-  response: RangeResponseBuilder,
-  { store }: MemberApi,
-  chunk: RangeRequest,
-): Uint8Array {
-  let next: Uint8Array = EMPTY_BYTES;
-  const add: EncodedSink['add'] = (encoded, following) => {
-    response.add(encoded, following);
-    if (following === 0) next = concatBytes([decode(KeyValue, encoded).key, Uint8Array.of(0)]);
-  };
-  runToCompletion(readPlain(store, chunk, { add }));
-  return next;
+/** Collects keys, and sends them whenever the next one would exceed the budget. */
+class Chunks implements EncodedSink {
+  /** Whether the client must read before more keys are added. */
+  isBlocked = false;
+  private readonly responses: Responses;
+  private readonly budgetBytes: number;
+  // No pool is used, because a stream is not notified when each message has been written.
+  private chunk = new RangeResponseBuilder(undefined);
+  private usedBytes = 0;
+
+  constructor(responses: Responses, budgetBytes: number) {
+    this.responses = responses;
+    this.budgetBytes = budgetBytes;
+  }
+
+  add(encoded: Uint8Array, following: number): void {
+    if (this.usedBytes > 0 && this.usedBytes + encoded.length > this.budgetBytes) this.send();
+    this.chunk.add(encoded, following);
+    this.usedBytes += encoded.length;
+  }
+
+  /** @param otherFields encoded fields of the RangeResponse. Protobuf allows them in any order. */
+  send(otherFields?: Uint8Array): void {
+    const { parts, sizeBytes } = this.chunk.finish(false, 0);
+    const prefix = prefixOf(sizeBytes + (otherFields?.length ?? 0));
+    const head = otherFields === undefined ? [prefix] : [prefix, otherFields];
+    this.isBlocked = !this.responses.send(encodedMessage([...head, ...parts]));
+    this.chunk = new RangeResponseBuilder(undefined);
+    this.usedBytes = 0;
+  }
+
+  async drained(): Promise<void> {
+    await this.responses.drained();
+    this.isBlocked = false;
+  }
 }
 
 function prefixOf(sizeBytes: number): Uint8Array {
@@ -87,10 +129,4 @@ function prefixOf(sizeBytes: number): Uint8Array {
   writer.varint(RANGE_RESPONSE_TAG);
   writer.varint(sizeBytes);
   return writer.bytes;
-}
-
-/** Doubles or halves the limit if the chunk missed the target size by more than a factor of two. */
-function nextLimit(limit: number, sizeBytes: number, targetBytes: number): number {
-  if (sizeBytes < targetBytes / 2) return limit * 2;
-  return sizeBytes > targetBytes * 2 ? Math.max(1, Math.floor(limit / 2)) : limit;
 }

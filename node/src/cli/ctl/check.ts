@@ -85,11 +85,12 @@ function command(name: string, experiment: Experiment, summary: string): Command
 async function conduct(experiment: Experiment, flags: Flags): Promise<void> {
   const [load, prefix] = [flags.text('load'), flags.text('prefix')];
   const size = SIZES.find(({ name, short }) => load === name || load === short);
-  if (size === undefined) throw new UnsupportedError(`unknown load option ${load}`);
+  if (size === undefined)
+    throw new UnsupportedError(`--load=${load} is not a known size; use s, m, l or xl`);
   const { lines, passed } = await withClient(flags, async (client) => {
     if ((await client.count(prefix, { prefix: true })) > 0)
       throw new InputError(
-        `prefix ${quoted(prefix)} has keys. Delete with 'del --prefix ${prefix}' first`,
+        `prefix ${quoted(prefix)} is in use, and the check would delete its keys; choose another --prefix`,
       );
     return experiment(size, flags).finally(() => reclaim(client, flags));
   });

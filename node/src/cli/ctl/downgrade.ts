@@ -35,7 +35,7 @@ function downgradeRunner(name: string, action: number, ...parameters: string[]):
   return inFormats(['json', 'protobuf'], async (args: readonly string[], flags: Flags) => {
     const [version = ''] = exactly(args, `downgrade ${name}`, ...parameters);
     if (parameters.length > 0 && version === '')
-      throw new UsageError('target version not provided');
+      throw new UsageError('the target version is empty; give a version such as 3.6');
     const method = MaintenanceService.downgrade;
     const response = await unaryCall(flags, method, { action, version });
     printResponse(flags, {

@@ -23,18 +23,20 @@ async function elect(args: readonly string[], flags: Flags): Promise<void> {
   const [name, proposal, ...more] = args;
   if (name === undefined || more.length > 0)
     throw new UsageError(
-      'elect takes one election name argument and an optional proposal argument',
+      'elect needs <election-name> <proposal> to campaign, or --listen <election-name> to observe',
     );
   const listens = flags.bool('listen');
   if (listens !== (proposal === undefined))
     throw new UsageError(
-      listens ? 'proposal given but -l is set' : 'no proposal argument but -l not set',
+      listens
+        ? '--listen only observes the election; remove the proposal or the flag'
+        : 'elect needs a proposal to campaign with; add one, or observe with --listen',
     );
   await withTenure(flags, 0, async ({ client, session, signal, hold }) => {
     const election = new Election(session, name);
     if (proposal !== undefined) {
       const leadership = await election.campaign(proposal, { signal, timeoutMs: Infinity });
-      await hold(leadership.key, { expired: 'elect: session expired' });
+      await hold(leadership.key, 'leadership');
       return leadership.resign();
     }
     try {
@@ -42,7 +44,7 @@ async function elect(args: readonly string[], flags: Flags): Promise<void> {
         const { header } = await client.range(leader.key, { countOnly: true });
         showRange(flags, RangeResponse.create({ header, kvs: [leader] }));
       }
-      throw new Error('elect: observer lost');
+      throw new Error('the watch of the election was closed; run the command again');
     } catch (error) {
       // An interruption is how a listener normally exits.
       if (!signal.aborted) throw error;

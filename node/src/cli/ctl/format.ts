@@ -46,7 +46,9 @@ export function inFormats(formats: readonly Format[], run: Command['run']): Comm
   return async (args, flags, afterDashes) => {
     const format = formatOf(flags);
     if (format !== 'simple' && !formats.includes(format))
-      throw new UnsupportedError(`${format} not supported as output format`);
+      throw new UnsupportedError(
+        `this command has no ${format} output; omit --write-out, or see --help`,
+      );
     await run(args, flags, afterDashes);
   };
 }

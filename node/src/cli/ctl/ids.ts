@@ -5,7 +5,9 @@ import { UsageError } from '../../command-line/errors.ts';
 export function leaseIdOf(text: string): bigint {
   const [, sign, digits] = /^([+-]?)([0-9a-fA-F]{1,16})$/.exec(text) ?? [];
   if (digits === undefined) {
-    throw new UsageError(`bad lease ID ${JSON.stringify(text)}, expecting ID in Hex`);
+    throw new UsageError(
+      `invalid lease ID ${JSON.stringify(text)}: use the hexadecimal ID that "lease list" prints`,
+    );
   }
   return BigInt.asIntN(64, BigInt(`0x${digits}`) * (sign === '-' ? -1n : 1n));
 }
@@ -13,7 +15,9 @@ export function leaseIdOf(text: string): bigint {
 /** @throws UsageError */
 export function memberIdOf(text: string): bigint {
   if (!/^[0-9a-fA-F]{1,16}$/.test(text)) {
-    throw new UsageError(`bad member ID arg (${JSON.stringify(text)}), expecting ID in Hex`);
+    throw new UsageError(
+      `invalid member ID ${JSON.stringify(text)}: use the hexadecimal ID that "member list" prints`,
+    );
   }
   return BigInt(`0x${text}`);
 }

@@ -16,18 +16,15 @@ const NOTHING = new Uint8Array();
 export function keyRangeOf(command: string, args: readonly Uint8Array[], flags: Flags): KeyRange {
   const [key, rangeEnd, ...more] = args;
   if (key === undefined || more.length > 0) {
-    throw new UsageError(
-      `${command} command needs one argument as key and an optional argument as range_end`,
-    );
+    throw new UsageError(`${command} needs one or two arguments: <key> [range_end]`);
   }
   const prefix = flags.bool('prefix');
   const fromKey = flags.bool('from-key');
-  if (prefix && fromKey)
-    throw new UsageError('`--prefix` and `--from-key` cannot be set at the same time, choose one');
+  if (prefix && fromKey) throw new UsageError('use only one of --prefix and --from-key');
   if (!prefix && !fromKey) return { key, rangeEnd: rangeEnd ?? NOTHING };
   if (rangeEnd !== undefined)
     throw new UsageError(
-      'too many arguments, only accept one argument when `--prefix` or `--from-key` is set',
+      `--${prefix ? 'prefix' : 'from-key'} sets the end of the range; remove the second key or the flag`,
     );
   if (key.length === 0) return { key: ZERO, rangeEnd: ZERO };
   return { key, rangeEnd: prefix ? prefixEnd(key) : ZERO };

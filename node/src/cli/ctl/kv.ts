@@ -78,9 +78,11 @@ async function get(args: readonly string[], flags: Flags): Promise<void> {
   const valueOnly = flags.bool('print-value-only');
   // etcdctl allows it only with `fields`.
   if (request.countOnly && format !== 'fields' && format !== 'json')
-    throw new UsageError('--count-only is only for `--write-out=fields` and `--write-out=json`');
+    throw new UsageError(
+      'this output format has no count; use --count-only with -w fields or -w json',
+    );
   if (valueOnly && format !== 'simple')
-    throw new UsageError('print-value-only is only for `--write-out=simple`');
+    throw new UsageError(`--print-value-only has no effect with -w ${format}; remove one of them`);
   const response = flags.bool('stream')
     ? await streamed(flags, request)
     : await unaryCall(flags, KVService.range, request, 'repeatable');
@@ -146,7 +148,7 @@ async function compact(args: readonly string[], flags: Flags): Promise<void> {
   const [text = ''] = exactly(args, 'compaction', '<revision>');
   const revision = Number(text);
   if (!/^\+?\d+$/.test(text) || !Number.isSafeInteger(revision))
-    throw new UsageError(`invalid revision ${JSON.stringify(text)}`);
+    throw new UsageError(`invalid revision ${JSON.stringify(text)}: it must be a whole number`);
   await unaryCall(flags, KVService.compact, { revision, physical: flags.bool('physical') });
   print(`compacted revision ${revision}\n`);
 }

@@ -65,7 +65,10 @@ export const LEASE_COMMANDS: readonly Command[] = [
 
 async function grant(args: readonly string[], flags: Flags): Promise<void> {
   const [text = ''] = exactly(args, 'lease grant', '<ttl>');
-  if (!/^[+-]?\d+$/.test(text)) throw new UsageError(`bad TTL (${JSON.stringify(text)})`);
+  if (!/^[+-]?\d+$/.test(text))
+    throw new UsageError(
+      `invalid TTL ${JSON.stringify(text)}: it must be a whole number of seconds`,
+    );
   const response = await unaryCall(flags, LeaseService.leaseGrant, { ttl: Number(text) }).catch(
     failedTo('grant'),
   );

@@ -27,11 +27,11 @@ export const LOCK_COMMANDS: readonly Command[] = [
 async function lock(args: readonly string[], flags: Flags): Promise<void> {
   const [name, ...command] = args;
   if (name === undefined)
-    throw new UsageError('lock takes a lock name argument and an optional command to execute');
+    throw new UsageError('lock needs a name: lock <lockname> [command arguments…]');
   await withTenure(flags, flags.number('ttl'), async ({ client, session, signal, hold }) => {
     const held = await new Mutex(session, name).lock({ signal, timeoutMs: Infinity });
     if (command.length > 0) await runHolding(client, held.key, command);
-    else await hold(held.key, { expired: 'session expired', missing: 'lock lost on init' });
+    else await hold(held.key, 'the lock');
     await held.release();
   });
 }

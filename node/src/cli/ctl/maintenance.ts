@@ -64,7 +64,7 @@ async function saveSnapshot(args: readonly string[], flags: Flags): Promise<void
   const [path = ''] = exactly(args, 'snapshot save', '<filename>');
   const endpoints = await endpointsOf(flags);
   if (endpoints.length > 1 && flags.isGiven('endpoints'))
-    throw new UsageError('snapshot must be requested to one selected node, not multiple ones');
+    throw new UsageError('a snapshot is read from one member; give --endpoints a single URL');
   const endpoint = await firstReachable(flags, endpoints);
   const work = async (client: Client): Promise<string> => {
     const { storageVersion, dbSize } = await client.maintenance.status(endpoint);

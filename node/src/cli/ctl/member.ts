@@ -69,7 +69,7 @@ async function add(args: readonly string[], flags: Flags): Promise<void> {
   const [name = '', ...more] = args;
   const misplaced = more.find((one) => /^https?:/i.test(one));
   if (misplaced !== undefined)
-    throw new UsageError(`too many arguments, did you mean --peer-urls=${misplaced}?`);
+    throw new UsageError(`member add takes only a name; pass the URL as --peer-urls=${misplaced}`);
   exactly(args, 'member add', '<name>');
   const request = { peerUrls: peerUrls(flags), isLearner: flags.bool('learner') };
   const response = await unaryCall(flags, ClusterService.memberAdd, request);
@@ -198,6 +198,9 @@ function withHexIds(value: unknown): unknown {
 
 function peerUrls(flags: Flags): string[] {
   const urls = flags.list('peer-urls');
-  if (urls.length === 0) throw new UsageError('member peer urls not provided');
+  if (urls.length === 0)
+    throw new UsageError(
+      '--peer-urls is required; set it to the URLs at which the other members reach this one',
+    );
   return urls;
 }

@@ -79,9 +79,7 @@ function renaming(flags: Flags): Rename {
   const [prefix, given] = [flags.text('prefix'), flags.text('dest-prefix')];
   const isLeftOut = flags.bool('no-dest-prefix');
   if (isLeftOut && given !== '')
-    throw new UsageError(
-      '`--dest-prefix` and `--no-dest-prefix` cannot be set at the same time, choose one',
-    );
+    throw new UsageError('use only one of --dest-prefix and --no-dest-prefix');
   const { length } = Buffer.from(prefix);
   const replacement = Buffer.from(isLeftOut ? '' : given || prefix);
   return (key) => Buffer.concat([replacement, key.subarray(length)]);

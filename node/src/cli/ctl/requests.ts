@@ -87,10 +87,7 @@ const TARGETS = {
 
 export function getRequest(args: readonly Uint8Array[], flags: Flags): RangeRequest {
   const [keysOnly, countOnly] = [flags.bool('keys-only'), flags.bool('count-only')];
-  if (keysOnly && countOnly)
-    throw new UsageError(
-      '`--keys-only` and `--count-only` cannot be set at the same time, choose one',
-    );
+  if (keysOnly && countOnly) throw new UsageError('use only one of --keys-only and --count-only');
   return RangeRequest.create({
     ...keyRangeOf('get', args, flags),
     ...sortOf(flags),
@@ -163,7 +160,7 @@ export async function putRequest(
   const ignoreValue = flags.bool('ignore-value');
   if (key === undefined || more.length > 0 || (ignoreValue && given !== undefined)) {
     throw new UsageError(
-      'put command needs 1 argument and input from stdin or 2 arguments; with --ignore-value, pass only the key',
+      'put needs <key> <value>, or only <key> with --ignore-value or a value on standard input',
     );
   }
   const request = PutRequest.create({
@@ -178,7 +175,7 @@ export async function putRequest(
   // Otherwise an unset shell variable would silently clear the value.
   if (given === undefined && request.value.length === 0) {
     throw new UsageError(
-      `put command needs 1 argument and input from stdin or 2 arguments: stdin is empty. To write an empty value, use: put ${quoted(key)} ""`,
+      `put needs a value, but there is no second argument and standard input is empty. To write an empty value, use: put ${quoted(key)} ""`,
     );
   }
   return request;
@@ -193,7 +190,7 @@ export async function deleteRequest(
   const [key = '', rangeEnd] = args;
   if (rangeEnd !== undefined && !flags.bool('range')) {
     process.stderr.write(
-      `Warning: Keys between ${quoted(key)} and ${quoted(rangeEnd)} will be deleted. Please interrupt the command within next 2 seconds to cancel. You can provide \`--range\` flag to avoid the delay.\n`,
+      `Warning: deleting all keys from ${quoted(key)} up to ${quoted(rangeEnd)} in ${TIME_TO_INTERRUPT_MS / 1000} seconds. Press Ctrl-C to cancel. With --range, there is no wait.\n`,
     );
     await setTimeout(TIME_TO_INTERRUPT_MS);
   }

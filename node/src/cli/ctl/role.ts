@@ -130,7 +130,7 @@ async function grant([name = '', type = '', ...range]: readonly string[], flags:
   requireText([name]);
   const permType = { READ: 0, WRITE: 1, READWRITE: 2 }[type.toUpperCase()];
   if (permType === undefined)
-    throw new UsageError(`invalid permission type: ${type}; use read, write or readwrite`);
+    throw new UsageError(`${type} is not a permission; use read, write or readwrite`);
   const perm = { permType, ...rangeOf('role grant-permission', range, flags) };
   await makeChange(flags, AuthService.roleGrantPermission, { name, perm }, `Role ${name} updated`);
 }

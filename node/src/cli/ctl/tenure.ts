@@ -10,8 +10,8 @@ export interface Tenure {
   readonly session: Session;
   /** Aborted when the command is interrupted. */
   readonly signal: AbortSignal;
-  /** Prints the key and waits for an interruption. @throws Error with one of the given messages */
-  hold(key: string, errors: { readonly expired: string; readonly missing?: string }): Promise<void>;
+  /** Prints the key and waits for an interruption. @throws Error if `what` is lost */
+  hold(key: string, what: 'the lock' | 'leadership'): Promise<void>;
 }
 
 /** The session's keys are deleted however `work` ends. @param ttl the default applies unless positive */
@@ -23,12 +23,13 @@ export function withTenure(
   const signal = interruption();
   return withClient(flags, async (client) => {
     const session = await client.session(ttl > 0 ? { ttl } : {});
-    const hold: Tenure['hold'] = async (key, { expired, missing }) => {
+    const hold: Tenure['hold'] = async (key, what) => {
       const response = await getKey(client, key);
-      if (missing !== undefined && response.kvs.length === 0) throw new Error(missing);
+      if (what === 'the lock' && response.kvs.length === 0)
+        throw new Error(`lost ${what}, because the key ${key} was deleted`);
       showRange(flags, response);
       await aborted(AbortSignal.any([signal, session.signal]));
-      if (session.signal.aborted) throw new Error(expired);
+      if (session.signal.aborted) throw new Error(`lost ${what}, because the session expired`);
     };
     try {
       await work({ client, session, signal, hold });

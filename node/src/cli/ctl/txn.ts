@@ -73,6 +73,9 @@ async function readTransaction(withTitles: boolean): Promise<TxnRequest> {
   }
 }
 
+const invalidLine = (line: string, hint: string): InputError =>
+  new InputError(`invalid line in the transaction: ${line}; ${hint}`);
+
 const QUOTED = /"(?:[^"\\]|\\.)*"|`[^`]*`/.source;
 const COMPARISON = new RegExp(`^(\\w+)\\((${QUOTED})\\)\\s*(=|!=|<|>)\\s*(${QUOTED})$`);
 
@@ -82,11 +85,12 @@ function parseCompare(line: string): Compare {
   const [, target = '', quotedKey = '', relation = '', quotedValue = ''] = match ?? [];
   const [key, value] = [unquoted(quotedKey), unquoted(quotedValue)];
   if (key === undefined || value === undefined)
-    throw new InputError(`malformed comparison: ${line}`);
+    throw invalidLine(line, 'write a comparison as in mod("key") > "0", with both quotes');
   const is = relation as Relation; // guaranteed by the pattern
   const text = Buffer.from(value).toString();
   const number = (): number => {
-    if (!/^[+-]?\d+$/.test(text)) throw new InputError(`invalid txn compare request: ${line}`);
+    if (!/^[+-]?\d+$/.test(text))
+      throw invalidLine(line, `${target} is compared with a whole number`);
     return Number(text);
   };
   switch (target) {
@@ -105,20 +109,20 @@ function parseCompare(line: string): Compare {
     case 'lease':
       return compare.lease(key, is, leaseIdOf(text));
     default:
-      throw new InputError(`malformed comparison: ${line} (unknown target ${target})`);
+      throw invalidLine(line, 'compare version, create, mod, value or lease');
   }
 }
 
 async function parseOperation(line: string): Promise<RequestOp> {
   const [command, ...rest] = wordsOf(line);
-  if (rest.length === 0) throw new InputError(`invalid txn compare request: ${line}`);
+  if (rest.length === 0) throw invalidLine(line, 'a request is get, put or del, followed by a key');
   const parse = (specs: readonly FlagSpec[]): [Uint8Array[], Flags] => {
     try {
       const { words, flags } = parseLine(rest, specs);
       return [words.map((word) => Buffer.from(word, 'latin1')), flags];
     } catch (error) {
       if (!(error instanceof UsageError)) throw error;
-      throw new InputError(`invalid txn request: ${line} (${error.message})`);
+      throw invalidLine(line, error.message);
     }
   };
   switch (command) {
@@ -131,6 +135,6 @@ async function parseOperation(line: string): Promise<RequestOp> {
     case 'del':
       return RequestOp.create({ requestDeleteRange: await deleteRequest(...parse(DELETE_FLAGS)) });
     default:
-      throw new InputError(`invalid txn request: ${line}`);
+      throw invalidLine(line, 'a request starts with get, put or del');
   }
 }

@@ -103,7 +103,7 @@ async function newUser(
   if (password !== '') return { name: given, password };
   const [name = '', inline] = splitOnce(given, ':');
   if (inline === undefined) return { name, password: await newPassword(name, flags) };
-  if (name === '') throw new UsageError('empty user name is not allowed');
+  if (name === '') throw new UsageError('the user name is empty; use NAME or NAME:PASSWORD');
   return { name, password: inline };
 }
 

@@ -93,14 +93,14 @@ function parseWatchSpec(
   bytesOf: (word: string) => Uint8Array,
 ): WatchSpec {
   if (command?.length === 0)
-    throw new UsageError('bad number of arguments (found separator --, but no commands)');
+    throw new UsageError('nothing follows --; add the command to run for each event, or remove --');
   const given = args.slice(0, args.length - (command?.length ?? 0)).map(bytesOf);
   const [key, rangeEnd, ...more] = [...keysFromEnvironment(given.length > 0), ...given];
   if (key === undefined || more.length > 0)
-    throw new UsageError('watch needs one argument as key and an optional argument as range_end');
+    throw new UsageError('watch needs one or two arguments: <key> [range_end]');
   const prefix = flags.bool('prefix');
   if (prefix && rangeEnd !== undefined)
-    throw new UsageError('`range_end` and `--prefix` are mutually exclusive');
+    throw new UsageError('--prefix sets the end of the range; remove the second key or the flag');
   const startRevision = flags.number('rev');
   return {
     key,
@@ -119,12 +119,12 @@ function keysFromEnvironment(areGiven: boolean): Uint8Array[] {
   const { key: keyName, rangeEnd: endName } = WATCH_VARIABLES;
   const [key = '', rangeEnd = ''] = [process.env[keyName], process.env[endName]];
   if (key === '' && rangeEnd !== '')
-    throw new UsageError(`${keyName} is empty but got ${endName}=${quoted(rangeEnd)}`);
+    throw new UsageError(
+      `${endName}=${quoted(rangeEnd)} needs the start of the range; set ${keyName} too`,
+    );
   if (key === '') return [];
   if (areGiven)
-    throw new UsageError(
-      `bad number of arguments (found conflicting environment key): unset ${keyName}`,
-    );
+    throw new UsageError(`the key is both an argument and in ${keyName}; remove one of them`);
   return [key, rangeEnd].filter((one) => one !== '').map((one) => Buffer.from(one));
 }
 
@@ -173,7 +173,10 @@ async function watchLines(flags: Flags, client: Client, signal: AbortSignal): Pr
   for (;;) {
     const next = await Promise.race([lines.next(), failed, interrupted]);
     if (next === undefined) return;
-    if (next.done) throw new InputError('error reading watch request line: EOF');
+    if (next.done)
+      throw new InputError(
+        'standard input was closed (EOF); keep it open for as long as the watches should run',
+      );
     const line = next.value;
     try {
       const [command = '', ...rest] = wordsOf(line);
@@ -182,9 +185,9 @@ async function watchLines(flags: Flags, client: Client, signal: AbortSignal): Pr
         const { words, flags: own, afterDashes } = parseLine(rest, WATCH_FLAGS);
         const spec = parseWatchSpec(words, own, afterDashes, (word) => Buffer.from(word, 'latin1'));
         follow(flags, client, spec, signal).catch(fail);
-      } else throw new UsageError('watch and progress supported');
+      } else throw new UsageError('the commands are watch and progress');
     } catch (error) {
-      process.stderr.write(`Invalid command ${line} (${messageOf(error)})\n`);
+      process.stderr.write(`Ignored ${quoted(line)}: ${messageOf(error)}\n`);
     }
   }
 }

@@ -1,5 +1,4 @@
-// Computes HashKV of a database file without modifying it (etcd:
-// etcdutl/etcdutl/hashkv_command.go).
+// Computes HashKV of a database file without modifying it.
 import { concatBytes, NO_LEASE, SILENT_LOGGER, type Clock } from '../../base/index.ts';
 import {
   finderOf,

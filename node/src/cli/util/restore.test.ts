@@ -196,7 +196,7 @@ test('nothing is written if validation fails', async () => {
     [{ snapshot: bad }, 'expected sha256'],
     [{ snapshot: database }, 'snapshot missing hash but --skip-hash-check=false'],
     [{ snapshot: join(directory, 'none') }, 'no such file'],
-    [{ name: 'x' }, "couldn't find local name"],
+    [{ name: 'x' }, 'is not listed in --initial-cluster'],
     [{ advertisePeerUrls: ['http://other:1'] }, '--initial-advertise-peer-urls'],
     [{ initialCluster: 'nonsense' }, '--initial-cluster'],
   ];

@@ -1,5 +1,4 @@
-// Summarizes a snapshot file or a member's database (etcd: etcdutl/snapshot/v3_snapshot.go,
-// Status).
+// Summarizes a snapshot file or a member's database.
 import {
   EMPTY_BYTES,
   LargeSet,

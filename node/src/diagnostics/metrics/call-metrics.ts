@@ -1,5 +1,4 @@
-// gRPC call metrics, with the names used by go-grpc-prometheus and etcd
-// (server/etcdserver/api/v3rpc/metrics.go).
+// gRPC call metrics, with the names used by go-grpc-prometheus and etcd.
 import type { Registry } from 'prom-client';
 import { GrpcStatus, exponentialBounds, bucketIndex } from '../../base/index.ts';
 import { clientVersionText, type CallObserver } from '../../rpc/index.ts';

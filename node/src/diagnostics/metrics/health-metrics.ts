@@ -1,4 +1,4 @@
-// Health check metrics, with etcd's names (server/etcdserver/api/etcdhttp/health.go).
+// Health check metrics, with etcd's names.
 import { Counter, Gauge, type Registry } from 'prom-client';
 import type { HealthObserver } from '../../api/index.ts';
 

@@ -1,4 +1,4 @@
-// Peer connection metrics, with etcd's names (server/etcdserver/api/rafthttp/metrics.go).
+// Peer connection metrics, with etcd's names.
 import { Counter, Gauge, Histogram, type Registry } from 'prom-client';
 import { Distribution, exponentialBounds, formatId, type MemberId } from '../../base/index.ts';
 import type { PeerMetrics, SnapshotOutcome } from '../../peer/index.ts';

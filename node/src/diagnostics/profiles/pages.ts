@@ -64,7 +64,7 @@ async function serveCpu(
     return;
   }
   if (isSamplingCpu) {
-    sendError(responder, 500, 'Could not enable CPU profiling: cpu profiling already in use');
+    sendError(responder, 500, 'another CPU profile is being recorded; retry when it has finished');
     return;
   }
   isSamplingCpu = true;
@@ -83,7 +83,7 @@ async function serveHeap(
   clock: Clock,
 ): Promise<void> {
   if (query.has('seconds')) {
-    sendError(responder, 400, '"seconds" parameter is not supported for this profile type');
+    sendError(responder, 400, 'a heap profile shows one moment; remove the "seconds" parameter');
     return;
   }
   const { all } = await openThreads();

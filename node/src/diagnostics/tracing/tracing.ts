@@ -1,5 +1,5 @@
 // Distributed tracing (--enable-distributed-tracing): exports the same spans as etcd to an
-// OpenTelemetry collector. Loaded only if it is enabled (etcd: server/embed/config_tracing.go).
+// OpenTelemetry collector. Loaded only if it is enabled.
 import type { Registry } from 'prom-client';
 import type { MemberApi, Registration } from '../../api/index.ts';
 import type { Logger, World } from '../../base/index.ts';

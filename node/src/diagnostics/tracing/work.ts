@@ -1,5 +1,4 @@
-// etcd's span names and attributes for each request type (etcd: server/etcdserver/v3_server.go,
-// tracing.go).
+// etcd's span names and attributes for each request type.
 import { isReadOnly } from '../../apply/index.ts';
 import type { InternalRaftRequest } from '../../wire/gen/raft-internal.ts';
 import {

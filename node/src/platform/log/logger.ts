@@ -1,5 +1,4 @@
-// Logs in etcd's zap JSON format: level, ts, caller, msg, then the fields (etcd
-// client/pkg/logutil/zap.go, server/embed/config_logging.go).
+// Logs in etcd's zap JSON format: level, ts, caller, msg, then the fields.
 import { openSync } from 'node:fs';
 import { getCallSites } from 'node:util';
 import { formatId } from '../../base/ids.ts';

@@ -34,7 +34,7 @@ export function matchesHost({ dnsNames, ipAddresses }: CertificateNames, host: s
   });
 }
 
-/** For the `checkServerIdentity` option of a TLS connection. The messages start like Go's. */
+/** For the `checkServerIdentity` option of a TLS connection. Runbooks search for the first message. */
 export function checkServerName(
   host: string,
   certificate: { readonly subjectaltname?: string | undefined },
@@ -45,7 +45,7 @@ export function checkServerName(
   const message =
     valid.length > 0
       ? `x509: certificate is valid for ${valid.join(', ')}, not ${host}`
-      : `x509: certificate is not valid for any names, but wanted to match ${host}. The common name is not used: reissue the certificate with a subject alternative name`;
+      : `x509: the certificate has no subject alternative names, and its common name is not used; reissue it with ${host} as a subject alternative name`;
   return Object.assign(new Error(message), { code: 'ERR_TLS_CERT_ALTNAME_INVALID' });
 }
 

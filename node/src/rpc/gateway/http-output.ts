@@ -1,5 +1,4 @@
-// Writes gateway responses over HTTP: a single object, or one object per line for a stream
-// (grpc-gateway: runtime/handler.go, errors.go).
+// Writes gateway responses over HTTP: a single object, or one object per line for a stream.
 import { GrpcStatus } from '../../base/errors.ts';
 import type { HttpResponder } from '../http/exchange.ts';
 import type { JsonOutput } from './json-call.ts';

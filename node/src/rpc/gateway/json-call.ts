@@ -263,8 +263,9 @@ export class JsonCall implements CallContext, ResponseSink, ResponseStream<unkno
 
 function timeoutIn({ headers }: HttpHead): number | undefined {
   const text = headers['grpc-timeout'];
-  const timeoutMs = text === undefined ? undefined : parseTimeout(text);
-  if (typeof timeoutMs !== 'string') return timeoutMs;
+  if (text === undefined) return undefined;
+  const timeoutMs = parseTimeout(text);
+  if (timeoutMs !== undefined) return timeoutMs;
   throw new StatusError(GrpcStatus.InvalidArgument, `invalid grpc-timeout: ${text}`);
 }
 

@@ -1,9 +1,9 @@
-// Validates request headers and starts the call, with the same checks in the same order as grpc-go
-// (internal/transport/http2_server.go operateHeaders, server.go handleStream).
+// Finds the method for a request's headers and starts the call, or responds with a status.
 import { GrpcStatus } from '../../base/errors.ts';
 import type { Stream, StreamSink } from '../h2/stream.ts';
 import { GrpcCall } from './call.ts';
 import type { CallEnvironment, MethodEntry } from './environment.ts';
+import { canDecompress } from './request-message.ts';
 import { contentSubtype, trailersOnlyBlock } from './status.ts';
 import { parseTimeout } from './timeout.ts';
 
@@ -16,7 +16,19 @@ const DISCARDING_SINK: StreamSink = {
   flushed() {},
 };
 
-const DECODABLE = new Set([undefined, '', 'identity', 'gzip']);
+type Head = Stream['head'];
+
+interface Rejection {
+  readonly status: GrpcStatus;
+  readonly message: string;
+  /** 200 unless the request is not valid gRPC. */
+  readonly httpStatus?: number;
+}
+
+const EXPIRED: Rejection = {
+  status: GrpcStatus.DeadlineExceeded,
+  message: 'context deadline exceeded',
+};
 
 /** The method registry and request router. */
 export class Dispatcher {
@@ -41,68 +53,57 @@ export class Dispatcher {
   dispatch(stream: Stream): void {
     const { head } = stream;
     const subtype = contentSubtype(head.contentType);
-    if (subtype === undefined) {
-      const shown = JSON.stringify(head.contentType ?? '');
-      const text = `invalid gRPC request content-type ${shown}`;
-      respondWithStatus(stream, '', GrpcStatus.InvalidArgument, text, 415);
-      return;
-    }
+    if (subtype === undefined) return reject(stream, '', notGrpc(head));
     const timeoutMs = head.grpcTimeout === undefined ? undefined : parseTimeout(head.grpcTimeout);
-    if (typeof timeoutMs === 'string') {
-      respondWithStatus(
-        stream,
-        subtype,
-        GrpcStatus.Internal,
-        `malformed grpc-timeout: ${timeoutMs}`,
-        400,
-      );
-    } else if (head.authority === undefined) {
-      const text = 'no host or :authority header present';
-      respondWithStatus(stream, subtype, GrpcStatus.Internal, text, 400);
-    } else if (head.method !== 'POST') {
-      const text = `Received a HEADERS frame with :method ${JSON.stringify(head.method)} which should be POST`;
-      respondWithStatus(stream, subtype, GrpcStatus.Internal, text, 405);
-    } else if (timeoutMs !== undefined && timeoutMs <= 0) {
-      respondWithStatus(stream, subtype, GrpcStatus.DeadlineExceeded, 'context deadline exceeded');
-    } else {
-      this.call(stream, subtype, timeoutMs);
-    }
+    const target =
+      protocolViolation(head, timeoutMs) ?? (timeoutMs === 0 ? EXPIRED : this.methodFor(head));
+    if ('status' in target) reject(stream, subtype, target);
+    else stream.sink = new GrpcCall(this.environment, stream, target, subtype, timeoutMs);
   }
 
-  private call(stream: Stream, subtype: string, timeoutMs: number | undefined): void {
-    const { head } = stream;
-    const entry = this.methods.get(head.path);
-    if (entry === undefined) {
-      respondWithStatus(stream, subtype, GrpcStatus.Unimplemented, this.unknown(head.path));
-      return;
-    }
-    if (!DECODABLE.has(head.grpcEncoding)) {
-      const shown = JSON.stringify(head.grpcEncoding);
-      const text = `grpc: Decompressor is not installed for grpc-encoding ${shown}`;
-      respondWithStatus(stream, subtype, GrpcStatus.Unimplemented, text);
-      return;
-    }
-    const call = new GrpcCall(this.environment, stream, entry, subtype, timeoutMs);
-    stream.sink = call;
+  /** Clients match these texts, to fall back to an older method or to no compression. */
+  private methodFor({ path, grpcEncoding }: Head): MethodEntry | Rejection {
+    const entry = this.methods.get(path);
+    if (entry !== undefined && canDecompress(grpcEncoding)) return entry;
+    const message =
+      entry === undefined
+        ? this.unknownPathText(path)
+        : `grpc: Decompressor is not installed for grpc-encoding ${JSON.stringify(grpcEncoding)}`;
+    return { status: GrpcStatus.Unimplemented, message };
   }
 
-  private unknown(path: string): string {
-    const slash = path.lastIndexOf('/');
-    if (!path.startsWith('/') || slash === 0)
-      return `malformed method name: ${JSON.stringify(path)}`;
-    const service = path.slice(1, slash);
-    if (!this.services.has(service)) return `unknown service ${service}`;
-    return `unknown method ${path.slice(slash + 1)} for service ${service}`;
+  private unknownPathText(path: string): string {
+    const [, service, method] = /^\/(.*)\/([^/]*)$/s.exec(path) ?? [];
+    if (service === undefined) return `the path ${JSON.stringify(path)} is not /SERVICE/METHOD`;
+    return this.services.has(service)
+      ? `unknown method ${method} for service ${service}`
+      : `unknown service ${service}`;
   }
 }
 
-function respondWithStatus(
-  stream: Stream,
-  subtype: string,
-  status: GrpcStatus,
-  message: string,
-  httpStatus = 200,
-): void {
+function notGrpc({ contentType = '' }: Head): Rejection {
+  const message = `the content-type must be application/grpc, not ${JSON.stringify(contentType)}`;
+  return { status: GrpcStatus.InvalidArgument, message, httpStatus: 415 };
+}
+
+/** Checks the headers that gRPC's PROTOCOL-HTTP2.md requires of a request. */
+function protocolViolation(head: Head, timeoutMs: number | undefined): Rejection | undefined {
+  if (head.method !== 'POST') return violation(405, `gRPC requires POST, not ${head.method}`);
+  if (head.authority === undefined)
+    return violation(400, 'the request must name the server in :authority or host');
+  if (head.grpcTimeout === undefined || timeoutMs !== undefined) return undefined;
+  return violation(
+    400,
+    `grpc-timeout must be up to 8 digits and a unit (H, M, S, m, u or n), not ${JSON.stringify(head.grpcTimeout)}`,
+  );
+}
+
+function violation(httpStatus: number, message: string): Rejection {
+  return { status: GrpcStatus.Internal, message, httpStatus };
+}
+
+function reject(stream: Stream, subtype: string, rejection: Rejection): void {
+  const { status, message, httpStatus = 200 } = rejection;
   const { connection } = stream;
   stream.sink = DISCARDING_SINK;
   connection.sender.pushHeaders(

@@ -51,7 +51,7 @@ export function gunzipMessage(
       reject(
         new StatusError(
           GrpcStatus.Internal,
-          `grpc: failed to read decompressed data: ${error.message}`,
+          `the compressed message is not valid gzip: ${error.message}`,
         ),
       ),
     );

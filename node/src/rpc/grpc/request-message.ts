@@ -1,20 +1,26 @@
-// Request message validation, with grpc-go's error texts (rpc_util.go checkRecvPayload, server.go).
+// Checks a request message's compression against its call's grpc-encoding, and decodes it.
 import { GrpcStatus, StatusError } from '../../base/errors.ts';
 import { type Codec, decode } from '../../wire/codec.ts';
 import { DecodeError } from '../../wire/reader.ts';
 
-/** Returns an error if non-zero `flags` are invalid for the call's grpc-encoding. */
+const GZIP = 'gzip';
+/** The values of grpc-encoding with which no message may be compressed. */
+const UNCOMPRESSED = new Set([undefined, '', 'identity']);
+
+export function canDecompress(encoding: string | undefined): boolean {
+  return encoding === GZIP || UNCOMPRESSED.has(encoding);
+}
+
+/** For a message whose first byte, the compressed flag, is not 0. */
 export function compressionProblem(
-  flags: number,
+  flag: number,
   encoding: string | undefined,
 ): StatusError | undefined {
-  if (flags !== 1) {
-    const text = `grpc: received unexpected payload format ${flags}`;
-    return new StatusError(GrpcStatus.Internal, text);
-  }
-  if (encoding !== undefined && encoding !== '' && encoding !== 'identity') return undefined;
-  const text = 'grpc: compressed flag set with identity or empty encoding';
-  return new StatusError(GrpcStatus.Internal, text);
+  if (flag === 1 && encoding === GZIP) return undefined;
+  return new StatusError(
+    GrpcStatus.Internal,
+    `the message has the compressed flag ${flag}; use 0, or 1 with the header grpc-encoding: ${GZIP}`,
+  );
 }
 
 /** @throws StatusError Internal if the bytes cannot be decoded */
@@ -23,7 +29,7 @@ export function decodeRequest(codec: Codec<unknown>, bytes: Uint8Array): unknown
     return decode(codec, bytes);
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error;
-    const text = `grpc: error unmarshalling request: ${error.message}`;
+    const text = `the request is not a valid protobuf message for this method: ${error.message}`;
     throw new StatusError(GrpcStatus.Internal, text);
   }
 }

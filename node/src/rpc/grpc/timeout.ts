@@ -12,17 +12,8 @@ const UNIT_MS: Readonly<Record<string, number>> = {
   n: 1e-6,
 };
 
-/** Returns milliseconds, or grpc-go's error text (internal/transport/http_util.go). */
-export function parseTimeout(text: string): number | string {
-  if (text.length < 2) return `transport: timeout string is too short: ${JSON.stringify(text)}`;
-  if (text.length > 9) return `transport: timeout string is too long: ${JSON.stringify(text)}`;
-  const unitMs = UNIT_MS[text.charAt(text.length - 1)];
-  if (unitMs === undefined) {
-    return `transport: timeout unit is not recognized: ${JSON.stringify(text)}`;
-  }
-  const digits = text.slice(0, -1);
-  if (!/^\d+$/.test(digits)) {
-    return `strconv.ParseUint: parsing ${JSON.stringify(digits)}: invalid syntax`;
-  }
-  return Number(digits) * unitMs;
+/** Returns milliseconds, or undefined if the text is not a valid timeout. */
+export function parseTimeout(text: string): number | undefined {
+  const [, amount, unit] = /^(\d{1,8})([HMSmun])$/.exec(text) ?? [];
+  return unit === undefined ? undefined : Number(amount) * UNIT_MS[unit]!;
 }

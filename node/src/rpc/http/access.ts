@@ -1,5 +1,5 @@
 // Enforces the allowed origins (--cors) and the allowed host names for plaintext requests
-// (--host-whitelist), like etcd's access controller (server/embed/serve.go).
+// (--host-whitelist), like etcd's access controller.
 import type { Logger } from '../../base/logger.ts';
 import type { HttpHandler, HttpHead, HttpResponder } from './exchange.ts';
 

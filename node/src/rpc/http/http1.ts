@@ -13,7 +13,7 @@ import type { PeerInfo } from '../h2/connection.ts';
 import type { HttpHandler, HttpHead, HttpRequest, HttpResponder } from './exchange.ts';
 import { EXCHANGE_BYTES, type Http1Connection, Head1, Exchange1 } from './http1-exchange.ts';
 
-/** Matches etcd's ReadHeaderTimeout (embed/serve.go). */
+/** Matches etcd's ReadHeaderTimeout. */
 const HEADERS_TIMEOUT_MS = 5 * 60_000;
 const IDLE_TIMEOUT_MS = 2 * 60_000;
 const MAX_HEADER_BYTES = 64 * 1024;

@@ -1,5 +1,5 @@
 // Implements --bootstrap-defrag-threshold-megabytes. Startup is a good time to defragment because
-// no client is waiting yet (etcd: maybeDefragBackend in server/etcdserver/bootstrap.go).
+// no client is waiting yet.
 import { isDiskFull, sizeText } from '../../base/index.ts';
 import type { Member } from '../member/member.ts';
 

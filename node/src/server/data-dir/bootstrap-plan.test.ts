@@ -54,7 +54,7 @@ describe('bootstrapping a cluster', () => {
       'http://m3.example:23901',
     ]);
     const unknown = CLUSTER.replace('127.0.0.1:23901', 'm4.example:23901');
-    await expect(found(nobody, {}, unknown)).rejects.toThrow('missing from');
+    await expect(found(nobody, {}, unknown)).rejects.toThrow('differs from');
   });
 
   test('is rejected if this member has run before', async () => {
@@ -65,14 +65,14 @@ describe('bootstrapping a cluster', () => {
   });
 
   test.each<[string, Record<string, string>, string, string]>([
-    ['a member that is not listed', { name: 'x' }, CLUSTER, "couldn't find local name"],
+    ['a member that is not listed', { name: 'x' }, CLUSTER, 'is not listed in --initial-cluster'],
     [
       'URLs that others do not know',
       { 'initial-advertise-peer-urls': 'http://127.0.0.1:1' },
       CLUSTER,
-      'missing from --initial-advertise-peer-urls',
+      'use the same URLs in both flags',
     ],
-    ['duplicate URLs', {}, `${CLUSTER},d=${LOCAL}`, 'duplicate url'],
+    ['duplicate URLs', {}, `${CLUSTER},d=${LOCAL}`, 'twice'],
   ])('is rejected for %s', async (_, flags, cluster, message) => {
     await expect(found(nobody, flags, cluster)).rejects.toThrow(message);
   });
@@ -126,7 +126,7 @@ describe('joining a cluster', () => {
   test('requires all members to be listed with their current URLs', async () => {
     await expect(join(responding(running.slice(1)))).rejects.toThrow('member count is unequal');
     const moved = [running[0]!, running[1]!, member(13n, 9)];
-    await expect(join(responding(moved))).rejects.toThrow('no match found for existing member (d,');
+    await expect(join(responding(moved))).rejects.toThrow('--initial-cluster lacks member d at');
   });
 
   test('ignores the URL scheme under a TLS policy', async () => {
@@ -134,7 +134,7 @@ describe('joining a cluster', () => {
       ...one,
       peerUrls: one.peerUrls.map((url) => url.replace('http:', 'https:')),
     }));
-    await expect(join(responding(secured))).rejects.toThrow('no match found');
+    await expect(join(responding(secured))).rejects.toThrow('--initial-cluster lacks member');
     const following = config({ 'initial-cluster-state': 'existing', 'tls-dir': '/tls' });
     const plan = await planJoin(following, CLUSTER, responding(secured), SILENT_LOGGER);
     expect(plan.members.map((one) => one.id)).toEqual([11n, 12n, 13n]);

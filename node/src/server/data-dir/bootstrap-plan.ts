@@ -1,5 +1,5 @@
 // Determines the initial members for a member without a log, whether it bootstraps a new cluster or
-// joins one (etcd: server/etcdserver/bootstrap.go, cluster_util.go).
+// joins one.
 import {
   formatId,
   messageOf,
@@ -96,7 +96,7 @@ export async function planJoin(
   const running = mostCommon(responses);
   if (running === undefined) {
     throw new ConfigError(
-      `cannot fetch cluster info from peer urls: could not retrieve cluster information from the given URLs ${others.join(',')}`,
+      `cannot fetch cluster info from peer urls: could not retrieve cluster information from the given URLs ${others.join(',')}; check that another member is running and that its peer port is reachable`,
     );
   }
   // With a TLS policy, members may have changed their URL scheme since --initial-cluster was
@@ -134,7 +134,7 @@ function localMember(
   const local = members.find((member) => member.name === config.name);
   if (local === undefined) {
     throw new ConfigError(
-      `couldn't find local name ${JSON.stringify(config.name)} in the initial cluster configuration: --initial-cluster is ${JSON.stringify(initialCluster)}`,
+      `--name=${config.name} is not listed in --initial-cluster=${initialCluster}; use one of its names, or add this member to it`,
     );
   }
   return local;
@@ -153,7 +153,7 @@ export async function assertAdvertised(
   if (await resolveToSameUrls(advertisePeerUrls, local.peerUrls, find)) return;
   const known = local.peerUrls.join(',');
   throw new ConfigError(
-    `--initial-cluster has ${name}=${known} but missing from --initial-advertise-peer-urls=${advertisePeerUrls.join(',')} (--initial-cluster=${initialCluster})`,
+    `--initial-advertise-peer-urls=${advertisePeerUrls.join(',')} differs from ${known}, which --initial-cluster=${initialCluster} lists for ${name}; use the same URLs in both flags`,
   );
 }
 
@@ -230,7 +230,7 @@ async function matchMembers(
     }
     if (match === undefined) {
       throw new ConfigError(
-        `error validating peerURLs: no match found for existing member (${formatId(member.id)}, ${member.peerUrls.join(',')}) in --initial-cluster`,
+        `error validating peerURLs: --initial-cluster lacks member ${formatId(member.id)} at ${member.peerUrls.join(',')}; use the list that "member add" printed`,
       );
     }
     matched.push({ ...match, id: member.id, isLearner: member.isLearner });

@@ -1,5 +1,4 @@
-// Discovers the members from DNS SRV records for --discovery-srv (etcd: client/pkg/srv,
-// server/embed/config.go).
+// Discovers the members from DNS SRV records for --discovery-srv.
 import type { Logger } from '../../base/index.ts';
 import { resolver } from '../../platform/dns/resolver.ts';
 import {

@@ -1,7 +1,6 @@
 // Implements --force-new-cluster by appending committed configuration changes that remove all other
-// members (etcd: server/storage/util.go). etcd discards entries after the recorded commit index.
-// Binnacle keeps the whole log, because its last entries may have been acknowledged before this
-// member recorded their commit.
+// members. etcd discards entries after the recorded commit index. Binnacle keeps the whole log,
+// because its last entries may have been acknowledged before this member recorded their commit.
 import { formatId, type Disk, type Logger, type MemberId } from '../../base/index.ts';
 import {
   bytesFromMemberChange,

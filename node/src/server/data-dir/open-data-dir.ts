@@ -1,5 +1,4 @@
-// Opens or creates a member's WAL, backend, membership and raft state (etcd:
-// server/etcdserver/bootstrap.go).
+// Opens or creates a member's WAL, backend, membership and raft state.
 import { resolve } from 'node:path';
 import { formatId, type Logger, type World } from '../../base/index.ts';
 import { Membership, type ClusterMember, ConsistentIndex, confStateOf } from '../../apply/index.ts';

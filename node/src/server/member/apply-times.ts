@@ -1,6 +1,6 @@
-// Measures apply duration by operation (etcd: server/etcdserver/txn/metrics.go). Reading the clock
-// for every entry would slow down writes, so consecutive entries of the same kind in a batch are
-// timed together and each is assigned the average.
+// Measures apply duration by operation. Reading the clock for every entry would slow down writes,
+// so consecutive entries of the same kind in a batch are timed together and each is assigned the
+// average.
 import { Distribution, exponentialBounds, type Clock } from '../../base/index.ts';
 import { InternalRaftRequest } from '../../wire/gen/raft-internal.ts';
 

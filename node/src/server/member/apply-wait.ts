@@ -1,5 +1,4 @@
-// Waits until an index has been applied locally (etcd: waitAppliedIndex in
-// server/etcdserver/v3_server.go).
+// Waits until an index has been applied locally.
 import { EtcdError, type Clock, type Timer } from '../../base/index.ts';
 
 interface Waiting {

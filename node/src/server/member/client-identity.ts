@@ -1,5 +1,5 @@
 // Configures client authentication: the token type selected by --auth-token, and certificate common
-// names (etcd: NewTokenProvider in server/auth/store.go, server/auth/options.go).
+// names.
 import { AccessControl, type SignedTokens } from '../../api/index.ts';
 import { type Clock, EtcdError, messageOf } from '../../base/index.ts';
 import { JsonWebTokens, readBinaryFileSync, readPemFileSync } from '../../platform/index.ts';

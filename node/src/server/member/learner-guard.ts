@@ -1,5 +1,5 @@
 // Checks that apply to every call: a learner serves only a few methods, and a call that requires a
-// leader fails without one (etcd: server/etcdserver/api/v3rpc/interceptor.go).
+// leader fails without one.
 import { EtcdError, type CallContext } from '../../base/index.ts';
 import type { Member } from './member.ts';
 

@@ -1,6 +1,5 @@
 // The replicated state (store, leases, auth, alarms and membership, all in one backend) and the
-// code that applies entries to it (etcd: applyEntryNormal, applyConfChange in
-// server/etcdserver/server.go).
+// code that applies entries to it.
 import {
   EMPTY_BYTES,
   EtcdError,
@@ -51,10 +50,7 @@ export interface StateOptions {
   readonly replayTo?: number;
 }
 
-/**
- * All members must round identically: to whole heartbeats, then to whole seconds (etcd: minTTL in
- * server/etcdserver/server.go).
- */
+/** All members must round identically: to whole heartbeats, then to whole seconds. */
 function minTtlSecondsOf({ electionTimeoutMs, heartbeatIntervalMs }: ServerConfig): number {
   const electionTicks = Math.floor(electionTimeoutMs / heartbeatIntervalMs);
   return Math.ceil((Math.floor((3 * electionTicks) / 2) * heartbeatIntervalMs) / 1000);

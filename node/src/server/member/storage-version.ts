@@ -12,8 +12,7 @@ const FIRST_STORAGE_VERSION = '3.6.0';
 export class StorageVersion {
   /**
    * Set after a downgrade. The older release would crash on an entry from this one, so a snapshot
-   * must be taken that leaves none to replay (etcd: ForceSnapshot in
-   * server/etcdserver/apply/backend.go).
+   * must be taken that leaves none to replay.
    */
   wantsSnapshot: boolean;
   private readonly meta: () => Bucket;

@@ -1,6 +1,4 @@
-// Metrics that report through labels: the member's ID, versions, peers and feature gates (etcd:
-// server/etcdserver/metrics.go, server/etcdserver/api/membership/metrics.go,
-// server/etcdserver/apply/metrics.go).
+// Metrics that report through labels: the member's ID, versions, peers and feature gates.
 import { Gauge, type Registry } from 'prom-client';
 import { alarmName } from '../../api/index.ts';
 import { formatId } from '../../base/index.ts';

@@ -1,5 +1,4 @@
-// Gauges and counters that are read from the member's own state at scrape time (etcd:
-// server/etcdserver/metrics.go, server/storage/mvcc/metrics.go).
+// Gauges and counters that are read from the member's own state at scrape time.
 import { AlarmType } from '../../wire/gen/rpc.ts';
 import type { Bootstrapped } from '../member/member-deps.ts';
 import { STALL_MS } from '../member/disk-monitor.ts';

@@ -1,5 +1,4 @@
-// Histograms that the WAL, backend and store record themselves (etcd: metrics.go in the
-// corresponding packages).
+// Histograms that the WAL, backend and store record themselves.
 import type { Registry } from 'prom-client';
 import type { Distribution } from '../../base/index.ts';
 import type { Bootstrapped } from '../member/member-deps.ts';

@@ -1,6 +1,5 @@
-// The metrics registry, with etcd's names, types and labels (server/etcdserver/metrics.go,
-// storage/…/metrics.go). Components keep plain counters, which are read at scrape time. etcd
-// metrics that do not apply to Binnacle are omitted.
+// The metrics registry, with etcd's names, types and labels. Components keep plain counters, which
+// are read at scrape time. etcd metrics that do not apply to Binnacle are omitted.
 import { Registry } from 'prom-client';
 import type { HealthObserver } from '../../api/index.ts';
 import { Distribution, exponentialBounds, formatId } from '../../base/index.ts';

@@ -1,5 +1,4 @@
-// The non-raft endpoints of the peer port, independent of the transport (etcd:
-// server/etcdserver/api/etcdhttp/peer.go, lease/leasehttp, etcdserver/corrupt.go).
+// The non-raft endpoints of the peer port, independent of the transport.
 import {
   bytesFromLatin1,
   EtcdError,

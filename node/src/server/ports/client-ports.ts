@@ -1,5 +1,5 @@
 // The client listeners: gRPC and HTTP on each client URL, and optional separate listeners for
-// metrics and health (etcd: server/embed/serve.go).
+// metrics and health.
 import type { Logger } from '../../base/index.ts';
 import {
   httpEndpoints,

@@ -1,5 +1,5 @@
-// GET /debug/vars: process and raft status for inspecting one member manually (etcd:
-// api/etcdhttp/debug.go, Go's expvar). Use /metrics for monitoring.
+// GET /debug/vars: process and raft status for inspecting one member manually. Use /metrics for
+// monitoring.
 import type { Member } from '../member/member.ts';
 
 export function debugVars(member: Member): string {

@@ -1,5 +1,4 @@
-// Turns a restored database file into a member of a new cluster (etcd: Restore in
-// etcdutl/snapshot/v3_snapshot.go).
+// Turns a restored database file into a member of a new cluster.
 import { EMPTY_BYTES, assert, utf8FromText, type Logger, type World } from '../../base/index.ts';
 import {
   Membership,

@@ -144,7 +144,7 @@ test.each([
 });
 
 test('a member that is not in the list is rejected', async () => {
-  await expect(stage(snapshot, 'm9')).rejects.toThrow("couldn't find local name");
+  await expect(stage(snapshot, 'm9')).rejects.toThrow('is not listed in --initial-cluster');
   expect(readdirSync(directory)).toEqual(['data']);
 });
 

@@ -1,5 +1,4 @@
-// Runs physical compactions in the background and paces them (etcd: scheduleCompaction in
-// kvstore_compaction.go).
+// Runs physical compactions in the background and paces them.
 import { DataLossError, durationText, EtcdError, sizeText } from '../../base/index.ts';
 import type { Clock, Logger } from '../../base/index.ts';
 import { CompactionPass } from './compaction-pass.ts';

@@ -1,5 +1,4 @@
-// Reads history from the backend as events, for unsynced watchers (etcd: rangeEvents in
-// watchable_store.go).
+// Reads history from the backend as events, for unsynced watchers.
 import { EventType, KeyValue } from '../../wire/gen/kv.ts';
 import type { Event } from '../../wire/gen/kv.ts';
 import { decode } from '../../wire/index.ts';

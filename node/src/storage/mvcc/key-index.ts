@@ -1,7 +1,6 @@
 // The in-memory index. It maps each key to its revisions, stored newest first as a chain of pool
-// records, and finds a key's version at a given main revision (etcd: index.go and key_index.go in
-// server/storage/mvcc). An etcd generation corresponds to a run of records that ends in a
-// tombstone.
+// records, and finds a key's version at a given main revision. An etcd generation corresponds to a
+// run of records that ends in a tombstone.
 import { assert } from '../../base/index.ts';
 import { newSize, type StoredSize, type Leaf } from './leaf-sums.ts';
 import { lowerBound, MAX_KEYS, OrderedKeys } from './ordered-keys.ts';

@@ -1,4 +1,4 @@
-// Range reads at a revision (etcd: rangeKeys in server/storage/mvcc/kvstore_txn.go).
+// Range reads at a revision.
 import { EtcdError, assert, bytesFromLatin1 } from '../../base/index.ts';
 import { KeyValue } from '../../wire/gen/kv.ts';
 import { NO_RECORD } from './revision-pool.ts';

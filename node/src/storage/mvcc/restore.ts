@@ -1,5 +1,4 @@
-// Rebuilds the index from the checkpoint or the `key` bucket, in slices (etcd: restore in
-// server/storage/mvcc/kvstore.go).
+// Rebuilds the index from the checkpoint or the `key` bucket, in slices.
 import { formatId, keyAfter, present } from '../../base/index.ts';
 import type { Clock, LargeMap, LeaseId, Logger } from '../../base/index.ts';
 import { Reader } from '../../wire/index.ts';

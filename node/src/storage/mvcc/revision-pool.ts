@@ -6,8 +6,7 @@
 // `bytes` is the stored size of this revision and all older ones of its key, so the newest record
 // gives the key's total size. The newest revision always has the same record number (the key's
 // slot), and `older` links to the previous one. A tombstone's version is the negated number of
-// revisions in the generation it ends (etcd: keyIndex and generation in
-// server/storage/mvcc/key_index.go).
+// revisions in the generation it ends.
 import { assert } from '../../base/index.ts';
 
 const PAGE_SHIFT = 14;

@@ -1,5 +1,4 @@
-// Duration metrics of the store, with etcd's histogram buckets (etcd:
-// server/storage/mvcc/metrics.go).
+// Duration metrics of the store, with etcd's histogram buckets.
 import { Distribution, exponentialBounds } from '../../base/index.ts';
 
 export class StoreTimes {

@@ -1,6 +1,5 @@
-// The MVCC store keeps every change to a key under its revision until compaction (etcd:
-// server/storage/mvcc/kvstore.go). Operations are synchronous, except for long ones, which run in
-// slices.
+// The MVCC store keeps every change to a key under its revision until compaction. Operations are
+// synchronous, except for long ones, which run in slices.
 import { EtcdError, Listeners, assert, latin1FromBytes } from '../../base/index.ts';
 import type { Clock, Logger, Steps } from '../../base/index.ts';
 import type { Event } from '../../wire/gen/kv.ts';

@@ -1,6 +1,5 @@
 // The files in <data-dir>/member/snap: raft snapshots (.snap) and databases received from the
-// leader (.snap.db). Each is created atomically (etcd server/etcdserver/api/snap: snapshotter.go,
-// db.go).
+// leader (.snap.db). Each is created atomically.
 import { present } from '../../base/assert.ts';
 import { freeBytes } from '../../base/bytes.ts';
 import type { Distribution } from '../../base/distribution.ts';

@@ -1,5 +1,4 @@
-// Snapshot save durations in seconds, with etcd's histogram buckets (etcd:
-// server/etcdserver/api/snap/metrics.go).
+// Snapshot save durations in seconds, with etcd's histogram buckets.
 import { Distribution, exponentialBounds } from '../../base/distribution.ts';
 
 export class SnapshotTimes {

@@ -62,10 +62,7 @@ export async function readHasBegun(
   return hasBegun;
 }
 
-/**
- * The committed snapshots recorded in the WAL, oldest first (ValidSnapshotEntries in etcd's
- * wal.go).
- */
+/** The committed snapshots recorded in the WAL, oldest first. */
 export async function readValidSnapshots(
   disk: Disk,
   directory: string,

@@ -76,7 +76,7 @@ async function selectSegments(
 }
 
 /**
- * Builds the state from the records, like ReadAll in etcd's wal.go. Unlike etcd, it drops entries
+ * Builds the state from the records. Unlike etcd, it drops entries
  * after the snapshot that were invalidated by an overwrite at or below its index, or by a received
  * snapshot. A log that ended in such an old term would vote for candidates that lack the snapshot's
  * entries (Raft paper, section 5.4.1).

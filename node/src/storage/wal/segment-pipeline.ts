@@ -1,4 +1,4 @@
-// Zero-fills the next segment in the background (etcd: file_pipeline.go in the wal package). It
+// Zero-fills the next segment in the background. It
 // keeps pace with the writes to the current segment, because filling it all at once would delay the
 // WAL's own syncs.
 //

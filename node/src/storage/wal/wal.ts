@@ -240,10 +240,7 @@ export class Wal {
     return this.enqueue({ hardState: undefined, entries: NO_ENTRIES, snapshot }, true, false);
   }
 
-  /**
-   * Lets the purger delete segments that hold only entries before `index` (ReleaseLockTo in etcd's
-   * wal.go).
-   */
+  /** Lets the purger delete segments that hold only entries before `index`. */
   releaseTo(index: number): Promise<void> {
     const next = this.segments.findIndex((segment) => segment.index >= index);
     const keepFrom = (next === -1 ? this.segments.length : next) - 1;

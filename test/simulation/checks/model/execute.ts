@@ -1,7 +1,12 @@
 // The effect and response of a request at a revision, according to etcd's documentation
 // (https://etcd.io/docs/v3.6/learning/api/).
-import { compareBytes, latin1FromBytes, type ErrorCode } from '../../../../node/src/base/index.ts';
-import type { KeyValue } from '../../../../node/src/wire/gen/kv.ts';
+import {
+  EMPTY_BYTES,
+  compareBytes,
+  latin1FromBytes,
+  type ErrorCode,
+} from '../../../../node/src/base/index.ts';
+import { KeyValue } from '../../../../node/src/wire/gen/kv.ts';
 import {
   CompareResult,
   CompareTarget,
@@ -13,11 +18,12 @@ import {
   type Compare,
   type DeleteRangeRequest,
   type PutRequest,
+  type RangeRequest,
+  type RangeResponse,
   type RequestOp,
   type TxnRequest,
 } from '../../../../node/src/wire/gen/rpc.ts';
-import type { Change, KeyStore } from './key-store.ts';
-import { isSingleKey, keyRange } from './key-store.ts';
+import { keyRange, type Change, type KeyStore } from './key-store.ts';
 import { respondToRange } from './range.ts';
 import { Workspace } from './workspace.ts';
 
@@ -47,171 +53,113 @@ export function execute(
   { kind, request }: KvRequest,
   surroundings: Surroundings,
 ): Executed {
-  const workspace = new Workspace(store, revision);
-  switch (kind) {
-    case 'put': {
-      const error = refusalOfPut(workspace, request, surroundings);
-      if (error !== undefined) return { error };
-      return { response: put(workspace, request), changes: workspace.changes };
-    }
-    case 'deleteRange':
-      return { response: deleteRange(workspace, request), changes: workspace.changes };
-    case 'txn':
-      return executeTxn(workspace, request, surroundings);
-  }
-}
-
-function executeTxn(
-  workspace: Workspace,
-  request: TxnRequest,
-  surroundings: Surroundings,
-): Executed {
-  const path = choosePath(workspace, request);
-  const error = refusalOfTxn(workspace, path, surroundings);
-  if (error !== undefined) return { error };
-  const response = runPath(workspace, path);
-  response.header = ResponseHeader.create({ revision: workspace.revision });
-  return { response, changes: workspace.changes };
-}
-
-/** The branches taken by a transaction and its nested transactions. */
-interface Path {
-  readonly succeeded: boolean;
-  readonly steps: readonly { readonly op: RequestOp; readonly inner: Path | undefined }[];
-}
-
-/** All comparisons, including nested ones, see the state before the transaction. */
-function choosePath(workspace: Workspace, request: TxnRequest): Path {
-  const succeeded = request.compare.every((compare) => holds(workspace, compare));
-  const ops = succeeded ? request.success : request.failure;
-  const steps = ops.map((op) => {
-    const inner = op.requestTxn === undefined ? undefined : choosePath(workspace, op.requestTxn);
-    return { op, inner };
-  });
-  return { succeeded, steps };
-}
-
-function refusalOfTxn(
-  workspace: Workspace,
-  path: Path,
-  surroundings: Surroundings,
-): ErrorCode | undefined {
-  for (const { op, inner } of path.steps) {
-    const error =
-      inner === undefined
-        ? refusalOfOp(workspace, op, surroundings)
-        : refusalOfTxn(workspace, inner, surroundings);
-    if (error !== undefined) return error;
-  }
-  return undefined;
-}
-
-function refusalOfOp(
-  workspace: Workspace,
-  op: RequestOp,
-  surroundings: Surroundings,
-): ErrorCode | undefined {
-  if (op.requestPut !== undefined) return refusalOfPut(workspace, op.requestPut, surroundings);
-  const revision = op.requestRange?.revision ?? 0;
-  if (revision === 0) return undefined;
-  if (revision > workspace.revision) return 'FutureRev';
-  return revision < surroundings.compactRevision ? 'Compacted' : undefined;
-}
-
-function refusalOfPut(
-  workspace: Workspace,
-  request: PutRequest,
-  { hasLease }: Surroundings,
-): ErrorCode | undefined {
-  if (request.lease !== 0n && !hasLease(request.lease)) return 'LeaseNotFound';
-  const needsKey = request.ignoreValue || request.ignoreLease;
-  if (needsKey && workspace.get(latin1FromBytes(request.key)) === undefined) return 'KeyNotFound';
-  return undefined;
-}
-
-function runPath(workspace: Workspace, { succeeded, steps }: Path): TxnResponse {
-  const responses = steps.map(({ op, inner }): ResponseOp => {
-    if (inner !== undefined) return ResponseOp.create({ responseTxn: runPath(workspace, inner) });
-    if (op.requestPut !== undefined)
-      return ResponseOp.create({ responsePut: put(workspace, op.requestPut) });
-    if (op.requestDeleteRange !== undefined) {
-      const response = deleteRange(workspace, op.requestDeleteRange);
-      return ResponseOp.create({ responseDeleteRange: response });
-    }
-    if (op.requestRange !== undefined)
-      return ResponseOp.create({ responseRange: respondToRange(workspace, op.requestRange) });
-    return ResponseOp.create();
-  });
-  return TxnResponse.create({ header: ResponseHeader.create(), succeeded, responses });
-}
-
-function put(workspace: Workspace, request: PutRequest): PutResponse {
-  const key = latin1FromBytes(request.key);
-  const previous = workspace.get(key);
-  workspace.put(
-    key,
-    request.ignoreValue ? previous!.value : request.value,
-    request.ignoreLease ? previous!.lease : request.lease,
-  );
-  return PutResponse.create({
-    header: ResponseHeader.create({ revision: workspace.revision }),
-    prevKv: request.prevKv ? previous : undefined,
-  });
-}
-
-function deleteRange(workspace: Workspace, request: DeleteRangeRequest): DeleteRangeResponse {
-  const deleted = workspace.range(keyRange(request.key, request.rangeEnd));
-  for (const { key } of deleted) workspace.delete(latin1FromBytes(key));
-  return DeleteRangeResponse.create({
-    header: ResponseHeader.create({ revision: workspace.revision }),
-    deleted: deleted.length,
-    prevKvs: request.prevKv ? deleted : [],
-  });
+  const attempt = new Attempt(store, revision, surroundings);
+  const response =
+    kind === 'put'
+      ? attempt.put(request)
+      : kind === 'txn'
+        ? attempt.txn(request)
+        : attempt.deleteRange(request);
+  if (attempt.error !== undefined) return { error: attempt.error };
+  response.header = attempt.header();
+  return { response, changes: attempt.after.changes };
 }
 
 /**
- * Whether a comparison holds for every key in its range. A missing key has all fields 0 and no
- * value.
+ * Runs operations in one pass over a scratch copy, which is discarded if any of them fails.
+ * Comparisons and preconditions, including nested ones, see the state before the request.
  */
-export function holds(workspace: Workspace, compare: Compare): boolean {
-  const range = keyRange(compare.key, compare.rangeEnd);
-  const found = isSingleKey(range)
-    ? [workspace.get(range.from)].filter((kv) => kv !== undefined)
-    : workspace.range(range);
-  if (found.length > 0) return found.every((kv) => holdsFor(compare, kv));
-  return compare.target !== CompareTarget.VALUE && holdsFor(compare, undefined);
-}
+class Attempt {
+  /** The first failure. */
+  error: ErrorCode | undefined;
+  readonly after: Workspace;
+  private readonly before: Workspace;
+  private readonly surroundings: Surroundings;
 
-function holdsFor(compare: Compare, kv: KeyValue | undefined): boolean {
-  const order = orderOf(compare, kv);
-  switch (compare.result) {
-    case CompareResult.EQUAL:
-      return order === 0;
-    case CompareResult.NOT_EQUAL:
-      return order !== 0;
-    case CompareResult.GREATER:
-      return order > 0;
-    case CompareResult.LESS:
-      return order < 0;
-    default:
-      return true;
+  constructor(store: KeyStore, revision: number, surroundings: Surroundings) {
+    this.before = new Workspace(store, revision);
+    this.after = new Workspace(store, revision);
+    this.surroundings = surroundings;
+  }
+
+  header(): ResponseHeader {
+    return ResponseHeader.create({ revision: this.after.revision });
+  }
+
+  txn({ compare, success, failure }: TxnRequest): TxnResponse {
+    const succeeded = compare.every((one) => holds(this.before, one));
+    const responses = (succeeded ? success : failure).map((op) => this.operation(op));
+    return TxnResponse.create({ header: ResponseHeader.create(), succeeded, responses });
+  }
+
+  put(request: PutRequest): PutResponse {
+    const { ignoreValue, ignoreLease, lease } = request;
+    const key = latin1FromBytes(request.key);
+    this.require(lease === 0n || this.surroundings.hasLease(lease), 'LeaseNotFound');
+    this.require(
+      !(ignoreValue || ignoreLease) || this.before.get(key) !== undefined,
+      'KeyNotFound',
+    );
+    if (this.error !== undefined) return PutResponse.create();
+    const old = this.after.get(key);
+    this.after.put(key, (ignoreValue ? old! : request).value, (ignoreLease ? old! : request).lease);
+    return PutResponse.create({ header: this.header(), prevKv: request.prevKv ? old : undefined });
+  }
+
+  deleteRange({ key, rangeEnd, prevKv }: DeleteRangeRequest): DeleteRangeResponse {
+    const found = this.after.range(keyRange(key, rangeEnd));
+    for (const kv of found) this.after.delete(latin1FromBytes(kv.key));
+    const prevKvs = prevKv ? found : [];
+    return DeleteRangeResponse.create({ header: this.header(), deleted: found.length, prevKvs });
+  }
+
+  private range(request: RangeRequest): RangeResponse | undefined {
+    const { revision } = request;
+    this.require(revision <= this.before.revision, 'FutureRev');
+    this.require(revision === 0 || revision >= this.surroundings.compactRevision, 'Compacted');
+    return this.error === undefined ? respondToRange(this.after, request) : undefined;
+  }
+
+  private operation(op: RequestOp): ResponseOp {
+    return ResponseOp.create({
+      responseRange: op.requestRange && this.range(op.requestRange),
+      responsePut: op.requestPut && this.put(op.requestPut),
+      responseDeleteRange: op.requestDeleteRange && this.deleteRange(op.requestDeleteRange),
+      responseTxn: op.requestTxn && this.txn(op.requestTxn),
+    });
+  }
+
+  private require(condition: boolean, error: ErrorCode): void {
+    if (!condition) this.error ??= error;
   }
 }
 
-/** Compares the key's field with the comparison's operand. */
-function orderOf(compare: Compare, kv: KeyValue | undefined): number {
-  switch (compare.target) {
-    case CompareTarget.VALUE:
-      return compareBytes(kv?.value ?? new Uint8Array(), compare.value ?? new Uint8Array());
-    case CompareTarget.CREATE:
-      return (kv?.createRevision ?? 0) - (compare.createRevision ?? 0);
-    case CompareTarget.MOD:
-      return (kv?.modRevision ?? 0) - (compare.modRevision ?? 0);
-    case CompareTarget.VERSION:
-      return (kv?.version ?? 0) - (compare.version ?? 0);
-    case CompareTarget.LEASE:
-      return Number((kv?.lease ?? 0n) - (compare.lease ?? 0n));
-    default:
-      return 0;
-  }
+/** A key's field minus the comparison's operand, by target. */
+const DIFFERENCE = new Map<number, (kv: KeyValue, compare: Compare) => number>([
+  [CompareTarget.VERSION, (kv, { version = 0 }) => kv.version - version],
+  [CompareTarget.CREATE, (kv, { createRevision = 0 }) => kv.createRevision - createRevision],
+  [CompareTarget.MOD, (kv, { modRevision = 0 }) => kv.modRevision - modRevision],
+  [CompareTarget.VALUE, (kv, { value = EMPTY_BYTES }) => compareBytes(kv.value, value)],
+  [CompareTarget.LEASE, (kv, { lease = 0n }) => Number(kv.lease - lease)],
+]);
+
+/** The signs that make each relation false. */
+const CONTRADICTING = new Map<number, readonly number[]>([
+  [CompareResult.EQUAL, [-1, 1]],
+  [CompareResult.NOT_EQUAL, [0]],
+  [CompareResult.GREATER, [-1, 0]],
+  [CompareResult.LESS, [0, 1]],
+]);
+
+/**
+ * A comparison holds unless a key in its range contradicts it. An empty range counts as one key
+ * whose numbers are 0, and which has no value to compare.
+ */
+function holds(keys: Workspace, compare: Compare): boolean {
+  const found = keys.range(keyRange(compare.key, compare.rangeEnd));
+  if (found.length === 0 && compare.target === CompareTarget.VALUE) return false;
+  return !(found.length === 0 ? [KeyValue.create()] : found).some((kv) => {
+    const sign = Math.sign(DIFFERENCE.get(compare.target)?.(kv, compare) ?? 0);
+    return CONTRADICTING.get(compare.result)?.includes(sign);
+  });
 }
