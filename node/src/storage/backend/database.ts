@@ -5,6 +5,7 @@ import {
   EMPTY_BYTES,
   MemoryPool,
   Slab,
+  assert,
   bytesFromLatin1,
   latin1FromBytes,
   type Clock,
@@ -75,6 +76,7 @@ export class Database {
   private freelistPages: number;
   /** A bucket was created or modified since the last commit. */
   isDirty = false;
+  private isCommitting = false;
   private isClosing = false;
 
   private constructor(
@@ -266,13 +268,19 @@ export class Database {
    */
   commit(serialized?: () => Promise<void> | undefined): Promise<void> {
     if (!this.isDirty) return Promise.resolve();
+    assert(!this.isCommitting, 'one commit is written at a time');
     this.isDirty = false;
     this.serialize();
     return this.finishCommit(serialized?.());
   }
 
   private async finishCommit(alongside: Promise<void> | undefined): Promise<void> {
-    await writeCommit(this.file, this.meta, this.store.dirtyPages(), alongside);
+    this.isCommitting = true;
+    try {
+      await writeCommit(this.file, this.meta, this.store.dirtyPages(), alongside);
+    } finally {
+      this.isCommitting = false;
+    }
     this.store.written();
     this.pageMemory.reset();
     this.pages.commitDurable();
@@ -283,6 +291,7 @@ export class Database {
    * be called during a commit.
    */
   commitAhead(): void {
+    assert(!this.isCommitting, 'pages are serialized only between commits');
     const tree = this.trees.get(SEQUENTIAL_BUCKET);
     if (tree !== undefined) new Spill(this.store, this.pages, this.pageMemory).tail(tree);
   }
@@ -292,6 +301,7 @@ export class Database {
     for (const [name, tree] of this.trees) {
       if (tree.root === undefined) continue;
       spill.bucket(tree);
+      assert(tree.root === undefined, 'a serialized bucket has no changes left');
       this.rootTree.put(bytesFromLatin1(name), encodeBucket(tree));
     }
     if (this.rootTree.root !== undefined) spill.tree(this.rootTree);
@@ -301,6 +311,7 @@ export class Database {
     this.freelistPages = 0;
     this.valueMemory.reset();
     this.slab.reset();
+    assert(this.pages.highWater >= this.meta.highWater, 'a file never loses pages');
     this.store.highWater = this.pages.highWater;
     this.meta = {
       ...this.meta,

@@ -87,6 +87,7 @@ export class FreePages {
   highWater: number;
 
   constructor(free: PageSet, highWater: number) {
+    assert(!free.has(0) && !free.has(1), 'a meta page is never free');
     this.free = free;
     this.runs = new RunFinder(free);
     this.listed = free.copy();
@@ -98,14 +99,16 @@ export class FreePages {
   }
 
   allocate(pages: number): number {
+    assert(pages >= 1, 'an allocation has a page');
     const found = this.free.count < pages ? 0 : this.runs.find(pages, this.highWater);
     if (found === 0) {
       const id = this.highWater;
       this.highWater += pages;
       return id;
     }
-    assert(found + pages <= this.highWater, 'a reused page is inside the file');
+    assert(this.isInside(found, pages), 'a reused page is a data page of the file');
     for (let id = found; id < found + pages; id++) {
+      assert(this.pins.size === 0 || !this.isPinned(id), 'no snapshot uses a reused page');
       this.free.remove(id);
       this.listed.remove(id);
     }
@@ -114,6 +117,7 @@ export class FreePages {
 
   /** The pages become free once the current commit is durable. */
   release(first: number, pages: number): void {
+    assert(this.isInside(first, pages), 'a released page is a data page of the file');
     for (let id = first; id < first + pages; id++) {
       this.listed.add(id);
       this.pending.push(id);
@@ -139,20 +143,26 @@ export class FreePages {
   }
 
   unpin(pin: Pin): void {
-    this.pins.delete(pin);
+    assert(this.pins.delete(pin), 'a pin is released once');
     const held = this.held;
     this.held = [];
     this.freeOrHold(held);
+    assert(this.pins.size > 0 || this.held.length === 0, 'pages are held only for a snapshot');
   }
 
   private freeOrHold(ids: readonly number[]): void {
     for (const id of ids) {
+      assert(this.listed.has(id), 'only a page that the latest commit does not use becomes free');
       if (this.isPinned(id)) this.held.push(id);
       else {
         this.free.add(id);
         this.runs.freed(id);
       }
     }
+  }
+
+  private isInside(first: number, pages: number): boolean {
+    return first >= FIRST_DATA_PAGE && pages >= 1 && first + pages <= this.highWater;
   }
 
   private isPinned(id: number): boolean {

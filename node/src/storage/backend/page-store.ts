@@ -1,5 +1,5 @@
 // Looks up pages by ID in the commit being written, the cache and the file.
-import { type DiskFile, Slab, codeOf } from '../../base/index.ts';
+import { type DiskFile, Slab, assert, codeOf } from '../../base/index.ts';
 import { NO_CHECKSUM, checksumOf, type PageRef } from './checksum.ts';
 import { BackendCorruptError } from './errors.ts';
 import { FIRST_DATA_PAGE, MAX_DEPTH, PAGE_HEADER_BYTES, readU32, readU64 } from './format.ts';
@@ -73,10 +73,12 @@ export class PageStore {
     depth: number,
     use: PageUse = 'keep',
   ): Page {
+    assert(index >= 0 && index < parent.count, 'a branch has the requested child');
     const id = parent.childId(index);
     if (depth > MAX_DEPTH) throw this.corrupt(id, 0, 'the branch pages form a cycle');
     const page =
       this.young.get(id) ?? this.page(id, parent.childChecksum(index), holdsBuckets, use);
+    assert(page.id === id, 'a page is cached under its own ID');
     const isChecked =
       page.checkedUnder === parent.id && page.checkedAt === index && parent.id !== 0;
     if (!isChecked) this.checkBounds(page, parent, index);
@@ -85,7 +87,7 @@ export class PageStore {
 
   /** Adds a newly serialized page. Call `written` once it is in the file. */
   putDirty(page: Page): void {
-    this.writing.set(page.id, page);
+    this.addDirty(page);
     this.old.delete(page.id);
     this.remember(page);
   }
@@ -95,8 +97,19 @@ export class PageStore {
    * a copy.
    */
   putDirtyUncached(page: Page): void {
-    this.writing.set(page.id, page);
+    this.addDirty(page);
     this.forget(page.id);
+  }
+
+  /** Asserts what `checkHeader` will require when the page is read from the file. */
+  private addDirty(page: Page): void {
+    const { id, bytes } = page;
+    const pages = readU32(bytes, 12) + 1;
+    assert(readU64(bytes, 0) === id, 'a page header has the ID of its page');
+    assert(bytes.length === pages * this.pageBytes, 'a page header counts its overflow pages');
+    assert(!this.isFree(id) && !this.isFree(id + pages - 1), 'a written page is not free');
+    assert(!this.writing.has(id), 'a commit writes a page once');
+    this.writing.set(id, page);
   }
 
   dirtyPages(): Page[] {

@@ -108,6 +108,7 @@ export class Spill {
     // Released versions reject a page that holds only the trailer. Only keys of a kilobyte or more
     // can leave no space for it.
     const count = Math.min(Math.ceil(size / pageBytes), Math.floor(contentBytes / pageBytes) + 1);
+    assert(contentBytes <= count * pageBytes, 'the elements fit in their pages');
     const id = this.pages.allocate(count);
     // Overflow pages and filled leaves are cached only when they are read. Most never are, and they
     // would fill the cache of every member that receives writes.

@@ -1,5 +1,6 @@
 // Writes a commit to disk: the pages, a sync, the meta page and another sync.
-import type { DiskFile } from '../../base/index.ts';
+import { assert, type DiskFile } from '../../base/index.ts';
+import { FIRST_DATA_PAGE } from './format.ts';
 import { type Meta, encodeMeta } from './meta.ts';
 import type { Page } from './page.ts';
 
@@ -23,6 +24,7 @@ export async function writeCommit(
   pages: readonly Page[],
   alongside?: Promise<void>,
 ): Promise<void> {
+  assertPlaced(pages, meta);
   await grow(file, meta.highWater * meta.pageBytes);
   const runs = contiguousRuns(pages, meta.pageBytes);
   for (let i = 0; i < runs.length; i += PARALLEL_WRITES) {
@@ -41,6 +43,17 @@ export async function writeCommit(
   if (alongside !== undefined) await alongside;
   await file.writeAt(encodeMeta(meta, id), id * meta.pageBytes);
   await file.datasync();
+}
+
+/** A violation would overwrite other data, or make `readMeta` reject the commit. */
+function assertPlaced(pages: readonly Page[], { pageBytes, highWater, root }: Meta): void {
+  let next = FIRST_DATA_PAGE;
+  for (const { id, bytes } of pages) {
+    assert(id >= next, 'the pages of a commit overlap neither each other nor a meta page');
+    next = id + bytes.length / pageBytes;
+  }
+  assert(next <= highWater, 'the pages of a commit are below its high-water mark');
+  assert(root.id >= FIRST_DATA_PAGE && root.id < highWater, 'the root is a data page of the file');
 }
 
 async function grow(file: DiskFile, neededBytes: number): Promise<void> {

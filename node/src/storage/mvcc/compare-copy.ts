@@ -25,12 +25,12 @@ export function* contradictedRevision(
 ): Steps<number | undefined> {
   const theirs = copy.bucket('key');
   const theirCompaction = compactionIn(copy.bucket('meta'));
-  const floor = Math.max(compactRevision, theirCompaction);
+  const compactedTo = Math.max(compactRevision, theirCompaction);
   const mustRemain = (key: Uint8Array, value: Uint8Array): boolean =>
-    mainOf(key) > floor ||
-    (floor <= revision &&
+    mainOf(key) > compactedTo ||
+    (compactedTo <= revision &&
       !isTombstone(key) &&
-      index.keeps(keyOfEncoded(value), floor, mainOf(key), subOf(key)));
+      index.keeps(keyOfEncoded(value), compactedTo, mainOf(key), subOf(key)));
   const end = revisionBytes(revision + 1, 0);
   const changed = yield* findRecord(keys, EMPTY_BYTES, end, (key, value) => {
     const other = theirs.get(key);

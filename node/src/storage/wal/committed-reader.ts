@@ -2,6 +2,7 @@
 //
 // The files also hold entries that were overwritten later, and entries that a snapshot from the leader replaced. An entry is
 // therefore returned only after a later record has proved that it is committed.
+import { assert } from '../../base/assert.ts';
 import type { Disk } from '../../base/world.ts';
 import { Entry, HardState } from '../../wire/gen/raft.ts';
 import { Snapshot } from '../../wire/gen/record.ts';
@@ -54,7 +55,12 @@ export class CommittedReader {
       if (scan.committed < 2) throw error;
     }
     this.last = scan.positions[scan.committed - 1];
-    return scan.entries.slice(0, scan.committed);
+    const entries = scan.entries.slice(0, scan.committed);
+    assert(
+      entries.every(({ index }, at) => index === fromIndex + at),
+      'entries read from the files are consecutive',
+    );
+    return entries;
   }
 
   private async scanFile(name: string, scan: Scan, from: Position | undefined): Promise<void> {

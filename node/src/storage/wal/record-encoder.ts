@@ -1,5 +1,6 @@
 // Encodes consecutive records into a reusable buffer and maintains the CRC chain. Large payloads
 // are referenced instead of copied.
+import { assert } from '../../base/assert.ts';
 import { crc32c } from '../../base/crc.ts';
 import { EMPTY_BYTES } from '../../base/text.ts';
 import type { Codec } from '../../wire/codec.ts';
@@ -21,6 +22,8 @@ const ENTRY_DATA_TAG = 0x22;
  */
 const CRC_BYTES = 5;
 const BEFORE_LENGTH = 2 + 1 + CRC_BYTES + 1;
+
+const DECLARED_LENGTH = 'the data of a record has the length that precedes it';
 
 export class RecordEncoder {
   /** The running CRC after the last record. */
@@ -87,6 +90,7 @@ export class RecordEncoder {
     Entry.write({ ...entry, data: EMPTY_BYTES }, writer);
     writer.varint(ENTRY_DATA_TAG);
     writer.varint(data.length);
+    assert(writer.position - dataStart + data.length === entryBytes, DECLARED_LENGTH);
     this.finish(start, dataStart, data);
   }
 
@@ -96,6 +100,7 @@ export class RecordEncoder {
     const start = this.begin(type, dataBytes);
     const dataStart = this.writer.position;
     codec.write(message, this.writer);
+    assert(this.writer.position - dataStart === dataBytes, DECLARED_LENGTH);
     this.finish(start, dataStart);
   }
 
@@ -162,6 +167,8 @@ export class RecordEncoder {
     const { bytes, position: end } = this.writer;
     const recordBytes = end - start - FRAME_BYTES + rest.length;
     const padding = paddingOf(recordBytes);
+    // A typed array silently drops writes past its end.
+    assert(end + padding <= bytes.length, 'a record fits in the space reserved for it');
     writeFrameLength(bytes, start, recordBytes);
     if (rest.length > 0) this.referenced.push({ at: end, data: rest });
     bytes.fill(0, end, end + padding);

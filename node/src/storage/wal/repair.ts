@@ -1,5 +1,4 @@
-// Prepares the tail of a WAL for appending (etcd: Repair and the end of ReadAll in the wal
-// package).
+// Prepares the tail of a WAL for appending.
 import type { Logger } from '../../base/logger.ts';
 import type { Disk, DiskFile } from '../../base/world.ts';
 import { isZero } from './torn.ts';

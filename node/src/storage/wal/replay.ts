@@ -54,6 +54,10 @@ export async function replay(
     collector.state.entries.every(({ index }, at) => index === snapshot.index + 1 + at),
     'replayed entries are consecutive and follow the snapshot',
   );
+  assert(
+    collector.lastIndex >= (collector.state.entries.at(-1)?.index ?? 0),
+    'the next save can continue the replayed entries',
+  );
   return { state: collector.state, end: { ...end, lastIndex: collector.lastIndex } };
 }
 
@@ -76,10 +80,9 @@ async function selectSegments(
 }
 
 /**
- * Builds the state from the records. Unlike etcd, it drops entries
- * after the snapshot that were invalidated by an overwrite at or below its index, or by a received
- * snapshot. A log that ended in such an old term would vote for candidates that lack the snapshot's
- * entries (Raft paper, section 5.4.1).
+ * Builds the state from the records. It drops entries after the snapshot that were invalidated by
+ * an overwrite at or below its index, or by a received snapshot. A log that ended in such an old
+ * term would vote for candidates that lack the snapshot's entries (Raft paper, section 5.4.1).
  */
 class Collector {
   readonly state: WalState = {

@@ -1,5 +1,6 @@
 // Reads a segment record by record. `next` parses synchronously from a buffered chunk, and `fill`
 // loads more.
+import { assert } from '../../base/assert.ts';
 import { crc32c } from '../../base/crc.ts';
 import type { DiskFile } from '../../base/world.ts';
 import { DecodeError } from '../../wire/reader.ts';
@@ -76,6 +77,7 @@ export class SegmentReader {
 
   /** Loads the bytes that the last step needed. */
   async fill(): Promise<void> {
+    assert(this.position >= this.chunkStart, 'a segment is read forwards');
     const kept = this.chunk.subarray(this.position - this.chunkStart);
     const left = this.size - this.position;
     const length = Math.min(Math.max(CHUNK_BYTES, this.wantedBytes), left);
@@ -117,10 +119,12 @@ export class SegmentReader {
 
   private read(recordBytes: number, frameBytes: number): Step {
     const start = this.position - this.chunkStart + FRAME_BYTES;
+    assert(start + recordBytes <= this.chunk.length, 'a record is loaded before it is parsed');
     const problem = this.parse(start, start + recordBytes);
     if (problem !== undefined) return this.tornOrFail(recordBytes, frameBytes, problem);
     this.recordOffset = this.position;
     this.position += frameBytes;
+    assert(this.position % 8 === 0, 'records are padded to 8 bytes');
     return 'record';
   }
 

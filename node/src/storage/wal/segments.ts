@@ -1,4 +1,5 @@
 // Lists WAL segments and iterates over their records.
+import { assert } from '../../base/assert.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { Disk } from '../../base/world.ts';
 import { type Codec, decode } from '../../wire/codec.ts';
@@ -104,6 +105,7 @@ export async function readOne(
       return visit(record);
     });
     const { position, crc } = reader;
+    assert(unsyncedTail.from <= position, 'only valid records are known to be durable');
     return { position, unsyncedFrom: unsyncedTail.from, isTorn, crc };
   } finally {
     await file.close();

@@ -49,6 +49,7 @@ interface Tail {
 interface WalStart extends Pick<WalEnd, 'segments' | 'crc' | 'lastIndex'> {
   readonly metadata: Uint8Array;
   readonly hardState: HardState | undefined;
+  readonly snapshotIndex: number;
   readonly tail: Tail;
 }
 
@@ -74,6 +75,8 @@ export class Wal {
   private readonly next: NextSegment;
   private hardState: HardState | undefined;
   private lastIndex: number;
+  /** Entries may continue a recorded snapshot, even one that is beyond the last entry. */
+  private snapshotIndex: number;
   private running: Promise<void> | undefined;
   /** Set until the state read at open is known to be durable. */
   private confirming: Promise<void> | undefined;
@@ -93,6 +96,8 @@ export class Wal {
     this.next = new NextSegment(sizeOf(sequence, options), start.tail.position);
     this.segments = [...start.segments];
     this.lastIndex = start.lastIndex;
+    this.snapshotIndex = start.snapshotIndex;
+    assert(start.tail.position % 8 === 0, 'appending starts at the boundary of a record');
     this.encoder = new RecordEncoder(start.crc);
     this.pipeline = new SegmentPipeline(
       disk,
@@ -125,6 +130,7 @@ export class Wal {
       segments: [first],
       crc: 0,
       lastIndex: 0,
+      snapshotIndex: 0,
       metadata,
       hardState: undefined,
       tail: { file, position: 0 },
@@ -185,6 +191,7 @@ export class Wal {
       ...end,
       metadata: state.metadata,
       hardState: { ...state.hardState },
+      snapshotIndex: snapshot.index,
       tail: { file, position: end.position },
     });
     const confirmed = wal.confirm(end);
@@ -259,6 +266,7 @@ export class Wal {
     this.closed = true;
     await this.confirming?.catch(() => undefined); // already recorded in `failure`
     await this.running;
+    assert(this.queue.take() === undefined, 'every save is settled before the log is closed');
     if (this.failure === undefined) await this.sync();
     await this.pipeline.close();
     await this.tail.file.close();
@@ -326,7 +334,10 @@ export class Wal {
   private encode(requests: readonly SaveRequest[]): void {
     const { encoder } = this;
     for (const { entries, hardState, snapshot } of requests) {
-      let index = entries[0]?.index ?? 0;
+      let index = entries[0]?.index ?? 1;
+      // Replay would report a gap as corruption, and the member could not start again.
+      assert(index >= 1, 'the first entry of a log has index 1');
+      assert(index <= Math.max(this.lastIndex, this.snapshotIndex) + 1, 'a save leaves no gap');
       for (const entry of entries) {
         // Paired with the assertion in replay.ts.
         assert(entry.index === index++, 'saved entries are consecutive');
@@ -335,12 +346,14 @@ export class Wal {
       const last = entries.at(-1);
       if (last !== undefined) this.lastIndex = last.index;
       if (hardState !== undefined) {
+        assertFollows(hardState, this.hardState);
         this.hardState = { ...hardState }; // raft may reuse its object
         encoder.addMessage(RecordType.State, HardState, hardState);
       }
       if (snapshot !== undefined) {
         encoder.addMessage(RecordType.Snapshot, Snapshot, snapshot);
         if (snapshot.index > this.lastIndex) this.lastIndex = snapshot.index;
+        if (snapshot.index > this.snapshotIndex) this.snapshotIndex = snapshot.index;
       }
     }
   }
@@ -354,6 +367,7 @@ export class Wal {
     const { encoder, tail } = this;
     const size = encoder.sizeBytes;
     assert(size % 8 === 0, 'records are padded to 8 bytes');
+    assert(this.confirming === undefined, 'the recovered tail is durable before it is extended');
     this.isSynced = false;
     const startMs = this.nowMs();
     if (encoder.isOnePiece)
@@ -388,6 +402,7 @@ export class Wal {
    */
   private async cut(): Promise<void> {
     const full = this.tail;
+    assert(this.encoder.sizeBytes === 0, 'no record spans two segments');
     await full.file.truncate(full.position);
     await this.sync();
     const { file, path } = await this.pipeline.take();
@@ -415,6 +430,13 @@ export class Wal {
 
 function sizeOf(sequence: number, options: WalOptions): number {
   return options.segmentBytes ?? segmentBytes(sequence);
+}
+
+/** Replay keeps only the last hard state, so it must imply all earlier ones. */
+function assertFollows(state: HardState, before: HardState | undefined): void {
+  if (before === undefined || state.term > before.term) return;
+  assert(state.term === before.term, 'the saved term never decreases');
+  assert(before.vote === 0n || state.vote === before.vote, 'a saved vote stays for its term');
 }
 
 function isEmptyState(state: HardState): boolean {
