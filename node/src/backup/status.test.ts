@@ -1,5 +1,6 @@
 // The status that a run records for monitoring.
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { open } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
@@ -59,6 +60,15 @@ test('the status file is written atomically, and a corrupt one is treated as mis
   await sink.write(statusAfter(undefined, result, NOW));
   expect(await sink.read()).toMatchObject({ backups: 2 });
   expect(JSON.parse(readFileSync(path, 'utf8'))).toMatchObject({ version: 1 });
+
+  // A reader that opened the file before a write still gets all of the old status.
+  const before = readFileSync(path, 'utf8');
+  await using reader = await open(path);
+  await sink.write(statusAfter(undefined, { ...result, backups: [verified] }, NOW));
+  expect(await reader.readFile('utf8')).toBe(before);
+  expect(await sink.read()).toMatchObject({ backups: 1 });
+  expect(readdirSync(directory)).toEqual(['status.json']);
+
   writeFileSync(path, 'half a {');
   expect(await sink.read()).toBeUndefined();
 });

@@ -1,5 +1,6 @@
 // Malformed and greedy clients: each gets an error, memory stays bounded, and other clients are
 // still served.
+import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
 import { afterAll, beforeAll, beforeEach, afterEach, expect, test } from 'vitest';
@@ -77,7 +78,7 @@ test.each<[string, Uint8Array]>([
   client.send(headersFrame(1, RANGE), messageFrame(1, bytes));
   const status = await client.status(1);
   expect(status?.['grpc-status']).toBe('13');
-  expect(status?.['grpc-message']).toMatch(/unmarshal/);
+  expect(status?.['grpc-message']).toMatch(/not a valid protobuf message/);
   client.send(
     headersFrame(3, RANGE),
     messageFrame(3, encode(RangeRequest, RangeRequest.create({ key: Uint8Array.of(1) }))),
@@ -109,26 +110,39 @@ test.each<[string, Buffer, number]>([
   expect((await client.goAway())?.code).toBe(code);
 });
 
-test('garbage and partial requests are closed or ignored', async () => {
-  const sockets = await Promise.all(
-    [
-      Buffer.from('\x16\x03\x01\x02\x00\x01\x00\x01\xfc\x03\x03'),
-      Buffer.alloc(100_000, 0xa5),
-      CLIENT_PREFACE.subarray(0, 10),
-      Buffer.from('GET /version HTTP/1.1\r\nHost: x\r\nX: '),
-    ].map(
-      (bytes) =>
-        new Promise<Socket>((resolve) => {
-          const socket = connect(port, '127.0.0.1', () => {
-            socket.write(bytes);
-            resolve(socket);
-          });
-          socket.on('error', () => undefined);
-        }),
-    ),
-  );
-  await sleep(100);
-  for (const socket of sockets) socket.destroy();
+/** Connects, sends `bytes`, and collects what the member sends back. */
+async function sendRaw(bytes: Uint8Array): Promise<{ socket: Socket; received(): Buffer }> {
+  const socket = connect(port, '127.0.0.1');
+  const chunks: Buffer[] = [];
+  socket.on('data', (chunk: Buffer) => chunks.push(chunk)).on('error', () => undefined);
+  await once(socket, 'connect');
+  socket.write(bytes);
+  return { socket, received: () => Buffer.concat(chunks) };
+}
+
+test.each<[string, Buffer]>([
+  ['the start of a TLS handshake', Buffer.from('1603010200010001fc0303', 'hex')],
+  ['garbage', Buffer.alloc(100_000, 0xa5)],
+])('%s on a plaintext port makes the member close the connection', async (_what, bytes) => {
+  const { socket, received } = await sendRaw(bytes);
+  // Shorter than the 30 s after which any silent connection is closed.
+  await expect.poll(() => socket.closed, { timeout: 20_000 }).toBe(true);
+  expect(received().toString('latin1')).toMatch(/^$|^HTTP\/1\.1 400 /);
+});
+
+test('partial requests wait for their rest without holding up other clients', async () => {
+  const http1 = await sendRaw(Buffer.from('GET /version HTTP/1.1\r\nHost: x\r\nX: '));
+  const http2 = await sendRaw(CLIENT_PREFACE.subarray(0, 10));
+  await put('meanwhile');
+  for (const { socket, received } of [http1, http2])
+    expect([socket.closed, received().length]).toEqual([false, 0]);
+
+  http1.socket.write('y\r\n\r\n');
+  http2.socket.write(CLIENT_PREFACE.subarray(10));
+  await expect.poll(() => http1.received().toString()).toMatch(/^HTTP\/1\.1 200 /);
+  // The fourth byte of a frame is its type.
+  await expect.poll(() => http2.received()[3]).toBe(FrameType.Settings);
+  for (const { socket } of [http1, http2]) socket.destroy();
 });
 
 test('5000 streams on 20 connections with unread 1 MiB responses use bounded memory, repeatedly', async () => {
