@@ -1,21 +1,28 @@
-// One round of an election. A pre-vote polls the voters about the next term and changes nothing.
+// The candidate role, for one round of an election. A pre-vote asks whether the voters would vote
+// in the next term, without changing any term or vote.
 import { assert, type MemberId } from '../base/index.ts';
 import { MessageType, type Message } from '../wire/gen/raft.ts';
 import { isBefore } from './entry-id.ts';
 import { TRANSFER_CONTEXT } from './protocol.ts';
 import type { State } from './state.ts';
 
-/** A 'transfer' is a vote that the leader asked for, so voters take part despite having a leader. */
+/**
+ * A 'transfer' is an election that the leader requested, so voters take part although they have a
+ * leader.
+ */
 export type Round = 'pre-vote' | 'vote' | 'transfer';
 
-/** How long the higher-ranked of two rivals has the election to itself. It may be unable to win. */
+/**
+ * When two members start a pre-vote together, the lower-ranked one waits this long. The wait is
+ * limited because the other may be unable to win.
+ */
 export const PRECEDENCE_TICKS = 3;
 
 export class Candidate {
   readonly kind = 'candidate';
   readonly round: Round;
   ageTicks = 0;
-  /** A rival with a higher rank is polling too. */
+  /** A higher-ranked member is running a pre-vote too. */
   yields = false;
   private readonly state: State;
   private readonly responses = new Map<MemberId, boolean>();
@@ -28,7 +35,7 @@ export class Candidate {
     this.round = round;
   }
 
-  /** A real vote starts once the candidate's own is durable. */
+  /** Vote requests are sent only once the candidate's own vote is durable. */
   get hasStarted(): boolean {
     return this.round === 'pre-vote' || this.state.isVoteDurable;
   }
@@ -40,7 +47,7 @@ export class Candidate {
     return this.hasStarted && supporters.length >= quorum;
   }
 
-  /** A total order among rivals, so that both pick the same one: by log, and then by ID. */
+  /** Ranks two candidates by log and then by ID, so that both agree on which one goes first. */
   outranks({ from, index, logTerm }: Message): boolean {
     const theirs = { index, term: logTerm };
     const { last } = this.state.log;

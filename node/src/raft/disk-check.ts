@@ -1,16 +1,20 @@
-// The stale-disk check. A starting member may run on an outdated disk, so it acts as if it had made
-// every promise that its peers' reports allow for. eligibility.ts argues that this is safe and live.
+// The stale-disk check. A starting member's disk may have been rolled back. The member therefore
+// assumes that it cast every vote and acknowledged every entry that its peers' reports make
+// possible. eligibility.ts explains why this is safe and live.
 import { formatId, type MemberId } from '../base/index.ts';
 import { isBefore, type EntryId } from './entry-id.ts';
 import { reportedVoters, type PeerReport } from './peer-report.ts';
 import type { State } from './state.ts';
 
-/** The election timeouts that a peer has to win an election or to report that it still can. */
+/**
+ * Without a leader, a peer's uncommitted entries are awaited for at least this many election
+ * timeouts after it last reported that it can be elected.
+ */
 const MIN_ABSENT_ELECTIONS = 3;
 
 /**
- * While 'collecting' reports, the replica is passive. While 'catching-up', it takes part, but its
- * log is behind entries that it may have acknowledged.
+ * While 'collecting' reports, the replica ignores all messages. While 'catching-up', it takes part
+ * in Raft, but its log may lack entries that it acknowledged.
  */
 export type DiskCheckPhase = 'collecting' | 'catching-up' | 'done';
 
@@ -21,7 +25,10 @@ interface Reporter {
 }
 
 export class DiskCheck {
-  /** Stays true once set, because a leader that steps down discards its match indexes. */
+  /**
+   * Whether a leader has reported an acknowledgement for an entry that this log lacks. It stays
+   * true, because the evidence disappears when that leader steps down.
+   */
   provesLostEntries = false;
   private readonly state: State;
   private readonly reporters = new Map<MemberId, Reporter>();
@@ -30,7 +37,9 @@ export class DiskCheck {
   private readonly knownPeers: Set<MemberId>;
   private current: DiskCheckPhase;
   private waitedTicks = 0;
-  /** An entry that a leader has shown to be acknowledged by this member, and missing. */
+  /**
+   * An entry that this member acknowledged, according to a leader's heartbeat, and no longer has.
+   */
   private lost: EntryId | undefined = undefined;
 
   constructor(state: State) {
@@ -50,7 +59,7 @@ export class DiskCheck {
     return this.current;
   }
 
-  /** Whether it waits for an unreachable peer however long that takes. */
+  /** Whether the check waits for unreachable peers without a timeout. */
   get isIndefinite(): boolean {
     return this.timeoutTicks === undefined;
   }
@@ -61,7 +70,7 @@ export class DiskCheck {
     return Math.max(...this.reports.flatMap(({ term, last }) => [term, last.term]));
   }
 
-  /** The index that the log must reach, while it has not. */
+  /** The index that the log must reach before the member can campaign. Undefined once it has. */
   get awaitedIndex(): number | undefined {
     if (this.isCollecting || this.covers(this.state.log.last)) return undefined;
     const reported = [...this.reporters.values()].map((one) => {
@@ -87,7 +96,7 @@ export class DiskCheck {
     return this.phase === 'done' || (!this.isCollecting && this.coversReports(last));
   }
 
-  /** @param members those that the reporter knows */
+  /** @param members the members that the reporting peer knows */
   add(report: PeerReport, members: readonly MemberId[]): void {
     const { from, isElectable } = report;
     if (from === this.state.id) return;
@@ -123,7 +132,10 @@ export class DiskCheck {
     }
   }
 
-  /** Stops collecting if enough peers have reported, or the time is up. Returns whether it has. */
+  /**
+   * Stops collecting if all required peers have reported or the timeout has expired. Returns
+   * whether it stopped.
+   */
   conclude(): boolean {
     const { missingPeers, timeoutTicks } = this;
     const silent = missingPeers.filter((id) => !this.unsupported.has(id));
@@ -141,7 +153,7 @@ export class DiskCheck {
     return [...this.reporters.values()].map(({ report }) => report);
   }
 
-  /** Undefined if the member never gives up on a peer. */
+  /** Undefined if the member waits indefinitely. */
   private get timeoutTicks(): number | undefined {
     return this.provesLostEntries ? undefined : this.state.options.diskCheck?.timeoutTicks;
   }

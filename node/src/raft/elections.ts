@@ -10,25 +10,31 @@ import { Leader } from './leader.ts';
 import { TRANSFER_CONTEXT } from './protocol.ts';
 import type { State } from './state.ts';
 
-/** The first tick can come at once, so this leaves a rival one heartbeat interval to win. */
+/**
+ * After a split vote, the higher-ranked candidate retries after this many ticks. The first tick can
+ * come immediately, so its rival has at least one heartbeat interval to win.
+ */
 const SPLIT_VOTE_TICKS = 2;
 /** A leader steps down after this many election timeouts in which no quorum has advanced. */
 const STALLED_ELECTIONS = 5;
 /** The limit doubles after each term without a commit, so that very slow members still finish. */
 const MAX_DOUBLINGS = 4;
-/** It has the longest log and would win again, so the others get this many timeouts to try. */
+/**
+ * A leader that stepped down for that reason has the longest log and would win again, so it does
+ * not campaign for this many election timeouts.
+ */
 const ABSTENTION_ELECTIONS = 3;
 
-/** A starting member has been without a leader for longer than any timeout. */
+/** A starting member has never heard from a leader, so every such timeout has expired. */
 const NEVER_HEARD = Infinity;
 
 export class Elections {
   role: Follower | Candidate | Leader;
-  /** The ticks since this member last heard from a leader, or was one that heard from a quorum. */
+  /** The ticks since this member last heard from a leader or, as the leader, from a quorum. */
   private leaderlessTicks = NEVER_HEARD;
   /** The ticks until it campaigns. */
   private remainingTicks = 0;
-  /** Spreads the timeouts of the members. */
+  /** Randomizes the election timeout. */
   private jitterTicks = 0;
   /** How often in a row this member has stepped down because nothing was committed. */
   private stalledTerms = 0;
@@ -57,7 +63,7 @@ export class Elections {
   }
 
   enterTerm(term: number): void {
-    // A poll that is overtaken by a term without a leader is repeated soon.
+    // If a new term interrupts a pre-vote, retry soon, because that term may get no leader.
     if (this.role.kind === 'candidate' && this.role.round === 'pre-vote')
       this.remainingTicks = Math.min(this.remainingTicks, PRECEDENCE_TICKS);
     this.state.enterTerm(term);
@@ -82,7 +88,7 @@ export class Elections {
     if (role.kind === 'leader') return this.tickLeader(role);
     this.leaderlessTicks++;
     if (role.kind === 'candidate') {
-      // However slow the disks are, a vote gets a whole timeout after it has started.
+      // The election timeout starts only once the candidate's own vote is durable.
       if (!role.hasStarted) return;
       role.tick();
       if (role.hasWon) return this.tally();
@@ -98,7 +104,10 @@ export class Elections {
     this.remainingTicks -= this.state.options.electionTicks - 2;
   }
 
-  /** A pre-vote fails unless a quorum has given up on the leader too, so a mistake costs nothing. */
+  /**
+   * Starts a pre-vote because the leader seems to be down. A false alarm is harmless: the pre-vote
+   * fails unless a quorum has lost the leader too.
+   */
   abandon(leader: MemberId): void {
     if (leader !== this.follower.leader) return;
     this.follower.leader = NO_MEMBER;
@@ -144,7 +153,7 @@ export class Elections {
       return this.restartTimer();
     }
     this.reject('MsgVote', request);
-    // The vote may be split. If so, exactly one of the rivals tries again early.
+    // The vote may be split. If so, only the higher-ranked candidate retries early.
     if (this.role.kind === 'candidate' && state.options.preVote && this.role.outranks(request))
       this.remainingTicks = Math.min(this.remainingTicks, SPLIT_VOTE_TICKS);
   }
@@ -157,12 +166,12 @@ export class Elections {
     if (isPolling && role.outranks(request)) role.askAgain(from);
     if (term < state.term || !this.canVoteFor(request)) {
       this.reject('MsgPreVote', request);
-      // The sender has given up on the leader and cannot win, but this member may.
+      // The sender has lost the leader too but cannot win, so this member campaigns instead.
       if (role.kind === 'follower' && this.leader !== NO_MEMBER && !this.trustsLeader)
         this.campaign('pre-vote');
       return;
     }
-    // The vote itself would wait for the disk. The sender repeats its request at every tick.
+    // A stalled disk could not store the real vote. The sender repeats its request at every tick.
     if (state.isDiskStalled) return;
     if (isPolling && role.ageTicks < PRECEDENCE_TICKS) {
       if (role.outranks(request)) return;
@@ -189,7 +198,10 @@ export class Elections {
     return mayVoteFor({ index, term: logTerm }, state, this.diskCheck);
   }
 
-  /** Keeps a member with a bad connection from deposing a leader that works. */
+  /**
+   * While true, vote requests are ignored, so that a member with a bad connection cannot disrupt a
+   * working leader.
+   */
   private get trustsLeader(): boolean {
     if (this.role.kind === 'leader') return true;
     return this.leader !== NO_MEMBER && this.leaderlessTicks < this.state.options.electionTicks;
@@ -198,10 +210,12 @@ export class Elections {
   private tickLeader(leader: Leader): void {
     const { options } = this.state;
     leader.tick();
-    // Later than its followers time out, so that a pause of theirs does not end the term.
+    // The limit is longer than the followers' timeout, so that a short pause of the followers does
+    // not end the term.
     if (leader.silentTicks > 1.5 * options.electionTicks) return this.resign('no quorum responds');
     if (leader.isEstablished) this.stalledTerms = 0;
-    // Heartbeats need neither a disk nor a large packet, so the followers would never time out.
+    // Heartbeats still arrive when disks hang or large packets are dropped, so followers would not
+    // time out. The leader must detect that nothing is being stored.
     const limitTicks = STALLED_ELECTIONS * options.electionTicks * 2 ** this.stalledTerms;
     // If no other leader is possible, this one still serves reads and renews leases.
     if (leader.stalledTicks < limitTicks || !leader.isReplaceable) return;

@@ -1,14 +1,15 @@
-// The whole rule for which members may campaign, and for which logs a member may vote.
+// Decides which members may campaign, and which candidates a member may vote for.
 //
-// Safety: a leader has every committed entry. Such an entry was acknowledged by a quorum, so one of
-// the candidate's voters acknowledged it. That voter demands a log that contains it: from its own
-// log, from its database if the log has lost its end, or from its peers' reports if the disk is stale.
+// Safety: a leader must have every committed entry. A quorum acknowledged each such entry, so at
+// least one of the candidate's voters did. That voter rejects a candidate that lacks the entry. It
+// knows of the entry from its log, from its database if the log has lost its end, or from its
+// peers' reports if its disk is stale.
 //
-// Liveness: take a connected quorum with working disks that has lost nothing, and the member W with
-// its most up-to-date log. Then W has every committed entry, so its log meets what the logs, the
-// databases and the reported commit indexes demand. It can fall short only of uncommitted entries
-// that a peer has reported. If that peer can be elected, it meets that demand itself. If not, the
-// disk check gives up on its entries. Every other condition below ends without help from a peer.
+// Liveness: take a connected quorum with working disks and no lost state, and its member with the
+// most up-to-date log. That member has every committed entry, so no voter's log, database or
+// reported commit index rules it out. It can only lack uncommitted entries that a peer has
+// reported. Either that peer can be elected itself, or the stale-disk check stops waiting for those
+// entries. Every other condition below clears without help from a peer.
 import { isBefore, mayContain, type EntryId } from './entry-id.ts';
 import type { DiskCheck } from './disk-check.ts';
 import type { State } from './state.ts';
@@ -17,7 +18,7 @@ export function mayCampaign(state: State, diskCheck: DiskCheck): boolean {
   const { log, gate } = state;
   // A member with a stalled disk could not store its own vote.
   if (!state.isVoter || state.isDiskStalled) return false;
-  // The voters may not be what this member believes.
+  // The list of voters may be outdated until the snapshot or the membership changes are applied.
   if (state.snapshot !== undefined || log.unappliedChanges(log.committed).length > 0) return false;
   return !gate.isBehindDatabase && diskCheck.covers(log.last);
 }

@@ -1,4 +1,4 @@
-// Positions in a log, and what can be concluded from two of them.
+// Log positions (index and term), and comparisons between them.
 
 export interface EntryId {
   readonly index: number;

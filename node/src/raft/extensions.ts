@@ -18,7 +18,7 @@ export const ExtendedLeader = {
   },
 };
 
-/** In an append: the checksum of the entry that it continues. */
+/** In an append: the checksum of the entry that precedes its entries. */
 export const PreviousChecksum = {
   of: ({ context }: Message): Uint8Array | undefined => (context.length > 0 ? context : undefined),
   set(append: Message, checksum: Uint8Array | undefined): void {
@@ -34,7 +34,10 @@ export const ReaderTerm = {
   },
 };
 
-/** In a heartbeat response: the follower has the log up to this index, but only in memory. */
+/**
+ * In a heartbeat response: the follower has received the log up to this index, but has not synced
+ * it.
+ */
 export const Receipt = {
   of: ({ index }: Message): number | undefined => (index > 0 ? index : undefined),
   set(response: Message, index: number): void {

@@ -1,5 +1,5 @@
-// A feed is the leader's record of replication to one peer: what the peer has, what it has been
-// sent, and so what to send next.
+// A feed is the leader's replication state for one peer (nextIndex and matchIndex in the Raft
+// paper). It tracks what the peer has and what it has been sent, and decides what to send next.
 import { assert, type MemberId } from '../base/index.ts';
 import { MessageType, Snapshot, type Entry, type Message } from '../wire/gen/raft.ts';
 import {
@@ -13,20 +13,20 @@ import { ProposalReceiver } from './forwarding.ts';
 import { RejectionHint, contextOf } from './protocol.ts';
 import type { State } from './state.ts';
 
-/** An append takes one slot of the window for every SLOT_BYTES. */
+/** Flow control: an append in flight occupies one slot of the window for every SLOT_BYTES. */
 const SLOT_BYTES = 64 * 1024;
 
 type Phase =
-  /** The peer may not have `sent`, so appends go out one at a time until it accepts one. */
+  /** The peer's position is unknown, so appends are sent one at a time until it accepts one. */
   | { readonly kind: 'searching'; readonly skippedEntries: number }
-  /** Appends go out without waiting. The window has the last index of each slot's append. */
+  /** Appends are pipelined. For each slot in use, the window holds the last index of its append. */
   | { readonly kind: 'streaming'; readonly window: number[] }
   /** Appends pause while the database is transferred. */
   | { readonly kind: 'snapshot'; readonly index: number };
 
 /**
- * A probe is an append that goes out even if it is empty, to learn where the peer is. Heartbeat
- * responses make one 'due', unless one has been 'sent' since the last tick.
+ * A probe is an append that is sent even without entries, to find the peer's position. A heartbeat
+ * response makes one 'due', unless one has been 'sent' since the last tick.
  */
 type Probe = 'idle' | 'due' | 'sent';
 
@@ -34,13 +34,13 @@ const SEARCHING: Phase = { kind: 'searching', skippedEntries: 0 };
 
 /** What a leader knows about a peer. */
 export interface PeerProgress {
-  /** The peer's disk has the leader's log up to here. */
+  /** The highest index that the peer has acknowledged as durable. */
   readonly match: number;
-  /** The peer has the leader's log up to here, at least in memory. */
+  /** The highest index that the peer has received. It may not be durable yet. */
   readonly received: number;
   /** The ticks since its last response. */
   readonly silentTicks: number;
-  /** The ticks for which it has lacked entries without acknowledging any. */
+  /** The ticks for which it has been behind without acknowledging a new entry. */
   readonly stalledTicks: number;
   readonly isReceivingSnapshot: boolean;
 }
@@ -52,14 +52,16 @@ export class Feed implements PeerProgress {
   received = 0;
   silentTicks = 0;
   stalledTicks = 0;
-  /** The next append continues this entry. */
+  /** The index of the entry that precedes the next append. */
   sent: number;
   sentCommit = 0;
-  /** The last read round that was sent, and that the peer echoed. */
+  /**
+   * The last round of read confirmation that was sent to the peer, and the last that it confirmed.
+   */
   sentRound = 0;
   confirmedRound = 0;
   isHeartbeatDue = true;
-  /** A client of the peer waits until it has committed this far. */
+  /** The commit index that a client of the peer is waiting for. */
   awaitedCommit = 0;
   private hasWatchers = true;
   private readonly state: State;
@@ -127,8 +129,8 @@ export class Feed implements PeerProgress {
         ? upTo
         : state.log.lastPossibleMatch({ index: upTo, term: hint.term });
     if (found !== undefined) return this.searchAt(found);
-    // Without the terms, only the peer can tell where the logs agree. Each step back is twice as
-    // long as the last, because starting too early merely repeats entries.
+    // The terms of entries that are no longer in memory are unknown, so the match is found by
+    // probing. Each step back doubles, because going back too far only resends entries.
     const skipped = phase.kind === 'searching' ? phase.skippedEntries : 0;
     const next = Math.min(upTo, state.log.base.index - 1) - skipped;
     this.searchAt(next, { kind: 'searching', skippedEntries: 2 * skipped + 1 });
@@ -150,7 +152,7 @@ export class Feed implements PeerProgress {
     this.isHeartbeatDue = true;
   }
 
-  /** Delivery is not an acknowledgement. The next heartbeat response prompts for one. */
+  /** A delivered snapshot is not acknowledged yet. The next heartbeat response triggers a probe. */
   onSnapshotEnded(isDelivered: boolean): void {
     const { phase } = this;
     if (phase.kind !== 'snapshot') return;
@@ -165,7 +167,7 @@ export class Feed implements PeerProgress {
 
   sendHeartbeat(round: number): void {
     const heartbeat = this.state.send(MessageType.MsgHeartbeat, this.id);
-    // A follower adopts this index without comparing terms.
+    // A follower accepts this commit index without comparing terms, so it must not exceed `match`.
     heartbeat.commit = Math.min(this.match, this.state.log.committed);
     ExtendedLeader.set(heartbeat);
     if (round > this.confirmedRound) heartbeat.context = contextOf(round, 8);
@@ -194,7 +196,7 @@ export class Feed implements PeerProgress {
     assert(this.sentCommit <= committed, 'a peer is told only of commits that have happened');
   }
 
-  /** The peer has the leader's log up to `index`, at least in memory. */
+  /** The peer has received the log up to `index`, which may not be durable yet. */
   private onReceived(index: number): void {
     const { phase } = this;
     this.received = Math.max(this.received, index);
@@ -247,7 +249,8 @@ export class Feed implements PeerProgress {
     append.logTerm = sentTerm;
     append.entries = entries;
     append.commit = state.log.committed;
-    // Two histories can diverge only at the start of a term.
+    // A follower with a different history can have an entry with the same index and term. The
+    // checksum lets it detect that when it first receives entries of this leader's term.
     if (sentTerm < state.term) {
       PreviousChecksum.set(append, state.gate.checksumOf({ index: sent, term: sentTerm }));
       ExtendedLeader.set(append);

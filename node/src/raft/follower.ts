@@ -1,4 +1,5 @@
-// A follower in one term. It takes entries and commits at once, and promises only what is durable.
+// The follower role, for one term. It appends and commits entries immediately, but acknowledges
+// only those that are durable.
 import { NO_MEMBER, assert, type MemberId } from '../base/index.ts';
 import { MessageType, type Entry, type Message } from '../wire/gen/raft.ts';
 import { ExtendedLeader, NoWatchers, ProbeRequest, Receipt } from './extensions.ts';
@@ -6,29 +7,34 @@ import { ProposalSender } from './forwarding.ts';
 import { RejectionHint } from './protocol.ts';
 import type { State } from './state.ts';
 
-/** A follower responds this many times before the leader's window is full. */
+/**
+ * A follower responds at least this often per flow-control window, so that the window never fills.
+ */
 const RESPONSES_PER_WINDOW = 8;
-/** A write this old is slow, and not merely in progress during a tick. */
+/** A write that spans this many ticks is slow. Any write can span one. */
 const SLOW_WRITE_TICKS = 2;
 
 export class Follower {
   readonly kind = 'follower';
   leader: MemberId = NO_MEMBER;
   leaderAcceptsFenced = false;
-  /** The vote of this term has been requested, and the grant waits for the disk. */
+  /** A vote was granted, and the response is sent once the vote is durable. */
   owesVote = false;
   private readonly state: State;
   private readonly proposals = new ProposalSender();
-  /** Messages of this term have proved that the log equals the leader's up to here. */
+  /** The highest index at which this term's appends have shown the log to match the leader's. */
   private verified = 0;
-  /** The leader is assumed to know that the disk has this entry. Undefined while it searches. */
+  /**
+   * The last index that was acknowledged. Undefined while the leader searches for this log's
+   * position.
+   */
   private acknowledged: number | undefined = undefined;
-  /** The leader waits for an acknowledgement of this entry. */
+  /** The index that must be acknowledged as soon as it is durable. */
   private awaited = 0;
   /** The highest commit index in a heartbeat. The leader's match index is at least this. */
   private heartbeatCommit = 0;
   private quietAppends = 0;
-  /** The ticks in which it rejected an append that the leader may be unable to start earlier. */
+  /** The ticks in which it rejected an append that may start at the leader's match index for it. */
   private deadEndTicks = 0;
   private hasMetDeadEnd = false;
 
@@ -36,7 +42,10 @@ export class Follower {
     this.state = state;
   }
 
-  /** A leader never probes below an acknowledgement, even if the disk has lost those entries. */
+  /**
+   * Whether replication cannot resume in this term. A leader never probes below its match index,
+   * even if this member has lost those entries.
+   */
   get isStuck(): boolean {
     return this.verified === 0 && this.deadEndTicks >= 2 * this.state.options.electionTicks;
   }
@@ -100,7 +109,8 @@ export class Follower {
     this.verified = Math.max(this.verified, end);
     if (!hasNews || this.acknowledged === undefined) return this.respondToProbe(end);
     if (entries.length === 0) return;
-    // Nobody waits for a voter that is up to date to acknowledge what is already committed.
+    // Acknowledging entries that are already committed is not urgent, except for a learner, whose
+    // promotion depends on it.
     const period = Math.ceil(this.state.limits.windowSlots / RESPONSES_PER_WINDOW);
     const isOverdue = ++this.quietAppends % period === 0;
     if (commit !== end || isOverdue || !this.state.isVoter) this.awaited = end;
@@ -109,13 +119,13 @@ export class Follower {
 
   private onHeartbeat(message: Message): void {
     const { log, gate } = this.state;
-    // This leader already has an acknowledgement, and does not resend entries below it.
+    // A commit index shows that the leader has a match index, and it resends no entries below that.
     if (message.commit > 0) gate.cancelRecheck();
     this.heartbeatCommit = Math.max(this.heartbeatCommit, message.commit);
-    // That acknowledgement may be from before the disk was rolled back.
+    // That match index may predate a rollback of the disk, so commit only verified entries.
     log.commit(Math.min(message.commit, this.verified));
     this.proposals.onHeartbeat(this.state, message);
-    // The acknowledgement goes first, or the leader would take this member for lagging.
+    // Acknowledge before responding, or the leader would consider this member behind and probe it.
     this.awaited = this.verified;
     this.flush();
     const response = this.respondToHeartbeat();
@@ -138,14 +148,17 @@ export class Follower {
     this.respondToProbe(log.committed);
   }
 
-  /** The leader does not know this member's position, whatever was sent to it before. */
+  /** Schedules an acknowledgement even if it repeats an earlier one, which may have been lost. */
   private respondToProbe(index: number): void {
     this.acknowledged = Math.min(this.acknowledged ?? index, index - 1);
     this.awaited = Math.max(this.awaited, index);
     if (this.sendsReceipts) this.respondToHeartbeat();
   }
 
-  /** A receipt counts toward no commit. It keeps entries coming while the disk does not respond. */
+  /**
+   * A receipt reports entries that were received but are not durable yet. It frees the leader's
+   * flow-control window while the disk is slow, and never counts toward a commit.
+   */
   private get sendsReceipts(): boolean {
     return this.leaderAcceptsFenced && this.state.writeTicks >= SLOW_WRITE_TICKS;
   }
@@ -157,8 +170,8 @@ export class Follower {
   }
 
   private reject({ index, commit }: Message, hint: number): void {
-    // A lower commit index in the heartbeats shows that the leader's match index is below this
-    // append, so its search continues, however slowly.
+    // Heartbeats carry at most the leader's match index. If that is below this append, the leader
+    // can still go further back, so the rejection is a normal step of its search.
     if (this.heartbeatCommit >= Math.min(index, commit)) this.hasMetDeadEnd = true;
     this.acknowledged = undefined;
     const response = this.state.send(MessageType.MsgAppResp, this.leader);

@@ -6,7 +6,7 @@ import { MessageType, type Entry, type Message } from '../wire/gen/raft.ts';
 import { AcceptedBatch, ProposedBatch, type BatchId } from './extensions.ts';
 import type { State } from './state.ts';
 
-/** Long enough for a heartbeat to confirm a batch. Each repetition doubles it. */
+/** Long enough for a heartbeat to confirm a batch. The interval doubles with each resend. */
 const RESEND_TICKS = 2;
 
 interface Batch extends BatchId {
@@ -45,7 +45,10 @@ export class ProposalSender {
     }
   }
 
-  /** Gives up on batches long before their clients do, so that none is applied unexpectedly. */
+  /**
+   * Stops resending a batch well before its clients time out, so that it is not applied long after
+   * they have given up.
+   */
   tick(state: State): void {
     for (const batch of this.unconfirmed) batch.ageTicks++;
     this.dropWhile(({ ageTicks }) => ageTicks > 3 * state.options.electionTicks);

@@ -1,5 +1,6 @@
-// Raft assumes that there is only one history. If members have lost state there can be two, and the
-// gate recognizes the messages that contradict what this member's log or database has committed.
+// Raft assumes that all members share one history of committed entries. After members have lost
+// state, there can be two. The gate checks incoming appends and snapshots, and finds those that
+// contradict the committed entries in this member's log or database.
 import { crc32c, equalBytes } from '../base/index.ts';
 import { MessageType, type Entry, type Message } from '../wire/gen/raft.ts';
 import { FIRST_ELECTED_TERM, excludeEachOther, type EntryId } from './entry-id.ts';
@@ -10,7 +11,7 @@ import { contextOf } from './protocol.ts';
 /** How far back to look for an entry with content. */
 const MAX_RECHECKED_ENTRIES = 64;
 
-/** An entry of another member, and the committed entry of this member that rules it out. */
+/** Another member's entry, and the committed entry of this member that contradicts it. */
 export interface Conflict {
   readonly theirs: EntryId;
   readonly ours: EntryId;
@@ -36,7 +37,10 @@ export class Gate {
     return this.log.idAt(this.log.committed);
   }
 
-  /** Raft takes entries with the same ID for the same entry, whether or not they are committed. */
+  /**
+   * Includes uncommitted entries, because Raft treats entries with the same index and term as
+   * identical.
+   */
   entryWithId(id: EntryId): Entry | undefined {
     return this.log.has(id) ? this.log.at(id.index) : undefined;
   }
@@ -67,8 +71,9 @@ export class Gate {
   }
 
   /**
-   * A term can be used twice if a voter has lost its vote, and then only the content of the entries
-   * differs. This makes the next leader resend a committed entry, so that `conflictIn` compares it.
+   * If a voter has lost its vote, a term can have two leaders, whose entries differ only in
+   * content. This makes the next leader resend a committed entry, so that `conflictIn` can compare
+   * it.
    */
   recheckContent(): void {
     const { base, committed } = this.log;

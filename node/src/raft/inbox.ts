@@ -77,7 +77,8 @@ export class Inbox {
     const { log } = state;
     const { type, from, term, commit } = message;
     if (term < state.term) {
-      // Otherwise that leader would never learn of this term, and this member never rejoin.
+      // Tell the outdated leader about this term, so that it steps down. Otherwise this member
+      // could never rejoin.
       if (type === MessageType.MsgApp || type === MessageType.MsgHeartbeat)
         state.send(MessageType.MsgAppResp, from).reject = !state.isTermDurable;
       return;
@@ -87,7 +88,8 @@ export class Inbox {
     if (elections.leading !== undefined) return;
     if (type === MessageType.MsgTimeoutNow) return elections.campaign('transfer');
     if (type === MessageType.MsgHeartbeat && commit > log.lastIndex) {
-      // The stale-disk check has missed this if the leader did not report.
+      // This member has lost entries. The stale-disk check misses that if the leader did not
+      // report.
       this.check.addLost({ index: commit, term });
       return this.endTerm(`expects index ${commit}, but the log ends at ${log.lastIndex}`);
     }
@@ -98,7 +100,7 @@ export class Inbox {
     const { state, elections } = this;
     const { type, from, term, entries } = message;
     if (term < state.term || !(state.voters.has(from) || state.learners.has(from))) return;
-    // A granted pre-vote only repeats the term that was asked about.
+    // A granted pre-vote carries the proposed term, which has not begun yet.
     if (term > state.term && (type !== MessageType.MsgPreVoteResp || message.reject))
       elections.enterTerm(term);
     const { role } = elections;

@@ -1,12 +1,12 @@
-// The leader of one term. Events only change its state. `flush` compares that state with what each
-// peer has been sent, and sends the difference if somebody is waiting for it.
+// The leader role, for one term. Events only update its state. `flush` compares that state with
+// what each peer has been sent. It sends urgent messages immediately, and defers the rest.
 import { EMPTY_BYTES, NO_MEMBER, assert, type MemberId } from '../base/index.ts';
 import { Entry, EntryType, MessageType, type Message } from '../wire/gen/raft.ts';
 import { Feed } from './feed.ts';
 import { numberIn } from './protocol.ts';
 import type { State } from './state.ts';
 
-/** A peer that lags by more entries is catching up, and gets them at once. */
+/** A peer that lags by more than this is catching up, so its entries are not deferred. */
 const MAX_DEFERRED_ENTRIES = 256;
 /** Members repeat their requests, so the oldest can be dropped. */
 const MAX_PENDING_READS = 1024;
@@ -16,15 +16,18 @@ interface Read {
   readonly context: Uint8Array;
   /** Heartbeats with this round or a later one were sent after the request arrived. */
   readonly round: number;
-  /** A member whose request shows that it was still in this term after the read began. */
-  readonly witness: MemberId;
+  /**
+   * The requester, if it was in this term when it made the request. The request was made after the
+   * read began, so it counts as that member's confirmation.
+   */
+  readonly confirmedBy: MemberId;
 }
 
 export class Leader {
   readonly kind = 'leader';
-  /** The voters come first, ordered by who last completed a quorum. */
+  /** Voters come first. Among them, the one that most recently completed a quorum is first. */
   feeds: Feed[] = [];
-  /** Whether the last flush left something unsent that nobody is waiting for. */
+  /** Whether the last flush deferred any message. */
   hasDeferred = false;
   transfer: { readonly feed: Feed; ageTicks: number; isInvited: boolean } | undefined = undefined;
   private readonly state: State;
@@ -32,7 +35,9 @@ export class Leader {
   private readonly termStart: number;
   /** No entry after this one changes the membership. */
   private lastChange: number;
-  /** The number of feeds that go to voters, and 1 if the leader is a voter too. */
+  /**
+   * `peerVotes` is the number of other voters. `ownVotes` is 1 if the leader is a voter, or else 0.
+   */
   private peerVotes = 0;
   private ownVotes = 0;
   private round = 0;
@@ -48,7 +53,10 @@ export class Leader {
     this.onMembersChanged();
   }
 
-  /** Until an entry of its term is committed, a leader may not know of all commits. */
+  /**
+   * Whether an entry of this term is committed. Until then, the leader's commit index may be
+   * outdated.
+   */
   get isEstablished(): boolean {
     return this.state.log.committed >= this.termStart;
   }
@@ -63,12 +71,15 @@ export class Leader {
     return this.state.log.applied >= this.lastChange;
   }
 
-  /** How long ago a quorum was last heard. */
+  /** The ticks since the leader last heard from a quorum. */
   get silentTicks(): number {
     return Math.abs(this.reachedByQuorum(0, (feed) => -feed.silentTicks));
   }
 
-  /** How long no quorum has advanced, or the leader's own disk has kept it from appending. */
+  /**
+   * The ticks since a quorum last stored a new entry, or for which the leader's own disk has
+   * blocked appends.
+   */
   get stalledTicks(): number {
     const { writeTicks, isBacklogFull, isDiskStalled } = this.state;
     if (isBacklogFull) return writeTicks;
@@ -78,7 +89,7 @@ export class Leader {
     return Math.abs(this.reachedByQuorum(-writeTicks, (feed) => -ticksOf(feed)));
   }
 
-  /** Whether the other voters that respond are a quorum without this member. */
+  /** Whether the other reachable voters form a quorum, and so could elect another leader. */
   get isReplaceable(): boolean {
     const { quorum, options } = this.state;
     const voters = this.feeds.slice(0, this.peerVotes);
@@ -107,8 +118,8 @@ export class Leader {
     if (feed !== undefined) feed.awaitedCommit = log.lastIndex;
   }
 
-  read(from: MemberId, context: Uint8Array, witness = NO_MEMBER): void {
-    const read = { from, context, witness, round: this.round + 1 };
+  read(from: MemberId, context: Uint8Array, confirmedBy = NO_MEMBER): void {
+    const read = { from, context, confirmedBy, round: this.round + 1 };
     if (this.isConfirmed(read)) return this.respond(read);
     this.round++;
     if (this.reads.push(read) > MAX_PENDING_READS) this.reads.shift();
@@ -125,7 +136,7 @@ export class Leader {
     } else if (message.reject) feed.onRejected(message);
     else feed.onAcknowledged(message);
     if (!this.advance()) return;
-    // This peer was needed although it was served late, so it replaces a preferred one.
+    // This peer completed a quorum although its messages were deferred, so it becomes preferred.
     const at = this.feeds.indexOf(feed);
     if (at >= this.preferredCount && at < this.peerVotes)
       this.feeds.unshift(...this.feeds.splice(at, 1));
@@ -163,7 +174,7 @@ export class Leader {
     const feed = this.state.voters.has(id) ? this.feedTo(id) : undefined;
     if (feed === undefined || feed === this.transfer?.feed) return;
     this.transfer = { feed, ageTicks: 0, isInvited: false };
-    // Committed entries are acknowledged late, unless a probe follows them.
+    // A follower delays acknowledging committed entries. A probe makes it respond immediately.
     feed.flushLog(true);
     if (feed.match < this.state.log.lastIndex) feed.probeNow();
   }
@@ -179,14 +190,15 @@ export class Leader {
     const { state, feeds, transfer, preferredCount } = this;
     const { log } = state;
     this.assertConsistent();
-    // The quorum may be about to change, or the order of the feeds says nothing yet.
+    // Nothing is deferred during a membership change, or at the start of a term, when it is not yet
+    // known which followers are fastest.
     const isAllUrgent = sendsDeferred || log.applied < Math.max(this.lastChange, this.termStart);
     const round = this.reads.length > 0 ? this.round : 0;
     this.hasDeferred = false;
     for (let at = 0; at < feeds.length; at++) {
       const feed = feeds[at]!;
       const isPreferred = at < preferredCount;
-      // Entries leave in the batches in which they go to the leader's own disk.
+      // Entries are sent in the same batches in which they are written to the leader's disk.
       const urgentIndex = isPreferred ? log.written : log.written - MAX_DEFERRED_ENTRIES;
       const isUrgent = feed.sent < Math.max(urgentIndex, log.base.index) || feed.wantsCommit;
       feed.flushLog(isAllUrgent || isUrgent || feed === transfer?.feed);
@@ -216,12 +228,15 @@ export class Leader {
     }
   }
 
-  /** This many peers form a quorum with the leader. */
+  /** The number of preferred followers: just enough to form a quorum with the leader. */
   private get preferredCount(): number {
     return this.state.quorum - this.ownVotes;
   }
 
-  /** The highest value that a quorum has reached. Quadratic, because sorting so few costs more. */
+  /**
+   * The highest value that a quorum has reached. For so few voters, two loops are faster than
+   * sorting.
+   */
   private reachedByQuorum(own: number, valueOf: (feed: Feed) => number): number {
     const { feeds, peerVotes, ownVotes } = this;
     let highest = -Infinity;
@@ -234,8 +249,8 @@ export class Leader {
     return highest;
   }
 
-  private isConfirmed({ round, witness }: Read): boolean {
-    const roundOf = (feed: Feed): number => (feed.id === witness ? round : feed.confirmedRound);
+  private isConfirmed({ round, confirmedBy }: Read): boolean {
+    const roundOf = (feed: Feed): number => (feed.id === confirmedBy ? round : feed.confirmedRound);
     return this.isEstablished && this.reachedByQuorum(round, roundOf) >= round;
   }
 

@@ -1,9 +1,9 @@
 // The log in memory, and four positions in it. The disk and the quorum advance independently:
 //
-//   durable <= written <= lastIndex        what this member's disk has, and has been given
-//   applied <= committed <= lastIndex      what its database has, and what a quorum's disks have
+//   durable <= written <= lastIndex        synced to the local disk; handed to the disk
+//   applied <= committed <= lastIndex      in the local database; durable on a quorum
 //
-// `durable`, `written` and `applied` are below `base` only while a snapshot is on its way.
+// `durable`, `written` and `applied` are below `base` only until a received snapshot is installed.
 import { assert, present } from '../base/index.ts';
 import { EntryType, type Entry } from '../wire/gen/raft.ts';
 import type { EntryId } from './entry-id.ts';
@@ -22,7 +22,7 @@ export class Log {
   /** Running totals of the sizes: one for `base`, and one for each entry. */
   private offsets = [0];
 
-  /** Takes what the disk has. */
+  /** Starts from the log that was read from disk. */
   constructor(
     base: EntryId = { index: 0, term: 0 },
     entries: readonly Entry[] = [],
@@ -85,14 +85,14 @@ export class Log {
     return this.offsets[Math.max(0, upTo - start)]! - this.offsets[Math.max(0, after - start)]!;
   }
 
-  /** The last index that has at least `bytes` after it. */
+  /** The highest index that is followed by at least `bytes` of entries. */
   indexBefore(bytes: number): number {
     return lastWhere(this.base.index, this.lastIndex, (index) => this.bytes(index) >= bytes);
   }
 
   /**
-   * The last index at which this log can agree with one that has `theirs`. Undefined if that is
-   * before `base`, where the terms are unknown.
+   * The highest index at which this log can match a log that contains `theirs`. Undefined if that
+   * is before `base`, where the terms are unknown.
    */
   lastPossibleMatch(theirs: EntryId): number | undefined {
     const { base } = this;
@@ -114,7 +114,10 @@ export class Log {
     this.entries.push(entry);
   }
 
-  /** Takes a leader's entries, which continue an entry that both logs have. */
+  /**
+   * Appends a leader's entries and truncates conflicting ones. The caller has checked that the
+   * preceding entry matches.
+   */
   merge(entries: readonly Entry[]): void {
     for (const entry of entries) {
       if (entry.index <= this.lastIndex) {
@@ -161,7 +164,7 @@ export class Log {
     assert(index >= this.committed, 'a committed entry is never replaced');
     this.entries.length = index - this.base.index;
     this.offsets.length = this.entries.length + 1;
-    // A sync in progress holds the old entries, and must not count for their replacements.
+    // A sync in progress covers the old entries, so it must not mark their replacements as durable.
     this.written = Math.min(this.written, index);
     this.durable = Math.min(this.durable, index);
   }

@@ -1,4 +1,4 @@
-// What a replica is created from, and what it needs from the server.
+// A replica's options, and the callbacks that the server provides.
 import type { Logger, MemberId, Random } from '../base/index.ts';
 import type { ConfState, Entry, HardState, Message } from '../wire/gen/raft.ts';
 import type { EntryId } from './entry-id.ts';
@@ -15,7 +15,7 @@ export interface Limits {
   readonly writeBytes: number;
   /** Applying more at once would delay heartbeats. */
   readonly applyBytes: number;
-  /** The log takes no entries while more than this waits for the disk, or for a quorum. */
+  /** No entries are accepted while more than this is unsynced or, on a leader, uncommitted. */
   readonly backlogBytes: number;
 }
 

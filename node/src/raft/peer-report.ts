@@ -11,10 +11,13 @@ export interface PeerReport {
   /** This and `last` may not be durable yet. */
   readonly term: number;
   readonly last: EntryId;
-  /** The last entry in this log that is committed, or may be with an earlier acknowledgement. */
+  /**
+   * The last entry that is committed, or that could be committed by an acknowledgement that the
+   * starting peer sent before it stopped.
+   */
   readonly mayBeCommitted: EntryId;
   readonly commitIndex: number;
-  /** Whether it is a voter with a working disk, and so can lead and pass its entries on. */
+  /** Whether it is a voter with a working disk, and so can be elected and replicate its entries. */
   readonly isElectable: boolean;
   /**
    * The voters as of `appliedIndex`, plus those added by unapplied changes. With a single voter its
@@ -34,8 +37,8 @@ export function reportOn(peer: MemberId, state: State, leader: Leader | undefine
   const { id, log, term } = state;
   const match = leader?.feedTo(peer)?.match;
   const isVoter = [...membersOf(state).voters, ...addedVoters(state, log.committed)].includes(id);
-  // A learner's copy counts toward no commit, and a voter's only from its disk. But a leader may
-  // still receive an acknowledgement that the peer sent before it stopped.
+  // Only the durable entries of voters count toward a commit. A leader reports its whole log,
+  // because an acknowledgement that the peer sent before it stopped may still arrive.
   const counted = leader ? log.lastIndex : Math.max(log.committed, isVoter ? log.durable : 0);
   return {
     from: id,

@@ -3,7 +3,7 @@ import { utf8FromText, type MemberId } from '../base/index.ts';
 import { Message } from '../wire/gen/raft.ts';
 import type { EntryId } from './entry-id.ts';
 
-/** The context of a vote request that the leader asked for. */
+/** The context of a vote request during a leadership transfer. */
 export const TRANSFER_CONTEXT = utf8FromText('CampaignTransfer');
 
 /** Callers assign the other fields, which is much cheaper than merging objects of many shapes. */

@@ -13,11 +13,14 @@ import type { Members, ReplicaOptions } from './options.ts';
 import { reportOn, type PeerReport } from './peer-report.ts';
 import { State, type DiskWrite } from './state.ts';
 
-/** A proposal to a leader that has missed this many heartbeats would have an unknown outcome. */
+/**
+ * Proposals are held back once the leader has missed this many heartbeats. It may have failed, and
+ * their outcome would then be unknown.
+ */
 const DOUBT_TICKS = 3;
 const NO_MESSAGES: readonly Message[] = [];
 
-/** What the server may read of a replica's state. */
+/** The part of a replica's state that the server may read. */
 export type ReplicaStatus = Readonly<
   Pick<State, 'id' | 'term' | 'voters' | 'learners' | 'snapshot' | 'hardState' | 'isBacklogFull'>
 >;
@@ -67,12 +70,15 @@ export class Replica {
     return this.elections.leading !== undefined;
   }
 
-  /** The ticks since a follower last heard its leader, or a leader a quorum. */
+  /** The ticks since a follower last heard from its leader, or a leader from a quorum. */
   get silentTicks(): number {
     return this.elections.silentTicks;
   }
 
-  /** Whether the commit index is current without asking anybody. */
+  /**
+   * Whether this member is the only voter and has committed in its term, so that a read needs no
+   * confirmation.
+   */
   get isSoleLeader(): boolean {
     return this.state.isSoleVoter && this.elections.leading?.isEstablished === true;
   }
@@ -112,7 +118,10 @@ export class Replica {
     );
   }
 
-  /** If not, the leader would probably put an empty entry in place of a membership change. */
+  /**
+   * False while an earlier membership change may be unapplied. The leader would replace another one
+   * with an empty entry.
+   */
   get canChangeMembers(): boolean {
     return (
       this.elections.leading?.canChangeMembers ??
@@ -120,7 +129,10 @@ export class Replica {
     );
   }
 
-  /** Whether a proposal made now enters the log in this term or never, and at most once. */
+  /**
+   * Whether a proposal made now is fenced: it is appended at most once, and only in the current
+   * term.
+   */
   get fencesProposals(): boolean {
     const { role } = this.elections;
     return role.kind === 'leader' || (role.kind === 'follower' && role.leaderAcceptsFenced);
@@ -138,7 +150,10 @@ export class Replica {
     else role.forward(entries, origin);
   }
 
-  /** The request can be lost. No context may be used twice in a cluster, even for a retry. */
+  /**
+   * Requests a read index. The request can be lost. Each context must be unique in the cluster,
+   * even for a retry.
+   */
   read(context: Uint8Array): void {
     this.inbox.routeRead(this.state.id, context, this.state.term);
   }
@@ -157,13 +172,13 @@ export class Replica {
     this.log.commit(entries.length);
   }
 
-  /** @param members those that the reporting peer knows */
+  /** @param members the members that the reporting peer knows */
   receiveReport(report: PeerReport, members: readonly MemberId[]): void {
     this.check.add(report, members);
     this.concludeDiskCheck();
   }
 
-  /** The peer responds, but does not take part in the stale-disk check. */
+  /** The peer is reachable, but does not support the stale-disk check. */
   peerCannotReport(id: MemberId): void {
     this.check.addUnsupported(id);
     this.concludeDiskCheck();
@@ -225,7 +240,7 @@ export class Replica {
     this.elections.tally();
   }
 
-  /** @param sendsDeferred also send what nobody is waiting for; see `hasDeferred` */
+  /** @param sendsDeferred also send the messages that are not urgent; see `hasDeferred` */
   flush(sendsDeferred = false): readonly Message[] {
     const { state } = this;
     state.assertConsistent();
@@ -236,15 +251,22 @@ export class Replica {
     return outbox;
   }
 
-  /** If so, a flush with `sendsDeferred` should follow within a few milliseconds. */
+  /**
+   * Whether messages were deferred. A flush with `sendsDeferred` should follow within a few
+   * milliseconds.
+   */
   get hasDeferred(): boolean {
     return this.elections.leading?.hasDeferred === true;
   }
 
-  /** Committed entries are on a quorum's disks, so they need not be on this member's. */
+  /**
+   * Committed entries are durable on a quorum, so they can be applied before the local disk has
+   * them.
+   */
   nextToApply(): Entry[] | Snapshot | undefined {
     const { log, state } = this;
-    // The exceptions are bootstrap entries, and a snapshot, which replaces the database.
+    // Two things must be on the local disk first: the bootstrap entries, which no quorum has
+    // stored, and a snapshot, which replaces the database.
     if (log.applied === log.committed || state.isDiskEmpty) return undefined;
     if (state.snapshot === undefined)
       return log.slice(log.applied, log.committed, state.limits.applyBytes);
@@ -263,10 +285,12 @@ export class Replica {
     if (!check.isCollecting || !check.conclude()) return;
     const { reportedTerm, provesLostEntries } = check;
     if (reportedTerm === undefined) return;
-    // The leader that holds the outdated acknowledgement forgets it only by stepping down.
+    // A leader never lowers a follower's match index. If that index covers lost entries, a higher
+    // term makes the leader step down and discard it.
     const term = Math.max(state.term, reportedTerm) + (provesLostEntries ? 1 : 0);
     if (term > state.term) elections.enterTerm(term);
-    // Nobody counts this vote, and it rules out a second one.
+    // The member may have voted in this term before its disk was rolled back. Voting for itself,
+    // without campaigning, prevents a second vote.
     if (term === reportedTerm && state.vote === NO_MEMBER) state.voteFor(state.id);
   }
 }

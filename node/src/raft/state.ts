@@ -1,4 +1,4 @@
-// The state that outlives a role, and how much of it the disk has.
+// The state that all roles share (term, vote, members and log), and how much of it is durable.
 import { NO_MEMBER, assert, type MemberId } from '../base/index.ts';
 import type { Entry, HardState, Message, Snapshot } from '../wire/gen/raft.ts';
 import { Gate } from './gate.ts';
@@ -6,7 +6,10 @@ import type { Log } from './log.ts';
 import { DEFAULT_LIMITS, type Limits, type ReplicaOptions } from './options.ts';
 import { newMessage } from './protocol.ts';
 
-/** To be written in this order, and then synced. It has a snapshot or entries, never both. */
+/**
+ * The fields are written in this order and then synced. A write has a snapshot or entries, never
+ * both.
+ */
 export interface DiskWrite {
   readonly snapshot: Snapshot | undefined;
   readonly entries: readonly Entry[];
@@ -81,7 +84,10 @@ export class State {
     return this.log.bytes(this.log.durable) > this.limits.backlogBytes;
   }
 
-  /** A commit index causes no write of its own, and never exceeds the log on disk. */
+  /**
+   * The commit index is saved only along with other changes, and is capped at the last written
+   * entry.
+   */
   get hardState(): HardState {
     const commit = Math.min(this.log.committed, this.log.written);
     return { term: this.term, vote: this.vote, commit };
@@ -114,7 +120,10 @@ export class State {
     this.committedAtTick = committed;
   }
 
-  /** There is one write at a time, so whatever arrives during a sync shares the next one. */
+  /**
+   * Only one write runs at a time. Everything that arrives during its sync is batched into the
+   * next.
+   */
   startWrite(): DiskWrite | undefined {
     const { log } = this;
     if (this.writing !== undefined) return undefined;

@@ -24,7 +24,7 @@ Runs the simulation with each deliberate bug until a check fails that passes wit
   --profile NAME      Only this profile. Default: those that the mutant names, or all in turn
   --recorded          Begin with the run that found it the last time; then others, as many as
                       make it unlikely that a bug that can still be found escapes by chance
-  --update            Write what was found to found.json and docs/design/mutants.md
+  --update            Write what was found to found.json
   --jobs J            Mutants at the same time. Default: one a core
   --quiet             Name only those that escaped
   --help              This
@@ -164,7 +164,7 @@ async function runAll(settings: Settings, found: FoundRecord): Promise<Outcome[]
   const { mutants, onlyMissing } = settings;
   const waiting = mutants.filter(({ name }) => !onlyMissing || !found.has(name));
   const outcomes: Outcome[] = [];
-  // Serializes the workers' writes to the two result files.
+  // Serializes the workers' writes to found.json.
   let kept = Promise.resolve();
   const lane = async (): Promise<void> => {
     for (let mutant = waiting.shift(); mutant !== undefined; mutant = waiting.shift()) {

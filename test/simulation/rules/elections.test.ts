@@ -27,7 +27,7 @@ import {
 } from './script.ts';
 import { Subject } from './subject.ts';
 
-describe('rule 1: promises are synced before they leave', () => {
+describe('promises are synced before they leave', () => {
   test('a vote request', async () => {
     const subject = await started({ flags: { 'pre-vote': 'false' } });
     expect((await subject.next('MsgVote')).stored()).toMatchObject({ term: 2, vote: SELF });
@@ -69,7 +69,7 @@ describe('rule 1: promises are synced before they leave', () => {
   });
 });
 
-describe('rule 3: one vote per term', () => {
+describe('one vote per term', () => {
   test('it is repeated for the same candidate only, also after a restart', async () => {
     const subject = await started();
     expect(await grants(subject, A, 2, [3, 1])).toBe(true);
@@ -101,7 +101,7 @@ describe('rule 3: one vote per term', () => {
   });
 });
 
-describe('rule 4: pre-votes', () => {
+describe('pre-votes', () => {
   test('they name the next term and store nothing', async () => {
     const subject = await started();
     const terms = campaignsIn(await subject.forMs(5_000)).map(({ term }) => term);
@@ -132,34 +132,28 @@ describe('rule 4: pre-votes', () => {
 test.each([
   ['follower', follower],
   ['leader', leader],
-])(
-  'rule 5: a %s ignores campaigns while the leader is in contact, except a transfer',
-  async (_, start) => {
-    const subject = await start();
-    for (const kind of ['MsgPreVote', 'MsgVote'] as const) {
-      const sent = await subject.deliver(B, kind, { term: 3, index: 4, logTerm: 2 });
-      expect(only(sent, `${kind}Resp`)).toEqual([]);
-    }
-    expect(subject.stored.term).toBe(2);
-    expect(await grants(subject, B, 3, [4, 2])).toBe(true);
-  },
-);
+])('a %s ignores campaigns while the leader is in contact, except a transfer', async (_, start) => {
+  const subject = await start();
+  for (const kind of ['MsgPreVote', 'MsgVote'] as const) {
+    const sent = await subject.deliver(B, kind, { term: 3, index: 4, logTerm: 2 });
+    expect(only(sent, `${kind}Resp`)).toEqual([]);
+  }
+  expect(subject.stored.term).toBe(2);
+  expect(await grants(subject, B, 3, [4, 2])).toBe(true);
+});
 
 test.each([
   ['MsgApp', 'MsgAppResp', {}],
   ['MsgHeartbeat', 'MsgAppResp', {}],
   ['MsgPreVote', 'MsgPreVoteResp', { reject: true }],
-] as const)(
-  'rule 6: an outdated %s gets a %s in the current term',
-  async (kind, response, fields) => {
-    const subject = await started();
-    await grants(subject, B, 5, [3, 1]);
-    const sent = await subject.deliver(A, kind, { term: 2, index: 3, logTerm: 1 });
-    expect(only(sent, response, A)).toMatchObject([{ term: 5, index: 0, ...fields }]);
-  },
-);
+] as const)('an outdated %s gets a %s in the current term', async (kind, response, fields) => {
+  const subject = await started();
+  await grants(subject, B, 5, [3, 1]);
+  const sent = await subject.deliver(A, kind, { term: 2, index: 3, logTerm: 1 });
+  expect(only(sent, response, A)).toMatchObject([{ term: 5, index: 0, ...fields }]);
+});
 
-describe('rule 8: no campaign before these are applied:', () => {
+describe('no campaign before these are applied:', () => {
   test('a committed membership change', async () => {
     const subject = await follower([add('c')]);
     subject.post(A, 'MsgHeartbeat', { term: 2, commit: 5 });
@@ -182,7 +176,7 @@ describe('rule 8: no campaign before these are applied:', () => {
   });
 });
 
-describe('rule 10: a leader needs a quorum', () => {
+describe('a leader needs a quorum', () => {
   test.each([
     [1, true],
     [0, false],
@@ -211,7 +205,7 @@ describe('rule 10: a leader needs a quorum', () => {
   });
 });
 
-describe('rule 27: leadership transfer', () => {
+describe('leadership transfer', () => {
   test('the target needs the whole log, and proposals wait', async () => {
     const subject = await leader([A]);
     await write(subject, 1);

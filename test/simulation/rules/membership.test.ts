@@ -27,7 +27,7 @@ import { Subject } from './subject.ts';
 const changesIn = ({ stored }: Subject): Entry[] =>
   stored.entries.filter(({ type, term }) => type !== EntryType.EntryNormal && term > 1);
 
-describe('rule 7: a learner', () => {
+describe('a learner', () => {
   test('votes, but never campaigns', async () => {
     const subject = new Subject({ flags: { 'initial-cluster-state': 'existing' } });
     const members = subject.names.map((name) => ({
@@ -76,7 +76,7 @@ describe('rule 7: a learner', () => {
   });
 });
 
-test('rule 16: a change takes effect when it is applied', async () => {
+test('a change takes effect when it is applied', async () => {
   const subject = await leader([A]);
   // Two of three voters commit the change, but two of four commit nothing after it.
   await subject.deliver(A, 'MsgProp', carrying(add('c')));
@@ -86,7 +86,7 @@ test('rule 16: a change takes effect when it is applied', async () => {
   expect(subject.commitIndex).toBe(6);
 });
 
-describe('rule 17: one change at a time', () => {
+describe('one change at a time', () => {
   test('a second one in the same proposal becomes an empty entry', async () => {
     const subject = await leader();
     await subject.deliver(A, 'MsgProp', carrying(add('c'), add('d')));
@@ -110,7 +110,7 @@ describe('rule 17: one change at a time', () => {
   });
 });
 
-describe('rule 18: membership entries', () => {
+describe('membership entries', () => {
   test('have version 1', async () => {
     const subject = await leader([A, B]);
     const { member } = subject;
@@ -135,7 +135,7 @@ describe('rule 18: membership entries', () => {
   });
 });
 
-describe('rule 19: after a removal', () => {
+describe('after a removal', () => {
   test('the smaller quorum commits without a further message', async () => {
     const subject = await leader([], { members: 2 });
     await subject.deliver(A, 'MsgProp', carrying(remove(A), put('x')));
@@ -164,7 +164,7 @@ describe('rule 19: after a removal', () => {
 });
 
 // The transport rejects all other messages from removed members, and has its own tests.
-describe('rule 20: senders', () => {
+describe('senders', () => {
   test('a leader may be unknown', async () => {
     const subject = await follower();
     const sent = await subject.deliver(C, 'MsgApp', append(3, [4, 2], [EMPTY]));
@@ -196,7 +196,7 @@ describe('rule 20: senders', () => {
   });
 });
 
-describe('rule 21: the bootstrap entries', () => {
+describe('the bootstrap entries', () => {
   test('add each member, and are synced before they are applied', async () => {
     const subject = new Subject();
     await subject.open();

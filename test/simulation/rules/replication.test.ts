@@ -19,7 +19,7 @@ import type { Stored } from './stored.ts';
 const termsOf = ({ entries }: Stored): number[] => entries.map(({ term }) => term);
 
 test.each([1, 2, 3])(
-  'rule 2: a sync does not vouch for %i entries that replaced its own',
+  'a sync does not vouch for %i entries that replaced its own',
   async (count) => {
     const subject = await follower();
     subject.disk.delaySyncs(60);
@@ -35,7 +35,7 @@ test.each([1, 2, 3])(
   },
 );
 
-describe('rule 9: a new leader', () => {
+describe('a new leader', () => {
   test('commits inherited entries only through its own empty entry', async () => {
     const subject = await elect(await follower([put('x')]));
     expect(subject.stored.entries.at(-1)).toEqual(Entry.create({ index: 6, term: 3 }));
@@ -53,14 +53,14 @@ describe('rule 9: a new leader', () => {
   });
 });
 
-test('rule 11: a heartbeat commits only what its receiver has acknowledged', async () => {
+test('a heartbeat commits only what its receiver has acknowledged', async () => {
   const subject = await leader([A]);
   await write(subject, 2);
   expect((await subject.next('MsgHeartbeat', A)).commit).toBe(6);
   expect((await subject.next('MsgHeartbeat', B)).commit).toBe(4);
 });
 
-describe('rule 12: an append', () => {
+describe('an append', () => {
   const tail = [put('x'), put('y'), put('z')];
 
   test('acknowledges and commits only what it proves', async () => {
@@ -92,7 +92,7 @@ describe('rule 12: an append', () => {
   });
 });
 
-test('rule 13: an append below the commit index succeeds, as far as it was compared', async () => {
+test('an append below the commit index succeeds, as far as it was compared', async () => {
   const subject = await follower([put('x'), put('y')]);
   await subject.deliver(A, 'MsgHeartbeat', { term: 2, commit: 6 });
   const known = await subject.deliver(A, 'MsgApp', append(2, [3, 1], [EMPTY]));
@@ -101,7 +101,7 @@ test('rule 13: an append below the commit index succeeds, as far as it was compa
   expect(only(unknown, 'MsgAppResp')).toMatchObject([{ reject: false, index: 4 }]);
 });
 
-describe('rule 14: a rejection', () => {
+describe('a rejection', () => {
   test.each([
     [9, 4, { rejectHint: 6, logTerm: 3 }],
     [6, 2, { rejectHint: 4, logTerm: 2 }],
@@ -131,7 +131,7 @@ describe('rule 14: a rejection', () => {
   });
 });
 
-describe('rule 15: acknowledgements can be lost', () => {
+describe('acknowledgements can be lost', () => {
   test.each([1, 530])(
     'after %i of them, a heartbeat response triggers an append',
     async (count) => {
@@ -154,7 +154,7 @@ describe('rule 15: acknowledgements can be lost', () => {
   });
 });
 
-describe('rule 35: streams and pauses', () => {
+describe('streams and pauses', () => {
   test('appends are consecutive, and lose nothing on the msgappv2 stream', async () => {
     const subject = await follower([put('x')]);
     subject.following.add(A);

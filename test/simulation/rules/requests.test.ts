@@ -36,7 +36,7 @@ async function confirmation(subject: Subject): Promise<Partial<Message>> {
   return { term, context };
 }
 
-describe('rule 22: requests travel without a term', () => {
+describe('requests travel without a term', () => {
   test('from the member', async () => {
     const subject = await follower();
     track(subject.member.propose(putRequest('x')));
@@ -55,7 +55,7 @@ describe('rule 22: requests travel without a term', () => {
   });
 });
 
-describe('rule 23: a proposal', () => {
+describe('a proposal', () => {
   test('that etcd may have received is never sent again', async () => {
     const subject = await follower();
     const outcome = track(subject.member.propose(putRequest('x')));
@@ -93,7 +93,7 @@ describe('rule 23: a proposal', () => {
   });
 });
 
-describe('rule 24: a read', () => {
+describe('a read', () => {
   test('waits for a commit in the term of the leader', async () => {
     const subject = await elect(await follower([put('x')]));
     await subject.deliver(B, 'MsgReadIndex', { ...readRequest('read'), logTerm: 3 });
@@ -141,7 +141,7 @@ describe('rule 24: a read', () => {
   });
 });
 
-describe('rule 25: contexts', () => {
+describe('contexts', () => {
   const contextsOf = ({ sent }: Subject): string[] =>
     only(sent, 'MsgReadIndex').map(({ entries }) => entries[0]!.data.join());
 
@@ -177,7 +177,7 @@ describe('rule 25: contexts', () => {
   });
 });
 
-describe('rule 26: extensions', () => {
+describe('extensions', () => {
   test('a follower reports that it has no watchers, and its term with a read', async () => {
     const subject = await follower();
     track(subject.member.linearizableRead());

@@ -32,7 +32,7 @@ async function withData(): Promise<Subject> {
   return subject;
 }
 
-describe('rule 31: in the log files', () => {
+describe('in the log files', () => {
   test.each([
     ['without', '1000', 0],
     ['across', '4', 5],
@@ -68,7 +68,7 @@ describe('rule 31: in the log files', () => {
   });
 });
 
-describe('rule 32: at startup', () => {
+describe('at startup', () => {
   test('the database has the members, and nothing is applied twice', async () => {
     const subject = await follower([put('x'), add('c')]);
     await subject.deliver(A, 'MsgHeartbeat', { term: 2, commit: 6 });
@@ -94,7 +94,7 @@ describe('rule 32: at startup', () => {
   });
 });
 
-describe('rule 33: the stale-disk check', () => {
+describe('the stale-disk check', () => {
   test('keeps the member passive, and a 404 is no report', async () => {
     const subject = await started({ flags: { 'vouch-timeout': '0s' } });
     await grants(subject, A, 2, [3, 1]);
@@ -121,7 +121,7 @@ describe('rule 33: the stale-disk check', () => {
   });
 });
 
-describe('rule 34: lost entries and other histories', () => {
+describe('lost entries and other histories', () => {
   test.each([
     ['a report', 6, 0],
     ['a heartbeat', undefined, 6],

@@ -40,7 +40,7 @@ async function sending(): Promise<Subject> {
   return subject;
 }
 
-describe('rule 28: a sent snapshot', () => {
+describe('a sent snapshot', () => {
   test('describes its database, and has the v2 membership', async () => {
     const subject = await sending();
     const { snapshot } = only(subject.sent, 'MsgSnap', B)[0]!;
@@ -67,7 +67,7 @@ describe('rule 28: a sent snapshot', () => {
   });
 });
 
-describe('rule 29: a received snapshot', () => {
+describe('a received snapshot', () => {
   test('below the commit index is ignored', async () => {
     const subject = await follower([put('x'), put('y')]);
     await subject.deliver(A, 'MsgHeartbeat', { term: 2, commit: 6 });
@@ -110,7 +110,7 @@ describe('rule 29: a received snapshot', () => {
   });
 });
 
-describe('rule 30: snapshots on disk', () => {
+describe('snapshots on disk', () => {
   test('a received one survives a power failure at any point after its acknowledgement', async () => {
     const subject = await follower();
     const snapshot = await offerSnapshot(subject, 2, [put('x'), put('y')]);

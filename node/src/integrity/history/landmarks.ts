@@ -1,5 +1,6 @@
-// Landmarks identify a history long after its log is gone. Two histories can only part at the start
-// of a term, so a few committed entries from there are enough to tell them apart.
+// A landmark is the index, term and checksum of a committed entry, kept after the log is compacted.
+// A second history always begins with a new leader's first entry, so a few landmarks from the start
+// of each term are enough to tell two histories apart.
 import { crc32c, textFromUtf8 } from '../../base/index.ts';
 import {
   FIRST_ELECTED_TERM,
