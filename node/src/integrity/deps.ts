@@ -74,7 +74,6 @@ export interface CheckedMember extends CheckDeps {
   };
   readonly history: { landmarks(): Landmark[] };
   readonly leadership: { transferAway(): Promise<unknown> };
-  beforeCopy: (() => Promise<void>) | undefined;
   linearizableRead(): Promise<unknown> | undefined;
   propose(request: { alarm: AlarmRequest }): Promise<unknown>;
 }

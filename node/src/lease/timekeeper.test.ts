@@ -82,15 +82,13 @@ describe('expiry', () => {
   );
 
   test('is told apart from a revocation in the journal', () => {
-    const { clock, table, timekeeper } = setUp({ count: 3 });
-    const reasons: unknown[] = [];
-    timekeeper.journal = { expire: () => undefined, ended: (...end) => void reasons.push(end[2]) };
+    const { clock, table, timekeeper, leader } = setUp({ count: 3 });
     table.remove(table.mustFind(1n), []);
     clock.advance(5000);
     table.remove(table.mustFind(2n), []);
     timekeeper.endTerm();
     table.remove(table.mustFind(3n), []);
-    expect(reasons).toEqual(['revoked', 'expired', undefined]);
+    expect(leader.ends).toEqual(['revoked', 'expired', undefined]);
   });
 });
 

@@ -27,6 +27,8 @@ export interface TimekeeperDeps {
   readonly logger: Logger;
   /** The LeaseCheckpoint feature gate. */
   readonly takesCheckpoints: boolean;
+  /** Set if audit logging is enabled. */
+  readonly journal?: LeaseJournal | undefined;
   readonly member: {
     readonly isConfirmedLeader: boolean;
     confirmLeadership(): Promise<boolean>;
@@ -71,8 +73,6 @@ export class Timekeeper implements LeaseObserver {
   readonly totals = { granted: 0, revoked: 0, renewed: 0, expired: 0 };
   /** In seconds, with buckets up to three months. */
   readonly grantedTtls = new Distribution(exponentialBounds(1, 24));
-  /** Set if audit logging is enabled. */
-  journal: LeaseJournal | undefined = undefined;
   private readonly deps: TimekeeperDeps;
   /** Exists while this member leads. */
   private countdown: Countdown | undefined = undefined;
@@ -103,7 +103,11 @@ export class Timekeeper implements LeaseObserver {
     const { countdown } = this;
     this.totals.revoked++;
     countdown?.drop(lease);
-    this.journal?.ended(lease, keys, countdown && (this.hasExpired(lease) ? 'expired' : 'revoked'));
+    this.deps.journal?.ended(
+      lease,
+      keys,
+      countdown && (this.hasExpired(lease) ? 'expired' : 'revoked'),
+    );
   }
 
   /** Returns the TTL in seconds, or undefined if the caller must use `renew`. */
@@ -165,7 +169,7 @@ export class Timekeeper implements LeaseObserver {
     if (expired.length > 0) {
       const exists = (lease: Lease): boolean => table.lookup(lease.id) === lease;
       if (!(await member.confirmLeadership())) return;
-      await this.journal?.expire(expired.filter(exists));
+      await this.deps.journal?.expire(expired.filter(exists));
       // In a later term, these leases have new deadlines, and may have been renewed.
       if (this.countdown !== countdown) return;
       // A second revocation could end a lease that was granted with the same ID after the first.

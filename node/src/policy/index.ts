@@ -6,5 +6,5 @@ export { registerLimitMetrics } from './limits/metrics.ts';
 export type { MemberJournal } from './member.ts';
 export { withPipeline, type PipelineDeps } from './requests/pipeline.ts';
 export { registerUsageMetrics } from './usage/metrics.ts';
-export { RequestStages } from './usage/request-stages.ts';
-export { Usage } from './usage/usage.ts';
+export type { RequestStages } from './usage/request-stages.ts';
+export { Usage, usageObservers, type UsageObservers } from './usage/usage.ts';

@@ -19,7 +19,7 @@ export {
   type DataCheckHooks,
 } from '../integrity/index.ts';
 export { clientServices } from './ports/client-services.ts';
-export { BackgroundTasks } from './background/background-tasks.ts';
+export { BackgroundTasks, taskObservers } from './background/background-tasks.ts';
 export { durationMs } from '../config/index.ts';
 export { FLAG_SPECS } from '../config/index.ts';
 export { collectFlags, unknownVariables } from '../config/index.ts';

@@ -10,6 +10,7 @@ import { dataPaths, memberIdOf, type Discover, type ServerConfig } from '../conf
 import { clusterFromSrv } from './data-dir/discovery-srv.ts';
 import type { BootstrapPlan } from './data-dir/bootstrap-plan.ts';
 import { Member } from './member/member.ts';
+import type { MemberObservers } from './member/observers.ts';
 import { attributesOf } from './tls/own-urls.ts';
 import type { PeerCalls } from './peer-api/peer-calls.ts';
 import { StateMachine } from './member/state-machine.ts';
@@ -54,17 +55,32 @@ export interface OpenedMember {
   readonly lock: { release(): Promise<void> };
 }
 
+/** What a member is built from, apart from its observers. */
+export type MemberData = Omit<MemberDeps, 'observers'>;
+
+/** @throws ConfigError, WalCorruptError, NotRebuiltError */
+export async function openMember(
+  options: OpenMemberOptions,
+  observers: MemberObservers = {},
+): Promise<OpenedMember> {
+  const { data, lock } = await openMemberData(options);
+  return { member: new Member({ ...data, observers }), boot: data.boot, lock };
+}
+
 /**
+ * The first half of `openMember`, for a caller whose observers need the data.
  * @throws ConfigError, WalCorruptError, NotRebuiltError
  */
-export async function openMember(options: OpenMemberOptions): Promise<OpenedMember> {
+export async function openMemberData(
+  options: OpenMemberOptions,
+): Promise<{ readonly data: MemberData; readonly lock: OpenedMember['lock'] }> {
   const { config, world } = options;
   const { memberDir, database } = dataPaths(config);
   const signedTokens = signedTokensOf(config.authToken, world.clock);
   await world.disk.makeDirectory(memberDir);
   const lock = await world.disk.lock(join(memberDir, 'lock'), database);
   await assertNotDiverged(world.disk, config);
-  const opened = await openOrRebuild(options, async () => {
+  const data = await openOrRebuild(options, async () => {
     const closers: (() => Promise<void>)[] = [];
     try {
       return await openData(options, signedTokens, (close) => closers.push(close));
@@ -73,14 +89,14 @@ export async function openMember(options: OpenMemberOptions): Promise<OpenedMemb
       throw error;
     }
   });
-  return { ...opened, lock };
+  return { data, lock };
 }
 
 async function openData(
   options: OpenMemberOptions,
   signedTokens: ReturnType<typeof signedTokensOf>,
   onOpened: (close: () => Promise<void>) => void,
-): Promise<Omit<OpenedMember, 'lock'>> {
+): Promise<MemberData> {
   const { config, world, logger, end, calls } = options;
   const common = { config, world, logger, onFatal: end.onFatal };
   const boot = await bootstrap({
@@ -104,7 +120,7 @@ async function openData(
   });
   // These checks ran concurrently with building the key index.
   await Promise.all([boot.logConfirmed, boot.backend.confirmed]);
-  const member = new Member({
+  return {
     ...common,
     boot,
     state,
@@ -114,8 +130,7 @@ async function openData(
     landmarks: await LandmarkFile.open(world.disk, logger, boot),
     calls,
     promoteOnLeader: (leader, id) => calls.promote(leader, id),
-  });
-  return { member, boot };
+  };
 }
 
 /** Returns `name=url,…`. Called only if the member has no data. */

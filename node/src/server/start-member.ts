@@ -9,7 +9,7 @@ import { realWorld, notifyServiceManager } from '../platform/index.ts';
 import { Wal } from '../storage/index.ts';
 import { registerArchiveMetrics } from './archive/metrics.ts';
 import { archiveService } from './archive/service.ts';
-import { RequestStages, Usage, type Audit } from '../policy/index.ts';
+import { Usage, usageObservers, type Audit, type UsageObservers } from '../policy/index.ts';
 import { prepareProfiles, registerBackupMetrics, type Tracing } from '../diagnostics/index.ts';
 import type { Bootstrapped } from './member/member-deps.ts';
 import { defragmentAtStart } from './background/defragment-at-start.ts';
@@ -28,13 +28,13 @@ import type { BootstrapPlan } from './data-dir/bootstrap-plan.ts';
 import { registerDataCheckMetrics } from '../integrity/index.ts';
 import { configOnNode } from './data-dir/kubeadm-node.ts';
 import { LeaseForwarder } from './peer-api/lease-forwarder.ts';
-import { BackgroundTasks } from './background/background-tasks.ts';
-import type { Member } from './member/member.ts';
+import { BackgroundTasks, taskObservers } from './background/background-tasks.ts';
+import { Member } from './member/member.ts';
 import { registerRoutingMetrics } from './metrics/routing-metrics.ts';
 import { Metrics } from './metrics/metrics.ts';
 import { assertNoOldPeers } from './migration/old-peers.ts';
 import { migrationService } from './migration/service.ts';
-import { openMember, publish, type MemberExitHooks } from './open-member.ts';
+import { openMemberData, publish, type MemberData, type MemberExitHooks } from './open-member.ts';
 import { OwnUrls, advertisedUrls } from './tls/own-urls.ts';
 import { PeerCalls, httpRequester } from './peer-api/peer-calls.ts';
 import { peerEndpoints } from './peer-api/peer-endpoints.ts';
@@ -200,12 +200,12 @@ async function run(args: Omit<StartArgs, 'onCopyReady'>): Promise<RunningMember>
 }
 
 function clientPorts(
-  { member, calls, metrics, transport, router, tracing, audit, stages }: Components,
+  { member, calls, metrics, transport, router, tracing, audit, forUsage }: Components,
   { certificates, startup }: Pick<StartArgs, 'certificates' | 'startup'>,
   health: HealthStatus,
 ): ClientPorts {
   const { config, logger } = member;
-  const usage = new Usage(member, stages);
+  const usage = new Usage(member, forUsage);
   const failover = new Failover(member);
   registerRoutingMetrics(metrics.registry, { member, router, failover });
   const ports = new ClientPorts({
@@ -263,7 +263,7 @@ interface Components {
   readonly metrics: Metrics;
   readonly transport: PeerTransport;
   readonly router: Router;
-  readonly stages: RequestStages;
+  readonly forUsage: UsageObservers;
   readonly tracing: Tracing | undefined;
   readonly audit: Audit | undefined;
   /** The lock on the data directory. */
@@ -289,8 +289,8 @@ async function openComponents(args: StartArgs): Promise<Components> {
   const calls = new PeerCalls(httpRequester(peerTls), 5_000 + 2 * config.electionTimeoutMs);
   args.startup.calls = calls;
   const metrics = new Metrics(config.metrics);
-  const stages = new RequestStages(world.clock);
-  const opened = await openMember({
+  const forUsage = usageObservers(world, config.usageDepth);
+  const { data, lock } = await openMemberData({
     config: await configOnNode({ config, world, logger, calls, startup: args.startup, end }),
     world,
     logger,
@@ -306,18 +306,20 @@ async function openComponents(args: StartArgs): Promise<Components> {
     onRebuilt: (reason) => extras.report?.('DataRebuilt', reason),
     onWalSync: (durationMs) => {
       metrics.walSyncSeconds.observe(durationMs / 1000);
-      stages.synced(durationMs);
+      forUsage.stages.synced(durationMs);
     },
     onCommit: (durationMs) => metrics.commitSeconds.observe(durationMs / 1000),
   });
-  const { member, boot } = opened;
+  const { boot } = data;
   await assertNoOldPeers(boot, calls);
+  const audit = await openAudit(data, metrics, () => member.isLeader);
+  const observers = { ...forUsage, ...audit?.observers, ...taskObservers(() => tasks) };
+  const member: Member = new Member({ ...data, observers });
   metrics.follow(member, boot);
   registerCertificateMetrics(metrics.registry, certificates);
   const { backupStatusFile } = member.config;
   if (backupStatusFile !== '') registerBackupMetrics(metrics.registry, backupStatusFile);
-  const audit = await openAudit(member, metrics);
-  const tasks = new BackgroundTasks(member, boot, calls, {
+  const tasks: BackgroundTasks = new BackgroundTasks(member, boot, calls, {
     onDamaged: (reason) => extras.report?.('DataCorrupt', reason),
     onCopyReady: args.onCopyReady,
     onNoMajority: (reason) => extras.report?.('DataNoMajority', reason),
@@ -336,7 +338,7 @@ async function openComponents(args: StartArgs): Promise<Components> {
   registerArchiveMetrics(metrics.registry, tasks.archiving);
   if (tasks.integrity) registerDataCheckMetrics(metrics.registry, member, tasks.integrity);
   const tracing = await openTracing(config, world, logger, metrics);
-  return { ...opened, ...peers, tasks, stages, calls, metrics, tracing, audit };
+  return { ...peers, member, lock, tasks, forUsage, calls, metrics, tracing, audit };
 }
 
 /** Loads the tracing code only if tracing is enabled. */
@@ -351,11 +353,24 @@ async function openTracing(
   return new Tracing({ config, world, logger, registry });
 }
 
-async function openAudit(member: Member, { registry }: Metrics): Promise<Audit | undefined> {
-  const { audit: config } = member.config;
-  if (config === undefined) return undefined;
+async function openAudit(
+  { config, world, logger, state }: MemberData,
+  { registry }: Metrics,
+  isLeader: () => boolean,
+): Promise<Audit | undefined> {
+  if (config.audit === undefined) return undefined;
   const { Audit } = await import('../policy/audit/audit.ts');
-  return Audit.open({ config, member, registry });
+  const member = {
+    config,
+    world,
+    logger,
+    store: state.store,
+    membership: state.membership,
+    get isLeader() {
+      return isLeader();
+    },
+  };
+  return Audit.open({ config: config.audit, member, registry });
 }
 
 interface TransportDeps extends StartArgs {

@@ -1,4 +1,5 @@
 /** Measures the per-request cost of usage accounting in isolation. */
+import { WorkSampler, type World } from '../../../node/src/base/index.ts';
 import { ClientTable } from '../../../node/src/policy/usage/client-table.ts';
 import { PrefixActivity } from '../../../node/src/policy/usage/prefix-activity.ts';
 import { countRange } from '../../../node/src/policy/usage/usage.ts';
@@ -18,8 +19,8 @@ export function ownCostNs(load: Load): number {
   const world = {
     clock: { monotonicMs: () => performance.now() },
     random: { uint32: () => 0x9e37_79b9 },
-  } as ConstructorParameters<typeof ClientTable>[1]; // all that is asked for here
-  const table = new ClientTable({ nameOf: () => '' }, world);
+  } as World; // all that is asked for here
+  const table = new ClientTable({ nameOf: () => '' }, new WorkSampler(world.clock, world.random));
   const activity = new PrefixActivity(2, world.random);
   const kinds = ['pods', 'leases', 'secrets', 'configmaps', 'events', 'nodes'];
   const keys = Array.from({ length: 64 }, (_, i) =>

@@ -29,6 +29,7 @@ import {
   peerEndpoints,
   PeerCalls,
   publish,
+  taskObservers,
   type DataCheckHooks,
   type Endpoint as PeerEndpoint,
   type Member,
@@ -150,7 +151,7 @@ export class SimProcess implements Endpoint {
     const asker = simAsker({ host, clock, network, directory });
     const calls = new PeerCalls(asker, 5_000 + 2 * config.electionTimeoutMs);
     const { largeDatabaseBytes, ...raftLimits } = this.parts.limits ?? {};
-    const opened = await openMember({
+    const options: Parameters<typeof openMember>[0] = {
       config,
       world,
       logger,
@@ -167,7 +168,11 @@ export class SimProcess implements Endpoint {
         onFatal: (error) => this.fail(error),
         onRemoved: () => this.finish('stop', 'removed from the cluster'),
       },
-    });
+    };
+    const opened = await openMember(
+      options,
+      taskObservers(() => duties),
+    );
     const { member, boot } = opened;
     this.opened = opened;
     // Every second member yields after each step of a multi-key operation. All members must still
@@ -179,7 +184,7 @@ export class SimProcess implements Endpoint {
     observer.started(host, incarnation, member.localId, spy.durable.term);
     this.durable = spy.durable;
     this.parts.onOpened(this, member);
-    const duties = new BackgroundTasks(member, boot, calls, this.dataCheckHooks());
+    const duties: BackgroundTasks = new BackgroundTasks(member, boot, calls, this.dataCheckHooks());
     this.duties = duties;
     this.archiving = duties.archiving;
     this.questions = { ...peerEndpoints(member, this.parts.version), ...duties.endpoints };

@@ -35,7 +35,6 @@ export class Integrity {
     this.member = member;
     const scrubber = (this.scrubber = new Scrubber(member));
     boot.damage.report = (error) => scrubber.report(error);
-    member.beforeCopy = () => this.beforeCopy();
     scrubber.onDamaged = (reason) => {
       hooks.onDamaged?.(reason);
       this.repair?.fetchCopy().then((isReady) => isReady && hooks.onCopyReady(), hooks.onFatal);
@@ -65,7 +64,7 @@ export class Integrity {
    * members respond to confirm them, because a cluster that has lost members needs both.
    * @throws StatusError
    */
-  private async beforeCopy(): Promise<void> {
+  async beforeCopy(): Promise<void> {
     const objection = await this.objection(false);
     if (this.isStopped) throw new EtcdError('Stopped');
     if (objection === undefined) return;

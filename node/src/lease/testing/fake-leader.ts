@@ -4,7 +4,7 @@ import { SILENT_LOGGER } from '../../base/logger.ts';
 import type { Clock } from '../../base/world.ts';
 import type { InternalRaftRequest } from '../../wire/gen/raft-internal.ts';
 import type { LeaseTable } from '../table.ts';
-import { Timekeeper } from '../timekeeper.ts';
+import { Timekeeper, type LeaseEnd } from '../timekeeper.ts';
 
 type Request = Partial<InternalRaftRequest>;
 
@@ -12,6 +12,8 @@ export class FakeLeader {
   readonly timekeeper: Timekeeper;
   readonly proposals: (Request & PromiseWithResolvers<object>)[] = [];
   readonly unappliedRevocations = { isCommitted: () => false, all: () => new Set<LeaseId>() };
+  /** Why each lease ended, according to the journal. */
+  readonly ends: LeaseEnd[] = [];
   isConfirmedLeader = true;
   confirmLeadership = (): Promise<boolean> => Promise.resolve(true);
   caughtUp = (): Promise<void> => Promise.resolve();
@@ -27,6 +29,7 @@ export class FakeLeader {
       logger,
       takesCheckpoints,
       member: this,
+      journal: { expire: () => undefined, ended: (_lease, _keys, why) => void this.ends.push(why) },
     });
     this.timekeeper.startTerm(0);
   }

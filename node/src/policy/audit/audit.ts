@@ -2,12 +2,13 @@
 // if it is enabled.
 import { createHash } from 'node:crypto';
 import type { Registry } from 'prom-client';
-import { formatId, messageOf } from '../../base/index.ts';
+import { formatId, messageOf, type KeyChanges } from '../../base/index.ts';
 import type { CallObserver } from '../../api/index.ts';
+import type { LeaseJournal } from '../../lease/index.ts';
 import type { PeerRoute } from '../../peer/index.ts';
 import { DEFAULT_AUDIT_POLICY } from '../../config/audit-policy.ts';
 import { BINNACLE_VERSION, type AuditConfig } from '../../config/index.ts';
-import type { ObservedMember } from '../member.ts';
+import type { MemberJournal, ObservedMember } from '../member.ts';
 import type { ClientRequest } from '../requests/client-request.ts';
 import type { ApiMethod } from '../requests/methods.ts';
 import type { Describe, Stage } from '../requests/pipeline.ts';
@@ -32,7 +33,11 @@ const SHOWN_TORN_CHARACTERS = 1024;
 
 export interface AuditDeps {
   readonly config: AuditConfig;
-  readonly member: ObservedMember;
+  /** The log is opened before the member is built, and asks `isLeader` only once it runs. */
+  readonly member: Pick<
+    ObservedMember,
+    'config' | 'world' | 'logger' | 'store' | 'membership' | 'isLeader'
+  >;
   readonly registry: Registry;
 }
 
@@ -40,6 +45,12 @@ export class Audit {
   readonly records: Records;
   /** For /readyz and /health. Undefined in batch mode, where requests do not depend on the log. */
   readonly readiness: (() => string | undefined) | undefined;
+  /** To build the member with. */
+  readonly observers: {
+    readonly takeChanges: () => KeyChanges;
+    readonly memberJournal: MemberJournal;
+    readonly leaseJournal: LeaseJournal;
+  };
   private readonly writer: AuditWriter;
   private readonly policyFile: PolicyFile | undefined;
   private readonly policy: Policy;
@@ -56,10 +67,12 @@ export class Audit {
     this.readiness = records.isBlocking ? () => failureText(config, writer) : undefined;
     this.policyFile = policyFile;
     this.policy = new Policy(DEFAULT_AUDIT_POLICY);
-    member.state.takeChanges = trackChanges(member.store);
     const events = new ClusterEvents({ records, policy: () => this.currentPolicy, member });
-    member.reconfiguration.journal = events.reconfigured;
-    member.timekeeper.journal = events;
+    this.observers = {
+      takeChanges: trackChanges(member.store),
+      memberJournal: events.reconfigured,
+      leaseJournal: events,
+    };
   }
 
   /** @throws Error if the policy is invalid or the log cannot be opened */

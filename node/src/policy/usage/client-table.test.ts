@@ -1,5 +1,6 @@
 import { beforeEach, expect, test } from 'vitest';
 import { FakeCall } from '../../api/testing/fake-call.ts';
+import { WorkSampler } from '../../base/index.ts';
 import { FakeClock } from '../../base/testing/fake-clock.ts';
 import type { PeerInfo } from '../../rpc/index.ts';
 import { reportClients } from './client-report.ts';
@@ -21,10 +22,7 @@ beforeEach(() => {
     nameOf: (call: { header(name: string): string | undefined }) =>
       users[call.header('token') ?? ''] ?? '',
   };
-  table = new ClientTable(access, {
-    clock,
-    random: { uint32: () => 99, bytes: () => new Uint8Array(0) },
-  });
+  table = new ClientTable(access, new WorkSampler(clock, { uint32: () => 99 }));
 });
 
 const peerAt = (remoteAddress: string, certificateCommonName?: string): PeerInfo => ({

@@ -1,12 +1,6 @@
 // Tracks usage per client. Connections with the same user, certificate and IP address count as one
 // client.
-import {
-  ClientCosts,
-  WorkSampler,
-  withoutPort,
-  type CallContext,
-  type World,
-} from '../../base/index.ts';
+import { ClientCosts, type WorkSampler, withoutPort, type CallContext } from '../../base/index.ts';
 import type { AccessControl } from '../../api/index.ts';
 import type { ClientOf, PeerInfo } from '../../rpc/index.ts';
 
@@ -20,12 +14,9 @@ export class ClientTable {
   private readonly access: Pick<AccessControl, 'nameOf'>;
   private clients = new Map<string, ClientCosts>();
 
-  constructor(
-    access: Pick<AccessControl, 'nameOf'>,
-    { clock, random }: Pick<World, 'clock' | 'random'>,
-  ) {
+  constructor(access: Pick<AccessControl, 'nameOf'>, work: WorkSampler) {
     this.access = access;
-    this.work = new WorkSampler(clock, random);
+    this.work = work;
     this.other = new ClientCosts(this.work, '', '', '');
   }
 

@@ -1,6 +1,6 @@
 // Collects and reports a member's usage statistics. Each hook costs a few dozen nanoseconds, to
 // keep the total under 1% of the cost of a request.
-import type { CallContext, LeaseId } from '../../base/index.ts';
+import { WorkSampler, type CallContext, type LeaseId, type World } from '../../base/index.ts';
 import { headerOf, unary, type Registration } from '../../api/index.ts';
 import type { Event } from '../../wire/gen/kv.ts';
 import { UsageResponse, UsageService, type PrefixUse } from '../../wire/gen/usage.ts';
@@ -10,8 +10,21 @@ import { reportClients } from './client-report.ts';
 import { ClientTable, type HeldBy } from './client-table.ts';
 import { PrefixActivity } from './prefix-activity.ts';
 import { PrefixReports } from './prefix-report.ts';
-import type { RequestStages } from './request-stages.ts';
+import { RequestStages } from './request-stages.ts';
 import { slowCallFields } from './slow-calls.ts';
+
+export interface UsageObservers {
+  readonly stages: RequestStages;
+  /** Undefined with --usage-depth=0. */
+  readonly work: WorkSampler | undefined;
+}
+
+export function usageObservers({ clock, random }: World, usageDepth: number): UsageObservers {
+  return {
+    stages: new RequestStages(clock),
+    work: usageDepth === 0 ? undefined : new WorkSampler(clock, random),
+  };
+}
 
 export class Usage {
   /** Undefined with --usage-depth=0, which disables all counting. */
@@ -24,15 +37,14 @@ export class Usage {
   private readonly activity: PrefixActivity | undefined;
   private readonly reports: PrefixReports | undefined;
 
-  constructor(member: ObservedMember, stages: RequestStages) {
+  /** @param observers those that the member was built with */
+  constructor(member: ObservedMember, { stages, work }: UsageObservers) {
     const { config, world, store, hub } = member;
     this.member = member;
     this.beganMs = world.clock.monotonicMs();
     this.stages = stages;
-    this.followStages();
-    if (config.usageDepth === 0) return;
-    this.clients = new ClientTable(member.access, world);
-    member.state.work = this.clients.work;
+    if (work === undefined) return;
+    this.clients = new ClientTable(member.access, work);
     const activity = new PrefixActivity(config.usageDepth, world.random);
     this.activity = activity;
     this.reports = new PrefixReports(store, activity, config.usageDepth, world);
@@ -40,14 +52,6 @@ export class Usage {
     hub.onLeave.add((watcher) => {
       if (watcher.events > 0) activity.ofName(watcher.options.key).events += watcher.events;
     });
-  }
-
-  private followStages(): void {
-    const { stages, member } = this;
-    member.state.stages = stages;
-    member.proposer.onProposed = () => stages.proposed();
-    member.reads.onRequested = () => stages.readRequested();
-    member.reads.onConfirmed = () => stages.confirmed();
   }
 
   slowCallFields(call: CallContext, durationMs: number): Record<string, unknown> {

@@ -43,6 +43,7 @@ export class ArchivedCluster {
   static async start(
     destination = new MemoryDestination(),
     world: World = { clock: realClock, random: realRandom, disk: new MemoryDisk() },
+    observers?: Parameters<StateMachine['bind']>[1],
   ): Promise<ArchivedCluster> {
     await world.disk.makeDirectory('/data');
     const consistentIndex = new ConsistentIndex();
@@ -54,7 +55,7 @@ export class ArchivedCluster {
     const state = await StateMachine.open(backend, options);
     membership.recover(backend);
     const events = { progressed() {}, applied() {}, quotaExceeded() {}, isAwaited: () => false };
-    state.bind(events as unknown as StateEvents); // there are no membership changes or elections
+    state.bind(events as unknown as StateEvents, observers); // there are no membership changes or elections
     return new ArchivedCluster(destination, state);
   }
 

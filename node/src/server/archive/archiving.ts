@@ -57,7 +57,6 @@ export class Archiving {
     // Entries that the database already holds are not applied again after a restart.
     if (log.applied > log.base.index)
       for (const entry of log.slice(log.base.index, log.applied)) this.observe(entry);
-    member.state.onTimestamp = (entry) => this.observe(entry);
   }
 
   start(): void {
@@ -123,7 +122,8 @@ export class Archiving {
     return { timeline, archivedIndex: archivedIndex || this.member.state.appliedIndex, archivedMs };
   }
 
-  private observe(entry: Entry): void {
+  /** Call before applying an entry that may be a timestamp entry. */
+  observe(entry: Entry): void {
     const timestamp = timestampOf(entry);
     if (timestamp === undefined) return;
     if (entry.index - 1 !== this.last?.entry.index) this.writeBeforeLast = entry.index - 1;

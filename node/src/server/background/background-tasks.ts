@@ -8,10 +8,22 @@ import { CorruptionCheck, Integrity, type DataCheckHooks } from '../../integrity
 import { LeaderTasks } from './leader-tasks.ts';
 import { LogRetention } from './log-retention.ts';
 import type { Member } from '../member/member.ts';
+import type { MemberObservers } from '../member/observers.ts';
 import { MemoryMonitor } from '../memory/monitor.ts';
 import { dataPaths } from '../../config/index.ts';
 import type { PeerCalls } from '../peer-api/peer-calls.ts';
 import type { Endpoint } from '../peer-api/peer-endpoints.ts';
+
+/**
+ * The observers that a member with background tasks must be built with.
+ * @param tasks called only once the member runs, so the tasks can be created after the member
+ */
+export function taskObservers(tasks: () => BackgroundTasks): MemberObservers {
+  return {
+    onTimestamp: (entry) => tasks().archiving.observe(entry),
+    beforeCopy: () => tasks().integrity?.beforeCopy(),
+  };
+}
 
 export class BackgroundTasks {
   readonly archiving: Archiving;

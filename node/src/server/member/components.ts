@@ -4,8 +4,15 @@ import { utf8FromText } from '../../base/index.ts';
 import { StaleDiskCheck } from '../../integrity/index.ts';
 import { Timekeeper, type LeaseClock, type TimekeeperDeps } from '../../lease/index.ts';
 import { Replica, type ReplicaHost } from '../../raft/index.ts';
+import type { BackendSnapshot } from '../../storage/index.ts';
 import { encode } from '../../wire/index.ts';
-import { ConfChange, ConfChangeType, Entry, EntryType } from '../../wire/gen/raft.ts';
+import {
+  ConfChange,
+  ConfChangeType,
+  Entry,
+  EntryType,
+  type ConfState,
+} from '../../wire/gen/raft.ts';
 import { dataPaths } from '../../config/index.ts';
 import { Progress } from '../progress/progress.ts';
 import { CatchUp } from './catch-up.ts';
@@ -13,10 +20,13 @@ import type { DiskMonitor } from './disk-monitor.ts';
 import type { Leadership } from './leadership.ts';
 import { LinearizableReads } from './linearizable-read.ts';
 import type { MemberDeps } from './member-deps.ts';
+import type { Peers } from './peers.ts';
 import type { RequestIds, Waiters } from './proposals.ts';
 import { Proposer } from './proposer.ts';
+import type { Reconfiguration } from './reconfiguration.ts';
 import type { ReplicaDriver } from './replica-driver.ts';
 import { SlowLeader } from './slow-leader.ts';
+import { Snapshots } from './snapshots.ts';
 import { UnappliedRevocations } from './unapplied-revocations.ts';
 
 /** Keys are stored as strings, which V8 limits to just under 512 MiB. */
@@ -29,7 +39,10 @@ interface Owner {
   readonly disk: DiskMonitor;
   readonly leadership: Leadership;
   readonly requestTimeoutMs: number;
-  readonly canReachLeader: boolean;
+  readonly peers: Peers;
+  readonly catchUp: CatchUp;
+  readonly reconfiguration: Reconfiguration;
+  databaseCopy(): Promise<BackendSnapshot>;
 }
 
 export function newReplica(
@@ -108,7 +121,7 @@ export function newProgress(
 }
 
 export function newProposer(
-  { config, world }: MemberDeps,
+  { config, world, observers }: MemberDeps,
   member: Owner,
   ids: RequestIds,
   wake: () => void,
@@ -119,13 +132,15 @@ export function newProposer(
     ids,
     waiters: member.waiters,
     maxRequestBytes: Math.min(config.maxRequestBytes, MAX_ENTRY_BYTES),
-    canReachLeader: () => member.canReachLeader,
+    canReachLeader: () => member.peers.canReach(member.replica.leader),
+    vetChange: (...change) => member.reconfiguration.vet(...change),
+    stages: observers.stages,
     wake,
   });
 }
 
 export function newReads(
-  { world, state }: MemberDeps,
+  { world, state, observers }: MemberDeps,
   { replica, requestTimeoutMs }: Owner,
   ids: RequestIds,
   wake: () => void,
@@ -138,6 +153,7 @@ export function newReads(
     appliedIndex: () => state.appliedIndex,
     isCurrent: () => replica.isSoleLeader && state.appliedIndex === replica.log.committed,
     nextId: () => ids.next(),
+    stages: observers.stages,
   });
 }
 
@@ -150,6 +166,28 @@ export function newCatchUp(deps: MemberDeps, { replica }: Owner, resume: () => v
     matchOf: (id) => replica.matchOf(id),
     resume,
   });
+}
+
+export function newSnapshots(
+  deps: MemberDeps,
+  member: Owner,
+  driver: ReplicaDriver,
+  confState: () => ConfState,
+): Snapshots {
+  return new Snapshots(
+    {
+      ...deps,
+      ...deps.boot,
+      saveRecord: (record) => driver.saveRecord(record),
+      catchUp: member.catchUp,
+      whenDurable: (index) => driver.whenDurable(index),
+      confState,
+      databaseCopy: () => member.databaseCopy(),
+      send: (snapshot) => member.peers.sendSnapshot(snapshot),
+      reportFailure: (to) => member.replica.snapshotEnded(to, false),
+    },
+    deps.boot.snapshotIndex,
+  );
 }
 
 export function newSlowLeader(
@@ -170,7 +208,7 @@ export function newSlowLeader(
 }
 
 export function newTimekeeper(
-  { config, logger, state }: MemberDeps,
+  { config, logger, state, observers }: MemberDeps,
   member: TimekeeperDeps['member'] & Pick<Owner, 'replica'>,
   clock: LeaseClock,
 ): Timekeeper {
@@ -183,5 +221,6 @@ export function newTimekeeper(
     logger,
     takesCheckpoints,
     member,
+    journal: observers.leaseJournal,
   });
 }

@@ -19,6 +19,8 @@ export interface LinearizableReadsDeps {
   readonly isCurrent: () => boolean;
   /** Returns an ID that is unique across members and restarts. */
   readonly nextId: () => bigint;
+  /** Notified when a request is sent for the waiting readers, and when they can proceed. */
+  readonly stages?: { readRequested(): void; confirmed(): void } | undefined;
 }
 
 interface Reader {
@@ -40,10 +42,6 @@ export class LinearizableReads {
   slow = 0;
   /** The number of requests that were outstanding when the leader changed. */
   failed = 0;
-  /** Called when a request is sent for the waiting readers. */
-  onRequested: (() => void) | undefined;
-  /** Called when those readers can proceed. */
-  onConfirmed: (() => void) | undefined;
   private readonly deps: LinearizableReadsDeps;
   // A read passes through these three queues.
   private waiting: Reader[] = [];
@@ -75,7 +73,7 @@ export class LinearizableReads {
     const { clock, timeoutMs, nextId } = this.deps;
     const id = nextId();
     const deadlineMs = clock.monotonicMs() + timeoutMs;
-    if (this.requested.length === 0) this.onRequested?.();
+    if (this.requested.length === 0) this.deps.stages?.readRequested();
     this.requested.push({ id, readers: this.waiting, deadlineMs, index: Infinity });
     this.waiting = [];
     this.ticksUntilRetry = RETRY_TICKS;
@@ -105,7 +103,7 @@ export class LinearizableReads {
     while (confirmed.length > 0 && !this.isYielding) {
       const { index, readers } = confirmed[0]!;
       if (index > this.deps.appliedIndex()) return;
-      this.onConfirmed?.();
+      this.deps.stages?.confirmed();
       const woken = readers.splice(0, budget);
       budget -= woken.length;
       for (const reader of woken) reader.resolve();

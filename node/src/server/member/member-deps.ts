@@ -6,6 +6,7 @@ import type { EntryId, Limits, Log } from '../../raft/index.ts';
 import type { HardState } from '../../wire/gen/raft.ts';
 import type { Backend, SnapshotFiles, Wal } from '../../storage/index.ts';
 import type { DataPaths, ServerConfig } from '../../config/index.ts';
+import type { MemberObservers } from './observers.ts';
 import type { StateMachine } from './state-machine.ts';
 import type { LandmarkFile } from '../../integrity/index.ts';
 import type { PeerCalls } from '../peer-api/peer-calls.ts';
@@ -51,6 +52,7 @@ export interface MemberDeps {
   readonly logger: Logger;
   readonly boot: Bootstrapped;
   readonly state: StateMachine;
+  readonly observers: MemberObservers;
   /** Undefined if simple tokens are used. */
   readonly signedTokens: SignedTokens | undefined;
   readonly onFatal: (error: unknown) => void;

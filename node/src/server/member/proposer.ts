@@ -32,13 +32,13 @@ export interface ProposerDeps {
   readonly canReachLeader: () => boolean;
   /** Schedules a call to `flush`. */
   readonly wake: () => void;
+  /** Called on the leader when it is a membership change's turn. An error rejects the change. */
+  readonly vetChange?: (change: ConfChange, isForwarded: boolean) => Error | undefined;
+  /** Notified after the replica has taken a batch of writes. */
+  readonly stages?: { proposed(): void } | undefined;
 }
 
 export class Proposer {
-  /** Called after the replica has taken a batch of writes. */
-  onProposed: (() => void) | undefined;
-  /** Called on the leader when it is a membership change's turn. An error rejects the change. */
-  vetChange: ((change: ConfChange, isForwarded: boolean) => Error | undefined) | undefined;
   private readonly deps: ProposerDeps;
   private queue: Proposal[] = [];
   /** The transport has returned a proposal since the last tick. */
@@ -229,7 +229,7 @@ export class Proposer {
     }
     if (batch.length === 0) return;
     replica.propose(batch, origin);
-    this.onProposed?.();
+    this.deps.stages?.proposed();
   }
 
   private enqueue(waiter: Waiter): void {
@@ -262,7 +262,7 @@ export class Proposer {
   private passesVetting(proposal: Proposal): boolean {
     if (!this.deps.replica.isLeader) return true;
     const isOwn = proposal instanceof Waiter;
-    const error = this.vetChange?.(decode(ConfChange, proposal.entry.data), !isOwn);
+    const error = this.deps.vetChange?.(decode(ConfChange, proposal.entry.data), !isOwn);
     if (error !== undefined && isOwn) this.deps.waiters.reject(proposal.id, error);
     return error === undefined;
   }

@@ -58,6 +58,8 @@ export interface ReconfigurationDeps {
   readonly requestTimeoutMs: number;
   /** Forwards a promotion to the leader. */
   readonly promoteOnLeader: (id: MemberId) => Promise<void>;
+  /** Set if membership changes are audited. */
+  readonly journal?: MemberJournal | undefined;
 }
 
 export function healthIntervalOf({ kubernetes }: Pick<ServerConfig, 'kubernetes'>): number {
@@ -74,7 +76,7 @@ interface ReconfiguredMember {
 }
 
 export function reconfigurationOf(
-  { config, world, logger, promoteOnLeader }: MemberDeps,
+  { config, world, logger, promoteOnLeader, observers }: MemberDeps,
   member: ReconfiguredMember,
 ): Reconfiguration {
   const { replica } = member;
@@ -93,6 +95,7 @@ export function reconfigurationOf(
       id === replica.status.id ? 1 : replica.matchOf(id) / replica.log.committed,
     configure: (change) => member.proposer.configure(change),
     requestTimeoutMs: member.requestTimeoutMs,
+    journal: observers.memberJournal,
     promoteOnLeader: async (id) => {
       const leader = member.membership.get(replica.leader);
       if (leader === undefined) throw new EtcdError('NoLeader');
@@ -106,8 +109,6 @@ export class Reconfiguration {
   promotions = 0;
   /** Number of failed promotions, by error message. */
   readonly failedPromotions = new Map<string, number>();
-  /** Set if membership changes are audited. */
-  journal: MemberJournal | undefined = undefined;
   private readonly deps: ReconfigurationDeps;
   /** Settles when the last requested change has succeeded or failed. */
   private queue: Promise<unknown> = Promise.resolve();
@@ -211,7 +212,7 @@ export class Reconfiguration {
       const rejection = this.check(change, healthIntervalMs);
       if (rejection !== undefined) throw rejection;
       const entry = confChangeOf(change);
-      await (this.journal?.(entry, reason, () => configure(entry)) ?? configure(entry));
+      await (this.deps.journal?.(entry, reason, () => configure(entry)) ?? configure(entry));
       logger.info('the membership change was applied', this.fieldsOf(change));
     });
     this.queue = done.catch(() => {});

@@ -8,9 +8,7 @@ import {
   durationText,
   resourceShares,
   runInSlices,
-  type KeyChanges,
   type Logger,
-  type WorkSampler,
   type World,
 } from '../../base/index.ts';
 import {
@@ -37,6 +35,7 @@ import { changeMembers } from './change-members.ts';
 import { assertNoV2Keys } from '../migration/v2-keys.ts';
 import { adoptReceivedV2Store } from '../migration/v2-store.ts';
 import { prepareDatabase } from './new-database.ts';
+import type { MemberObservers } from './observers.ts';
 import type { StateEvents } from './state-events.ts';
 import { StorageVersion } from './storage-version.ts';
 
@@ -74,17 +73,10 @@ export class StateMachine {
   /** Number of batches that took longer than --warning-apply-duration. */
   slowApplies = 0;
   readonly applyTimes: ApplyTimes;
-  /** Notified at the start and end of each batch. */
-  stages: { applying(nowMs: number): void; applied(nowMs: number): void } | undefined;
-  /** Measures the time spent for each client, if usage tracking is enabled. */
-  work: WorkSampler | undefined;
-  /** Returns the keys changed since the previous call. Set by the audit log. */
-  takeChanges: (() => KeyChanges) | undefined;
-  /** Called for each entry that may be a timestamp entry. */
-  onTimestamp: ((entry: Entry) => void) | undefined;
   readonly storageVersion: StorageVersion;
   private applier: Applier;
   private events: StateEvents | undefined;
+  private observers: MemberObservers = {};
   private readonly options: StateOptions;
 
   static async open(backend: Backend, options: StateOptions): Promise<StateMachine> {
@@ -131,8 +123,10 @@ export class StateMachine {
     this.storageVersion = new StorageVersion(meta, this.membership, options.logger);
   }
 
-  bind(events: StateEvents): void {
+  /** Called once, by the member that is built around this state. */
+  bind(events: StateEvents, observers: MemberObservers = {}): void {
     this.events = events;
+    this.observers = observers;
   }
 
   /** Reloads all state from a backend received from the leader, with the snapshot's v2 store. */
@@ -169,7 +163,7 @@ export class StateMachine {
     const { clock } = this.options.world;
     const startedMs = clock.monotonicMs();
     this.applyTimes.begin(startedMs);
-    this.stages?.applying(startedMs);
+    this.observers.stages?.applying(startedMs);
     return this.applyFrom(entries, 0, startedMs);
   }
 
@@ -193,7 +187,7 @@ export class StateMachine {
     }
     const endedMs = clock.monotonicMs();
     this.applyTimes.end(endedMs);
-    this.stages?.applied(endedMs);
+    this.observers.stages?.applied(endedMs);
     const tookMs = endedMs - startedMs;
     if (tookMs > this.options.config.warningApplyMs) this.warnSlowApply(entries, tookMs);
     this.bound().progressed();
@@ -229,10 +223,10 @@ export class StateMachine {
         workedMs += sliceMs;
         pause();
       });
-      const piece = this.work?.begin(undefined) ?? 0;
+      const piece = this.observers.work?.begin(undefined) ?? 0;
       this.reportResult(request, applied);
-      this.work?.add(workedMs);
-      this.work?.end(piece);
+      this.observers.work?.add(workedMs);
+      this.observers.work?.end(piece);
       this.moveTo(entries[at]!, true);
     });
     await this.applyFrom(entries, at + 1, startedMs);
@@ -257,18 +251,18 @@ export class StateMachine {
     }
     if (!isNew) return undefined;
     // The client to charge is not known until a local waiter is resolved.
-    const startedMs = this.work?.begin(undefined) ?? 0;
+    const startedMs = this.observers.work?.begin(undefined) ?? 0;
     const request = entryRequest(entry.data);
     if (request.alarm !== undefined) {
       // The v2 requests that were in the log at startup have been checked as a whole.
       if (entry.index > (this.options.replayTo ?? 0))
         assertNoV2Keys(this.options.config, [], [entry]);
-      this.onTimestamp?.(entry);
+      this.observers.onTimestamp?.(entry);
     }
     this.applyTimes.next(operationOf(request));
     const isLarge = this.applier.isLarge(request, this.pace.largeKeys);
     if (!isLarge) this.reportResult(request, this.applier.apply(request, this.isAwaited(request)));
-    this.work?.end(startedMs);
+    this.observers.work?.end(startedMs);
     return isLarge ? request : undefined;
   }
 
@@ -279,7 +273,7 @@ export class StateMachine {
   }
 
   private reportResult(request: InternalRaftRequest, result: Applied): void {
-    const changes = this.takeChanges?.();
+    const changes = this.observers.takeChanges?.();
     const applied = changes === undefined ? result : { ...result, changes };
     const { error } = applied;
     const code = error instanceof EtcdError ? error.code : undefined;

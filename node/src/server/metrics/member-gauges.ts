@@ -81,7 +81,7 @@ export function raftCounters(member: Member): MemberGauge[] {
     [
       'etcd_server_heartbeat_send_failures_total',
       'Heartbeats that this member sent late as leader.',
-      () => member.lateHeartbeats,
+      () => member.loop.lateHeartbeats,
     ],
     [
       'binnacle_slow_disk_leader_transfers_total',

@@ -30,13 +30,16 @@ export class ModelCluster {
 
   /** @param world its disk has a restored database at /data/db, or none */
   static async start(id: bigint, world: World): Promise<ModelCluster> {
-    const inner = await ArchivedCluster.start(undefined, world);
+    const inner = await ArchivedCluster.start(undefined, world, {
+      onTimestamp: (entry) => cluster.archiving.observe(entry),
+    });
     inner.log.lastIndex = inner.state.appliedIndex;
     if (inner.state.auth.usernames().length === 0) {
       inner.apply(addUser('root'));
       inner.apply({ authUserGrantRole: { user: 'root', role: 'root' } });
     }
-    return new ModelCluster(id, inner, world);
+    const cluster: ModelCluster = new ModelCluster(id, inner, world);
+    return cluster;
   }
 
   private constructor(id: bigint, inner: ArchivedCluster, world: World) {

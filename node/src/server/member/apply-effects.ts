@@ -1,0 +1,101 @@
+// What the rest of a member does when its state machine has applied an entry.
+import { confStateOf, type Applied } from '../../apply/index.ts';
+import type { MemberId } from '../../base/index.ts';
+import type { Timekeeper } from '../../lease/index.ts';
+import type { Replica } from '../../raft/index.ts';
+import type { ConfState } from '../../wire/gen/raft.ts';
+import type { ApplyWait } from './apply-wait.ts';
+import type { LinearizableReads } from './linearizable-read.ts';
+import type { MemberDeps } from './member-deps.ts';
+import type { Peers } from './peers.ts';
+import type { Waiters } from './proposals.ts';
+import type { Proposer } from './proposer.ts';
+import type { Reconfiguration } from './reconfiguration.ts';
+import type { StateEvents } from './state-events.ts';
+
+interface AffectedMember {
+  readonly replica: Replica;
+  readonly peers: Peers;
+  readonly waiters: Waiters;
+  readonly proposer: Proposer;
+  readonly reads: LinearizableReads;
+  readonly applyWait: ApplyWait;
+  readonly reconfiguration: Reconfiguration;
+  readonly timekeeper: Timekeeper;
+  raiseNoSpace(): Promise<void>;
+}
+
+export class ApplyEffects implements StateEvents {
+  /** The voters and learners as of the last applied entry. */
+  confState: ConfState;
+  private readonly deps: MemberDeps;
+  private readonly member: AffectedMember;
+  private readonly wake: () => void;
+  private firstCommitListeners: (() => void)[] = [];
+
+  constructor(deps: MemberDeps, member: AffectedMember, wake: () => void) {
+    this.deps = deps;
+    this.member = member;
+    this.wake = wake;
+    this.confState = confStateOf(deps.state.membership.list());
+  }
+
+  onFirstCommit(callback: () => void): void {
+    this.firstCommitListeners.push(callback);
+  }
+
+  membersChanged(members: ConfState): void {
+    this.confState = members;
+    this.member.replica.setMembers(members);
+    this.member.reconfiguration.onMembersChanged();
+    this.wake();
+  }
+
+  peerAdded(id: MemberId, peerUrls: readonly string[]): void {
+    this.member.peers.transport?.addPeer(id, peerUrls);
+  }
+
+  peerUpdated(id: MemberId, peerUrls: readonly string[]): void {
+    this.member.peers.transport?.updatePeer(id, peerUrls);
+  }
+
+  peerRemoved(id: MemberId): void {
+    this.member.peers.transport?.removePeer(id);
+  }
+
+  selfRemoved(): void {
+    const { world, config, onRemoved } = this.deps;
+    // Keep running briefly so that the other members receive the acknowledgement of this entry.
+    world.clock.after(config.heartbeatIntervalMs * 10, () => onRemoved());
+  }
+
+  firstCommitInTerm(term: number): void {
+    const { proposer, replica, timekeeper } = this.member;
+    proposer.onTermApplied(term);
+    // With a backlog, this can be an earlier term, whose revocations are still to be applied.
+    if (replica.isLeader && term === replica.status.term)
+      timekeeper.startTerm(this.deps.config.electionTimeoutMs);
+    const listeners = this.firstCommitListeners;
+    this.firstCommitListeners = [];
+    for (const listener of listeners) listener();
+  }
+
+  isAwaited(requestId: bigint): boolean {
+    return this.member.waiters.get(requestId) !== undefined;
+  }
+
+  applied(requestId: bigint, applied: Applied): void {
+    this.member.waiters.resolve(requestId, applied);
+  }
+
+  quotaExceeded(requestId: bigint, applied: Applied): void {
+    const { waiters } = this.member;
+    waiters.unfence(requestId);
+    void this.member.raiseNoSpace().then(() => waiters.resolve(requestId, applied));
+  }
+
+  progressed(): void {
+    this.member.reads.onApplied();
+    this.member.applyWait.onApplied(this.deps.state.appliedIndex);
+  }
+}

@@ -1,0 +1,21 @@
+// What other modules observe in a member. The member is given these when it is built, and runs the
+// same without any of them.
+import type { KeyChanges, WorkSampler } from '../../base/index.ts';
+import type { LeaseJournal } from '../../lease/index.ts';
+import type { MemberJournal, RequestStages } from '../../policy/index.ts';
+import type { Entry } from '../../wire/gen/raft.ts';
+
+export interface MemberObservers {
+  /** Records when requests are proposed, confirmed and applied, to explain slow ones. */
+  readonly stages?: RequestStages | undefined;
+  /** Measures the time that is spent for each client. */
+  readonly work?: WorkSampler | undefined;
+  /** Returns the keys that changed since the previous call, for the audit log. */
+  readonly takeChanges?: (() => KeyChanges) | undefined;
+  readonly memberJournal?: MemberJournal | undefined;
+  readonly leaseJournal?: LeaseJournal | undefined;
+  /** Called before an entry is applied that may be a timestamp entry of the archive. */
+  readonly onTimestamp?: ((entry: Entry) => void) | undefined;
+  /** Awaited before the database is copied. @throws StatusError if the data may be corrupt */
+  readonly beforeCopy?: (() => Promise<void> | undefined) | undefined;
+}
