@@ -1,6 +1,5 @@
-// Delivers the store's events to watchers. Each watcher
-// receives every event in its range from its start revision onward, in order and exactly once, with
-// the events of one revision together.
+// Delivers the store's events to watchers. Each watcher receives every event in its range from its
+// start revision onward, in order and exactly once, with the events of one revision together.
 //
 // A watcher that is up to date is synced, and receives new events at the end of each write
 // transaction. One that starts in the past is behind, and reads from the backend in slices

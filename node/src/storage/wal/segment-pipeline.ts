@@ -1,6 +1,5 @@
-// Zero-fills the next segment in the background. It
-// keeps pace with the writes to the current segment, because filling it all at once would delay the
-// WAL's own syncs.
+// Zero-fills the next segment in the background. It keeps pace with the writes to the current
+// segment, because filling it all at once would delay the WAL's own syncs.
 //
 // Overwriting allocated blocks lets fdatasync skip metadata: 0.13 ms on ext4, compared with 0.16 ms
 // for a hole and 0.19 ms for a growing file. That saving pays for only a few pages of zeros per

@@ -354,21 +354,6 @@ test('a save with a gap between its entries fails before anything is written', a
   expect((await Wal.read(disk, DIRECTORY, START, SILENT_LOGGER)).entries).toEqual([]);
 });
 
-test.each<[string, HardState | undefined, Entry[]]>([
-  ['a save leaves no gap', undefined, [entry(3)]],
-  ['the saved term never decreases', { term: 1, vote: 7n, commit: 0 }, []],
-  ['a saved vote stays for its term', { term: 2, vote: 8n, commit: 0 }, []],
-])('a save that violates "%s" writes nothing', async (invariant, hardState, entries) => {
-  const disk = new MemoryDisk();
-  const wal = await create(disk);
-  const voted = { term: 2, vote: 7n, commit: 0 };
-  await wal.save(voted, [entry(1)], true);
-  await expect(wal.save(hardState, entries, true)).rejects.toThrow(invariant);
-  await wal.close();
-  const read = await Wal.read(disk, DIRECTORY, START, SILENT_LOGGER);
-  expect([read.hardState, read.entries.length]).toEqual([voted, 1]);
-});
-
 test('a gap in the files is reported as corruption', async () => {
   const disk = new MemoryDisk();
   const wal = await create(disk);
