@@ -318,7 +318,7 @@ test('errors are reported on standard error and in the exit status', async () =>
     ['put --lease=77 x y', 1, 'Error: etcdserver: requested lease not found'],
     ['member remove abc', 1, 'Error: etcdserver: member not found'],
     ['member promote zz', 128, 'invalid member ID "zz"'],
-    ['get', 128, 'get command needs one argument as key'],
+    ['get', 128, 'get needs one or two arguments'],
     ['put a b -w xml', 4, 'simple, json, fields, protobuf, table'],
     ['put refused 1 -w table', 4, 'Error: this command has no table output'],
     ['get refused -w table', 4, 'Error: this command has no table output'],
