@@ -10,9 +10,11 @@ const STARTING: ProbeState = {
   readyProblem: undefined,
   undecided: 'empty',
   survey: () => undefined,
+  report: () => Promise.resolve({ problem: 'waiting', blankClaim: null, cluster: null }),
   rest: undefined,
 };
 const RUNNING: ProbeState = {
+  ...STARTING,
   startProblem: undefined,
   readyProblem: undefined,
   undecided: undefined,
