@@ -1,5 +1,11 @@
 import { defineConfig } from 'vitest/config';
 
+// npm's scripts find Node.js 26 through a link that the install script creates.
+if (parseInt(process.versions.node) < 26)
+  throw new Error(
+    'The tests require Node.js 26. After `npm ci --ignore-scripts`, run: npm run postprepare',
+  );
+
 /** Tests that start server processes. */
 const PROCESS_TESTS = [
   'infra/local/{clients,cluster,run,supervisor}.test.ts',
@@ -32,8 +38,8 @@ const ALONE = [
 const SLOW_TESTS = [
   'images/bundle.test.ts',
   'infra/chart/{compare,parents,upgrade}.test.ts',
-  'infra/components/components.test.ts',
-  'infra/stack/stack.test.ts',
+  'infra/components/{components,docker-cli}.test.ts',
+  'infra/stack/{any-machine,stack}.test.ts',
   'node/src/api/range/ranges.test.ts',
   'node/src/peer/etcd-interop.test.ts',
   'node/src/reconcile/{reconcile,simulation}.test.ts',
@@ -141,6 +147,7 @@ export default defineConfig({
         test: {
           name: 'integration-slow',
           include: SLOW_TESTS,
+          hookTimeout: 60_000,
           exclude: REPETITIONS,
           isolate: false,
           maxWorkers: 2,

@@ -58,6 +58,8 @@ export interface Bundle {
 
 const OPTIONS = {
   absWorkingDir: PROJECT,
+  // Otherwise a linked node_modules puts its location into the chunk names.
+  preserveSymlinks: true,
   outdir: 'image',
   outExtension: { '.js': '.mjs' },
   chunkNames: 'binnacle-[hash]',

@@ -20,16 +20,18 @@ export function sourceOf(): Source {
   const { version } = JSON.parse(readFileSync(join(PROJECT, 'package.json'), 'utf8')) as {
     version: string;
   };
-  const git = (...args: string[]): string =>
-    spawnSync('git', ['-C', PROJECT, ...args], { encoding: 'utf8' }).stdout?.trim() ?? '';
-  const epoch = process.env['SOURCE_DATE_EPOCH'] ?? (git('log', '-1', '--format=%ct') || '0');
+  const epoch =
+    process.env['SOURCE_DATE_EPOCH'] ?? (git(PROJECT, 'log', '-1', '--format=%ct') || '0');
   if (!/^\d+$/.test(epoch))
     throw new Problem(`SOURCE_DATE_EPOCH=${epoch}: must be a Unix timestamp in seconds`);
-  const changed = git('status', '--porcelain') === '' ? '' : '-changed';
-  const revision = git('rev-parse', 'HEAD');
-  return {
-    version,
-    revision: revision === '' ? 'unknown' : `${revision}${changed}`,
-    epochSeconds: Number(epoch),
-  };
+  return { version, revision: revisionOf(PROJECT), epochSeconds: Number(epoch) };
 }
+
+export function revisionOf(clone: string): string {
+  const revision = git(clone, 'rev-parse', 'HEAD');
+  if (revision === '') return 'unknown';
+  return git(clone, 'status', '--porcelain') === '' ? revision : `${revision}-changed`;
+}
+
+const git = (directory: string, ...args: string[]): string =>
+  spawnSync('git', ['-C', directory, ...args], { encoding: 'utf8' }).stdout?.trim() ?? '';

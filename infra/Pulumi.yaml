@@ -1,11 +1,11 @@
 name: binnacle
 description: Binnacle, an etcd-compatible key-value store, on Kubernetes
-# Compiled by `npm ci` and at each run, because Pulumi's TypeScript loader does not support TypeScript 7.
+# Compiled at each run, because Pulumi's TypeScript loader does not support TypeScript 7.
 runtime:
   name: nodejs
   options:
     typescript: false
-main: dist/launcher.mjs
+main: launcher.mjs
 options:
   # The provider does not record an interrupted update, so the state alone can hide a difference.
   refresh: always

@@ -1,10 +1,11 @@
-// `npm run build:infra`: compiles the Pulumi program and package. With --image [--platform
-// linux/arm64], also writes the image build context to dist/image.
+// `npm run build:infra`: compiles the Pulumi program and package, and creates missing settings files. With --image
+// [--platform linux/arm64], also writes the image build context to dist/image.
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { build, type BuildOptions } from 'esbuild';
 import { prepareBuild } from './components/image-context.ts';
+import { createSettingsFiles } from './stack/templates.ts';
 
 const at = (path: string): string => fileURLToPath(new URL(path, import.meta.url));
 
@@ -25,7 +26,7 @@ const COMMON: BuildOptions = {
 export async function compile(directory: string): Promise<void> {
   await build({
     ...COMMON,
-    entryPoints: { program: at('index.ts'), launcher: at('launcher.ts') },
+    entryPoints: { program: at('index.ts') },
     format: 'esm',
     outdir: directory,
     outExtension: { '.js': '.mjs' },
@@ -46,6 +47,7 @@ if (process.argv[1] === import.meta.filename) {
   const { image, platform } = parseArgs({
     options: { image: { type: 'boolean' }, platform: { type: 'string' } },
   }).values;
+  createSettingsFiles();
   await compile(at('dist'));
   if (image === true || platform !== undefined)
     prepareBuild({ directory: at('dist/image'), platform: platform ?? '' });

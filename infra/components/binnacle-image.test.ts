@@ -29,6 +29,20 @@ async function deploy(args: BinnacleImageArgs, isPreview = false) {
   return (name: string) => resources.find((each) => each.isCustom && each.name === name)!;
 }
 
+test('a Node.js program needs no Docker provider, unless it configures one', async () => {
+  const types = async (config: Record<string, string>) => {
+    const { resources } = await capture(
+      () => void new BinnacleImage('image', { context, repository: REPOSITORY }),
+      { config, outputsOf: () => ({ reference: PUSHED, repoDigest: PUSHED }) },
+    );
+    return resources.filter(({ isCustom }) => isCustom).map(({ type }) => type);
+  };
+  vi.stubEnv('PULUMI_CONFIG', '{}');
+  const found = [await types({}), await types({ 'docker:host': 'ssh://builder' })];
+  vi.stubEnv('PULUMI_CONFIG', undefined);
+  expect(found).toEqual([['pulumi-nodejs:dynamic/binnacle:Image'], ['docker:index/image:Image']]);
+});
+
 test('the members run the pushed digest, after a Job has run it', async () => {
   const named = await deploy({ registry: 'registry.example.com/team', repository: 'store' });
   expect(named('image').inputs).toMatchObject({ skipPush: false });

@@ -4,9 +4,9 @@ import * as pulumi from '@pulumi/pulumi';
 import { Problem } from '../../images/problem.ts';
 import { image as imageShape } from '../config/pods.ts';
 import { BEGINS_WITH_REGISTRY, repositoryOf } from '../objects/names.ts';
-import { daemonOfDockerContext, dockerSdk, kindNodeIds } from './docker.ts';
+import { BuiltImage, LoadedImage } from './docker-cli.ts';
+import { dockerImage, dockerSdk, needsDockerProvider } from './docker-provider.ts';
 import { prepareBuild, type ImageBuild } from './image-context.ts';
-import { LoadedImage } from './kind-loader.ts';
 import { knownValue } from './known-value.ts';
 import { rejection, stopDeployment } from './stop.ts';
 
@@ -32,7 +32,7 @@ export interface BinnacleImageArgs {
   context?: string;
 }
 
-/** Binnacle's container image. Pass it to BinnacleCluster as `image`. Requires @pulumi/docker. */
+/** Binnacle's container image. Pass it to BinnacleCluster as `image`. */
 export class BinnacleImage extends pulumi.ComponentResource {
   /** The repository, with its registry. */
   readonly repository: pulumi.Output<string>;
@@ -42,33 +42,61 @@ export class BinnacleImage extends pulumi.ComponentResource {
   readonly digest: pulumi.Output<string>;
   /** `repository@digest`, or `repository:tag` for kind. Resolves once the nodes can use it. */
   readonly reference: pulumi.Output<string>;
+  /** The commit of Binnacle that the image was built from, or `unknown` if that was not a clone. */
+  readonly commit: pulumi.Output<string>;
 
   constructor(name: string, args: BinnacleImageArgs, opts?: pulumi.ComponentResourceOptions) {
-    const build = checkedBuild(name, args);
     super('binnacle:index:BinnacleImage', name, {}, opts);
-    const repository = pulumi.output(
-      args.kindCluster === undefined ? pushTarget(name, args) : 'localhost/binnacle',
-    );
-    this.reference = publish(this, name, args, { ...build, repository });
+    const { kindCluster: cluster, username, password } = args;
+    const usesProvider = needsDockerProvider(this, cluster === undefined);
+    const { tag, context, architecture, buildArgs } = checkedBuild(name, args, usesProvider);
+
+    const repository =
+      cluster === undefined ? pushTarget(name, args) : pulumi.output('localhost/binnacle');
+    const image = pulumi.interpolate`${repository}:${tag}`;
+    const build = { image, context, platform: `linux/${architecture}`, buildArgs };
+    const push = cluster === undefined && {
+      registry: repository.apply((known) => known.split('/')[0]!),
+      ...(username !== undefined &&
+        password !== undefined && { username, password: pulumi.secret(password) }),
+    };
+    const built = usesProvider
+      ? dockerImage(name, { ...build, ...push }, this)
+      : new BuiltImage(
+          name,
+          { ...build, ...push },
+          { parent: this, aliases: [{ type: 'docker:index/image:Image' }] },
+        );
+    const loaded =
+      cluster !== undefined &&
+      new LoadedImage(
+        `${name}-loaded`,
+        { ...build, image: built.reference, cluster },
+        { parent: this },
+      );
+
+    this.reference = loaded ? loaded.id.apply(() => image) : built.reference;
     this.repository = previewedAs('binnacle', repository);
-    this.tag = pulumi.output(build.tag);
+    this.tag = pulumi.output(tag);
     this.digest = previewedAs('', this.reference).apply((known) => known.split('@')[1] ?? '');
-    const { tag, digest, reference } = this;
-    this.registerOutputs({ repository, tag, digest, reference });
+    this.commit = built.commit;
+    const { digest, reference, commit } = this;
+    this.registerOutputs({ repository, tag, digest, reference, commit });
   }
 }
 
-function checkedBuild(name: string, args: BinnacleImageArgs): ImageBuild {
+function checkedBuild(name: string, args: BinnacleImageArgs, usesProvider: boolean): ImageBuild {
   const isPushed = (args.registry ?? args.repository) !== undefined;
   try {
     if (isPushed === (args.kindCluster !== undefined))
       throw new Problem('set either kindCluster, or the registry or repository to push to');
     if ((args.username === undefined) !== (args.password === undefined))
       throw new Problem("set both username and password, or neither to use Docker's configuration");
-    dockerSdk();
-    // Relative, because the provider rebuilds the image if the path differs on another machine.
+    if (usesProvider) dockerSdk();
+    // Relative, so that it is the same on every machine.
     const directory = join('.binnacle/images', encodeURIComponent(`${pulumi.getStack()}-${name}`));
-    return prepareBuild({ ...args, directory, isPushed });
+    // The provider would rebuild the image for each commit.
+    return prepareBuild({ ...args, directory, isPortable: true, recordsCommit: !usesProvider });
   } catch (error) {
     throw error instanceof Problem ? rejection(`BinnacleImage ${name}: ${error.message}`) : error;
   }
@@ -85,43 +113,6 @@ function pushTarget(name: string, args: BinnacleImageArgs): pulumi.Output<string
       `BinnacleImage ${name}: cannot push to ${target}: ${reason ?? 'it has no registry host. For Docker Hub, start it with docker.io/'}`,
     );
   });
-}
-
-/** @returns the image reference */
-function publish(
-  parent: pulumi.Resource,
-  name: string,
-  { kindCluster, username, password }: BinnacleImageArgs,
-  build: ImageBuild & { readonly repository: pulumi.Output<string> },
-): pulumi.Output<string> {
-  const { context, repository } = build;
-  const docker = dockerSdk();
-  const imageName = pulumi.interpolate`${repository}:${build.tag}`;
-  const nodes = kindCluster === undefined ? undefined : kindNodeIds(kindCluster);
-  const daemon = parent.getProvider('docker:index:Image') ? undefined : daemonOfDockerContext();
-  const provider = daemon && new docker.Provider(`${name}-docker`, daemon, { parent });
-  const server = repository.apply((known) => known.split('/')[0]!);
-  const { repoDigest } = new docker.Image(
-    name,
-    {
-      imageName,
-      skipPush: kindCluster !== undefined,
-      ...(password !== undefined && {
-        registry: { server, username, password: pulumi.secret(password) },
-      }),
-      build: {
-        context,
-        dockerfile: join(context, 'Dockerfile'),
-        // The Dockerfile ignores KIND_NODES. It triggers a build for a new cluster, in case Docker has lost the image too.
-        args: { ...build.buildArgs, ...(nodes !== undefined && { KIND_NODES: nodes }) },
-        platform: `linux/${build.architecture}`,
-      },
-    },
-    { parent, ...(provider && { provider }) },
-  );
-  if (kindCluster === undefined) return repoDigest;
-  const inputs = { image: repoDigest.apply(() => imageName), cluster: kindCluster, nodes };
-  return new LoadedImage(`${name}-loaded`, inputs, { parent }).id.apply(() => imageName);
 }
 
 /** An unknown image would make whole objects unknown, so that a preview could not show their changes. */

@@ -8,10 +8,15 @@ import { brotliDecompressSync } from 'node:zlib';
 import { architectureIn, ownArchitecture, type Architecture } from '../../images/architecture.ts';
 import { writeContext, type ImageContents } from '../../images/context.ts';
 import { Problem } from '../../images/problem.ts';
+import { revisionOf } from '../../images/source.ts';
 import { VERSION } from '../config/version.ts';
 
 /** The clone or the installed package. This file and each bundle of it are two levels down. */
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
+const RUNNER = join(ROOT, 'images/npm/run.sh');
+const isClone = (): boolean => existsSync(RUNNER);
+/** Not part of the hash: a commit that changes no source must not restart the members. */
+const COMMIT_FILE = '.commit';
 /** A tag has at most 128 characters, and the hash takes 13. */
 const MAX_TAG_PREFIX = 115;
 
@@ -22,8 +27,9 @@ interface BuildRequest {
   readonly platform?: string;
   readonly base?: string;
   readonly tagPrefix?: string;
-  /** Its tag must not depend on the machine that builds it. Requires BuildKit. */
-  readonly isPushed?: boolean;
+  /** The Dockerfile does not name this machine's architecture, so the builder must set BUILDPLATFORM. */
+  readonly isPortable?: boolean;
+  readonly recordsCommit?: boolean;
 }
 
 export interface ImageBuild {
@@ -44,9 +50,11 @@ export function prepareBuild(request: BuildRequest): ImageBuild {
       directory,
       architectures: [architecture],
       version: VERSION,
-      ...(request.isPushed !== true && { buildArchitecture: ownArchitecture() }),
+      ...(request.isPortable !== true && { buildArchitecture: ownArchitecture() }),
     });
     writeFileSync(join(directory, '.gitignore'), '*\n');
+    if (request.recordsCommit === true && isClone())
+      writeFileSync(join(directory, COMMIT_FILE), revisionOf(ROOT));
   }
   for (const name of ['Dockerfile', `node-${architecture}`])
     if (!existsSync(join(context, name)))
@@ -61,10 +69,9 @@ export function prepareBuild(request: BuildRequest): ImageBuild {
 /** A clone bundles its sources each time, in a process that can run TypeScript. */
 function currentContents(): ImageContents {
   const parse = (json: Buffer) => JSON.parse(json.toString()) as ImageContents; // from images/contents.ts
-  const runner = join(ROOT, 'images/npm/run.sh');
-  if (!existsSync(runner))
+  if (!isClone())
     return parse(brotliDecompressSync(readFileSync(join(ROOT, 'dist/lib/image.json.br'))));
-  const { status, stdout, stderr } = spawnSync(runner, ['images/contents.ts'], {
+  const { status, stdout, stderr } = spawnSync(RUNNER, ['images/contents.ts'], {
     maxBuffer: Infinity,
   });
   if (status !== 0) throw new Problem(`cannot bundle the sources in ${ROOT}:\n${String(stderr)}`);
@@ -84,6 +91,7 @@ function contentHash(directory: string, buildArgs: object): string {
   const hash = createHash('sha256').update(JSON.stringify(buildArgs));
   const files = readdirSync(directory, { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile() && !/^node-(amd64|arm64)$/.test(entry.name))
+    .filter((entry) => entry.name !== COMMIT_FILE)
     .map((entry) => join(entry.parentPath, entry.name))
     .sort();
   for (const file of files)

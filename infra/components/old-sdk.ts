@@ -1,4 +1,4 @@
-// The fallback for SDKs before 3.182, which have no hooks, and the only code that uses SDK internals.
+// The fallback for SDKs and CLIs before 3.182, which have no hooks, and the only code that uses SDK internals.
 // CI's pulumi phase runs engine.test.ts with the oldest and the newest SDK of the peer range.
 import * as pulumi from '@pulumi/pulumi';
 import * as state from '@pulumi/pulumi/runtime/state.js';
@@ -12,3 +12,10 @@ export async function stopWithoutHooks(error: Error): Promise<never> {
   new (class extends pulumi.CustomResource {})('pulumi:pulumi:Rejected', 'checks');
   return new Promise<never>(() => undefined);
 }
+
+/** False with a CLI before 3.182, which a newer SDK reports only by failing the resource that has the hook. */
+export const isAccepted = (hook: pulumi.ResourceHook): Promise<boolean> =>
+  Promise.resolve((hook as { __registered?: Promise<void> }).__registered).then(
+    () => true,
+    () => false,
+  );

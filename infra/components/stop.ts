@@ -2,7 +2,7 @@
 // an inline program of the Automation API, Pulumi would hang, or delete the resources that are still waiting.
 import * as pulumi from '@pulumi/pulumi';
 import { knownValue } from './known-value.ts';
-import { stopWithoutHooks } from './old-sdk.ts';
+import { isAccepted, stopWithoutHooks } from './old-sdk.ts';
 
 /** By resource monitor, because one process can run several deployments. */
 const stops = new WeakMap<object, Promise<never>>();
@@ -10,7 +10,7 @@ const stops = new WeakMap<object, Promise<never>>();
 /** Reports the first reason. The result never resolves, so nothing that waits for it is changed. */
 export function stopDeployment(reason: string): Promise<never> {
   const monitor = pulumi.runtime.getMonitor();
-  if (monitor === undefined || !pulumi.runtime.hasEngine()) throw rejection(reason);
+  if (monitor === undefined || pulumi.runtime.getEngine() === undefined) throw rejection(reason);
   if (!stops.has(monitor))
     stops.set(
       monitor,
@@ -25,6 +25,7 @@ async function failHook(reason: string): Promise<never> {
   const hook = new pulumi.ResourceHook('binnacle-checks', () => Promise.reject(error), {
     onDryRun: true,
   });
+  if (!(await isAccepted(hook))) return stopWithoutHooks(error);
   const options = { hooks: { beforeCreate: [hook] } };
   await knownValue(
     new pulumi.ComponentResource('binnacle:index:Checks', 'checks', {}, options).urn,
@@ -36,5 +37,7 @@ async function failHook(reason: string): Promise<never> {
 /** An error that Pulumi prints without a stack trace, and without the name of every dependent output. */
 export function rejection(message: string): Error {
   const readOnly = { get: () => message, set: () => undefined };
-  return Object.defineProperty(new pulumi.RunError(), 'message', readOnly);
+  // Node 20 can take minutes to format the SDK's source-mapped stack frames, which the SDK does even then.
+  const error = Object.assign(new pulumi.RunError(), { stack: message });
+  return Object.defineProperty(error, 'message', readOnly);
 }

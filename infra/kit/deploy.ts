@@ -70,10 +70,8 @@ export async function deploy(args: Arguments, screen: Screen): Promise<number> {
     await prepare(place, settings, deployment.print);
     if (buildsImage) await loadImage(image, deployment.print);
   }
-  await showingPodProblems(deployment, async () => {
-    if (isChange) await engine.up(deployment);
-    await followTo(deployment);
-  });
+  if (isChange) await engine.up(deployment);
+  await showingPodProblems(deployment, () => followTo(deployment));
   for (const line of nextAfterUp(args, settings, place.kubectl.command)) screen.line(line);
   return 0;
 }

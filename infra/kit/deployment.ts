@@ -5,6 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { managesCa } from '../config/tls.ts';
 import { Problem } from '../local/problem.ts';
 import { kitObjects, type Kit } from '../objects/index.ts';
+import { createSettingsFiles } from '../stack/templates.ts';
 import type { Arguments } from './arguments.ts';
 import type { Deployment, Engine } from './engine.ts';
 import { FIELD_MANAGER, kubectlEngine } from './engine-kubectl.ts';
@@ -46,6 +47,7 @@ export async function withEngine(args: Arguments): Promise<Arguments> {
 }
 
 export function settingsFile({ config, stack }: Arguments): SettingsFile {
+  if (config === undefined) createSettingsFiles();
   const path =
     config === undefined
       ? fileURLToPath(new URL(`../Pulumi.${stack}.yaml`, import.meta.url))

@@ -28,10 +28,7 @@ export async function follow(followed: Followed): Promise<void> {
   }
 }
 
-/**
- * Prints why pods are not starting while `work` runs. This includes the engine's step, because
- * Pulumi waits for the pods itself.
- */
+/** Prints why pods are not starting while `work` runs. */
 export async function showingPodProblems(
   { kubectl, settings, print }: Deployment,
   work: () => Promise<void>,

@@ -36,7 +36,7 @@ export function podProblemPrinter(
  * Diagnostics must not fail the command. kubectl prints the kinds that the user may list even if
  * others are denied.
  */
-async function readable<T>(kubectl: Kubectl, what: readonly string[]): Promise<T[]> {
+export async function readable<T>(kubectl: Kubectl, what: readonly string[]): Promise<T[]> {
   const { stdout } = await kubectl.try(['get', ...what, '-o', 'json', '--request-timeout=10s']);
   try {
     return (JSON.parse(stdout) as { items: T[] }).items;

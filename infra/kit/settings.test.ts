@@ -46,7 +46,7 @@ test('reads the cluster’s and the stack’s keys, and ignores other projects',
 
 test('the stacks that come with the kit can be read', () => {
   for (const stack of ['kind', 'kubernetes']) {
-    const path = fileURLToPath(new URL(`../Pulumi.${stack}.yaml`, import.meta.url));
+    const path = fileURLToPath(new URL(`../stack/templates/${stack}.yaml`, import.meta.url));
     expect(new SettingsFile(path).read().config.name).toBe('binnacle');
   }
 });

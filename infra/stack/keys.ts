@@ -16,6 +16,8 @@ const stackShape = section({
   namespace: objectName('the name of a namespace').min(1).default('default'),
   /** The kubeconfig context. Empty uses the current one. */
   context: text('the name of a context').default(''),
+  /** Identifies the settings file; see same-settings.ts. */
+  settingsId: text('the ID of the settings').default(''),
   build: section({
     /** Builds the image and pushes it to this registry. Takes precedence over `enabled`. */
     registry: image.shape.registry.unwrap().default(''),
@@ -33,7 +35,7 @@ const stackShape = section({
      * The Debian image that provides the libraries. Empty uses the one pinned in the Dockerfile.
      */
     base: text('an image, such as debian:bookworm-slim').default(''),
-    /** Relative to the compiled program, which is Pulumi's working directory. */
+    /** Relative to infra/dist. */
     context: text('a directory').default(GENERATED_CONTEXT),
   }).prefault({}),
 });
@@ -68,7 +70,7 @@ const CLUSTER_KEYS = Object.keys(clusterShape.shape).filter((key) => key !== 'lo
 const STACK_KEYS = Object.keys(stackShape.shape);
 const KNOWN_KEYS: readonly string[] = [...CLUSTER_KEYS, ...STACK_KEYS];
 /** Always strings, even if they look like numbers or booleans. */
-const TEXT_KEYS = new Set(['name', 'namespace', 'context']);
+const TEXT_KEYS = new Set(['name', 'namespace', 'context', 'settingsId']);
 
 /** Decodes a stack value. `pulumi config set` stores numbers, lists and mappings as strings. */
 export function stackValue(key: string, written: unknown): unknown {

@@ -37,6 +37,10 @@ export function platformOfNodes(settings: StackSettings): string {
   const selector = `--selector=${labels.map((label) => label.join('=')).join()}`;
   const field = '-o=jsonpath={.items[*].status.nodeInfo.architecture}';
   const [first, ...others] = new Set(get(settings, 'nodes', selector, field)?.sort());
+  if (first === undefined && platform === '' && settings.build.registry !== '')
+    void pulumi.log.warn(
+      "kubectl cannot list the nodes, so the image is built for this machine's architecture. Set build.platform, so that it is the same for everyone.",
+    );
   if (first === undefined) return platform;
   if (others.length > 0)
     throw new pulumi.RunError(

@@ -1,4 +1,5 @@
 // The program that `pulumi up` runs: one cluster, from the stack configuration.
+import { isAbsolute, join } from 'node:path';
 import kubernetes from '@pulumi/kubernetes';
 import * as pulumi from '@pulumi/pulumi';
 import {
@@ -7,30 +8,43 @@ import {
   adoptRetained,
   type BinnacleClusterArgs,
 } from '../components/index.ts';
+import { rejection } from '../components/stop.ts';
 import { repositoryOf } from '../objects/names.ts';
 import { buildArgsOf, loadsIntoKind, pullPolicyOnKind, type StackSettings } from './keys.ts';
 import { checkClientNamespaces, platformOfNodes } from './live-checks.ts';
+import { progressReporter } from './progress.ts';
+import { sameSettings } from './same-settings.ts';
 import { readSettings } from './settings.ts';
 
 const OUTPUTS = [
   'endpoint',
   'memberEndpoints',
   'namespace',
+  'image',
   'statefulSetName',
   'serviceName',
   'clientSecretName',
   'clientSecretNames',
 ] as const;
 
-const NO_IMAGE = `This stack neither builds the image nor names its registry, so the members start only if the nodes already have it.
+const NO_IMAGE = `This stack neither builds the image nor names its registry, so the update fails unless the nodes already have it.
 To build and push it, run: pulumi config set --path build.registry REGISTRY. On kind, set build.enabled to true. For a preloaded image, set image.registry to localhost.`;
 
 /** Returns the stack outputs. */
-export function deploy(): Record<string, pulumi.Output<unknown>> {
+export const deploy = (): Promise<Record<string, unknown>> =>
+  declareStack().catch((error: unknown) => {
+    throw pulumi.RunError.isInstance(error) ? rejection(error.message) : error;
+  });
+
+async function declareStack(): Promise<Record<string, unknown>> {
   const settings = readSettings();
+  const settingsId = await sameSettings(settings);
   checkClientNamespaces(settings);
-  const built = builtImage(settings);
+  const reportProgress = await progressReporter(settings);
+  const { commit = 'unknown', ...built } = builtImage(settings);
   const connection = {
+    // Otherwise the SDK stores the path in KUBECONFIG in the state. The provider still reads the variable.
+    kubeconfig: pulumi.output(undefined),
     ...(settings.context === '' ? {} : { context: settings.context }),
     // Update these in place. Otherwise the provider replaces them and everything that depends on
     // them.
@@ -47,11 +61,18 @@ export function deploy(): Record<string, pulumi.Output<unknown>> {
     { ...settings.cluster, ...built, namespace: settings.namespace },
     { provider, transformations: [adoptRetained(adopting)] },
   );
-  return Object.fromEntries(OUTPUTS.map((name) => [name, cluster[name]]));
+  reportProgress(cluster);
+  return {
+    ...Object.fromEntries(OUTPUTS.map((name) => [name, cluster[name]])),
+    commit,
+    settingsId,
+  };
 }
 
 /** The arguments that replace the configured image, if the stack builds one. */
-function builtImage(settings: StackSettings): BinnacleClusterArgs {
+function builtImage(
+  settings: StackSettings,
+): BinnacleClusterArgs & { commit?: pulumi.Output<string> } {
   const { build, cluster, config } = settings;
   const isKind = loadsIntoKind(build);
   if (!isKind && build.registry === '') {
@@ -65,12 +86,13 @@ function builtImage(settings: StackSettings): BinnacleClusterArgs {
   const target = isKind
     ? { kindCluster: build.kindCluster }
     : { registry: build.registry, repository: config.image.repository };
-  const { repository, tag, digest } = new BinnacleImage(
-    'image',
-    { ...target, ...buildArgsOf(settings), platform: platformOfNodes(settings) },
-    { aliases: [{ type: 'binnacle:stack:KindImage' }] },
-  );
+  const args = { ...target, ...buildArgsOf(settings), platform: platformOfNodes(settings) };
+  if (args.context !== undefined && !isAbsolute(args.context))
+    args.context = join('dist', args.context);
+  const { repository, tag, digest, commit } = new BinnacleImage('image', args, {
+    aliases: [{ type: 'binnacle:stack:KindImage' }],
+  });
   const pullPolicy = isKind ? pullPolicyOnKind(config) : config.image.pullPolicy;
   const image = { ...cluster.image, registry: '', repository, tag, digest, pullPolicy };
-  return { image };
+  return { image, commit };
 }

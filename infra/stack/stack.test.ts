@@ -1,4 +1,3 @@
-import { spawnSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -138,7 +137,9 @@ describe('the stack’s configuration', () => {
   });
 
   it.each(['kind', 'kubernetes'])('of stack %s is right', async (stack) => {
-    const { config } = parse(file(`Pulumi.${stack}.yaml`)) as { config: Record<string, unknown> };
+    const { config } = parse(file(`stack/templates/${stack}.yaml`)) as {
+      config: Record<string, unknown>;
+    };
     const values = Object.entries(config).map(([key, value]) => [
       key.replace('binnacle:', ''),
       value,
@@ -150,7 +151,44 @@ describe('the stack’s configuration', () => {
   });
 });
 
+describe('a stack that is deployed', () => {
+  const update = (text: string, settingsId: string | undefined) => {
+    const outputs = {
+      endpoint: 'https://binnacle',
+      ...(settingsId !== undefined && { settingsId }),
+    };
+    const registered: string[] = [];
+    const onRegister = (names: readonly string[]) => registered.push(...names);
+    return run(text, { read: () => ({ outputs }), onRegister }).then(
+      (captured) => captured.outputs['settingsId'],
+      (error: unknown) => (registered.includes('kubernetes') ? 'changed' : String(error)),
+    );
+  };
+  /** What Pulumi passes without a settings file. */
+  const DEFAULTS = '{namespace: default, context: "", name: binnacle, members: 3}';
+
+  it.each([
+    ['a new file', 'settingsId: b', 'a', 'pulumi config set settingsId a'],
+    ['a new file, after 0.4.0', 'settingsId: b', undefined, 'pulumi config rm settingsId'],
+    ['a file without the ID', 'members: 5', 'a', 'pulumi config set settingsId a'],
+    ['no file', DEFAULTS, '', 'image.registry localhost'],
+    ['no file, after 0.4.0', DEFAULTS, undefined, 'pulumi config refresh'],
+  ])('rejects %s before it changes anything', async (_, text, deployed, advice) => {
+    expect(await update(text, deployed)).toContain(advice);
+  });
+
+  it.each([
+    ['its own file', '{settingsId: a, members: 5}', 'a', 'a'],
+    ['its file from 0.4.0', 'members: 5', undefined, ''],
+    ['the defaults that it had', DEFAULTS, 'none', 'none'],
+    ['its first settings', 'members: 5', 'none', ''],
+  ])('accepts %s', async (_, text, deployed, recorded) => {
+    expect(await update(text, deployed)).toBe(recorded);
+  });
+});
+
 describe('the image for kind', () => {
+  const BUILT = 'pulumi-nodejs:dynamic/binnacle:Image';
   let directory: string;
   beforeEach(() => {
     directory = fs.mkdtempSync(join(tmpdir(), 'binnacle-kind-'));
@@ -172,12 +210,11 @@ describe('the image for kind', () => {
       }),
       {
         isPreview,
-        outputsOf: (type) =>
-          type === 'docker:index/image:Image' && !isPreview ? { repoDigest: 'sha256:1' } : {},
+        outputsOf: (type, { image }) => (type === BUILT && !isPreview ? { reference: image } : {}),
       },
     );
   const imageIn = (resources: readonly Registration[]): unknown =>
-    find(resources, 'docker:index/image:Image').inputs['imageName'];
+    find(resources, BUILT).inputs['image'];
   const LOADED = 'pulumi-nodejs:dynamic/binnacle:LoadedImage';
 
   it('has a tag derived from its contents', async () => {
@@ -206,29 +243,16 @@ describe('the image for kind', () => {
     await expect(build(false, keys)).rejects.toThrow(`--image --platform linux/${other}`);
     fs.writeFileSync(join(directory, `node-${other}`), '');
     const { resources } = await build(false, keys);
-    expect(find(resources, 'docker:index/image:Image').inputs['build']).toMatchObject({
+    expect(find(resources, BUILT).inputs).toMatchObject({
       platform: `linux/${other}`,
-      args: { TARGETARCH: other, BASE: 'mirror/debian:12' },
+      buildArgs: { TARGETARCH: other, BASE: 'mirror/debian:12' },
     });
     expect(imageIn(resources)).not.toBe(imageIn((await build()).resources));
-  });
-
-  it('is built by the daemon of the current Docker context, and loaded again into new nodes', async () => {
-    const script = `#!/bin/sh\n[ "$1" = ps ] && echo "$NODES" || printf 'colima\\nunix:///colima.sock\\n/none\\n'\n`;
-    fs.writeFileSync(join(directory, 'docker'), script, { mode: 0o755 });
-    vi.stubEnv('PATH', directory);
-    for (const nodes of ['aaa', 'bbb']) {
-      vi.stubEnv('NODES', nodes);
-      const { resources } = await build();
-      expect(find(resources, 'pulumi:providers:docker').inputs['host']).toBe('unix:///colima.sock');
-      expect(find(resources, LOADED).inputs['nodes']).toBe(nodes);
-    }
   });
 
   it('is not known, and not loaded, at a preview', async () => {
     const { resources } = await build(true);
     expect(find(resources, LOADED).inputs['image']).toEqual({ __pulumiUnknown: true });
-    expect(find(resources, 'docker:index/image:Image').inputs['buildOnPreview']).toBe(false);
     expect(find(resources, 'kubernetes:apps/v1:StatefulSet').inputs).toMatchObject({
       metadata: { name: 'binnacle' },
     });
@@ -237,37 +261,14 @@ describe('the image for kind', () => {
   it('is loaded into the nodes before the first object is created', async () => {
     const { resources } = await build();
     const order = resources.map(({ type }) => type);
-    expect(order.indexOf(LOADED)).toBeGreaterThan(order.indexOf('docker:index/image:Image'));
+    expect(order.indexOf(LOADED)).toBeGreaterThan(order.indexOf(BUILT));
     expect(order.indexOf('kubernetes:core/v1:ConfigMap')).toBeGreaterThan(order.indexOf(LOADED));
-  });
-
-  it('is loaded by code that runs in another process, when it is deployed and not before', async () => {
-    const { resources } = await build();
-    const inputs = find(resources, LOADED).inputs as { __provider: string; image: string };
-    const program = join(directory, 'provider.cjs');
-    fs.writeFileSync(
-      program,
-      `${inputs.__provider}\nvoid exports.handler().create(${JSON.stringify({ image: inputs.image, cluster: 'test' })}).then((r) => console.log(JSON.stringify(r)), (e) => { console.error(e.message); process.exit(1); });`,
-    );
-    const kind = join(directory, 'kind');
-    fs.writeFileSync(kind, '#!/bin/sh\necho "$@" >"$0.log"\n', { mode: 0o755 });
-    const start = (path: string) =>
-      spawnSync(process.execPath, [program], { encoding: 'utf8', env: { PATH: path } });
-    expect(fs.existsSync(`${kind}.log`)).toBe(false);
-    const { stdout, stderr } = start(`${directory}:/bin:/usr/bin`);
-    expect(stderr).toBe('');
-    expect(JSON.parse(stdout)).toMatchObject({ id: `test/${inputs.image}` });
-    expect(fs.readFileSync(`${kind}.log`, 'utf8')).toBe(
-      `load docker-image ${inputs.image} --name test\n`,
-    );
-    fs.rmSync(kind);
-    expect(start('/nowhere').stderr).toContain('is it installed?');
   });
 
   it('keeps the names of the released stack', async () => {
     const { resources } = await build();
     expect(find(resources, 'binnacle:index:BinnacleImage', 'image').aliases).toHaveLength(1);
-    expect(find(resources, 'docker:index/image:Image').name).toBe('image');
+    expect(find(resources, BUILT, 'image').aliases).toHaveLength(1);
     expect(find(resources, LOADED).name).toBe('image-loaded');
   });
 
@@ -277,8 +278,8 @@ describe('the image for kind', () => {
     kubeconfig(['dev']);
     fs.writeFileSync(join(directory, 'node-arm64'), '');
     nodes('arm64 arm64');
-    expect(find((await build()).resources, 'docker:index/image:Image').inputs).toMatchObject({
-      build: { platform: 'linux/arm64' },
+    expect(find((await build()).resources, BUILT).inputs).toMatchObject({
+      platform: 'linux/arm64',
     });
     await expect(build(true, { platform: 'linux/amd64' })).rejects.toThrow('Set it to linux/arm64');
     nodes('arm64 amd64');

@@ -183,7 +183,6 @@ const ENTRIES = new Map([
   ['infra/kit/main.ts', 'npm run kit'],
   ['images/binnacle/entry.ts', 'images/bundle.ts, by path'],
   ['infra/index.ts', 'infra/build.ts, by path'],
-  ['infra/launcher.ts', 'infra/build.ts, by path'],
   ['test/kubernetes/pulumi/stand-ins/docker-provider.ts', 'test/kubernetes/pulumi/cli.ts, by path'],
   ['test/kubernetes/pulumi/stand-ins/language-host.ts', 'test/kubernetes/pulumi/cli.ts, by path'],
   ['infra/build.ts', 'npm run build:infra'],

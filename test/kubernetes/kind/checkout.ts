@@ -8,6 +8,8 @@ import { Background, run, type Outcome, type RunOptions } from '../../conformanc
 export const COMMAND_LIMIT_MS = 15 * 60_000;
 export const STACK = 'infra/Pulumi.kind.yaml';
 
+const MODULES = ['node_modules', 'node/node_modules'];
+
 const kitArgs = (args: readonly string[]): string[] =>
   ['run', '--silent', 'kit', '--'].concat(args, '--target', 'kind');
 
@@ -50,13 +52,36 @@ export class Checkout {
       if (lstatSync(from, { throwIfNoEntry: false }) !== undefined)
         cpSync(from, join(directory, path), { verbatimSymlinks: true });
     }
-    // Without what the README's commands have written to it: settings and a passphrase's salt.
-    const stack = await succeed('git', ['show', `:${STACK}`], { cwd: repositoryDirectory });
-    writeFileSync(join(directory, STACK), stack);
-    for (const modules of ['node_modules', 'node/node_modules'])
+    return Checkout.#install(directory);
+  }
+
+  static async ofCommit(
+    commit: string,
+    directory: string,
+    repository = repositoryDirectory,
+  ): Promise<Checkout> {
+    await succeed('git', ['clone', '--quiet', '--no-checkout', repository, directory]);
+    await succeed('git', ['checkout', '--quiet', commit], { cwd: directory });
+    return Checkout.#install(directory);
+  }
+
+  /** Like `npm ci`, which also creates the settings files. */
+  static async #install(directory: string): Promise<Checkout> {
+    for (const modules of MODULES)
       if (existsSync(join(repositoryDirectory, modules)))
         symlinkSync(join(repositoryDirectory, modules), join(directory, modules));
+    await succeed('npm', ['run', 'build:infra'], { cwd: directory });
     return new Checkout(directory);
+  }
+
+  /** Commits all files, in a new repository the first time. @returns the commit */
+  async commit(): Promise<string> {
+    const git = (...args: string[]) => succeed('git', args, { cwd: this.directory });
+    await git('init', '--quiet');
+    writeFileSync(join(this.directory, '.git/info/exclude'), MODULES.join('\n'));
+    await git('add', '--all');
+    await git('-c', 'user.name=test', '-c', 'user.email=test@example.com', 'commit', '-qm', 'Test');
+    return (await git('rev-parse', 'HEAD')).trim();
   }
 
   /** `npm run kit -- ARGS --target kind`, whatever its exit code. */

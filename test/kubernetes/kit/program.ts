@@ -37,7 +37,7 @@ export function program(kubectl: Kubectl, directory: string): Installation {
   let known: Promise<Stack> | undefined;
   const open = async (): Promise<Stack> =>
     LocalWorkspace.createOrSelectStack(
-      { ...settings, program: () => Promise.resolve(deploy()) },
+      { ...settings, program: deploy },
       {
         envVars: engineEnvironment(state),
         pulumiCommand: await PulumiCommand.get(ENGINE_LOCATION),

@@ -1,7 +1,11 @@
-// Sets this process up to run Pulumi's CLI, with a state directory of its own.
-import { mkdirSync, writeFileSync } from 'node:fs';
+// Runs Pulumi's CLI, with a state directory of its own.
+import assert from 'node:assert/strict';
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { engineEnvironment, isBuiltFromSource } from '../../../infra/components/testing/engine.ts';
+import { run, type RunOptions } from '../../conformance/lib/process.ts';
+import { COMMAND_LIMIT_MS, succeed } from '../kind/checkout.ts';
+import { kubectl } from '../kind/steps.ts';
 
 const standIn = (file: string): string =>
   `'${process.execPath}' '${join(import.meta.dirname, 'stand-ins', file)}'`;
@@ -16,10 +20,35 @@ const PLUGINS = {
 export function usePulumi(directory: string): void {
   Object.assign(process.env, engineEnvironment(directory));
   if (!isBuiltFromSource) return;
-  console.log("  STAND-INS: Pulumi's Docker provider and its launcher of Node.js programs");
   const bin = join(directory, 'bin');
   mkdirSync(bin, { recursive: true });
-  for (const [name, command] of Object.entries(PLUGINS))
+  const path = (process.env['PATH'] ?? '').split(delimiter);
+  for (const [name, command] of Object.entries(PLUGINS)) {
+    if (path.some((each) => existsSync(join(each, name)))) continue;
+    console.log(`  STAND-IN: ${name}`);
     writeFileSync(join(bin, name), `#!/bin/sh\nexec ${command} "$@"\n`, { mode: 0o755 });
+  }
   process.env['PATH'] = `${bin}${delimiter}${process.env['PATH']}`;
+}
+
+export const UP = ['up', '--yes', '--skip-preview'];
+
+export const pulumi = (...args: string[]) => succeed('pulumi', args);
+export const set = (key: string, value: string) => pulumi('config', 'set', '--path', key, value);
+
+/** Checks that the command fails, and does not change the members. */
+export async function assertRejected(
+  args: string[],
+  reason: RegExp,
+  options: RunOptions = {},
+): Promise<void> {
+  const objects = ['get', 'statefulsets', '-o', 'jsonpath={..metadata.generation}'];
+  const before = await kubectl.run(...objects);
+  const { code, stdout, stderr } = await run('pulumi', args, {
+    ...options,
+    timeoutMs: COMMAND_LIMIT_MS,
+  });
+  assert.match(stdout + stderr, reason);
+  assert.notEqual(code, 0);
+  assert.equal(await kubectl.run(...objects), before);
 }

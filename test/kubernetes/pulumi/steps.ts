@@ -8,45 +8,31 @@ import { scratchDirectory } from '../../conformance/lib/paths.ts';
 import { Background, run } from '../../conformance/lib/process.ts';
 import type { Report } from '../../conformance/lib/report.ts';
 import { Application } from '../kind/application.ts';
-import { COMMAND_LIMIT_MS, STACK, succeed, type Checkout } from '../kind/checkout.ts';
-import { assertVoters, binnacle, kubectl, members, SETTINGS } from '../kind/steps.ts';
+import { Checkout, COMMAND_LIMIT_MS, succeed } from '../kind/checkout.ts';
+import { assertVoters, binnacle, kubectl, members } from '../kind/steps.ts';
 import { Writer } from '../kind/writer.ts';
-import { usePulumi } from './cli.ts';
+import { assertRejected, pulumi, set, UP, usePulumi } from './cli.ts';
+import { otherUser, withoutDocker } from './other-user.ts';
 import { KIND_CLUSTER, KIND_CONFIG, LOGIN, startRegistry } from './registry.ts';
+import { configure, upgradeRelease } from './upgrade.ts';
 
-const UP = ['up', '--yes', '--skip-preview'];
 const CLIENT = `  binnacle:clients:
     shop: { namespace: shop, permissions: [{ prefix: /shop/, access: readwrite }] }\n`;
 
-const pulumi = (...args: string[]) => succeed('pulumi', args);
-const set = (key: string, value: string) => pulumi('config', 'set', '--path', key, value);
 const ofMembers = (field: string) =>
   kubectl.run('get', 'statefulset', 'binnacle', '-o', `jsonpath={${field}}`);
 
 /** Runs the README's command that starts like this. */
-function fromReadme(start: string, ...flags: string[]): Promise<string> {
+function fromReadme(start: string, flags = '', env = {}): Promise<string> {
   const lines = readFileSync('../README.md', 'utf8').split('\n');
   const line = lines.find((each) => each.startsWith(start));
   assert.ok(line !== undefined, `the README has no command ${start}`);
-  return succeed('sh', ['-c', [line.replace(/ +#.*/, ''), ...flags].join(' ')]);
-}
-
-async function assertRejected(args: string[], reason: RegExp): Promise<void> {
-  const objects = ['get', 'statefulsets', '-o', 'jsonpath={..metadata.generation}'];
-  const before = await kubectl.run(...objects);
-  const { code, stdout, stderr } = await run('pulumi', args, { timeoutMs: COMMAND_LIMIT_MS });
-  assert.match(stdout + stderr, reason);
-  assert.notEqual(code, 0);
-  assert.equal(await kubectl.run(...objects), before);
+  return succeed('sh', ['-c', `${line.replace(/ +#.*/, '')} ${flags}`], { env });
 }
 
 async function deploy(checkout: Checkout): Promise<void> {
-  const create = ['create', 'cluster', '--name', KIND_CLUSTER, '--config', '-'];
-  await succeed('kind', create, { input: KIND_CONFIG });
-  await succeed('npm', ['run', 'build']); // as `npm ci` does
-  checkout.replace(STACK, 'config:\n', SETTINGS + CLIENT);
-  for (const key of ['context: kind-', 'kindCluster: '])
-    checkout.replace(STACK, `${key}binnacle`, `${key}${KIND_CLUSTER}`);
+  await checkout.commit();
+  configure(checkout, CLIENT);
   await fromReadme('pulumi stack init kind');
   await assertRejected(['preview'], /the namespace shop does not exist/);
   await kubectl.run('create', 'namespace', 'shop');
@@ -55,15 +41,20 @@ async function deploy(checkout: Checkout): Promise<void> {
 }
 
 const UNDER_LOAD: Record<string, (checkout: Checkout, shop: Application) => Promise<void>> = {
-  async 'scale to 5'(_, shop) {
-    await fromReadme('pulumi config set members', '--yes', '--skip-preview');
+  async 'scale to 5 without Docker, which also reverts a manual change'(_, shop) {
+    const budget = ['poddisruptionbudget', 'binnacle'];
+    await kubectl.run('patch', ...budget, '--patch', '{"spec":{"maxUnavailable":2}}');
+    await fromReadme('pulumi config set members', '--yes --skip-preview', withoutDocker());
     await assertVoters(5);
+    assert.equal(await kubectl.run('get', ...budget, '-o', 'jsonpath={.spec.maxUnavailable}'), '1');
     await shop.verify();
   },
 
   async 'rotate the CA'(_, shop) {
     const before = shop.entry('ca.crt');
-    await fromReadme('pulumi config set --path tls.caGeneration', '--yes', '--skip-preview');
+    const command = 'pulumi config set --path tls.caGeneration';
+    const output = await fromReadme(command, '--yes --skip-preview', withoutDocker());
+    assert.match(output, /CA rotation 1\/3, waiting until clients have had time/);
     await shop.verify();
     assert.notEqual(shop.entry('ca.crt'), before);
     await shop.stopWriting();
@@ -106,10 +97,12 @@ const UNDER_LOAD: Record<string, (checkout: Checkout, shop: Application) => Prom
     await using registry = await startRegistry();
     const { username, password } = LOGIN;
     checkout.replace('node/src/cli/version.ts', 'Binnacle Version:', 'Binnacle Changed:');
+    const commit = await checkout.commit();
     await set('build.registry', registry.host);
-    await assertRejected(UP, /no basic auth credentials|unauthorized/i);
+    await assertRejected(UP, new RegExp(`denied the push[^]*docker login ${registry.host}`));
     const login = ['login', '--username', username, '--password-stdin', registry.host];
     await succeed('docker', login, { input: password });
+    await assertRejected(UP, /ErrImagePull[^]*needs image.pullSecrets/);
     await kubectl.run(
       ...['create', 'secret', 'docker-registry', 'pull', `--docker-server=${registry.host}`],
       ...[`--docker-username=${username}`, `--docker-password=${password}`],
@@ -119,19 +112,60 @@ const UNDER_LOAD: Record<string, (checkout: Checkout, shop: Application) => Prom
       run('docker', ['logout', registry.host]),
     );
     assert.doesNotMatch(output, /StatefulSet \S+ +\S*replac/);
-    assert.match(await ofMembers('..containers[0].image'), /^localhost:\d+\/binnacle@sha256:/);
+    assert.match(output, /rolling update: \d of 3 members updated/);
+    const image = await ofMembers('..containers[0].image');
+    assert.match(image, /^localhost:\d+\/binnacle@sha256:/);
+    const outputs = JSON.parse(await pulumi('stack', 'output', '--json')) as Record<
+      string,
+      unknown
+    >;
+    assert.deepEqual([outputs['image'], outputs['commit']], [image, commit]);
     for (const { metadata } of await members())
       assert.match(await binnacle(metadata.name, '--version'), /Binnacle Changed:/);
   },
 
-  async 'a second up would change nothing'() {
-    assert.doesNotMatch(await pulumi('preview'), /\d+ to (create|update|replace|delete)/);
+  async 'a second clone needs the settings, and then changes nothing'(checkout) {
+    const clone = await Checkout.ofCommit('HEAD', scratchDirectory('clone'), checkout.directory);
+    const options = { cwd: join(clone.directory, 'infra'), env: otherUser() };
+    await succeed('pulumi', ['stack', 'select', 'kind'], options);
+    await assertRejected(['up', '--yes'], /was deployed with another Pulumi.kind.yaml/, options);
+    await succeed('pulumi', ['config', 'refresh', '--force'], options);
+    const before = await resourceInputs();
+    await succeed('pulumi', [...UP, '--expect-no-changes'], options);
+    assert.deepEqual(await resourceInputs(), before);
   },
 };
 
-export async function runPulumiSteps(report: Report, checkout: Checkout): Promise<void> {
+async function resourceInputs(): Promise<Record<string, unknown>> {
+  const { deployment } = JSON.parse(await pulumi('stack', 'export', '--show-secrets')) as {
+    deployment: { resources: { urn: string; inputs: unknown }[] };
+  };
+  return Object.fromEntries(deployment.resources.map(({ urn, inputs }) => [urn, inputs]));
+}
+
+export async function runPulumiSteps(
+  report: Report,
+  checkout: Checkout,
+  withUpgrade: boolean,
+  only: readonly string[],
+): Promise<void> {
   usePulumi(scratchDirectory('pulumi'));
   process.chdir(join(checkout.directory, 'infra'));
+  const create = ['create', 'cluster', '--name', KIND_CLUSTER, '--config', '-'];
+  await succeed('kind', create, { input: KIND_CONFIG });
+  const isUpgrade = only.includes('upgrade');
+  if (!isUpgrade) await runReadmeSteps(report, checkout, only);
+  if (isUpgrade || (withUpgrade && report.failures.length === 0))
+    await report.test('a stack of the last release is upgraded in place', () =>
+      upgradeRelease(checkout),
+    );
+}
+
+async function runReadmeSteps(
+  report: Report,
+  checkout: Checkout,
+  only: readonly string[],
+): Promise<void> {
   if (!(await report.test('pulumi up builds and deploys', () => deploy(checkout)))) return;
   const writer = await Writer.start(kubectl, join(checkout.directory, '.binnacle/client'));
   const shop = new Application('shop', writer.endpoint, join(checkout.directory, '.binnacle'));
@@ -139,6 +173,7 @@ export async function runPulumiSteps(report: Report, checkout: Checkout): Promis
     await writer.verify();
     await shop.start();
     for (const [title, step] of Object.entries(UNDER_LOAD)) {
+      if (only.length > 0 && !only.some((text) => title.includes(text))) continue;
       const passed = await report.test(title, async () => {
         await step(checkout, shop);
         console.log(`       ${await writer.verify()}`);
@@ -149,9 +184,15 @@ export async function runPulumiSteps(report: Report, checkout: Checkout): Promis
     await shop.stop();
     await writer.stop();
   }
-  await report.test('destroy keeps only the data', async () => {
-    await pulumi('destroy', '--yes', '--skip-preview');
+  await report.test('destroy needs no Docker, and keeps only the data', async () => {
+    await succeed('pulumi', ['destroy', '--yes', '--skip-preview'], { env: withoutDocker() });
     assert.equal(await kubectl.run('get', 'statefulsets,cronjobs,deployments', '-o', 'name'), '');
     assert.match(await kubectl.run('get', 'pvc', '-o', 'name'), /data-binnacle-0/);
+    await kubectl.run(
+      'delete',
+      'pvc,configmap,secret',
+      '-l',
+      'app.kubernetes.io/instance=binnacle',
+    );
   });
 }

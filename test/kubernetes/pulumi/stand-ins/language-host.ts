@@ -19,6 +19,7 @@ const run: grpc.handleUnaryCall<language.RunRequest, language.RunResponse> = (
   const args = [
     createRequire(join(cwd, 'index.js')).resolve('@pulumi/pulumi/cmd/run'),
     ...['--monitor', request.getMonitorAddress(), '--engine', process.argv.at(-1)!],
+    ...['--organization', request.getOrganization()],
     ...['--project', request.getProject(), '--stack', request.getStack(), '--pwd', cwd],
     ...['--parallel', `${request.getParallel()}`, `--dry-run=${request.getDryrun()}`],
     request.getInfo()!.getEntryPoint(),

@@ -1,0 +1,83 @@
+// Shows the current step of an update, where the provider would only show "Waiting for Job". It uses
+// kubectl, because the provider cannot list objects. Without kubectl, it shows nothing.
+import { setTimeout as sleep } from 'node:timers/promises';
+import * as pulumi from '@pulumi/pulumi';
+import {
+  podProblemLines,
+  podProblems,
+  type PodProblem,
+  type WorkloadEvent,
+} from '../../node/src/kubernetes/index.ts';
+import { isNodeProject } from '../components/docker-provider.ts';
+import { Kubectl } from '../kit/kubectl.ts';
+import { selectorOf } from '../kit/member-pod.ts';
+import { podProblemPrinter, readable } from '../kit/pod-watch.ts';
+import type { StackSettings } from './keys.ts';
+import { concerns, currentStep, isPermanent, jobOf, runningJobs, type Observed } from './steps.ts';
+
+const INTERVAL_MS = 3_000;
+
+/** Call it before the cluster is declared. @returns a function that reports on that resource until the program exits */
+export async function progressReporter({
+  context,
+  namespace,
+  config,
+}: StackSettings): Promise<(resource: pulumi.Resource) => void> {
+  // The process of an inline program outlives the update.
+  if (pulumi.runtime.isDryRun() || !isNodeProject()) return () => undefined;
+  const kubectl = new Kubectl(context, namespace);
+  const observe = () =>
+    readable<Observed>(kubectl, ['pods,statefulsets,jobs', '-l', selectorOf(config.name)]);
+  // An interrupted update can leave a Job that is stuck, which must not fail this one.
+  const earlier = new Set((await observe().catch(() => [])).map(({ metadata }) => metadata.uid));
+
+  async function report(resource: pulumi.Resource): Promise<void> {
+    const warn = podProblemPrinter((line) => void pulumi.log.warn(line, resource));
+    let shown = '';
+    // The timer does not keep the program running.
+    while (await sleep(INTERVAL_MS, true, { ref: false })) {
+      const workloads = (await observe()).filter(
+        ({ kind, metadata }) => kind !== 'Job' || !earlier.has(metadata.uid),
+      );
+      const jobs = runningJobs(workloads);
+      const step = currentStep(workloads, await logOf(kubectl, jobOf(jobs, 'reconcile')));
+      if (step !== shown) await pulumi.log.info(step || 'ready', resource, undefined, true);
+      shown = step;
+      if (step === '' && jobs.length === 0) continue;
+      const events = await readable<WorkloadEvent>(kubectl, ['events']);
+      const problems = podProblems(workloads, events, kubectl.command);
+      const stuck = jobs.find((job) => problems.some((each) => isFatalTo(job, each)));
+      if (stuck === undefined) warn(problems);
+      else
+        await fail(
+          kubectl,
+          stuck,
+          problems.find((each) => isFatalTo(stuck, each))!,
+          resource,
+        );
+    }
+  }
+  // Diagnostics must not fail the update.
+  return (resource) => void report(resource).catch(() => undefined);
+}
+
+const isFatalTo = (job: Observed, problem: PodProblem) =>
+  concerns(problem, job) && isPermanent(problem);
+
+async function logOf(kubectl: Kubectl, job: Observed | undefined): Promise<string> {
+  if (job === undefined) return '';
+  const flags = ['--tail=100', '--pod-running-timeout=1s', '--request-timeout=10s'];
+  return (await kubectl.try(['logs', `job/${job.metadata.name}`, ...flags])).stdout;
+}
+
+/** Only the Job's failure ends the provider's wait. The next update recreates the Job. */
+async function fail(
+  kubectl: Kubectl,
+  job: Observed,
+  problem: PodProblem,
+  resource: pulumi.Resource,
+): Promise<void> {
+  await pulumi.log.error(podProblemLines(problem).join('\n'), resource);
+  const patch = JSON.stringify({ spec: { activeDeadlineSeconds: 1 } });
+  await kubectl.try(['patch', `job/${job.metadata.name}`, '--type=merge', '--patch', patch]);
+}

@@ -1,0 +1,24 @@
+// The environments of a colleague's machine.
+import { copyFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { scratchDirectory } from '../../conformance/lib/paths.ts';
+
+export const withoutDocker = (): Record<string, string> => ({
+  DOCKER_HOST: `unix://${scratchDirectory('no-docker')}/docker.sock`,
+});
+
+/** Shares only the backend and the Kubernetes cluster with this process, and has no Docker. */
+export function otherUser(): Record<string, string> {
+  const home = scratchDirectory('home');
+  const kubeconfig = join(home, 'kubeconfig');
+  copyFileSync(process.env['KUBECONFIG']!, kubeconfig);
+  return {
+    ...withoutDocker(),
+    HOME: home,
+    USER: 'colleague',
+    KUBECONFIG: kubeconfig,
+    DOCKER_CONFIG: join(home, '.docker'),
+    TZ: 'Pacific/Chatham',
+    LANG: 'sv_SE.UTF-8',
+  };
+}
