@@ -4,7 +4,7 @@
 # An optional function prepare_NAME downloads and builds what the phase needs, or skips the phase. It runs at idle priority
 # during earlier phases, so it must not write to the checkout.
 
-DEFAULT_PHASES=(unit processes conformance clients robustness kubeadm compat kind pulumi simulation fuzz)
+DEFAULT_PHASES=(unit kind pulumi processes conformance clients robustness kubeadm compat simulation fuzz)
 SLOW_PHASES=(bench kubernetes certificates image package helm kit)
 # These are deterministic, so they can run at idle priority while other phases wait for their members.
 IDLE_PHASES=(simulation fuzz)
@@ -37,6 +37,19 @@ step() {
   status=$?
   echo "== $*: $((SECONDS - began)) s"
   return "$status"
+}
+
+# Reduces the CPU time of cold builds. Every program is linked without debug information anyway.
+# GO_GCFLAGS adds compiler flags for a program whose speed does not matter.
+use_faster_go() { # DIRECTORY
+  has go || return 0
+  mkdir "$1"
+  cat >"$1/go" <<SCRIPT
+#!/bin/sh
+GOGC=400 GOFLAGS="\${GOFLAGS:-} '-gcflags=all=\${GO_GCFLAGS:-}-dwarf=false'" exec '$(command -v go)' "\$@"
+SCRIPT
+  chmod +x "$1/go"
+  PATH=$1:$PATH
 }
 
 has() { command -v "$1" >/dev/null; }
@@ -120,10 +133,11 @@ phase_conformance() {
 }
 
 phase_clients() {
+  local each_kind='^(leader-killed|leader-isolated|follower-disk|quorum-)'
   require_go
   require python3 javac mvn
   require_root "injecting network faults"
-  as_root npm run --silent test:clients
+  as_root npm run --silent test:clients -- --only "$(repeats || echo "$each_kind")"
 }
 
 prepare_robustness() {
@@ -258,12 +272,12 @@ phase_kit() { kit_test --install chart; }
 # The ends of the peer range. The default run pins the newest, to be repeatable.
 pulumi_sdks() { if repeats; then echo 3.142.0 latest; else echo 3.142.0 3.280.0; fi; }
 
-# Building takes 25 minutes of an idle machine, so with cold caches it stops after the run's first hour.
+# Without optimization, to build faster. The limit leaves the later phases time to run.
 build_pulumi() {
-  local seconds=$((CI_BEGAN + 3600 - $(date +%s))) status=0
+  local seconds=$((CI_BEGAN + 2700 - $(date +%s))) status=0
   ! repeats || seconds=86400
-  step timeout $((seconds > 300 ? seconds : 300)) "$shared/pulumi/install.sh" || status=$?
-  [ "$status" != 124 ] || skip "Pulumi was not built within the first hour; '.ci/run pulumi' continues the build"
+  GO_GCFLAGS='-N -l ' step timeout $((seconds > 300 ? seconds : 300)) test/kubernetes/pulumi/build.sh "$shared/pulumi" || status=$?
+  [ "$status" != 124 ] || echo "Error: Pulumi was not built within the run's first 45 minutes; '.ci/run pulumi' continues the build"
   return "$status"
 }
 
@@ -287,8 +301,9 @@ prepare_pulumi() {
 }
 
 phase_pulumi() {
-  local version
-  PATH=$PATH:$cache/docker-registry/usr/bin "$node" test/kubernetes/kind/run.ts --pulumi
+  local version flags=()
+  ! repeats || flags=(--all)
+  PATH=$PATH:$cache/docker-registry/usr/bin "$node" test/kubernetes/kind/run.ts --pulumi "${flags[@]}"
   for version in $(pulumi_sdks); do PULUMI_SDK=$cache/pulumi-sdk-$version step npx vitest run --project pulumi; done
   # Only the steps in which Pulumi differs from Helm: the kit phase tests the members.
   ! repeats || kit_test --install program --only scale --only rotate --only again

@@ -44,7 +44,7 @@ jobs:
         with:
           go-version-file: test/conformance/go.mod
           cache-dependency-path: test/conformance/**/go.sum
-      # The pulumi phase runs the README's commands, here with Pulumi's own Docker provider.
+      # The pulumi phase runs the README's commands, here with Pulumi's own plugins.
       - if: matrix.phases == 'pulumi'
         uses: pulumi/actions@v6
       - if: matrix.phases == 'pulumi'
