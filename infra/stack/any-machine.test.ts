@@ -70,9 +70,17 @@ function environmentOf({ user, zone, locale }: Machine): Record<string, string> 
   const docker = `#!/bin/sh\nprintf '${user}\\nunix://${home}/docker.sock\\n'\n`;
   fs.writeFileSync(join(home, 'docker'), docker, { mode: 0o755 });
   return {
-    ...{ USER: user, LOGNAME: user, HOME: home, TZ: zone, LANG: locale, LC_ALL: locale },
-    ...{ DOCKER_HOST: `unix://${home}/docker.sock`, DOCKER_CONTEXT: user, PULUMI_CONFIG: '{}' },
-    ...{ KUBECONFIG: join(home, 'kubeconfig'), PATH: `${home}:/usr/bin:/bin` },
+    USER: user,
+    LOGNAME: user,
+    HOME: home,
+    TZ: zone,
+    LANG: locale,
+    LC_ALL: locale,
+    DOCKER_HOST: `unix://${home}/docker.sock`,
+    DOCKER_CONTEXT: user,
+    PULUMI_CONFIG: '{}',
+    KUBECONFIG: join(home, 'kubeconfig'),
+    PATH: `${home}:/usr/bin:/bin`,
   };
 }
 
