@@ -126,6 +126,7 @@ const UNDER_LOAD: Record<string, (checkout: Checkout, shop: Application) => Prom
 
   async 'a second clone needs the settings, and then changes nothing'(checkout) {
     const clone = await Checkout.ofCommit('HEAD', scratchDirectory('clone'), checkout.directory);
+    configure(clone); // the right Kubernetes cluster, but no clients and no registry
     const options = { cwd: join(clone.directory, 'infra'), env: otherUser() };
     await succeed('pulumi', ['stack', 'select', 'kind'], options);
     await assertRejected(['up', '--yes'], /was deployed with another Pulumi.kind.yaml/, options);
