@@ -115,7 +115,7 @@ phase_setup() {
 
 phase_unit() { npm test; }
 
-prepare_processes() { ! has go || oracles etcd-last-release etcd-3.5 versitygw; }
+prepare_processes() { ! has go || { oracles etcd-last-release etcd-3.5 versitygw && step test/integration/backup/emulators/install.sh; }; }
 
 phase_processes() {
   if repeats; then npm run test:integration -- --project repetitions; else npm run test:integration; fi

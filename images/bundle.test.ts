@@ -81,6 +81,27 @@ test('a member and its threads load only the code that they run', () => {
   }
 });
 
+test('the SDK of a cloud is loaded only when its destination is opened', () => {
+  const withImports = (name: string, found = new Set<string>()): Set<string> => {
+    if (found.has(name)) return found;
+    found.add(name);
+    for (const [, file = ''] of texts.get(name)!.matchAll(/^(?:import|.*\bfrom) "\.\/([^"]+)";$/gm))
+      withImports(file, found);
+    return found;
+  };
+  const SDK = /^\/\/ node_modules\/(@aws-sdk|@azure|@google-cloud|google-auth-library)\//m;
+  const ENTRY = /^\/\/ node\/src\/backup\/destinations\/(s3|azure|gcs)\.ts$/m;
+  const OWN = /^\/\/ node\/src\//m;
+  const loaders = [...texts.keys()]
+    .filter((name) => name.endsWith('.mjs') && OWN.test(texts.get(name)!))
+    .filter((name) => [...withImports(name)].some((file) => SDK.test(texts.get(file)!)));
+  expect(loaders.map((name) => ENTRY.exec(texts.get(name)!)?.[1] ?? name).sort()).toEqual([
+    'azure',
+    'gcs',
+    's3',
+  ]);
+});
+
 test('ctl runs from a single file that contains none of the packages of a member', async () => {
   const packagesOfCtl = texts.get(CTL_PROGRAM)!.match(/(?<=node_modules\/)(?:@[\w-]+\/)?[\w-]+/g);
   expect(new Set(packagesOfCtl)).toEqual(new Set(['@grpc/grpc-js', '@js-sdsl/ordered-map']));

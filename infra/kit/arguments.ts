@@ -64,7 +64,7 @@ const RESTORE_OPTIONS: readonly FlagSpec[] = [
   ),
   boolFlag('no-safety-backup', 'Do not back up the current state before a restore.'),
   boolFlag('allow-unverified', 'Also consider backups that were never verified.'),
-  textFlag('from', '', 'Restore from this directory or s3:// URL instead of backup.destination.'),
+  textFlag('from', '', 'Restore from this directory or bucket URL instead of backup.destination.'),
   textFlag(
     'source-cluster',
     '',

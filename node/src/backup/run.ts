@@ -5,6 +5,7 @@ import type { ClusterAccess } from './access.ts';
 import { loadCatalog } from './catalog.ts';
 import type { Destination } from './destinations/destination.ts';
 import type { SealingKey } from './encryption.ts';
+import { freeBytesOf, freeSpace } from './free-space.ts';
 import type { Manifest } from './manifest.ts';
 import { isOwnedBy } from './owner.ts';
 import { prune } from './prune.ts';
@@ -13,6 +14,9 @@ import type { Retention } from './retention.ts';
 import { save } from './save.ts';
 import { statusAfter, type StatusSink } from './status.ts';
 import { verify } from './verify.ts';
+
+const VOLUME_FULL =
+  'the backup volume is too small for backup.retention, so the oldest backups are deleted early. Raise backup.destination.volume.size, or lower the retention';
 
 export interface RunOptions {
   readonly access: ClusterAccess;
@@ -25,6 +29,8 @@ export interface RunOptions {
   readonly verify: boolean;
   /** Accepts this cluster as the successor of one whose data it lacks. */
   readonly accepts?: boolean;
+  /** Deletes backups before their retention ends if the next one would not fit. Only for a directory. */
+  readonly prunesWhenFull?: boolean;
   readonly status: StatusSink;
   readonly note: (line: string) => void;
 }
@@ -62,7 +68,7 @@ export async function run(options: RunOptions): Promise<RunReport> {
 }
 
 async function work(
-  { access, retention, note, verify: wanted, accepts }: RunOptions,
+  { access, retention, note, verify: wanted, accepts, prunesWhenFull }: RunOptions,
   destination: Destination,
   key: SealingKey | undefined,
 ): Promise<RunReport> {
@@ -81,17 +87,30 @@ async function work(
       return warning;
     }
   };
+  let shortage = '';
+  const reserve = async (databaseBytes: number): Promise<void> => {
+    if (!prunesWhenFull) return;
+    const freeBytes = await freeBytesOf(destination.label);
+    const request = { owner: access, databaseBytes, freeBytes, verifies: wanted };
+    for (const { name } of await freeSpace(destination, request)) {
+      shortage = VOLUME_FULL;
+      note(`deleted ${name}: ${shortage}`);
+    }
+  };
   // Also prune before saving, so that lowering the retention frees up a full destination.
   await destination.prepare();
   await makeRoom();
-  let backup = await save(access, destination, { reason: 'scheduled', key, note });
+  let backup = await save(access, destination, { reason: 'scheduled', key, note, reserve });
   note(`saved ${backup.name}: revision ${backup.content.revision}, ${backup.data.bytes} bytes`);
   if (wanted) {
     backup = await verify(destination, backup, { key, source: access });
     note(`verified ${backup.name} in ${backup.verified?.tookMs ?? 0} ms`);
   }
   if (accepts) await acceptNewCluster(destination, access);
-  return { backup, warning: await makeRoom() };
+  const warning = await makeRoom();
+  // A restore needs space for its safety backup.
+  await reserve(backup.data.bytes).catch((error: unknown) => note(messageOf(error)));
+  return { backup, warning: warning || shortage };
 }
 
 interface Outcome {

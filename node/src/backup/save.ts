@@ -46,6 +46,8 @@ export interface SaveOptions {
   readonly minAppliedIndex?: number;
   /** Only one of these members is used as the source. */
   readonly memberIds?: readonly string[];
+  /** Called before the copy starts. */
+  readonly reserve?: (databaseBytes: number) => Promise<void>;
 }
 
 /** Resolves when the backup is complete and durable at the destination. @throws BackupError */
@@ -82,6 +84,7 @@ async function saveFromAny(
       const replaces = await replacedBackup(client, destination, access);
       if (replaces)
         options.note?.(`warning: this cluster lacks the data of the earlier backup ${replaces}`);
+      await options.reserve?.(member.status.dbSize);
       const other = chooseMember(members, new Set([...failed, member.id]));
       // Waiting for the only source is better than failing.
       const givesUp = async () => other?.isStalled === false && isStalled(member.endpoint, access);

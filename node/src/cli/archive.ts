@@ -61,7 +61,7 @@ export const ARCHIVE: Program = {
     {
       name: 'archive',
       parameters: '[destination]',
-      summary: 'Archive the log continuously to a directory or an S3 bucket',
+      summary: 'Archive the log continuously to a directory or a bucket',
       description:
         'Takes a base backup if there is none, then uploads new log entries at every interval until it is stopped.',
       examples: [

@@ -1,8 +1,9 @@
-// `binnacle backup`: verified backups of a running cluster in a directory or an S3 bucket.
+// `binnacle backup`: verified backups of a running cluster in a directory or a bucket.
 import { createWriteStream } from 'node:fs';
 import { once } from 'node:events';
 import {
   exportLines,
+  kitDestination,
   kubernetesStatus,
   loadArchive,
   loadCatalog,
@@ -177,7 +178,7 @@ const COMMANDS: readonly Command[] = [
 export const BACKUP: Program = {
   name: 'binnacle backup',
   summary:
-    'Create and manage verified backups of a running cluster. A destination is a directory or s3://bucket/prefix?endpoint=https://…&region=…',
+    'Create and manage verified backups of a running cluster. A destination is a directory, s3://BUCKET/PREFIX, azure://ACCOUNT/CONTAINER/PREFIX or gs://BUCKET/PREFIX',
   flags: [...CLUSTER_FLAGS, WRITE_OUT],
   environmentPrefix: 'ETCDCTL_',
   commands: COMMANDS,
@@ -227,6 +228,7 @@ async function runSchedule(given: string, flags: Flags, accepts = false): Promis
       retention: retentionOf(flags, kit),
       verify: !flags.bool('skip-verify') && kit?.backup?.verify !== false,
       accepts,
+      prunesWhenFull: kit?.backup?.pruneWhenFull === true && url === kitDestination(kit.backup),
       status,
       note,
     });

@@ -1,5 +1,6 @@
 // `binnacle bootstrap`: the process of Deployment R-bootstrap, which restores bootstrap.from when the members request it.
 import { setTimeout as sleep } from 'node:timers/promises';
+import { sourceEnvironment } from '../backup/destinations/credential-variables.ts';
 import { kitDestination, kubernetesStatus } from '../backup/index.ts';
 import { messageOf } from '../base/index.ts';
 import {
@@ -20,7 +21,6 @@ const POLL_MS = 1_000;
 const LONGEST_RETRY_MS = 30_000;
 /** On a new installation the members request the restore within this time, which saves starting a second pod. */
 const FIRST_REQUEST_MS = 60_000;
-const CREDENTIALS = ['AWS_ACCESS_KEY_ID', 'AWS_SECRET_ACCESS_KEY'];
 
 export const BOOTSTRAP: Program = {
   name: 'binnacle',
@@ -90,17 +90,11 @@ async function restore(kit: KitFile, from: KitBootstrap): Promise<string> {
   await runRestore({
     command: [process.execPath, ...process.execArgv, process.argv[1] ?? ''],
     flags: ['--in-place', '--if-empty', `--yes=${kit.name}`, ...flags],
-    environment: { ...process.env, ...(override === undefined && sourceCredentials()) },
+    environment: override === undefined ? sourceEnvironment(process.env) : process.env,
     onLine(line) {
       print(line);
       if (line.startsWith('Restored ')) result = line;
     },
   });
   return override === undefined ? result : `${result}. ${override}`;
-}
-
-/** Of bootstrap.from.destination.s3.credentialsSecret; without it the source is read with the pod's own credentials. */
-function sourceCredentials(): NodeJS.ProcessEnv {
-  const given = CREDENTIALS.filter((name) => `BOOTSTRAP_${name}` in process.env);
-  return Object.fromEntries(given.map((name) => [name, process.env[`BOOTSTRAP_${name}`]]));
 }

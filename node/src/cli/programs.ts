@@ -78,7 +78,7 @@ const GROUPS: readonly Group[] = [
       },
       {
         name: 'backup',
-        summary: 'Create and manage verified backups in a directory or in S3',
+        summary: 'Create and manage verified backups in a directory or a bucket',
         load: async () => (await import('./backup.ts')).BACKUP,
       },
       {

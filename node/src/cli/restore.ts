@@ -33,7 +33,7 @@ const DEFAULT_BUMP = '1000000000';
 const OUTAGE_MS = 60_000;
 
 export const RESTORE_FLAGS: readonly FlagSpec[] = [
-  textFlag('from', '', 'Backup location: a directory or s3://bucket/prefix?endpoint=…&region=….'),
+  textFlag('from', '', 'Backup location: a directory, or an s3://, azure:// or gs:// URL.'),
   boolFlag(
     'latest',
     'Restore the latest archived point or, without an archive, the newest verified backup. This is the default.',

@@ -84,7 +84,7 @@ function nodeFindings({ node, archive, hasQuorum }: Observation): Finding[] {
     findings.push({
       severity: 'note',
       what: `the backups in ${node.destination} are on this node's own disk`,
-      advice: 'mount a file system that survives the node there, or use S3',
+      advice: 'mount a file system that survives the node there, or use object storage',
     });
   if (hasQuorum && node.isContinuous && archive === undefined)
     findings.push({

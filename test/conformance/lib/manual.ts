@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
 import { repositoryDirectory } from './paths.ts';
 
-export const MANUAL_PAGES = ['backup-and-restore.md', 'disaster-recovery.md'];
+export const MANUAL_PAGES = ['backup-and-restore.md', 'object-storage.md', 'disaster-recovery.md'];
 /** The time in the pages' examples. */
 export const EXAMPLE_TIME = '2026-12-26T06:48:49Z';
 
@@ -32,7 +32,11 @@ export function manualBlocks(pages: readonly string[] = MANUAL_PAGES): Block[] {
       const { language, text = '' } = groups;
       if (language !== 'sh' && language !== 'console') continue;
       const commands = language === 'sh' ? text : (text.match(/(?<=^\$ ).*/gm) ?? []).join('\n');
-      blocks.push({ heading, commands, needsKubernetes: /\b(kubectl|helm) /.test(commands) });
+      blocks.push({
+        heading,
+        commands,
+        needsKubernetes: /\b(kubectl|helm|pulumi) /.test(commands),
+      });
     }
   }
   return blocks;

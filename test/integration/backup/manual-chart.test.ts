@@ -24,7 +24,10 @@ afterAll(() => rmSync(cwd, { recursive: true }));
 async function render(heading: string, continuous: boolean): Promise<Rendered[]> {
   const backup = { enabled: true, continuous, destination: { kind: 's3', s3: { bucket: 'ours' } } };
   writeFileSync(join(cwd, 'values.yaml'), JSON.stringify({ backup }));
-  const { commands = '' } = manualBlocks().find((block) => block.heading === heading) ?? {};
+  const { commands = '' } =
+    manualBlocks().find(
+      (block) => block.heading === heading && block.commands.startsWith('helm'),
+    ) ?? {};
   const offline = commands
     .replace(/^helm (upgrade --)?install/, '"$HELM" template')
     .replaceAll(/^kubectl .*/gm, '');

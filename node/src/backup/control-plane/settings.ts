@@ -2,6 +2,8 @@
 // every command on the node uses the same destination and key.
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { CREDENTIALS_FILE_VARIABLES } from '../destinations/credential-variables.ts';
+import { serviceOf } from '../destinations/urls.ts';
 import type { Retention } from '../retention.ts';
 import { hasLocalCluster, nodePaths, podFlags } from './pod-flags.ts';
 
@@ -40,9 +42,11 @@ export function nodeBackup(paths = nodePaths()): NodeBackup | undefined {
   };
 }
 
-/** The node's destination. Also points the S3 client at the node's credentials, unless the user has set others. */
+/** The node's destination. Also points its SDK at the node's credentials, unless the user has set others. */
 export function nodeDestination(environment = process.env): string | undefined {
   const { destination, credentialsFile } = nodeBackup() ?? {};
-  if (credentialsFile !== undefined) environment['AWS_SHARED_CREDENTIALS_FILE'] ??= credentialsFile;
+  // With a directory as the destination, the file serves commands that are given an S3 URL.
+  const variable = CREDENTIALS_FILE_VARIABLES[serviceOf(destination ?? '') ?? 's3'];
+  if (credentialsFile !== undefined) environment[variable] ??= credentialsFile;
   return destination;
 }

@@ -1,6 +1,6 @@
-// Backup storage: a directory or an S3 bucket. Both store objects in a flat namespace.
+// Backup storage: a directory or a bucket. All store objects in a flat namespace.
 
-/** The most that S3 returns for one request. */
+/** The most that S3 and Google Cloud Storage return for one request. */
 export const PAGE_OBJECTS = 1_000;
 
 export interface StoredObject {

@@ -1,22 +1,30 @@
 // Opens the destination that a URL or path names.
 import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { CloudDestination } from './cloud-destination.ts';
 import type { Destination } from './destination.ts';
 import { BackupError } from '../errors.ts';
 import { DirectoryDestination } from './directory.ts';
 import { parseS3Url } from './s3-url.ts';
-import { URL_FORMS, serviceOf } from './urls.ts';
+import { URL_FORMS, parseAzureUrl, parseGcsUrl, serviceOf } from './urls.ts';
 
 /**
- * Accepts `/path`, `file:///path` or `s3://bucket/prefix?endpoint=…&region=…`.
- * @param outageMs how long an S3 request waits for a server that has become unavailable
+ * Accepts a path, a `file://` URL or the URL of a bucket. Only then is its SDK loaded, which is slow.
+ * @param outageMs how long a request waits for a service that has become unavailable
  * @throws BackupError Destination for any other URL
  */
 export async function openDestination(url: string, outageMs = 0): Promise<Destination> {
-  if (serviceOf(url) === 's3') {
-    // The S3 client is slow to load, and most commands do not need it.
+  const service = serviceOf(url);
+  if (service === 's3') {
     const { S3Destination } = await import('./s3.ts');
     return new S3Destination(parseS3Url(url), undefined, outageMs);
+  }
+  if (service !== undefined) {
+    const cloud =
+      service === 'azure'
+        ? (await import('./azure.ts')).azureService(parseAzureUrl(url))
+        : (await import('./gcs.ts')).gcsService(parseGcsUrl(url));
+    return new CloudDestination(cloud, { outageMs });
   }
   if (url.startsWith('file://')) {
     try {
@@ -31,7 +39,7 @@ export async function openDestination(url: string, outageMs = 0): Promise<Destin
   if (url === '' || /^[a-z][a-z0-9+.-]*:\/\//i.test(url)) {
     throw new BackupError(
       'Destination',
-      `${JSON.stringify(url)} is not a valid backup destination: use a directory (/path), ${URL_FORMS}`,
+      `${JSON.stringify(url.replace(/\?.*/s, ''))} is not a valid backup destination: use a directory (/path), ${URL_FORMS}`,
     );
   }
   return new DirectoryDestination(resolve(url));

@@ -3,7 +3,7 @@ import type { Listing, StoredObject } from './destination.ts';
 
 const MAX_KEYS = 1_000;
 
-/** One ListObjectsV2 request. `token` is undefined on the last page. */
+/** One request for a listing. `token` is undefined on the last page. */
 export type ListPage = (request: {
   readonly after: string;
   readonly limit: number;
@@ -21,7 +21,10 @@ export function pagedListing(listPage: ListPage, canSeek = true): Listing {
     let isSorted = true;
     let token: string | undefined;
     do {
-      const page = await listPage({ after, limit: Math.min(limit, MAX_KEYS), token });
+      // Small pages would take too long to cross names that are of no use.
+      const size =
+        token !== undefined && objects.length === 0 ? MAX_KEYS : Math.min(limit, MAX_KEYS);
+      const page = await listPage({ after, limit: size, token });
       // A server may ignore StartAfter.
       for (const object of page.objects.filter(({ name }) => name > after)) {
         isSorted &&= object.name > (objects.at(-1)?.name ?? '');

@@ -2,20 +2,13 @@
 import { withoutAdvice } from '../../base/index.ts';
 import { BackupError } from '../errors.ts';
 import type { ProxySetting } from '../../platform/proxy-settings.ts';
+import { IdentityError } from './cloud-service.ts';
+import { networkHint, proxyHint } from './network-hints.ts';
 import type { S3Location } from './s3-url.ts';
 
 const MIB = 1 << 20;
 const TOO_LARGE =
   'the request is too large for the S3 server or a proxy in front of it: lower partSizeMiB, or raise the size limit';
-/** The OpenSSL error codes that node:tls reports for an untrusted chain. */
-const UNKNOWN_CA = [
-  'SELF_SIGNED_CERT_IN_CHAIN',
-  'DEPTH_ZERO_SELF_SIGNED_CERT',
-  'UNABLE_TO_GET_ISSUER_CERT',
-  'UNABLE_TO_GET_ISSUER_CERT_LOCALLY',
-  'UNABLE_TO_VERIFY_LEAF_SIGNATURE',
-];
-const UNREACHABLE = ['ECONNREFUSED', 'ENOTFOUND', 'EHOSTUNREACH', 'ETIMEDOUT', 'EAI_AGAIN'];
 
 export interface S3Failure {
   readonly name?: string;
@@ -47,8 +40,11 @@ export function explainS3(
   if (error instanceof BackupError) return error;
   const failure = error as S3Failure; // all fields are optional, so any thrown value fits
   const where = `bucket ${place.bucket}${place.endpoint === '' ? '' : ` at ${place.endpoint}`}`;
-  const { name = '' } = failure;
+  const { name = '', code = '', statusCode = failure.$metadata?.httpStatusCode } = failure;
   const cause = { cause: error };
+  if (error instanceof IdentityError) {
+    return new BackupError('Destination', `cannot ${what} ${where}: ${error.message}`, cause);
+  }
   if (isMissing(error)) {
     return new BackupError('NotFound', `the object does not exist in ${where}`, cause);
   }
@@ -59,23 +55,11 @@ export function explainS3(
       cause,
     );
   }
-  const hint = (proxy && proxyHint(failure, proxy)) ?? hintOf(failure, place);
+  const hint = (proxy && proxyHint(code, statusCode, proxy)) ?? hintOf(failure, place);
   const said = wordsOf(failure, error);
   const text = hint === undefined ? said : said === '' ? hint : `${hint}. Details: ${said}`;
   const route = proxy === undefined ? '' : ` through the proxy ${proxy.url.origin}`;
   return new BackupError('Destination', `cannot ${what} ${where}${route}: ${text}`, cause);
-}
-
-function proxyHint(failure: S3Failure, { variable }: ProxySetting): string | undefined {
-  const { code = '', statusCode = failure.$metadata?.httpStatusCode } = failure;
-  const advice = `Check ${variable}, or add the S3 host to NO_PROXY`;
-  if (statusCode === 407) {
-    return `the proxy requires a valid user name and password (HTTP 407). ${advice}`;
-  }
-  if (code === 'ERR_PROXY_TUNNEL' || statusCode === 502 || statusCode === 504) {
-    return `the proxy did not forward the request. ${advice}`;
-  }
-  return UNREACHABLE.includes(code) ? `the proxy is unreachable (${code}). ${advice}` : undefined;
 }
 
 /**
@@ -97,7 +81,7 @@ function hintOf(failure: S3Failure, place: S3Location): string | undefined {
   if (/^Exceeded \d+ parts/.test(message)) {
     return `the backup exceeds the S3 limit on the number of parts: set partSizeMiB higher than ${place.partBytes / MIB}`;
   }
-  return hintByName(name, place) ?? hintByCode(code) ?? hintByStatus(status);
+  return hintByName(name, place) ?? networkHint(code) ?? hintByStatus(status);
 }
 
 function hintByName(name: string, place: S3Location): string | undefined {
@@ -113,7 +97,7 @@ function hintByName(name: string, place: S3Location): string | undefined {
     case 'AccessDenied':
       return 'access denied: the credentials need s3:ListBucket, GetObject, PutObject, DeleteObject, AbortMultipartUpload and ListBucketMultipartUploads';
     case 'CredentialsProviderError':
-      return 'no credentials were found: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY';
+      return 'no credentials were found: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or on Kubernetes bind the ServiceAccount NAME-backup to an IAM role and restart the pod';
     case 'PermanentRedirect':
     case 'AuthorizationHeaderMalformed':
       return `the bucket is not in ${place.region || 'the region from AWS_REGION, the AWS profile or the default'}: set region=… in the URL`;
@@ -129,16 +113,6 @@ function hintByName(name: string, place: S3Location): string | undefined {
     default:
       return undefined;
   }
-}
-
-function hintByCode(code: string): string | undefined {
-  if (UNREACHABLE.includes(code)) {
-    return `the endpoint is unreachable (${code}). Check the URL and any firewall or network policy`;
-  }
-  if (UNKNOWN_CA.includes(code)) {
-    return 'the server certificate is signed by an unknown CA: set NODE_EXTRA_CA_CERTS to the CA file';
-  }
-  return undefined;
 }
 
 function hintByStatus(status = 0): string | undefined {

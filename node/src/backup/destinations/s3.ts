@@ -16,12 +16,12 @@ import {
   type ListObjectsV2CommandOutput,
   type S3ClientConfig,
 } from '@aws-sdk/client-s3';
-import { defaultProvider } from '@aws-sdk/credential-provider-node';
 import { Upload } from '@aws-sdk/lib-storage';
 import { loadConfig } from '@smithy/core/config';
 import { asError } from '../../base/index.ts';
 import type { Destination, Listing } from './destination.ts';
 import { backupOf } from '../manifest.ts';
+import { awsCredentials } from './s3-credentials.ts';
 import { NotS3Error, explainS3, isMissing } from './s3-errors.ts';
 import { addRetries, retryDelayMs } from './s3-retries.ts';
 import { pagedListing } from './paged-listing.ts';
@@ -81,25 +81,23 @@ export class S3Destination implements Destination {
     return (after, limit) => this.attempt('list', () => listing(after, limit));
   }
 
-  write(name: string, content: AsyncIterable<Uint8Array>): Promise<void> {
-    return this.attempt('write', async () => {
-      const source = new Source(content);
-      const body = Readable.from(source, { objectMode: false });
-      const upload = new Upload({
+  async write(name: string, content: AsyncIterable<Uint8Array>): Promise<void> {
+    const source = new Source(content);
+    const body = Readable.from(source, { objectMode: false });
+    try {
+      await new Upload({
         client: this.client,
         params: { ...this.target(name), ...this.encryption(), Body: body },
         partSize: this.place.partBytes,
         queueSize: PARALLEL_PARTS,
-      });
-      try {
-        await upload.done();
-      } catch (error) {
-        body.destroy();
-        if (source.problem !== undefined) throw source.problem;
-        // If the final response was lost, the retry fails because the upload no longer exists.
-        if (!source.isRead || !(await this.holds(name, source.bytes))) throw error;
-      }
-    });
+      }).done();
+    } catch (error) {
+      body.destroy();
+      if (source.problem !== undefined) throw source.problem;
+      // If the final response was lost, the retry fails because the upload no longer exists.
+      if (source.isRead && (await this.holds(name, source.bytes))) return;
+      throw explainS3('write', error, this.place, this.transport.lastProxy);
+    }
   }
 
   put(name: string, content: Uint8Array): Promise<void> {
@@ -260,8 +258,7 @@ function configOf(
     maxAttempts: MAX_ATTEMPTS,
     ...(endpoint === '' ? {} : { endpoint }),
     requestHandler,
-    // STS and SSO are reached like S3. The instance and container metadata services have their own, direct connections.
-    credentials: defaultProvider({ clientConfig: { requestHandler }, ignoreCache: true }),
+    credentials: awsCredentials(requestHandler),
     // Backups have their own SHA-256, and many servers do not support the newer S3 checksums.
     requestChecksumCalculation: 'WHEN_REQUIRED',
     responseChecksumValidation: 'WHEN_REQUIRED',

@@ -7,7 +7,7 @@ export const URL_FORMS =
   's3://BUCKET/PREFIX, azure://ACCOUNT/CONTAINER/PREFIX or gs://BUCKET/PREFIX';
 
 const SERVICES = { s3: 's3://', azure: 'azure://', gcs: 'gs://' } as const;
-type Service = keyof typeof SERVICES;
+export type Service = keyof typeof SERVICES;
 
 /** Undefined for a directory. */
 export function serviceOf(url: string): Service | undefined {

@@ -1,5 +1,6 @@
 // Resolves the cluster and destination of a command from, in order: the command line, the kit's job
 // file, the local cluster in the working directory, and the static pods of a control plane node.
+import { URL_FORMS } from '../../backup/destinations/urls.ts';
 import {
   kitCluster,
   kitDestination,
@@ -124,9 +125,7 @@ export function destinationOf(given: string, kit: KitFile | undefined): string {
   if (given !== '') return given;
   if (kit !== undefined && kit.backup !== null) return kitDestination(kit.backup);
   if (ofNode !== undefined) return ofNode;
-  throw new UsageError(
-    "no backup destination specified: use a directory or 's3://bucket/prefix?endpoint=https://…&region=…'",
-  );
+  throw new UsageError(`no backup destination specified: use a directory, ${URL_FORMS}`);
 }
 
 /** @throws BackupError Key */
@@ -175,6 +174,6 @@ export function ownerOf(flags: Flags, kit: KitFile | undefined): Owner | undefin
 /** Returns '' if the argument is omitted. @throws UsageError if it is an empty string */
 export function destinationArgument([given]: readonly string[]): string {
   if (given === '')
-    throw new UsageError('the destination is empty: specify a directory or an s3://… URL');
+    throw new UsageError('the destination is empty: specify a directory or the URL of a bucket');
   return given ?? '';
 }

@@ -12,7 +12,7 @@ import { LOGIN_FLAGS, loginOf } from '../../command-line/login.ts';
 import { nodeCluster } from './defaults.ts';
 
 const FLAGS = [
-  textFlag('destination', '', 'A directory or s3://bucket/prefix?endpoint=…&region=….'),
+  textFlag('destination', '', 'A directory, or an s3://, azure:// or gs:// URL.'),
   textFlag('cluster-name', 'binnacle', 'Cluster name that identifies its backups.'),
   textFlag('schedule', '0 */6 * * *', 'Backup schedule in cron format (UTC).'),
   ...RETENTION_FLAGS,

@@ -1,0 +1,179 @@
+// Google Cloud Storage, with its JSON API and Application Default Credentials.
+import { createHash } from 'node:crypto';
+import { Storage, type Bucket } from '@google-cloud/storage';
+import { messageOf } from '../../base/index.ts';
+import type { GcsBucket } from '../../kubernetes/index.ts';
+import {
+  IdentityError,
+  type CloudClient,
+  type CloudService,
+  type Download,
+  type Failure,
+  type Page,
+  type PageRequest,
+  type Part,
+} from './cloud-service.ts';
+import { GcsTransfers } from './gcs-transfers.ts';
+import { proxyOf } from './sdk-proxy.ts';
+import { urlOf } from './urls.ts';
+
+const LOGIN_URLS = ['oauth2', 'www', 'sts', 'iamcredentials'].map(
+  (name) => `https://${name}.googleapis.com`,
+);
+const FIELDS = 'kind,nextPageToken,items(name,size,timeCreated)';
+/** Only closes the connection of an upload that has been given up on. */
+const UPLOAD_TIMEOUT_MS = 30 * 60_000;
+
+export function gcsService(place: GcsBucket): CloudService {
+  const endpoint = place.endpoint || 'https://storage.googleapis.com';
+  return {
+    label: urlOf({ kind: 'gcs', ...place }),
+    where: `bucket ${place.bucket} at ${endpoint}`,
+    endpoint,
+    loginUrls: LOGIN_URLS,
+    prefix: place.prefix,
+    connect: async () => new GcsClient(endpoint, place.bucket),
+    failureOf,
+  };
+}
+
+interface Listed {
+  readonly kind?: string;
+  readonly nextPageToken?: string;
+  readonly items?: readonly { name: string; size: string; timeCreated: string }[];
+}
+
+class GcsClient implements CloudClient {
+  private readonly bucket: Bucket;
+  private readonly transfers: GcsTransfers;
+  private readonly objectsUrl: string;
+  /** Only an emulator has no TLS, and it gets no token. */
+  private readonly isAnonymous: boolean;
+
+  constructor(apiEndpoint: string, name: string) {
+    this.isAnonymous = !apiEndpoint.startsWith('https:');
+    const storage = new Storage({
+      apiEndpoint,
+      useAuthWithCustomEndpoint: !this.isAnonymous,
+      // Objects need no project. Without one, the SDK would run gcloud to find it.
+      projectId: 'unused',
+      retryOptions: { autoRetry: false },
+      timeout: 60_000,
+    });
+    const proxy = proxyOf(apiEndpoint)?.url.href;
+    // The SDK prefers HTTP_PROXY even for HTTPS.
+    if (proxy !== undefined)
+      storage.interceptors.push({ request: (options) => ({ uri: '', ...options, proxy }) });
+    this.bucket = storage.bucket(name);
+    this.transfers = new GcsTransfers(proxy);
+    this.objectsUrl = `${apiEndpoint}/storage/v1/b/${name}/o`;
+  }
+
+  async list({ prefix, from, limit, token }: PageRequest): Promise<Page> {
+    await this.authorization();
+    const [, , response] = await this.bucket.getFiles({
+      autoPaginate: false,
+      fields: FIELDS,
+      prefix,
+      delimiter: '/',
+      maxResults: limit,
+      ...(from && { startOffset: from }),
+      ...(token && { pageToken: token }),
+    });
+    const { kind, items = [], nextPageToken } = response as Listed; // the fields that were requested
+    // Otherwise the web page of a console or proxy would look like an empty bucket.
+    if (kind !== 'storage#objects')
+      throw new Error('the endpoint is not the Cloud Storage JSON API. Check its URL and port');
+    const objects = items.map(({ name, size, timeCreated }) => ({
+      name,
+      bytes: Number(size),
+      // Each write creates a generation, whereas `updated` also changes with the metadata.
+      modifiedAtMs: Date.parse(timeCreated),
+    }));
+    return { objects, token: nextPageToken || undefined };
+  }
+
+  async put(key: string, bytes: Buffer): Promise<void> {
+    await this.authorization();
+    const md5Hash = createHash('md5').update(bytes).digest('base64');
+    // The service checks the hash. The SDK's validation would delete the object after a mismatch.
+    const options = { resumable: false, validation: false, timeout: UPLOAD_TIMEOUT_MS };
+    await this.bucket.file(key).save(bytes, { ...options, metadata: { md5Hash } });
+  }
+
+  async startUpload(key: string): Promise<string> {
+    await this.authorization();
+    const [sessionUrl] = await this.bucket.file(key).createResumableUpload();
+    return sessionUrl;
+  }
+
+  sendPart(part: Part, signal: AbortSignal): Promise<void> {
+    return this.transfers.sendPart(part, signal);
+  }
+
+  async download(key: string, from: number, signal: AbortSignal): Promise<Download> {
+    const url = `${this.objectsUrl}/${encodeURIComponent(key)}?alt=media`;
+    return this.transfers.download(url, from, await this.authorization(), signal);
+  }
+
+  async remove(key: string): Promise<void> {
+    await this.authorization();
+    try {
+      await this.bucket.file(key).delete();
+    } catch (error) {
+      if (!failureOf(error).isMissing) throw error;
+    }
+  }
+
+  /** Called before each request, because without credentials the SDK would continue anonymously. The token is cached. */
+  private async authorization(): Promise<Record<string, string>> {
+    if (this.isAnonymous) return {};
+    try {
+      return await this.bucket.storage.authClient.getRequestHeaders();
+    } catch (error) {
+      throw identityError(error);
+    }
+  }
+}
+
+interface GoogleError {
+  /** The HTTP status, or the operating system's code. */
+  readonly code?: number | string;
+  readonly response?: { readonly status?: number; readonly data?: unknown };
+}
+
+function identityError(error: unknown): IdentityError {
+  const { response } = error as GoogleError; // all fields are optional
+  const { data = messageOf(error) } = response ?? {};
+  const reason = typeof data === 'string' ? data : JSON.stringify(data);
+  const file = process.env['GOOGLE_APPLICATION_CREDENTIALS'];
+  if (file) {
+    // The message of a syntax error quotes the key.
+    const details = error instanceof SyntaxError ? 'it is not valid JSON' : reason;
+    return new IdentityError(`Google issued no token for the credentials in ${file}`, details);
+  }
+  return new IdentityError(
+    'Google issued no token. On GKE, enable Workload Identity Federation and bind the ServiceAccount NAME-backup. Elsewhere, run gcloud auth application-default login, or set GOOGLE_APPLICATION_CREDENTIALS',
+    reason,
+  );
+}
+
+function failureOf(error: unknown): Failure {
+  const { code = '', response } = error as GoogleError; // all fields are optional
+  const status = typeof code === 'number' ? code : (response?.status ?? 0);
+  const message = messageOf(error);
+  const lacksBucket = status === 404 && /bucket does not exist/i.test(message);
+  return {
+    status,
+    code: String(code),
+    message: status === 0 ? message : `${message} (HTTP ${status})`,
+    isMissing: status === 404 && !lacksBucket,
+    hint: HINTS[status],
+  };
+}
+
+const HINTS: Readonly<Record<number, string>> = {
+  403: 'access denied: the identity needs the role roles/storage.objectUser on the bucket',
+  404: 'the bucket does not exist. Create it first; Binnacle does not create buckets',
+  429: 'the bucket is throttling requests',
+};
