@@ -16,7 +16,7 @@ export function linePartsOf(text: string, map: SourceMapPayload): Part[] {
   for (const [i, line] of text.split('\n').entries()) {
     const entry = sourceMap.findEntry(i, Math.max(0, line.search(/\S/)));
     // Lines that the bundler added have no source and must not split a range.
-    if (!('originalSource' in entry)) continue;
+    if (!('originalSource' in entry) || !entry.originalSource) continue;
     const source = entry.originalSource.replace(/^(?:\.\.\/)+/, '');
     const [bundleLine, original] = [i + 1, entry.originalLine + 1];
     const part = parts.at(-1);
