@@ -4,6 +4,7 @@
 import { spawnSync } from 'node:child_process';
 import * as pulumi from '@pulumi/pulumi';
 import { architectureIn } from '../../images/architecture.ts';
+import type { ClusterArgs } from '../components/args.ts';
 import { clientEntries } from '../config/clients.ts';
 import type { StackSettings } from './keys.ts';
 import { kubeconfigFiles } from './kubeconfig.ts';
@@ -51,4 +52,22 @@ export function platformOfNodes(settings: StackSettings): string {
       `binnacle:build.platform: is ${platform}, but the nodes' architecture is ${first}, so they cannot run the image. Set it to linux/${first}, or remove it.`,
     );
   return `linux/${first}`;
+}
+
+/** The API groups from which the chart also recognizes them (templates/_placement.tpl). */
+const PLATFORMS = [
+  ['openshift', 'security.openshift.io/v1'],
+  ['gke-autopilot', 'auto.gke.io/v1'],
+] as const;
+
+/** The value for `platform: auto`, if the Kubernetes cluster needs different pods. */
+export function detectedPlatform(settings: StackSettings): Pick<ClusterArgs, 'platform'> {
+  if (settings.config.platform !== 'auto') return {};
+  const groups = get(settings, '--raw=/apis')?.join() ?? '';
+  const [platform] = PLATFORMS.find(([, group]) => groups.includes(`"${group}"`)) ?? [];
+  if (platform === undefined) return {};
+  void pulumi.log.warn(
+    `kubectl reports the platform ${platform}. Run \`pulumi config set platform ${platform}\`, so that an update without kubectl deploys the same pods.`,
+  );
+  return { platform };
 }

@@ -11,7 +11,7 @@ import {
 import { rejection } from '../components/stop.ts';
 import { repositoryOf } from '../objects/names.ts';
 import { buildArgsOf, loadsIntoKind, pullPolicyOnKind, type StackSettings } from './keys.ts';
-import { checkClientNamespaces, platformOfNodes } from './live-checks.ts';
+import { checkClientNamespaces, detectedPlatform, platformOfNodes } from './live-checks.ts';
 import { progressReporter } from './progress.ts';
 import { sameSettings } from './same-settings.ts';
 import { readSettings } from './settings.ts';
@@ -58,7 +58,7 @@ async function declareStack(): Promise<Record<string, unknown>> {
   });
   const cluster = new BinnacleCluster(
     'binnacle',
-    { ...settings.cluster, ...built, namespace: settings.namespace },
+    { ...settings.cluster, ...detectedPlatform(settings), ...built, namespace: settings.namespace },
     { provider, transformations: [adoptRetained(adopting)] },
   );
   reportProgress(cluster);

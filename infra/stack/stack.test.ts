@@ -43,6 +43,19 @@ function kubeconfig(contexts: readonly string[]): void {
 }
 
 describe('the stack’s configuration', () => {
+  it('follows the platform that the API groups show, unless it is set', async () => {
+    const script = `#!/bin/sh\necho '{"groupVersion":"security.openshift.io/v1"}'\n`;
+    fs.writeFileSync(join(home, 'kubectl'), script, { mode: 0o755 });
+    kubeconfig(['dev']);
+    const members = async (more: string) =>
+      JSON.stringify(
+        find((await run(`context: dev\n${more}`)).resources, 'kubernetes:apps/v1:StatefulSet')
+          .inputs,
+      );
+    expect(await members('')).not.toContain('runAsUser');
+    expect(await members('platform: generic')).toContain('runAsUser');
+  });
+
   it('has every cluster key except the local ones', async () => {
     const { resources } = await run('members: 5\ntls: {mode: plain}\nname: etcd\nnamespace: shop');
     const members = find(resources, 'kubernetes:apps/v1:StatefulSet');
