@@ -76,6 +76,11 @@ const EXCEPTIONS: { path: string; may: readonly Impurity[]; because: string }[] 
     because: 'it is a page for a person, and the server that waits for it',
   },
   {
+    path: 'node/src/backup/destinations/cloud-requests.ts',
+    may: ['clock', 'timer', 'random'],
+    because: 'its retries must not all reach a throttled service at once',
+  },
+  {
     path: 'node/src/backup/',
     may: ['clock', 'timer', 'environment'],
     because: 'it is a tool that works with clusters, stores and processes of the real world',
@@ -124,6 +129,11 @@ const EXCEPTIONS: { path: string; may: readonly Impurity[]; because: string }[] 
     path: 'infra/build.ts',
     may: ['environment'],
     because: 'it is both a module and a command',
+  },
+  {
+    path: 'infra/components/docker-',
+    may: ['environment'],
+    because: 'Docker and the language host are configured by the environment',
   },
   {
     path: 'infra/stack/live-checks.ts',
