@@ -131,9 +131,14 @@ const EXCEPTIONS: { path: string; may: readonly Impurity[]; because: string }[] 
     because: 'it is both a module and a command',
   },
   {
-    path: 'infra/components/docker-',
+    path: 'infra/components/docker-cli.ts',
     may: ['environment'],
-    because: 'Docker and the language host are configured by the environment',
+    because: 'the environment configures the docker command',
+  },
+  {
+    path: 'infra/components/docker-provider.ts',
+    may: ['environment'],
+    because: 'only the environment shows which language host runs the program',
   },
   {
     path: 'infra/stack/live-checks.ts',
