@@ -84,7 +84,9 @@ test('a missing directory is distinguished from an empty one', async () => {
   await expect(destination.openListing()('', Infinity)).rejects.toThrow(
     'Check that the volume is mounted',
   );
-  await expect(openDestination('ftp://bucket')).rejects.toThrow('is not a valid backup destination');
+  await expect(openDestination('ftp://bucket')).rejects.toThrow(
+    'is not a valid backup destination',
+  );
   await expect(openDestination('')).rejects.toThrow('is not a valid backup destination');
 });
 
