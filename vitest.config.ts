@@ -65,6 +65,12 @@ const REPETITIONS = [
   // More of doctor's advice, and the loss of a control plane's data on three nodes instead of one.
   'test/chaos/advice/{availability,data,whole-cluster}.test.ts',
   'test/integration/control-plane/lost-nodes.test.ts',
+  // kill.test.ts also kills the leader under load, and frozen-disk.test.ts also stalls a disk.
+  'test/chaos/{counter,slow-disk}.test.ts',
+  // repair.test.ts also damages pages and has them rebuilt.
+  'test/integration/{corruption/bit-flips,pods/corruption}.test.ts',
+  // The Pulumi phase also rotates the CA under load.
+  'test/integration/tls/rotation.test.ts',
 ];
 
 export default defineConfig({

@@ -96,8 +96,13 @@ const UNDER_LOAD: Steps = {
   },
 };
 
-/** ../pulumi/steps.ts runs these by default. */
-const REPETITIONS = new Set(['rotate the CA', 'scale to 5', 'scale to 3']);
+const REPETITIONS = new Set([
+  // ../pulumi/steps.ts does these by default.
+  ...['renew the certificates', 'rotate the CA', 'scale to 5', 'scale to 3'],
+  // So does test/integration/declared-clients.
+  'a deleted or outdated TLS policy opens nothing',
+  'a manual change to a role is reverted',
+]);
 
 const SLOW_UNDER_LOAD: Steps = {
   async 'up after a source change rolls out a new image'({ checkout }) {
