@@ -45,11 +45,10 @@ monitor.registerResource = (request, callback) => {
   const aliases = request.getAliasesList().flatMap((alias) => {
     const spec = alias.getSpec();
     if (!spec) return [alias.getUrn()];
-    const above = spec.getNoparent()
-      ? [undefined]
-      : spec.getParenturn()
-        ? [spec.getParenturn()]
-        : parents;
+    // The SDK names the parent by its mock URN, which is not the one that the engine would give it.
+    const named = spec.getParenturn();
+    const given = named ? (known.get(named) ?? [named]) : parents;
+    const above = spec.getNoparent() ? [undefined] : given;
     return above.map((parent) =>
       urn(
         parent,
