@@ -148,7 +148,8 @@ export class Applier {
   }
 
   /**
-   * The one gate before any request. Returns whether the request is within the quota.
+   * Checks the alarms and permissions before any request is applied. Returns whether the request is
+   * within the quota.
    * @throws EtcdError if an alarm or a missing permission for its keys forbids it
    */
   private admit(request: InternalRaftRequest): boolean {

@@ -3,7 +3,9 @@ import { EMPTY_BYTES, NO_LEASE, compareBytes } from '../base/index.ts';
 import { KeyValue } from '../wire/gen/kv.ts';
 import { CompareResult, CompareTarget, SortTarget, type Compare } from '../wire/gen/rpc.ts';
 
-/** A comparison names its operand like the field of a key, so it can take the place of one. */
+/**
+ * A `Compare` stores its operand under the same field name as a `KeyValue`, so `b` can be either.
+ */
 type Order = (a: KeyValue, b: KeyValue | Compare) => number;
 
 const FIELDS = {
@@ -20,7 +22,10 @@ const byTarget = (targets: Readonly<Record<string, number>>) =>
 const SORTED = byTarget(SortTarget);
 const COMPARED = byTarget(CompareTarget);
 
-/** Whether a comparison holds if the field is below, at, or above its operand. */
+/**
+ * For each operator: whether it holds if the field is less than, equal to, or greater than the
+ * operand.
+ */
 const TRUTH: Readonly<Record<number, readonly boolean[]>> = {
   [CompareResult.LESS]: [true, false, false],
   [CompareResult.EQUAL]: [false, true, false],

@@ -18,7 +18,8 @@ export interface V2Operation extends Omit<V2Request, 'method' | 'path'> {
 }
 
 /**
- * A v2 request is translated to its successor. One that has none becomes a request without effect.
+ * A v2 request is translated to its v3 equivalent. If it has none, it becomes a request without
+ * effect.
  * @throws DecodeError
  */
 export function entryRequest(data: Uint8Array): InternalRaftRequest {

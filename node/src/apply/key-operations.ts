@@ -1,4 +1,5 @@
-// Reduces a request to the keys that it reads and writes. Permissions, limits, usage and the audit log all work from this list.
+// Reduces a request to the keys that it reads and writes. Permissions, limits, usage and the audit
+// log all work from this list.
 import { EMPTY_BYTES } from '../base/index.ts';
 import type { InternalRaftRequest } from '../wire/gen/raft-internal.ts';
 import type { DeleteRangeRequest, PutRequest, RequestOp, TxnRequest } from '../wire/gen/rpc.ts';

@@ -1,5 +1,5 @@
-// The cluster membership as of the applied log. Every change produces a new roster, and what is
-// stored and logged is its difference from the previous one.
+// The cluster membership as of the applied log. Every change produces a new `Roster`. Only its
+// differences from the previous one are stored and logged.
 import { SILENT_LOGGER, formatId, present, textFromUtf8, utf8FromText } from '../base/index.ts';
 import type { ClusterId, Logger, MemberId } from '../base/index.ts';
 import type { RecordBucket } from '../storage/index.ts';
@@ -50,7 +50,7 @@ export class Membership {
     this.downgrade = downgradeFrom(backend.bucket('cluster').get(DOWNGRADE_KEY));
   }
 
-  /** A silent membership with the given content, whose changes are not stored. */
+  /** Creates a membership with the given content that neither stores nor logs its changes. */
   scratch({ members, removed }: Pick<V2Content, 'members' | 'removed'>): Membership {
     const other = new Membership({ ...this.options, logger: SILENT_LOGGER });
     other.backend = { bucket: () => ({ put() {}, delete() {} }) };

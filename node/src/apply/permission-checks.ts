@@ -21,7 +21,10 @@ export function checkOperations(
   }
 }
 
-/** Requires permission for every key that is attached to a lease. A lease that does not exist needs none. */
+/**
+ * Requires permission for every key that is attached to a lease. A lease that does not exist needs
+ * none.
+ */
 export function checkLeaseKeys(
   auth: AuthStore,
   leases: LeaseView,

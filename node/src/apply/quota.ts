@@ -3,7 +3,7 @@ import type { InternalRaftRequest } from '../wire/gen/raft-internal.ts';
 import type { PutRequest, RequestOp, TxnRequest } from '../wire/gen/rpc.ts';
 
 export const DEFAULT_QUOTA_BYTES = 2 * 1024 ** 3;
-// With etcd's estimates, both reject the same requests.
+// These estimates are etcd's, so that Binnacle and etcd reject the same requests.
 const LEASE_BYTES = 64;
 const RECORD_BYTES = 256;
 

@@ -69,7 +69,7 @@ export function* eachKeyValue(
   }
 }
 
-/** Selects the keys of a response from those offered in key order. It holds O(limit) of them. */
+/** Receives keys in key order, and selects those for the response. It holds O(limit) keys. */
 export class Selection {
   readonly kvs: KeyValue[] = [];
   more = false;
@@ -104,7 +104,7 @@ export class Selection {
   }
 }
 
-/** A bound of 0 is absent. */
+/** A bound of 0 means no bound. */
 const isWithin = (revision: number, min: number, max: number): boolean =>
   revision >= min && (max === 0 || revision <= max);
 

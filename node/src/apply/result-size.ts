@@ -1,5 +1,5 @@
-// Estimates the memory that a member needs for the keys that a request returns. A short request can return the whole database,
-// and a transaction can return it many times over.
+// Estimates the memory that a member needs for the keys that a request returns. A short request can
+// return the whole database, and a transaction can return it many times over.
 import type { LeaseId } from '../base/index.ts';
 import { keyRange, type MvccStore } from '../storage/index.ts';
 import type { DeleteRangeRequest, RangeRequest, RequestOp, TxnRequest } from '../wire/gen/rpc.ts';

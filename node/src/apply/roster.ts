@@ -9,7 +9,7 @@ export interface Roster {
   readonly removed: ReadonlySet<MemberId>;
 }
 
-/** What a change requires of its member, and what it takes from the cluster. */
+/** What a change requires: the current state of its member, unused URLs, a free learner slot. */
 interface Demand {
   readonly subject: 'absent' | 'learner' | 'member';
   readonly peerUrls?: readonly string[];
@@ -34,7 +34,7 @@ function demandOf({ type, context }: ConfChange): Demand {
   };
 }
 
-/** @throws EtcdError if the roster cannot meet what the change demands */
+/** @throws EtcdError if the change is not valid for this roster */
 export function checkChange(roster: Roster, change: ConfChange, maxLearners: number): void {
   if (roster.removed.has(change.nodeId)) throw new EtcdError('MemberNotFound');
   const { subject, peerUrls, addsLearner } = demandOf(change);

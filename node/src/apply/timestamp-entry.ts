@@ -1,7 +1,9 @@
-// Timestamp entries: while archiving is on, the leader records its clock and the archive's progress in the Raft log.
+// Timestamp entries: while archiving is on, the leader records its clock and the archive's progress
+// in the Raft log.
 //
-// The entry is a request to list alarms, which every version of etcd and Binnacle applies without effect. The fields are in its
-// header. It also sets the request's legacy `id` field, which no client can do, so a client cannot forge one.
+// The entry is a request to list alarms, which every version of etcd and Binnacle applies without
+// effect. The fields are in its header. It also sets the request's legacy `id` field, which no
+// client can do, so a client cannot forge one.
 import { EntryType, type Entry } from '../wire/gen/raft.ts';
 import type { InternalRaftRequest } from '../wire/gen/raft-internal.ts';
 import { AlarmRequest } from '../wire/gen/rpc.ts';
@@ -11,7 +13,10 @@ const PREFIX = 'binnacle-timestamp ';
 /** The tag of `id`, which is encoded first. */
 const ID_TAG = 0x08;
 
-/** An idle cluster writes and archives one timestamp this often, which distinguishes it from a stopped archiver. */
+/**
+ * An idle cluster writes and archives one timestamp this often, which distinguishes it from a
+ * stopped archiver.
+ */
 export const IDLE_TIMESTAMP_MS = 5 * 60_000;
 
 /** All times are the leader's wall clock, in milliseconds since the Unix epoch. */

@@ -39,8 +39,8 @@ function filesIn({ Path, Children }: V2Node): string[] {
 }
 
 /**
- * Adds the key that a request may write, and removes those that it certainly deletes. A condition
- * or a TTL is not evaluated, so `keys` can have too many but never too few.
+ * Adds the key that a request may write, and removes those that it certainly deletes. Conditions
+ * and TTLs are not evaluated, so `keys` can contain deleted keys, but never lacks an existing one.
  */
 export function trackV2Keys(keys: Set<string>, request: V2Operation): void {
   const { method, path, dir, recursive, prevValue, prevIndex } = request;

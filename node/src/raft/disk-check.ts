@@ -7,8 +7,8 @@ import { reportedVoters, type PeerReport } from './peer-report.ts';
 import type { State } from './state.ts';
 
 /**
- * Without a leader, a peer's uncommitted entries are awaited for at least this many election
- * timeouts after it last reported that it can be elected.
+ * While there is no leader, the member waits for a peer's uncommitted entries for at least this
+ * many election timeouts. The wait restarts whenever the peer reports that it can be elected.
  */
 const MIN_ABSENT_ELECTIONS = 3;
 
@@ -83,7 +83,7 @@ export class DiskCheck {
   /** The peers whose report is needed and has not arrived. */
   get missingPeers(): MemberId[] {
     const { state, requiredPeers } = this;
-    // The disk may be empty, or from when this was the only member.
+    // The disk may be empty, or may date from when this was the only member.
     const everyone = new Set([...this.knownPeers, ...state.voters, ...state.learners]);
     const wanted = requiredPeers.length > 0 ? requiredPeers : [...everyone];
     return wanted.filter((id) => id !== state.id && !this.reporters.has(id));

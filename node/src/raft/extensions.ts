@@ -1,5 +1,6 @@
-// Binnacle's additions to etcd's Raft messages. Each reuses fields that etcd leaves empty and ignores
-// in that type of message, and only this file knows which. An empty field means etcd's behavior.
+// Binnacle's additions to etcd's Raft messages. Each reuses fields that etcd leaves empty and
+// ignores in that type of message, and only this file knows which. An empty field means etcd's
+// behavior.
 import type { Message } from '../wire/gen/raft.ts';
 
 /** In an acknowledgement: the follower has no watchers, so it can learn of commits late. */

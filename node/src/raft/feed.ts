@@ -40,7 +40,7 @@ export interface PeerProgress {
   readonly received: number;
   /** The ticks since its last response. */
   readonly silentTicks: number;
-  /** The ticks for which it has been behind without acknowledging a new entry. */
+  /** The ticks for which it has lagged without acknowledging a new entry. */
   readonly stalledTicks: number;
   readonly isReceivingSnapshot: boolean;
 }
@@ -80,7 +80,7 @@ export class Feed implements PeerProgress {
     return this.phase.kind === 'snapshot';
   }
 
-  /** Whether `flushLog` would send something if it were urgent. */
+  /** Whether there are entries or a commit index to send, and the window has space for them. */
   get hasNews(): boolean {
     if (this.phase.kind !== 'streaming' || this.isWindowFull) return false;
     const { lastIndex, committed } = this.state.log;

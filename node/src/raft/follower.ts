@@ -11,7 +11,7 @@ import type { State } from './state.ts';
  * A follower responds at least this often per flow-control window, so that the window never fills.
  */
 const RESPONSES_PER_WINDOW = 8;
-/** A write that spans this many ticks is slow. Any write can span one. */
+/** A write that spans this many ticks is slow. Even a fast write can span one tick. */
 const SLOW_WRITE_TICKS = 2;
 
 export class Follower {
@@ -34,7 +34,10 @@ export class Follower {
   /** The highest commit index in a heartbeat. The leader's match index is at least this. */
   private heartbeatCommit = 0;
   private quietAppends = 0;
-  /** The ticks in which it rejected an append that may start at the leader's match index for it. */
+  /**
+   * The number of ticks in which it rejected an append that the leader may be unable to start any
+   * earlier, because it starts at the leader's match index for this member.
+   */
   private deadEndTicks = 0;
   private hasMetDeadEnd = false;
 
@@ -119,7 +122,8 @@ export class Follower {
 
   private onHeartbeat(message: Message): void {
     const { log, gate } = this.state;
-    // A commit index shows that the leader has a match index, and it resends no entries below that.
+    // A nonzero commit index shows that the leader has a match index for this member. It never
+    // resends entries below that index, so the recheck could not succeed.
     if (message.commit > 0) gate.cancelRecheck();
     this.heartbeatCommit = Math.max(this.heartbeatCommit, message.commit);
     // That match index may predate a rollback of the disk, so commit only verified entries.

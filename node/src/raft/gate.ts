@@ -8,7 +8,7 @@ import { PreviousChecksum } from './extensions.ts';
 import type { Log } from './log.ts';
 import { contextOf } from './protocol.ts';
 
-/** How far back to look for an entry with content. */
+/** How many committed entries `recheckContent` searches for one that is not empty. */
 const MAX_RECHECKED_ENTRIES = 64;
 
 /** Another member's entry, and the committed entry of this member that contradicts it. */

@@ -8,7 +8,7 @@ import type { State } from './state.ts';
 
 /** A peer that lags by more than this is catching up, so its entries are not deferred. */
 const MAX_DEFERRED_ENTRIES = 256;
-/** Members repeat their requests, so the oldest can be dropped. */
+/** Beyond this many read requests, the oldest is dropped. Its member sends it again. */
 const MAX_PENDING_READS = 1024;
 
 interface Read {
@@ -35,10 +35,9 @@ export class Leader {
   private readonly termStart: number;
   /** No entry after this one changes the membership. */
   private lastChange: number;
-  /**
-   * `peerVotes` is the number of other voters. `ownVotes` is 1 if the leader is a voter, or else 0.
-   */
+  /** The number of other voters. */
   private peerVotes = 0;
+  /** 1 if the leader is a voter, or else 0. */
   private ownVotes = 0;
   private round = 0;
   private readonly reads: Read[] = [];

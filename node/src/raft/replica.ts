@@ -109,7 +109,7 @@ export class Replica {
     return reportOn(peer, this.state, this.elections.leading);
   }
 
-  // Requests.
+  // Requests from the server.
 
   get canPropose(): boolean {
     return (
@@ -119,8 +119,8 @@ export class Replica {
   }
 
   /**
-   * False while an earlier membership change may be unapplied. The leader would replace another one
-   * with an empty entry.
+   * False while an earlier membership change may be unapplied. The leader would replace a change
+   * that is proposed now with an empty entry.
    */
   get canChangeMembers(): boolean {
     return (
@@ -162,7 +162,7 @@ export class Replica {
     this.elections.leading?.transferTo(id);
   }
 
-  // Events.
+  // Events that the server reports.
 
   /** Starts a new cluster with entries that every initial member creates for itself. */
   bootstrap(entries: readonly Entry[]): void {
@@ -227,7 +227,7 @@ export class Replica {
     if (wasLeaderListed && !state.voters.has(leader)) this.elections.abandon(leader);
   }
 
-  // Work.
+  // Work that the server takes.
 
   /** Call `finishWrite` when the write is durable. */
   startWrite(): DiskWrite | undefined {

@@ -28,7 +28,7 @@ export class State {
   learners: ReadonlySet<MemberId>;
   /** The snapshot that the log starts with, until it has been applied. */
   snapshot: Snapshot | undefined = undefined;
-  /** The age of the write in progress. */
+  /** The ticks since the write in progress started. */
   writeTicks = 0;
   /** The ticks for which the log has had uncommitted entries without any being committed. */
   uncommittedTicks = 0;
