@@ -1,6 +1,7 @@
-// The checks behind InitialCorruptCheck, --corrupt-check-time and CompactHashCheck. Unlike the data
-// check, they need only HashKV, so they also work with etcd members. Each polls the peers about one
-// of this member's hashes; they differ in which hash, and in whom they blame for a difference.
+// The checks that InitialCorruptCheck, --corrupt-check-time and CompactHashCheck enable. Unlike the
+// data check, they need only HashKV, so they also work with etcd members. Each compares one of this
+// member's hashes with the peers'. They differ in which hash they use, and in which member they
+// report as corrupt.
 import { formatId, messageOf, type MemberId, type Timer } from '../base/index.ts';
 import { AlarmAction, AlarmRequest, AlarmType } from '../wire/gen/rpc.ts';
 import type { CheckedMember, PeerQueries } from './deps.ts';

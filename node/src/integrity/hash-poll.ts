@@ -1,4 +1,4 @@
-// Sorts the members by their HashKV for one range of revisions.
+// Groups the members by their HashKV result for one range of revisions.
 import { NO_MEMBER, formatId, messageOf, type MemberId } from '../base/index.ts';
 import type { KeyValueHash } from '../storage/index.ts';
 import type { CheckedMember, PeerHash, PeerQueries } from './deps.ts';
@@ -46,7 +46,7 @@ export class HashPoll {
     return poll;
   }
 
-  /** Polls about the current revision, or about the one before if only that is conclusive. */
+  /** Compares the current revision or, if that is inconclusive, the previous one. */
   static async ofLatest(member: CheckedMember, calls: PeerQueries, own: KeyValueHash) {
     const poll = await HashPoll.take(member, calls, own);
     const isUndecided = own.isAmbiguous === true && !poll.isComplete;

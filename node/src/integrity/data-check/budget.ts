@@ -5,7 +5,9 @@ import { pause, type Clock } from '../../base/index.ts';
 const CORE_SHARE = 0.015;
 /** The unmeasured cost of a job: a backend commit and the peer requests. */
 const JOB_OVERHEAD_MS = 3;
-/** A slice that takes longer was waiting for the disk or the scheduler, which costs no CPU. */
+/**
+ * A longer slice is counted as this long: the rest was spent waiting for the disk or the scheduler.
+ */
 export const MAX_SLICE_MS = 5;
 
 export class Budget {

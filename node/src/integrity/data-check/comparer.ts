@@ -11,9 +11,9 @@ const BACKGROUND_TIMEOUT_MS = 120_000;
 const URGENT_TIMEOUT_MS = 10_000;
 const APPLY_TIMEOUT_MS = 2_000;
 const APPLY_POLL_MS = 20;
-/** The status of a peer that has compacted the part in the meantime. */
+/** The HTTP status with which a peer reports that it has compacted the part in the meantime. */
 export const STATUS_CHANGED = 409;
-/** The status of an older version that does not know the part. */
+/** The HTTP status with which an older version reports that it does not know the part. */
 const STATUS_UNKNOWN_PART = 400;
 
 export interface Comparison {
@@ -128,7 +128,7 @@ export class Comparer {
       found.isChanged = true;
     if (response?.status !== 200) return;
     const { memberId, hash, index } = fieldsIn(response.body);
-    // Another member may have taken over the URL, and must not vote twice.
+    // The URL may now belong to another member, whose vote must not be counted twice.
     if (memberId !== formatId(peer.id) || !isInteger(hash) || !isInteger(index)) return;
     if (hash < 0) return; // an older version cannot read the part
     found.hashes.set(peer.id, hash);

@@ -1,4 +1,4 @@
-// Tells damaged data from other failures, and names the way out.
+// Distinguishes damaged data from other failures, and describes how to recover from it.
 import { AssertionError, DataLossError, codeOf } from '../../base/index.ts';
 import { BackendUnsupportedError } from '../../storage/index.ts';
 import { DecodeError } from '../../wire/index.ts';

@@ -1,6 +1,7 @@
 // Compares this member's database with its peers' after a start and periodically. This finds what
-// checksums cannot: damage to a page that has none, faulty memory and bugs. A member that differs
-// raises an alert and provides no copies, but only an operator can decide who is right.
+// checksums cannot: damage to a page without a checksum, faulty memory and bugs. A member that
+// differs raises an alert and provides no copies, but only an operator can decide whose data is
+// correct.
 import { NO_MEMBER, durationText, messageOf, pause, type Timer } from '../../base/index.ts';
 import type { CheckedMember, PeerQueries } from '../deps.ts';
 import { Comparer, type Comparison } from './comparer.ts';
@@ -13,7 +14,7 @@ const RETRY_MS = 1_000;
 const MAX_RETRY_MS = 30_000;
 /** Attempts at a part that keeps changing, such as the revision under load. */
 const CHANGED_ATTEMPTS = 3;
-/** How long a copy waits for enough members to respond. */
+/** How long a snapshot or a backup waits for enough members to respond. */
 const URGENT_WAIT_MS = 3_000;
 /** An urgent check stays valid for this multiple of its duration, which limits its CPU share. */
 const URGENT_VALIDITY = 4;

@@ -1,5 +1,5 @@
-// Downloads another member's database and verifies it. The copy gets its name only then, so its
-// existence means that it is ready to be installed.
+// Downloads another member's database and verifies it. The file is renamed to its final name only
+// after that, so a file with that name is ready to be installed.
 import {
   formatId,
   messageOf,
@@ -19,8 +19,9 @@ import { CHUNK_BYTES, CHUNK_PATH, COPY_PATH, fieldsIn, isInteger } from './parts
 import { Quarantine } from './quarantine.ts';
 
 /**
- * A peer with pages that have no checksum compares its whole database before it responds, which
- * looks like a lost response. So the timeout starts short and doubles; the comparison continues.
+ * If a peer has pages without a checksum, it compares its whole database with the others' before it
+ * responds. That delay cannot be distinguished from a lost response, so the timeout starts short
+ * and doubles with each attempt. The peer continues its comparison between attempts.
  */
 const FIRST_OPEN_TIMEOUT_MS = 20_000;
 const MAX_OPEN_TIMEOUT_MS = 10 * 60_000;
@@ -77,7 +78,7 @@ export class Download {
 
   private async from(url: string, request: CopyRequest): Promise<void> {
     const { config, world, logger, calls, clusterId } = this.deps;
-    // A peer that hangs must not use up the long timeout.
+    // Probe with a short timeout first, so that a peer that hangs does not use up the long one.
     const probe = { clusterId, body: new Uint8Array(0), timeoutMs: PROBE_TIMEOUT_MS };
     await calls.dataCheck([url], COPY_PATH, probe);
     const { index, sizeBytes } = fieldsIn(await this.open(url, request));
@@ -105,7 +106,9 @@ export class Download {
     }
   }
 
-  /** After a rolled-back disk, this member's log may hold writes that the peer's history lacks. */
+  /**
+   * If disks were rolled back, this member's log may contain writes that the peer's history lacks.
+   */
   private async requireSameHistory(url: string): Promise<void> {
     const { calls, clusterId, landmarks } = this.deps;
     const theirs = await calls.landmarks({ peerUrls: [url] }, clusterId);

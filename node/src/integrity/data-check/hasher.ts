@@ -15,7 +15,7 @@ const SLICE_RECORDS = 1_000;
 const SLICES_PER_PART = 32;
 
 export interface PartHash {
-  /** The part, with its end if it had none. */
+  /** The part that was hashed. If the request had no `to`, it is filled in. */
   readonly part: Part;
   readonly hash: number;
   /** See HashRequest. */

@@ -56,7 +56,7 @@ export async function installCopy(deps: InstallDeps): Promise<boolean> {
   await quarantine.lift();
   await quarantine.keepDatabase();
   const files = new SnapshotFiles(disk, paths.snapDir, logger);
-  // The start would prefer a received snapshot to the copy.
+  // Delete received snapshots, because the next start would use one instead of the copy.
   await files.releaseDatabases(Infinity);
   if (termAt(log, copy.index) !== copy.term) await record(deps, log, copy, files);
   await disk.rename(quarantine.copyPath, paths.database);
@@ -79,7 +79,7 @@ interface Copy extends BackendPosition {
 async function readCopy(world: World, path: string, log: OwnLog): Promise<Copy | string> {
   let copy: Copy;
   try {
-    // It may have waited for a start for any length of time.
+    // Verify the file again, because it may have been on the disk for a long time.
     await verifyFile(world, path);
     const file = await ReadOnlyBackend.peek(world, path);
     try {
@@ -102,7 +102,7 @@ function termAt({ start, entries }: OwnLog, index: number): number | undefined {
   return index === start.index ? start.term : entries[index - start.index - 1]?.term;
 }
 
-/** Records a copy that is ahead of the log like a snapshot from the leader. */
+/** Records a copy that is ahead of the log in the same way as a snapshot from the leader. */
 async function record(
   { config, world, logger, walSegmentBytes: segmentBytes }: InstallDeps,
   { start, hardState }: OwnLog,
@@ -115,7 +115,7 @@ async function record(
   const { wal } = await Wal.open(world.disk, walDir, start, { logger, segmentBytes });
   // The member has not voted in a term that it has not seen.
   const voted = term > hardState.term ? { term, vote: 0n } : hardState;
-  // A snapshot record counts only once the commit index has reached it.
+  // At startup, a snapshot record is ignored unless the commit index on disk has reached it.
   await wal.saveSnapshot(metadata);
   await wal.save({ ...voted, commit: index }, [], true);
   await wal.close();

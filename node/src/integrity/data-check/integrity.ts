@@ -8,9 +8,9 @@ import { dataCheckEndpoints } from './endpoints.ts';
 import { Repair } from './repair.ts';
 import { Scrubber } from './scrubber.ts';
 
-/** Raft retries a failed snapshot at the next heartbeat. */
+/** Delays the rejection, because Raft retries a failed snapshot at the next heartbeat. */
 const REFUSAL_DELAY_MS = 1_000;
-/** The next leader may be damaged too. */
+/** Limits how often leadership is transferred, because the next leader may be damaged too. */
 const STEP_DOWN_INTERVAL_MS = 10_000;
 
 export interface DataCheckHooks {
@@ -61,7 +61,8 @@ export class Integrity {
 
   /**
    * Call before sending a snapshot or a backup. Pages without a checksum are sent even if too few
-   * members respond to confirm them, because a cluster that has lost members needs both.
+   * members respond to confirm them, because a cluster that has lost members needs snapshots and
+   * backups.
    * @throws StatusError
    */
   async beforeCopy(): Promise<void> {
@@ -76,7 +77,9 @@ export class Integrity {
     );
   }
 
-  /** A follower that needs a snapshot can only get it from the leader. */
+  /**
+   * Transfers leadership, because only the leader can send a snapshot to a follower that needs one.
+   */
   private stepDown(): void {
     const { member } = this;
     const nowMs = member.world.clock.monotonicMs();

@@ -9,8 +9,8 @@ export const CHUNK_PATH = '/binnacle/data-check/v1/chunk';
 export const CHUNK_BYTES = 4 * 1024 * 1024;
 
 /**
- * These have no history, so members can compare them only at a moment when nothing changes them.
- * Changing what a part covers requires a new name, because versions share a cluster.
+ * These parts have no revisions, so members can compare them only while nothing changes them. To
+ * change what a part covers, give it a new name, because different versions run in one cluster.
  */
 export const STATE_PARTS = [
   'revision',
@@ -38,7 +38,7 @@ export interface HashRequest {
   readonly index: number;
   /** Records that a compaction at this revision removes are skipped. */
   readonly compactRevision: number;
-  /** The sender's result. A peer with another one checks itself immediately. */
+  /** The sender's hash. A peer whose hash differs checks its own data immediately. */
   readonly hash?: number | undefined;
   /** For passwords: the hash of the salts. Only members with the same salts can compare them. */
   readonly salts?: number | undefined;

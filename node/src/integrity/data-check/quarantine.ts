@@ -76,7 +76,7 @@ export class Quarantine {
     return undefined;
   }
 
-  /** Deletes the copy from an earlier rebuild, if there is a database to take its place. */
+  /** Deletes the corrupt database that an earlier rebuild kept, unless it is the only database. */
   async dropEarlier(): Promise<void> {
     const { disk } = this.world;
     const earlier = await this.kept();
@@ -88,7 +88,7 @@ export class Quarantine {
   async keepDatabase(): Promise<void> {
     const { disk, clock } = this.world;
     const { memberDir, snapDir, database, checkpoint } = this.paths;
-    // Its index may come from the damaged records.
+    // The checkpoint's key index may have been built from the damaged records.
     if (await disk.exists(checkpoint)) await disk.remove(checkpoint);
     if (!(await disk.exists(database))) return;
     await this.dropEarlier();

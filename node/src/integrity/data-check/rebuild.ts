@@ -54,7 +54,7 @@ export async function openOrRebuild<T>(
   }
 }
 
-/** Continues what the previous process or an operator began. */
+/** Resumes a rebuild that the previous process or an operator requested with a marker file. */
 async function followMarker(options: RebuildOptions): Promise<void> {
   const { config, world } = options;
   const quarantine = new Quarantine(world, config);

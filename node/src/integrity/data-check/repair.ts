@@ -26,8 +26,8 @@ export class Repair {
   }
 
   /**
-   * Resolves with true once the member must restart to install a copy, and with false if none is
-   * needed any more, or another call is waiting for it.
+   * Resolves with true once the member must restart to install a copy. Resolves with false if a
+   * copy is no longer needed, or if another call is already waiting for one.
    */
   async fetchCopy(): Promise<boolean> {
     if (this.isRunning) return false;
@@ -52,7 +52,8 @@ export class Repair {
     while (this.isNeeded) {
       const peers = membership.list().filter(({ id }) => id !== localId);
       const urls = peers.flatMap(({ peerUrls }) => peerUrls);
-      // The log must still reach back to the copy when it is installed.
+      // Suspend snapshots, so that the log still has the entries after the copy when it is
+      // installed.
       const minIndex = await snapshots.suspend();
       const isReady = await download.fromAny(urls, { minIndex, isChosen: false });
       if (isReady && this.isNeeded) return true;

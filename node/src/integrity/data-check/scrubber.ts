@@ -1,5 +1,6 @@
-// Knows whether this member's database is damaged. It collects what any reader finds, and reads the
-// pages that nobody else reads.
+// Tracks whether this member's database is damaged. It records the damage that any reader finds,
+// and periodically reads every page (a scrub) to find damage in pages that are otherwise never
+// read.
 import { messageOf, pause, type Timer } from '../../base/index.ts';
 import {
   SCRUB_START,
@@ -16,9 +17,12 @@ import { Quarantine } from './quarantine.ts';
 const SLICE_BYTES = 1024 * 1024;
 /** The database is pinned only for this many slices, so that its pages can be reused. */
 const SLICES_PER_JOB = 8;
-/** Leaves the CPU to the member's start. */
+/** Delays the first scrub, so that it does not compete with startup for the CPU. */
 const START_DELAY_MS = 1_000;
-/** A write can replace a damaged page, and a defragmentation adds checksums. */
+/**
+ * How often the state is checked again: a write can replace a damaged page, and a defragmentation
+ * adds checksums.
+ */
 const RECHECK_MS = 30_000;
 
 type Spend = (durationMs: number) => void;
@@ -89,7 +93,8 @@ export class Scrubber {
     const { config, world, logger } = this.member;
     const { clock } = world;
     try {
-      // The marker shows that the previous process found damage, which the alert must not forget.
+      // A marker means that the previous process found damage. Scrub at full speed, so that the
+      // alert resumes quickly after the restart.
       const isUrgent = isFirst && (await new Quarantine(world, config).current()) !== undefined;
       await this.budget.run(async (spend) => {
         const startedMs = clock.monotonicMs();

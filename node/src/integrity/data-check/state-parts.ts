@@ -1,5 +1,6 @@
-// What the parts without a history contain. Each is reduced to what a client can observe, in a form
-// that does not depend on the program that stored it.
+// Defines the content of the parts that have no revisions, such as leases and users. Each is
+// reduced to what a client can observe, in a form that does not depend on the program that stored
+// it.
 import { memberFromJson } from '../../apply/index.ts';
 import { latin1FromBytes, textFromUtf8, utf8FromText } from '../../base/index.ts';
 import { decode, encode } from '../../wire/index.ts';
@@ -7,17 +8,20 @@ import { PermissionType, Role, User } from '../../wire/gen/auth.ts';
 import { Lease } from '../../wire/gen/lease.ts';
 import type { StatePart } from './parts.ts';
 
-/** A member raises short TTLs to a minimum that depends on its election timeout, at most to this. */
+/**
+ * A member raises short TTLs to a minimum that depends on its election timeout. This is the highest
+ * possible minimum, so all TTLs below it are hashed as equal.
+ */
 const MAX_MIN_TTL_SECONDS = 75;
 /** The version, cost and salt at the start of a bcrypt hash. */
 const SALT_BYTES = 29;
 
-/** Returns the bytes of a value that count, or undefined to skip the record. */
+/** Returns the bytes of a value that are hashed, or undefined to skip the record. */
 export type Select = (value: Uint8Array, key: Uint8Array) => Uint8Array | undefined;
 
 const json = (value: unknown): Uint8Array => utf8FromText(JSON.stringify(value));
 
-/** The remaining TTL is stored only with some flags. */
+/** Omits the remaining TTL, which is stored only with some flags. */
 const leaseFields: Select = (value) => {
   const { id, ttl } = decode(Lease, value);
   return encode(Lease, { id, ttl: Math.max(ttl, MAX_MIN_TTL_SECONDS), remainingTtl: 0 });

@@ -37,7 +37,7 @@ export interface StoredFiles {
   /** The member that the log belongs to. */
   readonly localId: MemberId;
   readonly log: StoredLog;
-  /** With --force-new-cluster, the database counts wherever the log disagrees with it. */
+  /** With --force-new-cluster, the database takes precedence wherever the log disagrees with it. */
   readonly isForced: boolean;
 }
 

@@ -17,14 +17,16 @@ export function entryUpTo({ start, entries }: StoredLog, index: number): EntryId
 }
 
 /**
- * etcd 3.4 and its etcdctl update the index in the database, and leave the term missing or as a newer
- * program wrote it. Where one of them may have done so, the log's term counts.
+ * Returns the database's position with a reliable term. etcd 3.4 and its etcdctl update the index
+ * in the database, but not the term, which is then missing or outdated. If one of them may have
+ * written the database, the term is taken from the log.
  */
 export function withTerm(log: StoredLog, stored: EntryId, membership: Membership): EntryId {
   const { index, term } = stored;
   const logged = entryUpTo(log, index).term;
   const isJustRestored = index === log.start.index && logged < FIRST_ELECTED_TERM;
-  // An uncommitted entry of an earlier term may instead be one that a lost write had replaced.
+  // The log's term is unreliable for an uncommitted entry of an earlier term: a write that was lost
+  // in a power failure may have replaced that entry.
   const isSettled =
     index <= log.hardState.commit || term < logged || membership.voters().length === 1;
   const mayBeStale = isJustRestored || (membership.clusterVersion === '3.4.0' && isSettled);
@@ -32,15 +34,18 @@ export function withTerm(log: StoredLog, stored: EntryId, membership: Membership
 }
 
 /**
- * The commit index on disk can be older than the database, because it is not synced on its own.
- * Entries after it count only if they match: they may be the ones that the lost write replaced.
+ * The commit index on disk can be lower than the database's index, because it is saved only with
+ * other writes. Later entries are treated as committed only if their term matches the database's.
+ * Otherwise they may be entries that a lost write had replaced.
  */
 export function commitIndexOf(log: StoredLog, stored: EntryId): number {
   const { index, term } = entryUpTo(log, stored.index);
   return Math.max(log.hardState.commit, term === stored.term ? index : 0);
 }
 
-/** A committed entry of the log that rules out the database's position. */
+/**
+ * Returns a committed entry of the log that contradicts the database's position, if there is one.
+ */
 export function contradictionIn(
   log: StoredLog,
   stored: EntryId,

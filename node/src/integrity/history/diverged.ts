@@ -32,7 +32,7 @@ export async function divergenceIn(
   return new DivergedError(paths, textFromUtf8(marker)?.trim() || `${paths.diverged} exists`);
 }
 
-/** @throws DivergedError, unless the member starts a history of its own or has no log any more */
+/** @throws DivergedError if the member is marked, unless it has --force-new-cluster or no log */
 export async function assertNotDiverged(disk: Disk, config: ServerConfig): Promise<void> {
   const paths = dataPaths(config);
   const error = await divergenceIn(disk, paths);
@@ -41,7 +41,7 @@ export async function assertNotDiverged(disk: Disk, config: ServerConfig): Promi
   await forgetHistory(disk, paths);
 }
 
-/** For a data directory that begins a history of its own. */
+/** Deletes the landmarks and the marker, for a data directory that starts a new history. */
 export async function forgetHistory(disk: Disk, paths: DataPaths): Promise<void> {
   for (const path of [paths.history, paths.diverged]) {
     if (!(await disk.exists(path))) continue;

@@ -1,6 +1,5 @@
-// Keeps raft messages away from this member if their sender's history contradicts what is committed
-// here, and stops the member if such a sender leads the cluster. docs/design/raft.md explains when
-// that can happen.
+// Drops raft messages whose sender's history contradicts this member's committed entries, and stops
+// the member if such a sender leads the cluster. docs/design/raft.md explains when that can happen.
 import { formatId, messageOf, type MemberId } from '../../base/index.ts';
 import type { ClusterMember } from '../../apply/index.ts';
 import { FIRST_ELECTED_TERM, type Replica } from '../../raft/index.ts';
@@ -13,11 +12,13 @@ import { earlierRunConflict, isOrigin, originOf } from './origin.ts';
 import { keysConflict } from './snapshot-keys.ts';
 
 // Durations, in election timeouts.
-/** Other members need at least this long to start another history without this one. */
+/**
+ * Peers are trusted for this long after contact: starting another history takes at least as long.
+ */
 const TRUSTED = 2;
-/** A leader without a quorum steps down after two. */
+/** A peer that leads for this long has a quorum, because a leader without one steps down sooner. */
 const ESTABLISHED = 3;
-/** A peer is compared again after this long, because it may have been given other data. */
+/** An ignored peer is compared again after this long, because its data may have been replaced. */
 const IGNORED = 5;
 
 const FETCH_ATTEMPTS = 2;
@@ -80,7 +81,7 @@ export class HistoryCheck {
     return recent?.reason;
   }
 
-  /** Whether raft may step the message now. */
+  /** Whether the message may be passed to raft now. */
   admits(message: Message): boolean {
     const { from, term, type } = message;
     if (this.isStopped) return false;
@@ -97,7 +98,8 @@ export class HistoryCheck {
     const conflict = term < status.term ? undefined : gate.conflictIn(message);
     if (conflict !== undefined) return this.oppose(message, conflictText(conflict));
     if (from === leader || (isLeader && !isVoteRequest(type))) this.contactMs = nowMs;
-    // Such a snapshot would take committed entries out of the database. The leader sends another.
+    // A snapshot that is older than the database would remove committed entries from it. The leader
+    // sends a newer one.
     return type !== MessageType.MsgSnap || snapshotIndexOf(message) >= this.deps.boot.stored.index;
   }
 
@@ -119,7 +121,10 @@ export class HistoryCheck {
     return this.deps.state.consistentIndex.term < FIRST_ELECTED_TERM;
   }
 
-  /** Heartbeats pass meanwhile, because comparing a large database can take many seconds. */
+  /**
+   * Whether the message must wait until a snapshot has been compared. Heartbeats do not wait,
+   * because comparing a large database can take many seconds.
+   */
   private awaitsSnapshot(message: Message): boolean {
     if (message.type === MessageType.MsgSnap) return message !== this.comparedSnapshot;
     return message.type === MessageType.MsgApp && this.held.size > 0 && this.held.has(message.from);
@@ -149,7 +154,10 @@ export class HistoryCheck {
     this.comparedSnapshot = undefined;
   }
 
-  /** A start would take the file for the database of this member's own snapshot at that index. */
+  /**
+   * Deletes the received database. Otherwise the next start could mistake it for the database of
+   * this member's own snapshot at that index.
+   */
   private async discardSnapshot(message: Message): Promise<void> {
     if (message.type !== MessageType.MsgSnap) return;
     const { world, boot } = this.deps;

@@ -69,7 +69,7 @@ export class LandmarkFile {
     this.list = withEntries(this.list, entries, this.source.log);
   }
 
-  /** Takes the leader's landmarks for the entries that its snapshot at `index` replaces. */
+  /** Copies the leader's landmarks for the entries that its snapshot at `index` replaces. */
   adopt(leaders: readonly Landmark[], index: number): void {
     const newest = this.list.at(-1)?.index ?? 0;
     const skipped = leaders.filter((one) => one.index > newest && one.index <= index);

@@ -13,7 +13,7 @@ import type { Entry } from '../../wire/gen/raft.ts';
 /** Returns the member's landmarks. etcd and older versions respond with 404. */
 export const HISTORY_PATH = '/binnacle/history';
 
-/** A term takes three. The list must fit into a peer response of 64 KiB. */
+/** Each term needs three landmarks. The list must fit into a peer response of 64 KiB. */
 export const MAX_LANDMARKS = 1_200;
 
 export interface Landmark extends EntryId {

@@ -6,7 +6,10 @@ import { mayContain, type Replica } from '../../raft/index.ts';
 import type { HistoryDeps } from '../deps.ts';
 import { entryText } from './landmarks.ts';
 
-/** A sole etcd voter responds with an outdated read index just after its start. */
+/**
+ * How many low read indexes prove the loss. One does not, because a sole etcd voter responds with
+ * an outdated read index just after it starts.
+ */
 const LOW_READ_INDEXES = 3;
 const ROUNDS_PER_WARNING = 5;
 
@@ -44,7 +47,7 @@ export class LostEntries {
 
   /**
    * A read index is confirmed by a quorum, so it covers everything committed before this start.
-   * @returns whether the request was this object's
+   * @returns whether the response belongs to a request of this check
    */
   onReadIndex(context: Uint8Array, index: number): boolean {
     if (this.context === undefined || !equalBytes(context, this.context)) return false;
@@ -67,7 +70,7 @@ export class LostEntries {
     this.start();
   }
 
-  /** Without a leader, there is no read index. */
+  /** Queries the voters directly, because there is no read index without a leader. */
   private async queryVoters(gap: string): Promise<void> {
     const { state, boot, calls } = this.deps;
     const others = state.membership.voters().filter(({ id }) => id !== boot.localId);

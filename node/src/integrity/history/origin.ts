@@ -1,5 +1,6 @@
-// A snapshot restore with the same names and token yields the same IDs and the same first entries as
-// the original cluster, but on other data. Raft cannot see that, and would apply one log to both.
+// Restoring a snapshot with the same member names and token yields the same IDs and first entries
+// as in the original cluster, but different data. Raft cannot detect that, and would apply one log
+// to both databases. The origin of a log identifies the data that it started from.
 import { membersFromJson, type ClusterMember } from '../../apply/index.ts';
 import { crc32c, utf8FromText } from '../../base/index.ts';
 import type { HistoryDeps } from '../deps.ts';
@@ -15,8 +16,9 @@ export const isOrigin = ({ index, checksum }: Landmark): boolean =>
   index === 0 && checksum !== undefined;
 
 /**
- * For a restored member whose peer does not know its origin, such as etcd. A restore clears the client
- * URLs, so a peer that has this member's continues a history from before the restore.
+ * Checks a restored member against a peer that does not know its origin, such as etcd. A restore
+ * clears all client URLs. If the peer still has this member's client URLs, it was therefore not
+ * restored, and continues the earlier history.
  * @throws Error if no peer is reachable
  */
 export async function earlierRunConflict(

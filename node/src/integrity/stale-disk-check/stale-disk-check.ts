@@ -66,7 +66,9 @@ export class StaleDiskCheck {
     return isCollecting ? { isStale: provesLostEntries, peers: missingPeers } : undefined;
   }
 
-  /** Describes how far the log is behind what the peers have reported, while that limits it. */
+  /**
+   * Describes how far the log lags the peers' reports, for as long as that prevents campaigning.
+   */
   get gap(): string | undefined {
     const { diskCheck, log } = this.deps.replica;
     const { awaitedIndex } = diskCheck;
