@@ -1,4 +1,4 @@
-// All connections with one other member. Whether it is active is derived from them.
+// Holds all connections with one other member, and derives from them whether that member is active.
 import type { Socket } from 'node:net';
 import { formatId, type MemberId } from '../base/index.ts';
 import { MessageType, type Message } from '../wire/gen/raft.ts';
@@ -139,7 +139,9 @@ export class Channel {
     if (this.activeSinceMs !== 0) this.context.metrics.peerActive?.(this.id, false);
   }
 
-  /** An outbound stream proves nothing: writes to a dead host succeed for a long time. */
+  /**
+   * Ignores outbound streams, because writes to a dead host continue to succeed for a long time.
+   */
   private assess(error: string | undefined): void {
     const { clock, logger, metrics, linkTimeoutMs } = this.context;
     const nowMs = clock.monotonicMs();
@@ -152,7 +154,9 @@ export class Channel {
     else logger.warn('lost the connection to peer', { 'peer-id': formatId(this.id), error });
   }
 
-  /** Reports later, because the member may be in the middle of sending. */
+  /**
+   * Reports the lost messages asynchronously, because the member may be in the middle of sending.
+   */
   private lost(messages: readonly Message[], isUnsent: boolean): void {
     const { clock, handlers, metrics } = this.context;
     for (const message of messages) {

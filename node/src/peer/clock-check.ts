@@ -14,7 +14,8 @@ export async function checkClock({ context, id, best }: PeerAddress): Promise<vo
   const roundTripMs = clock.monotonicMs() - startMs;
   metrics.roundTripSeconds?.(id, roundTripMs / 1000);
   const theirMs = Date.parse(/"Now":"([^"]+)"/.exec(textFromUtf8(response.body) ?? '')?.[1] ?? '');
-  // The peer read its clock during the round trip, so only the distance from that period counts.
+  // The peer read its clock at some point of the round trip, so the drift is measured from the
+  // nearest end of that period.
   const driftMs = Math.max(theirMs - clock.wallMs(), clock.wallMs() - roundTripMs - theirMs);
   if (driftMs > MAX_DRIFT_MS)
     context.warn('high clock drift between members; check time synchronization', id, {

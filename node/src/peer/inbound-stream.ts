@@ -10,11 +10,14 @@ import type { PeerAddress } from './peer-address.ts';
 import { StreamConnection } from './stream-connection.ts';
 import { streamPath, type StreamKind } from './stream-kind.ts';
 
-/** How a dial fails when the host is up and the process is not. */
+/** The errors of a dial when the host is up and the process is not. */
 const GONE = new Set(['ECONNREFUSED', 'ENOENT']);
-/** How it fails while the process is exiting, or behind a proxy, which may be at fault itself. */
+/** The errors of a dial while the process is exiting. A faulty proxy can cause them too. */
 const CLOSED = new Set(['ECONNRESET', 'EPIPE', 'unexpected EOF']);
-/** The second of these dials follows at once, and the others at the usual interval. */
+/**
+ * The peer is reported as down after this many dials fail with a CLOSED error. The second dial
+ * follows immediately, and the others at the usual interval.
+ */
 const CLOSED_DIALS = 4;
 
 export class InboundStream {
@@ -27,7 +30,10 @@ export class InboundStream {
   private dialing: StreamConnection | undefined;
   private dialedMs = -Infinity;
   private timer: Timer | undefined;
-  /** The dials that were closed since the stream was lost; undefined once anything else happens. */
+  /**
+   * How many dials in a row have failed with a CLOSED error since the stream was lost. Undefined
+   * after any other outcome.
+   */
   private closedDials: number | undefined;
 
   /** @param changed called when the stream is established, and with the reason when it is lost */
@@ -42,7 +48,7 @@ export class InboundStream {
     return this.established?.url;
   }
 
-  /** Dials now, unless the stream is where it should be. */
+  /** Dials now, unless the stream is already connected to a preferred URL. */
   maintain(): void {
     this.timer?.cancel();
     const { advertised, urls, best } = this.peer;
@@ -54,7 +60,10 @@ export class InboundStream {
     if (!wanted.includes(url)) this.dial(wanted.includes(best) ? best : (wanted[0] ?? best));
   }
 
-  /** The peer has shown that it is back. A dial from before would wait for TCP's backoff. */
+  /**
+   * Call when the peer is reachable again. Restarts an old dial, which would wait for TCP's
+   * backoff.
+   */
   hurry(): void {
     if (this.established !== undefined) return;
     const { clock, dialTimeoutMs } = this.peer.context;

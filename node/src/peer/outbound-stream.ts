@@ -28,7 +28,7 @@ export class OutboundStream {
   private readonly queue: Message[] = [];
   private writes = 0;
   private writtenBytes = 0;
-  /** How much had left the socket at the last check, and when that last grew. */
+  /** The bytes that the socket had sent at the last check, and when that number last increased. */
   private flushedBytes = 0;
   private progressMs: number;
 
@@ -83,7 +83,7 @@ export class OutboundStream {
     this.writes = 0;
   }
 
-  /** Ends the response after what the socket takes, and returns the other messages. */
+  /** Writes what the socket accepts, ends the response, and returns the unsent messages. */
   end(): Message[] {
     const { socket } = this;
     const { clock, writeTimeoutMs } = this.peer.context;

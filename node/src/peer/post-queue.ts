@@ -78,7 +78,8 @@ export class PostQueue {
     }
     this.packets.splice(0, frames.length);
     this.isPostingPackets = true;
-    // Whatever waited for a failed request is outdated, and its sender repeats it if necessary.
+    // If the request fails, the queued packets are outdated. Their senders resend them if
+    // necessary.
     await this.post(PACKETS_PATH, concatBytes(frames), false).catch(() => this.packets.splice(0));
     this.isPostingPackets = false;
     this.flush();

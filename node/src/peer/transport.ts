@@ -11,7 +11,7 @@ import type { Lane } from './routing/packets.ts';
 
 /** Senders that are not members yet get a channel only while there are fewer than this. */
 const MAX_CHANNELS = 64;
-/** Three keepalives fit in the peer's timeout, and their period is a round number. */
+/** The upkeep interval as a fraction of the link timeout, so that three keepalives fit in it. */
 const UPKEEP_SHARE = 0.3;
 const RESOLVED = Promise.resolve();
 

@@ -1,6 +1,6 @@
-// Keeps a map of the links that work in the whole cluster. Each member reports whom it receives
-// from: once per election timeout while all is well, and at every heartbeat while any member is
-// searching. See docs/design/peer-protocol.md#routing.
+// Keeps a map of the working links in the whole cluster. Each member reports which peers it
+// receives from: normally once per election timeout, and at every heartbeat while any member is
+// searching (it has no leader, or a stream has failed). See docs/design/peer-protocol.md#routing.
 import { formatId, NO_MEMBER, type MemberId } from '../../base/index.ts';
 import type { Message } from '../../wire/gen/raft.ts';
 import type { DirectTransport, RoutedMember, RouterDeps } from './deps.ts';
@@ -19,7 +19,10 @@ import { cheapestPaths } from './paths.ts';
 /** Reports stay frequent for this long after a search, until every peer knows that it has ended. */
 const LINGER_HEARTBEATS = 5;
 
-/** Both are running, but `to` receives nothing on the stream that it dials to `from`, or nothing large. */
+/**
+ * Both members are running, but `to` receives nothing, or only small packets, on the stream that it
+ * dials to `from`.
+ */
 export interface BrokenLink {
   readonly from: MemberId;
   readonly to: MemberId;
@@ -90,7 +93,8 @@ export class LinkMap {
       this.stalled().length > 0 ||
       this.own.stalled.length > 0;
     if (isSearching || this.isOutdated || hasNews) this.update();
-    // Reports about that silence are waiting to be read, and are no reason to change paths.
+    // The peers' reports that this process was unreachable are still waiting to be read. They
+    // describe the pause and not a link, so they must not change any path.
     this.wasPaused = wasPaused;
   }
 
@@ -109,7 +113,9 @@ export class LinkMap {
     if (this.lingerMs > 0) this.sendReport(this.neighbors.values());
   }
 
-  /** Call when a neighbor has changed. Tells the others, and chooses the paths again. */
+  /**
+   * Call when a neighbor has changed. Chooses the paths again, and sends a report if there is news.
+   */
   update(): void {
     const receptions = [...this.neighbors.values()]
       .filter(({ id }) => !this.direct.lacksRouter(id))
@@ -169,9 +175,11 @@ export class LinkMap {
     const isInDoubt = isFaulty || this.member.progress.isWaitingFor(one.id);
     const due = one.size.beat(this.member.config, isInDoubt);
     if (due === undefined) return;
-    // A member that cannot dial the peer at all must not announce a probe on the stream.
+    // Announce the probe on the stream only if dialing the peer works. Otherwise the peer would
+    // conclude that the link drops large packets.
     if (one.stream.isUp) this.sendTo(one, due.notice, 'stream');
-    // A large message may already block either stream.
+    // A large message may already block either stream, so also send the notice on its own
+    // connection.
     if (isFaulty || !one.stream.isUp) this.sendTo(one, due.notice, 'probe');
     this.sendTo(one, due.probe, 'probe');
   }
@@ -181,7 +189,7 @@ export class LinkMap {
     const packet = reportPacket(this.own, [this.member.localId]);
     for (const one of recipients) {
       this.sendTo(one, packet, 'stream');
-      // Reports double as probes, so they use both lanes of a link that is in doubt.
+      // Reports also test the link, so they use both lanes if it may be faulty.
       if (!one.isAlive || one.outbound?.cost !== STREAM_COST) this.sendTo(one, packet, 'post');
     }
   }

@@ -11,11 +11,17 @@ import {
 } from './packets.ts';
 import { SizeCheck } from './size-check.ts';
 
-/** One post is preferred to two streams, and a relay to a lane that has just recovered. */
+/**
+ * With these costs, a direct post is cheaper than a relay over two streams, and that relay is
+ * cheaper than a lane that has just recovered.
+ */
 export const STREAM_COST = 2;
 const POST_COST = 3;
 const RECOVERY_COST = 8;
-/** The silence after which a lane is down, if it is watched and otherwise. */
+/**
+ * How long a lane can receive nothing before it is down. A watched lane is one on which a message
+ * is expected at every heartbeat.
+ */
 const WATCHED_HEARTBEATS = 1.5;
 const UNWATCHED_ELECTIONS = 3;
 /**
@@ -26,11 +32,11 @@ const RECOVERY_FACTOR = 4;
 const MAX_RECOVERY_ELECTIONS = 5;
 const BROKEN_ELECTIONS = 3;
 
-/** Whether anything arrives by one way. */
+/** Tracks whether messages arrive on one lane, or through relays. */
 class Pulse {
   isUp = false;
   recoveryMs = 0;
-  /** The part of the silence during which something was due at every heartbeat. */
+  /** How long the lane has received nothing while it was watched. */
   overdueMs = 0;
   private silentMs = 0;
   private hasArrived = false;
@@ -76,9 +82,9 @@ export class Neighbor {
   readonly size = new SizeCheck();
   /** Its latest report. Undefined if it has sent none, as etcd never does. */
   report: LinkReport | undefined = undefined;
-  /** How it receives from this member, if it does. */
+  /** How the neighbor receives from this member. Undefined if it receives nothing. */
   outbound: Reception | undefined = undefined;
-  /** The path to it, unless that is its own stream or there is none. */
+  /** The path to the neighbor. Undefined if that is the direct stream, or if there is no path. */
   detour: readonly MemberId[] | undefined = undefined;
   /** Since when there has been a path in both directions; 0 if there is none. */
   reachableSinceMs = 0;
@@ -92,7 +98,7 @@ export class Neighbor {
   private degradedMs = 0;
   private reportAgeMs = 0;
   private readonly ownTiming: Timing;
-  /** The slower of its settings and this member's. */
+  /** The longer intervals of the neighbor's settings and this member's. */
   private timing: Timing;
 
   constructor(id: MemberId, timing: Timing) {
@@ -110,7 +116,7 @@ export class Neighbor {
     return this.outbound !== undefined && (this.outbound.lane === 'post' || this.stream.isUp);
   }
 
-  /** Whether the link from it does. */
+  /** Whether the link from the neighbor to this member drops large packets. */
   get dropsLargePackets(): boolean {
     return (this.size.missingMs ?? 0) >= this.timing.electionTimeoutMs;
   }
@@ -119,7 +125,10 @@ export class Neighbor {
     return this.stream.cost(STREAM_COST) === STREAM_COST && !this.dropsLargePackets;
   }
 
-  /** Half an interval of silence does not count: a healthy stream has one after every extra check. */
+  /**
+   * Requires a whole interval without messages, because a healthy stream receives nothing for half
+   * an interval after each halfway check (see `Router.schedule`).
+   */
   get hasMissedHeartbeat(): boolean {
     const { stream, report, timing } = this;
     return stream.isUp && stream.overdueMs >= timing.heartbeatIntervalMs && report !== undefined;
@@ -169,7 +178,8 @@ export class Neighbor {
     if (this.isSteady) this.degradedMs = 0;
     if (this.isDialable) this.undialableMs = 0;
     else if (this.isAlive) this.undialableMs += stepMs;
-    // A member that needs a detour reports constantly, unless it was rolled back to have no router.
+    // A neighbor that needs a detour reports at every heartbeat. If its reports stop, it may have
+    // been rolled back to a version without a router, so its last report expires.
     if (this.detour !== undefined) this.reportAgeMs += stepMs;
     if (this.reportAgeMs > UNWATCHED_ELECTIONS * timing.electionTimeoutMs) this.report = undefined;
     stream.advance(stepMs, isWatched, timing);
@@ -177,7 +187,9 @@ export class Neighbor {
     relay.advance(stepMs, true, timing);
   }
 
-  /** Its process seems to be gone. The next report from it corrects a mistake. */
+  /**
+   * Marks the neighbor as down because its process seems to be gone. Its next report reverses that.
+   */
   lose(): void {
     this.stream.isUp = this.post.isUp = this.relay.isUp = false;
     this.size.forget();

@@ -32,15 +32,19 @@ export interface Reception {
   /** Zero if nothing arrives. Paths with the lowest sum are preferred. */
   readonly cost: number;
   readonly lane: Lane;
-  /** The peer is running, but the link has failed for long enough to tell the operator. */
+  /**
+   * The peer is running, but the link has failed for long enough to be reported to the operator.
+   */
   readonly isBroken: boolean;
 }
 
 export const Condition = {
-  /** It has no leader or misses a stream, so all links must be checked at every heartbeat. */
+  /**
+   * The member has no leader or a failed stream, so all links must be checked at every heartbeat.
+   */
   Searching: 1,
   DiskStalled: 2,
-  /** It has not applied the member list yet, and has no streams until then. */
+  /** The member has not applied the member list yet, and has no streams until then. */
   Joining: 4,
 } as const;
 
@@ -49,14 +53,14 @@ export interface Timing {
   readonly electionTimeoutMs: number;
 }
 
-/** What a member tells all others about itself. */
+/** What a member reports to all others about itself. */
 export interface LinkReport {
   /** Random for each process. Sequence numbers are comparable only within one. */
   readonly process: number;
   readonly sequence: number;
   /** A set of `Condition` bits. */
   readonly conditions: number;
-  /** Its flags, which set how often it sends. They differ while a change is rolled out. */
+  /** The member's intervals. They differ between members while a flag change is rolled out. */
   readonly timing: Timing;
   readonly receptions: readonly Reception[];
   /** The members that it sees not advancing. Version 0.4 neither sends nor forwards this. */

@@ -12,7 +12,7 @@ import { Entry, Message } from '../../wire/gen/raft.ts';
 import type { RoutedMember, RoutedRequest, RoutedResponse } from './deps.ts';
 import { PacketType } from './packets.ts';
 
-/** The interval between repetitions doubles from the first to the second. */
+/** The interval between resends starts at the minimum, and doubles up to the maximum. */
 const MIN_RESEND_HEARTBEATS = 3;
 const MAX_RESEND_HEARTBEATS = 50;
 

@@ -138,7 +138,7 @@ export class Router {
     return this.map.brokenLinks();
   }
 
-  /** Whether the member says that it does not advance, or the leader says so of it. */
+  /** Whether the member itself or the leader reports that the member is not advancing. */
   isReportedStalled(id: MemberId): boolean {
     const { neighbors } = this.map;
     const says = (one: Neighbor | undefined): boolean =>
@@ -179,7 +179,7 @@ export class Router {
     }
     const [message] = packet.responses;
     if (message?.to !== localId || membership.isRemoved(message.from)) return;
-    // Its responses on the direct link may have been lost.
+    // The sender has switched to a detour, so its responses on the direct link may have been lost.
     if (!author.arrivesByDetour) this.pathChanged(author.id);
     author.arrivesByDetour = true;
     if (isPacket(message)) this.calls.receive(message, author.id);
@@ -201,12 +201,18 @@ export class Router {
     });
   }
 
-  /** A direct transfer is much faster, so a brief doubt about the link does not count. */
+  /**
+   * Requires an election timeout without a direct connection, because a direct transfer is much
+   * faster than a routed one.
+   */
   private isBlocked({ id, undialableMs }: Neighbor): boolean {
     return undialableMs >= this.member.config.electionTimeoutMs && this.canCall(id);
   }
 
-  /** Ticks together with raft, so an idle process wakes no more often, and halfway when in doubt. */
+  /**
+   * Ticks at the same time as raft, so that an idle process does not wake more often. If a stream
+   * has missed a heartbeat, it also ticks halfway through the interval.
+   */
   private schedule(isHalfway: boolean): void {
     if (this.stopped) return;
     const { clock } = this.member.world;
@@ -216,7 +222,7 @@ export class Router {
     const startMs = clock.monotonicMs();
     const tick = (): void => {
       const elapsedMs = clock.monotonicMs() - startMs;
-      // After a late tick, the next point of the grid can be close.
+      // After a late tick, the next scheduled tick can follow almost immediately.
       const countedMs = elapsedMs < 0.75 * stepMs ? elapsedMs : stepMs;
       this.map.advance(countedMs, elapsedMs > stepMs + heartbeatIntervalMs / 2);
       if (!toHalfway) this.beat();

@@ -1,6 +1,7 @@
 // Finds a link that carries small packets but drops large ones, as after an MTU mismatch. A member
-// sends a large probe on a connection of its own, and a small notice that the probe is on its way.
-// The receiver judges. See docs/design/peer-protocol.md#large-packets.
+// sends a large probe on a separate connection, and a small notice that announces the probe. If
+// only the notice arrives, the receiver reports the link. See
+// docs/design/peer-protocol.md#large-packets.
 import { Message } from '../../wire/gen/raft.ts';
 import { PacketType, type Timing } from './packets.ts';
 
@@ -42,7 +43,10 @@ export class SizeCheck {
     if (this.missingMs !== undefined) this.missingMs += stepMs;
   }
 
-  /** The neighbor's new process numbers its probes from the start, or sends none. */
+  /**
+   * Call when the neighbor has restarted. Its new process numbers probes from the start, or sends
+   * none.
+   */
   forget(): void {
     this.received = 0;
     this.missingMs = undefined;
