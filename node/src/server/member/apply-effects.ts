@@ -72,7 +72,8 @@ export class ApplyEffects implements StateEvents {
   firstCommitInTerm(term: number): void {
     const { proposer, replica, timekeeper } = this.member;
     proposer.onTermApplied(term);
-    // With a backlog, this can be an earlier term, whose revocations are still to be applied.
+    // With a backlog, this can be an earlier term. Lease timers must not start then, because the
+    // revocations of that term have not been applied yet.
     if (replica.isLeader && term === replica.status.term)
       timekeeper.startTerm(this.deps.config.electionTimeoutMs);
     const listeners = this.firstCommitListeners;

@@ -19,13 +19,13 @@ export interface CatchUpDeps {
   readonly databaseBytes: () => number;
   /** The last entry that the follower has acknowledged, or 0. */
   readonly matchOf: (id: MemberId) => number;
-  /** Entries have been read. */
+  /** Called when the requested entries have been read. */
   readonly resume: () => void;
 }
 
 interface Follower {
   readonly reader: CommittedReader;
-  /** It needs nothing before this entry. */
+  /** The oldest entry that the follower may still need. */
   oldestNeeded: number;
   lastRead: { readonly index: number; readonly entries: readonly Entry[] } | 'reading' | 'none';
   usedMs: number;

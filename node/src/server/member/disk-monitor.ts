@@ -2,11 +2,14 @@
 import { durationText, type Clock, type Logger } from '../../base/index.ts';
 
 const SLOW_SYNC_MS = 100;
-/** Slow syncs add their duration to a score, fast ones subtract SLOW_SYNC_MS, and this much means slow. */
+/**
+ * The disk is slow when its score reaches this. A slow sync adds its duration to the score, and a
+ * fast one subtracts SLOW_SYNC_MS.
+ */
 const SLOW_SCORE_MS = 3_000;
-/** One long sync is not a trend. */
+/** Limits each sync's contribution, so that one long sync does not mark the disk as slow. */
 const MAX_SCORE_PER_SYNC_MS = 1_000;
-/** Without writes, nothing shows that the disk is still slow. */
+/** The score expires after this long without writes, because the disk may have recovered. */
 const FORGET_AFTER_MS = 60_000;
 export const STALL_MS = 5_000;
 

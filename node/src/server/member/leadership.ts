@@ -1,4 +1,4 @@
-// Tracks who leads, and moves leadership on request.
+// Tracks the current leader, and transfers leadership on request.
 import { EtcdError, NO_MEMBER, formatId, pause, type MemberId } from '../../base/index.ts';
 import type { Replica } from '../../raft/index.ts';
 import type { MemberDeps } from './member-deps.ts';
@@ -26,7 +26,7 @@ export class Leadership {
     this.wake = wake;
   }
 
-  /** Returns whether the replica has another leader, or none, since the last call. */
+  /** Returns whether the leader has changed, or has been lost, since the last call. */
   update(): boolean {
     const { leader, status } = this.member.replica;
     const isNewTerm = leader !== NO_MEMBER && status.term !== this.term;
@@ -60,7 +60,7 @@ export class Leadership {
     logger.info('transferred leadership', fields);
   }
 
-  /** Hands over to the reachable voter that can take over soonest, and gives up after a second. */
+  /** Transfers leadership to the most up-to-date reachable voter, and gives up after a second. */
   async transferAway(): Promise<void> {
     const { replica, logger, world, config } = this.member;
     const [target] = this.reachableVoters.sort((a, b) => replica.matchOf(b) - replica.matchOf(a));

@@ -127,7 +127,10 @@ export class LinearizableReads {
     this.ticksUntilRetry = 0;
   }
 
-  /** Retries early, but at most once per tick, because a failed retry is reported in this way too. */
+  /**
+   * Retries early, but at most once per tick, because a failed retry also causes a call to this
+   * method.
+   */
   onPathChanged(): void {
     if (this.ticksUntilRetry < RETRY_TICKS) this.ticksUntilRetry = 0;
   }

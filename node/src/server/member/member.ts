@@ -306,7 +306,10 @@ export class Member implements MemberApi {
     return this.applyWait.until(this.replica.log.committed, this.state.appliedIndex);
   }
 
-  /** Fails the chosen calls' waiting reads, and those of their writes that are known to be in no log. */
+  /**
+   * Fails the waiting reads of the chosen calls, and those of their writes that are known to be in
+   * no log.
+   */
   abandonWaiting(error: Error, isChosen: (call: CallContext | undefined) => boolean): void {
     this.reads.abandon(error, isChosen);
     if (!this.proposer.isSuspended) this.waiters.rejectUnproposed(error, isChosen);

@@ -1,5 +1,7 @@
-// A volume snapshot, a quorum recovery or an empty cluster can bring back access that the configuration
-// has withdrawn. The store then has a lower serial than clients.json, until the clients are checked again.
+// Suspends client access while the store's users are older than the declared clients. A volume
+// snapshot, a quorum recovery or an empty cluster can bring back permissions that the configuration
+// has revoked. The serial number in the store is then lower than the one in clients.json, until the
+// clients are reconciled again.
 import { hash } from 'node:crypto';
 import type { Suspension } from '../../api/index.ts';
 import { ROOT, type AuthStore } from '../../auth/index.ts';
@@ -16,7 +18,10 @@ import { readLogin } from '../../kubernetes/login-secret.ts';
 const OUTDATED =
   "access is suspended: the store's users are older than the declared clients; it resumes when the Deployment or the reconcile job has checked them";
 
-/** Every member derives the same token, and none accepts it once authentication is enabled. */
+/**
+ * A temporary token. Every member derives the same one, and rejects it once authentication is
+ * enabled.
+ */
 const tokenOf = (user: string, password: string): string => hash('sha256', `${user}\0${password}`);
 
 /** Data is only rolled back while the member is stopped, so clients.json is read once. */
@@ -30,7 +35,8 @@ export function outdatedAccess(tlsDir: string, auth: AuthStore): Suspension {
   };
   const isAdmitted = (user: string | undefined, token = ''): boolean => {
     if (user !== undefined) return !ledger.has(user) || user === ROOT || auth.hasRole(user, ROOT);
-    // Until the job has enabled authentication again, only its login tells it from a stranger.
+    // Until the reconcile job has enabled authentication again, only its login distinguishes it
+    // from other clients.
     const login = auth.isEnabled ? undefined : readLogin(tlsDir);
     if (login === undefined) return auth.isEnabled;
     return hash('sha256', token) === hash('sha256', tokenOf(login.user, login.password));

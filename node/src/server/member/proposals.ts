@@ -23,7 +23,7 @@ export interface Proposal {
   readonly entry: Entry;
   /** The member whose client waits for it. */
   readonly origin: MemberId;
-  /** Unless it is 0, the entry is appended by this member as the leader of that term, or never. */
+  /** If nonzero, the entry may be appended only while this member is the leader of that term. */
   readonly leaderTerm: number;
   readonly deadlineMs: number;
   /** Decoded when it is first needed. */
@@ -148,18 +148,23 @@ export class Waiters {
     waiter.fail(error);
   }
 
-  /** For requests that may have been applied although they still wait. By default, for all. */
+  /**
+   * Marks a request, or all requests, as not safe to propose again, because it may have been
+   * applied without notifying its waiter.
+   */
   unfence(id?: RequestId): void {
     for (const waiter of id === undefined ? this.waiters.values() : [this.get(id)])
       if (waiter !== undefined) waiter.isFenced = false;
   }
 
-  /** The requests that can never be applied, given that an entry of `term` has been. */
+  /**
+   * Returns the requests that can never be applied, given that an entry of `term` has been applied.
+   */
   lostBefore(term: number): Waiter[] {
     return [...this.waiters.values()].filter((waiter) => waiter.isFenced && waiter.term < term);
   }
 
-  /** Fails the requests of earlier terms, which are probably lost, but not provably. */
+  /** Fails the requests of earlier terms. They are probably lost, but their outcome is unknown. */
   failBeforeTerm(term: number): void {
     for (const waiter of this.waiters.values()) {
       if (waiter.term >= term) continue;
@@ -222,8 +227,8 @@ export class Waiters {
   }
 }
 
-// Clients resend a write after either of these errors (base/resend.ts). Use them only for a request that is in no log and can no
-// longer reach one.
+// Clients resend a write after either of these errors (base/resend.ts). Use them only for a request
+// that is in no log and can no longer reach one.
 
 /** The error of a member that is about to restart. It makes the client resend the write. */
 export function neverSent(): StatusError {

@@ -1,5 +1,5 @@
-// The one queue of proposals: local requests, those that peers forward, and those that have to be
-// proposed again. Everything in it is known to be in no log, and waits until a leader can take it.
+// The queue of proposals: local requests, those that peers forward, and those that must be proposed
+// again. Every queued proposal is known to be in no log, and waits until a leader can accept it.
 import { ANONYMOUS, type Identity } from '../../auth/index.ts';
 import { EtcdError, Slab, pause, type Clock } from '../../base/index.ts';
 import { entryRequest, type Applied, type Outcome } from '../../apply/index.ts';
@@ -32,7 +32,9 @@ export interface ProposerDeps {
   readonly canReachLeader: () => boolean;
   /** Schedules a call to `flush`. */
   readonly wake: () => void;
-  /** Called on the leader when it is a membership change's turn. An error rejects the change. */
+  /**
+   * Called on the leader just before it appends a membership change. An error rejects the change.
+   */
   readonly vetChange?: (change: ConfChange, isForwarded: boolean) => Error | undefined;
   /** Notified after the replica has taken a batch of writes. */
   readonly stages?: { proposed(): void } | undefined;
@@ -41,7 +43,7 @@ export interface ProposerDeps {
 export class Proposer {
   private readonly deps: ProposerDeps;
   private queue: Proposal[] = [];
-  /** The transport has returned a proposal since the last tick. */
+  /** Whether the transport has returned an unsent proposal since the last tick. */
   private isBackingOff = false;
   private isSuperseded = false;
   private stopped = false;
@@ -131,7 +133,10 @@ export class Proposer {
       this.queue.push({ entry, origin: from, leaderTerm: term, deadlineMs });
   }
 
-  /** Takes back a proposal that certainly was not sent. The replica repeats fenced ones itself. */
+  /**
+   * Queues a proposal again that was certainly not sent. The replica resends fenced proposals
+   * itself.
+   */
   onUnsent(message: Message): void {
     const { replica, waiters } = this.deps;
     if (message.term !== 0) return;
@@ -184,7 +189,9 @@ export class Proposer {
     this.deps.wake();
   }
 
-  /** Drops what nobody waits for. A client that gave up will retry, and must not write twice. */
+  /**
+   * Drops proposals whose clients have given up, because their retries would otherwise write twice.
+   */
   tick(): void {
     this.isBackingOff = false;
     if (this.isEmpty) return;

@@ -1,4 +1,5 @@
-// What a member may conclude from the time since it last heard from a quorum.
+// Decides from the time since the last contact with a quorum whether this member has a leader, or
+// is still the leader.
 import { NO_MEMBER, type Clock } from '../../base/index.ts';
 import type { ServerConfig } from '../../config/index.ts';
 import type { Replica } from '../../raft/index.ts';
@@ -15,14 +16,19 @@ export interface QuorumContactDeps {
 
 export class QuorumContact {
   private readonly deps: QuorumContactDeps;
-  /** When the last confirmation was requested. Its responses may have waited through a pause. */
+  /**
+   * When the last confirmation was requested. The time of its responses proves nothing, because
+   * they may have been buffered while the process was paused.
+   */
   private confirmedMs = -Infinity;
 
   constructor(deps: QuorumContactDeps) {
     this.deps = deps;
   }
 
-  /** Whether calls that require a leader fail. They wait through an ordinary election. */
+  /**
+   * Whether calls that require a leader must fail. During an ordinary election, they wait instead.
+   */
   get isLeaderless(): boolean {
     const { replica, config } = this.deps;
     return replica.leader === NO_MEMBER && this.silenceMs >= 2 * config.electionTimeoutMs;
@@ -32,7 +38,8 @@ export class QuorumContact {
   get isConfirmedLeader(): boolean {
     const { replica, ticker, config } = this.deps;
     if (!replica.isLeader || ticker.wasPausedSince(this.confirmedMs)) return false;
-    // A successor can be elected at any time, and extends leases by only one election timeout.
+    // Trust the last contact for only half an election timeout. A successor may already have been
+    // elected, and it extends leases by only one election timeout.
     return 2 * this.silenceMs < config.electionTimeoutMs;
   }
 

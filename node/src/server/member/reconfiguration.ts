@@ -180,17 +180,20 @@ export class Reconfiguration {
   }
 
   /**
-   * The leader's check just before it appends a change. Requests to different members pass their
-   * own checks at the same time, and only the leader puts them in order.
+   * The leader's check just before it appends a change. Concurrent requests to different members
+   * can each pass that member's check, so the leader, which orders them, checks again.
    */
   vet(entry: ConfChange, isForwarded: boolean): EtcdError | undefined {
     const { clock, requestTimeoutMs } = this.deps;
-    // Otherwise the sender saw the same members, and its --strict-reconfig-check decides.
+    // A forwarded change is checked again only if the members changed recently. Otherwise its
+    // sender has checked it against the same members, with its own --strict-reconfig-check.
     const mayBeOutdated = clock.monotonicMs() - this.changedMs < requestTimeoutMs;
     return isForwarded && !mayBeOutdated ? undefined : this.check(changeIn(entry), 0);
   }
 
-  /** A learner logs that it is ready while its acknowledgement is still on the way. */
+  /**
+   * Waits briefly, because a learner can log that it is ready before its acknowledgement arrives.
+   */
   private async untilInSync(id: MemberId): Promise<void> {
     const { clock, logShareOf, progressOf, electionTimeoutMs } = this.deps;
     const deadlineMs = clock.monotonicMs() + electionTimeoutMs;
@@ -207,7 +210,7 @@ export class Reconfiguration {
     const { clock, logger, configure, healthIntervalMs, requestTimeoutMs } = this.deps;
     const deadlineMs = clock.monotonicMs() + requestTimeoutMs;
     const done = this.queue.then(async () => {
-      // Its client has given up, and would not expect the change any more.
+      // The client has timed out, so the change must not be applied later.
       if (clock.monotonicMs() >= deadlineMs) throw new EtcdError('Timeout');
       const rejection = this.check(change, healthIntervalMs);
       if (rejection !== undefined) throw rejection;
@@ -249,7 +252,10 @@ export class Reconfiguration {
   }
 }
 
-/** Whether the error is the leader's decision. A missing or unreachable leader is worth a retry. */
+/**
+ * Whether the leader has rejected the change. If it is only unknown or unreachable, a retry can
+ * succeed.
+ */
 function isFinalError(error: unknown): boolean {
   return error instanceof EtcdError && error.code !== 'NoLeader' && error.code !== 'NotLeader';
 }

@@ -5,7 +5,7 @@ import type { Wal } from '../../storage/index.ts';
 import type { Entry, Message, Snapshot } from '../../wire/gen/raft.ts';
 import type { Snapshot as SnapshotRecord } from '../../wire/gen/record.ts';
 
-/** How long news that nobody is waiting for may wait for another message to carry it. */
+/** How long a message that no request is waiting for may be deferred, so that it can be batched. */
 const DEFER_MS = 5;
 
 export interface ReplicaDriverDeps {
@@ -83,11 +83,11 @@ export class ReplicaDriver {
   async saveRecord(record: SnapshotRecord): Promise<void> {
     if (record.index <= this.recordedIndex) return;
     this.recordedIndex = record.index;
-    // At startup, a record counts only if the commit index on disk covers it.
+    // At startup, a snapshot record is ignored unless the commit index on disk has reached it.
     await Promise.all([this.saveCommitIndex(), this.deps.wal.saveSnapshot(record)]);
   }
 
-  /** Leaves a log that covers everything applied. */
+  /** Writes the remaining entries, so that the log on disk covers everything that was applied. */
   async stop(): Promise<void> {
     this.isStopped = true;
     this.deferral?.cancel();
@@ -113,7 +113,8 @@ export class ReplicaDriver {
   private write({ snapshot, entries, hardState }: DiskWrite): void {
     const { replica, wal, syncs, hasConcurrentWriters } = this.deps;
     const { voters, learners } = replica.status;
-    // A blocking call is cheaper, but a member with peers can serve while its disk hangs.
+    // A blocking call is cheaper, but only a member without peers uses it. One with peers must keep
+    // serving while its disk hangs.
     wal.writesMayBlock = replica.isLeader && voters.size + learners.size === 1;
     const syncMayBlock = wal.writesMayBlock && entries.length === 1 && !hasConcurrentWriters();
     syncs.syncStarted();

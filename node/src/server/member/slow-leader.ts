@@ -1,8 +1,7 @@
-// A leader with a slow or stalled disk needs one more follower for each commit, so it hands over.
-//
-// The leader replicates an entry while it syncs it. If entries keep being committed in a fraction of
-// the time that its own syncs take, the others form a faster quorum. When all disks are slow or
-// busy, they do not.
+// Transfers leadership away from a leader whose disk is slow or stalled, because such a leader
+// needs one more follower for each commit. The leader replicates an entry while it syncs it. If
+// entries are repeatedly committed in a fraction of the time that its own syncs take, the other
+// members form a faster quorum. If all disks are slow or busy, they do not, and leadership stays.
 import { formatId, type Clock, type Logger, type MemberId } from '../../base/index.ts';
 import type { Replica } from '../../raft/index.ts';
 import { STALL_MS, type DiskMonitor } from './disk-monitor.ts';
@@ -75,7 +74,10 @@ export class SlowLeader {
     return committed > durable && this.isWorthTransferring && this.isQuorumFaster;
   }
 
-  /** With `--wal-dir`, such a leader commits, but can neither apply for long nor send snapshots. */
+  /**
+   * With `--wal-dir`, the database's disk can stall while the log's works. Such a leader commits
+   * entries, but soon stops applying them, and cannot send snapshots.
+   */
   private get isOnlyDatabaseStalled(): boolean {
     const { disk, commitAgeMs, electionTimeoutMs } = this.deps;
     // A commit of the database takes two syncs.

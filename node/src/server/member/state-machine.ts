@@ -254,7 +254,7 @@ export class StateMachine {
     const startedMs = this.observers.work?.begin(undefined) ?? 0;
     const request = entryRequest(entry.data);
     if (request.alarm !== undefined) {
-      // The v2 requests that were in the log at startup have been checked as a whole.
+      // The v2 requests that were in the log at startup were already checked together at that time.
       if (entry.index > (this.options.replayTo ?? 0))
         assertNoV2Keys(this.options.config, [], [entry]);
       this.observers.onTimestamp?.(entry);

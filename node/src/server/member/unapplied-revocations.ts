@@ -1,4 +1,4 @@
-// Finds the leases that entries in the log revoke, and that the state machine still has.
+// Finds the leases whose revocation is in the log, but has not been applied yet.
 import { entryRequest } from '../../apply/index.ts';
 import type { LeaseId } from '../../base/index.ts';
 import type { Log } from '../../raft/index.ts';
