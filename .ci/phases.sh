@@ -105,7 +105,7 @@ phase_unit() { npm test; }
 prepare_processes() { ! has go || { oracles etcd-last-release etcd-3.5 versitygw && step test/integration/backup/emulators/install.sh; }; }
 
 phase_processes() {
-  if repeats; then npm run test:integration -- --project repetitions; else npm run test:integration; fi
+  if repeats; then npm run test:integration -- --project extra; else npm run test:integration; fi
 }
 
 prepare_conformance() {
@@ -190,7 +190,7 @@ phase_kubeadm() { "$node" test/kubernetes/kubeadm/run.ts; }
 phase_simulation() {
   local times=1 profile mutants=(--sample)
   ! repeats || times=5 mutants=()
-  step npx vitest run --project simulated
+  step npx vitest run --project slow
   step npm run --silent sim -- --seed 1 --seeds $((40 * times)) --quiet
   for profile in archive rot history; do
     step npm run --silent sim -- --profile "$profile" --seed 1 --seeds $((10 * times)) --quiet

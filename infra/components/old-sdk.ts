@@ -1,5 +1,5 @@
 // The fallback for SDKs and CLIs before 3.182, which have no hooks, and the only code that uses SDK internals.
-// CI's pulumi phase runs engine.test.ts with the oldest and the newest SDK of the peer range.
+// CI's pulumi phase runs engine.pulumi.test.ts with the oldest and the newest SDK of the peer range.
 import * as pulumi from '@pulumi/pulumi';
 import * as state from '@pulumi/pulumi/runtime/state.js';
 

@@ -33,6 +33,6 @@ if (files.length > 0)
   run('prettier', ['--check', '--log-level', 'warn', '--ignore-unknown', ...files]);
 if (sources.length > 0) {
   run('oxlint', sources);
-  const projects = ['--project', 'unit', '--project', 'integration-slow', '--project', 'simulated'];
+  const projects = ['--project', 'unit', '--project', 'slow'];
   run('vitest', ['related', '--run', ...projects, '--passWithNoTests', ...sources]);
 }

@@ -131,8 +131,8 @@ function checkScript(args: Words): void {
 }
 
 function checkVitest(args: Words): void {
-  const project = args[args.indexOf('--project') + 1]?.replace('*', '');
-  if (args.includes('--project') && !textOf('vitest.config.ts').includes(`name: '${project}`))
+  const project = args[args.indexOf('--project') + 1]?.replace('!', '');
+  if (args.includes('--project') && !textOf('vitest.config.ts').includes(`\n  ${project}: {`))
     throw new Error(`vitest has no project ${project}`);
 }
 

@@ -36,11 +36,11 @@ beforeAll(async () => {
   const clientPort = await freePortRange(22);
   const local = `local: { clientPort: ${clientPort}, peerPort: ${clientPort + 1} }`;
   writeFileSync(join(directory, 'cluster.yaml'), `members: 3\n${local}\n`);
-});
+}, STEP.timeout);
 afterAll(async () => {
   await run('up', '--stop');
   rmSync(directory, { recursive: true });
-});
+}, STEP.timeout);
 
 it('starts, and serves etcd’s API under mutual TLS', STEP, async () => {
   expect(await run('up', '--detach')).toContain('export ETCDCTL_ENDPOINTS=https://');

@@ -1,5 +1,5 @@
 // A failing scenario saved as a file, for `npm run sim -- --scenario FILE` and
-// regressions/regressions.test.ts.
+// regressions/regressions.slow.test.ts.
 import { z } from 'zod';
 import type { Violation } from '../checks/observer.ts';
 import type { RunReport } from '../report.ts';

@@ -1,4 +1,4 @@
-// Whole clusters are tested in test/simulation/cluster/routing.test.ts.
+// Whole clusters are tested in test/simulation/cluster/routing.slow.test.ts.
 import fc from 'fast-check';
 import { afterEach, expect, test, vi } from 'vitest';
 import { eventually } from '../../platform/testing/waiting.ts';

@@ -71,48 +71,41 @@ const damage = fc.record({
   b: fc.nat(),
 });
 
-test(
-  'verification passes only for a span that is exactly as it was written',
-  { timeout: 120_000 },
-  async () => {
-    const directory = mkdtempSync(join(tmpdir(), 'binnacle-tampering-'));
-    onTestFinished(() => rmSync(directory, { recursive: true }));
-    const outcomes = new Set<string>();
-    const property = fc.asyncProperty(
-      fc.array(fc.integer({ min: 1, max: 20 }), { minLength: 1, maxLength: 3 }),
-      fc.array(damage, { maxLength: 3 }),
-      fc.boolean(),
-      async (batchSizes, damages, compresses) => {
-        const written = writtenLog(batchSizes);
-        const contents: (string | undefined)[] = [...written];
-        for (const { name, file, a, b } of damages)
-          contents[file] &&= (DAMAGES[name] as Damage)(contents[file], a, b);
-        for (const name of readdirSync(directory)) rmSync(join(directory, name));
-        contents.forEach((content, i) => {
-          if (content === undefined) return;
-          const bytes = Buffer.from(content, 'latin1');
-          if (compresses) writeFileSync(join(directory, `audit.log.${i}.gz`), gzipSync(bytes));
-          else writeFileSync(join(directory, `audit.log.${i}`), bytes);
-        });
+test('verification passes only for a span that is exactly as it was written', async () => {
+  const directory = mkdtempSync(join(tmpdir(), 'binnacle-tampering-'));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const outcomes = new Set<string>();
+  const property = fc.asyncProperty(
+    fc.array(fc.integer({ min: 1, max: 20 }), { minLength: 1, maxLength: 3 }),
+    fc.array(damage, { maxLength: 3 }),
+    fc.boolean(),
+    async (batchSizes, damages, compresses) => {
+      const written = writtenLog(batchSizes);
+      const contents: (string | undefined)[] = [...written];
+      for (const { name, file, a, b } of damages)
+        contents[file] &&= (DAMAGES[name] as Damage)(contents[file], a, b);
+      for (const name of readdirSync(directory)) rmSync(join(directory, name));
+      contents.forEach((content, i) => {
+        if (content === undefined) return;
+        const bytes = Buffer.from(content, 'latin1');
+        if (compresses) writeFileSync(join(directory, `audit.log.${i}.gz`), gzipSync(bytes));
+        else writeFileSync(join(directory, `audit.log.${i}`), bytes);
+      });
 
-        const printed: string[] = [];
-        const { findings, spans } = await verifyLogs(
-          [directory],
-          (line) => void printed.push(line),
-        );
-        const passes = findings.every(({ kind }) => kind === 'note');
-        outcomes.add(`${damages.length > 0 ? 'damaged' : 'intact'} ${passes ? 'passes' : 'fails'}`);
-        // Printing leaves no record out without reporting it.
-        if (findings.every(({ kind }) => kind !== 'unreadable'))
-          expect(printed).toEqual(expect.arrayContaining(recordsIn(contents)));
-        if (!passes) return;
-        const all = recordsIn(written);
-        const claimed = spans.flatMap(({ firstSeq, lastSeq }) => all.slice(firstSeq - 1, lastSeq));
-        expect(claimed).not.toEqual([]);
-        expect(recordsIn(contents).sort()).toEqual(claimed.sort());
-      },
-    );
-    await fc.assert(property, { numRuns: RUNS });
-    expect([...outcomes].sort()).toEqual(['damaged fails', 'damaged passes', 'intact passes']);
-  },
-);
+      const printed: string[] = [];
+      const { findings, spans } = await verifyLogs([directory], (line) => void printed.push(line));
+      const passes = findings.every(({ kind }) => kind === 'note');
+      outcomes.add(`${damages.length > 0 ? 'damaged' : 'intact'} ${passes ? 'passes' : 'fails'}`);
+      // Printing leaves no record out without reporting it.
+      if (findings.every(({ kind }) => kind !== 'unreadable'))
+        expect(printed).toEqual(expect.arrayContaining(recordsIn(contents)));
+      if (!passes) return;
+      const all = recordsIn(written);
+      const claimed = spans.flatMap(({ firstSeq, lastSeq }) => all.slice(firstSeq - 1, lastSeq));
+      expect(claimed).not.toEqual([]);
+      expect(recordsIn(contents).sort()).toEqual(claimed.sort());
+    },
+  );
+  await fc.assert(property, { numRuns: RUNS });
+  expect([...outcomes].sort()).toEqual(['damaged fails', 'damaged passes', 'intact passes']);
+});

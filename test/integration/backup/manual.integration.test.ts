@@ -1,5 +1,5 @@
 // Follows the backup and recovery pages on a cluster of three members. Only example addresses, paths and times are replaced.
-// test/kubernetes/kit/steps/manual.ts runs commands that need Kubernetes, and manual-chart.test.ts those of Helm.
+// test/kubernetes/kit/steps/manual.ts runs commands that need Kubernetes, and manual-chart.integration.test.ts those of Helm.
 import { readFileSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';

@@ -9,11 +9,11 @@ import { Operator, TEST_MS, operate } from './operator.ts';
 
 test('every state has a test', () => {
   const directory = import.meta.dirname;
-  const text = [...readdirSync(directory), '../progress.test.ts']
+  const text = [...readdirSync(directory), '../progress.serial.test.ts']
     .map((name) => readFileSync(join(directory, name)))
     .join();
   const tested = [...text.matchAll(/\.sees\(\s*'([\w-]+)'/g)].map(([, state]) => state);
-  // That one needs the nodes of test/integration/control-plane/lost-data.test.ts.
+  // That one needs the nodes of test/integration/control-plane/lost-data.integration.test.ts.
   expect(Object.keys(STATES).filter((state) => !tested.includes(state))).toEqual(['data-lost']);
 });
 
