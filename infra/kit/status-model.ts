@@ -1,5 +1,5 @@
 // The data shown by `status` for a cluster on Kubernetes.
-import type { BackupStatus } from '../../node/src/backup/status.ts';
+import type { BackupStatus } from '../../node/src/wire/backup-status.ts';
 import type { ClientStatus } from '../../node/src/status/clients.ts';
 import type { ArchiveState } from '../../node/src/status/archive-state.ts';
 import type { JobState } from './objects.ts';

@@ -3,7 +3,7 @@ import { chmodSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join, posix } from 'node:path';
 import { LineCounter, parseDocument, stringify } from 'yaml';
 import { withLineFeeds } from '../../node/src/base/text-decoding.ts';
-import { BACKUP_POD } from '../../node/src/backup/control-plane/settings.ts';
+import { BACKUP_POD } from '../../node/src/kubeadm/backup-settings.ts';
 import { UsageError } from '../../node/src/command-line/errors.ts';
 import type { Flags } from '../../node/src/command-line/flags.ts';
 import { readTextFileSync } from '../../node/src/platform/user-files.ts';

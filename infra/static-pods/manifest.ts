@@ -1,14 +1,10 @@
 // The backup pod of a control plane node. It has a manifest of its own, which `kubeadm upgrade` leaves alone, and keeps running
 // while the member is stopped.
 import { posix } from 'node:path';
-import { KUBERNETES_DIR } from '../../node/src/backup/control-plane/pod-flags.ts';
-import {
-  BACKUP_POD,
-  CREDENTIALS_FILE,
-  STATE_DIR,
-} from '../../node/src/backup/control-plane/settings.ts';
+import { KUBERNETES_DIR } from '../../node/src/kubeadm/pod-flags.ts';
+import { BACKUP_POD, CREDENTIALS_FILE, STATE_DIR } from '../../node/src/kubeadm/backup-settings.ts';
 import { urlOf } from '../../node/src/backup/destinations/urls.ts';
-import { NODE_FILES_DIR } from '../../node/src/kubernetes/node-files.ts';
+import { NODE_FILES_DIR } from '../../node/src/kubeadm/node-files.ts';
 import type { ClusterConfig } from '../config.ts';
 import { destinationOf } from '../objects/kit-json.ts';
 import { resourcesOf } from '../objects/pods.ts';

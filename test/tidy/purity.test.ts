@@ -86,6 +86,11 @@ const EXCEPTIONS: { path: string; may: readonly Impurity[]; because: string }[] 
     because: 'it is a tool that works with clusters, stores and processes of the real world',
   },
   {
+    path: 'node/src/kubeadm/pod-flags.ts',
+    may: ['environment'],
+    because: 'BINNACLE_KUBERNETES_DIR selects the directory with the manifests',
+  },
+  {
     path: 'node/src/recovery/',
     may: ['clock', 'timer'],
     because: 'it waits for real clusters, and reports how long they took',

@@ -4,9 +4,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { parse } from 'yaml';
-import { nodeBackup } from '../../node/src/backup/control-plane/settings.ts';
+import { nodeBackup } from '../../node/src/kubeadm/backup-settings.ts';
 import { parseLine } from '../../node/src/command-line/flags.ts';
-import { BACKUP_AGENT } from '../../node/src/cli/control-plane/backup-agent.ts';
+import { BACKUP_AGENT } from '../../node/src/cli/kubeadm/backup-agent.ts';
 import { manifestOf } from '../../infra/static-pods/generate.ts';
 
 const generate = (backup: object, more = {}): string =>

@@ -1,5 +1,4 @@
 // The backup module: verified backups and the log archive of a running cluster.
-export type { ClusterAccess } from './access.ts';
 export { loadArchive, type ArchiveCatalog } from './archive/catalog.ts';
 export { concurrentHistories } from './archive/history.ts';
 export { withKeys, type Timeline } from './archive/timeline.ts';
@@ -7,11 +6,9 @@ export { bootstrapMarker } from './bootstrap-markers.ts';
 export { choose, loadCatalog, type Catalog, type Choice } from './catalog.ts';
 export type { Destination } from './destinations/destination.ts';
 export { openDestination } from './destinations/open-destination.ts';
+export { kitDestination } from './destinations/urls.ts';
 export { keyIdsOf, readKeyFile, type SealingKey } from './encryption.ts';
 export { BackupError, isBackupError } from './errors.ts';
-export { exportLines } from './export.ts';
-export { kitCluster, kitDestination } from './kit-cluster.ts';
-export { localCluster } from './local-cluster.ts';
 export { startedAtMs, type Manifest } from './manifest.ts';
 export { isOwnedBy, ownerText, type Owner } from './owner.ts';
 export { coverageOf, keyUsage, type Coverage } from './archive/coverage.ts';
@@ -27,7 +24,7 @@ export { readSnapshot } from './read-backup.ts';
 export type { Retention } from './retention.ts';
 export { run } from './run.ts';
 export { importSnapshot, save } from './save.ts';
-export { openClient, surveyMembers } from './source.ts';
+export { surveyMembers } from './source.ts';
 export { kubernetesStatus, statusFile } from './status.ts';
 export { withTemporaryDirectory } from './temporary-directory.ts';
 export { withTemporaryMember } from './temporary-member.ts';

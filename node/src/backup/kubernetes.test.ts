@@ -5,7 +5,8 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { KubernetesApi, parseKitFile, type KitFile } from '../kubernetes/index.ts';
 import { FakeApi } from '../kubernetes/testing/fake-api.ts';
-import { kitCluster, kitDestination } from './kit-cluster.ts';
+import { kitCluster } from '../connect/kit-cluster.ts';
+import { kitDestination } from './destinations/urls.ts';
 import { kubernetesStatus, statusAfter } from './status.ts';
 import { VERIFIED, manifestAt } from './testing/manifests.ts';
 

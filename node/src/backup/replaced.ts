@@ -4,7 +4,7 @@
 import { formatId, isEtcdError } from '../base/index.ts';
 import type { Client } from '../client/index.ts';
 import { loadArchive } from './archive/catalog.ts';
-import { isRestored } from './archive/record.ts';
+import { isRestored } from '../client/archive-summary.ts';
 import { acceptanceOf, loadCatalog } from './catalog.ts';
 import type { Destination } from './destinations/destination.ts';
 import { isBackupError } from './errors.ts';

@@ -3,7 +3,7 @@ import { createReadStream } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { formatId, messageOf } from '../base/index.ts';
 import type { Client } from '../client/index.ts';
-import type { ClusterAccess } from './access.ts';
+import { openClient, type ClusterAccess } from '../connect/access.ts';
 import { renewMarkers } from './bootstrap-markers.ts';
 import type { Destination } from './destinations/destination.ts';
 import { seal, type SealingKey } from './encryption.ts';
@@ -21,7 +21,6 @@ import { pinnedSnapshot, type PinnedSnapshot } from './snapshot-stream.ts';
 import {
   chooseMember,
   contentMark,
-  openClient,
   surveyMembers,
   withProgress,
   type SourceMember,

@@ -1,7 +1,7 @@
 // Selects the member to take a snapshot from, and fingerprints its content.
 import { formatId, messageOf } from '../base/index.ts';
-import { Client, type StatusResult } from '../client/index.ts';
-import type { ClusterAccess } from './access.ts';
+import type { Client, StatusResult } from '../client/index.ts';
+import type { ClusterAccess } from '../connect/access.ts';
 import { BackupError } from './errors.ts';
 import type { ContentMark } from './manifest.ts';
 import { isStalled } from './stalled-source.ts';
@@ -18,14 +18,6 @@ export interface SourceMember {
   readonly status: StatusResult;
   /** Set by `withProgress`. */
   readonly isStalled?: boolean;
-}
-
-export function openClient(access: ClusterAccess): Client {
-  return new Client({
-    endpoints: access.endpoints,
-    ...access.login,
-    ...(access.tls === undefined ? {} : { tls: access.tls.client }),
-  });
 }
 
 /**

@@ -4,7 +4,7 @@ import { open } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import { lineOf } from './export.ts';
+import { lineOf } from '../client/export.ts';
 import { chooseMember, type SourceMember } from './source.ts';
 import { statusAfter, statusFile } from './status.ts';
 import { VERIFIED, manifestAt } from './testing/manifests.ts';

@@ -2,14 +2,14 @@
 // the source's.
 import { formatId, messageOf } from '../base/index.ts';
 import { isEtcdError } from '../client/index.ts';
-import type { ClusterAccess } from './access.ts';
+import { openClient, type ClusterAccess } from '../connect/access.ts';
 import { updateManifest } from './catalog.ts';
 import type { Destination } from './destinations/destination.ts';
 import type { SealingKey } from './encryption.ts';
 import { BackupError, isBackupError } from './errors.ts';
 import { isHashConclusive, type ContentMark, type Manifest, type Verified } from './manifest.ts';
 import { readSnapshot } from './read-backup.ts';
-import { contentMark, openClient, stalledLast, surveyMembers, withProgress } from './source.ts';
+import { contentMark, stalledLast, surveyMembers, withProgress } from './source.ts';
 import { withTemporaryMember, type TemporaryMember } from './temporary-member.ts';
 
 export interface VerifyOptions {

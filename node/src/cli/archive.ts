@@ -3,12 +3,11 @@ import {
   kubernetesStatus,
   loadCatalog,
   membersByRecency,
-  openClient,
   openDestination,
   runArchiver,
   takeBaseBackup,
-  type ClusterAccess,
 } from '../backup/index.ts';
+import { openClient, type ClusterAccess } from '../connect/access.ts';
 import { printable } from '../base/index.ts';
 import { Client } from '../client/index.ts';
 import { archiveSummary } from '../client/archive-summary.ts';

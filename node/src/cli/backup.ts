@@ -2,12 +2,10 @@
 import { createWriteStream } from 'node:fs';
 import { once } from 'node:events';
 import {
-  exportLines,
   kitDestination,
   kubernetesStatus,
   loadArchive,
   loadCatalog,
-  openClient,
   openDestination,
   choose,
   importSnapshot,
@@ -23,7 +21,9 @@ import {
   type Destination,
   type Manifest,
 } from '../backup/index.ts';
-import { nodeBackup } from '../backup/control-plane/settings.ts';
+import { exportLines } from '../client/export.ts';
+import { openClient } from '../connect/access.ts';
+import { nodeBackup } from '../kubeadm/backup-settings.ts';
 import { sizeText } from '../base/index.ts';
 import type { KitFile } from '../kubernetes/index.ts';
 import { SOURCE_CLUSTER, archiveSource, sourceOwnerOf } from './backup/archive-flags.ts';

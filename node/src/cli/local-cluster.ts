@@ -1,8 +1,8 @@
 // In the directory of a local cluster, commands without --endpoints connect to that cluster.
 // Elsewhere, they connect to the member of a control plane node, if there is one.
-import { localCluster } from '../backup/local-cluster.ts';
+import { localCluster } from '../connect/local-cluster.ts';
 import { workingDirectory } from '../platform/process/invocation.ts';
-import { nodeDefaults } from './control-plane/defaults.ts';
+import { nodeDefaults } from './kubeadm/defaults.ts';
 import type { Flags } from '../command-line/flags.ts';
 
 /**

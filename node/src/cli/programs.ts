@@ -21,9 +21,9 @@ interface Group {
 
 /** On a control plane node, `status` shows the member that kubeadm runs. */
 async function status(): Promise<Program> {
-  const { kubeadmMember } = await import('../backup/control-plane/member.ts');
+  const { kubeadmMember } = await import('../kubeadm/member.ts');
   if (kubeadmMember() === undefined) return local();
-  return (await import('./control-plane/status.ts')).NODE_STATUS;
+  return (await import('./kubeadm/status.ts')).NODE_STATUS;
 }
 
 const GROUPS: readonly Group[] = [
@@ -134,7 +134,7 @@ const GROUPS: readonly Group[] = [
       {
         name: 'recover-node',
         summary: 'Rejoin or restore the member of a control plane node that has lost its data',
-        load: async () => (await import('./control-plane/recover-node.ts')).RECOVER_NODE,
+        load: async () => (await import('./kubeadm/recover-node.ts')).RECOVER_NODE,
       },
       {
         name: 'reconcile',
@@ -149,7 +149,7 @@ const GROUPS: readonly Group[] = [
       {
         name: 'backup-agent',
         summary: 'Back up the member of a control plane node (run by a static pod)',
-        load: async () => (await import('./control-plane/backup-agent.ts')).BACKUP_AGENT,
+        load: async () => (await import('./kubeadm/backup-agent.ts')).BACKUP_AGENT,
       },
     ],
   },

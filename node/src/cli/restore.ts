@@ -22,7 +22,7 @@ import { watchedDestination } from './backup/watched-destination.ts';
 import { rejectFlags } from '../command-line/arguments.ts';
 import type { Program } from '../command-line/commands.ts';
 import { boolFlag, intFlag, textFlag, type FlagSpec, type Flags } from '../command-line/flags.ts';
-import { restoreDefaults } from './control-plane/defaults.ts';
+import { restoreDefaults } from './kubeadm/defaults.ts';
 import { POLICY_FLAGS, checkUndo, modeOf, targetOf } from './restore/target.ts';
 import { printOutcome, terminalOperator } from './restore/terminal.ts';
 

@@ -8,6 +8,11 @@ export const ARCHIVER_SILENCE_MS = 6 * 60_000;
 /** Starts an archiver's error if the archive itself works. */
 export const REPLACED = 'this cluster started empty, and lacks the data of ';
 
+/** Each revision takes a log entry, so only a restored cluster has more revisions than entries. */
+export function isRestored({ revision, index }: { revision: number; index: number }): boolean {
+  return revision > index;
+}
+
 export function archiveSummary(status: Omit<ArchiveStatus, 'header'>): string {
   const { archivedMs, lagMs, sinceReportMs, timeline, error } = status;
   const lag = lagMs === 0 ? 'up to date' : `${ageText(lagMs, 'short')} behind`;

@@ -1,5 +1,5 @@
 // Exports or deletes the keys that are selected in the tree.
-import { lineOf } from '../backup/export.ts';
+import { lineOf } from '../client/export.ts';
 import { compare, op, type Client, type KeyValue } from '../client/index.ts';
 import { prefixEnd } from '../client/keys.ts';
 import type { ClusterReads, View } from './cluster-reads.ts';

@@ -5,7 +5,7 @@ import { pipeline } from 'node:stream/promises';
 import { messageOf } from '../base/index.ts';
 import { TlsContext } from '../client/tls-credentials.ts';
 import { readText, requestTo, responseTo, type HttpOptions } from '../platform/http.ts';
-import type { ClusterAccess } from '../backup/access.ts';
+import type { ClusterAccess } from '../connect/access.ts';
 import { BackupError } from '../backup/errors.ts';
 
 const REQUEST_TIMEOUT_MS = 5_000;

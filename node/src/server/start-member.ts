@@ -26,7 +26,9 @@ import {
 } from '../config/index.ts';
 import type { BootstrapPlan } from './data-dir/bootstrap-plan.ts';
 import { registerDataCheckMetrics } from '../integrity/index.ts';
-import { configOnNode } from './data-dir/kubeadm-node.ts';
+import { membersFromJson } from '../apply/index.ts';
+import { findData } from './data-dir/found-data.ts';
+import { configOnNode } from '../kubeadm/startup.ts';
 import { LeaseForwarder } from './peer-api/lease-forwarder.ts';
 import { BackgroundTasks, taskObservers } from './background/background-tasks.ts';
 import { Member } from './member/member.ts';
@@ -291,7 +293,15 @@ async function openComponents(args: StartArgs): Promise<Components> {
   const metrics = new Metrics(config.metrics);
   const forUsage = usageObservers(world, config.usageDepth);
   const { data, lock } = await openMemberData({
-    config: await configOnNode({ config, world, logger, calls, startup: args.startup, end }),
+    config: await configOnNode({
+      config,
+      world,
+      logger,
+      startup: args.startup,
+      end,
+      findData: () => findData(world, dataPaths(config), logger),
+      membersAt: async (url) => membersFromJson((await calls.get(url, '/members')).body),
+    }),
     world,
     logger,
     end,

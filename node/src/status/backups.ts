@@ -1,12 +1,10 @@
 // Collects and diagnoses the state of scheduled backups.
 import { existsSync } from 'node:fs';
-import { isRestored } from '../backup/archive/record.ts';
-import type { KubeadmMember } from '../backup/control-plane/member.ts';
-import { assertMounted, isOnNodeDisk } from '../backup/control-plane/mount.ts';
-import { nodeBackup } from '../backup/control-plane/settings.ts';
-import type { BackupStatus } from '../backup/status.ts';
-import { messageOf } from '../base/index.ts';
-import { REPLACED } from '../client/archive-summary.ts';
+import { REPLACED, isRestored } from '../client/archive-summary.ts';
+import type { KubeadmMember } from '../kubeadm/member.ts';
+import { isOnNodeDisk, mountProblem } from '../kubeadm/mount.ts';
+import { nodeBackup } from '../kubeadm/backup-settings.ts';
+import type { BackupStatus } from '../wire/backup-status.ts';
 import { readTextFileSync } from '../platform/user-files.ts';
 import { stateFinding, type Finding } from './finding.ts';
 import type { BackupObservation, NodeObservation, Observation } from './observation.ts';
@@ -41,7 +39,7 @@ export async function observeNode({ files }: KubeadmMember): Promise<NodeObserva
     isContinuous: node.isContinuous,
     isRecorded: existsSync(files.record),
     isOnNodeDisk: await isOnNodeDisk(node),
-    mountError: await assertMounted(node.destination).then(() => undefined, messageOf),
+    mountError: await mountProblem(node.destination),
   };
 }
 

@@ -1,7 +1,7 @@
 // Collects status, membership, alarms, hashes and server certificates for `binnacle doctor`. It is
 // read-only.
 import { connect } from 'node:tls';
-import type { KubeadmMember } from '../backup/control-plane/member.ts';
+import type { KubeadmMember } from '../kubeadm/member.ts';
 import { isEtcdError } from '../base/index.ts';
 import type { Client, Member, TlsOptions } from '../client/index.ts';
 import { plainMessageOf } from '../client/plain-message.ts';

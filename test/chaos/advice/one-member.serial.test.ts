@@ -13,7 +13,7 @@ test('every state has a test', () => {
     .map((name) => readFileSync(join(directory, name)))
     .join();
   const tested = [...text.matchAll(/\.sees\(\s*'([\w-]+)'/g)].map(([, state]) => state);
-  // That one needs the nodes of test/integration/control-plane/lost-data.integration.test.ts.
+  // That one needs the nodes of test/integration/kubeadm/lost-data.integration.test.ts.
   expect(Object.keys(STATES).filter((state) => !tested.includes(state))).toEqual(['data-lost']);
 });
 

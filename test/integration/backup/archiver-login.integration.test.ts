@@ -1,11 +1,8 @@
 // Declared clients in password mode: a login appears in the archiver's pod, and then authentication is enabled.
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import {
-  openDestination,
-  runArchiver,
-  type ClusterAccess,
-} from '../../../node/src/backup/index.ts';
+import { openDestination, runArchiver } from '../../../node/src/backup/index.ts';
+import type { ClusterAccess } from '../../../node/src/connect/access.ts';
 import { Client } from '../../../node/src/client/index.ts';
 import { startCluster } from '../support/cluster.ts';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';

@@ -4,8 +4,9 @@ import { X509Certificate } from 'node:crypto';
 import { cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { openDestination, save, type ClusterAccess } from '../../../node/src/backup/index.ts';
-import { kitCluster } from '../../../node/src/backup/kit-cluster.ts';
+import { openDestination, save } from '../../../node/src/backup/index.ts';
+import type { ClusterAccess } from '../../../node/src/connect/access.ts';
+import { kitCluster } from '../../../node/src/connect/kit-cluster.ts';
 import {
   CONFIG_MAPS,
   PODS,

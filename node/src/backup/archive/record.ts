@@ -1,5 +1,6 @@
 // A timeline's record: whose history it is, and why it began. Each base backup holds a copy, because a lifecycle rule expires
 // the object long before the timeline ends.
+import { isRestored } from '../../client/archive-summary.ts';
 import type { Destination } from '../destinations/destination.ts';
 import { BackupError } from '../errors.ts';
 import type { Manifest } from '../manifest.ts';
@@ -51,11 +52,6 @@ export function recordFromBases(
   const reason =
     previous === undefined ? 'first' : isRestored(archive.start) ? 'diverged' : 'unrelated';
   return { format: 1, id, cluster, reason, previous: previous?.id ?? null, start: archive.start };
-}
-
-/** Each revision takes a log entry, so only a restored cluster has more revisions than entries. */
-export function isRestored({ revision, index }: Pick<Point, 'revision' | 'index'>): boolean {
-  return revision > index;
 }
 
 export function isBaseOf(

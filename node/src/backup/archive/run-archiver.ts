@@ -2,18 +2,12 @@
 import { formatId, messageOf } from '../../base/index.ts';
 import type { Client } from '../../client/index.ts';
 import { realWorld } from '../../platform/index.ts';
-import type { ClusterAccess } from '../access.ts';
+import { openClient, type ClusterAccess } from '../../connect/access.ts';
 import type { Destination } from '../destinations/destination.ts';
 import type { SealingKey } from '../encryption.ts';
 import { serviceOf } from '../destinations/urls.ts';
 import { save } from '../save.ts';
-import {
-  openClient,
-  stalledLast,
-  surveyMembers,
-  withProgress,
-  type SourceMember,
-} from '../source.ts';
+import { stalledLast, surveyMembers, withProgress, type SourceMember } from '../source.ts';
 import { recordVerified, type StatusSink } from '../status.ts';
 import { verify } from '../verify.ts';
 import { Archiver } from './archiver.ts';

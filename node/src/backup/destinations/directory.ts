@@ -17,8 +17,8 @@ import { join } from 'node:path';
 import { codeOf } from '../../base/index.ts';
 import { syncDirectory } from '../../platform/real-disk.ts';
 import { isArchiveObject } from '../archive/names.ts';
-import { assertMounted } from '../control-plane/mount.ts';
-import { nodeBackup } from '../control-plane/settings.ts';
+import { mountProblem } from '../../kubeadm/mount.ts';
+import { nodeBackup } from '../../kubeadm/backup-settings.ts';
 import type { Destination, Listing } from './destination.ts';
 import { directoryListing } from './directory-listing.ts';
 import { BackupError } from '../errors.ts';
@@ -46,7 +46,8 @@ export class DirectoryDestination implements Destination {
   }
 
   async prepare(): Promise<void> {
-    if (this.node !== undefined) await assertMounted(this.directory, this.node);
+    const problem = this.node && (await mountProblem(this.directory, this.node));
+    if (problem !== undefined) throw new BackupError('Destination', problem);
     await this.attempt('create', () =>
       mkdir(this.directory, { recursive: true, mode: DIRECTORY_MODE }),
     );

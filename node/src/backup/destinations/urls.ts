@@ -1,5 +1,10 @@
 // Parses and formats the URLs of destinations. No SDK is loaded for that.
-import type { AzureContainer, GcsBucket, KitDestination } from '../../kubernetes/index.ts';
+import type {
+  AzureContainer,
+  GcsBucket,
+  KitBackup,
+  KitDestination,
+} from '../../kubernetes/index.ts';
 import { BackupError } from '../errors.ts';
 import { s3UrlOf } from './s3-url.ts';
 
@@ -23,6 +28,11 @@ export function urlOf(place: KitDestination): string {
   const { endpoint } = place;
   const query = endpoint === '' ? '' : `?${new URLSearchParams({ endpoint }).toString()}`;
   return `${SERVICES[place.kind]}${root}${prefix === '' ? '' : `/${prefix}`}${query}`;
+}
+
+/** Returns the URL of the destination configured in kit.json. */
+export function kitDestination({ destination }: Pick<KitBackup, 'destination'>): string {
+  return urlOf(destination);
 }
 
 /** The prefix has no leading or trailing slashes. @throws BackupError Destination */

@@ -2,17 +2,18 @@
 // file, the local cluster in the working directory, and the static pods of a control plane node.
 import { URL_FORMS } from '../../backup/destinations/urls.ts';
 import {
-  kitCluster,
   kitDestination,
-  localCluster,
   readKeyFile,
   type Choice,
-  type ClusterAccess,
   type Owner,
   type Retention,
   type SealingKey,
 } from '../../backup/index.ts';
-import { nodeBackup, nodeDestination } from '../../backup/control-plane/settings.ts';
+import { localCluster } from '../../connect/local-cluster.ts';
+import { kitCluster } from '../../connect/kit-cluster.ts';
+import type { ClusterAccess } from '../../connect/access.ts';
+import { nodeBackup } from '../../kubeadm/backup-settings.ts';
+import { nodeCluster, nodeDestination } from '../kubeadm/defaults.ts';
 import { readKitFile, type KitFile } from '../../kubernetes/index.ts';
 import { backupSelector } from '../../command-line/arguments.ts';
 import { UsageError } from '../../command-line/errors.ts';
@@ -26,7 +27,6 @@ import {
   type Flags,
 } from '../../command-line/flags.ts';
 import { LOGIN_FLAGS, loginOf } from '../../command-line/login.ts';
-import { nodeCluster } from '../control-plane/defaults.ts';
 import { workingDirectory } from '../../platform/process/invocation.ts';
 import { timeOf } from './time.ts';
 

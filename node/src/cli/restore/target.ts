@@ -1,6 +1,6 @@
 // Reads the target of a restore from its flags: the running cluster, new data directories, or selected keys.
 import { join } from 'node:path';
-import type { ClusterAccess } from '../../backup/index.ts';
+import type { ClusterAccess } from '../../connect/access.ts';
 import type { KitFile } from '../../kubernetes/index.ts';
 import {
   CONFLICT_POLICIES,

@@ -2,7 +2,8 @@
 // backup is restored over it through the peer port, and the other pods join afterwards. No client ever sees an empty cluster.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { PeerPort } from '../peer-port.ts';
-import { isOwnedBy, type ClusterAccess, type Manifest } from '../../backup/index.ts';
+import { isOwnedBy, type Manifest } from '../../backup/index.ts';
+import type { ClusterAccess } from '../../connect/access.ts';
 import type { RestorePlan } from './plan.ts';
 import { messageOf } from '../../base/index.ts';
 import {

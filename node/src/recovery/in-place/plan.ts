@@ -1,12 +1,12 @@
 // Plans an in-place restore: the participating members, the current state and what would be lost.
 import { formatId, messageOf } from '../../base/index.ts';
-import type { ClusterAccess } from '../../backup/access.ts';
+import { openClient, type ClusterAccess } from '../../connect/access.ts';
 import { BackupError } from '../../backup/errors.ts';
 import type { Manifest } from '../../backup/manifest.ts';
 import { isOwnedBy } from '../../backup/owner.ts';
 import { isEtcdError } from '../../client/index.ts';
 import { PeerPort, type Survey } from '../peer-port.ts';
-import { openClient, surveyMembers } from '../../backup/source.ts';
+import { surveyMembers } from '../../backup/source.ts';
 
 export interface Participant {
   readonly name: string;

@@ -5,7 +5,7 @@ import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { formatId, isEtcdError, messageOf } from '../../base/index.ts';
 import { commitStaged } from '../../server/index.ts';
-import type { ClusterAccess } from '../../backup/access.ts';
+import { openClient, type ClusterAccess } from '../../connect/access.ts';
 import type { Destination } from '../../backup/destinations/destination.ts';
 import type { SealingKey } from '../../backup/encryption.ts';
 import { BackupError, isBackupError } from '../../backup/errors.ts';
@@ -14,7 +14,7 @@ import { slowReadMs, type Staged, type Survey } from '../peer-port.ts';
 import type { SnapshotFile } from '../point-in-time/restored-state.ts';
 import type { Participant, RestorePlan } from './plan.ts';
 import { saveForSafety } from './safety-backup.ts';
-import { openClient, surveyMembers } from '../../backup/source.ts';
+import { surveyMembers } from '../../backup/source.ts';
 
 const COMMIT_TIMEOUT_MS = 30_000;
 const COMMIT_PAUSE_MS = 250;

@@ -1,7 +1,7 @@
 // Selects the backup that undoes the last in-place restore. Each restore gives the cluster a new ID, which its safety backup
 // records, so neither newer backups, nor restores that failed, nor other clusters of the same name can be mistaken for it.
 import { formatId } from '../../base/index.ts';
-import type { ClusterAccess } from '../../backup/access.ts';
+import { openClient, type ClusterAccess } from '../../connect/access.ts';
 import type { ArchiveCatalog } from '../../backup/archive/catalog.ts';
 import type { Catalog } from '../../backup/catalog.ts';
 import { BackupError } from '../../backup/errors.ts';
@@ -10,7 +10,7 @@ import { isOwnedBy, ownerText, type Owner } from '../../backup/owner.ts';
 import type { ArchiveSource } from '../../backup/archive/ranges.ts';
 import { findRestorePoint, type RestorePoint } from './restore-point.ts';
 import { SAFETY_REASON } from '../in-place/safety-backup.ts';
-import { openClient, surveyMembers } from '../../backup/source.ts';
+import { surveyMembers } from '../../backup/source.ts';
 
 /** Changes nothing. @throws BackupError NotFound, Damaged, Source */
 export async function findUndoPoint(

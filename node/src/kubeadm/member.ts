@@ -2,9 +2,8 @@
 import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { messageOf } from '../../base/index.ts';
-import { nodeFiles, type NodeFiles } from '../../kubernetes/node-files.ts';
-import { BackupError } from '../errors.ts';
+import { messageOf } from '../base/index.ts';
+import { nodeFiles, type NodeFiles } from './node-files.ts';
 import { hasLocalCluster, nodePaths, podFlags, type PodFlags } from './pod-flags.ts';
 
 interface CertificateFiles {
@@ -62,7 +61,7 @@ export function kubeadmMember(paths = nodePaths()): KubeadmMember | undefined {
 /**
  * This member alone, in the format of --initial-cluster. Without the manifest, the peer certificate
  * has both parts: kubeadm issues it to the node's name, with the advertised address first.
- * @throws BackupError Source
+ * @throws Error if neither is readable
  */
 export function soleMember({ flags, peer }: KubeadmMember): string {
   const [name, urls] = [flags.get('name'), flags.get('initial-advertise-peer-urls')];
@@ -75,8 +74,7 @@ export function soleMember({ flags, peer }: KubeadmMember): string {
     const host = address.includes(':') ? `[${address}]` : address;
     return `${node}=${new URL(`https://${host}:2380`).origin}`;
   } catch (error) {
-    throw new BackupError(
-      'Source',
+    throw new Error(
       `cannot read this member's name and peer URL from ${peer.certFile}: ${messageOf(error)}. Set --initial-cluster NAME=URL to the values in etcd.yaml`,
       { cause: error },
     );

@@ -1,7 +1,7 @@
 // `binnacle backup-agent`: the command of the backup static pod.
-import { runAgent } from '../../backup/control-plane/agent.ts';
-import { kubeadmMember } from '../../backup/control-plane/member.ts';
-import { STATUS_FILE } from '../../backup/control-plane/settings.ts';
+import { runAgent } from './agent/agent.ts';
+import { kubeadmMember } from '../../kubeadm/member.ts';
+import { STATUS_FILE } from '../../kubeadm/backup-settings.ts';
 import { parseSchedule } from '../../backup/schedule.ts';
 import { printable } from '../../base/index.ts';
 import { RETENTION_FLAGS, destinationOf } from '../backup/settings.ts';

@@ -1,13 +1,13 @@
 // `binnacle recover-node`: recovers a control plane node that has lost its data directory.
-import { kubeadmMember } from '../../backup/control-plane/member.ts';
-import { assertMounted } from '../../backup/control-plane/mount.ts';
-import { nodeBackup } from '../../backup/control-plane/settings.ts';
+import { kubeadmMember } from '../../kubeadm/member.ts';
+import { mountProblem } from '../../kubeadm/mount.ts';
+import { nodeBackup } from '../../kubeadm/backup-settings.ts';
 import { exactly, type Program } from '../../command-line/commands.ts';
 import { boolFlag, type Flags } from '../../command-line/flags.ts';
 import { LOGIN_FLAGS, loginOf } from '../../command-line/login.ts';
 import { note } from '../../command-line/progress.ts';
 import { runRestore } from '../../recovery/bootstrap-from/run-restore.ts';
-import { recoverNode } from '../../recovery/kubeadm-node.ts';
+import { recoverNode } from './recovery.ts';
 import { readStates } from '../../client/member-pages.ts';
 import { RESTORE_FLAGS } from '../restore.ts';
 
@@ -53,7 +53,8 @@ async function run(args: readonly string[], flags: Flags): Promise<void> {
     requiresRestore: given.length > 0,
     statesOf: (url) => readStates(url, member.client, TIMEOUT_MS),
     async restoreInto(dataDir) {
-      await assertMounted(flags.text('from') || (nodeBackup()?.destination ?? ''));
+      const problem = await mountProblem(flags.text('from') || (nodeBackup()?.destination ?? ''));
+      if (problem !== undefined) throw new Error(problem);
       await runRestore({
         command: [process.execPath, ...process.execArgv, process.argv[1] ?? ''],
         flags: [`--data-dir=${dataDir}`, ...given.map((name) => `--${name}=${flags.text(name)}`)],

@@ -3,26 +3,25 @@
 import { existsSync, watchFile } from 'node:fs';
 import { cp, open, readdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { formatId, pause, type Logger, type World } from '../../base/index.ts';
-import { membersFromJson } from '../../apply/index.ts';
-import {
-  areSameUrls,
-  dataPaths,
-  parseInitialCluster,
-  type ServerConfig,
-} from '../../config/index.ts';
-import { nodeFiles, readNodeRecord, type NodeFiles } from '../../kubernetes/node-files.ts';
-import type { PeerGet } from './bootstrap-plan.ts';
-import { findData } from './found-data.ts';
+import { formatId, pause, type Logger, type World } from '../base/index.ts';
+import { areSameUrls, dataPaths, parseInitialCluster, type ServerConfig } from '../config/index.ts';
+import { nodeFiles, readNodeRecord, type NodeFiles } from './node-files.ts';
 
 const POLL_MS = 1_000;
 const POLLS_PER_LOG = 10;
+
+interface ListedMember {
+  readonly id: bigint;
+  readonly name: string;
+  readonly peerUrls: readonly string[];
+}
 
 export interface NodeDeps {
   readonly config: ServerConfig;
   readonly world: World;
   readonly logger: Logger;
-  readonly calls: { readonly get: PeerGet };
+  readonly findData: () => Promise<'none' | 'unbegun' | 'database' | 'data'>;
+  readonly membersAt: (peerUrl: string) => Promise<readonly ListedMember[]>;
   readonly startup: { isDataLost: boolean };
   /** `onRestore` restarts the process. */
   readonly end: { readonly onRestore?: () => void };
@@ -30,11 +29,11 @@ export interface NodeDeps {
 
 /** Resolves when the member may start, with the settings to start it with. */
 export async function configOnNode(deps: NodeDeps): Promise<ServerConfig> {
-  const { config, world, logger, end } = deps;
+  const { config, end } = deps;
   const files = nodeFiles(config.clientTls.trustedCaFile);
   if (files === undefined || isSecondStore(config, files)) return config;
   // Opening the data reports any damage.
-  const found = await findData(world, dataPaths(config), logger).catch(() => 'data');
+  const found = await deps.findData().catch(() => 'data');
   const joining = found === 'none' || found === 'unbegun' ? await recovered(deps, files) : {};
   const isForced = found === 'data' && existsSync(files.forceNewCluster);
   for (const path of [files.restored, files.forceNewCluster].filter(existsSync))
@@ -85,11 +84,8 @@ async function recovered(deps: NodeDeps, files: NodeFiles): Promise<Partial<Serv
 }
 
 /** The peer's members in the format of --initial-cluster, if this one was added and has never started. */
-async function invitationFrom({ config, calls }: NodeDeps, url: string) {
-  const members = await calls
-    .get(url, '/members')
-    .then(({ body }) => membersFromJson(body))
-    .catch(() => []);
+async function invitationFrom({ config, membersAt }: NodeDeps, url: string) {
+  const members = await membersAt(url).catch(() => []);
   const own = members.find(({ peerUrls }) => areSameUrls(peerUrls, config.advertisePeerUrls));
   if (own?.name !== '') return undefined;
   return members

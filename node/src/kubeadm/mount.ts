@@ -2,9 +2,8 @@
 // first uses it, and requires that mark from then on.
 import { mkdir, readFile, readdir, stat, writeFile } from 'node:fs/promises';
 import { dirname, isAbsolute, join, resolve } from 'node:path';
-import { codeOf } from '../../base/index.ts';
-import { BackupError } from '../errors.ts';
-import { nodeBackup, type NodeBackup } from './settings.ts';
+import { codeOf } from '../base/index.ts';
+import { nodeBackup, type NodeBackup } from './backup-settings.ts';
 
 const MARK = 'binnacle-destination';
 
@@ -24,15 +23,15 @@ export async function markDestination(node: NodeBackup, hadBackups: boolean): Pr
   await writeFile(claimOf(node), resolve(destination), { flush: true });
 }
 
-/** Checks only the node's own destination. @throws BackupError Destination */
-export async function assertMounted(directory: string, node = nodeBackup()): Promise<void> {
-  if (node === undefined || resolve(directory) !== resolve(node.destination)) return;
+/** Undefined if the directory is mounted, or is not the node's own destination. */
+export async function mountProblem(
+  directory: string,
+  node = nodeBackup(),
+): Promise<string | undefined> {
+  if (node === undefined || resolve(directory) !== resolve(node.destination)) return undefined;
   const mark = join(directory, MARK);
-  if ((await stat(mark).catch(codeOf)) !== 'ENOENT' || !(await isClaimed(node))) return;
-  throw new BackupError(
-    'Destination',
-    `the backup directory ${directory} is not mounted, or was emptied: ${MARK} is missing. Mount it, or run \`touch ${mark}\` to use the directory as it is`,
-  );
+  if ((await stat(mark).catch(codeOf)) !== 'ENOENT' || !(await isClaimed(node))) return undefined;
+  return `the backup directory ${directory} is not mounted, or was emptied: ${MARK} is missing. Mount it, or run \`touch ${mark}\` to use the directory as it is`;
 }
 
 /** Such backups are lost together with the node. */

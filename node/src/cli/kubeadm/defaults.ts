@@ -1,12 +1,10 @@
 // On a control plane node and in its pods, commands need no flags to reach the member that kubeadm runs.
 import { randomUUID } from 'node:crypto';
-import type { ClusterAccess } from '../../backup/access.ts';
-import {
-  kubeadmMember,
-  soleMember,
-  type KubeadmMember,
-} from '../../backup/control-plane/member.ts';
-import { nodeBackup } from '../../backup/control-plane/settings.ts';
+import { CREDENTIALS_FILE_VARIABLES } from '../../backup/destinations/credential-variables.ts';
+import { serviceOf } from '../../backup/destinations/urls.ts';
+import type { ClusterAccess } from '../../connect/access.ts';
+import { kubeadmMember, soleMember, type KubeadmMember } from '../../kubeadm/member.ts';
+import { nodeBackup } from '../../kubeadm/backup-settings.ts';
 import type { Flags } from '../../command-line/flags.ts';
 import { note } from '../../command-line/progress.ts';
 
@@ -57,4 +55,13 @@ export async function restoreDefaults(flags: Flags): Promise<Defaults> {
   );
   // With kubeadm's token, the first node would get its old cluster ID again, and former peers could connect to it.
   return { 'initial-cluster': sole, 'initial-cluster-token': `restored-${randomUUID()}` };
+}
+
+/** The node's destination. Also points its SDK at the node's credentials, unless the user has set others. */
+export function nodeDestination(environment = process.env): string | undefined {
+  const { destination, credentialsFile } = nodeBackup() ?? {};
+  // With a directory as the destination, the file serves commands that are given an S3 URL.
+  const variable = CREDENTIALS_FILE_VARIABLES[serviceOf(destination ?? '') ?? 's3'];
+  if (credentialsFile !== undefined) environment[variable] ??= credentialsFile;
+  return destination;
 }

@@ -1,6 +1,6 @@
-// `binnacle backup export`: writes keys as NDJSON, one key per line.
+// Writes keys as NDJSON, one key per line, for `binnacle backup export` and the console.
 import { printable, textFromUtf8 } from '../base/index.ts';
-import type { Client, KeyValue } from '../client/index.ts';
+import type { Client, KeyValue } from './index.ts';
 
 export interface ExportOptions {
   /** 0 means the current revision. */

@@ -2,9 +2,6 @@
 // every command on the node uses the same destination and key.
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { CREDENTIALS_FILE_VARIABLES } from '../destinations/credential-variables.ts';
-import { serviceOf } from '../destinations/urls.ts';
-import type { Retention } from '../retention.ts';
 import { hasLocalCluster, nodePaths, podFlags } from './pod-flags.ts';
 
 export const BACKUP_POD = 'binnacle-backup';
@@ -18,7 +15,7 @@ export interface NodeBackup {
   readonly destination: string;
   readonly clusterName: string;
   readonly keyFile: string | undefined;
-  readonly retention: Retention;
+  readonly retention: { readonly count: number; readonly days: number };
   readonly isContinuous: boolean;
   readonly statusFile: string;
   /** Undefined if there is no such file. */
@@ -40,13 +37,4 @@ export function nodeBackup(paths = nodePaths()): NodeBackup | undefined {
     statusFile: flags.get('status-file') ?? STATUS_FILE,
     credentialsFile: existsSync(credentialsFile) ? credentialsFile : undefined,
   };
-}
-
-/** The node's destination. Also points its SDK at the node's credentials, unless the user has set others. */
-export function nodeDestination(environment = process.env): string | undefined {
-  const { destination, credentialsFile } = nodeBackup() ?? {};
-  // With a directory as the destination, the file serves commands that are given an S3 URL.
-  const variable = CREDENTIALS_FILE_VARIABLES[serviceOf(destination ?? '') ?? 's3'];
-  if (credentialsFile !== undefined) environment[variable] ??= credentialsFile;
-  return destination;
 }

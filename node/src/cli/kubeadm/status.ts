@@ -1,5 +1,5 @@
 // `binnacle status` on a control plane node: the members, the archive and the last backup.
-import { openClient } from '../../backup/index.ts';
+import { openClient } from '../../connect/access.ts';
 import { formatId, printableLines, sizeText } from '../../base/index.ts';
 import { archiveSummary } from '../../client/archive-summary.ts';
 import { diagnose } from '../../status/diagnose.ts';

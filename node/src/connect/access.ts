@@ -1,6 +1,5 @@
-// Connection settings for the cluster that a backup or restore works on.
-import type { Login, TlsOptions } from '../client/index.ts';
-import type { Owner } from './owner.ts';
+// Connection settings for the cluster that a command or a job works on.
+import { Client, type Login, type TlsOptions } from '../client/index.ts';
 
 /** Certificate files for the client and peer ports. */
 export interface ClusterTls {
@@ -9,9 +8,11 @@ export interface ClusterTls {
   readonly peer: TlsOptions | undefined;
 }
 
-export interface ClusterAccess extends Owner {
-  /** Recorded in the manifest. Operators type it to confirm an in-place restore. */
+export interface ClusterAccess {
+  /** Recorded in the manifests of backups. Operators type it to confirm an in-place restore. */
   readonly name: string;
+  /** Set on Kubernetes. */
+  readonly namespace?: string | undefined;
   readonly endpoints: readonly string[];
   readonly tls: ClusterTls | undefined;
   /**
@@ -26,4 +27,12 @@ export interface ClusterAccess extends Owner {
   /** The directory with clients.json, if the kit or the local supervisor manages the cluster. */
   readonly stateDir?: string;
   readonly kind: 'endpoints' | 'local' | 'kubernetes';
+}
+
+export function openClient(access: ClusterAccess): Client {
+  return new Client({
+    endpoints: access.endpoints,
+    ...access.login,
+    ...(access.tls === undefined ? {} : { tls: access.tls.client }),
+  });
 }

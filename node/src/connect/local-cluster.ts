@@ -6,7 +6,6 @@ import { join } from 'node:path';
 import { codeOf, messageOf } from '../base/index.ts';
 import { readLogin } from '../kubernetes/login-secret.ts';
 import type { ClusterAccess } from './access.ts';
-import { BackupError } from './errors.ts';
 
 interface LocalState {
   readonly name: string;
@@ -21,7 +20,7 @@ interface LocalState {
 }
 
 /**
- * Returns undefined if the directory has no cluster. @throws BackupError Source if the state file
+ * Returns undefined if the directory has no cluster. @throws Error if the state file
  * is corrupt
  */
 export async function localCluster(directory: string): Promise<ClusterAccess | undefined> {
@@ -32,7 +31,7 @@ export async function localCluster(directory: string): Promise<ClusterAccess | u
     text = await readFile(file, 'utf8');
   } catch (error) {
     if (['ENOENT', 'ENOTDIR'].includes(codeOf(error) ?? '')) return undefined;
-    throw new BackupError('Source', `cannot read ${file}: ${messageOf(error)}`, { cause: error });
+    throw new Error(`cannot read ${file}: ${messageOf(error)}`, { cause: error });
   }
   const state = parse(text, file);
   const isSecure = state.tls === 'mutual';
@@ -63,6 +62,6 @@ function parse(text: string, file: string): LocalState {
     if (state.members.length > 0 && typeof state.host === 'string') return state;
     throw new Error('it lists no members');
   } catch (error) {
-    throw new BackupError('Source', `${file} is corrupt: ${messageOf(error)}`, { cause: error });
+    throw new Error(`${file} is corrupt: ${messageOf(error)}`, { cause: error });
   }
 }

@@ -1,7 +1,7 @@
 // Reads the command line of a static pod: on the node from its manifest, and in the pod from process 1.
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { workingDirectory } from '../../platform/process/invocation.ts';
+import { workingDirectory } from '../platform/process/invocation.ts';
 
 export type PodFlags = ReadonlyMap<string, string>;
 

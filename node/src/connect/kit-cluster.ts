@@ -3,18 +3,10 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { codeOf, messageOf } from '../base/index.ts';
 import type { TlsOptions } from '../client/index.ts';
-import {
-  CLIENT_PORT,
-  podHosts,
-  serviceHost,
-  type KitBackup,
-  type KitFile,
-} from '../kubernetes/index.ts';
+import { CLIENT_PORT, podHosts, serviceHost, type KitFile } from '../kubernetes/index.ts';
 import { POLICY_FILE, readTlsPolicies } from '../config/tls-policy.ts';
 import { readLogin } from '../kubernetes/login-secret.ts';
 import type { ClusterAccess } from './access.ts';
-import { BackupError } from './errors.ts';
-import { urlOf } from './destinations/urls.ts';
 
 const CLIENT_DIR = '/etc/binnacle/client';
 const TLS_DIR = '/etc/binnacle/tls';
@@ -49,18 +41,13 @@ export function kitCluster(
   };
 }
 
-/** Returns the URL of the destination configured in kit.json. */
-export function kitDestination({ destination }: Pick<KitBackup, 'destination'>): string {
-  return urlOf(destination);
-}
-
 function advertisesTls({ tls }: KitFile, tlsDir: string): boolean {
   try {
     return readTlsPolicies(tlsDir)[0].advertise === 'https';
   } catch (error) {
     if (codeOf(error) === 'ENOENT') return tls.mode !== 'plain';
     const message = `cannot read the TLS policy ${join(tlsDir, POLICY_FILE)}: ${messageOf(error)}`;
-    throw new BackupError('Source', message, { cause: error });
+    throw new Error(message, { cause: error });
   }
 }
 
@@ -71,8 +58,7 @@ function filesIn(directory: string): TlsOptions {
     join(directory, 'tls.key'),
   ];
   if (!existsSync(caFile)) {
-    throw new BackupError(
-      'Source',
+    throw new Error(
       `the cluster requires TLS, but ${caFile} does not exist: check that the client Secret is mounted`,
     );
   }

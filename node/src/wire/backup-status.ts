@@ -1,0 +1,30 @@
+// The JSON status that a backup job writes, and that `status` and `doctor` read.
+
+/** Times are ISO 8601, or null if the event has not happened yet. */
+export interface BackupStatus {
+  readonly version: 1;
+  readonly lastRunAt: string;
+  readonly lastSuccessAt: string | null;
+  /** When the newest verified backup was taken, not when it was verified. */
+  readonly lastVerifiedAt: string | null;
+  readonly lastVerified: null | {
+    readonly name: string;
+    readonly savedAt: string;
+    readonly verifiedAt: string;
+    readonly revision: number;
+    readonly keys: number;
+    readonly bytes: number;
+    readonly verificationMs: number;
+  };
+  /** '' if the last run succeeded. */
+  readonly lastError: string;
+  readonly lastErrorAt: string | null;
+  /** A problem in the last run that did not prevent the backup, or ''. */
+  readonly lastWarning: string;
+  /** The last backup of an earlier cluster, whose data this one lacks. */
+  readonly replaces?: string | undefined;
+  /** Number of this cluster's complete backups at the destination. */
+  readonly backups: number;
+  readonly verifiedBackups: number;
+  readonly destination: string;
+}
