@@ -76,8 +76,8 @@ test('a member and its threads load only the code that they run', () => {
   for (const text of texts.values()) {
     // A CommonJS package that is loaded lazily would be in a file without named exports, which esbuild does not warn of.
     expect(text).not.toMatch(/^export default require_/m);
-    // The local start needs the sources, and is not there.
-    expect(text).not.toContain('infra/local/');
+    // The image has neither the local supervisor nor the kubectl plugin.
+    expect(text).not.toMatch(/^\/\/ node\/src\/(local|kubectl|cluster-config)\//m);
   }
 });
 

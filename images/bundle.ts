@@ -16,6 +16,8 @@ import {
   CONSOLE_PAGE,
   CTL_COMMAND,
   ENTRY,
+  LOCAL_COMMANDS,
+  LOCAL_COMMANDS_OF_IMAGE,
   PASSWORD_THREAD,
   PROJECT,
 } from './paths.ts';
@@ -84,24 +86,29 @@ const OPTIONS = {
 interface Target {
   readonly entry: string;
   readonly interpreter: readonly string[];
+  readonly plugins: readonly Plugin[];
 }
 
 const TARGETS = {
-  image: { entry: ENTRY, interpreter: [INTERPRETER] },
+  image: {
+    entry: ENTRY,
+    interpreter: [INTERPRETER],
+    plugins: [redirect(LOCAL_COMMANDS, { path: LOCAL_COMMANDS_OF_IMAGE })],
+  },
   /** No interpreter line, because node/bin/binnacle chooses the Node.js binary. */
-  package: { entry: COMMAND_LINE, interpreter: [] },
+  package: { entry: COMMAND_LINE, interpreter: [], plugins: [] },
 } satisfies Record<string, Target>;
 
 /** @throws Problem if bundling fails */
 export async function bundle(target: keyof typeof TARGETS = 'image'): Promise<Bundle> {
-  const { entry, interpreter } = TARGETS[target];
+  const { entry, interpreter, plugins } = TARGETS[target];
   const page = consolePage();
   const built = await Promise.all([
     build({
       ...OPTIONS,
       entryPoints: { binnacle: entry },
       banner: { js: [...interpreter, REQUIRE].join('\n') },
-      plugins: [redirect(CTL_COMMAND, { path: `./${CTL_PROGRAM}`, external: true })],
+      plugins: [...plugins, redirect(CTL_COMMAND, { path: `./${CTL_PROGRAM}`, external: true })],
     }),
     build({
       ...OPTIONS,

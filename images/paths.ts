@@ -10,7 +10,9 @@ export const SOURCES = at('./binnacle');
 export const ETCD_SOURCES = at('./etcd');
 export const ENTRY = at('./binnacle/entry.ts');
 export const PASSWORD_THREAD = at('../node/src/platform/crypto/password-thread.ts');
-export const COMMAND_LINE = at('../node/main/binnacle.ts');
+export const COMMAND_LINE = at('../node/src/cli/main.ts');
+export const LOCAL_COMMANDS = at('../node/src/cli/local-commands.ts');
+export const LOCAL_COMMANDS_OF_IMAGE = at('./binnacle/local-commands.ts');
 export const CTL_COMMAND = at('../node/src/cli/ctl-command.ts');
 /** Sources of the `binnacle console` page. */
 export const CONSOLE_PAGE = at('../node/src/console/page');

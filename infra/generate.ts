@@ -5,8 +5,10 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { generatedFiles } from './chart/generated.ts';
 import { ARGS, argsText } from './components/args-text.ts';
-import { VERSION } from './config.ts';
+import { VERSION } from '../node/src/cluster-config/index.ts';
 import { EVENTS_PAGE, eventsPage } from './reference/events-page.ts';
+import { referencePages } from '../node/reference/command-pages.ts';
+import { KIT_REFERENCE } from './kit/arguments.ts';
 
 const chart = fileURLToPath(new URL('../helm/binnacle/', import.meta.url));
 const readme = readFileSync(join(chart, 'README.md'), 'utf8');
@@ -14,6 +16,8 @@ for (const [path, text] of Object.entries(generatedFiles(readme)))
   writeFileSync(join(chart, path), text);
 writeFileSync(ARGS, await argsText());
 writeFileSync(EVENTS_PAGE, eventsPage());
+for (const [path, text] of Object.entries(await referencePages(KIT_REFERENCE)))
+  writeFileSync(new URL(`../${path}`, import.meta.url), text);
 
 // `pulumi package add` reads the version from this manifest.
 const manifest = new URL('package.json', import.meta.url);

@@ -3,8 +3,13 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { checkKubernetesConfig, clusterSchema, warningsOf, VERSION } from '../config.ts';
-import { problemsOf } from '../config/problems.ts';
+import {
+  checkKubernetesConfig,
+  clusterSchema,
+  warningsOf,
+  VERSION,
+} from '../../node/src/cluster-config/index.ts';
+import { problemsOf } from '../../node/src/cluster-config/problems.ts';
 import type { KubernetesObject } from '../objects/index.ts';
 import { imageOf } from '../objects/names.ts';
 import { chartDefaults, generatedFiles } from './generated.ts';

@@ -1,6 +1,13 @@
-// Standard Helm chart values, in addition to the keys in infra/config.ts.
+// Standard Helm chart values, in addition to the keys in node/src/cluster-config/index.ts.
 import { z } from 'zod';
-import { domain, labels, objectName, section, text, verbatim } from '../config/fields.ts';
+import {
+  domain,
+  labels,
+  objectName,
+  section,
+  text,
+  verbatim,
+} from '../../node/src/cluster-config/fields.ts';
 
 const globals = z
   .looseObject({

@@ -1,7 +1,7 @@
 // The chart files that are generated from the sources in infra/.
-import { clusterSchema, VERSION } from '../config.ts';
-import { OWN_FLAGS, OWN_PREFIXES } from '../config/checks.ts';
-import { OTHER_CHARTS } from '../config/other-charts.ts';
+import { clusterSchema, VERSION } from '../../node/src/cluster-config/index.ts';
+import { OWN_FLAGS, OWN_PREFIXES } from '../../node/src/cluster-config/checks.ts';
+import { OTHER_CHARTS } from '../../node/src/cluster-config/other-charts.ts';
 import { alertsIn } from '../objects/alerts.ts';
 import { dashboard } from '../objects/dashboard.ts';
 import { canonicalJson } from '../objects/kit-json.ts';

@@ -4,7 +4,7 @@ import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { VERSION } from '../config.ts';
+import { VERSION } from '../../node/src/cluster-config/index.ts';
 import type { KubernetesObject } from '../objects/index.ts';
 import { CHART, helm, needsHelm, objectsIn } from './testing/helm.ts';
 

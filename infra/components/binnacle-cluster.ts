@@ -2,7 +2,7 @@
 import k8s from '@pulumi/kubernetes';
 import * as pulumi from '@pulumi/pulumi';
 import { CLIENT_PORT, podHosts, serviceHost } from '../../node/src/kubernetes/addresses.ts';
-import { warningsOf } from '../config.ts';
+import { warningsOf } from '../../node/src/cluster-config/index.ts';
 import { memberAccess } from '../objects/access.ts';
 import { disruptionBudget } from '../objects/disruption.ts';
 import type { Kit } from '../objects/index.ts';

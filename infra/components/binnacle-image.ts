@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import * as pulumi from '@pulumi/pulumi';
 import { Problem } from '../../images/problem.ts';
-import { image as imageShape } from '../config/pods.ts';
+import { image as imageShape } from '../../node/src/cluster-config/pods.ts';
 import { BEGINS_WITH_REGISTRY, repositoryOf } from '../objects/names.ts';
 import { BuiltImage, LoadedImage } from './docker-cli.ts';
 import { dockerImage, dockerSdk, needsDockerProvider } from './docker-provider.ts';

@@ -1,7 +1,7 @@
 import * as pulumi from '@pulumi/pulumi';
 import { describe, expect, it } from 'vitest';
 import { configurations } from '../chart/testing/matrix.ts';
-import { clusterSchema } from '../config.ts';
+import { clusterSchema } from '../../node/src/cluster-config/index.ts';
 import { kitObjects } from '../objects/index.ts';
 import { STORAGE_LABEL } from './existing.ts';
 import { JOB_ANNOTATION } from './job-name.ts';

@@ -2,7 +2,7 @@
 // cluster's name and namespace, and its volumes. It uses only Pulumi's state, so it works in a preview.
 import type k8s from '@pulumi/kubernetes';
 import * as pulumi from '@pulumi/pulumi';
-import { volumesProblem } from '../config/store.ts';
+import { volumesProblem } from '../../node/src/cluster-config/store.ts';
 import type { Manifest } from '../objects/index.ts';
 import { knownValue } from './known-value.ts';
 import type { Settings } from './settings.ts';

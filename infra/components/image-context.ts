@@ -9,7 +9,7 @@ import { architectureIn, ownArchitecture, type Architecture } from '../../images
 import { writeContext, type ImageContents } from '../../images/context.ts';
 import { Problem } from '../../images/problem.ts';
 import { revisionOf } from '../../images/source.ts';
-import { VERSION } from '../config/version.ts';
+import { VERSION } from '../../node/src/cluster-config/version.ts';
 
 /** The clone or the installed package. This file and each bundle of it are two levels down. */
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));

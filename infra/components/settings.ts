@@ -1,9 +1,9 @@
 // Connects a component's arguments, which may contain Outputs, to the pure builders in infra/objects.
 import * as pulumi from '@pulumi/pulumi';
 import type { z } from 'zod';
-import { checkKubernetesConfig, type ClusterConfig } from '../config.ts';
-import { problemsOf } from '../config/problems.ts';
-import { clusterShape } from '../config/shape.ts';
+import { checkKubernetesConfig, type ClusterConfig } from '../../node/src/cluster-config/index.ts';
+import { problemsOf } from '../../node/src/cluster-config/problems.ts';
+import { clusterShape } from '../../node/src/cluster-config/shape.ts';
 import type { Kit, Manifest } from '../objects/index.ts';
 import type { ClusterArgs } from './args.ts';
 import { stopDeployment } from './stop.ts';

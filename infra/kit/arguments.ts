@@ -1,16 +1,20 @@
 // Command-line parsing for `npm run kit`.
 import { basename, extname } from 'node:path';
-import { backupSelector, rejectFlags } from '../../node/src/command-line/arguments.ts';
+import { rejectFlags } from '../../node/src/command-line/arguments.ts';
 import { UsageError } from '../../node/src/command-line/errors.ts';
-import {
-  boolFlag,
-  textFlag,
-  type FlagSpec,
-  type Flags,
-} from '../../node/src/command-line/flags.ts';
-import { KEY_FLAGS, TIMELINE, backupCommandsOf, givenFlags } from './backup-commands.ts';
+import { textFlag, type FlagSpec, type Flags } from '../../node/src/command-line/flags.ts';
+import { TIMELINE, backupCommandsOf } from '../../node/src/kubectl/backup-commands.ts';
 import type { Command, Program } from '../../node/src/command-line/program.ts';
-import type { Task } from './task.ts';
+import type { Task } from '../../node/src/kubectl/task.ts';
+import {
+  LEAF_ONLY,
+  RESTORE_FLAGS,
+  RESTORE_OPTIONS,
+  SELECTORS,
+  UNDO,
+  restoreArguments,
+  type RestoreArguments,
+} from '../../node/src/kubectl/change-flags.ts';
 
 const TARGETS = ['local', 'kind', 'kubernetes'] as const;
 export type Target = (typeof TARGETS)[number];
@@ -48,62 +52,6 @@ const EXAMPLES: Readonly<Record<CommandName, readonly string[]>> = {
 
 const PARAMETERS: Partial<Record<string, string>> = { scale: 'N', restore: '[NAME]' };
 
-/** Flags of commands that make changes. */
-const CONFIRM_FLAGS: readonly FlagSpec[] = [
-  boolFlag('plan', 'Print the plan and exit without making changes.'),
-  { ...boolFlag('yes', 'Skip the confirmation prompt.'), short: 'y' },
-];
-
-const SELECTORS = ['backup', 'time', 'revision'] as const;
-
-/** Forwarded to `binnacle restore`. */
-const RESTORE_OPTIONS: readonly FlagSpec[] = [
-  boolFlag(
-    'allow-absent',
-    'Restore without the members that are down; they rejoin when they return.',
-  ),
-  boolFlag('no-safety-backup', 'Do not back up the current state before a restore.'),
-  boolFlag('allow-unverified', 'Also consider backups that were never verified.'),
-  textFlag('from', '', 'Restore from this directory or bucket URL instead of backup.destination.'),
-  textFlag(
-    'source-cluster',
-    '',
-    'NAMESPACE/NAME of the cluster whose backups to restore. Defaults to this cluster.',
-  ),
-  ...KEY_FLAGS,
-  textFlag(
-    'on-conflict',
-    '',
-    'For keys that changed after the restore point: keep, overwrite or exact.',
-  ),
-  textFlag('expired-leases', '', 'For keys whose lease has expired: regrant, skip or detach.'),
-];
-
-const UNDO = boolFlag(
-  'undo',
-  'Undo the last restore of the whole cluster, by restoring its safety backup.',
-);
-
-export const LEAF_ONLY = boolFlag('leaf-only', 'Rotate the leaf certificates and keep the CA.');
-
-export const RESTORE_FLAGS: readonly FlagSpec[] = [
-  ...CONFIRM_FLAGS,
-  textFlag('backup', '', 'Name of the backup to restore. Defaults to the newest verified backup.'),
-  textFlag(
-    'time',
-    '',
-    'Restore the state at this time (RFC 3339 with a zone); without an archive, the last backup before it.',
-  ),
-  textFlag(
-    'revision',
-    '',
-    'Restore the state at this revision; without an archive, the last backup before it.',
-  ),
-  UNDO,
-  TIMELINE,
-  ...RESTORE_OPTIONS,
-];
-
 const FLAGS: readonly FlagSpec[] = [
   {
     ...textFlag(
@@ -139,16 +87,6 @@ const FLAGS: readonly FlagSpec[] = [
   ...RESTORE_FLAGS,
   LEAF_ONLY,
 ];
-
-/** Which backup to restore, and how. */
-export interface RestoreArguments {
-  readonly isPlanOnly: boolean;
-  readonly isConfirmed: boolean;
-  /** The `binnacle restore` flags that select a backup. */
-  readonly choice: readonly string[];
-  /** Other `binnacle restore` flags. */
-  readonly options: readonly string[];
-}
 
 export interface Arguments extends RestoreArguments {
   readonly command: CommandName;
@@ -197,6 +135,11 @@ export function kitProgram(run: (args: Arguments) => Promise<number>): Program {
   };
 }
 
+/** The commands and flags, for the reference page. */
+export const KIT_REFERENCE = kitProgram(() =>
+  Promise.reject(new Error('the reference does not run commands')),
+);
+
 /** @param own flags of `restore` that the command takes too */
 function argumentsOf(
   command: CommandName,
@@ -235,23 +178,6 @@ function argumentsOf(
     stack: flags.text('stack') || stackFor(target, config),
     isLeafOnly: flags.bool(LEAF_ONLY.name),
     members: command === 'scale' ? membersOf(words) : 0,
-  };
-}
-
-/** @throws UsageError if more than one backup selector is given */
-export function restoreArguments(args: readonly string[], flags: Flags): RestoreArguments {
-  const selector = backupSelector(args, flags, SELECTORS);
-  if (selector !== undefined && flags.bool(UNDO.name))
-    throw new UsageError('use only one of --undo, NAME, --backup, --time and --revision');
-  const flag = selector?.flag === 'backup' ? 'name' : selector?.flag;
-  return {
-    choice: [
-      ...(selector === undefined ? [] : [`--${flag}`, selector.value]),
-      ...givenFlags(flags, [UNDO, TIMELINE]),
-    ],
-    options: givenFlags(flags, RESTORE_OPTIONS),
-    isPlanOnly: flags.bool('plan'),
-    isConfirmed: flags.bool('yes'),
   };
 }
 

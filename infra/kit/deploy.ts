@@ -3,11 +3,11 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { warningsOf } from '../config.ts';
-import { clientEntries } from '../config/clients.ts';
-import { quotaSteps } from '../config/sizing.ts';
-import { Problem } from '../local/problem.ts';
-import { paint } from '../local/table.ts';
+import { warningsOf } from '../../node/src/cluster-config/index.ts';
+import { clientEntries } from '../../node/src/cluster-config/clients.ts';
+import { quotaSteps } from '../../node/src/cluster-config/sizing.ts';
+import { Problem } from '../../node/src/command-line/problem.ts';
+import { paint } from '../../node/src/command-line/paint.ts';
 import { kitFileOf } from '../objects/kit-json.ts';
 import type { Arguments } from './arguments.ts';
 import { ENGINES, EXIT_MISSING, deploymentOf, kitOf, wantedFile } from './deployment.ts';
@@ -15,13 +15,13 @@ import type { Deployment, Engine } from './engine.ts';
 import { follow, showingPodProblems } from './follow.ts';
 import { buildImage, loadImage, planImage } from './image.ts';
 import { stoppedNodesText } from './kind.ts';
-import type { Kubectl } from './kubectl.ts';
+import type { Kubectl } from '../../node/src/kubectl/kubectl.ts';
 import { deployedKitFile } from './live.ts';
 import { nextAfterUp } from './next.ts';
 import { missingFor, placeOf, prepare, type Place } from './place.ts';
 import { summarizeChange } from './plan.ts';
 import { planWarnings } from './plan-warnings.ts';
-import { confirmed, type Screen } from './screen.ts';
+import { confirmed, type Screen } from '../../node/src/kubectl/screen.ts';
 import type { SettingsFile, Settings } from './settings.ts';
 
 /** @returns the exit code */

@@ -2,8 +2,8 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { managesCa } from '../config/tls.ts';
-import { Problem } from '../local/problem.ts';
+import { managesCa } from '../../node/src/cluster-config/tls.ts';
+import { Problem } from '../../node/src/command-line/problem.ts';
 import { kitObjects, type Kit } from '../objects/index.ts';
 import { createSettingsFiles } from '../stack/templates.ts';
 import type { Arguments } from './arguments.ts';
@@ -12,7 +12,7 @@ import { FIELD_MANAGER, kubectlEngine } from './engine-kubectl.ts';
 import { pulumiEngine } from './engine-pulumi.ts';
 import { hasKind } from './kind.ts';
 import { kubectlOf, type Place } from './place.ts';
-import type { Screen } from './screen.ts';
+import type { Screen } from '../../node/src/kubectl/screen.ts';
 import { SettingsFile, type Settings } from './settings.ts';
 
 /** Exit code for when a required program is not installed. */

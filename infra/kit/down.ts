@@ -1,11 +1,11 @@
 // `down` on Kubernetes: preview the deletion, confirm and delete.
-import { paint } from '../local/table.ts';
+import { paint } from '../../node/src/command-line/paint.ts';
 import type { Arguments } from './arguments.ts';
 import { ENGINES, EXIT_MISSING, deploymentOf, wantedFile } from './deployment.ts';
 import { owned } from './live.ts';
 import { nextAfterDown } from './next.ts';
 import { placeOf } from './place.ts';
-import { confirmed, type Screen } from './screen.ts';
+import { confirmed, type Screen } from '../../node/src/kubectl/screen.ts';
 
 /** @returns the exit code */
 export async function takeDown(args: Arguments, screen: Screen): Promise<number> {

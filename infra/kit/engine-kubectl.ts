@@ -1,10 +1,10 @@
 // Deploys the same objects as Pulumi, in the same order, with server-side apply. It keeps no state:
 // obsolete objects are found by their labels.
-import { Problem } from '../local/problem.ts';
+import { Problem } from '../../node/src/command-line/problem.ts';
 import type { KubernetesObject } from '../objects/index.ts';
 import type { Engine } from './engine.ts';
-import { isInstalled, listOf, type Kubectl } from './kubectl.ts';
-import { keepFixed, keyOfObject, owned, existingObjects, obsolete } from './live.ts';
+import { isInstalled, type Kubectl } from '../../node/src/kubectl/kubectl.ts';
+import { keepFixed, keyOfObject, owned, existingObjects, obsolete, listOf } from './live.ts';
 
 export const FIELD_MANAGER = 'binnacle-kit';
 const AS_APPLIED = ['--server-side', '--force-conflicts', `--field-manager=${FIELD_MANAGER}`];

@@ -3,7 +3,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { Deployment, Engine } from './engine.ts';
-import { isInstalled, runVisibly } from './kubectl.ts';
+import { isInstalled, runVisibly } from '../../node/src/kubectl/kubectl.ts';
 import { backendUrl, unlockStack } from './pulumi-login.ts';
 
 const PROGRAM = fileURLToPath(new URL('..', import.meta.url));

@@ -1,7 +1,7 @@
 // The interface of a deployment engine, which previews and applies changes to a cluster's objects.
 import type { KubernetesObject } from '../objects/index.ts';
 import type { Arguments } from './arguments.ts';
-import type { Kubectl } from './kubectl.ts';
+import type { Kubectl } from '../../node/src/kubectl/kubectl.ts';
 import type { Settings, SettingsFile } from './settings.ts';
 
 export interface Deployment {

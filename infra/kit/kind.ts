@@ -1,6 +1,6 @@
 // Manages the local kind cluster and its node containers.
-import { Problem } from '../local/problem.ts';
-import { finish, isInstalled, runVisibly } from './kubectl.ts';
+import { Problem } from '../../node/src/command-line/problem.ts';
+import { finish, isInstalled, runVisibly } from '../../node/src/kubectl/kubectl.ts';
 
 export const HOW_TO_GET_KIND =
   'kind is not on PATH; see kind.sigs.k8s.io/docs/user/quick-start to install it. It requires Docker or Podman.';

@@ -1,8 +1,8 @@
 // Compares the desired objects with those in the Kubernetes cluster.
 import type { KitFile } from '../../node/src/kubernetes/index.ts';
-import { Problem } from '../local/problem.ts';
+import { Problem } from '../../node/src/command-line/problem.ts';
 import type { JsonObject, KubernetesObject } from '../objects/index.ts';
-import { listOf, type Kubectl } from './kubectl.ts';
+import type { Kubectl } from '../../node/src/kubectl/kubectl.ts';
 
 /** Kinds that can be pruned. Claims are never pruned, because they hold data. */
 const REMOVABLE = [
@@ -108,3 +108,6 @@ export function keepFixed(
   const kept = (now['spec'] as JsonObject)[field];
   return { ...wanted, spec: { ...(wanted['spec'] as JsonObject), [field]: kept } };
 }
+
+export const listOf = (objects: readonly KubernetesObject[]): string =>
+  JSON.stringify({ apiVersion: 'v1', kind: 'List', items: objects });

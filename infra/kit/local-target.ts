@@ -3,14 +3,14 @@ import { spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { serviceOf } from '../../node/src/backup/destinations/urls.ts';
 import type { BackupLocation } from '../../node/src/recovery/bootstrap-from/source.ts';
-import { clusterSchema, type ClusterConfig } from '../config.ts';
-import { keyFlags, ownLocation } from '../local/backup-location.ts';
-import { CONFIG_NAME, parseLocalConfig } from '../local/config-watch.ts';
-import { Paths, SERVER } from '../local/paths.ts';
-import { Problem } from '../local/problem.ts';
+import { clusterSchema, type ClusterConfig } from '../../node/src/cluster-config/index.ts';
+import { keyFlags, ownLocation } from '../../node/src/local/backup-location.ts';
+import { CONFIG_NAME, parseLocalConfig } from '../../node/src/local/config-watch.ts';
+import { Paths, SERVER } from '../../node/src/local/paths.ts';
+import { Problem } from '../../node/src/command-line/problem.ts';
 import type { Arguments } from './arguments.ts';
 import { SettingsFile } from './settings.ts';
-import type { Screen } from './screen.ts';
+import type { Screen } from '../../node/src/kubectl/screen.ts';
 
 /** @returns the exit code */
 export async function runLocally(args: Arguments, screen: Screen): Promise<number> {

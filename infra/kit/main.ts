@@ -5,7 +5,7 @@ import { deploy } from './deploy.ts';
 import { settingsFile, withEngine } from './deployment.ts';
 import { runLocally } from './local-target.ts';
 import { requirePlace } from './place.ts';
-import { terminal } from './screen.ts';
+import { terminal } from '../../node/src/kubectl/screen.ts';
 import { takeDown } from './down.ts';
 import { makeBackup, restore, showStatus } from './operations.ts';
 

@@ -1,5 +1,5 @@
 // Suggests commands to run next.
-import { managesCa } from '../config/tls.ts';
+import { managesCa } from '../../node/src/cluster-config/tls.ts';
 import { stackFor, type Arguments } from './arguments.ts';
 import type { Settings } from './settings.ts';
 

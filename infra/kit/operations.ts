@@ -1,5 +1,5 @@
 // `status`, `backup` and `restore` for `npm run kit` on Kubernetes.
-import { Problem } from '../local/problem.ts';
+import { Problem } from '../../node/src/command-line/problem.ts';
 import { kitObjects } from '../objects/index.ts';
 import { namesOf } from '../objects/names.ts';
 import type { Arguments } from './arguments.ts';
@@ -9,11 +9,11 @@ import {
   runTask,
   showStatusOf,
   type Target,
-} from './cluster-operations.ts';
+} from '../../node/src/kubectl/cluster-operations.ts';
 import { settingsFile } from './deployment.ts';
-import { Kubectl, isInstalled } from './kubectl.ts';
+import { Kubectl, isInstalled } from '../../node/src/kubectl/kubectl.ts';
 import { kitCommand } from './next.ts';
-import type { Screen } from './screen.ts';
+import type { Screen } from '../../node/src/kubectl/screen.ts';
 import type { Settings } from './settings.ts';
 
 function connect(args: Arguments): { settings: Settings; target: Target } {

@@ -1,5 +1,5 @@
 // The Kubernetes cluster and namespace to deploy to. Either may have to be created first.
-import { Problem } from '../local/problem.ts';
+import { Problem } from '../../node/src/command-line/problem.ts';
 import { contextProblem } from '../stack/kubeconfig.ts';
 import type { Arguments } from './arguments.ts';
 import {
@@ -10,9 +10,9 @@ import {
   stoppedNodesText,
   type KindNode,
 } from './kind.ts';
-import { Kubectl, isInstalled } from './kubectl.ts';
+import { Kubectl, isInstalled } from '../../node/src/kubectl/kubectl.ts';
 import { kitCommand } from './next.ts';
-import type { Screen } from './screen.ts';
+import type { Screen } from '../../node/src/kubectl/screen.ts';
 import type { Settings } from './settings.ts';
 
 export interface Place {

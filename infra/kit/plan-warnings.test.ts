@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { clusterSchema, type ClusterConfigInput } from '../config.ts';
-import type { Kubectl } from './kubectl.ts';
+import { clusterSchema, type ClusterConfigInput } from '../../node/src/cluster-config/index.ts';
+import type { Kubectl } from '../../node/src/kubectl/kubectl.ts';
 import { planWarnings } from './plan-warnings.ts';
 
 const volumes = (storageClassName?: string) => ({

@@ -1,10 +1,10 @@
 // Warnings that a diff would not show: another cluster in the namespace, or a change that
 // Kubernetes cannot apply.
-import type { ClusterConfig } from '../config.ts';
-import { volumesProblem } from '../config/store.ts';
-import { Problem } from '../local/problem.ts';
-import type { Kubectl } from './kubectl.ts';
-import type { PrintedSet } from './objects.ts';
+import type { ClusterConfig } from '../../node/src/cluster-config/index.ts';
+import { volumesProblem } from '../../node/src/cluster-config/store.ts';
+import { Problem } from '../../node/src/command-line/problem.ts';
+import type { Kubectl } from '../../node/src/kubectl/kubectl.ts';
+import type { PrintedSet } from '../../node/src/kubectl/objects.ts';
 
 const MEMBERS = 'app.kubernetes.io/name=binnacle,app.kubernetes.io/component=member';
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { clusterSchema, type ClusterConfigInput } from '../config.ts';
+import { clusterSchema, type ClusterConfigInput } from '../../node/src/cluster-config/index.ts';
 import { kitFileOf } from '../objects/kit-json.ts';
 import { summarizeChange } from './plan.ts';
 

@@ -1,6 +1,6 @@
 // Reads the current progress of a deployment.
-import type { Kubectl } from './kubectl.ts';
-import { jobState, type Job, type PrintedSet } from './objects.ts';
+import type { Kubectl } from '../../node/src/kubectl/kubectl.ts';
+import { jobState, type Job, type PrintedSet } from '../../node/src/kubectl/objects.ts';
 
 export interface Progress {
   readonly text: string;

@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { createDecipheriv, pbkdf2Sync } from 'node:crypto';
 import { promptPassword } from '../../node/src/command-line/password.ts';
-import { Problem } from '../local/problem.ts';
+import { Problem } from '../../node/src/command-line/problem.ts';
 import type { SettingsFile } from './settings.ts';
 
 let whoami: { readonly status: number | null; readonly stdout: string } | undefined;

@@ -2,8 +2,8 @@
 // restricted by resource name where Kubernetes allows it.
 import { issuedSecretName, reissuedSecretName } from '../../node/src/kubernetes/kit-clients.ts';
 import { SPARE_ORDINAL, claimOfPod } from '../../node/src/kubernetes/volume-marks.ts';
-import { clientEntries, hasClients } from '../config/clients.ts';
-import { managesCa } from '../config/tls.ts';
+import { clientEntries, hasClients } from '../../node/src/cluster-config/clients.ts';
+import { managesCa } from '../../node/src/cluster-config/tls.ts';
 import { hasProvidedSecrets } from './kit-json.ts';
 import { metadataOf, namesOf, type Component } from './names.ts';
 import { rolloutGateName } from './stateful-set.ts';

@@ -3,7 +3,7 @@ import { X509Certificate } from 'node:crypto';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import { createAuthority, isDue } from '../../node/src/pki/index.ts';
-import { clusterSchema } from '../config.ts';
+import { clusterSchema } from '../../node/src/cluster-config/index.ts';
 import { alertsOf, ruleOf } from './alerts.ts';
 import { dashboard } from './dashboard.ts';
 import type { Kit } from './types.ts';

@@ -1,5 +1,5 @@
 // Prometheus alerts. Each has a runbook in docs/alerts. Metric names and labels follow etcd.
-import type { ClusterConfig } from '../config.ts';
+import type { ClusterConfig } from '../../node/src/cluster-config/index.ts';
 import type { AlertRule } from './manifest.ts';
 import type { Kit } from './types.ts';
 

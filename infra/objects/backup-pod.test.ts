@@ -1,5 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import { clusterSchema, quantityValue, warningsOf, type ClusterConfigInput } from '../config.ts';
+import {
+  clusterSchema,
+  quantityValue,
+  warningsOf,
+  type ClusterConfigInput,
+} from '../../node/src/cluster-config/index.ts';
 import { backupClaim, backupCronJob } from './jobs.ts';
 import { kitFileOf } from './kit-json.ts';
 import { archiveDeployment, bootstrapDeployment } from './recovery.ts';

@@ -1,7 +1,8 @@
 // The pod that reaches both the members and the backup destination: of backup Jobs, the archiver and the bootstrap Deployment.
 import { backupResources } from './backup-resources.ts';
 import { credentialsOf } from './cloud-credentials.ts';
-import { BACKUP_KEY_DIR, BACKUP_VOLUME_PATH, type DestinationConfig } from './kit-json.ts';
+import { BACKUP_KEY_DIR, BACKUP_VOLUME_PATH } from './kit-json.ts';
+import type { DestinationConfig } from '../../node/src/cluster-config/destination.ts';
 import { namesOf } from './names.ts';
 import {
   certificateSource,
@@ -15,11 +16,11 @@ import {
   podSpec,
   policySources,
   projected,
-  resourcesOf,
   SECRET_MODE,
   TLS_DIR,
-  withoutEmpty,
 } from './pods.ts';
+import { withoutEmpty } from '../../node/src/kubernetes/without-empty.ts';
+import { resourcesOf } from '../../node/src/cluster-config/sizing.ts';
 import type { PodSpec, Volume, VolumeMount } from './manifest.ts';
 import type { Kit } from './types.ts';
 

@@ -3,7 +3,7 @@
 import { peerNames, serverNames } from '../../node/src/kubernetes/addresses.ts';
 import { clientUser, issuedSecretName } from '../../node/src/kubernetes/kit-clients.ts';
 import { runTimeMetadata } from '../../node/src/kubernetes/run-time-objects.ts';
-import { clientEntries } from '../config/clients.ts';
+import { clientEntries } from '../../node/src/cluster-config/clients.ts';
 import { metadataOf, namesOf, releaseOf } from './names.ts';
 import type { CertificateSpec, IssuerSpec, Manifest } from './manifest.ts';
 import type { Kit } from './types.ts';

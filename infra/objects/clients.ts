@@ -1,10 +1,10 @@
 // Objects for declared clients. The Secrets themselves are written at run time, so that private keys
 // never enter a manifest.
 import { clientRoleName } from '../../node/src/kubernetes/kit-clients.ts';
-import type { ClusterConfig } from '../config.ts';
-import { clientEntries, hasClients, kitClientsOf } from '../config/clients.ts';
-import { hasStrictSpread } from '../config/pods.ts';
-import { followsIssuer } from '../config/tls.ts';
+import type { ClusterConfig } from '../../node/src/cluster-config/index.ts';
+import { clientEntries, hasClients, kitClientsOf } from '../../node/src/cluster-config/clients.ts';
+import { hasStrictSpread } from '../../node/src/cluster-config/pods.ts';
+import { followsIssuer } from '../../node/src/cluster-config/tls.ts';
 import { RBAC, rule, type Access } from './access.ts';
 import { reconcilePodSpec } from './jobs.ts';
 import { metadataOf, namesOf, releaseOf, selectorOf } from './names.ts';

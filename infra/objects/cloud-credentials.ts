@@ -1,6 +1,6 @@
 // How a backup pod gets the credentials of a destination: from a Secret, or from its workload identity.
-import type { ClusterConfig } from '../config.ts';
-import type { DestinationConfig } from './kit-json.ts';
+import type { ClusterConfig } from '../../node/src/cluster-config/index.ts';
+import type { DestinationConfig } from '../../node/src/cluster-config/destination.ts';
 import type { Container, EnvVar } from './manifest.ts';
 import { env } from './pods.ts';
 

@@ -1,6 +1,6 @@
 // All Kubernetes objects of a cluster as a list. Tests check that the Pulumi components and the chart create the same ones.
-import type { ClusterConfig } from '../config.ts';
-import { clientEntries } from '../config/clients.ts';
+import type { ClusterConfig } from '../../node/src/cluster-config/index.ts';
+import { clientEntries } from '../../node/src/cluster-config/clients.ts';
 import { backupAccess, memberAccess, reconcileAccess, type Access } from './access.ts';
 import {
   caCertificate,

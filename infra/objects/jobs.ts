@@ -13,10 +13,9 @@ import {
   kitVolume,
   mount,
   podSpec,
-  withoutEmpty,
-  resourcesOf,
 } from './pods.ts';
-import { quotaSteps } from '../config/sizing.ts';
+import { withoutEmpty } from '../../node/src/kubernetes/without-empty.ts';
+import { quotaSteps, resourcesOf } from '../../node/src/cluster-config/sizing.ts';
 import { memberTemplate } from './stateful-set.ts';
 import type { JobSpec, Manifest, Metadata, PodSpec, PodTemplate } from './manifest.ts';
 import type { Kit } from './types.ts';

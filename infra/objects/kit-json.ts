@@ -1,12 +1,13 @@
 // kit.json, the jobs' configuration file, and the hash that creates a new Job when it changes.
 import { createHash } from 'node:crypto';
 import type { KitBackup, KitBootstrap, KitFile, KitTls } from '../../node/src/kubernetes/index.ts';
-import type { ClusterConfig } from '../config.ts';
-import { hasClients, kitClientsOf } from '../config/clients.ts';
+import type { ClusterConfig } from '../../node/src/cluster-config/index.ts';
+import { hasClients, kitClientsOf } from '../../node/src/cluster-config/clients.ts';
 import { metadataOf, namesOf } from './names.ts';
-import { withoutEmpty } from './pods.ts';
+import { withoutEmpty } from '../../node/src/kubernetes/without-empty.ts';
 import type { Manifest } from './manifest.ts';
 import type { Kit } from './types.ts';
+import { destinationOf } from '../../node/src/cluster-config/destination.ts';
 
 export const BACKUP_VOLUME_PATH = '/backup';
 export const BACKUP_KEY_DIR = '/etc/binnacle/backup-key';
@@ -104,27 +105,6 @@ function bootstrapOf(kit: Kit): KitBootstrap {
     encryptionKeyFile: keyFileOf(encryption, BOOTSTRAP_KEY_DIR),
     allowUnverified: !backup.verify,
   };
-}
-
-export type DestinationConfig =
-  ClusterConfig['backup']['destination'] | ClusterConfig['bootstrap']['from']['destination'];
-
-/** @param cluster names the default prefix in a bucket @param volumePath where a volume is mounted */
-export function destinationOf(
-  destination: DestinationConfig,
-  cluster: string,
-  volumePath: string,
-): KitBackup['destination'] {
-  const { kind, path } = destination;
-  const placeOf = <T extends { prefix: string; credentialsSecret: string }>(settings: T) => {
-    const { credentialsSecret: _, ...place } = settings;
-    return { ...place, prefix: settings.prefix || `${cluster}/` };
-  };
-  if (kind === 'azure') return { kind, ...placeOf(destination.azure) };
-  if (kind === 'gcs') return { kind, ...placeOf(destination.gcs) };
-  if (kind === 's3')
-    return { kind, serverSideEncryption: 'none', kmsKeyId: '', ...placeOf(destination.s3) };
-  return { kind: 'volume', path: kind === 'directory' ? path : volumePath };
 }
 
 function keyFileOf(

@@ -1,5 +1,5 @@
 // Names and labels of a cluster's objects. Members, jobs and users look objects up by these names.
-import { VERSION } from '../config.ts';
+import { VERSION } from '../../node/src/cluster-config/index.ts';
 import { bootstrapName } from '../../node/src/kubernetes/bootstrap-deployment.ts';
 import type { Release } from '../../node/src/kubernetes/index.ts';
 import type { Metadata } from './manifest.ts';

@@ -1,6 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { parseKitFile } from '../../node/src/kubernetes/index.ts';
-import { clusterSchema, type ClusterConfigInput, VERSION } from '../config.ts';
+import {
+  clusterSchema,
+  type ClusterConfigInput,
+  VERSION,
+} from '../../node/src/cluster-config/index.ts';
 import { kitObjects, type JsonObject, type KubernetesObject } from './index.ts';
 import { canonicalJson } from './kit-json.ts';
 

@@ -7,7 +7,8 @@ import {
   ZONE_LABEL,
 } from '../../node/src/kubernetes/placement-labels.ts';
 import { selectorOf } from './names.ts';
-import { verbatim, withoutEmpty } from './pods.ts';
+import { verbatim } from './pods.ts';
+import { withoutEmpty } from '../../node/src/kubernetes/without-empty.ts';
 import type { PodSpec, SpreadConstraint } from './manifest.ts';
 import type { Kit } from './types.ts';
 

@@ -1,7 +1,11 @@
 // The rules that admission policies and autoscalers apply, checked on every pod of every configuration.
 import { expect, test } from 'vitest';
 import { configurations } from '../chart/testing/matrix.ts';
-import { clusterSchema, type ClusterConfig, type ClusterConfigInput } from '../config.ts';
+import {
+  clusterSchema,
+  type ClusterConfig,
+  type ClusterConfigInput,
+} from '../../node/src/cluster-config/index.ts';
 import { kitObjects, type Manifest } from './index.ts';
 import { imageCheckJob } from './jobs.ts';
 import type { PodTemplate } from './manifest.ts';

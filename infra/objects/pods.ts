@@ -1,9 +1,9 @@
 // The definition that every pod is built from: the restricted security profile, the image, probes,
 // priority and mounts.
 import { PROBE_PORT } from '../../node/src/kubernetes/addresses.ts';
-import { quantityValue, type ClusterConfig } from '../config.ts';
+import { quantityValue, type ClusterConfig } from '../../node/src/cluster-config/index.ts';
 import { imageOf, namesOf, podLabels, type Component } from './names.ts';
-import { DISK, databaseDisk, memberResources } from '../config/sizing.ts';
+import { DISK, databaseDisk, memberResources } from '../../node/src/cluster-config/sizing.ts';
 import type {
   Container,
   CronJobSpec,
@@ -20,6 +20,7 @@ import type {
   VolumeProjection,
 } from './manifest.ts';
 import type { Kit } from './types.ts';
+import { withoutEmpty } from '../../node/src/kubernetes/without-empty.ts';
 
 /** The image's user. */
 const USER_ID = 65_532;
@@ -29,21 +30,6 @@ export const SECRET_MODE = 0o440;
 export const KIT_DIR = '/etc/binnacle/kit';
 export const TLS_DIR = '/etc/binnacle/tls';
 export const POLICY_FILE = 'policy.json';
-
-type Present<T> = { [Key in keyof T]?: Exclude<T[Key], undefined> };
-
-/**
- * Omits undefined values and empty strings, lists and objects, which the API server would also
- * drop.
- */
-export function withoutEmpty<T extends object>(value: T): Present<T> {
-  const entries = Object.entries(value).filter(([, each]) => {
-    if (each === undefined || each === '') return false;
-    if (typeof each !== 'object' || each === null) return true;
-    return Object.keys(each).length > 0;
-  });
-  return Object.fromEntries(entries) as Present<T>;
-}
 
 /** Casts user-supplied objects, which the API server validates. */
 export const verbatim = <T>(objects: readonly object[]) => objects as readonly T[];
@@ -69,20 +55,6 @@ const POD_SECURITY: PodSecurityContext = {
 function podSecurity({ config }: Kit): PodSecurityContext {
   const isFixed = config.podSecurityContext.fixedUser && config.platform !== 'openshift';
   return { ...POD_SECURITY, ...(isFixed ? FIXED_USER : {}) };
-}
-
-/** A container's `resources` field, omitted if all quantities are empty. */
-export function resourcesOf({
-  requests,
-  limits,
-}: ClusterConfig['backup']['resources']): Pick<Container, 'resources'> {
-  const amounts = (of: typeof requests) =>
-    Object.fromEntries(
-      Object.entries(of).flatMap(([key, amount]) => (amount === '' ? [] : [[key, String(amount)]])),
-    );
-  return withoutEmpty({
-    resources: withoutEmpty({ requests: amounts(requests), limits: amounts(limits) }),
-  });
 }
 
 /**

@@ -2,7 +2,8 @@
 // not ready until the leader scales it to zero (node/src/pod/rollout/gate.ts).
 import { ROLLOUT_GATE } from '../../node/src/kubernetes/rollout-fields.ts';
 import { metadataOf, namesOf, selectorOf } from './names.ts';
-import { container, podSpec, podTemplate, resourcesOf } from './pods.ts';
+import { container, podSpec, podTemplate } from './pods.ts';
+import { resourcesOf } from '../../node/src/cluster-config/sizing.ts';
 import { rolloutGateName } from './stateful-set.ts';
 import type { Manifest, PodSpec } from './manifest.ts';
 import type { Kit } from './types.ts';

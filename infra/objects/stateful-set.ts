@@ -3,7 +3,7 @@
 import { OUTLIVES_RELEASE } from '../../node/src/kubernetes/run-time-objects.ts';
 import { HELD_PARTITION, ROLLOUT_GATE } from '../../node/src/kubernetes/rollout-fields.ts';
 import { STORAGE_GENERATION } from '../../node/src/kubernetes/volume-marks.ts';
-import { auditFlags, compactionFlags, quotaBytes } from '../config.ts';
+import { auditFlags, compactionFlags, quotaBytes } from '../../node/src/cluster-config/index.ts';
 import { AUDIT_POLICY, jobHash } from './kit-json.ts';
 import { CLIENT_PORT, PEER_PORT, PROBE_PORT } from '../../node/src/kubernetes/addresses.ts';
 import { metadataOf, namesOf, selectorOf } from './names.ts';
@@ -16,16 +16,15 @@ import {
   podSpec,
   podTemplate,
   policySources,
-  withoutEmpty,
   probe,
   projected,
-  resourcesOf,
   TLS_DIR,
   verbatim,
   withDisk,
 } from './pods.ts';
+import { withoutEmpty } from '../../node/src/kubernetes/without-empty.ts';
 import { memberPlacement } from './placement.ts';
-import { memberResources, quotaSteps } from '../config/sizing.ts';
+import { memberResources, quotaSteps, resourcesOf } from '../../node/src/cluster-config/sizing.ts';
 import type {
   ClaimTemplate,
   Container,

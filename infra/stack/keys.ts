@@ -3,11 +3,21 @@
 import { z } from 'zod';
 import { architectureIn } from '../../images/architecture.ts';
 import type { ClusterArgs } from '../components/args.ts';
-import { checkKubernetesConfig, type ClusterConfig } from '../config.ts';
-import { flag, objectName, section, text, wholeNumber } from '../config/fields.ts';
-import { image } from '../config/pods.ts';
-import { problemsOf, suggestion, type ConfigProblem } from '../config/problems.ts';
-import { clusterShape } from '../config/shape.ts';
+import { checkKubernetesConfig, type ClusterConfig } from '../../node/src/cluster-config/index.ts';
+import {
+  flag,
+  objectName,
+  section,
+  text,
+  wholeNumber,
+} from '../../node/src/cluster-config/fields.ts';
+import { image } from '../../node/src/cluster-config/pods.ts';
+import {
+  problemsOf,
+  suggestion,
+  type ConfigProblem,
+} from '../../node/src/cluster-config/problems.ts';
+import { clusterShape } from '../../node/src/cluster-config/shape.ts';
 
 const GENERATED_CONTEXT = 'image';
 

@@ -5,7 +5,7 @@ import { spawnSync } from 'node:child_process';
 import * as pulumi from '@pulumi/pulumi';
 import { architectureIn } from '../../images/architecture.ts';
 import type { ClusterArgs } from '../components/args.ts';
-import { clientEntries } from '../config/clients.ts';
+import { clientEntries } from '../../node/src/cluster-config/clients.ts';
 import type { StackSettings } from './keys.ts';
 import { kubeconfigFiles } from './kubeconfig.ts';
 

@@ -9,9 +9,9 @@ import {
   type WorkloadEvent,
 } from '../../node/src/kubernetes/index.ts';
 import { isNodeProject } from '../components/docker-provider.ts';
-import { Kubectl } from '../kit/kubectl.ts';
-import { selectorOf } from '../kit/member-pod.ts';
-import { podProblemPrinter, readable } from '../kit/pod-watch.ts';
+import { Kubectl } from '../../node/src/kubectl/kubectl.ts';
+import { selectorOf } from '../../node/src/kubectl/member-pod.ts';
+import { podProblemPrinter, readable } from '../../node/src/kubectl/pod-watch.ts';
 import type { StackSettings } from './keys.ts';
 import { concerns, currentStep, isPermanent, jobOf, runningJobs, type Observed } from './steps.ts';
 

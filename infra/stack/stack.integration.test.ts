@@ -11,9 +11,9 @@ import {
   type CaptureOptions,
   type Registration,
 } from '../components/testing/capture.ts';
-import { VERSION } from '../config.ts';
+import { VERSION } from '../../node/src/cluster-config/index.ts';
 import { deploy } from './program.ts';
-import { clusterShape } from '../config/shape.ts';
+import { clusterShape } from '../../node/src/cluster-config/shape.ts';
 
 const file = (name: string): string =>
   fs.readFileSync(new URL(`../${name}`, import.meta.url), 'utf8');

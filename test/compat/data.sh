@@ -17,7 +17,9 @@ cluster() {
   echo "== the cluster of npm start: three members, mutual TLS, users"
   mkdir site && cd site && sites+=("$PWD") && checkout "$old"
   local port; port=$(ports 30)
-  released_node -e 'import(process.argv[1]).then((m) => process.stdout.write(m.CLUSTER_TEMPLATE))' "$old/infra/config-file.ts" |
+  local template=$old/node/src/cluster-config/file.ts
+  [ -e "$template" ] || template=$old/infra/config-file.ts # before 0.5.0
+  released_node -e 'import(process.argv[1]).then((m) => process.stdout.write(m.CLUSTER_TEMPLATE))' "$template" |
     sed "s/clientPort: 2379/clientPort: $port/; s/peerPort: 2380/peerPort: $((port + 1))/" > cluster.yaml
   local urls=https://127.0.0.1:$port,https://127.0.0.1:$((port + 10)),https://127.0.0.1:$((port + 20))
   export PKI=$PWD/.binnacle/pki

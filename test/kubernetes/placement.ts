@@ -4,7 +4,7 @@
  * KUBERNETES_CACHE names the directory whose bin/ has kube-apiserver, kube-scheduler and kubectl, unless they are on PATH.
  */
 import assert from 'node:assert/strict';
-import type { ClusterConfigInput } from '../../infra/config.ts';
+import type { ClusterConfigInput } from '../../node/src/cluster-config/index.ts';
 import { removeScratchDirectories, scratchDirectory } from '../conformance/lib/paths.ts';
 import { killChildren } from '../conformance/lib/process.ts';
 import { Report } from '../conformance/lib/report.ts';

@@ -5,10 +5,9 @@ import { maxArguments } from '../../node/src/command-line/arguments.ts';
 import { runProgram, type Program } from '../../node/src/command-line/commands.ts';
 import { parseLine } from '../../node/src/command-line/flags.ts';
 import { ENTRIES } from '../../node/src/cli/programs.ts';
-import '../../node/main/local-commands.ts';
 import { dispatch } from '../../node/src/cli/dispatch.ts';
 import { kitProgram } from '../../infra/kit/arguments.ts';
-import { programFor } from '../../infra/kit/plugin.ts';
+import { programFor } from '../../node/src/kubectl/plugin.ts';
 
 const loaded = await Promise.all(ENTRIES.map(async ({ load }) => (await load?.()) ?? ABOUT));
 const plugin = programFor(() => Promise.reject(new Error('the cluster was contacted')));

@@ -3,7 +3,6 @@ import { expect, test } from 'vitest';
 import { ABOUT } from '../../node/src/cli/about.ts';
 import { completionScript } from '../../node/src/cli/completion/scripts.ts';
 import { completionTables } from '../../node/src/cli/completion/tables.ts';
-import '../../node/main/local-commands.ts';
 
 const script = completionScript('bash', await completionTables(ABOUT));
 const LINES = [

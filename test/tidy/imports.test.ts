@@ -57,6 +57,23 @@ const MODULES: Record<string, readonly string[]> = {
   console: ['base', 'wire', 'platform', 'client', 'testing'],
   'command-line': ['base', 'platform', 'config', 'client'],
   status: ['base', 'wire', 'platform', 'client', 'kubernetes', 'kubeadm'],
+  'cluster-config': ['base', 'config', 'kubernetes'],
+  kubectl: ['base', 'wire', 'platform', 'kubernetes', 'status', 'command-line'],
+  local: [
+    'base',
+    'wire',
+    'platform',
+    'config',
+    'pki',
+    'kubernetes',
+    'client',
+    'backup',
+    'recovery',
+    'reconcile',
+    'status',
+    'command-line',
+    'cluster-config',
+  ],
   cli: [
     ...SERVER,
     ...[
@@ -75,6 +92,9 @@ const MODULES: Record<string, readonly string[]> = {
       'console',
       'command-line',
       'status',
+      'cluster-config',
+      'kubectl',
+      'local',
     ],
   ],
 };
@@ -86,6 +106,7 @@ const DIRECTORIES: Record<string, readonly string[]> = {
   infra: [
     ...['base', 'wire', 'platform', 'client', 'pki', 'kubernetes', 'backup', 'reconcile'],
     ...['recovery', 'status', 'command-line', 'images', 'config', 'kubeadm'],
+    ...['cluster-config', 'kubectl', 'local', 'node/reference'],
   ],
   'test/bench': [
     'test/chaos',
@@ -116,7 +137,7 @@ const DIRECTORIES: Record<string, readonly string[]> = {
   'test/console': ['test/integration', 'client', 'testing', 'console'],
   'test/fuzz': [
     ...['base', 'wire', 'storage', 'apply', 'api', 'rpc', 'peer', 'platform', 'server'],
-    ...['config', 'integrity', 'kubernetes', 'pod', 'backup', 'reconcile', 'infra'],
+    ...['config', 'integrity', 'kubernetes', 'pod', 'backup', 'reconcile', 'cluster-config'],
   ],
   'test/image': ['test/conformance', 'test/kubernetes', 'images'],
   'test/integration': [
@@ -129,6 +150,7 @@ const DIRECTORIES: Record<string, readonly string[]> = {
     'test/chaos',
     ...['test/integration', 'pki', 'reconcile'],
     'infra',
+    'cluster-config',
     'images',
     'base',
     'wire',
@@ -149,7 +171,7 @@ const DIRECTORIES: Record<string, readonly string[]> = {
   ],
   'test/tidy': [
     'node/reference',
-    'node/main',
+    'kubectl',
     'command-line',
     'kubeadm',
     'backup',
@@ -163,17 +185,7 @@ const DIRECTORIES: Record<string, readonly string[]> = {
   'test/walk': ['client'],
   'test/transcripts': ['test/integration', 'base', 'wire', 'storage'],
   'node/proto': ['console'],
-  'node/main': ['cli', 'infra'],
-  'node/reference': [
-    'node/main',
-    'cli',
-    'command-line',
-    'infra',
-    'base',
-    'policy',
-    'server',
-    'pod',
-  ],
+  'node/reference': ['cli', 'command-line', 'base', 'policy', 'server', 'pod'],
   '.': [],
 };
 
@@ -182,7 +194,8 @@ const TEST_HELPERS = 'node/src/platform/testing/';
 
 /** Entry points, which no file imports statically. */
 const ENTRIES = new Map([
-  ['node/main/binnacle.ts', 'node/bin/binnacle'],
+  ['images/binnacle/local-commands.ts', 'images/bundle.ts, by path'],
+  ['infra/config.ts', 'test/compat/config-keys.mjs, by path'],
   ['node/proto/generate.ts', 'npm run generate'],
   ['node/reference/generate.ts', 'npm run generate'],
   [
@@ -245,8 +258,7 @@ function placeOf(path: string): string {
   const module = /^node\/src\/([^/]+)\//.exec(path)?.[1];
   if (module !== undefined) return module;
   return (
-    /^(test\/[^/]+|node\/(?:main|proto|reference)|infra|images\/npm|images)\//.exec(path)?.[1] ??
-    '.'
+    /^(test\/[^/]+|node\/(?:proto|reference)|infra|images\/npm|images)\//.exec(path)?.[1] ?? '.'
   );
 }
 
@@ -280,7 +292,7 @@ function diagram(): string {
     .map(([module, imports]) => {
       const direct = imports.filter((one) => !imports.some((other) => reach(other).has(one)));
       if (direct.length === 0) return module;
-      return `${module.padEnd(13)}──► ${direct.sort(topDown).join('  ')}`;
+      return `${module.padEnd(15)}──► ${direct.sort(topDown).join('  ')}`;
     });
   return `${lines.join('\n')}\n`;
 }
@@ -307,6 +319,14 @@ test('imports go one way, in tests too', () => {
       .filter((target) => !(path.startsWith('test/') && target.startsWith(TEST_HELPERS)))
       .map((target) => `${path} imports ${target}`);
   });
+  expect(wrong).toEqual([]);
+});
+
+test('nothing in node imports from infra', () => {
+  const wrong = typescriptFiles
+    .filter((path) => path.startsWith('node/'))
+    .flatMap((path) => importsOf(path).map((target) => ({ path, target })))
+    .filter(({ target }) => target.startsWith('infra/'));
   expect(wrong).toEqual([]);
 });
 

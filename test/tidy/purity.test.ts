@@ -96,14 +96,9 @@ const EXCEPTIONS: { path: string; may: readonly Impurity[]; because: string }[] 
     because: 'it waits for real clusters, and reports how long they took',
   },
   {
-    path: 'infra/local/',
+    path: 'node/src/local/',
     may: ['clock', 'timer', 'environment', 'output', 'exit'],
     because: 'it starts, watches and stops processes in real time',
-  },
-  {
-    path: 'infra/static-pods/command.ts',
-    may: ['output'],
-    because: 'it prints which files it has written',
   },
   {
     path: 'infra/stack/settings.ts',
@@ -114,6 +109,11 @@ const EXCEPTIONS: { path: string; may: readonly Impurity[]; because: string }[] 
     path: 'infra/examples/',
     may: ['output'],
     because: 'it shows what the Automation API tells',
+  },
+  {
+    path: 'node/src/kubectl/',
+    may: ['clock', 'timer', 'environment', 'output', 'exit'],
+    because: 'it works on clusters for somebody at a terminal',
   },
   {
     path: 'infra/kit/',

@@ -4,13 +4,12 @@ import { ABOUT } from '../../node/src/cli/about.ts';
 import { findCommand, type Program } from '../../node/src/command-line/commands.ts';
 import { boolFlag, parseLine } from '../../node/src/command-line/flags.ts';
 import { ENTRIES } from '../../node/src/cli/programs.ts';
-import '../../node/main/local-commands.ts';
 import { parseCommandLine } from '../../node/src/base/index.ts';
 import { FLAG_SPECS } from '../../node/src/config/flag-specs.ts';
 import { IMAGE } from '../../images/options.ts';
 import { RELEASING } from '../../images/release/options.ts';
 import { kitProgram } from '../../infra/kit/arguments.ts';
-import { programFor } from '../../infra/kit/plugin.ts';
+import { programFor } from '../../node/src/kubectl/plugin.ts';
 import { isTest, isThere, sources, textOf } from './tree.ts';
 import { commandsIn } from './typed-commands.ts';
 

@@ -1,4 +1,4 @@
-{{- /* Continuous archiving, encryption and bootstrap.from, as in infra/config/backup-checks.ts. */}}
+{{- /* Continuous archiving, encryption and bootstrap.from, as in node/src/cluster-config/backup-checks.ts. */}}
 {{- define "binnacle.checkArchive" -}}
 {{- $found := list }}
 {{- $backup := .Values.backup }}

@@ -1,4 +1,4 @@
-{{- /* Reports all conflicts between keys at once, with the same messages as infra/config/checks.ts. */}}
+{{- /* Reports all conflicts between keys at once, with the same messages as node/src/cluster-config/checks.ts. */}}
 {{- define "binnacle.check" -}}
 {{- $found := concat
       (include "binnacle.checkNames" . | fromJsonArray)
@@ -202,7 +202,7 @@ none has this name, so a normal upgrade does not need the list permission.
 {{- toJson $found }}
 {{- end }}
 
-{{- /* Mirrors auditPathProblem in infra/config/audit.ts: the innermost mount must be writable. */}}
+{{- /* Mirrors auditPathProblem in node/src/cluster-config/audit.ts: the innermost mount must be writable. */}}
 {{- define "binnacle.checkAudit" -}}
 {{- $found := list }}
 {{- if hasPrefix "/" .Values.audit.path }}

@@ -1,4 +1,4 @@
-{{- /* Mirrors infra/config/client-checks.ts. */}}
+{{- /* Mirrors node/src/cluster-config/client-checks.ts. */}}
 {{- define "binnacle.checkClients" -}}
 {{- $found := list }}
 {{- $earlier := list }}

@@ -1,4 +1,4 @@
-{{- /* The declared clients as kit.json lists them, with defaults applied. Mirrors kitClientsOf in infra/config/clients.ts. */}}
+{{- /* The declared clients as kit.json lists them, with defaults applied. Mirrors kitClientsOf in node/src/cluster-config/clients.ts. */}}
 {{- define "binnacle.clients" -}}
 {{- $clients := list }}
 {{- range $name, $client := .Values.clients }}

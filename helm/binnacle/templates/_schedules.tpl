@@ -1,5 +1,5 @@
 {{- /*
-Validates each schedule field, like infra/config/cron.ts. The API server would reject it only midway through an
+Validates each schedule field, like node/src/cluster-config/cron.ts. The API server would reject it only midway through an
 installation.
 */}}
 

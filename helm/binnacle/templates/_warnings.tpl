@@ -1,4 +1,4 @@
-{{- /* Warnings for valid but risky settings. Mirrors warningsOf in infra/config/checks.ts. */}}
+{{- /* Warnings for valid but risky settings. Mirrors warningsOf in node/src/cluster-config/checks.ts. */}}
 {{- define "binnacle.warnings" -}}
 {{- $found := index .Values "binnacle.foreign" }}
 {{- $members := int .Values.members }}

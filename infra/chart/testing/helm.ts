@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { vi, type TestContext } from 'vitest';
 import { parseAllDocuments } from 'yaml';
-import { isInstalled } from '../../kit/kubectl.ts';
+import { isInstalled } from '../../../node/src/kubectl/kubectl.ts';
 import type { KubernetesObject } from '../../objects/index.ts';
 
 const cache =

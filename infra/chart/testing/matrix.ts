@@ -1,6 +1,6 @@
 // Configurations for comparing the chart with infra/objects: each key on its own, plus pairwise
 // combinations of the settings that add or remove objects.
-import { clusterSchema, type ClusterConfigInput } from '../../config.ts';
+import { clusterSchema, type ClusterConfigInput } from '../../../node/src/cluster-config/index.ts';
 import { shownProperties, type JsonSchema } from '../schema.ts';
 import { CLIENTS } from './clients.ts';
 import { RECOVERY } from './recovery.ts';

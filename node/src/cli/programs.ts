@@ -2,7 +2,6 @@
 // none of them. Help and completion are generated from this table and the programs' own tables.
 import type { Program } from '../command-line/commands.ts';
 import { columns, section } from '../command-line/help.ts';
-import { localProgram as local } from './local-commands.ts';
 
 export interface Entry {
   readonly name: string;
@@ -18,6 +17,9 @@ interface Group {
   readonly title: string;
   readonly entries: readonly Entry[];
 }
+
+/** The image is built with images/binnacle/local-commands.ts in place of this file. */
+const local = async (): Promise<Program> => (await import('./local-commands.ts')).LOCAL;
 
 /** On a control plane node, `status` shows the member that kubeadm runs. */
 async function status(): Promise<Program> {

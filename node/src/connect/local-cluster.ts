@@ -1,5 +1,5 @@
 // Reads the connection settings of a local cluster (`npm start`) from its state file; see
-// infra/local/state.ts.
+// node/src/local/state.ts.
 import { readFile } from 'node:fs/promises';
 import { isIPv6 } from 'node:net';
 import { join } from 'node:path';

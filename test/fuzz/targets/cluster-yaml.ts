@@ -7,9 +7,14 @@ import {
   keysForKubernetes,
   lineOfKey,
   parseClusterConfig,
-} from '../../../infra/config-file.ts';
-import { compactionFlags, quantityValue, quotaBytes, warningsOf } from '../../../infra/config.ts';
-import { cronProblem } from '../../../infra/config/cron.ts';
+} from '../../../node/src/cluster-config/file.ts';
+import {
+  compactionFlags,
+  quantityValue,
+  quotaBytes,
+  warningsOf,
+} from '../../../node/src/cluster-config/index.ts';
+import { cronProblem } from '../../../node/src/cluster-config/cron.ts';
 import type { FuzzRandom } from '../engine/random.ts';
 import type { Target } from '../engine/target.ts';
 import { mutateJson } from '../support/json-mutator.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import type { Report } from '../../conformance/lib/report.ts';
 import { configurations } from '../../../infra/chart/testing/matrix.ts';
-import { clusterSchema } from '../../../infra/config.ts';
+import { clusterSchema } from '../../../node/src/cluster-config/index.ts';
 import { kitObjects, type KubernetesObject } from '../../../infra/objects/index.ts';
 import { Kubectl } from './kubectl.ts';
 

@@ -1,5 +1,5 @@
 // A method of installing the kit.
-import type { ClusterConfigInput } from '../../../infra/config.ts';
+import type { ClusterConfigInput } from '../../../node/src/cluster-config/index.ts';
 
 /** What a user writes; the same keys for the chart and the Pulumi program. */
 export type Config = ClusterConfigInput;

@@ -2,7 +2,7 @@
 import { runAgent } from './agent/agent.ts';
 import { kubeadmMember } from '../../kubeadm/member.ts';
 import { STATUS_FILE } from '../../kubeadm/backup-settings.ts';
-import { parseSchedule } from '../../backup/schedule.ts';
+import { parseSchedule } from '../../kubernetes/schedule.ts';
 import { printable } from '../../base/index.ts';
 import { RETENTION_FLAGS, destinationOf } from '../backup/settings.ts';
 import type { Program } from '../../command-line/commands.ts';

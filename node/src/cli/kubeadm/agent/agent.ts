@@ -11,7 +11,7 @@ import { loadCatalog } from '../../../backup/catalog.ts';
 import { openDestination } from '../../../backup/destinations/open-destination.ts';
 import { isOwnedBy } from '../../../backup/owner.ts';
 import { isAhead } from '../../../backup/retention.ts';
-import type { Schedule } from '../../../backup/schedule.ts';
+import type { Schedule } from '../../../kubernetes/schedule.ts';
 import { statusAfter, statusFile } from '../../../backup/status.ts';
 import { ArchiverDuty, type NodeView } from './archiver-duty.ts';
 import { BackupDuty } from './backup-duty.ts';

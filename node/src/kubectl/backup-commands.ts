@@ -1,0 +1,101 @@
+// The commands that read a backup destination, which `kubectl binnacle` and `npm run kit` pass on to `binnacle backup`.
+import { backupSelector } from '../command-line/arguments.ts';
+import { UsageError } from '../command-line/errors.ts';
+import {
+  boolFlag,
+  repeatableFlag,
+  textFlag,
+  type FlagSpec,
+  type Flags,
+} from '../command-line/flags.ts';
+import { WRITE_OUT } from '../command-line/output.ts';
+import type { Command } from '../command-line/program.ts';
+import type { Task } from './task.ts';
+
+interface BackupCommand extends Omit<Command, 'run'> {
+  readonly flags: readonly FlagSpec[];
+  /** @throws UsageError */
+  readonly taskOf: (args: readonly string[], flags: Flags) => Task;
+}
+
+/** Of `restore` and `backup changes`. */
+export const KEY_FLAGS: readonly FlagSpec[] = [
+  repeatableFlag('prefix', 'Only the keys with this prefix. Can be repeated.'),
+  repeatableFlag(
+    'kubernetes-namespace',
+    'Only the objects of this namespace, in a store that kube-apiserver uses. Can be repeated.',
+  ),
+  textFlag('kubernetes-prefix', '/registry', 'The --etcd-prefix of that kube-apiserver.'),
+];
+
+export const TIMELINE = textFlag('timeline', '', 'Timeline to use when several match.');
+
+const CHANGES_FLAGS: readonly FlagSpec[] = [
+  ...KEY_FLAGS,
+  textFlag('since', '', 'Start of the range: RFC 3339 with a zone, or a duration ago such as 30m.'),
+  textFlag('until', '', 'End of the range. Defaults to the end of the archive.'),
+  TIMELINE,
+  WRITE_OUT,
+];
+
+const LIST_FLAGS: readonly FlagSpec[] = [
+  boolFlag('ranges', 'List only the recoverable time ranges and their gaps.'),
+  WRITE_OUT,
+];
+
+/** @param program how the examples start */
+export const backupCommandsOf = (program: string): BackupCommand[] => [
+  {
+    name: 'backup list',
+    summary: 'List backups and recoverable time ranges',
+    examples: [`${program} backup list`],
+    flags: LIST_FLAGS,
+    taskOf: (_, flags) => readOnlyTask('list', givenFlags(flags, LIST_FLAGS)),
+  },
+  {
+    name: 'backup changes',
+    summary: 'List when keys were created, updated and deleted, from the archive',
+    examples: [`${program} backup changes --prefix /config/ --since 2h`],
+    flags: CHANGES_FLAGS,
+    taskOf: (_, flags) => readOnlyTask('changes', givenFlags(flags, CHANGES_FLAGS)),
+  },
+  {
+    name: 'backup verify',
+    parameters: '[NAME]',
+    summary: 'Verify a backup by restoring it into a temporary member',
+    description: 'Without NAME, it verifies the newest backup and replays the archive.',
+    examples: [`${program} backup verify`],
+    flags: [boolFlag('all', 'Verify all unverified backups, and replay the whole archive.')],
+    taskOf: verifyTask,
+  },
+  {
+    name: 'backup accept',
+    summary: 'Accept a new cluster in place of the one that was backed up under its name',
+    examples: [`${program} backup accept`],
+    flags: [],
+    taskOf: () => ({ title: 'accept', args: ['backup', 'accept'] }),
+  },
+];
+
+/** The flags of `specs` that are on the command line, to be passed on. */
+export function givenFlags(flags: Flags, specs: readonly FlagSpec[]): string[] {
+  return specs.flatMap(({ name, kind, isRepeatable = false }) => {
+    if (!flags.isGiven(name)) return [];
+    if (kind === 'bool') return flags.bool(name) ? [`--${name}`] : [];
+    return (isRepeatable ? flags.all(name) : [flags.text(name)]).map(
+      (value) => `--${name}=${value}`,
+    );
+  });
+}
+
+function readOnlyTask(command: string, flags: readonly string[]): Task {
+  return { title: command, args: ['backup', command, ...flags], isReadOnly: true };
+}
+
+function verifyTask(args: readonly string[], flags: Flags): Task {
+  const name = backupSelector(args, flags, ['name'])?.value;
+  if (name !== undefined && flags.bool('all'))
+    throw new UsageError('give one of NAME and --all, not both');
+  const which = name !== undefined ? [`--name=${name}`] : flags.bool('all') ? ['--all'] : [];
+  return { title: 'verify', args: ['backup', 'verify', ...which] };
+}

@@ -1,0 +1,88 @@
+// The flags of `restore` and `rotate`, which `kubectl binnacle` and `npm run kit` share.
+import { backupSelector } from '../command-line/arguments.ts';
+import { UsageError } from '../command-line/errors.ts';
+import { boolFlag, textFlag, type FlagSpec, type Flags } from '../command-line/flags.ts';
+import { KEY_FLAGS, TIMELINE, givenFlags } from './backup-commands.ts';
+
+/** Flags of commands that make changes. */
+const CONFIRM_FLAGS: readonly FlagSpec[] = [
+  boolFlag('plan', 'Print the plan and exit without making changes.'),
+  { ...boolFlag('yes', 'Skip the confirmation prompt.'), short: 'y' },
+];
+
+export const SELECTORS = ['backup', 'time', 'revision'] as const;
+
+/** Forwarded to `binnacle restore`. */
+export const RESTORE_OPTIONS: readonly FlagSpec[] = [
+  boolFlag(
+    'allow-absent',
+    'Restore without the members that are down; they rejoin when they return.',
+  ),
+  boolFlag('no-safety-backup', 'Do not back up the current state before a restore.'),
+  boolFlag('allow-unverified', 'Also consider backups that were never verified.'),
+  textFlag('from', '', 'Restore from this directory or bucket URL instead of backup.destination.'),
+  textFlag(
+    'source-cluster',
+    '',
+    'NAMESPACE/NAME of the cluster whose backups to restore. Defaults to this cluster.',
+  ),
+  ...KEY_FLAGS,
+  textFlag(
+    'on-conflict',
+    '',
+    'For keys that changed after the restore point: keep, overwrite or exact.',
+  ),
+  textFlag('expired-leases', '', 'For keys whose lease has expired: regrant, skip or detach.'),
+];
+
+export const UNDO = boolFlag(
+  'undo',
+  'Undo the last restore of the whole cluster, by restoring its safety backup.',
+);
+
+export const LEAF_ONLY = boolFlag('leaf-only', 'Rotate the leaf certificates and keep the CA.');
+
+export const RESTORE_FLAGS: readonly FlagSpec[] = [
+  ...CONFIRM_FLAGS,
+  textFlag('backup', '', 'Name of the backup to restore. Defaults to the newest verified backup.'),
+  textFlag(
+    'time',
+    '',
+    'Restore the state at this time (RFC 3339 with a zone); without an archive, the last backup before it.',
+  ),
+  textFlag(
+    'revision',
+    '',
+    'Restore the state at this revision; without an archive, the last backup before it.',
+  ),
+  UNDO,
+  TIMELINE,
+  ...RESTORE_OPTIONS,
+];
+
+/** Which backup to restore, and how. */
+export interface RestoreArguments {
+  readonly isPlanOnly: boolean;
+  readonly isConfirmed: boolean;
+  /** The `binnacle restore` flags that select a backup. */
+  readonly choice: readonly string[];
+  /** Other `binnacle restore` flags. */
+  readonly options: readonly string[];
+}
+
+/** @throws UsageError if more than one backup selector is given */
+export function restoreArguments(args: readonly string[], flags: Flags): RestoreArguments {
+  const selector = backupSelector(args, flags, SELECTORS);
+  if (selector !== undefined && flags.bool(UNDO.name))
+    throw new UsageError('use only one of --undo, NAME, --backup, --time and --revision');
+  const flag = selector?.flag === 'backup' ? 'name' : selector?.flag;
+  return {
+    choice: [
+      ...(selector === undefined ? [] : [`--${flag}`, selector.value]),
+      ...givenFlags(flags, [UNDO, TIMELINE]),
+    ],
+    options: givenFlags(flags, RESTORE_OPTIONS),
+    isPlanOnly: flags.bool('plan'),
+    isConfirmed: flags.bool('yes'),
+  };
+}

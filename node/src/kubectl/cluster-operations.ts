@@ -1,0 +1,124 @@
+// Status, backup and restore operations on Kubernetes, shared by the kit and the kubectl plugin.
+import { printableLines } from '../base/index.ts';
+import { podProblemLines } from '../kubernetes/index.ts';
+import { planIn } from '../kubernetes/plan-line.ts';
+import { Problem } from '../command-line/problem.ts';
+import type { RestoreArguments } from './change-flags.ts';
+import { gatherStatus } from './cluster-status.ts';
+import { runJob } from './job.ts';
+import { kubernetesProblems } from './kubernetes-problems.ts';
+import type { Kubectl } from './kubectl.ts';
+import { reachablePod, selectorOf } from './member-pod.ts';
+import { confirmed, type Screen } from './screen.ts';
+import { statusLines } from './status-text.ts';
+import type { Task } from './task.ts';
+
+/** The cluster to operate on. */
+export interface Target {
+  /** The StatefulSet name, which prefixes all other names. */
+  readonly name: string;
+  readonly kubectl: Kubectl;
+  /** The server TLS Secret, if it has a custom name. */
+  readonly serverTls?: string;
+  /** The full command line that runs `command` against this cluster. */
+  commandLine(command: string): string;
+}
+
+/** @returns the exit code, which is 1 if members are missing */
+export async function showStatusOf(target: Target, screen: Screen): Promise<number> {
+  const { name, kubectl, serverTls = `${name}-server-tls`, commandLine } = target;
+  const model = await gatherStatus(kubectl, {
+    statefulSet: name,
+    policy: `${name}-tls`,
+    serverTls,
+    backupStatus: `${name}-backup-status`,
+    selector: selectorOf(name),
+  });
+  if (model === undefined) {
+    screen.line(
+      `Cluster ${name} not found in namespace ${kubectl.namespace}. To create it: ${commandLine('up')}`,
+    );
+    return 1;
+  }
+  for (const line of statusLines(model, new Date(), screen.color)) screen.line(line);
+  const problems = await kubernetesProblems(kubectl, name);
+  if (problems.length > 0) screen.line();
+  for (const line of problems.flatMap(podProblemLines)) screen.line(`  ${line}`);
+  const ready = model.members.filter(({ state }) => state === 'ready').length;
+  if (ready >= model.desired) return 0;
+  const pod = await reachablePod(kubectl, name);
+  const next =
+    pod === undefined
+      ? `describe pods -l ${selectorOf(name)}`
+      : `exec ${pod} -c binnacle -- binnacle doctor`;
+  screen.line(`\nTo diagnose the problem: ${kubectl.command} ${next}`);
+  return 1;
+}
+
+const JSON_LINE = /^[[\]{} ]/;
+
+/** Runs `binnacle` in a Job, then prints and returns its log. @throws Problem if the Job fails */
+export async function runTask(
+  { name, kubectl }: Target,
+  { title, args, cronJob = 'backup', isReadOnly = false, knownWarnings }: Task,
+  screen: Screen,
+): Promise<string> {
+  const request = { cronJob: `${name}-${cronJob}`, prefix: `${name}-${title}`, args, isReadOnly };
+  // A pod's log mixes both streams, and standard output may be JSON for a script.
+  const isJson = args.includes('--write-out=json');
+  const note = (line: string): void => void process.stderr.write(`${printableLines(line)}\n`);
+  const job = await runJob(kubectl, request, {
+    onProblem: note,
+    onLog: (line) => {
+      const plan = planIn(line);
+      const news = knownWarnings && plan?.warnings.filter((one) => !knownWarnings.includes(one));
+      if (isJson && !JSON_LINE.test(line)) note(line);
+      else for (const one of news ?? plan?.text.trimEnd().split('\n') ?? [line]) screen.line(one);
+    },
+  });
+  if (job.succeeded) return job.log;
+  throw new Problem(
+    isReadOnly
+      ? `Job ${job.name} failed. Nothing was changed.`
+      : `Job ${job.name} failed. See the log above and \`${kubectl.command} describe job ${job.name}\`.`,
+  );
+}
+
+/** @returns the exit code */
+export async function makeBackupOf(target: Target, screen: Screen): Promise<number> {
+  screen.line('Taking a backup and verifying it by restoring it into a temporary member.');
+  await runTask(target, { title: 'backup', args: ['backup', 'run'] }, screen);
+  screen.line(`\nTo preview a restore: ${target.commandLine('restore --plan')}`);
+  return 0;
+}
+
+/** @returns the exit code */
+export async function restoreOf(
+  target: Target,
+  { choice, options, isPlanOnly, isConfirmed }: RestoreArguments,
+  screen: Screen,
+): Promise<number> {
+  const planArgs = ['restore', '--plan', ...choice, ...options];
+  const log = await runTask(target, { title: 'plan', args: planArgs, isReadOnly: true }, screen);
+  const plan = log.split('\n').map(planIn).find(Boolean);
+  const pinned = plan?.selection ?? selectionOfOldImage(log);
+  if (isPlanOnly) return 0;
+  if (!(await confirmed(screen, isConfirmed, target.name))) {
+    screen.line('Nothing was changed.');
+    return 1;
+  }
+  const args = ['restore', '--in-place', `--yes=${target.name}`, ...pinned, ...options];
+  await runTask(target, { title: 'restore', args, knownWarnings: plan?.warnings }, screen);
+  screen.line(`\nNext: ${target.commandLine('status')}`);
+  return 0;
+}
+
+/** Images up to version 0.3 print their plan only as text. */
+function selectionOfOldImage(log: string): string[] {
+  const selection = /^ {2}select +(--.*)$/m.exec(log)?.[1];
+  if (selection !== undefined) return selection.trim().split(/ +/);
+  const backup = /^ +backup +([^ ,]+),/m.exec(log)?.[1];
+  if (backup === undefined)
+    throw new Problem('The plan does not name a backup. Nothing was changed.');
+  return [`--name=${backup}`];
+}

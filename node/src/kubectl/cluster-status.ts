@@ -1,0 +1,132 @@
+// Collects the status of a cluster on Kubernetes from its objects and members.
+import { X509Certificate } from 'node:crypto';
+import { CLIENT_STATE_FILE, parseClientState } from '../kubernetes/client-state.ts';
+import { memberSlices, zonesOf } from '../kubernetes/failure-domains.ts';
+import type { EndpointSlice } from '../kubernetes/types.ts';
+import { clientStatuses } from '../status/clients.ts';
+import type { Finding } from '../status/finding.ts';
+import type { MemberNote } from '../status/member-notes.ts';
+import { gatherArchiveState } from './archive-state.ts';
+import type { KitNames, MemberRow, StatusModel } from './status-model.ts';
+import type { Kubectl } from './kubectl.ts';
+import { reachablePod } from './member-pod.ts';
+import { jobState, type Job, type PrintedPod, type PrintedSet } from './objects.ts';
+
+/** An item of `binnacle doctor -w json`. */
+type Reported = Finding & Partial<MemberNote>;
+
+/** Returns undefined if the cluster does not exist. */
+export async function gatherStatus(
+  kubectl: Kubectl,
+  names: KitNames,
+): Promise<StatusModel | undefined> {
+  const set = await kubectl.get<PrintedSet>('statefulset', names.statefulSet);
+  if (set === undefined) return undefined;
+  const reachable = await reachablePod(kubectl, names.statefulSet);
+  const [pods, findings, jobs, policy, clients, certificate, backup, archive] = await Promise.all([
+    kubectl.list<PrintedPod>('pods', `${names.selector},app.kubernetes.io/component=member`),
+    askMembers(kubectl, reachable),
+    kubectl.list<Job>('jobs', `${names.selector},app.kubernetes.io/component=reconcile`),
+    readData(kubectl, 'configmap', names.policy, 'policy.json'),
+    readData(kubectl, 'configmap', names.policy, CLIENT_STATE_FILE),
+    readData(kubectl, 'secret', names.serverTls, 'tls.crt'),
+    readData(kubectl, 'configmap', names.backupStatus, 'status.json'),
+    gatherArchiveState(kubectl, names.statefulSet, reachable),
+  ]);
+  // Not every user may list them.
+  const zones = zonesOf(
+    await kubectl
+      .list<EndpointSlice>('endpointslices', memberSlices(names.statefulSet))
+      .catch(() => []),
+  );
+  const responses = findings.flatMap(({ member }) => member ?? []);
+  return {
+    name: names.statefulSet,
+    image: set.spec.template.spec.containers[0]?.image ?? '',
+    desired: set.spec.replicas,
+    members: pods
+      .map((pod) => ({ ...memberRow(pod, responses), zone: zones.get(pod.metadata.name) ?? '' }))
+      .sort((a, b) => (a.name < b.name ? -1 : 1)),
+    alarms: findings.flatMap(({ severity, what }) => (severity === 'critical' ? what : [])),
+    policy: policy === undefined ? undefined : (JSON.parse(policy) as StatusModel['policy']), // written by the reconcile job
+    certificateNotAfter: notAfter(certificate),
+    reconcile: reconcileState(jobs),
+    archive,
+    ...(clients !== undefined && {
+      clients: clientStatuses(parseClientState(clients), Date.now()),
+    }),
+    backup: backup === undefined ? undefined : (JSON.parse(backup) as StatusModel['backup']), // written by the backup job
+  };
+}
+
+/** The members are reachable only inside the cluster, so their status is collected in one of the pods. */
+async function askMembers(kubectl: Kubectl, pod: string | undefined): Promise<Reported[]> {
+  if (pod === undefined) return [];
+  const command = ['binnacle', 'doctor', '--skip-hash', '-w', 'json'];
+  const { stdout } = await kubectl.try(['exec', pod, '-c', 'binnacle', '--', ...command]);
+  try {
+    return JSON.parse(stdout) as Reported[];
+  } catch {
+    return [];
+  }
+}
+
+function memberRow(
+  pod: PrintedPod,
+  responses: readonly MemberNote['member'][],
+): Omit<MemberRow, 'zone'> {
+  const { name, deletionTimestamp } = pod.metadata;
+  const response = responses.find((member) => member.name === name);
+  const container = pod.status.containerStatuses?.[0];
+  const isReady = pod.status.conditions?.some(
+    ({ type, status }) => type === 'Ready' && status === 'True',
+  );
+  const waiting = container?.state?.waiting;
+  const readyState = response === undefined && responses.length > 0 ? 'unreachable' : 'ready';
+  return {
+    name,
+    node: pod.spec.nodeName ?? '',
+    state:
+      deletionTimestamp !== undefined
+        ? 'terminating'
+        : (waiting?.reason ??
+          (isReady === true
+            ? readyState
+            : pod.status.phase === 'Running'
+              ? 'starting'
+              : (pod.status.phase ?? ''))),
+    role: response?.role,
+    revision: response?.revision,
+    dbSize: response?.dbSize,
+    restarts: container?.restartCount ?? 0,
+  };
+}
+
+/** Also returns undefined if access is denied. */
+async function readData(
+  kubectl: Kubectl,
+  kind: 'configmap' | 'secret',
+  name: string,
+  key: string,
+): Promise<string | undefined> {
+  const { code, stdout } = await kubectl.try(['get', kind, name, '-o', 'json']);
+  if (code !== 0) return undefined;
+  const value = (JSON.parse(stdout) as { data?: Record<string, string> }).data?.[key];
+  if (value === undefined) return undefined;
+  return kind === 'secret' ? Buffer.from(value, 'base64').toString() : value;
+}
+
+function notAfter(pem: string | undefined): Date | undefined {
+  try {
+    return pem === undefined ? undefined : new Date(new X509Certificate(pem).validTo);
+  } catch {
+    return undefined;
+  }
+}
+
+function reconcileState(jobs: readonly Job[]): StatusModel['reconcile'] {
+  const latest = jobs.toSorted((a, b) =>
+    a.metadata.creationTimestamp < b.metadata.creationTimestamp ? 1 : -1,
+  )[0];
+  return latest && { job: latest.metadata.name, ...jobState(latest) };
+}

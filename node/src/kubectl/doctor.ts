@@ -1,0 +1,58 @@
+// `kubectl binnacle doctor`: runs `binnacle doctor` in a member pod and adds the problems that are
+// visible only through the API server.
+import { NO_PROBLEMS, findingLines } from '../status/report.ts';
+import { gatherArchiveState } from './archive-state.ts';
+import type { Target } from './cluster-operations.ts';
+import { kubernetesProblems } from './kubernetes-problems.ts';
+import { reachablePod, selectorOf } from './member-pod.ts';
+import { execIn } from './exec.ts';
+import type { Screen } from './screen.ts';
+import type { Finding } from '../status/finding.ts';
+
+/** @returns the exit code */
+export async function runDoctor(
+  { name, kubectl }: Target,
+  args: readonly string[],
+  screen: Screen,
+): Promise<number> {
+  const [pod, problems] = await Promise.all([
+    reachablePod(kubectl, name),
+    kubernetesProblems(kubectl, name),
+  ]);
+  const findings = problems.map(({ object, reason, detail, fix }): Finding => {
+    return { severity: 'warning', what: `${object}: ${reason}: ${detail}`, advice: fix };
+  });
+  // Members report the lag themselves, but do not know that an archiver should exist.
+  if ((await gatherArchiveState(kubectl, name, pod))?.isStarted === false)
+    findings.push({
+      severity: 'warning',
+      what: 'backup.continuous is set, but the archiver has not started archiving',
+      advice: `\`${kubectl.command} logs deployment/${name}-archive\``,
+    });
+  if (pod !== undefined && findings.length === 0) return execIn(kubectl, pod, ['doctor', ...args]);
+  let report = args.some((one) => /^(-[wo]=?|--write-out=)?json$/.test(one)) ? '[]' : '';
+  if (pod === undefined) {
+    findings.unshift({
+      severity: 'critical',
+      what: `no member pod of ${name} is running on a reachable node`,
+      advice: `\`${kubectl.command} describe pods -l ${selectorOf(name)}\``,
+    });
+  } else {
+    const command = ['exec', pod, '-c', 'binnacle', '--', 'binnacle', 'doctor', ...args];
+    const { code, stdout, stderr } = await kubectl.try(command);
+    process.stderr.write(stderr.replace(/^command terminated with exit code \d+\n/m, ''));
+    // A usage error.
+    if (code > 1) return code;
+    report = stdout || report;
+  }
+  screen.line(withFindings(report, findings));
+  return 1;
+}
+
+/** Appends findings to the output of `binnacle doctor`, in the same format. */
+function withFindings(report: string, findings: readonly Finding[]): string {
+  if (report.startsWith('['))
+    return JSON.stringify([...(JSON.parse(report) as Finding[]), ...findings], undefined, 2);
+  const own = report.replace(NO_PROBLEMS, '').trimEnd();
+  return [own, ...findings.flatMap(findingLines)].join('\n').trimStart();
+}

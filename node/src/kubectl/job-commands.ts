@@ -1,0 +1,95 @@
+// The `kubectl binnacle` commands that run as Jobs, because they need the backup destination or the
+// reconcile job's permissions.
+import { exactly } from '../command-line/commands.ts';
+import { UsageError } from '../command-line/errors.ts';
+import { textFlag, type FlagSpec, type Flags } from '../command-line/flags.ts';
+import { LEAF_ONLY, RESTORE_FLAGS, restoreArguments } from './change-flags.ts';
+import { backupCommandsOf, givenFlags } from './backup-commands.ts';
+import { makeBackupOf, restoreOf, runTask, type Target } from './cluster-operations.ts';
+import type { Screen } from './screen.ts';
+import type { Command } from '../command-line/program.ts';
+import type { Task } from './task.ts';
+
+const SOURCE_NAME = textFlag('source-name', 'imported', 'Name of the source in `backup list`.');
+const SOURCE_FLAGS: readonly FlagSpec[] = [
+  textFlag('cacert', '', "Path in the backup pod to the source's CA certificate."),
+  textFlag('cert', '', 'Path in the backup pod to the client certificate.'),
+  textFlag('key', '', 'Path in the backup pod to the client TLS key file.'),
+  textFlag('user', '', 'NAME:PASSWORD for the source. Visible to anyone who can read Jobs.'),
+];
+
+export function jobCommands(find: () => Promise<Target>, screen: Screen): Command[] {
+  /** Validates the command line before contacting the cluster. */
+  const asJob =
+    (taskOf: (args: readonly string[], flags: Flags) => Task): Command['run'] =>
+    async (args, flags) => {
+      const task = taskOf(args, flags);
+      await runTask(await find(), task, screen);
+    };
+  return [
+    {
+      name: 'backup',
+      summary: 'Take a verified backup now',
+      examples: ['kubectl binnacle backup -n db'],
+      run: async () => {
+        process.exitCode = await makeBackupOf(await find(), screen);
+      },
+    },
+    ...backupCommandsOf('kubectl binnacle').map(({ taskOf, ...command }) => ({
+      ...command,
+      run: asJob(taskOf),
+    })),
+    {
+      name: 'backup import',
+      parameters: '<endpoints>',
+      summary: "Save a snapshot of another etcd cluster to this cluster's backups",
+      examples: ['kubectl binnacle backup import http://old-etcd:2379 -n db'],
+      flags: [SOURCE_NAME, ...SOURCE_FLAGS],
+      run: asJob(importTask),
+    },
+    {
+      name: 'restore',
+      parameters: '[NAME]',
+      summary: 'Restore the latest state, a point in time or selected keys',
+      description: 'Prints a plan and prompts for confirmation before it changes anything.',
+      examples: [
+        '# Preview a restore of the latest state\nkubectl binnacle restore -n db --plan',
+        '# Undo the last restore of the whole cluster\nkubectl binnacle restore -n db --undo',
+        '# Restore one prefix as it was at a point in time\nkubectl binnacle restore -n db --prefix /app/ --time 2026-11-21T07:00:00Z',
+      ],
+      flags: RESTORE_FLAGS,
+      run: async (args, flags) => {
+        const restore = restoreArguments(args, flags);
+        process.exitCode = await restoreOf(await find(), restore, screen);
+      },
+    },
+    {
+      name: 'rotate',
+      summary: 'Reissue the server, peer and client certificates with new keys',
+      description:
+        'Requires --leaf-only. To rotate the CA, increment tls.caGeneration in the configuration.',
+      examples: ['kubectl binnacle rotate --leaf-only -n db'],
+      flags: [LEAF_ONLY],
+      run: asJob(rotateTask),
+    },
+  ];
+}
+
+function importTask(args: readonly string[], flags: Flags): Task {
+  const [endpoints = ''] = exactly(args, 'backup import', '<endpoints>');
+  if (!/\w/.test(endpoints))
+    throw new UsageError('<endpoints> is empty; specify client URLs, such as http://old-etcd:2379');
+  const source = [`--endpoints=${endpoints}`, `--cluster-name=${flags.text(SOURCE_NAME.name)}`];
+  return {
+    title: 'import',
+    args: ['backup', 'save', ...source, ...givenFlags(flags, SOURCE_FLAGS)],
+  };
+}
+
+function rotateTask(_: readonly string[], flags: Flags): Task {
+  if (!flags.bool(LEAF_ONLY.name))
+    throw new UsageError(
+      'add --leaf-only to reissue the certificates under the current CA. To rotate the CA, increment tls.caGeneration in the configuration',
+    );
+  return { title: 'rotate', cronJob: 'reconcile', args: ['reconcile', '--reissue'] };
+}

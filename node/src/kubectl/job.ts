@@ -1,0 +1,173 @@
+// Runs a CronJob's pod once with different arguments, for backups, restores and certificate
+// rotation.
+import { randomBytes } from 'node:crypto';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { PodProblem } from '../kubernetes/index.ts';
+import { PLAN_FORMAT_VARIABLE } from '../kubernetes/plan-line.ts';
+import { Problem } from '../command-line/problem.ts';
+import { followLog } from './job-log.ts';
+import type { Kubectl } from './kubectl.ts';
+import { findPodProblems, podProblemPrinter } from './pod-watch.ts';
+import { jobState, type Job, type PrintedPod } from './objects.ts';
+
+const INTERVAL_MS = 1_000;
+const RUN_LIMIT_MS = 6 * 3_600_000;
+const START_LIMIT_MS = 10 * 60_000;
+/**
+ * How long to tolerate a problem. An autoscaler needs minutes to add a node; other problems rarely
+ * resolve.
+ */
+const toleratedMs = ({ reason }: PodProblem): number =>
+  reason === 'Unschedulable' ? 5 * 60_000 : reason === 'FailedCreate' ? 5_000 : 30_000;
+const JOB_NAME_LABEL = 'batch.kubernetes.io/job-name';
+
+export interface PodTemplate {
+  readonly metadata?: { readonly labels?: Record<string, string> };
+  readonly spec: { readonly containers: readonly { readonly env?: readonly object[] }[] };
+}
+
+export interface CronJob {
+  readonly metadata: { readonly name: string };
+  readonly spec: { readonly jobTemplate: { readonly spec: { readonly template: PodTemplate } } };
+}
+
+export interface JobRequest {
+  readonly cronJob: string;
+  /** Prefix of the Job name; at most 48 characters. */
+  readonly prefix: string;
+  readonly args: readonly string[];
+  /** A read-only Job is deleted once its log has been read. */
+  readonly isReadOnly?: boolean;
+}
+
+export interface JobOutcome {
+  readonly name: string;
+  readonly succeeded: boolean;
+  readonly log: string;
+}
+
+export interface JobListener {
+  /** Why the pod does not start. */
+  readonly onProblem: (line: string) => void;
+  /** Each line of the pod's log, as it is written. */
+  readonly onLog: (line: string) => void;
+}
+
+/**
+ * Creates a uniquely named Job and waits for it.
+ * @throws Problem if the CronJob does not exist or the pod does not start
+ */
+export async function runJob(
+  kubectl: Kubectl,
+  { cronJob, prefix, args, isReadOnly = false }: JobRequest,
+  { onProblem, onLog }: JobListener,
+): Promise<JobOutcome> {
+  const found = await kubectl.get<CronJob>('cronjob', cronJob);
+  if (found === undefined) {
+    const fix = cronJob.endsWith('-backup') ? 'set backup.enabled=true and deploy' : 'deploy again';
+    throw new Problem(`CronJob ${cronJob} not found in namespace ${kubectl.namespace}: ${fix}.`);
+  }
+  const name = `${prefix}-${uniqueSuffix(new Date())}`;
+  await kubectl.run(['create', '-f', '-'], JSON.stringify(jobOf(found, args, name)));
+  const obstacle = await waitForStart(kubectl, name, onProblem);
+  if (obstacle !== undefined) {
+    // Otherwise a restore could start unattended when the problem resolves.
+    await kubectl.run(['delete', 'job', name, '--cascade=foreground', '--wait=false']);
+    throw new Problem(`Job ${name} was deleted before its pod started: ${obstacle}.`);
+  }
+  const follower = followLog(kubectl, name, onLog);
+  const succeeded = await waitForEnd(kubectl, name).finally(() => follower.stop());
+  const log = follower.complete(await logOf(kubectl, name));
+  if (isReadOnly) await kubectl.try(['delete', 'job', name, '--wait=false']);
+  return { name, succeeded, log };
+}
+
+/** `1121-0805-3fa9` */
+function uniqueSuffix(now: Date): string {
+  const time = now.toISOString().slice(5, 16).replaceAll(/[-:]/g, '').replace('T', '-');
+  return `${time}-${randomBytes(2).toString('hex')}`;
+}
+
+function jobOf({ spec }: CronJob, args: readonly string[], name: string): object {
+  const { template } = spec.jobTemplate.spec;
+  const [container, ...others] = template.spec.containers;
+  // Kubernetes expands $(VARIABLE) in arguments and unescapes $$ to $.
+  const literal = args.map((one) => one.replaceAll('$', () => '$$'));
+  const env = [...(container?.env ?? []), { name: PLAN_FORMAT_VARIABLE, value: 'json' }];
+  return {
+    apiVersion: 'batch/v1',
+    kind: 'Job',
+    metadata: { name, labels: { ...template.metadata?.labels, [JOB_NAME_LABEL]: name } },
+    spec: {
+      // No automatic retries: the operator decides whether to repeat a restore.
+      backoffLimit: 0,
+      ttlSecondsAfterFinished: 24 * 3600,
+      template: {
+        ...template,
+        spec: {
+          ...template.spec,
+          restartPolicy: 'Never',
+          containers: [{ ...container, args: literal, env }, ...others],
+        },
+      },
+    },
+  };
+}
+
+/** @returns undefined once the pod has started, or the reason for giving up */
+async function waitForStart(
+  kubectl: Kubectl,
+  job: string,
+  print: (line: string) => void,
+): Promise<string | undefined> {
+  const printProblems = podProblemPrinter(print);
+  const interrupt = new AbortController();
+  const onSignal = (): void => interrupt.abort();
+  process.on('SIGINT', onSignal).on('SIGTERM', onSignal);
+  try {
+    const startMs = performance.now();
+    let problemFreeMs = startMs;
+    while (!interrupt.signal.aborted) {
+      if ((await podsOf(kubectl, job)).some(({ status }) => status.phase !== 'Pending'))
+        return undefined;
+      const problems = await findPodProblems(kubectl, `${JOB_NAME_LABEL}=${job}`);
+      printProblems(problems);
+      const nowMs = performance.now();
+      if (problems.length === 0) problemFreeMs = nowMs;
+      const lasting = problems.find((one) => nowMs - problemFreeMs > toleratedMs(one));
+      if (lasting !== undefined)
+        return `${lasting.reason}. Fix the problem and run the command again`;
+      if (nowMs - startMs > START_LIMIT_MS)
+        return `it was pending for ${START_LIMIT_MS / 60_000} minutes; see \`${kubectl.command} get events\``;
+      await sleep(INTERVAL_MS);
+    }
+  } catch (error) {
+    // Ctrl-C also reaches kubectl.
+    if (!interrupt.signal.aborted) throw error;
+  } finally {
+    process.off('SIGINT', onSignal).off('SIGTERM', onSignal);
+  }
+  return 'the command was interrupted';
+}
+
+async function waitForEnd(kubectl: Kubectl, name: string): Promise<boolean> {
+  const deadline = Date.now() + RUN_LIMIT_MS;
+  while (Date.now() < deadline) {
+    const job = await kubectl.get<Job>('job', name);
+    const state = job && jobState(job).state;
+    if (state !== 'running') return state === 'done';
+    await sleep(INTERVAL_MS);
+  }
+  throw new Problem(`Job ${name} is still running: see \`${kubectl.command} logs job/${name}\`.`);
+}
+
+const podsOf = (kubectl: Kubectl, job: string): Promise<PrintedPod[]> =>
+  kubectl.list<PrintedPod>('pods', `${JOB_NAME_LABEL}=${job}`);
+
+/** Includes the status message, which is where an evicted pod reports the reason. */
+async function logOf(kubectl: Kubectl, job: string): Promise<string> {
+  const last = (await podsOf(kubectl, job)).at(-1);
+  if (last === undefined) return '';
+  const { stdout, stderr } = await kubectl.try(['logs', last.metadata.name]);
+  return `${stdout || stderr}${last.status.message ?? ''}`.trimEnd();
+}

@@ -1,0 +1,31 @@
+// Chooses a member pod in which to run a command.
+import { isReady, type Pod } from '../kubernetes/index.ts';
+import type { Kubectl } from './kubectl.ts';
+
+/** Selects all objects of a cluster. */
+export const selectorOf = (cluster: string): string =>
+  `app.kubernetes.io/name=binnacle,app.kubernetes.io/instance=${cluster}`;
+
+/** Prefers a ready pod, then any running pod. Undefined if `kubectl exec` can reach none. */
+export async function reachablePod(kubectl: Kubectl, cluster: string): Promise<string | undefined> {
+  const selector = `${selectorOf(cluster)},app.kubernetes.io/component=member`;
+  const candidates = (await kubectl.list<Pod>('pods', selector))
+    .filter((pod) => pod.metadata.deletionTimestamp === undefined)
+    .filter((pod) => isReady(pod) || isRunning(pod))
+    .toSorted((a, b) => Number(isReady(b)) - Number(isReady(a)));
+  for (const { metadata } of candidates)
+    if (await isNodeReachable(kubectl, metadata.name ?? '')) return metadata.name;
+  return undefined;
+}
+
+function isRunning({ status }: Pod): boolean {
+  const containers = status?.containerStatuses ?? [];
+  return containers.some(({ name, state }) => name === 'binnacle' && state?.running !== undefined);
+}
+
+/** Pods on a dead node stay Ready for almost a minute, and `exec` hangs there. `logs` takes the same path and honors a timeout. */
+async function isNodeReachable(kubectl: Kubectl, pod: string): Promise<boolean> {
+  const args = ['logs', pod, '-c', 'binnacle', '--tail=0', '--request-timeout=5s'];
+  const { code, stderr } = await kubectl.try(args);
+  return code === 0 || stderr.includes('(Forbidden)');
+}

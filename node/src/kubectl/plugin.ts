@@ -1,0 +1,155 @@
+// `kubectl binnacle`: operates on the cluster in the current context and namespace. It needs no
+// local configuration.
+import { FlagError, parseCommandLine } from '../base/index.ts';
+import { runProgram } from '../command-line/commands.ts';
+import { UsageError, reportFailure } from '../command-line/errors.ts';
+import { boolFlag, intFlag, textFlag, type FlagSpec } from '../command-line/flags.ts';
+import { Problem } from '../command-line/problem.ts';
+import { showStatusOf, type Target } from './cluster-operations.ts';
+import { openConsole } from './console.ts';
+import { Kubectl, finish, isInstalled } from './kubectl.ts';
+import { runDoctor } from './doctor.ts';
+import { execIn, memberPod } from './exec.ts';
+import { jobCommands } from './job-commands.ts';
+import { terminal } from './screen.ts';
+import type { Command, Program } from '../command-line/program.ts';
+
+/** Accepted anywhere on the command line, as in kubectl. */
+const PLACE: readonly FlagSpec[] = [
+  {
+    ...textFlag(
+      'namespace',
+      '',
+      'Namespace of the cluster. Defaults to the namespace of the current context.',
+    ),
+    short: 'n',
+  },
+  textFlag(
+    'context',
+    '',
+    'Name of the kubeconfig context to use. Defaults to the current context.',
+  ),
+  textFlag('kubeconfig', '', 'Path to the kubeconfig file.'),
+  textFlag('cluster-name', '', 'Name of the cluster, if the namespace contains several.'),
+];
+
+/** Sets the exit code, passing through that of the command in the pod. */
+export async function runPlugin(argv: readonly string[]): Promise<void> {
+  try {
+    const { values, words } = parseCommandLine(argv, PLACE, 'partial');
+    const find = (): Promise<Target> => findCluster((name) => values.get(name) ?? '');
+    await runProgram(programFor(find), words);
+  } catch (error) {
+    if (!(error instanceof FlagError)) throw error;
+    reportFailure(new UsageError(error.message));
+  }
+}
+
+export function programFor(find: () => Promise<Target>): Program {
+  const inPod = (name: string, summary: string, example: string): Command => ({
+    name,
+    summary,
+    description: `Runs \`binnacle ${name}\` in a member pod and accepts the same arguments.`,
+    examples: [example],
+    isPassThrough: true,
+    run: async (args) => {
+      const target = await find();
+      process.exitCode = await execIn(target.kubectl, await memberPod(target), [name, ...args]);
+    },
+  });
+  return {
+    name: 'kubectl binnacle',
+    summary: 'Operate a Binnacle cluster on Kubernetes.',
+    flags: PLACE,
+    commands: [
+      {
+        name: 'status',
+        summary: 'Show the status of members, certificates and backups',
+        examples: ['kubectl binnacle status -n db'],
+        run: async () => {
+          process.exitCode = await showStatusOf(await find(), terminal);
+        },
+      },
+      {
+        name: 'doctor',
+        summary: 'Diagnose problems and suggest fixes',
+        description: 'Also checks the pods. Accepts the flags of `binnacle doctor`.',
+        examples: ['kubectl binnacle doctor -n db'],
+        isPassThrough: true,
+        run: async (args) => {
+          process.exitCode = await runDoctor(await find(), args, terminal);
+        },
+      },
+      inPod(
+        'top',
+        'Show the largest key prefixes and the busiest clients',
+        'kubectl binnacle top -n db',
+      ),
+      ...jobCommands(find, terminal),
+      inPod('recover', 'Recover from a permanent loss of quorum', 'kubectl binnacle recover -n db'),
+      {
+        name: 'console',
+        summary: 'Open the web console for keys, space usage, live changes, leases and health',
+        description: 'The console runs in a member pod and is forwarded to a local port.',
+        examples: ['kubectl binnacle console -n db --port 8080'],
+        flags: [
+          boolFlag(
+            'write',
+            'Allow changes to keys and leases. The console is read-only otherwise.',
+          ),
+          intFlag('port', '0', 'Local port to listen on. 0 picks a free port.'),
+        ],
+        run: async (_, flags) => {
+          const options = { port: flags.number('port'), isWritable: flags.bool('write') };
+          const target = await find();
+          const pod = await memberPod(target);
+          process.exitCode = await openConsole(target.kubectl, { pod, ...options }, terminal);
+        },
+      },
+      inPod(
+        'ctl',
+        'Run an etcdctl-compatible command',
+        'kubectl binnacle ctl -n db put greeting hello',
+      ),
+    ],
+  };
+}
+
+/** @throws Problem if there is no cluster, or there are several and none was selected */
+async function findCluster(given: (flag: string) => string): Promise<Target> {
+  if (!isInstalled('kubectl'))
+    throw new Problem('kubectl is not on PATH; see kubernetes.io/docs/tasks/tools to install it');
+  const [context, kubeconfig] = [given('context'), given('kubeconfig')];
+  const namespace = given('namespace') || (await namespaceOf(context, kubeconfig));
+  const kubectl = new Kubectl(context, namespace, kubeconfig);
+  const sets = await kubectl.list<{ metadata: { name: string } }>(
+    'statefulsets',
+    'app.kubernetes.io/name=binnacle',
+  );
+  const names = sets.map(({ metadata }) => metadata.name);
+  const wanted = given('cluster-name');
+  const [name, ...others] = names.filter((one) => wanted === '' || one === wanted);
+  if (name === undefined) {
+    const which = wanted === '' ? 'Binnacle cluster' : `cluster ${wanted}`;
+    const there =
+      names.length === 0 ? 'select another namespace with -n' : `found ${names.join(', ')}`;
+    throw new Problem(`There is no ${which} in namespace ${namespace}: ${there}`);
+  }
+  if (others.length > 0)
+    throw new Problem(
+      `Namespace ${namespace} has several clusters: ${names.join(', ')}. Choose one with --cluster-name`,
+    );
+  const flags = kubectl.line(wanted === '' ? [] : ['--cluster-name', wanted]).join(' ');
+  return { name, kubectl, commandLine: (command) => `kubectl binnacle ${command} ${flags}` };
+}
+
+async function namespaceOf(context: string, kubeconfig: string): Promise<string> {
+  const flags = [
+    ...(kubeconfig === '' ? [] : ['--kubeconfig', kubeconfig]),
+    ...(context === '' ? [] : ['--context', context]),
+  ];
+  const view = ['config', 'view', '--minify', '-o', 'jsonpath={..namespace}'];
+  const { code, stdout, stderr } = await finish('kubectl', [...flags, ...view]);
+  if (code !== 0) throw new Problem(`kubectl config view: ${stderr.trim()}`);
+  return stdout.trim() || 'default';
+}

@@ -1,0 +1,46 @@
+// Terminal output and prompts.
+import { createInterface } from 'node:readline/promises';
+import { printableLines } from '../base/index.ts';
+import { Problem } from '../command-line/problem.ts';
+
+export interface Screen {
+  readonly color: boolean;
+  line(text?: string): void;
+  /** Returns undefined if stdin is not a terminal. */
+  ask(question: string): Promise<string | undefined>;
+}
+
+/**
+ * Output can quote Events, logs and names from the cluster, so all escape sequences except the
+ * kit's colors are escaped.
+ */
+const printableWithColors = (text: string): string =>
+  printableLines(text).replaceAll(/\\u001b(?=\[(?:[012]|22|3\d)m)/g, '\x1b');
+
+export const terminal: Screen = {
+  color: process.stdout.isTTY && (process.env['NO_COLOR'] ?? '') === '',
+  line: (text = '') => process.stdout.write(`${printableWithColors(text)}\n`),
+  async ask(question) {
+    if (!process.stdin.isTTY) return undefined;
+    const lines = createInterface({ input: process.stdin, output: process.stdout });
+    try {
+      return (await lines.question(question)).trim();
+    } finally {
+      lines.close();
+    }
+  },
+};
+
+/** @throws Problem if there is no terminal and --yes was not given */
+export async function confirmed(
+  screen: Screen,
+  isConfirmed: boolean,
+  word?: string,
+): Promise<boolean> {
+  if (isConfirmed) return true;
+  const question = word === undefined ? 'Continue? [y/N] ' : `Type ${word} to continue: `;
+  const answer = await screen.ask(question);
+  if (answer === undefined)
+    throw new Problem('Cannot prompt for confirmation without a terminal; add --yes to continue.');
+  return word === undefined ? /^y(es)?$/i.test(answer) : answer === word;
+}

@@ -1,0 +1,46 @@
+// The data shown by `status` for a cluster on Kubernetes.
+import type { BackupStatus } from '../wire/backup-status.ts';
+import type { ClientStatus } from '../status/clients.ts';
+import type { ArchiveState } from '../status/archive-state.ts';
+import type { JobState } from './objects.ts';
+
+/** The objects that status is read from, and the cluster's label selector. */
+export interface KitNames {
+  readonly statefulSet: string;
+  readonly policy: string;
+  readonly serverTls: string;
+  readonly backupStatus: string;
+  readonly selector: string;
+}
+
+export interface MemberRow {
+  readonly name: string;
+  readonly node: string;
+  /** '' if it is unknown. */
+  readonly zone: string;
+  /**
+   * `ready`, `starting`, `terminating`, `unreachable` (the pod is Ready but the member does not
+   * respond), or the container's waiting reason, such as ErrImagePull.
+   */
+  readonly state: string;
+  /** Undefined if the member does not respond. */
+  readonly role: 'leader' | 'follower' | 'learner' | 'no leader' | undefined;
+  readonly revision: number | undefined;
+  readonly dbSize: number | undefined;
+  readonly restarts: number;
+}
+
+export interface StatusModel {
+  readonly name: string;
+  readonly image: string;
+  readonly desired: number;
+  readonly members: readonly MemberRow[];
+  readonly alarms: readonly string[];
+  readonly clients?: readonly ClientStatus[];
+  readonly policy: { readonly accept: string; readonly advertise: string } | undefined;
+  readonly certificateNotAfter: Date | undefined;
+  readonly reconcile: (JobState & { readonly job: string }) | undefined;
+  readonly backup: BackupStatus | undefined;
+  /** Only with backup.continuous. */
+  readonly archive?: ArchiveState | undefined;
+}

@@ -1,0 +1,131 @@
+// Formats the status of a cluster on Kubernetes.
+import { sizeText } from '../base/humanize.ts';
+import { placementRisks } from '../kubernetes/index.ts';
+import { paint, type Paint } from '../command-line/paint.ts';
+import { ageText } from '../base/index.ts';
+import type { MemberRow, StatusModel } from './status-model.ts';
+
+/** A footer line and its style. */
+type Line = readonly [text: string, style?: Paint | undefined];
+
+const NOTHING = '–';
+const DAY_MS = 86_400_000;
+
+const HEADERS = ['MEMBER', 'STATE', 'ROLE', 'REVISION', 'DB SIZE', 'RESTARTS', 'NODE', 'ZONE'];
+/** Numeric columns are right-aligned. */
+const RIGHT = new Set([3, 4, 5]);
+
+export function statusLines(model: StatusModel, now: Date, color: boolean): string[] {
+  const ready = model.members.filter(({ state }) => state === 'ready').length;
+  const rows = model.members.map(cellsOf);
+  const widths = HEADERS.map((header, i) =>
+    Math.max(header.length, ...rows.map((row) => row[i]!.length)),
+  );
+  const line = (cells: readonly string[]): string =>
+    `  ${cells
+      .map((cell, i) => (RIGHT.has(i) ? cell.padStart(widths[i]!) : cell.padEnd(widths[i]!)))
+      .join('   ')
+      .trimEnd()}`;
+  return [
+    `${paint(model.name, 'bold', color)}  ${ready} of ${model.desired} members ready · ${model.image}`,
+    '',
+    paint(line(HEADERS), 'dim', color),
+    ...rows.map((row, i) => painted(line(row), model.members[i]!, color)),
+    '',
+    ...upkeepLines(model, now).map(
+      ([text, style]) => `  ${style === undefined ? text : paint(text, style, color)}`,
+    ),
+  ];
+}
+
+function cellsOf({
+  name,
+  state,
+  role,
+  revision,
+  dbSize,
+  restarts,
+  node,
+  zone,
+}: MemberRow): string[] {
+  return [
+    name,
+    state,
+    role ?? NOTHING,
+    revision === undefined ? NOTHING : revision.toLocaleString('en-US'),
+    dbSize === undefined ? NOTHING : sizeText(dbSize),
+    `${restarts}`,
+    node === '' ? NOTHING : node,
+    zone === '' ? NOTHING : zone,
+  ];
+}
+
+function painted(line: string, { state, role }: MemberRow, color: boolean): string {
+  if (state !== 'ready')
+    return paint(line, state === 'starting' || state === 'terminating' ? 'yellow' : 'red', color);
+  return role === 'leader' ? line.replace('leader', paint('leader', 'green', color)) : line;
+}
+
+function upkeepLines(
+  {
+    policy,
+    certificateNotAfter,
+    reconcile,
+    backup,
+    archive,
+    alarms,
+    members,
+    clients = [],
+  }: StatusModel,
+  now: Date,
+): Line[] {
+  const lines: Line[] = alarms.map((alarm) => [`! ${alarm}`, 'red']);
+  for (const { what, advice } of placementRisks(members.filter(({ role }) => role !== 'learner')))
+    lines.push([`! ${what}`, 'yellow'], [`  → ${advice}`]);
+  lines.push(tlsLine(policy, certificateNotAfter, now));
+  if (reconcile !== undefined && reconcile.state !== 'done')
+    lines.push([
+      `jobs        ${reconcile.job}: ${reconcile.state}${reconcile.message === '' ? '' : `: ${reconcile.message}`}`,
+      reconcile.state === 'failed' ? 'red' : 'yellow',
+    ]);
+  for (const { state, summary } of clients)
+    lines.push([`client      ${summary}`, state === 'ready' ? undefined : 'red']);
+  lines.push(...backupLines(backup, now));
+  if (archive !== undefined)
+    lines.push([`archive     ${archive.summary}`, archive.isHealthy ? undefined : 'red']);
+  return lines;
+}
+
+function tlsLine(policy: StatusModel['policy'], notAfter: Date | undefined, now: Date): Line {
+  if (policy === undefined) return ['TLS         waiting for the reconcile job', 'yellow'];
+  if (policy.accept === 'plain') return ['TLS         none'];
+  const days =
+    notAfter === undefined ? undefined : Math.floor((notAfter.getTime() - now.getTime()) / DAY_MS);
+  const until =
+    notAfter === undefined
+      ? 'cannot read the certificates'
+      : `certificates expire ${notAfter.toISOString().slice(0, 10)} (${days} days), renewed automatically`;
+  const mode =
+    policy.accept === 'both' ? 'changing: both TLS and plaintext are accepted' : policy.accept;
+  return [`TLS         ${mode} · ${until}`, days !== undefined && days < 7 ? 'red' : undefined];
+}
+
+function backupLines(backup: StatusModel['backup'], now: Date): Line[] {
+  if (backup === undefined) return [['backup      no result recorded yet']];
+  const { lastVerified, lastVerifiedAt, lastError, verifiedBackups, destination } = backup;
+  const { lastWarning = '' } = backup; // older versions omit it
+  const lines: Line[] = [];
+  if (lastVerified === null || lastVerifiedAt === null)
+    lines.push(['backup      none verified yet', 'yellow']);
+  else
+    lines.push([
+      `backup      verified: ${lastVerified.name}, ${ageText(now.getTime() - Date.parse(lastVerifiedAt))} ago, revision ${lastVerified.revision.toLocaleString('en-US')}, ${keysText(lastVerified.keys)}, ${sizeText(lastVerified.bytes)} · ${verifiedBackups} in ${destination}`,
+    ]);
+  if (lastError !== '') lines.push([`            the last run failed: ${lastError}`, 'red']);
+  if (lastWarning !== '')
+    lines.push([`            warning from the last run: ${lastWarning}`, 'yellow']);
+  return lines;
+}
+
+const keysText = (keys: number): string =>
+  keys === 1 ? '1 key' : `${keys.toLocaleString('en-US')} keys`;

@@ -1,0 +1,57 @@
+// Where a local cluster's backups are stored, from the same keys that the chart has.
+import { dirname, join, resolve } from 'node:path';
+import { urlOf } from '../backup/destinations/urls.ts';
+import type { BackupLocation } from '../recovery/bootstrap-from/source.ts';
+import type { ClusterConfig } from '../cluster-config/index.ts';
+import { destinationOf, type DestinationConfig } from '../cluster-config/destination.ts';
+import type { Paths } from './paths.ts';
+
+type Encryption = ClusterConfig['backup']['encryption'];
+
+/** A cluster.yaml that is shared with Kubernetes may name a bucket, which a local cluster writes to only when it archives. */
+export function ownLocation(paths: Paths, config: ClusterConfig): BackupLocation {
+  const { destination, continuous, encryption } = config.backup;
+  const used = continuous || destination.kind === 'directory';
+  return locationOf(paths, used ? destination : { ...destination, kind: 'volume' }, {
+    cluster: config.name,
+    encryption,
+  });
+}
+
+/** Of bootstrap.from. */
+export function sourceLocation(paths: Paths, config: ClusterConfig): BackupLocation {
+  const { destination, cluster, encryption } = config.bootstrap.from;
+  const source = destination.kind === 'backup' ? config.backup.destination : destination;
+  return locationOf(paths, source, { cluster: cluster || config.name, encryption });
+}
+
+function locationOf(
+  paths: Paths,
+  destination: DestinationConfig,
+  { cluster, encryption: { keyFile } }: { cluster: string; encryption: Encryption },
+): BackupLocation {
+  const base = dirname(paths.configFile);
+  const place = destinationOf(destination, cluster, join(paths.root, 'backups'));
+  return {
+    url: place.kind === 'volume' ? resolve(base, place.path) : urlOf(place),
+    keyFile: keyFile === '' ? '' : resolve(base, keyFile),
+  };
+}
+
+export const keyFlags = ({ keyFile }: BackupLocation): string[] =>
+  keyFile === '' ? [] : [`--encryption-key-file=${keyFile}`];
+
+/** Settings in use that name Kubernetes objects. Ignoring them would, for example, archive without encryption. */
+export function localBackupProblems({ backup, bootstrap: { from } }: ClusterConfig): string[] {
+  const problems: string[] = [];
+  const useKeyFile = 'a local cluster cannot read a Secret; use encryption.keyFile';
+  if (backup.continuous && backup.encryption.secret !== '')
+    problems.push(`backup.encryption.secret: ${useKeyFile}`);
+  if (from.destination.kind !== 'none' && from.encryption.secret !== '')
+    problems.push(`bootstrap.from.encryption.secret: ${useKeyFile}`);
+  if (from.destination.kind === 'volume')
+    problems.push(
+      'bootstrap.from.destination.kind: a local cluster cannot mount a volume; use kind: directory with a path',
+    );
+  return problems;
+}

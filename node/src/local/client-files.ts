@@ -1,0 +1,55 @@
+// The directory of a declared client, .binnacle/clients/NAME. It has the entries of its Secret on Kubernetes.
+import * as fs from 'node:fs';
+import { join } from 'node:path';
+import type { KitClient } from '../kubernetes/index.ts';
+import { issueLeaf, readAuthority, reasonToIssue, type Pair } from '../pki/index.ts';
+import { secretEntries, type Account } from '../reconcile/index.ts';
+import { PRIVATE_MODE, readIfThere, writeAtomically } from './files.ts';
+import type { ClientConnection } from './member-flags.ts';
+import type { Paths } from './paths.ts';
+
+export interface ClientFiles {
+  readonly paths: Paths;
+  /** The root client's. */
+  readonly access: ClientConnection;
+  readonly client: KitClient;
+  readonly account: Account;
+  readonly lifetimeDays: number;
+}
+
+export async function writeClientFiles(wanted: ClientFiles): Promise<void> {
+  const { paths, access, client, account } = wanted;
+  const directory = paths.clientDir(client.name);
+  const ca = access.caFile === undefined ? undefined : fs.readFileSync(access.caFile, 'utf8');
+  const files = secretEntries({ ...client.secret, mountPath: directory }, account, {
+    endpoints: access.endpoints.join(','),
+    ca,
+    ...(ca !== undefined && (await certificateOf(wanted, ca))),
+    logsIn: ca === undefined,
+  });
+  fs.mkdirSync(directory, { recursive: true, mode: 0o700 });
+  for (const [name, text] of files) {
+    const path = join(directory, name);
+    if (readIfThere(path) !== text) writeAtomically(path, text, PRIVATE_MODE);
+  }
+  removeOthers(directory, [...files.keys()]);
+}
+
+export function removeOthers(directory: string, kept: readonly string[]): void {
+  for (const name of fs.existsSync(directory) ? fs.readdirSync(directory) : [])
+    if (!kept.includes(name)) fs.rmSync(join(directory, name), { recursive: true });
+}
+
+async function certificateOf(files: ClientFiles, ca: string): Promise<Pair> {
+  const { paths, client, account, lifetimeDays } = files;
+  const { keys } = client.secret;
+  const read = (name: string) => readIfThere(join(paths.clientDir(client.name), name)) ?? '';
+  const found = { certificate: read(keys.certificate), key: read(keys.key) };
+  const key = fs.readFileSync(paths.caKeyFile, 'utf8');
+  const authority = await readAuthority({ certificate: ca, key });
+  const usages = ['client'] as const;
+  const wanted = { commonName: account.user, subjectNames: [], usages, lifetimeDays };
+  const now = new Date();
+  const isDue = reasonToIssue(found, [authority.certificate], wanted, now) !== undefined;
+  return isDue ? issueLeaf(authority, wanted, now) : found;
+}

@@ -1,0 +1,55 @@
+// Checks that ports are free before anything starts, so that the error can name the key in
+// cluster.yaml.
+import { createServer } from 'node:net';
+import { PORT_STEP } from '../cluster-config/index.ts';
+import { Problem } from '../command-line/problem.ts';
+import { ordinalOf, type ClusterState, type MemberState } from './state.ts';
+
+/** @throws Problem listing each unavailable port, the member that needs it, and the fix */
+export async function checkPorts(
+  state: ClusterState,
+  members: readonly MemberState[],
+): Promise<void> {
+  const problems: string[] = [];
+  for (const member of members) {
+    for (const use of ['client', 'peer'] as const) {
+      const port = use === 'client' ? member.clientPort : member.peerPort;
+      const code = await tryPort(state.host, port);
+      if (code === undefined) continue;
+      if (code === 'EADDRNOTAVAIL') {
+        throw new Problem(
+          `local.host in cluster.yaml is ${state.host}, which is not an address of this machine. Use a local address, such as 127.0.0.1.`,
+        );
+      }
+      problems.push(describe(state, member, use, port, code));
+    }
+  }
+  if (problems.length === 0) return;
+  const advice = state.founded
+    ? 'Stop the program that is using it (see `lsof -nP -iTCP -sTCP:LISTEN`). The ports of the cluster in .binnacle cannot be changed.'
+    : 'Stop the program that is using it (see `lsof -nP -iTCP -sTCP:LISTEN`), or choose other ports in cluster.yaml.';
+  throw new Problem([...problems, advice].join('\n'));
+}
+
+function describe(
+  state: ClusterState,
+  member: MemberState,
+  use: 'client' | 'peer',
+  port: number,
+  code: string,
+): string {
+  const first = use === 'client' ? state.clientPort : state.peerPort;
+  const offset = (ordinalOf(member) - 1) * PORT_STEP;
+  const origin = `local.${use}Port in cluster.yaml${offset === 0 ? '' : `, ${first}, plus ${offset}`}`;
+  const what = code === 'EADDRINUSE' ? 'is already in use' : `cannot be used (${code})`;
+  return `Port ${port} ${what}: ${member.name} needs it for its ${use}s (${origin}).`;
+}
+
+/** The error code if the port cannot be bound. */
+function tryPort(host: string, port: number): Promise<string | undefined> {
+  return new Promise((resolve) => {
+    const server = createServer();
+    server.once('error', (error: NodeJS.ErrnoException) => resolve(error.code ?? error.message));
+    server.listen({ host, port, exclusive: true }, () => server.close(() => resolve(undefined)));
+  });
+}

@@ -1,0 +1,136 @@
+// All checks and setup that must succeed before the first member starts.
+import { randomBytes } from 'node:crypto';
+import * as fs from 'node:fs';
+import { basename } from 'node:path';
+import { messageOf } from '../base/index.ts';
+import { LockedError, realWorld, commandLineFor } from '../platform/index.ts';
+import type { ClusterConfig } from '../cluster-config/index.ts';
+import { CLUSTER_TEMPLATE, keysForKubernetes } from '../cluster-config/file.ts';
+import { bootstrapCluster, needsBootstrap } from './restore-before-start.ts';
+import { CONFIG_NAME, conflictsWithState, parseLocalConfig } from './config-watch.ts';
+import { PUBLIC_MODE, readConfigIfThere, writeAtomically } from './files.ts';
+import type { Notices } from './notices.ts';
+import type { Paths } from './paths.ts';
+import { ensureCertificates } from './pki.ts';
+import { checkPorts } from './ports.ts';
+import { Problem } from '../command-line/problem.ts';
+import { stopProcesses, readRun, removeRun, runningMembers } from './run-file.ts';
+import { newState, readState, replaceLost, writeState, type ClusterState } from './state.ts';
+
+const ORPHAN_GRACE_MS = 10_000;
+
+export interface Prepared {
+  readonly config: ClusterConfig;
+  /** The contents of cluster.yaml. */
+  readonly configText: string;
+  readonly state: ClusterState;
+  /** Excludes other supervisors until it is released or this process exits. */
+  readonly lock: { release(): Promise<void> };
+}
+
+/** @throws Problem or ConfigFileError, in which case nothing has been started */
+export async function prepare(paths: Paths, notices: Notices): Promise<Prepared> {
+  const configText = ensureConfigFile(paths, notices);
+  const config = parseLocalConfig(configText);
+  const foreign = keysForKubernetes(configText);
+  if (foreign.length > 0)
+    notices.info(
+      `${CONFIG_NAME}: ${foreign.join(', ')}: for Kubernetes only; ignored in a local cluster`,
+    );
+  fs.mkdirSync(paths.root, { recursive: true, mode: 0o700 });
+  const lock = await takeLock(paths);
+  try {
+    const found = readState(paths);
+    const isRestored = needsBootstrap(paths, config, found);
+    if (found !== undefined) {
+      const problems = conflictsWithState(configText, found, config);
+      if (problems.length > 0) throw new Problem(problems.join('\n'));
+      for (const name of isRestored ? [] : replaceLost(paths, found))
+        notices.warn(`the data directory of ${name} is missing; replacing it with a new member`);
+    }
+    await stopOrphans(paths, notices);
+    const token = `${config.name}-${randomBytes(4).toString('hex')}`;
+    const state = found === undefined || isRestored ? newState(config, token) : found;
+    await checkPorts(state, state.members);
+    for (const directory of [paths.members, paths.logs])
+      fs.mkdirSync(directory, { recursive: true, mode: 0o700 });
+    await issueCertificates(paths, notices, config, state, found !== undefined);
+    if (isRestored) await bootstrapCluster(paths, config, state, notices);
+    else if (found === undefined) writeState(paths, state);
+    return { config, configText, state, lock };
+  } catch (error) {
+    await lock.release();
+    throw error;
+  }
+}
+
+/** Issues any certificates that are due. Returns true if files changed. */
+export async function issueCertificates(
+  paths: Paths,
+  notices: Notices,
+  config: ClusterConfig,
+  state: ClusterState,
+  exists: boolean,
+): Promise<boolean> {
+  if (state.tls === 'plain') return false;
+  const members = state.members.map((member) => member.name);
+  // Deleting the directory is how a user requests a new CA.
+  const hasPki = exists && fs.existsSync(paths.pki);
+  const issued = await ensureCertificates({
+    paths,
+    config,
+    members,
+    exists: hasPki,
+    now: new Date(),
+  });
+  if (!exists && issued.length > 0) notices.done('CA and certificates issued in .binnacle/pki');
+  else for (const line of issued) notices.done(line);
+  return issued.length > 0;
+}
+
+/**
+ * Creates the file on the first start only, because the defaults could change an existing cluster.
+ */
+function ensureConfigFile(paths: Paths, notices: Notices): string {
+  const text = readConfigFile(paths);
+  if (text !== undefined && text.trim() !== '') return text;
+  const count = readState(paths)?.members.length;
+  if (count !== undefined)
+    throw new Problem(
+      `${CONFIG_NAME} is ${text === undefined ? 'missing' : 'empty'}, but there is a cluster in .binnacle. ` +
+        `Restore the file, or recreate it with \`members: ${count}\` and any other settings that you changed.`,
+    );
+  writeAtomically(paths.configFile, CLUSTER_TEMPLATE, PUBLIC_MODE);
+  notices.done(`${basename(paths.configFile)} created: three members with mTLS`);
+  return CLUSTER_TEMPLATE;
+}
+
+function readConfigFile(paths: Paths): string | undefined {
+  try {
+    return readConfigIfThere(paths.configFile);
+  } catch (error) {
+    throw new Problem(`${CONFIG_NAME} cannot be read: ${messageOf(error)}`);
+  }
+}
+
+async function takeLock(paths: Paths): Promise<{ release(): Promise<void> }> {
+  try {
+    return await realWorld().disk.lock(paths.lockFile);
+  } catch (error) {
+    if (!(error instanceof LockedError)) throw error;
+    const owner = error.processId === undefined ? '' : ` (process ${error.processId})`;
+    throw new Problem(
+      `This cluster is already running${owner}. Check it with \`${commandLineFor('up --status')}\`; stop it with \`${commandLineFor('up --stop')}\`.`,
+    );
+  }
+}
+
+async function stopOrphans(paths: Paths, notices: Notices): Promise<void> {
+  const left = runningMembers(paths, readRun(paths));
+  if (left.size > 0) {
+    const names = [...left].map(([name, pid]) => `${name} (process ${pid})`).join(', ');
+    notices.warn(`the previous run was interrupted and left ${names} running; stopping them first`);
+    await stopProcesses([...left.values()], ORPHAN_GRACE_MS);
+  }
+  removeRun(paths);
+}

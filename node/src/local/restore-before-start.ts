@@ -1,0 +1,118 @@
+// bootstrap.from for a local cluster: the data directories are restored before any member starts.
+import * as fs from 'node:fs';
+import { join } from 'node:path';
+import { messageOf } from '../base/index.ts';
+import { dataPaths } from '../config/index.ts';
+import { readClientState } from '../kubernetes/index.ts';
+import { runRestore } from '../recovery/bootstrap-from/run-restore.ts';
+import type { ClusterConfig } from '../cluster-config/index.ts';
+import { hasClients } from '../cluster-config/clients.ts';
+import { ownLocation, sourceLocation } from './backup-location.ts';
+import { ensurePasswords } from './clients.ts';
+import { accessTo, peerUrl } from './member-flags.ts';
+import { childEnvironment } from './member-process.ts';
+import type { Notices } from './notices.ts';
+import { SERVER, type Paths } from './paths.ts';
+import { Problem } from '../command-line/problem.ts';
+import { writeState, type ClusterState } from './state.ts';
+
+const hasEntries = (directory: string): boolean =>
+  fs.existsSync(directory) && fs.readdirSync(directory).length > 0;
+
+/** True when bootstrap.from is set and no member has data. */
+export function needsBootstrap(
+  paths: Paths,
+  config: ClusterConfig,
+  found: ClusterState | undefined,
+): boolean {
+  const hasData = found?.members.some(({ name }) => hasEntries(paths.dataDir(name))) ?? false;
+  return config.bootstrap.from.destination.kind !== 'none' && !hasData;
+}
+
+/**
+ * Restores the data of all members of the new `state`, and saves the state. The data appears in one rename.
+ * @throws Problem when the restore fails
+ */
+export async function bootstrapCluster(
+  paths: Paths,
+  config: ClusterConfig,
+  state: ClusterState,
+  notices: Notices,
+): Promise<void> {
+  const staging = join(paths.root, 'bootstrap');
+  fs.rmSync(staging, { recursive: true, force: true });
+  fs.mkdirSync(staging, { mode: 0o700 });
+  notices.info('no member has data: restoring bootstrap.from');
+  const { members, token } = state;
+  try {
+    await runRestore({
+      command: [SERVER],
+      flags: [
+        ...(await sourceFlags(paths, config, notices)),
+        // With one member, --data-dir is that member's own directory.
+        `--data-dir=${members.length === 1 ? join(staging, members[0]?.name ?? '') : staging}`,
+        `--initial-cluster=${members.map((each) => `${each.name}=${peerUrl(state, each)}`).join()}`,
+        `--initial-cluster-token=${token}`,
+      ],
+      environment: childEnvironment(),
+      onLine(line) {
+        if (line !== '' && !line.includes(staging) && !line.startsWith('Error: '))
+          notices.info(line);
+      },
+    });
+    await restoreAccess(paths, config, state, staging);
+  } catch (error) {
+    fs.rmSync(staging, { recursive: true, force: true });
+    throw new Problem(
+      `Failed to restore bootstrap.from, so no member was started: ${messageOf(error)}\nCorrect bootstrap.from in cluster.yaml, or remove it to start an empty cluster.`,
+    );
+  }
+  state.founded = true;
+  writeState(paths, state);
+  if (hasEntries(paths.members)) {
+    fs.mkdirSync(paths.removed, { recursive: true, mode: 0o700 });
+    fs.renameSync(paths.members, join(paths.removed, `members-${Date.now()}`));
+  }
+  fs.renameSync(staging, paths.members);
+}
+
+async function restoreAccess(
+  paths: Paths,
+  config: ClusterConfig,
+  state: ClusterState,
+  staging: string,
+): Promise<void> {
+  const { accessEditor } = await import('../recovery/access/restored-access.ts');
+  if (hasClients(config)) ensurePasswords(paths, state);
+  const edit = accessEditor({
+    hasClients: hasClients(config),
+    ledger: readClientState(paths.root).ledger,
+    isOwnBackup: false,
+    login: accessTo(paths, state).login,
+    certificateUser: state.tls === 'mutual' ? 'root' : undefined,
+  });
+  for (const { name } of state.members)
+    await edit(dataPaths({ dataDir: join(staging, name), walDir: '' }).database);
+}
+
+async function sourceFlags(
+  paths: Paths,
+  config: ClusterConfig,
+  notices: Notices,
+): Promise<readonly string[]> {
+  // It loads the backup code, which other starts do not need.
+  const { bootstrapSource } = await import('../recovery/bootstrap-from/source.ts');
+  const { from } = config.bootstrap;
+  const { flags, override } = await bootstrapSource({
+    from: {
+      ...from,
+      ...sourceLocation(paths, config),
+      cluster: from.cluster || (from.destination.kind === 'backup' ? config.name : ''),
+      allowUnverified: !config.backup.verify,
+    },
+    owner: { name: config.name },
+    own: ownLocation(paths, config),
+  });
+  if (override !== undefined) notices.warn(override);
+  return flags;
+}

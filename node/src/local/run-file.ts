@@ -1,0 +1,136 @@
+// Tracks the cluster's processes, for `status`, `stop` and a start after the supervisor was killed.
+import { execFileSync } from 'node:child_process';
+import * as fs from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { z } from 'zod';
+import { codeOf } from '../base/index.ts';
+import { LockedError, realWorld } from '../platform/index.ts';
+import { PRIVATE_MODE, readIfThere, writeAtomically } from './files.ts';
+import type { Paths } from './paths.ts';
+
+const runSchema = z.object({
+  supervisorPid: z.int(),
+  detached: z.boolean(),
+  startedAt: z.string(),
+  /** Running members by name. */
+  pids: z.record(z.string(), z.int()),
+});
+
+/** Matches a supervisor run from source, from the installed package, or detached by version 0.1. */
+const SUPERVISOR_COMMAND =
+  /(?:^|\/)(?:(?:cli\/main\.ts|binnacle(?:\.mjs|\.ts)?) up(?: --supervise|(?! --))|local\/main\.ts --supervise)/;
+
+/** The archiver's name among `pids`. */
+export const ARCHIVER = 'archive';
+const ARCHIVER_COMMAND = /(?:main\.ts|binnacle(?:\.mjs|\.ts)?) archive .* --interval=/;
+
+export type RunState = z.output<typeof runSchema>;
+
+export function writeRun(paths: Paths, run: RunState): void {
+  writeAtomically(paths.runFile, `${JSON.stringify(run, undefined, 2)}\n`, PRIVATE_MODE);
+}
+
+export function readRun(paths: Paths): RunState | undefined {
+  const text = readIfThere(paths.runFile);
+  if (text === undefined) return undefined;
+  try {
+    return runSchema.parse(JSON.parse(text));
+  } catch {
+    return undefined; // the file is advisory, so ignore a corrupt one
+  }
+}
+
+export function removeRun(paths: Paths): void {
+  fs.rmSync(paths.runFile, { force: true });
+}
+
+/** False for a process that has exited, even if it has not been reaped. */
+export function isAlive(pid: number): boolean {
+  try {
+    process.kill(pid, 0);
+  } catch (error) {
+    if (codeOf(error) !== 'EPERM') return false;
+  }
+  return !isZombie(pid);
+}
+
+/**
+ * In a container whose PID 1 does not reap, orphans remain zombies. Linux only; see
+ * proc_pid_stat(5).
+ */
+function isZombie(pid: number): boolean {
+  try {
+    const stat = fs.readFileSync(`/proc/${pid}/stat`, 'utf8');
+    // The second field, the command name, can contain spaces and parentheses.
+    const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
+    const [state, threads] = [fields[0], fields[17]];
+    // While other threads are still in fsync, the process keeps its files and its lock.
+    return state === 'Z' && threads === '1';
+  } catch {
+    return false;
+  }
+}
+
+/**
+ * The supervisor's PID, if it holds this directory's lock. The recorded PID alone is not enough,
+ * because it may have been reused, even by another supervisor. On Linux, the lock also identifies
+ * the supervisor if the file is lost.
+ */
+export async function runningSupervisor(
+  paths: Paths,
+  run: RunState | undefined,
+): Promise<number | undefined> {
+  if (run === undefined ? !fs.existsSync(paths.lockFile) : !isAlive(run.supervisorPid))
+    return undefined;
+  try {
+    const lock = await realWorld().disk.lock(paths.lockFile);
+    await lock.release();
+    return undefined;
+  } catch (error) {
+    if (!(error instanceof LockedError)) throw error;
+    const { processId } = error; // known only on Linux
+    if (run !== undefined && processId !== undefined)
+      return processId === run.supervisorPid ? processId : undefined;
+    const pid = processId ?? run?.supervisorPid;
+    return pid !== undefined && SUPERVISOR_COMMAND.test(commandOf(pid)) ? pid : undefined;
+  }
+}
+
+/**
+ * Running members by name. The command line must contain our data directory, to rule out PID reuse.
+ */
+export function runningMembers(paths: Paths, run: RunState | undefined): Map<string, number> {
+  const known = Object.entries(run?.pids ?? {});
+  const isOurs = (name: string, command: string): boolean =>
+    name === ARCHIVER ? ARCHIVER_COMMAND.test(command) : command.includes(paths.dataDir(name));
+  return new Map(known.filter(([name, pid]) => isAlive(pid) && isOurs(name, commandOf(pid))));
+}
+
+/** Sends SIGTERM, then SIGKILL after the grace period. */
+export async function stopProcesses(pids: readonly number[], graceMs: number): Promise<void> {
+  for (const pid of pids) signal(pid, 'SIGTERM');
+  const deadline = Date.now() + graceMs;
+  while (pids.some(isAlive) && Date.now() < deadline) await sleep(50);
+  for (const pid of pids.filter(isAlive)) signal(pid, 'SIGKILL');
+  while (pids.some(isAlive)) await sleep(20);
+}
+
+function signal(pid: number, name: NodeJS.Signals): void {
+  try {
+    process.kill(pid, name);
+  } catch {
+    // Already exited.
+  }
+}
+
+function commandOf(pid: number): string {
+  try {
+    return fs.readFileSync(`/proc/${pid}/cmdline`, 'utf8').replaceAll('\0', ' ');
+  } catch {
+    try {
+      return execFileSync('ps', ['-ww', '-o', 'command=', '-p', String(pid)], { encoding: 'utf8' });
+    } catch {
+      return '';
+    }
+  }
+}

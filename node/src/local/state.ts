@@ -1,0 +1,158 @@
+// The persistent state of a local cluster. It is written before each change, so that a start after
+// a crash can resume.
+import * as fs from 'node:fs';
+import { z } from 'zod';
+import { messageOf } from '../base/index.ts';
+import { PORT_STEP, type ClusterConfig } from '../cluster-config/index.ts';
+import { PRIVATE_MODE, readIfThere, writeAtomically } from './files.ts';
+import type { Paths } from './paths.ts';
+import { Problem } from '../command-line/problem.ts';
+
+const memberSchema = z.strictObject({
+  name: z.string(),
+  clientPort: z.int(),
+  peerPort: z.int(),
+  /** `joining`: not yet a voter. `leaving`: being removed, or removed but not yet cleaned up. */
+  phase: z.enum(['member', 'joining', 'leaving']),
+});
+
+const stateSchema = z.strictObject({
+  format: z.literal(1),
+  name: z.string(),
+  /** --initial-cluster-token, which keeps members from joining the wrong cluster. */
+  token: z.string(),
+  host: z.string(),
+  /** `off` is the former name of `plain`. */
+  tls: z.preprocess((value) => (value === 'off' ? 'plain' : value), z.enum(['mutual', 'plain'])),
+  clientPort: z.int(),
+  peerPort: z.int(),
+  /**
+   * True once all initial members have responded. After that, an empty data directory means data
+   * loss.
+   */
+  founded: z.boolean(),
+  members: z.array(memberSchema).min(1),
+});
+
+export type MemberState = z.output<typeof memberSchema>;
+export type ClusterState = z.output<typeof stateSchema>;
+
+/** Immutable settings and their paths in cluster.yaml. */
+const FIXED = [
+  ['name', ['name']],
+  ['tls', ['tls', 'mode']],
+  ['host', ['local', 'host']],
+  ['clientPort', ['local', 'clientPort']],
+  ['peerPort', ['local', 'peerPort']],
+] as const;
+
+export interface FixedChange {
+  readonly path: readonly string[];
+  readonly was: string | number;
+  readonly is: string | number;
+}
+
+/** @throws Problem for a TLS mode that is supported only on Kubernetes */
+export function newState(config: ClusterConfig, token: string): ClusterState {
+  const { host, clientPort, peerPort } = config.local;
+  const members = Array.from({ length: config.members }, (_, index) =>
+    newMember({ clientPort, peerPort }, index + 1, 'member'),
+  );
+  const { name } = config;
+  const { mode } = config.tls;
+  if (mode === 'server')
+    throw new Problem(
+      'cluster.yaml: tls.mode: server is supported only on Kubernetes; for a local cluster, use mutual or plain.',
+    );
+  return {
+    format: 1,
+    name,
+    token,
+    host,
+    tls: mode,
+    clientPort,
+    peerPort,
+    founded: false,
+    members,
+  };
+}
+
+/** @param ordinal starts at 1 */
+export function newMember(
+  ports: { readonly clientPort: number; readonly peerPort: number },
+  ordinal: number,
+  phase: MemberState['phase'],
+): MemberState {
+  const offset = (ordinal - 1) * PORT_STEP;
+  return {
+    name: `m${ordinal}`,
+    clientPort: ports.clientPort + offset,
+    peerPort: ports.peerPort + offset,
+    phase,
+  };
+}
+
+export function ordinalOf(member: MemberState): number {
+  return Number(member.name.slice(1));
+}
+
+/** Immutable settings that differ from those the cluster was created with. */
+export function fixedChanges(state: ClusterState, config: ClusterConfig): FixedChange[] {
+  const wanted = { name: config.name, tls: config.tls.mode, ...config.local };
+  return FIXED.filter(([key]) => state[key] !== wanted[key]).map(([key, path]) => ({
+    path,
+    was: state[key],
+    is: wanted[key],
+  }));
+}
+
+export function writeState(paths: Paths, state: ClusterState): void {
+  writeAtomically(paths.stateFile, `${JSON.stringify(state, undefined, 2)}\n`, PRIVATE_MODE);
+}
+
+/**
+ * Returns undefined if the directory has no cluster yet.
+ * @throws Problem if the directory is incomplete, so that its data is neither used nor overwritten
+ */
+export function readState(paths: Paths): ClusterState | undefined {
+  const text = readIfThere(paths.stateFile);
+  if (text === undefined) {
+    const found = fs.existsSync(paths.members) ? fs.readdirSync(paths.members) : [];
+    if (found.length === 0) return undefined;
+    throw new Problem(
+      `${paths.root} is incomplete: it has data for ${found.join(', ')}, but state.json ` +
+        `is missing. Restore state.json, or rename the directory to start an empty cluster:\n` +
+        `  mv '${paths.root}' '${paths.root}.old'`,
+    );
+  }
+  try {
+    return stateSchema.parse(JSON.parse(text));
+  } catch (error) {
+    throw new Problem(
+      `${paths.stateFile} is corrupt (${messageOf(error).split('\n')[0]}). Restore a good copy, or rename the directory ` +
+        `to start an empty cluster:\n  mv '${paths.root}' '${paths.root}.old'`,
+    );
+  }
+}
+
+/**
+ * A member that lost its data directory must not restart under its old ID, because it could vote
+ * twice in a term. If the others have quorum, it is removed and replaced.
+ * @returns the names of the members without data, now marked as leaving
+ * @throws Problem if too many data directories are missing
+ */
+export function replaceLost(paths: Paths, state: ClusterState): string[] {
+  if (!state.founded) return [];
+  const voters = state.members.filter((member) => member.phase === 'member');
+  const lost = voters.filter((member) => !fs.existsSync(paths.dataDir(member.name)));
+  if (lost.length * 2 >= voters.length && lost.length > 0) {
+    const directories = lost.map((member) => paths.dataDir(member.name)).join(', ');
+    throw new Problem(
+      `${paths.root} is incomplete: ${directories} ${lost.length === 1 ? 'is' : 'are'} missing, and the cluster has no quorum without ` +
+        `that data. Restore it, or rename the directory to abandon the cluster and start an empty one:\n` +
+        `  mv '${paths.root}' '${paths.root}.old'`,
+    );
+  }
+  for (const member of lost) member.phase = 'leaving';
+  return lost.map((member) => member.name);
+}

@@ -1,0 +1,112 @@
+// `npm run status`: prints the status as a table or as JSON.
+import { setTimeout as sleep } from 'node:timers/promises';
+import { formatId, printable } from '../base/index.ts';
+import { commandLineFor } from '../platform/index.ts';
+import { readClientState } from '../kubernetes/client-state.ts';
+import { clientStatuses } from '../status/clients.ts';
+import { localArchiveState } from './archiver.ts';
+import { parseLocalConfig } from './config-watch.ts';
+import { readConfigIfThere } from './files.ts';
+import { shellLines } from './hints.ts';
+import { accessTo } from './member-flags.ts';
+import { Observer, type MemberView } from './observer.ts';
+import type { Paths } from './paths.ts';
+import { Problem } from '../command-line/problem.ts';
+import { readRun, runningMembers, runningSupervisor } from './run-file.ts';
+import { readState, type ClusterState } from './state.ts';
+import { renderTable } from './table.ts';
+
+const RATE_INTERVAL_MS = 500;
+
+/**
+ * @returns false if the cluster is not running
+ * @throws Problem if the directory has no cluster
+ */
+export async function showStatus(paths: Paths, asJson: boolean): Promise<boolean> {
+  const state = readState(paths);
+  if (state === undefined)
+    throw new Problem(
+      `There is no cluster in this directory. Run \`${commandLineFor('up')}\` to create one.`,
+    );
+  const run = readRun(paths);
+  const supervisor = await runningSupervisor(paths, run);
+  const pids = runningMembers(paths, run);
+  const observer = new Observer(paths);
+  const look = () =>
+    observer.poll(state, (name) => ({ pid: pids.get(name), isWaiting: false }), !asJson);
+  let views = await look();
+  if (!asJson && pids.size > 0) {
+    await sleep(RATE_INTERVAL_MS); // a rate needs two readings
+    views = await look();
+  }
+  observer.forget();
+  const startedAt = supervisor === undefined ? undefined : run?.startedAt;
+  const archive =
+    supervisor !== undefined && isArchiving(paths) ? await localArchiveState() : undefined;
+  const clients =
+    supervisor === undefined ? [] : clientStatuses(readClientState(paths.root), Date.now());
+  if (asJson)
+    process.stdout.write(
+      `${JSON.stringify({ ...jsonStatus(paths, state, views), archive, ...(clients.length > 0 && { clients }) }, undefined, 2)}\n`,
+    );
+  else {
+    const uptimeMs = startedAt === undefined ? undefined : Date.now() - Date.parse(startedAt);
+    printTable(state, views, uptimeMs, supervisor);
+    if (archive !== undefined) process.stdout.write(`archive: ${archive.summary}\n`);
+    for (const { summary } of clients) process.stdout.write(`client ${printable(summary)}\n`);
+    if (supervisor !== undefined)
+      process.stdout.write(`\n${shellLines(accessTo(paths, state)).join('\n')}\n`);
+  }
+  return supervisor !== undefined;
+}
+
+/** The documented JSON format. Fields reported by a member are null if it does not respond. */
+export function jsonStatus(
+  paths: Paths,
+  state: ClusterState,
+  views: readonly MemberView[],
+): Record<string, unknown> {
+  const access = accessTo(paths, state);
+  return {
+    endpoints: access.endpoints,
+    caFile: access.caFile ?? null,
+    certFile: access.certFile ?? null,
+    keyFile: access.keyFile ?? null,
+    members: views.map((view) => ({
+      name: view.name,
+      id: view.status?.header === undefined ? null : formatId(view.status.header.memberId),
+      role: view.role,
+      pid: view.pid ?? null,
+      clientUrl: view.clientUrl,
+      peerUrl: view.peerUrl,
+      dataDir: view.dataDir,
+      revision: view.status?.header?.revision ?? null,
+      dbSize: view.status?.dbSize ?? null,
+    })),
+  };
+}
+
+function isArchiving(paths: Paths): boolean {
+  try {
+    return parseLocalConfig(readConfigIfThere(paths.configFile) ?? '').backup.continuous;
+  } catch {
+    return false; // the supervisor reports an invalid file
+  }
+}
+
+function printTable(
+  state: ClusterState,
+  members: readonly MemberView[],
+  uptimeMs: number | undefined,
+  supervisorPid: number | undefined,
+): void {
+  const width = process.stdout.isTTY ? process.stdout.columns : 200;
+  const color = process.stdout.isTTY && (process.env['NO_COLOR'] ?? '') === '';
+  const footer =
+    supervisorPid === undefined
+      ? [`not running; start it with \`${commandLineFor('up')}\``]
+      : [`supervisor: process ${supervisorPid} · stop it with \`${commandLineFor('up --stop')}\``];
+  const { name: cluster, tls } = state;
+  const model = { cluster, tls, desired: members.length, uptimeMs, members, footer };
+  process.stdout.write(`${renderTable(model, { width, color }).join('\n')}\n`);
+}

@@ -1,0 +1,319 @@
+// Keeps the members running and reconciles the cluster with cluster.yaml.
+import * as fs from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { messageOf } from '../base/index.ts';
+import { commandLineFor } from '../platform/index.ts';
+import type { ClusterConfig } from '../cluster-config/index.ts';
+import { Archiver } from './archiver.ts';
+import { localAuditPolicy } from './audit-policy.ts';
+import { LocalClients } from './clients.ts';
+import { ConfigWatch } from './config-watch.ts';
+import { PRIVATE_MODE, writeAtomically } from './files.ts';
+import { memberFlags, settingFlags } from './member-flags.ts';
+import { MemberProcess } from './member-process.ts';
+import type { Notices } from './notices.ts';
+import { Observer, type MemberView, type ProcessView } from './observer.ts';
+import type { Paths } from './paths.ts';
+import { issueCertificates, type Prepared } from './prepare.ts';
+import { ARCHIVER, removeRun, writeRun } from './run-file.ts';
+import { scaleOnce, type ScalingHost } from './scaling.ts';
+import { writeState, type ClusterState, type MemberState } from './state.ts';
+
+const CONFIG_INTERVAL_MS = 300;
+/** How often the membership is checked when no change is in progress. */
+const IDLE_SCALE_INTERVAL_MS = 10_000;
+const BUSY_SCALE_INTERVAL_MS = 250;
+const RETRY_INTERVAL_MS = 1000;
+const CERTIFICATE_INTERVAL_MS = 3600 * 1000;
+/** After this long, a quorum is enough to report the cluster as ready. */
+const STARTUP_WAIT_MS = 20_000;
+
+export interface SupervisorOptions {
+  readonly paths: Paths;
+  readonly prepared: Prepared;
+  readonly notices: Notices;
+  readonly detached: boolean;
+}
+
+export class Supervisor implements ScalingHost {
+  readonly paths: Paths;
+  readonly notices: Notices;
+  readonly observer: Observer;
+  readonly state: ClusterState;
+  readonly startedAt = new Date();
+  private config: ClusterConfig;
+  private readonly lock: Prepared['lock'];
+  private readonly watch: ConfigWatch;
+  private readonly archiver: Archiver;
+  private readonly clients: LocalClients;
+  private readonly detached: boolean;
+  private readonly processes = new Map<string, MemberProcess>();
+  /** The mutable flags that each member was started with. */
+  private readonly settings = new Map<string, string>();
+  private readonly stopping = new AbortController();
+  /** False while run.json is out of date. */
+  private isNoted = true;
+  private lastScaleProblem = '';
+  private nextScaleMs = 0;
+  private nextCertificatesMs = Date.now() + CERTIFICATE_INTERVAL_MS;
+
+  constructor(options: SupervisorOptions) {
+    const { paths, prepared, notices, detached } = options;
+    this.paths = paths;
+    this.notices = notices;
+    this.detached = detached;
+    this.config = prepared.config;
+    this.state = prepared.state;
+    this.lock = prepared.lock;
+    this.observer = new Observer(paths);
+    this.archiver = new Archiver(paths, notices, () => this.noteProcesses());
+    this.clients = new LocalClients(paths, notices, () => this.observer.forget());
+    this.watch = new ConfigWatch(paths.configFile, prepared.configText, notices);
+  }
+
+  get desired(): number {
+    return this.config.members;
+  }
+
+  get isStopping(): boolean {
+    return this.stopping.signal.aborted;
+  }
+
+  /**
+   * Starts all members and resolves when they are serving, or with false if the supervisor is
+   * stopped first. Does not wait for joining or leaving members, which `run` handles.
+   */
+  async start(): Promise<boolean> {
+    this.writeAuditPolicy();
+    for (const member of this.state.members) if (this.mayStart(member)) this.launch(member);
+    const awaited = this.state.members.filter((member) => member.phase === 'member');
+    const begun = Date.now();
+    const announced = new Set<string>();
+    let isStillOnTime = true;
+    while (!this.isStopping) {
+      const views = await this.poll(false);
+      const serving = views.filter((view) => ['leader', 'follower', 'learner'].includes(view.role));
+      for (const view of serving) {
+        if (announced.has(view.name)) continue;
+        announced.add(view.name);
+        this.notices.done(`${view.name} is up (${view.role})`);
+      }
+      const missing = awaited.filter(({ name }) => !serving.some((view) => view.name === name));
+      const isAll = missing.length === 0;
+      if (isStillOnTime && !isAll && Date.now() - begun > STARTUP_WAIT_MS) {
+        isStillOnTime = false;
+        const names = missing.map(({ name }) => name).join(', ');
+        this.notices.warn(`not up after ${STARTUP_WAIT_MS / 1000} s: ${names}; see .binnacle/logs`);
+      }
+      // Use a leader as proof of quorum, because only the cluster knows its size.
+      const hasQuorum = serving.some((view) => view.role === 'leader');
+      if (isAll && !this.state.founded) {
+        this.state.founded = true;
+        writeState(this.paths, this.state);
+      }
+      if (isAll || (hasQuorum && Date.now() - begun > STARTUP_WAIT_MS)) {
+        await this.clients.poll(this.config, this.state);
+        return !this.isStopping;
+      }
+      await this.pause(200);
+    }
+    return false;
+  }
+
+  /** Runs until `stop`. */
+  async run(): Promise<void> {
+    while (!this.isStopping) {
+      if (!this.isNoted) this.noteProcesses();
+      const config = this.watch.poll(this.state);
+      if (config !== undefined) await this.applyConfig(config);
+      await this.archiver.configure(this.config);
+      // Not awaited, so that a cluster without quorum can still be repaired.
+      void this.clients.poll(this.config, this.state);
+      if (Date.now() >= this.nextCertificatesMs) await this.renew();
+      if (Date.now() >= this.nextScaleMs) await this.maintain();
+      await this.pause(CONFIG_INTERVAL_MS);
+    }
+  }
+
+  poll(withRates: boolean): Promise<MemberView[]> {
+    return this.observer.poll(this.state, (name) => this.processView(name), withRates);
+  }
+
+  /** Stops all members and releases the lock. A second call kills any that are still running. */
+  async stop(): Promise<void> {
+    if (this.isStopping) {
+      for (const process of this.processes.values()) process.kill();
+      this.archiver.kill();
+      return;
+    }
+    this.stopping.abort();
+    this.clients.stop();
+    // First, so that it can upload the last writes.
+    await this.archiver.stop();
+    await Promise.all([...this.processes.values()].map((process) => process.stop()));
+    this.observer.forget();
+    removeRun(this.paths);
+    await this.lock.release();
+  }
+
+  isRunning(name: string): boolean {
+    return this.processes.get(name)?.pid !== undefined;
+  }
+
+  async startMember(member: MemberState): Promise<void> {
+    if (this.isStopping) return;
+    await issueCertificates(this.paths, this.notices, this.config, this.state, true);
+    if (!this.isStopping) this.launch(member);
+  }
+
+  expectEnd(name: string, expected: boolean): void {
+    const process = this.processes.get(name);
+    // Every exit is expected during shutdown.
+    if (process === undefined || this.isStopping) return;
+    process.isExitExpected = expected;
+    if (!expected && process.pid === undefined && !process.isWaiting) process.start();
+  }
+
+  async stopMember(name: string): Promise<void> {
+    await this.processes.get(name)?.stop();
+    this.processes.delete(name);
+    this.settings.delete(name);
+  }
+
+  /**
+   * A leaving member may be needed to commit its own removal, but without its data it could vote
+   * twice.
+   */
+  private mayStart(member: MemberState): boolean {
+    return member.phase !== 'leaving' || fs.existsSync(this.paths.dataDir(member.name));
+  }
+
+  private launch(member: MemberState): void {
+    const { paths, notices } = this;
+    const known = this.processes.get(member.name);
+    const process =
+      known ??
+      new MemberProcess({
+        name: member.name,
+        flags: () => {
+          this.settings.set(member.name, this.settingsOf(member.name));
+          return memberFlags(paths, this.config, this.state, member);
+        },
+        logFile: paths.logFile(member.name),
+        notices,
+        onChange: () => this.noteProcesses(),
+      });
+    this.processes.set(member.name, process);
+    if (process.pid === undefined) process.start();
+  }
+
+  /** Never throws, because a full disk must not stop running members. */
+  private noteProcesses(): void {
+    const pids: Record<string, number> = {};
+    for (const [name, { pid }] of this.processes) if (pid !== undefined) pids[name] = pid;
+    if (this.archiver.pid !== undefined) pids[ARCHIVER] = this.archiver.pid;
+    const startedAt = this.startedAt.toISOString();
+    const run = { supervisorPid: process.pid, detached: this.detached, startedAt, pids };
+    try {
+      writeRun(this.paths, run);
+      this.isNoted = true;
+    } catch (error) {
+      if (this.isNoted)
+        this.notices.warn(
+          `failed to write .binnacle/run.json; retrying: ${messageOf(error)}. ` +
+            `Until it succeeds, \`${commandLineFor('up --status')}\` may show running members as stopped.`,
+        );
+      this.isNoted = false;
+    }
+  }
+
+  private processView(name: string): ProcessView {
+    const process = this.processes.get(name);
+    const { pid, isWaiting = false, isStopping = false } = process ?? {};
+    return { pid, isWaiting, isStopping };
+  }
+
+  private async applyConfig(config: ClusterConfig): Promise<void> {
+    const before = this.config;
+    this.config = config;
+    this.nextScaleMs = 0;
+    this.writeAuditPolicy();
+    if (config.members !== before.members)
+      this.notices.info(`cluster.yaml: members ${before.members} → ${config.members}`);
+    else this.notices.info('cluster.yaml changed; applying the new configuration');
+    await this.renew();
+  }
+
+  /** Renews certificates that are due. Members reload them automatically. */
+  private async renew(): Promise<void> {
+    this.nextCertificatesMs = Date.now() + CERTIFICATE_INTERVAL_MS;
+    try {
+      const changed = await issueCertificates(
+        this.paths,
+        this.notices,
+        this.config,
+        this.state,
+        true,
+      );
+      if (changed) this.observer.forget();
+    } catch (error) {
+      this.notices.error(messageOf(error));
+    }
+  }
+
+  /** Takes one step toward cluster.yaml: the member count first, then settings. */
+  private async maintain(): Promise<void> {
+    try {
+      const stepped = (await scaleOnce(this)) || (await this.restartOne());
+      this.lastScaleProblem = '';
+      this.nextScaleMs = Date.now() + (stepped ? BUSY_SCALE_INTERVAL_MS : IDLE_SCALE_INTERVAL_MS);
+    } catch (error) {
+      this.nextScaleMs = Date.now() + RETRY_INTERVAL_MS;
+      this.explain(messageOf(error));
+    }
+  }
+
+  /** Reports once why a change is delayed. */
+  private explain(problem: string): void {
+    const isUnderWay =
+      this.state.members.length !== this.desired ||
+      this.state.members.some((member) => member.phase !== 'member');
+    // It is normal for a learner to be catching up.
+    const isExpected = problem.includes('in sync with leader') || !isUnderWay;
+    if (isExpected || problem === this.lastScaleProblem || this.isStopping) return;
+    this.lastScaleProblem = problem;
+    this.notices.warn(`membership change failed; retrying: ${problem}`);
+  }
+
+  /** Restarts one member that has outdated settings, the leader last. */
+  private async restartOne(): Promise<boolean> {
+    const views = await this.poll(false);
+    const due = views.filter((view) => this.settings.get(view.name) !== this.settingsOf(view.name));
+    // Wait until the previously restarted member is back.
+    if (views.some((view) => view.status === undefined || view.status.leader === 0n))
+      return due.length > 0;
+    const next = due.find((view) => view.role !== 'leader') ?? due[0];
+    const process = next === undefined ? undefined : this.processes.get(next.name);
+    if (next === undefined || process === undefined) return false;
+    this.notices.info(`restarting ${next.name} with the new settings`);
+    await process.stop();
+    if (!this.isStopping) process.start();
+    return true;
+  }
+
+  private settingsOf(name: string): string {
+    return JSON.stringify(settingFlags(this.paths, this.config, name));
+  }
+
+  /** Members reload the file automatically. */
+  private writeAuditPolicy(): void {
+    const { path, policy } = this.config.audit;
+    if (path === '') return;
+    const text = JSON.stringify(localAuditPolicy(policy), undefined, 2);
+    writeAtomically(this.paths.auditPolicy, `${text}\n`, PRIVATE_MODE);
+  }
+
+  private async pause(milliseconds: number): Promise<void> {
+    await sleep(milliseconds, undefined, { signal: this.stopping.signal }).catch(() => undefined);
+  }
+}
