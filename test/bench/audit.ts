@@ -5,13 +5,13 @@
  */
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { Cluster } from '../conformance/lib/cluster.ts';
+import { EtcdctlCluster } from '../support/etcdctl-cluster.ts';
 import {
   oracle,
   removeScratchDirectories,
   scratchDirectory,
   serverBinary,
-} from '../conformance/lib/paths.ts';
+} from '../support/paths.ts';
 import { startLoad } from './lib/generator.ts';
 import { snapshot, used } from './lib/measure.ts';
 import { median } from './lib/statistics.ts';
@@ -34,7 +34,7 @@ const SERVERS: Readonly<Record<string, { binary: string; flags: string[] }>> = {
   etcd: { binary: oracle('etcd'), flags: [] },
 };
 
-async function cpuOfPuts(cluster: Cluster): Promise<number> {
+async function cpuOfPuts(cluster: EtcdctlCluster): Promise<number> {
   const load = await startLoad(cluster, 'mixed', CLIENTS, PUTS, PUT);
   const before = snapshot(cluster);
   await load.work();
@@ -43,12 +43,12 @@ async function cpuOfPuts(cluster: Cluster): Promise<number> {
   return cpuUs / PUTS;
 }
 
-const clusters = new Map<string, Cluster>();
+const clusters = new Map<string, EtcdctlCluster>();
 const figures = new Map<string, number[]>();
 try {
   for (const [name, server] of Object.entries(SERVERS)) {
     const options = { ...server, members: 1, tls: false, directory: join(directory, name) };
-    clusters.set(name, await Cluster.start(options));
+    clusters.set(name, await EtcdctlCluster.start(options));
     figures.set(name, []);
   }
   // The first round is a warm-up.

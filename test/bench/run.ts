@@ -3,7 +3,7 @@
  * within a round are meaningful, because machine speed varies (docs/design/performance.md).
  */
 import { isDeepStrictEqual } from 'node:util';
-import { removeScratchDirectories } from '../conformance/lib/paths.ts';
+import { removeScratchDirectories } from '../support/paths.ts';
 import { failureWorkloads } from './failures/all.ts';
 import { noFaultInjection } from './failures/faults.ts';
 import { growthCells } from './growth/check.ts';

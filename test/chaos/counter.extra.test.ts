@@ -4,9 +4,9 @@ import { expect, onTestFinished, test } from 'vitest';
 import { utf8FromText } from '../../node/src/base/index.ts';
 import { eventually } from '../../node/src/platform/testing/waiting.ts';
 import { KVService } from '../../node/src/wire/gen/rpc.ts';
-import { Caller } from '../integration/support/caller.ts';
-import { startCluster } from '../integration/support/cluster.ts';
-import type { TestMember } from '../integration/support/member.ts';
+import { Caller } from '../support/caller.ts';
+import { startCluster } from '../support/cluster.ts';
+import type { TestMember } from '../support/member.ts';
 import { distributionOf, findLeader } from './leadership.ts';
 import { HEALTHY_MS, restartOf } from './under-load.ts';
 

@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { Client } from '../../node/src/client/index.ts';
-import { startCluster } from '../integration/support/cluster.ts';
-import { mountFreezableDisk, unmount } from '../integration/support/small-disk.ts';
+import { startCluster } from '../support/cluster.ts';
+import { mountFreezableDisk, unmount } from '../support/small-disk.ts';
 import { findLeader, moveLeaderTo } from './leadership.ts';
 
 const WAIT_MS = 60_000;

@@ -1,9 +1,9 @@
 // Finds the leader and measures failover time.
 import { Client } from '../../node/src/client/index.ts';
 import { MaintenanceService, type StatusResponse } from '../../node/src/wire/gen/rpc.ts';
-import { Caller } from '../integration/support/caller.ts';
-import type { TestCluster } from '../integration/support/cluster.ts';
-import type { TestMember } from '../integration/support/member.ts';
+import { Caller } from '../support/caller.ts';
+import type { TestCluster } from '../support/cluster.ts';
+import type { TestMember } from '../support/member.ts';
 import { eventually, sleep } from '../../node/src/platform/testing/waiting.ts';
 
 const PROBE_INTERVAL_MS = 20;

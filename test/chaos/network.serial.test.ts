@@ -2,7 +2,7 @@
 // under load. CHAOS_SECONDS extends the run, and CHAOS_SEED replays it.
 import { describe, expect, test } from 'vitest';
 import { SimRandom } from '../simulation/world/random.ts';
-import type { TestCluster } from '../integration/support/cluster.ts';
+import type { TestCluster } from '../support/cluster.ts';
 import { sleep } from '../../node/src/platform/testing/waiting.ts';
 import { findLeader } from './leadership.ts';
 import { BadNetwork, noBadNetwork, noTrafficControl } from './network/bad-network.ts';

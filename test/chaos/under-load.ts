@@ -2,12 +2,8 @@
 // afterwards.
 import { readFileSync } from 'node:fs';
 import { expect } from 'vitest';
-import {
-  startCluster,
-  type ClusterOptions,
-  type TestCluster,
-} from '../integration/support/cluster.ts';
-import type { TestMember } from '../integration/support/member.ts';
+import { startCluster, type ClusterOptions, type TestCluster } from '../support/cluster.ts';
+import type { TestMember } from '../support/member.ts';
 import { sleep } from '../../node/src/platform/testing/waiting.ts';
 import { endsOf } from './judge/ends.ts';
 import { judge } from './judge/judge.ts';

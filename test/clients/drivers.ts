@@ -10,9 +10,9 @@
  *   NAME watch|lease lost WHY
  */
 import { join } from 'node:path';
-import { install } from '../conformance/lib/client-libraries.ts';
-import { conformanceDirectory } from '../conformance/lib/paths.ts';
-import { Background } from '../conformance/lib/process.ts';
+import { install } from '../conformance/client-libraries.ts';
+import { conformanceDirectory } from '../support/paths.ts';
+import { Background } from '../support/process.ts';
 import { ASPECTS, PLACES, type Aspect, type Place } from './outcomes.ts';
 import type { Subject } from './subject.ts';
 

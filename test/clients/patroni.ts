@@ -10,8 +10,8 @@ import { existsSync, globSync, mkdirSync, readFileSync, writeFileSync } from 'no
 import { dirname, join } from 'node:path';
 import { Client } from '../../node/src/client/index.ts';
 import { freePorts } from '../../node/src/platform/testing/ports.ts';
-import { findProgram } from '../conformance/lib/paths.ts';
-import { Background } from '../conformance/lib/process.ts';
+import { findProgram } from '../support/paths.ts';
+import { Background } from '../support/process.ts';
 import { PLACES, type Aspect, type Place } from './outcomes.ts';
 import type { Subject } from './subject.ts';
 

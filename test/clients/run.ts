@@ -14,9 +14,9 @@ import {
   removeScratchDirectories,
   scratchDirectory,
   serverBinary,
-} from '../conformance/lib/paths.ts';
-import { run } from '../conformance/lib/process.ts';
-import { Report } from '../conformance/lib/report.ts';
+} from '../support/paths.ts';
+import { run } from '../support/process.ts';
+import { Report } from '../support/report.ts';
 import { CASES, type Case } from './cases.ts';
 import { installDrivers } from './drivers.ts';
 import { allowedIn, best, format, merge, parse, worseCells, type Table } from './outcomes.ts';

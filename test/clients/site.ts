@@ -6,8 +6,8 @@ import { eventually, sleep } from '../../node/src/platform/testing/waiting.ts';
 import { FOLLOWER, LEADER, LOCAL } from '../bench/failures/faults.ts';
 import { leaderOf, moveLeaderTo } from '../bench/lib/leader.ts';
 import { BadNetwork } from '../chaos/network/bad-network.ts';
-import { install } from '../conformance/lib/client-libraries.ts';
-import { Cluster } from '../conformance/lib/cluster.ts';
+import { install } from '../conformance/client-libraries.ts';
+import { EtcdctlCluster } from '../support/etcdctl-cluster.ts';
 import type { Case } from './cases.ts';
 import { Driver, HEALED, installDrivers, SIGNAL_KEY } from './drivers.ts';
 import { ASPECTS, classify, PLACES, type Place, type Table } from './outcomes.ts';
@@ -31,11 +31,11 @@ export interface Round {
 export class Site {
   readonly #directory: string;
   readonly #network: BadNetwork;
-  readonly #cluster: Cluster;
+  readonly #cluster: EtcdctlCluster;
   readonly #store: Client;
   readonly #patronis: Patroni[] = [];
 
-  private constructor(directory: string, network: BadNetwork, cluster: Cluster) {
+  private constructor(directory: string, network: BadNetwork, cluster: EtcdctlCluster) {
     this.#directory = directory;
     this.#network = network;
     this.#cluster = cluster;
@@ -50,7 +50,7 @@ export class Site {
     }));
     // etcd-client-py has no TLS.
     const options = { binary, directory, hosts, members: 3, tls: false, startTimeoutMs: READY_MS };
-    const site = new Site(directory, network, await Cluster.start(options));
+    const site = new Site(directory, network, await EtcdctlCluster.start(options));
     for (const [name, installation] of Object.entries(PATRONIS)) {
       const patroni = new Patroni(name, directory, site.#store);
       site.#patronis.push(patroni);
@@ -82,7 +82,7 @@ export class Site {
   async stop(): Promise<void> {
     this.#store.close();
     await Promise.all(this.#patronis.map((patroni) => patroni.stop()));
-    await Promise.all(this.#cluster.members.map((member) => member.process?.stop('SIGKILL')));
+    await Promise.all(this.#cluster.members.map((member) => member.kill()));
     await this.#network.close();
   }
 

@@ -18,9 +18,9 @@ import {
   oracle,
   scratchDirectory,
   serverBinary,
-} from './lib/paths.ts';
-import { run, type Outcome } from './lib/process.ts';
-import type { Report } from './lib/report.ts';
+} from '../support/paths.ts';
+import { run, type Outcome } from '../support/process.ts';
+import type { Report } from '../support/report.ts';
 
 interface Suite {
   readonly program: 'behaviour.test' | 'e2e.test';

@@ -7,11 +7,11 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { freePortRange } from '../../node/src/platform/testing/ports.ts';
 import { eventually } from '../../node/src/platform/testing/waiting.ts';
-import { install, type ClientName } from './lib/client-libraries.ts';
-import { Cluster } from './lib/cluster.ts';
-import { conformanceDirectory, scratchDirectory, serverBinary } from './lib/paths.ts';
-import { run } from './lib/process.ts';
-import type { Report } from './lib/report.ts';
+import { install, type ClientName } from './client-libraries.ts';
+import { EtcdctlCluster } from '../support/etcdctl-cluster.ts';
+import { conformanceDirectory, scratchDirectory, serverBinary } from '../support/paths.ts';
+import { run } from '../support/process.ts';
+import type { Report } from '../support/report.ts';
 
 /** The command that runs each client's test, given the directory of its dependencies. */
 const TESTS = {
@@ -34,7 +34,7 @@ export async function clientTests(report: Report): Promise<void> {
   // Installing mostly waits for downloads. A failed installation is retried and reported below.
   await Promise.allSettled(clients.map(install));
   const directory = scratchDirectory('clients');
-  const cluster = await Cluster.start({ binary: serverBinary, members: 3, directory });
+  const cluster = await EtcdctlCluster.start({ binary: serverBinary, members: 3, directory });
   try {
     for (const client of clients) {
       await testClient(report, client, clientEnvironment(cluster)).catch((error: unknown) => {
@@ -103,15 +103,15 @@ async function testClient(
 }
 
 /** Runs the Go client to ask the first member of `cluster` for Maintenance.Hash. */
-export async function maintenanceHash(cluster: Cluster): Promise<number> {
+export async function maintenanceHash(cluster: EtcdctlCluster): Promise<number> {
   const [command] = TESTS.go(await install('go'));
   const outcome = await run(command!, ['hash'], { env: clientEnvironment(cluster) });
   if (outcome.code !== 0) throw new Error(`Hash: ${outcome.stderr}`);
   return Number(outcome.stdout);
 }
 
-function clientEnvironment(cluster: Cluster): Record<string, string> {
-  const { caFile, clientCertFile, clientKeyFile } = cluster.certificates;
+function clientEnvironment(cluster: EtcdctlCluster): Record<string, string> {
+  const { caFile, clientCertFile, clientKeyFile } = cluster.certificates!;
   return {
     // Uses a host name: @grpc/grpc-js passes the host as the TLS server name, and Node 26 rejects
     // IP addresses there.

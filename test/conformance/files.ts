@@ -7,10 +7,10 @@ import { copyFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { maintenanceHash } from './clients.ts';
 import { applyHistory, currentRevision } from './history.ts';
-import { Cluster } from './lib/cluster.ts';
-import { oracle, scratchDirectory, serverBinary } from './lib/paths.ts';
-import { run } from './lib/process.ts';
-import type { Report } from './lib/report.ts';
+import { EtcdctlCluster } from '../support/etcdctl-cluster.ts';
+import { oracle, scratchDirectory, serverBinary } from '../support/paths.ts';
+import { run } from '../support/process.ts';
+import type { Report } from '../support/report.ts';
 
 interface HashKv {
   hash: number;
@@ -30,7 +30,7 @@ export async function fileTests(report: Report): Promise<void> {
   const directory = scratchDirectory('files');
   console.log(`  data and logs: ${directory}`);
   const options = { binary: serverBinary, members: 1, directory: join(directory, 'server') };
-  const cluster = await Cluster.start(options);
+  const cluster = await EtcdctlCluster.start(options);
   let ours: Observed | undefined;
   try {
     ours = await replay(cluster);
@@ -43,7 +43,7 @@ export async function fileTests(report: Report): Promise<void> {
   await testTakeOver(report, cluster, observed, options);
 }
 
-async function hashKv(cluster: Cluster, revision?: number): Promise<HashKv> {
+async function hashKv(cluster: EtcdctlCluster, revision?: number): Promise<HashKv> {
   const rev = revision === undefined ? [] : [`--rev=${revision}`];
   const output = await cluster.ctl('endpoint', 'hashkv', '-w', 'json', ...rev);
   const { HashKV } = (JSON.parse(output) as { HashKV: HashKv }[])[0]!;
@@ -54,7 +54,7 @@ async function hashKv(cluster: Cluster, revision?: number): Promise<HashKv> {
   };
 }
 
-async function replay(cluster: Cluster): Promise<Observed> {
+async function replay(cluster: EtcdctlCluster): Promise<Observed> {
   const hashKvs: HashKv[] = [];
   await applyHistory(cluster, async () => {
     hashKvs.push(
@@ -65,17 +65,17 @@ async function replay(cluster: Cluster): Promise<Observed> {
   return { hashKvs, keys: await allKeys(cluster), hash: await maintenanceHash(cluster) };
 }
 
-async function allKeys(cluster: Cluster): Promise<unknown> {
+async function allKeys(cluster: EtcdctlCluster): Promise<unknown> {
   const output = await cluster.ctl('get', '', '--prefix', '-w', 'json');
   return (JSON.parse(output) as { kvs: unknown }).kvs;
 }
 
-const databaseOf = (cluster: Cluster): string =>
+const databaseOf = (cluster: EtcdctlCluster): string =>
   join(cluster.members[0]!.dataDir, 'member', 'snap', 'db');
 
 async function testFiles(
   report: Report,
-  cluster: Cluster,
+  cluster: EtcdctlCluster,
   observed: Observed,
   directory: string,
 ): Promise<void> {
@@ -112,12 +112,12 @@ async function testFiles(
 /** Uses the same names and URLs for etcd, so that the member IDs match too. */
 async function testSameHashes(
   report: Report,
-  former: Cluster,
+  former: EtcdctlCluster,
   ours: Observed,
   directory: string,
 ): Promise<void> {
   const binary = oracle('etcd');
-  const etcd = await Cluster.start({ binary, members: 1, directory, inPlaceOf: former });
+  const etcd = await EtcdctlCluster.start({ binary, members: 1, directory, inPlaceOf: former });
   try {
     const theirs = await replay(etcd);
     await report.test('the same history gives the same keys and revisions', async () => {
@@ -136,13 +136,17 @@ async function testSameHashes(
 
 async function testTakeOver(
   report: Report,
-  former: Cluster,
+  former: EtcdctlCluster,
   observed: Observed,
   options: { binary: string; members: number; directory: string },
 ): Promise<void> {
   let last: HashKv | undefined;
   await report.test('etcd starts on the server’s data directory', async () => {
-    const etcd = await Cluster.start({ ...options, binary: oracle('etcd'), inPlaceOf: former });
+    const etcd = await EtcdctlCluster.start({
+      ...options,
+      binary: oracle('etcd'),
+      inPlaceOf: former,
+    });
     try {
       assert.deepEqual(await allKeys(etcd), observed.keys);
       assert.equal((await hashKv(etcd)).hash, observed.hashKvs.at(-2)?.hash);
@@ -153,7 +157,7 @@ async function testTakeOver(
     }
   });
   await report.test('the server starts on what etcd left', async () => {
-    const again = await Cluster.start({ ...options, inPlaceOf: former });
+    const again = await EtcdctlCluster.start({ ...options, inPlaceOf: former });
     try {
       assert.equal(await again.ctl('get', 'history/etcd was here', '--print-value-only'), 'yes');
       assert.deepEqual(await hashKv(again), last);

@@ -3,9 +3,9 @@
  * random IDs and the wording of parse errors.
  */
 import assert from 'node:assert/strict';
-import { Cluster } from './lib/cluster.ts';
-import { oracle, scratchDirectory, serverBinary } from './lib/paths.ts';
-import type { Report } from './lib/report.ts';
+import { EtcdctlCluster } from '../support/etcdctl-cluster.ts';
+import { oracle, scratchDirectory, serverBinary } from '../support/paths.ts';
+import type { Report } from '../support/report.ts';
 
 type Json = Record<string, unknown>;
 
@@ -85,8 +85,8 @@ const READS: readonly Request[] = [
 ];
 
 export async function gatewayTests(report: Report): Promise<void> {
-  const start = (binary: string, name: string): Promise<Cluster> =>
-    Cluster.start({
+  const start = (binary: string, name: string): Promise<EtcdctlCluster> =>
+    EtcdctlCluster.start({
       binary,
       members: 1,
       directory: scratchDirectory(`gateway-${name}`),
@@ -106,7 +106,7 @@ export async function gatewayTests(report: Report): Promise<void> {
     });
     // This runs last because it breaks the quorum.
     await report.test('a second member before the first has started', async () => {
-      const add = (cluster: Cluster, port: number): Promise<unknown> =>
+      const add = (cluster: EtcdctlCluster, port: number): Promise<unknown> =>
         ask(cluster, {
           path: '/v3/cluster/member/add',
           body: { peerURLs: [`http://127.0.0.1:${port}`] },
@@ -123,7 +123,7 @@ const nameOf = ({ method = 'POST', path, body }: Request): string =>
   `${method} ${path} ${typeof body === 'string' ? body : JSON.stringify(body ?? '')}`;
 
 /** Returns the status, content type and body, without cluster-specific values. */
-async function ask(cluster: Cluster, request: Request): Promise<unknown> {
+async function ask(cluster: EtcdctlCluster, request: Request): Promise<unknown> {
   const { path, body, method = 'POST', headers = {}, lines } = request;
   const abort = new AbortController();
   const response = await fetch(`${cluster.endpoints[0]}${path}`, {
@@ -171,7 +171,7 @@ function comparable(value: unknown): unknown {
 }
 
 /** Creates a watch, receives an event and requests progress on one connection. */
-async function talk(cluster: Cluster): Promise<unknown[]> {
+async function talk(cluster: EtcdctlCluster): Promise<unknown[]> {
   const url = `${cluster.endpoints[0]!.replace('http', 'ws')}/v3/watch`;
   const socket = new WebSocket(url);
   const messages: unknown[] = [];

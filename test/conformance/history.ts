@@ -1,11 +1,11 @@
 /** A fixed history of puts, deletes, transactions and compactions, applied through etcdctl. */
-import type { Cluster } from './lib/cluster.ts';
+import type { EtcdctlCluster } from '../support/etcdctl-cluster.ts';
 
 const rounds = 12;
 
 /** Applies the history. After each round calls `observe` with its number. */
 export async function applyHistory(
-  cluster: Cluster,
+  cluster: EtcdctlCluster,
   observe: (round: number) => Promise<void>,
 ): Promise<void> {
   const random = numbers(20_260_101);
@@ -25,7 +25,7 @@ function numbers(seed: number): (limit: number) => number {
   };
 }
 
-async function applyOne(cluster: Cluster, random: (limit: number) => number): Promise<void> {
+async function applyOne(cluster: EtcdctlCluster, random: (limit: number) => number): Promise<void> {
   const key = (): string => `history/${random(30)}`;
   const value = (): string => String.fromCharCode(97 + random(26)).repeat(1 + random(400));
   switch (random(6)) {
@@ -50,12 +50,12 @@ async function applyOne(cluster: Cluster, random: (limit: number) => number): Pr
   }
 }
 
-async function compactBehind(cluster: Cluster, distance: number): Promise<void> {
+async function compactBehind(cluster: EtcdctlCluster, distance: number): Promise<void> {
   const revision = await currentRevision(cluster);
   await cluster.ctl('compaction', '--physical', String(revision - distance));
 }
 
-export async function currentRevision(cluster: Cluster): Promise<number> {
+export async function currentRevision(cluster: EtcdctlCluster): Promise<number> {
   const response = JSON.parse(await cluster.ctl('get', 'history/', '-w', 'json')) as {
     header: { revision: number };
   };

@@ -12,9 +12,9 @@ import { clientTests } from './clients.ts';
 import { binnacleCtlSession, etcdctlSession } from './etcdctl/session.ts';
 import { fileTests } from './files.ts';
 import { gatewayTests } from './gateway.ts';
-import { conformanceDirectory, removeScratchDirectories, serverBinary } from './lib/paths.ts';
-import { run } from './lib/process.ts';
-import { Report } from './lib/report.ts';
+import { conformanceDirectory, removeScratchDirectories, serverBinary } from '../support/paths.ts';
+import { run } from '../support/process.ts';
+import { Report } from '../support/report.ts';
 
 const parts: Record<string, (report: Report) => Promise<void>> = {
   etcdctl: etcdctlSession,

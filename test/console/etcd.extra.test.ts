@@ -1,8 +1,8 @@
 // The console against a real etcd cluster.
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { Client } from '../../node/src/client/index.ts';
-import { startCluster, type TestCluster } from '../integration/support/cluster.ts';
-import { oracle } from '../integration/support/oracle.ts';
+import { startCluster, type TestCluster } from '../support/cluster.ts';
+import { oracle } from '../support/oracle.ts';
 import { Browser, missingBrowser, type Page } from './support/browser.ts';
 import { ConsoleProcess } from './support/console.ts';
 

@@ -8,7 +8,7 @@ import { itemsOf } from '../../node/src/console/import-file.ts';
 import type { ImportLine } from '../../node/src/console/messages.ts';
 import { RequestError } from '../../node/src/console/parameters.ts';
 import { exportEntries } from '../../node/src/console/selection.ts';
-import { startCluster, type TestCluster } from '../integration/support/cluster.ts';
+import { startCluster, type TestCluster } from '../support/cluster.ts';
 
 const { signal } = new AbortController();
 let cluster: TestCluster;

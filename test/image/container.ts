@@ -3,7 +3,7 @@
 import { chownSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ImageArchive } from '../../images/archive.ts';
-import { Background, run, type Outcome } from '../conformance/lib/process.ts';
+import { Background, run, type Outcome } from '../support/process.ts';
 
 const USER = 65_532;
 

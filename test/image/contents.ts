@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ImageArchive } from '../../images/archive.ts';
-import { repositoryDirectory } from '../conformance/lib/paths.ts';
-import type { Report } from '../conformance/lib/report.ts';
+import { repositoryDirectory } from '../support/paths.ts';
+import type { Report } from '../support/report.ts';
 
 const SBOM = 'usr/share/sbom/binnacle.cdx.json';
 

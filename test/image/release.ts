@@ -8,11 +8,11 @@ import { delimiter, dirname, join } from 'node:path';
 import { addChart, packChart } from '../../images/release/chart.ts';
 import { Layout } from '../../images/release/layout.ts';
 import { sourceOf } from '../../images/source.ts';
-import { oracle, repositoryDirectory } from '../conformance/lib/paths.ts';
+import { oracle, repositoryDirectory } from '../support/paths.ts';
 import { freePorts } from '../../node/src/platform/testing/ports.ts';
-import { Background, run } from '../conformance/lib/process.ts';
+import { Background, run } from '../support/process.ts';
 import { eventually } from '../../node/src/platform/testing/waiting.ts';
-import type { Report } from '../conformance/lib/report.ts';
+import type { Report } from '../support/report.ts';
 
 const TIMEOUT_MS = 60 * 60_000;
 const RELEASE = join(repositoryDirectory, 'dist/release');

@@ -19,11 +19,11 @@ import {
   removeScratchDirectories,
   repositoryDirectory,
   scratchDirectory,
-} from '../conformance/lib/paths.ts';
+} from '../support/paths.ts';
 import { freePorts } from '../../node/src/platform/testing/ports.ts';
 import { eventually } from '../../node/src/platform/testing/waiting.ts';
-import { run } from '../conformance/lib/process.ts';
-import { Report } from '../conformance/lib/report.ts';
+import { run } from '../support/process.ts';
+import { Report } from '../support/report.ts';
 import { script } from '../kubernetes/scripts.ts';
 import { Image, type Container } from './container.ts';
 import { testContents, testDropInContents } from './contents.ts';

@@ -1,7 +1,7 @@
 /**
  * A whole Kubernetes cluster on this machine, brought up by the scripts in ${BINNACLE_SHARED:-../shared}/kubernetes.
  */
-import { Background, run, type RunOptions } from '../conformance/lib/process.ts';
+import { Background, run, type RunOptions } from '../support/process.ts';
 import { eventually } from '../../node/src/platform/testing/waiting.ts';
 import { environmentOf, script } from './scripts.ts';
 import type { Store } from './store.ts';

@@ -7,15 +7,15 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { Cluster } from '../conformance/lib/cluster.ts';
+import { EtcdctlCluster } from '../support/etcdctl-cluster.ts';
 import {
   removeScratchDirectories,
   repositoryDirectory,
   scratchDirectory,
   serverBinary,
-} from '../conformance/lib/paths.ts';
-import { Report } from '../conformance/lib/report.ts';
-import { ApiServer, exitWithoutApiServer } from './api-server.ts';
+} from '../support/paths.ts';
+import { Report } from '../support/report.ts';
+import { ApiServer, exitWithoutApiServer } from '../support/api-server.ts';
 
 exitWithoutApiServer();
 const page = readFileSync(join(repositoryDirectory, 'docs/tasks/security.md'), 'utf8');
@@ -23,7 +23,7 @@ const directory = scratchDirectory('encryption');
 
 const report = new Report();
 await report.part('Encryption at rest', async () => {
-  const store = await Cluster.start({
+  const store = await EtcdctlCluster.start({
     binary: serverBinary,
     ctl: [serverBinary, 'ctl'],
     members: 1,
@@ -39,7 +39,7 @@ const code = report.finish();
 if (code === 0) removeScratchDirectories();
 process.exit(code);
 
-async function testRecipe(store: Cluster): Promise<void> {
+async function testRecipe(store: EtcdctlCluster): Promise<void> {
   const prefix = /must start with `(k8s:enc:[^`]+)`/.exec(page)![1]!;
   const oldPassword = randomBytes(16).toString('hex');
   const newPassword = randomBytes(16).toString('hex');
@@ -98,11 +98,11 @@ function writeConfiguration(): string {
 }
 
 async function withApiServer(
-  store: Cluster,
+  store: EtcdctlCluster,
   flags: readonly string[],
   body: (server: ApiServer) => Promise<void>,
 ): Promise<void> {
-  const { caFile, clientCertFile, clientKeyFile } = store.certificates;
+  const { caFile, clientCertFile, clientKeyFile } = store.certificates!;
   await using server = await ApiServer.start(directory, [
     `--etcd-servers=${store.endpoints.join(',')}`,
     `--etcd-cafile=${caFile}`,

@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { repositoryDirectory } from '../conformance/lib/paths.ts';
+import { repositoryDirectory } from '../support/paths.ts';
 
 /** Installs it unless it is in the cache. @returns its directory */
 export function lastRelease(): string {

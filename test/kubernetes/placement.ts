@@ -5,10 +5,10 @@
  */
 import assert from 'node:assert/strict';
 import type { ClusterConfigInput } from '../../node/src/cluster-config/index.ts';
-import { removeScratchDirectories, scratchDirectory } from '../conformance/lib/paths.ts';
-import { killChildren } from '../conformance/lib/process.ts';
-import { Report } from '../conformance/lib/report.ts';
-import { exitWithoutApiServer } from './api-server.ts';
+import { removeScratchDirectories, scratchDirectory } from '../support/paths.ts';
+import { killChildren } from '../support/process.ts';
+import { Report } from '../support/report.ts';
+import { exitWithoutApiServer } from '../support/api-server.ts';
 import { startScheduler, TestNodes, type NodeSpec } from './scheduler.ts';
 
 const STRICT: ClusterConfigInput = { placement: { whenUnsatisfiable: 'DoNotSchedule' } };

@@ -10,9 +10,9 @@ import {
   conformanceDirectory,
   removeScratchDirectories,
   scratchDirectory,
-} from '../conformance/lib/paths.ts';
-import { run } from '../conformance/lib/process.ts';
-import { Report } from '../conformance/lib/report.ts';
+} from '../support/paths.ts';
+import { run } from '../support/process.ts';
+import { Report } from '../support/report.ts';
 import { testBigNamespace } from './big-namespace.ts';
 import { ComponentLeases, components, currentLeases, renewalLimitMs } from './component-leases.ts';
 import { Kubernetes } from './control-plane.ts';

@@ -15,9 +15,9 @@ import { freePorts } from '../../node/src/platform/testing/ports.ts';
 import { eventually } from '../../node/src/platform/testing/waiting.ts';
 import { testKit } from '../../node/src/reconcile/testing/kit.ts';
 import { sparePod } from '../../node/src/reconcile/volumes/spare-pod.ts';
-import { oracle } from '../conformance/lib/paths.ts';
-import { Background } from '../conformance/lib/process.ts';
-import { ApiServer, kubernetesProgram } from './api-server.ts';
+import { oracle } from '../support/paths.ts';
+import { Background } from '../support/process.ts';
+import { ApiServer, kubernetesProgram } from '../support/api-server.ts';
 
 const namespace = 'default';
 const CORES = 64;

@@ -1,8 +1,8 @@
 // The scripts that bring whole Kubernetes clusters up on this machine: ${BINNACLE_SHARED:-../shared}/kubernetes.
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { repositoryDirectory } from '../conformance/lib/paths.ts';
-import { run } from '../conformance/lib/process.ts';
+import { repositoryDirectory } from '../support/paths.ts';
+import { run } from '../support/process.ts';
 
 const scripts = join(
   resolve(repositoryDirectory, process.env['BINNACLE_SHARED'] ?? '../shared'),

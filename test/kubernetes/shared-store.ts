@@ -11,12 +11,12 @@ import {
   removeScratchDirectories,
   repositoryDirectory,
   scratchDirectory,
-} from '../conformance/lib/paths.ts';
+} from '../support/paths.ts';
 import { freePorts } from '../../node/src/platform/testing/ports.ts';
 import { eventually } from '../../node/src/platform/testing/waiting.ts';
-import { run } from '../conformance/lib/process.ts';
-import { Report } from '../conformance/lib/report.ts';
-import { ApiServer, exitWithoutApiServer } from './api-server.ts';
+import { run } from '../support/process.ts';
+import { Report } from '../support/report.ts';
+import { ApiServer, exitWithoutApiServer } from '../support/api-server.ts';
 
 const LIMIT_MS = 180_000;
 

@@ -5,10 +5,10 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { leader } from '../conformance/etcdctl/cluster-state.ts';
-import { Cluster } from '../conformance/lib/cluster.ts';
-import { oracle, repositoryDirectory, serverBinary } from '../conformance/lib/paths.ts';
+import { EtcdctlCluster } from '../support/etcdctl-cluster.ts';
+import { oracle, repositoryDirectory, serverBinary } from '../support/paths.ts';
 import { eventually, sleep } from '../../node/src/platform/testing/waiting.ts';
-import { run, type Outcome } from '../conformance/lib/process.ts';
+import { run, type Outcome } from '../support/process.ts';
 
 export interface Store {
   readonly endpoints: readonly string[];
@@ -30,8 +30,8 @@ export function startStore(directory: string): Promise<Store> {
 }
 
 async function startProcesses(directory: string): Promise<Store> {
-  const cluster = await Cluster.start({ binary: serverBinary, members: 3, directory });
-  const { caFile, clientCertFile, clientKeyFile } = cluster.certificates;
+  const cluster = await EtcdctlCluster.start({ binary: serverBinary, members: 3, directory });
+  const { caFile, clientCertFile, clientKeyFile } = cluster.certificates!;
   const pids = {
     caFile,
     certFile: clientCertFile,
@@ -46,10 +46,10 @@ async function startProcesses(directory: string): Promise<Store> {
     killLeader: async () => {
       const { endpoint } = await leader(cluster);
       const member = cluster.members.find((each) => each.clientUrl === endpoint)!;
-      await member.process?.stop('SIGKILL');
+      await member.kill();
       const leaderlessMs = await untilServed(pids, endpoint);
       await sleep(1_000);
-      cluster.startMember(member, 'existing');
+      member.start();
       return { endpoint, leaderlessMs };
     },
   };

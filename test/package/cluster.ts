@@ -1,9 +1,9 @@
 // `npx binnacle up` in the user's directory, and etcdctl on what it starts.
 import assert from 'node:assert/strict';
 import { existsSync, writeFileSync } from 'node:fs';
-import { oracle } from '../conformance/lib/paths.ts';
+import { oracle } from '../support/paths.ts';
 import { freePorts } from '../../node/src/platform/testing/ports.ts';
-import type { Report } from '../conformance/lib/report.ts';
+import type { Report } from '../support/report.ts';
 import { runOrFail, type Project } from './project.ts';
 
 /** What `--status --json` tells. */

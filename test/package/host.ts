@@ -1,7 +1,7 @@
 // Installing Binnacle must not change the project that it is installed in.
 import assert from 'node:assert/strict';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import type { Report } from '../conformance/lib/report.ts';
+import type { Report } from '../support/report.ts';
 import { runOrFail, type Project } from './project.ts';
 
 /** With one Node binary inside it would be over 140 MB. */

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { repositoryDirectory } from '../conformance/lib/paths.ts';
-import type { Report } from '../conformance/lib/report.ts';
+import { repositoryDirectory } from '../support/paths.ts';
+import type { Report } from '../support/report.ts';
 import type { Cluster } from './cluster.ts';
 import type { Project } from './project.ts';
 

@@ -1,6 +1,6 @@
 // The package in a new project: installed with npm, and its parts used.
 import assert from 'node:assert/strict';
-import type { Report } from '../conformance/lib/report.ts';
+import type { Report } from '../support/report.ts';
 import { testCluster, type Cluster } from './cluster.ts';
 import { packAddon, sizeOf, testHostNode, writeManifest } from './host.ts';
 import { testClient, testComponent } from './imports.ts';

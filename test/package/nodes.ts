@@ -11,8 +11,8 @@ import {
 } from 'node:fs';
 import { arch } from 'node:os';
 import { basename, join } from 'node:path';
-import { repositoryDirectory, scratchDirectory } from '../conformance/lib/paths.ts';
-import type { Report } from '../conformance/lib/report.ts';
+import { repositoryDirectory, scratchDirectory } from '../support/paths.ts';
+import type { Report } from '../support/report.ts';
 import { testCluster } from './cluster.ts';
 import { testArchive, testGit } from './installed.ts';
 import { Project, runOrFail } from './project.ts';

@@ -1,7 +1,7 @@
 // A user's project, in which Binnacle is installed and run.
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
-import { run, type Outcome, type RunOptions } from '../conformance/lib/process.ts';
+import { run, type Outcome, type RunOptions } from '../support/process.ts';
 
 const homeOf = (user: string): string => (user === 'root' ? '/root' : join('/home', user));
 

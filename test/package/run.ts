@@ -15,8 +15,8 @@ import {
   removeScratchDirectories,
   repositoryDirectory,
   scratchDirectory,
-} from '../conformance/lib/paths.ts';
-import { Report } from '../conformance/lib/report.ts';
+} from '../support/paths.ts';
+import { Report } from '../support/report.ts';
 import { testSettings } from './imports.ts';
 import { testArchive, testClientOnly, testGit } from './installed.ts';
 import { testManagers } from './managers.ts';

@@ -5,8 +5,8 @@ import { readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
-import { scratchDirectory } from '../conformance/lib/paths.ts';
-import type { Report } from '../conformance/lib/report.ts';
+import { scratchDirectory } from '../support/paths.ts';
+import type { Report } from '../support/report.ts';
 import type { Project } from './project.ts';
 
 const BINNACLE = 'node_modules/.bin/binnacle';

@@ -110,7 +110,7 @@ const DIRECTORIES: Record<string, readonly string[]> = {
   ],
   'test/bench': [
     'test/chaos',
-    'test/conformance',
+
     'platform',
     'test/integration',
     'backup',
@@ -134,14 +134,14 @@ const DIRECTORIES: Record<string, readonly string[]> = {
   'test/clients': ['test/bench', 'test/chaos', 'test/conformance', 'client'],
   'test/compat': [],
   'test/conformance': [],
-  'test/console': ['test/integration', 'client', 'testing', 'console'],
+  'test/console': ['client', 'testing', 'console'],
   'test/fuzz': [
     ...['base', 'wire', 'storage', 'apply', 'api', 'rpc', 'peer', 'platform', 'server'],
     ...['config', 'integrity', 'kubernetes', 'pod', 'backup', 'reconcile', 'cluster-config'],
   ],
-  'test/image': ['test/conformance', 'test/kubernetes', 'images'],
+  'test/image': ['test/kubernetes', 'images'],
   'test/integration': [
-    ...['test/conformance', 'client', 'base', 'wire', 'rpc', 'platform', 'kubernetes', 'backup'],
+    ...['client', 'base', 'wire', 'rpc', 'platform', 'kubernetes', 'backup'],
     ...['command-line', 'status', 'connect'],
     ...['cli', 'pki', 'reconcile', 'recovery', 'testing', 'config', 'server', 'apply', 'storage'],
   ],
@@ -157,7 +157,8 @@ const DIRECTORIES: Record<string, readonly string[]> = {
     'client',
     'kubernetes',
   ],
-  'test/package': ['test/conformance'],
+  'test/package': [],
+  'test/support': ['base', 'wire', 'platform', 'client', 'rpc', 'kubernetes'],
   'test/simulation': [
     ...SERVER,
     'config',
@@ -183,14 +184,14 @@ const DIRECTORIES: Record<string, readonly string[]> = {
     'infra',
   ],
   'test/walk': ['client'],
-  'test/transcripts': ['test/integration', 'base', 'wire', 'storage'],
+  'test/transcripts': ['base', 'wire', 'storage'],
   'node/proto': ['console'],
   'node/reference': ['cli', 'command-line', 'base', 'policy', 'server', 'pod'],
   '.': [],
 };
 
-/** Ports, polling and certificates, for all tests. */
-const TEST_HELPERS = 'node/src/platform/testing/';
+/** For all tests. */
+const TEST_HELPERS = /^(node\/src\/platform\/testing|test\/support)\//;
 
 /** Entry points, which no file imports statically. */
 const ENTRIES = new Map([
@@ -316,7 +317,7 @@ test('imports go one way, in tests too', () => {
     return importsOf(path)
       .filter((target) => target.endsWith('.ts') && placeOf(target) !== place)
       .filter((target) => !allowed.includes(placeOf(target)))
-      .filter((target) => !(path.startsWith('test/') && target.startsWith(TEST_HELPERS)))
+      .filter((target) => !(path.startsWith('test/') && TEST_HELPERS.test(target)))
       .map((target) => `${path} imports ${target}`);
   });
   expect(wrong).toEqual([]);

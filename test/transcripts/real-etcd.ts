@@ -10,7 +10,7 @@ import type {
   TranscriptTarget,
   Write,
 } from '../../node/src/storage/mvcc/testing/transcript.ts';
-import { startCluster, type TestCluster } from '../integration/support/cluster.ts';
+import { startCluster, type TestCluster } from '../support/cluster.ts';
 
 const NONE = new Uint8Array(0);
 /** A watch on past revisions is complete after this much silence. */

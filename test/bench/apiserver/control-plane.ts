@@ -4,7 +4,7 @@ import { leaderOf } from '../lib/leader.ts';
 import { memoryOf, startCpuMeter } from '../lib/measure.ts';
 import { median } from '../lib/statistics.ts';
 import type { Cluster, Sample, Setup, Workload } from '../lib/workload.ts';
-import { ApiServer, apiServerVersion } from './api-server.ts';
+import { apiServerVersion, startApiServer } from './api-server.ts';
 import { latenciesOf, longestGapMs, NodeLoad, RENEWAL_SECONDS, type Write } from './node-load.ts';
 
 /** What kubeadm sets. */
@@ -29,7 +29,7 @@ export function controlPlaneWorkloads(): Workload[] {
       isSimultaneous: true,
       check: apiServerVersion,
       start: async (cluster) => {
-        loads.set(cluster, new NodeLoad(await ApiServer.start(cluster)));
+        loads.set(cluster, new NodeLoad(await startApiServer(cluster)));
       },
     };
     const common = { group: 'apiserver', members, tls: true, short: false, setup };
@@ -70,10 +70,10 @@ async function measureFailover(cluster: Cluster, scale: number): Promise<Sample>
     const leader = await leaderOf(cluster);
     const [writes] = await Promise.all([
       loads.get(cluster)!.run(FAILOVER.nodes, FAILOVER.seconds),
-      sleep(FAILOVER.killAfterMs).then(() => leader.process?.stop('SIGKILL')),
+      sleep(FAILOVER.killAfterMs).then(() => leader.kill()),
     ]);
     kills.push(writes);
-    cluster.startMember(leader, 'existing');
+    leader.start();
     await cluster.untilHealthy();
   }
   const writes = kills.flat();

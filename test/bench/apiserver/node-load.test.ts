@@ -1,5 +1,5 @@
 import { afterEach, expect, test, vi } from 'vitest';
-import type { Request } from './api-server.ts';
+import type { Request } from '../../support/api-server.ts';
 import { latenciesOf, longestGapMs, NodeLoad, type Write } from './node-load.ts';
 
 afterEach(() => vi.useRealTimers());

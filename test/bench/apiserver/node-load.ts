@@ -1,6 +1,6 @@
 /** The writes of a cluster's nodes and pods, at their own pace, through kube-apiserver. */
 import { sleep } from '../../../node/src/platform/testing/waiting.ts';
-import type { ApiServer, Request } from './api-server.ts';
+import type { ApiServer, Request } from '../../support/api-server.ts';
 
 export const RENEWAL_SECONDS = 10;
 const NODES_PER_POD_PER_SECOND = 250;

@@ -3,7 +3,8 @@ import { LONG_TIMEOUT_MS } from '../lib/generator.ts';
 import { memoryOf, startCpuMeter } from '../lib/measure.ts';
 import type { Cluster, Sample, Setup, Workload } from '../lib/workload.ts';
 import { runLoad, target } from '../special/run-load.ts';
-import { ApiServer, apiServerVersion } from './api-server.ts';
+import type { ApiServer } from '../../support/api-server.ts';
+import { apiServerVersion, startApiServer } from './api-server.ts';
 
 const OBJECTS = 100_000;
 const OBJECT_BYTES = 5_000;
@@ -41,8 +42,8 @@ export function apiServerStartWorkloads(): Workload[] {
 /** The memory that earlier work left behind must not count. */
 async function restart(cluster: Cluster): Promise<void> {
   const member = cluster.members[0]!;
-  await member.process?.stop('SIGTERM', LONG_TIMEOUT_MS);
-  cluster.startMember(member, 'existing');
+  await member.stop('SIGTERM', LONG_TIMEOUT_MS);
+  member.start();
   await cluster.untilHealthy(LONG_TIMEOUT_MS);
 }
 
@@ -63,7 +64,7 @@ async function measureStart(cluster: Cluster, objects: number, isStream: boolean
   const [beganMs, usedCpuUs] = [performance.now(), startCpuMeter(cluster)];
   let server: ApiServer | undefined;
   try {
-    server = await ApiServer.start(cluster, flags);
+    server = await startApiServer(cluster, flags);
     await untilCached(server, objects);
     const startMs = performance.now() - beganMs;
     const figures = { startMs, storeCpuUs: usedCpuUs(), peakAnonymousBytes };

@@ -1,8 +1,9 @@
 /** A real kube-apiserver under a light load, while one of its store's three members has a fault. */
 import { sleep } from '../../../node/src/platform/testing/waiting.ts';
 import { BadNetwork } from '../../chaos/network/bad-network.ts';
-import { Cluster, type ClusterOptions } from '../../conformance/lib/cluster.ts';
-import { ApiServer, apiServerVersion } from '../apiserver/api-server.ts';
+import { EtcdctlCluster, type EtcdctlClusterOptions } from '../../support/etcdctl-cluster.ts';
+import type { ApiServer } from '../../support/api-server.ts';
+import { apiServerVersion, startApiServer } from '../apiserver/api-server.ts';
 import { leaderOf, moveLeaderTo } from '../lib/leader.ts';
 import type { Sample, Workload } from '../lib/workload.ts';
 import { FAILURE_CASES, type FailureCase } from './cases.ts';
@@ -11,8 +12,8 @@ import { runClients } from './load.ts';
 
 const SECONDS = { warmUp: 4, before: 2, fault: 15, after: 5 } as const;
 
-const networks = new WeakMap<Cluster, BadNetwork>();
-const apiServers = new WeakMap<Cluster, ApiServer>();
+const networks = new WeakMap<EtcdctlCluster, BadNetwork>();
+const apiServers = new WeakMap<EtcdctlCluster, ApiServer>();
 
 function check(): void {
   apiServerVersion();
@@ -43,27 +44,33 @@ export function failureWorkloads(): Workload[] {
   }));
 }
 
-async function open(options: ClusterOptions): Promise<Cluster> {
+async function open(options: EtcdctlClusterOptions): Promise<EtcdctlCluster> {
   const network = await BadNetwork.start(options.members, 1);
   const hosts = Array.from({ length: options.members }, (_, index) => ({
     address: network.address(index),
     command: network.enter(index),
   }));
-  const cluster = await Cluster.start({ ...options, hosts }).catch(async (error: unknown) => {
-    await network.close();
-    throw error;
-  });
+  const cluster = await EtcdctlCluster.start({ ...options, hosts }).catch(
+    async (error: unknown) => {
+      await network.close();
+      throw error;
+    },
+  );
   networks.set(cluster, network);
   return cluster;
 }
 
-async function start(cluster: Cluster, { endpoints }: FailureCase): Promise<void> {
+async function start(cluster: EtcdctlCluster, { endpoints }: FailureCase): Promise<void> {
   const urls = endpoints === 'all' ? cluster.endpoints : [cluster.endpoints[LOCAL]!];
-  apiServers.set(cluster, await ApiServer.start(cluster, [], urls));
+  apiServers.set(cluster, await startApiServer(cluster, [], urls));
   await moveLeaderTo(cluster.members[LEADER]!, cluster);
 }
 
-async function measure(cluster: Cluster, { fault }: FailureCase, seconds: number): Promise<Sample> {
+async function measure(
+  cluster: EtcdctlCluster,
+  { fault }: FailureCase,
+  seconds: number,
+): Promise<Sample> {
   if ((await leaderOf(cluster)) !== cluster.members[LEADER])
     throw new Error('the leader changed before the fault. Repeat this workload on an idle machine');
   const inject = async (): Promise<void> => {

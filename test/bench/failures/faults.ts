@@ -1,7 +1,7 @@
 /** The faults of the failure table, on three members that each have a network namespace. */
 import { spawnSync } from 'node:child_process';
 import { noBadNetwork, type BadNetwork, type Side } from '../../chaos/network/bad-network.ts';
-import { run } from '../../conformance/lib/process.ts';
+import { run } from '../../support/process.ts';
 import { delaySyncs } from '../lib/delay-syncs.ts';
 import type { Cluster } from '../lib/workload.ts';
 
@@ -28,17 +28,17 @@ export const NO_FAULT: Fault = async () => async () => {};
 export function signal(index: number, name: NodeJS.Signals): Fault {
   return async ({ cluster, durationMs }) => {
     const member = cluster.members[index]!;
-    const exited = member.process?.stop(name, durationMs);
+    const exited = member.stop(name, durationMs);
     return async () => {
       await exited;
-      cluster.startMember(member, 'existing');
+      member.start();
     };
   };
 }
 
 export function freeze(index: number): Fault {
   return async ({ cluster }) => {
-    const { pid } = cluster.members[index]!.process!;
+    const { pid } = cluster.members[index]!;
     process.kill(pid, 'SIGSTOP');
     return async () => void process.kill(pid, 'SIGCONT');
   };

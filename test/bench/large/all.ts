@@ -76,7 +76,7 @@ function join(putsPerSecond: number): Steps {
       const sample = await load.around(async () => {
         const { member, id } = await addLearner(cluster);
         leave = async () => {
-          await member.process?.stop('SIGKILL');
+          await member.kill();
           cluster.members.pop();
           rmSync(member.dataDir, { recursive: true, force: true });
           await cluster.ctl('--command-timeout', '1m', 'member', 'remove', id);
@@ -115,7 +115,7 @@ function restart(signal: 'SIGKILL' | 'SIGTERM'): Steps {
       const writers = ['--per-txn', '1', '--writers', '100'];
       await runLoad('fill', [...target(cluster), ...keys, ...VALUES, ...writers]);
       const member = cluster.members[0]!;
-      await member.process?.stop(signal, LONG_TIMEOUT_MS);
+      await member.stop(signal, LONG_TIMEOUT_MS);
       await evict(member.dataDir);
     },
     run: startOnce,

@@ -5,9 +5,9 @@
 import { readdirSync, statfsSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { Cluster } from '../../conformance/lib/cluster.ts';
-import { oracle, scratchDirectory } from '../../conformance/lib/paths.ts';
-import { run } from '../../conformance/lib/process.ts';
+import { EtcdctlCluster } from '../../support/etcdctl-cluster.ts';
+import { oracle, scratchDirectory } from '../../support/paths.ts';
+import { run } from '../../support/process.ts';
 import { LONG_TIMEOUT_MS } from '../lib/generator.ts';
 import type { Dataset } from '../lib/workload.ts';
 import { runLoad, target } from '../special/run-load.ts';
@@ -26,7 +26,7 @@ const FILL_FLAGS = [
 
 export class LargeDatabase implements Dataset {
   readonly title = 'the large database';
-  #filled: Promise<{ directory: string; creator: Cluster }> | undefined;
+  #filled: Promise<{ directory: string; creator: EtcdctlCluster }> | undefined;
 
   checkSpace(scale: number): void {
     const { bavail, bsize } = statfsSync(tmpdir());
@@ -39,12 +39,12 @@ export class LargeDatabase implements Dataset {
     );
   }
 
-  async open(binary: string, scale: number): Promise<Cluster> {
+  async open(binary: string, scale: number): Promise<EtcdctlCluster> {
     const { directory, creator } = await (this.#filled ??= this.#fill(scale));
     // Both servers begin with the database in the page cache, whatever the previous turn left there.
     const file = join(creator.members[0]!.dataDir, 'member/snap/db');
     await command('dd', `if=${file}`, 'of=/dev/null', 'bs=4M');
-    return Cluster.start({
+    return EtcdctlCluster.start({
       binary,
       members: 1,
       tls: false,
@@ -55,7 +55,7 @@ export class LargeDatabase implements Dataset {
     });
   }
 
-  async #fill(scale: number): Promise<{ directory: string; creator: Cluster }> {
+  async #fill(scale: number): Promise<{ directory: string; creator: EtcdctlCluster }> {
     this.checkSpace(scale);
     const directory = scratchDirectory('bench-large');
     const options = {
@@ -65,12 +65,12 @@ export class LargeDatabase implements Dataset {
       flags: FILL_FLAGS,
       directory,
     };
-    const creator = await Cluster.start(options);
+    const creator = await EtcdctlCluster.start(options);
     try {
       const sizes = ['--keys', String(keysAt(scale)), '--value-size', String(VALUE_BYTES)];
       await runLoad('fill', [...target(creator), ...sizes, '--per-txn', '100', '--writers', '4']);
     } finally {
-      await creator.members[0]?.process?.stop('SIGTERM', LONG_TIMEOUT_MS);
+      await creator.members[0]?.stop('SIGTERM', LONG_TIMEOUT_MS);
     }
     await command('sync', '--file-system', directory);
     return { directory, creator };

@@ -1,11 +1,11 @@
 /** Delays a member's syncs with strace, because a preloaded library has no effect on a Go program. */
-import type { Member } from '../../conformance/lib/cluster.ts';
-import { Background } from '../../conformance/lib/process.ts';
+import type { TestMember } from '../../support/member.ts';
+import { Background } from '../../support/process.ts';
 
 /** Returns a function that ends the delays. It rejects if they were not in effect. */
-export function delaySyncs(member: Member, delayMs: number): () => Promise<void> {
+export function delaySyncs(member: TestMember, delayMs: number): () => Promise<void> {
   const strace = new Background('strace', [
-    ...['-f', '-o', '/dev/null', '-p', String(member.process?.pid)],
+    ...['-f', '-o', '/dev/null', '-p', String(member.pid)],
     ...['-e', 'trace=fsync,fdatasync'],
     ...['-e', `inject=fsync,fdatasync:delay_enter=${delayMs}ms`],
   ]);

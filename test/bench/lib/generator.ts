@@ -3,13 +3,8 @@
  * Both use etcd's Go client.
  */
 import { join } from 'node:path';
-import {
-  cacheDirectory,
-  conformanceDirectory,
-  oracle,
-  serverBinary,
-} from '../../conformance/lib/paths.ts';
-import { Background, run } from '../../conformance/lib/process.ts';
+import { cacheDirectory, conformanceDirectory, oracle, serverBinary } from '../../support/paths.ts';
+import { Background, run } from '../../support/process.ts';
 import { endedChildrenCpuUs, snapshot } from './measure.ts';
 import type { Cluster, Sample, Server } from './workload.ts';
 

@@ -1,8 +1,8 @@
 /** Finds and moves the leader of a cluster. */
-import type { Member } from '../../conformance/lib/cluster.ts';
+import type { TestMember } from '../../support/member.ts';
 import type { Cluster } from './workload.ts';
 
-export async function leaderOf(cluster: Cluster): Promise<Member> {
+export async function leaderOf(cluster: Cluster): Promise<TestMember> {
   // The member IDs lose precision as numbers, but stay distinct.
   const statuses = JSON.parse(await cluster.ctl('endpoint', 'status', '-w', 'json')) as {
     Endpoint: string;
@@ -14,7 +14,7 @@ export async function leaderOf(cluster: Cluster): Promise<Member> {
   return leader;
 }
 
-export async function moveLeaderTo(target: Member, cluster: Cluster): Promise<void> {
+export async function moveLeaderTo(target: TestMember, cluster: Cluster): Promise<void> {
   const members = (await cluster.ctl('member', 'list')).split('\n').map((line) => line.split(', '));
   const [id = ''] = members.find(([, , name]) => name === target.name) ?? [];
   await cluster.ctl('move-leader', id);

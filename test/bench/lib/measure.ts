@@ -6,7 +6,7 @@
  * byte.
  */
 import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
-import type { Cluster } from '../../conformance/lib/cluster.ts';
+import type { EtcdctlCluster } from '../../support/etcdctl-cluster.ts';
 
 const TICK_US = 10_000;
 
@@ -28,7 +28,7 @@ export interface Usage extends ProcessUsage {
   readonly writtenBytes: number;
 }
 
-export function snapshot(cluster: Cluster): Snapshot {
+export function snapshot(cluster: EtcdctlCluster): Snapshot {
   const ids = processIds(cluster);
   return {
     processes: new Map(ids.map((pid) => [pid, usageOf(pid)])),
@@ -37,7 +37,7 @@ export function snapshot(cluster: Cluster): Snapshot {
 }
 
 /** Resets each process's peak memory to its current usage. */
-export function resetPeak(cluster: Cluster): void {
+export function resetPeak(cluster: EtcdctlCluster): void {
   for (const pid of processIds(cluster)) {
     try {
       writeFileSync(`/proc/${pid}/clear_refs`, '5');
@@ -61,7 +61,10 @@ export function used(before: Snapshot, after: Snapshot): Usage {
 }
 
 /** The current memory of all members. Anonymous memory excludes mapped files. */
-export function memoryOf(cluster: Cluster): { residentBytes: number; anonymousBytes: number } {
+export function memoryOf(cluster: EtcdctlCluster): {
+  residentBytes: number;
+  anonymousBytes: number;
+} {
   const sum = (name: string): number =>
     processIds(cluster).reduce((total, pid) => total + field(`/proc/${pid}/status`, name), 0);
   return { residentBytes: sum('VmRSS') * 1024, anonymousBytes: sum('RssAnon') * 1024 };
@@ -71,7 +74,7 @@ export function memoryOf(cluster: Cluster): { residentBytes: number; anonymousBy
  * Returns a function that reports the members' CPU time since now, precisely enough for an idle
  * member. Only the process's clock ticks include threads that have exited, so they are a lower bound.
  */
-export function startCpuMeter(cluster: Cluster): () => number {
+export function startCpuMeter(cluster: EtcdctlCluster): () => number {
   const [threadsBefore, before] = [threadCpuUs(cluster), snapshot(cluster)];
   return () => {
     let sumUs = 0;
@@ -82,7 +85,7 @@ export function startCpuMeter(cluster: Cluster): () => number {
   };
 }
 
-function threadCpuUs(cluster: Cluster): Map<string, number> {
+function threadCpuUs(cluster: EtcdctlCluster): Map<string, number> {
   const threads = new Map<string, number>();
   for (const pid of processIds(cluster)) {
     for (const id of readdirSync(`/proc/${pid}/task`)) {
@@ -103,10 +106,8 @@ export function endedChildrenCpuUs(): number {
   return (Number(user) + Number(system)) * TICK_US;
 }
 
-function processIds(cluster: Cluster): number[] {
-  return cluster.members.flatMap(({ process: each }) =>
-    each === undefined || each.hasEnded ? [] : [each.pid],
-  );
+function processIds(cluster: EtcdctlCluster): number[] {
+  return cluster.members.filter(({ isRunning }) => isRunning).map(({ pid }) => pid);
 }
 
 /**

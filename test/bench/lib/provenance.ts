@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { cpus, release, totalmem } from 'node:os';
 import { apiServerVersion } from '../apiserver/api-server.ts';
-import { oracle, repositoryDirectory, serverBinary } from '../../conformance/lib/paths.ts';
+import { oracle, repositoryDirectory, serverBinary } from '../../support/paths.ts';
 import type { Options } from './options.ts';
 import type { Results } from './results.ts';
 import type { Row } from './table.ts';

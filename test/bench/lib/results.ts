@@ -1,7 +1,7 @@
 /** Reads and writes test/bench/results, and the figures in README.md. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { repositoryDirectory } from '../../conformance/lib/paths.ts';
+import { repositoryDirectory } from '../../support/paths.ts';
 import { page } from '../report/page.ts';
 import { withFigures } from '../report/readme.ts';
 import { writeAtomically } from '../../../node/src/platform/atomic-file.ts';

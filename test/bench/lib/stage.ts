@@ -1,8 +1,8 @@
 /** Groups workloads by the cluster that they need, and measures them on it. */
 import { readFileSync, rmSync } from 'node:fs';
-import { Cluster } from '../../conformance/lib/cluster.ts';
-import { scratchDirectory } from '../../conformance/lib/paths.ts';
-import { killChildren } from '../../conformance/lib/process.ts';
+import { EtcdctlCluster } from '../../support/etcdctl-cluster.ts';
+import { scratchDirectory } from '../../support/paths.ts';
+import { killChildren } from '../../support/process.ts';
 import { sleep } from '../../../node/src/platform/testing/waiting.ts';
 import { breakIn } from '../workloads/kv.ts';
 import { binaryOf } from './generator.ts';
@@ -72,7 +72,7 @@ export async function openTurn(
   const options = { binary, members, tls, flags, directory };
   const cluster = await (dataset?.open(binary, scale) ??
     stage.setup?.open?.(options) ??
-    Cluster.start(options));
+    EtcdctlCluster.start(options));
   await stage.setup?.start(cluster, scale).catch(async (error: unknown) => {
     killChildren();
     await stage.setup?.stop?.(cluster);
@@ -95,7 +95,7 @@ export async function openTurn(
     close: async () => {
       // Only a dataset is used again, so only its member has to stop cleanly.
       const signal = dataset === undefined ? 'SIGKILL' : 'SIGTERM';
-      for (const member of cluster.members) await member.process?.stop(signal, STOP_TIMEOUT_MS);
+      for (const member of cluster.members) await member.stop(signal, STOP_TIMEOUT_MS);
       // A load generator that failed to start may still be running.
       killChildren();
       await stage.setup?.stop?.(cluster);
@@ -106,7 +106,7 @@ export async function openTurn(
 
 async function measure(
   workload: Workload,
-  cluster: Cluster,
+  cluster: EtcdctlCluster,
   server: Server,
   scale: number,
   warmUp: number,
@@ -123,7 +123,7 @@ async function measure(
     const before = snapshot(cluster);
     const sample = await workload.run(cluster, scale, server);
     await sleep(SETTLE_MS);
-    const exited = cluster.members.find((member) => member.process?.hasEnded);
+    const exited = cluster.members.find((member) => !member.isRunning);
     if (exited !== undefined) throw new Error(`${exited.name} has exited`);
     const usage = used(sample.steady?.from ?? before, snapshot(cluster));
     return { ...memoryOf(cluster), ...figuresOf(sample, usage) };

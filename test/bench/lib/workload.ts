@@ -1,8 +1,8 @@
 /** A workload runs on etcd and on Binnacle, in clusters that differ only in the binary. */
-import type { Cluster, ClusterOptions } from '../../conformance/lib/cluster.ts';
+import type { EtcdctlCluster, EtcdctlClusterOptions } from '../../support/etcdctl-cluster.ts';
 import type { Snapshot } from './measure.ts';
 
-export type { Cluster };
+export type Cluster = EtcdctlCluster;
 
 export type Server = 'ours' | 'etcd';
 
@@ -24,7 +24,7 @@ export interface Setup {
   /** @throws Error if a required program is missing */
   readonly check: () => void;
   /** Starts the cluster, if it does not run on loopback. */
-  open?(options: ClusterOptions): Promise<Cluster>;
+  open?(options: EtcdctlClusterOptions): Promise<Cluster>;
   /** Releases what `open` created. */
   stop?(cluster: Cluster): Promise<void>;
   /** The processes that this starts are killed with the cluster. */

@@ -13,7 +13,7 @@ import {
   startVersitygw,
   versitygw,
 } from '../../integration/backup/versitygw.ts';
-import { startCluster, type TestCluster } from '../../integration/support/cluster.ts';
+import { startCluster, type TestCluster } from '../../support/cluster.ts';
 import { eventually, sleep } from '../../../node/src/platform/testing/waiting.ts';
 import { usageOf } from '../lib/measure.ts';
 import type { Cells } from '../lib/table.ts';

@@ -13,7 +13,7 @@ import {
   pointAtSecond,
 } from '../../../node/src/recovery/testing/long-archive.ts';
 import { sizeText } from '../../../node/src/base/index.ts';
-import { scratchDirectory, serverBinary } from '../../conformance/lib/paths.ts';
+import { scratchDirectory, serverBinary } from '../../support/paths.ts';
 import type { Cells } from '../lib/table.ts';
 
 const PRINT_USAGE = `process.on('exit',()=>console.log(JSON.stringify(process.resourceUsage())))`;

@@ -9,7 +9,7 @@ import { TestLog, TestTimeline } from '../../../node/src/backup/testing/archives
 import { manifestAt } from '../../../node/src/backup/testing/manifests.ts';
 import { sizeText } from '../../../node/src/base/index.ts';
 import { CompactionRequest, PutRequest } from '../../../node/src/wire/gen/rpc.ts';
-import { scratchDirectory, serverBinary } from '../../conformance/lib/paths.ts';
+import { scratchDirectory, serverBinary } from '../../support/paths.ts';
 import type { Cells } from '../lib/table.ts';
 
 /** With the database's overhead, a little over 1 GB. */

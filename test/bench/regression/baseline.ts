@@ -1,8 +1,8 @@
 /** Builds the server of an earlier commit, bundled as in an installation. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { repositoryDirectory } from '../../conformance/lib/paths.ts';
-import { run } from '../../conformance/lib/process.ts';
+import { repositoryDirectory } from '../../support/paths.ts';
+import { run } from '../../support/process.ts';
 
 /** The release with the lowest cost at saturation. */
 export const BASELINE = '948a9b0c';

@@ -2,7 +2,7 @@
  * `--short` runs this version and a baseline at the same time, so that a disturbance affects both.
  * Unlike a recorded figure, this does not depend on the machine.
  */
-import { serverBinary } from '../../conformance/lib/paths.ts';
+import { serverBinary } from '../../support/paths.ts';
 import { chosen, type Options } from '../lib/options.ts';
 import { openTurn, stagesOf, type Stage, type Turn } from '../lib/stage.ts';
 import { allWorkloads } from '../workloads/all.ts';

@@ -15,8 +15,8 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { freePorts } from '../../../node/src/platform/testing/ports.ts';
-import { cacheSubdirectory, oracle } from '../../conformance/lib/paths.ts';
-import { Background } from '../../conformance/lib/process.ts';
+import { cacheSubdirectory, oracle } from '../../support/paths.ts';
+import { Background } from '../../support/process.ts';
 import { runLoad } from './run-load.ts';
 
 /** One run of the etcd that creates an image. */

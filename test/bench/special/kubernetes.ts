@@ -67,7 +67,7 @@ function capacity(members: 1 | 3): Workload {
         ...['--max-nodes', String(Math.ceil(300_000 * scale))],
       ],
       (cluster) => {
-        pids = cluster.members.map((member) => member.process?.pid);
+        pids = cluster.members.map((member) => member.pid);
         return Promise.resolve();
       },
       LONG_TIMEOUT_MS,

@@ -1,7 +1,7 @@
 /** Runs test/bench/load programs that a workload coordinates with other steps. */
 import { loadBinary, LONG_TIMEOUT_MS } from '../lib/generator.ts';
 import type { Cluster, Sample } from '../lib/workload.ts';
-import { Background, run } from '../../conformance/lib/process.ts';
+import { Background, run } from '../../support/process.ts';
 
 /** The output of load/main.go. */
 interface LoadResult {

@@ -3,7 +3,7 @@
  * catches up, and is promoted.
  */
 import type { Cluster, Sample, Workload } from '../lib/workload.ts';
-import type { Member } from '../../conformance/lib/cluster.ts';
+import type { TestMember } from '../../support/member.ts';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 import { fillBig } from './stalls.ts';
 import { runLoad, SteadyLoad } from './run-load.ts';
@@ -47,13 +47,13 @@ async function join(cluster: Cluster, load: SteadyLoad): Promise<Sample> {
 }
 
 /** Adds a learner and starts it. */
-export async function addLearner(cluster: Cluster): Promise<{ member: Member; id: string }> {
+export async function addLearner(cluster: Cluster): Promise<{ member: TestMember; id: string }> {
   const endpoints = ['--endpoints', cluster.endpoints.join(',')];
-  const member = await cluster.describeMember(`m${cluster.members.length + 1}`);
+  const member = await cluster.join(`m${cluster.members.length + 1}`);
   const output = await cluster.ctl(
     ...[...endpoints, 'member', 'add', member.name, '--learner', '--peer-urls', member.peerUrl],
   );
-  cluster.startMember(member, 'existing');
+  member.start();
   return { member, id: /Member\s+([0-9a-f]+) added/.exec(output)?.[1] ?? '' };
 }
 

@@ -28,7 +28,7 @@ const start = ({ name, image, members = 1, flags = [] }: Start): Workload => ({
   ownCluster: { flags: ['--quota-backend-bytes', '8589934592', ...flags] },
   prepare: async (cluster) => {
     await cluster.stop();
-    if (members > 1) movePeers(cluster, imagePeerUrls(members));
+    if (members > 1) await movePeers(cluster, imagePeerUrls(members));
     await putDataImage(
       image,
       cluster.members.map((member) => member.dataDir),
@@ -44,17 +44,19 @@ export const startWorkloads: readonly Workload[] = [
   start({ name: 'start-wal-100k', image: 'wal-100k', flags: ['--snapshot-count', '10000000'] }),
 ];
 
-function movePeers(cluster: Cluster, peerUrls: readonly string[]): void {
-  const moved = cluster.members.map((member, index) => {
-    return { ...member, peerUrl: peerUrls[index] ?? member.peerUrl };
-  });
-  cluster.members.splice(0, moved.length, ...moved);
+async function movePeers(cluster: Cluster, peerUrls: readonly string[]): Promise<void> {
+  const former = cluster.members.splice(0);
+  await cluster.describe(former.length, (index) => ({
+    ...cluster.placeOf(index),
+    clientUrl: former[index]!.clientUrl,
+    peerUrl: peerUrls[index] ?? former[index]!.peerUrl,
+  }));
 }
 
 /** Starts the stopped members. */
 export async function startOnce(cluster: Cluster): Promise<Sample> {
   const beganMs = performance.timeOrigin + performance.now();
-  for (const member of cluster.members) cluster.startMember(member, 'new');
+  for (const member of cluster.members) member.start();
   const first = await Promise.all(
     cluster.endpoints.map((endpoint) => runLoad('first-read', ['--endpoints', endpoint])),
   );

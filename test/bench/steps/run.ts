@@ -7,9 +7,9 @@
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { Cluster } from '../../conformance/lib/cluster.ts';
-import { scratchDirectory, serverBinary } from '../../conformance/lib/paths.ts';
-import { killChildren } from '../../conformance/lib/process.ts';
+import { EtcdctlCluster } from '../../support/etcdctl-cluster.ts';
+import { scratchDirectory, serverBinary } from '../../support/paths.ts';
+import { killChildren } from '../../support/process.ts';
 import { sleep } from '../../../node/src/platform/testing/waiting.ts';
 import { buildGenerators, startLoad } from '../lib/generator.ts';
 import { STEPS, stepsDuring, type Steps } from './counters.ts';
@@ -28,8 +28,8 @@ const IDLE_SECONDS = 10;
 
 type Counts = Record<string, Steps>;
 
-async function measure(cluster: Cluster): Promise<Counts> {
-  const pids = cluster.members.flatMap((member) => member.process?.pid ?? []);
+async function measure(cluster: EtcdctlCluster): Promise<Counts> {
+  const pids = cluster.members.map((member) => member.pid);
   await sleep(SETTLE_MS);
   const idle = await stepsDuring(pids, () => sleep(IDLE_SECONDS * 1000).then(() => IDLE_SECONDS));
   const load = await startLoad(cluster, 'kubernetes-profile', CONNECTIONS, WRITES, PROFILE);
@@ -59,7 +59,7 @@ await buildGenerators();
 const directory = scratchDirectory('steps');
 try {
   const counts = await measure(
-    await Cluster.start({ binary: serverBinary, members: 3, directory }),
+    await EtcdctlCluster.start({ binary: serverBinary, members: 3, directory }),
   );
   if (values.record) writeFileSync(BUDGETS_FILE, `${JSON.stringify(counts, undefined, 2)}\n`);
   const budgets = JSON.parse(readFileSync(BUDGETS_FILE, 'utf8')) as Counts; // written above

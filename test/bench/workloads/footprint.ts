@@ -1,7 +1,7 @@
 /** The cost of a member that has just started, and of the command-line client. */
-import { Cluster } from '../../conformance/lib/cluster.ts';
-import { oracle, scratchDirectory, serverBinary } from '../../conformance/lib/paths.ts';
-import { run } from '../../conformance/lib/process.ts';
+import { EtcdctlCluster } from '../../support/etcdctl-cluster.ts';
+import { oracle, scratchDirectory, serverBinary } from '../../support/paths.ts';
+import { run } from '../../support/process.ts';
 import { sleep } from '../../../node/src/platform/testing/waiting.ts';
 import { binaryOf, etcdBenchmark, fill } from '../lib/generator.ts';
 import { endedChildrenCpuUs, memoryOf } from '../lib/measure.ts';
@@ -61,7 +61,7 @@ function firstRequests(kind: string, args: readonly string[]): Workload {
   };
 }
 
-function fillKeys(cluster: Cluster): Promise<void> {
+function fillKeys(cluster: EtcdctlCluster): Promise<void> {
   return fill(cluster, 1_000, 256);
 }
 
@@ -78,9 +78,9 @@ function idleRounds(): Workload['run'] {
 }
 
 async function measureIdle(seconds: number): Promise<Record<Server, Sample[]>> {
-  const clusters: Record<Server, Cluster[]> = { ours: [], etcd: [] };
-  const start = (server: Server): Promise<Cluster> =>
-    Cluster.start({
+  const clusters: Record<Server, EtcdctlCluster[]> = { ours: [], etcd: [] };
+  const start = (server: Server): Promise<EtcdctlCluster> =>
+    EtcdctlCluster.start({
       binary: binaryOf(server),
       members: 1,
       tls: false,
@@ -97,7 +97,7 @@ async function measureIdle(seconds: number): Promise<Record<Server, Sample[]>> {
       }
     }
     await sleep(seconds * 1000);
-    const sampleOf = (each: Cluster): Sample => ({
+    const sampleOf = (each: EtcdctlCluster): Sample => ({
       operations: 1,
       seconds,
       figures: memoryOf(each),

@@ -1,7 +1,7 @@
 // Doctor's advice for members that are starting, slow, cut off or out of memory.
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { formatId } from '../../../node/src/base/index.ts';
-import { TestStatefulSet } from '../../integration/support/pods.ts';
+import { TestStatefulSet } from '../../support/pods.ts';
 import { LossyDisks } from '../disk/lossy-cluster.ts';
 import { compile, noCompiler } from '../native/compile.ts';
 import { BadNetwork, noBadNetwork } from '../network/bad-network.ts';

@@ -12,8 +12,8 @@ import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { test, vi } from 'vitest';
 import { withoutChecksums } from '../../../node/src/storage/backend/testing/raw-file.ts';
-import { replaceText } from '../../integration/support/damage.ts';
-import type { TestMember } from '../../integration/support/member.ts';
+import { replaceText } from '../../support/damage.ts';
+import type { TestMember } from '../../support/member.ts';
 import { GOOD, TEST_MS, operate, type Operator } from './operator.ts';
 
 vi.setConfig({ testTimeout: TEST_MS });

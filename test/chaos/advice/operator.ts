@@ -5,9 +5,9 @@ import { Client } from '../../../node/src/client/index.ts';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 import type { Finding } from '../../../node/src/status/finding.ts';
 import type { StateCode } from '../../../node/src/status/states.ts';
-import { startCluster, type ClusterOptions } from '../../integration/support/cluster.ts';
-import type { TestMember } from '../../integration/support/member.ts';
-import { runBinnacle } from '../../integration/support/run-binnacle.ts';
+import { startCluster, type ClusterOptions } from '../../support/cluster.ts';
+import type { TestMember } from '../../support/member.ts';
+import { runBinnacle } from '../../support/run-binnacle.ts';
 
 export const GOOD = 'balance=1000';
 export const TEST_MS = 600_000;

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
 import { Authority } from '../../../node/src/platform/testing/certificates.ts';
 import { ArchiverProcess } from '../../integration/backup/archiver-process.ts';
-import { oracle } from '../../integration/support/oracle.ts';
+import { oracle } from '../../support/oracle.ts';
 import { LOGIN, TEST_MS, operate } from './operator.ts';
 
 vi.setConfig({ testTimeout: TEST_MS });

@@ -1,8 +1,8 @@
 // A cluster whose members run on lossy disks.
 import { join } from 'node:path';
 import type { SimRandom } from '../../simulation/world/random.ts';
-import type { ClusterOptions } from '../../integration/support/cluster.ts';
-import type { TestMember } from '../../integration/support/member.ts';
+import type { ClusterOptions } from '../../support/cluster.ts';
+import type { TestMember } from '../../support/member.ts';
 import { LossyDisk } from './lossy-disk.ts';
 import { ALL_SURVIVES, NOTHING_SURVIVES, type Losses, type Survival } from './rollback.ts';
 

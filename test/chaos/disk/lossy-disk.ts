@@ -13,7 +13,7 @@ import {
   writeSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import type { Launch } from '../../integration/support/member.ts';
+import type { Launch } from '../../support/member.ts';
 import { powerFailure, type Losses, type Survival } from './rollback.ts';
 import { readUndoLog } from './undo-log.ts';
 

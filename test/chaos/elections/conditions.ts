@@ -6,8 +6,8 @@ import { present } from '../../../node/src/base/index.ts';
 import { freePorts } from '../../../node/src/platform/testing/ports.ts';
 import { sleep } from '../../../node/src/platform/testing/waiting.ts';
 import { Authority } from '../../../node/src/platform/testing/certificates.ts';
-import type { TestCluster } from '../../integration/support/cluster.ts';
-import type { TestMember } from '../../integration/support/member.ts';
+import type { TestCluster } from '../../support/cluster.ts';
+import type { TestMember } from '../../support/member.ts';
 
 /** Stands in front of every member's peer port. */
 export class PeerProxy {

@@ -1,8 +1,8 @@
 // npm run test:elections: counts the elections of this version and of the last release, which run
 // side by side, for CHAOS_SECONDS under each condition. Exits with status 1 if this version has more.
 import { Client } from '../../../node/src/client/index.ts';
-import { BINARY } from '../../integration/support/binary.ts';
-import { startCluster } from '../../integration/support/cluster.ts';
+import { BINARY } from '../../support/binary.ts';
+import { startCluster } from '../../support/cluster.ts';
 import { findLeader, statusOf } from '../leadership.ts';
 import { lastRelease } from '../servers.ts';
 import { CONDITIONS, PeerProxy } from './conditions.ts';

@@ -1,8 +1,8 @@
 // The final state of each member once the cluster is idle.
 import type { FinalState } from '../../simulation/checks/observer.ts';
 import { KVService, MaintenanceService } from '../../../node/src/wire/gen/rpc.ts';
-import { Caller } from '../../integration/support/caller.ts';
-import type { TestCluster } from '../../integration/support/cluster.ts';
+import { Caller } from '../../support/caller.ts';
+import type { TestCluster } from '../../support/cluster.ts';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 import { readCommittedLog } from './committed-log.ts';
 import type { MemberEnd } from './play.ts';

@@ -11,8 +11,8 @@ import {
   type RangeResponse,
   type TxnResponse,
 } from '../../../node/src/wire/gen/rpc.ts';
-import { startCluster } from '../../integration/support/cluster.ts';
-import { startCuttingProxy } from '../../integration/support/cutting-proxy.ts';
+import { startCluster } from '../../support/cluster.ts';
+import { startCuttingProxy } from '../../support/cutting-proxy.ts';
 import { eventually, sleep } from '../../../node/src/platform/testing/waiting.ts';
 import { RecordedClient, type RecordedClientOptions } from '../record/recorded-client.ts';
 import { Tape, type TapeEvent, type TapeRecord } from '../record/tape.ts';

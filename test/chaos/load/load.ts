@@ -1,5 +1,5 @@
 // All clients of a test, recorded on one tape.
-import type { TestCluster } from '../../integration/support/cluster.ts';
+import type { TestCluster } from '../../support/cluster.ts';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 import { RecordedClient } from '../record/recorded-client.ts';
 import type { Tape } from '../record/tape.ts';

@@ -2,8 +2,8 @@
 // as the leader, and the history must be linearizable. CHAOS_SECONDS adds random rounds, and
 // CHAOS_SEED changes the choices.
 import { test } from 'vitest';
-import { BINARY } from '../../integration/support/binary.ts';
-import type { Place } from '../../integration/support/cluster.ts';
+import { BINARY } from '../../support/binary.ts';
+import type { Place } from '../../support/cluster.ts';
 import { SimRandom } from '../../simulation/world/random.ts';
 import { moveLeaderTo } from '../leadership.ts';
 import { BadNetwork, noBadNetwork } from '../network/bad-network.ts';

@@ -3,15 +3,15 @@
  * denies.
  */
 import assert from 'node:assert/strict';
-import { Cluster } from '../lib/cluster.ts';
-import { oracle, serverBinary } from '../lib/paths.ts';
+import { EtcdctlCluster } from '../../support/etcdctl-cluster.ts';
+import { oracle, serverBinary } from '../../support/paths.ts';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
-import type { Report } from '../lib/report.ts';
+import type { Report } from '../../support/report.ts';
 
 const ROOT = '--user=root:secret';
 
 export async function testMixedCluster(report: Report, directory: string): Promise<void> {
-  const cluster = await Cluster.start({
+  const cluster = await EtcdctlCluster.start({
     binary: oracle('etcd'),
     binaries: [serverBinary, oracle('etcd'), serverBinary],
     members: 3,
@@ -29,7 +29,7 @@ export async function testMixedCluster(report: Report, directory: string): Promi
   }
 }
 
-async function setUp(cluster: Cluster): Promise<void> {
+async function setUp(cluster: EtcdctlCluster): Promise<void> {
   for (const command of [
     ...['user add root:secret', 'user add alice:a1', 'role add r', 'role add s'],
     ...['role grant-permission r readwrite a/ a0', 'role grant-permission r read b/ b0'],
@@ -41,7 +41,7 @@ async function setUp(cluster: Cluster): Promise<void> {
 }
 
 /** Sends allowed and denied requests to each member, including transactions that mix both. */
-async function write(cluster: Cluster): Promise<void> {
+async function write(cluster: EtcdctlCluster): Promise<void> {
   for (const [i, endpoint] of cluster.endpoints.entries()) {
     const ask = async (command: string, ...operations: string[]): Promise<string> => {
       const args = ['--user=alice:a1', `--endpoints=${endpoint}`, ...command.split(' ')];
@@ -93,7 +93,7 @@ export async function tokenOf(endpoint: string, name: string, password: string):
   return token;
 }
 
-async function useOneToken(cluster: Cluster): Promise<void> {
+async function useOneToken(cluster: EtcdctlCluster): Promise<void> {
   const token = await tokenOf(cluster.endpoints[1]!, 'alice', 'a1');
   assert.match(token, /^[a-zA-Z]{16}\.\d+$/);
   for (const endpoint of cluster.endpoints) {
@@ -104,7 +104,7 @@ async function useOneToken(cluster: Cluster): Promise<void> {
   }
 }
 
-async function assertEqual(cluster: Cluster): Promise<void> {
+async function assertEqual(cluster: EtcdctlCluster): Promise<void> {
   const told = async (): Promise<string[]> => {
     const output = await cluster.ctl(ROOT, 'endpoint', 'hashkv', '--cluster', '-w', 'json');
     const all = JSON.parse(output) as { HashKV: { hash: number; hash_revision: number } }[];

@@ -5,10 +5,10 @@
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { Cluster } from '../lib/cluster.ts';
-import { oracle, scratchDirectory, serverBinary } from '../lib/paths.ts';
-import { run } from '../lib/process.ts';
-import type { Report } from '../lib/report.ts';
+import { EtcdctlCluster } from '../../support/etcdctl-cluster.ts';
+import { oracle, scratchDirectory, serverBinary } from '../../support/paths.ts';
+import { run } from '../../support/process.ts';
+import type { Report } from '../../support/report.ts';
 import { COMMANDS, LAST_COMMANDS } from './commands.ts';
 import { testMixedCluster, tokenOf } from './mixed-cluster.ts';
 
@@ -18,12 +18,12 @@ export async function authSession(report: Report): Promise<void> {
   const directory = scratchDirectory('auth');
   console.log(`  data and logs: ${directory}`);
   const one = { members: 1, tls: false, flags };
-  const etcd = await Cluster.start({
+  const etcd = await EtcdctlCluster.start({
     ...one,
     binary: oracle('etcd'),
     directory: join(directory, 'etcd'),
   });
-  const ours = await Cluster.start({
+  const ours = await EtcdctlCluster.start({
     ...one,
     binary: serverBinary,
     directory: join(directory, 'ours'),
@@ -46,8 +46,8 @@ export async function authSession(report: Report): Promise<void> {
 async function compare(
   report: Report,
   commands: readonly string[],
-  etcd: Cluster,
-  ours: Cluster,
+  etcd: EtcdctlCluster,
+  ours: EtcdctlCluster,
 ): Promise<void> {
   for (const command of commands) {
     await report.test(`etcdctl ${command}`, async () => {
@@ -58,7 +58,7 @@ async function compare(
 }
 
 /** etcdctl's output, without cluster-specific values and client log lines. */
-async function respond(cluster: Cluster, command: string): Promise<string> {
+async function respond(cluster: EtcdctlCluster, command: string): Promise<string> {
   const { code, stdout, stderr } = await cluster.etcdctl(command.split(' '));
   const told = stderr.split('\n').filter((line) => !line.startsWith('{'));
   return `${code}\n${stdout}${told.join('\n')}`
@@ -69,7 +69,7 @@ async function respond(cluster: Cluster, command: string): Promise<string> {
 }
 
 /** Reads the auth buckets. Password hashes are salted, so users are compared by name only. */
-async function stored(cluster: Cluster): Promise<Record<string, string>> {
+async function stored(cluster: EtcdctlCluster): Promise<Record<string, string>> {
   const database = join(cluster.members[0]!.dataDir, 'member', 'snap', 'db');
   const bbolt = async (...args: string[]): Promise<string> => {
     const { stdout, stderr, code } = await run(oracle('bbolt'), args);
@@ -85,8 +85,8 @@ async function stored(cluster: Cluster): Promise<Record<string, string>> {
 
 async function testTakeOver(
   report: Report,
-  etcd: Cluster,
-  ours: Cluster,
+  etcd: EtcdctlCluster,
+  ours: EtcdctlCluster,
   directory: string,
 ): Promise<void> {
   const one = { members: 1, tls: false, flags, user: 'root:secret' };
@@ -94,10 +94,10 @@ async function testTakeOver(
   const [binary, other] = [serverBinary, oracle('etcd')];
   const onTheirs = { ...one, binary, directory: join(directory, 'etcd'), inPlaceOf: etcd };
   const onOurs = { ...one, binary: other, directory: join(directory, 'ours'), inPlaceOf: ours };
-  const clusters: Cluster[] = [];
+  const clusters: EtcdctlCluster[] = [];
   try {
     await report.test('each starts on the data of the other, with authentication on', async () => {
-      clusters.push(await Cluster.start(onOurs), await Cluster.start(onTheirs));
+      clusters.push(await EtcdctlCluster.start(onOurs), await EtcdctlCluster.start(onTheirs));
     });
     const [theirs, mine] = clusters;
     if (theirs !== undefined && mine !== undefined)
@@ -109,8 +109,8 @@ async function testTakeOver(
 
 /** The harness's client certificate has the common name `client`. */
 async function testCertificateNames(report: Report, directory: string): Promise<void> {
-  const start = (binary: string, name: string): Promise<Cluster> =>
-    Cluster.start({ binary, members: 1, flags, directory: join(directory, name) });
+  const start = (binary: string, name: string): Promise<EtcdctlCluster> =>
+    EtcdctlCluster.start({ binary, members: 1, flags, directory: join(directory, name) });
   const [etcd, ours] = [await start(oracle('etcd'), 'cn-etcd'), await start(serverBinary, 'cn')];
   const commands = [
     ...['user add root:secret', 'user add client --no-password', 'role add r'],
@@ -153,8 +153,8 @@ async function compareSigned(
   key: string,
 ): Promise<void> {
   const signed = [...flags, `--auth-token=jwt,sign-method=${method},priv-key=${key}`];
-  const start = (binary: string, of: string): Promise<Cluster> =>
-    Cluster.start({
+  const start = (binary: string, of: string): Promise<EtcdctlCluster> =>
+    EtcdctlCluster.start({
       binary,
       members: 1,
       tls: false,

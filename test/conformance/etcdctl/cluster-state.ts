@@ -1,5 +1,5 @@
 /** Parses the JSON output of `etcdctl endpoint status` and `member list`. */
-import type { Cluster } from '../lib/cluster.ts';
+import type { EtcdctlCluster } from '../../support/etcdctl-cluster.ts';
 
 export interface EndpointStatus {
   Endpoint: string;
@@ -22,7 +22,7 @@ const quoteIds = (json: string): string =>
 
 export const hex = (id: unknown): string => BigInt(String(id)).toString(16);
 
-export async function statuses(cluster: Cluster): Promise<EndpointStatus[]> {
+export async function statuses(cluster: EtcdctlCluster): Promise<EndpointStatus[]> {
   return JSON.parse(
     quoteIds(await cluster.ctl('endpoint', 'status', '-w', 'json')),
   ) as EndpointStatus[];
@@ -36,13 +36,13 @@ export interface ListedMember {
   isLearner?: boolean;
 }
 
-export async function memberList(cluster: Cluster): Promise<ListedMember[]> {
+export async function memberList(cluster: EtcdctlCluster): Promise<ListedMember[]> {
   const output = quoteIds(await cluster.ctl('member', 'list', '-w', 'json'));
   return (JSON.parse(output) as { members: ListedMember[] }).members;
 }
 
 /** The hex id and the endpoint of the leader. */
-export async function leader(cluster: Cluster): Promise<{ id: string; endpoint: string }> {
+export async function leader(cluster: EtcdctlCluster): Promise<{ id: string; endpoint: string }> {
   const all = await statuses(cluster);
   const found = all.find(({ Status }) => String(Status.header.member_id) === String(Status.leader));
   if (found === undefined) throw new Error('no member says that it leads');

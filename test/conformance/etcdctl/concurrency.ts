@@ -1,10 +1,10 @@
 /** etcdctl lock and elect: recipes that clients run over leases, transactions and watches. */
 import assert from 'node:assert/strict';
-import type { Cluster } from '../lib/cluster.ts';
+import type { EtcdctlCluster } from '../../support/etcdctl-cluster.ts';
 import { sleep } from '../../../node/src/platform/testing/waiting.ts';
-import type { Report } from '../lib/report.ts';
+import type { Report } from '../../support/report.ts';
 
-export async function testConcurrency(report: Report, cluster: Cluster): Promise<void> {
+export async function testConcurrency(report: Report, cluster: EtcdctlCluster): Promise<void> {
   await report.test('lock lets one in at a time, in order of arrival', async () => {
     const first = cluster.etcdctlInBackground(['lock', 'lock/one']);
     await first.until((output) => /^lock\/one\/[0-9a-f]+\n/.test(output));

@@ -1,8 +1,8 @@
 /** etcdctl put, get in all its forms, del and txn: the output is asserted, not only the exit code. */
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
-import type { Cluster } from '../lib/cluster.ts';
-import type { Report } from '../lib/report.ts';
+import type { EtcdctlCluster } from '../../support/etcdctl-cluster.ts';
+import type { Report } from '../../support/report.ts';
 
 interface JsonRange {
   header: { revision: number; member_id: number; cluster_id: number; raft_term: number };
@@ -14,17 +14,17 @@ interface JsonRange {
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
 const text = (base64Text: string): string => Buffer.from(base64Text, 'base64').toString();
 
-async function json(cluster: Cluster, ...args: string[]): Promise<JsonRange> {
+async function json(cluster: EtcdctlCluster, ...args: string[]): Promise<JsonRange> {
   return JSON.parse(await cluster.ctl(...args, '-w', 'json')) as JsonRange;
 }
 
 /** The keys that a get prints, in their order. */
-async function keys(cluster: Cluster, ...args: string[]): Promise<string[]> {
+async function keys(cluster: EtcdctlCluster, ...args: string[]): Promise<string[]> {
   const output = await cluster.ctl('get', ...args, '--keys-only');
   return output.split('\n').filter((line) => line !== '');
 }
 
-export async function testKv(report: Report, cluster: Cluster): Promise<void> {
+export async function testKv(report: Report, cluster: EtcdctlCluster): Promise<void> {
   await testPut(report, cluster);
   await testGetRanges(report, cluster);
   await testRevisionFilters(report, cluster);
@@ -34,7 +34,7 @@ export async function testKv(report: Report, cluster: Cluster): Promise<void> {
   await testTxn(report, cluster);
 }
 
-async function testPut(report: Report, cluster: Cluster): Promise<void> {
+async function testPut(report: Report, cluster: EtcdctlCluster): Promise<void> {
   await report.test('put prints OK, and get prints key and value', async () => {
     assert.equal(await cluster.ctl('put', 'kv/one', 'first'), 'OK');
     assert.equal(await cluster.ctl('get', 'kv/one'), 'kv/one\nfirst');
@@ -81,7 +81,7 @@ async function testPut(report: Report, cluster: Cluster): Promise<void> {
   });
 }
 
-async function testGetRanges(report: Report, cluster: Cluster): Promise<void> {
+async function testGetRanges(report: Report, cluster: EtcdctlCluster): Promise<void> {
   const five = ['g/a', 'g/b', 'g/c', 'g/d', 'g/e'];
   await report.test('get --prefix', async () => {
     for (const key of five) await cluster.ctl('put', key, `value of ${key}`);
@@ -133,7 +133,7 @@ async function testGetRanges(report: Report, cluster: Cluster): Promise<void> {
 }
 
 /** Needs the keys that testGetRanges left. */
-async function testRevisionFilters(report: Report, cluster: Cluster): Promise<void> {
+async function testRevisionFilters(report: Report, cluster: EtcdctlCluster): Promise<void> {
   await report.test(
     'get --min-mod-rev, --max-mod-rev, --min-create-rev, --max-create-rev',
     async () => {
@@ -161,7 +161,7 @@ async function testRevisionFilters(report: Report, cluster: Cluster): Promise<vo
   );
 }
 
-async function testGetSorts(report: Report, cluster: Cluster): Promise<void> {
+async function testGetSorts(report: Report, cluster: EtcdctlCluster): Promise<void> {
   await report.test('get --order and --sort-by each target', async () => {
     await cluster.ctl('put', 's/1', 'zebra');
     await cluster.ctl('put', 's/2', 'apple');
@@ -185,7 +185,7 @@ async function testGetSorts(report: Report, cluster: Cluster): Promise<void> {
   });
 }
 
-async function testGetFormats(report: Report, cluster: Cluster): Promise<void> {
+async function testGetFormats(report: Report, cluster: EtcdctlCluster): Promise<void> {
   await report.test('get -w simple --hex', async () => {
     assert.equal(await cluster.ctl('get', 'h', '--hex'), '\\x68\n\\x61\\x66\\x74\\x65\\x72');
   });
@@ -221,7 +221,7 @@ async function testGetFormats(report: Report, cluster: Cluster): Promise<void> {
   });
 }
 
-async function testDel(report: Report, cluster: Cluster): Promise<void> {
+async function testDel(report: Report, cluster: EtcdctlCluster): Promise<void> {
   await report.test('del one, a range, a prefix, from a key, and of nothing', async () => {
     for (const key of ['d/1', 'd/2', 'd/3', 'd/4', 'd/5', '~z']) await cluster.ctl('put', key, key);
     assert.equal(await cluster.ctl('del', 'd/1'), '1');
@@ -236,7 +236,7 @@ async function testDel(report: Report, cluster: Cluster): Promise<void> {
   });
 }
 
-async function testTxn(report: Report, cluster: Cluster): Promise<void> {
+async function testTxn(report: Report, cluster: EtcdctlCluster): Promise<void> {
   const txn = async (input: string): Promise<string> =>
     (await cluster.etcdctl(['txn'], { input })).stdout;
   await report.test('txn whose compares hold runs the first block', async () => {

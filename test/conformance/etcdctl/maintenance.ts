@@ -2,14 +2,14 @@
 import assert from 'node:assert/strict';
 import { copyFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { Cluster } from '../lib/cluster.ts';
-import { oracle } from '../lib/paths.ts';
+import { EtcdctlCluster } from '../../support/etcdctl-cluster.ts';
+import { oracle } from '../../support/paths.ts';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
-import { run } from '../lib/process.ts';
-import type { Report } from '../lib/report.ts';
+import { run } from '../../support/process.ts';
+import type { Report } from '../../support/report.ts';
 import { statuses } from './cluster-state.ts';
 
-export async function testCompaction(report: Report, cluster: Cluster): Promise<void> {
+export async function testCompaction(report: Report, cluster: EtcdctlCluster): Promise<void> {
   const currentRevision = async (): Promise<number> =>
     (await statuses(cluster))[0]?.Status.header.revision ?? 0;
   await report.test('compaction makes the past unreadable', async () => {
@@ -51,7 +51,7 @@ export async function testCompaction(report: Report, cluster: Cluster): Promise<
 
 export async function testSnapshot(
   report: Report,
-  cluster: Cluster,
+  cluster: EtcdctlCluster,
   directory: string,
 ): Promise<void> {
   const file = join(directory, 'backup.db');
@@ -87,7 +87,11 @@ export async function testSnapshot(
 }
 
 /** Restores a snapshot file with etcdutl, starts etcd itself on it, and compares all current keys. */
-async function restoreIntoEtcd(cluster: Cluster, file: string, directory: string): Promise<void> {
+async function restoreIntoEtcd(
+  cluster: EtcdctlCluster,
+  file: string,
+  directory: string,
+): Promise<void> {
   const dataDir = join(directory, 'm1');
   const restored = await run(oracle('etcdutl'), [
     ...['snapshot', 'restore', file, '--data-dir', dataDir, '--name', 'm1'],
@@ -95,7 +99,7 @@ async function restoreIntoEtcd(cluster: Cluster, file: string, directory: string
     'https://127.0.0.1:1',
   ]);
   assert.equal(restored.code, 0, restored.stderr);
-  const other = await Cluster.start({
+  const other = await EtcdctlCluster.start({
     binary: oracle('etcd'),
     members: 1,
     directory,
@@ -111,7 +115,7 @@ async function restoreIntoEtcd(cluster: Cluster, file: string, directory: string
 }
 
 export async function testAlarms(report: Report, binary: string, directory: string): Promise<void> {
-  const cluster = await Cluster.start({
+  const cluster = await EtcdctlCluster.start({
     binary,
     members: 1,
     directory: join(directory, 'quota'),
@@ -150,10 +154,10 @@ export async function testAlarms(report: Report, binary: string, directory: stri
 
 export async function testMirror(
   report: Report,
-  cluster: Cluster,
+  cluster: EtcdctlCluster,
   directory: string,
 ): Promise<void> {
-  const destination = await Cluster.start({
+  const destination = await EtcdctlCluster.start({
     binary: oracle('etcd'),
     members: 1,
     directory: join(directory, 'mirror'),
@@ -161,7 +165,7 @@ export async function testMirror(
   try {
     await report.test('make-mirror copies what is there and follows what comes', async () => {
       for (const key of ['mm/a', 'mm/b', 'mm/c']) await cluster.ctl('put', key, `of ${key}`);
-      const { caFile, clientCertFile, clientKeyFile } = destination.certificates;
+      const { caFile, clientCertFile, clientKeyFile } = destination.certificates!;
       const mirror = cluster.etcdctlInBackground([
         ...[
           'make-mirror',
@@ -189,7 +193,7 @@ export async function testMirror(
 }
 
 /** etcd's own load for a small cluster: 60 s of 150 puts/s, none slower than 0.5 s. */
-export async function testCheckPerf(report: Report, cluster: Cluster): Promise<void> {
+export async function testCheckPerf(report: Report, cluster: EtcdctlCluster): Promise<void> {
   await report.test('check perf --load=s passes', async () => {
     const args = ['check', 'perf', '--load=s', '--auto-compact', '--auto-defrag'];
     const outcome = await cluster.etcdctl([...args, '--command-timeout=120s'], {

@@ -1,11 +1,11 @@
 /** etcdctl member, move-leader and endpoint. */
 import assert from 'node:assert/strict';
-import type { Cluster } from '../lib/cluster.ts';
+import type { EtcdctlCluster } from '../../support/etcdctl-cluster.ts';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
-import type { Report } from '../lib/report.ts';
+import type { Report } from '../../support/report.ts';
 import { hex, leader, memberList, statuses } from './cluster-state.ts';
 
-export async function testEndpoints(report: Report, cluster: Cluster): Promise<void> {
+export async function testEndpoints(report: Report, cluster: EtcdctlCluster): Promise<void> {
   await report.test('endpoint health of each member', async () => {
     const outcome = await cluster.etcdctl(['endpoint', 'health']);
     const all = outcome.stdout + outcome.stderr;
@@ -65,7 +65,7 @@ export async function testEndpoints(report: Report, cluster: Cluster): Promise<v
   });
 }
 
-export async function testMoveLeader(report: Report, cluster: Cluster): Promise<void> {
+export async function testMoveLeader(report: Report, cluster: EtcdctlCluster): Promise<void> {
   await report.test('move-leader', async () => {
     const before = await leader(cluster);
     const all = await statuses(cluster);
@@ -87,8 +87,8 @@ export async function testMoveLeader(report: Report, cluster: Cluster): Promise<
 }
 
 /** Adds a learner, promotes it, updates its peer URL, and removes it. */
-export async function testMembers(report: Report, cluster: Cluster): Promise<void> {
-  const joining = await cluster.describeMember('joining');
+export async function testMembers(report: Report, cluster: EtcdctlCluster): Promise<void> {
+  const joining = await cluster.join('joining');
   const peerUrls = `--peer-urls=${joining.peerUrl}`;
   cluster.members.pop();
   let id = '';
@@ -119,7 +119,7 @@ export async function testMembers(report: Report, cluster: Cluster): Promise<voi
   });
   await report.test('the learner starts, catches up and is promoted', async () => {
     cluster.members.push(joining);
-    cluster.startMember(joining, 'existing');
+    joining.start();
     await eventually('promotion', async () => {
       const outcome = await cluster.etcdctl(['member', 'promote', id]);
       if (outcome.code === 0) assert.match(outcome.stdout, /Member +[0-9a-f]+ promoted in cluster/);
@@ -148,11 +148,11 @@ export async function testMembers(report: Report, cluster: Cluster): Promise<voi
       /^Member +[0-9a-f]+ removed from cluster/,
     );
     assert.equal((await memberList(cluster)).length, 3);
-    await eventually('its end', async () => (joining.process?.hasEnded ? true : undefined), 20_000);
+    await eventually('its end', async () => !joining.isRunning, 20_000);
   });
   await report.test('member remove of an unknown id is refused', async () => {
     const outcome = await cluster.etcdctl(['member', 'remove', id]);
     assert.match(outcome.stderr, /etcdserver: member not found/);
   });
-  await joining.process?.stop('SIGKILL');
+  await joining.kill();
 }

@@ -3,9 +3,9 @@
  * `binnacle ctl`.
  */
 import { join } from 'node:path';
-import { Cluster } from '../lib/cluster.ts';
-import { repositoryDirectory, scratchDirectory, serverBinary } from '../lib/paths.ts';
-import type { Report } from '../lib/report.ts';
+import { EtcdctlCluster } from '../../support/etcdctl-cluster.ts';
+import { repositoryDirectory, scratchDirectory, serverBinary } from '../../support/paths.ts';
+import type { Report } from '../../support/report.ts';
 import { testConcurrency } from './concurrency.ts';
 import { testKv } from './kv.ts';
 import {
@@ -27,7 +27,7 @@ async function session(report: Report, ctl?: readonly string[]): Promise<void> {
   const directory = scratchDirectory('etcdctl');
   console.log(`  data and logs: ${directory}`);
   const options = { binary: serverBinary, members: 3, directory };
-  const cluster = await Cluster.start(ctl === undefined ? options : { ...options, ctl });
+  const cluster = await EtcdctlCluster.start(ctl === undefined ? options : { ...options, ctl });
   try {
     await testKv(report, cluster);
     await testWatch(report, cluster);

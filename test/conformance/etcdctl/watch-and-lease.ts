@@ -1,10 +1,10 @@
 /** etcdctl watch and lease. */
 import assert from 'node:assert/strict';
-import type { Cluster } from '../lib/cluster.ts';
+import type { EtcdctlCluster } from '../../support/etcdctl-cluster.ts';
 import { eventually, sleep } from '../../../node/src/platform/testing/waiting.ts';
-import type { Report } from '../lib/report.ts';
+import type { Report } from '../../support/report.ts';
 
-async function revision(cluster: Cluster): Promise<number> {
+async function revision(cluster: EtcdctlCluster): Promise<number> {
   const response = JSON.parse(await cluster.ctl('get', 'none', '-w', 'json')) as {
     header: { revision: number };
   };
@@ -13,7 +13,7 @@ async function revision(cluster: Cluster): Promise<number> {
 
 /** Starts a watch, calls `change` once it is established, and returns the output up to `end`. */
 async function watched(
-  cluster: Cluster,
+  cluster: EtcdctlCluster,
   args: readonly string[],
   change: () => Promise<unknown>,
   end: string,
@@ -28,7 +28,7 @@ async function watched(
   }
 }
 
-export async function testWatch(report: Report, cluster: Cluster): Promise<void> {
+export async function testWatch(report: Report, cluster: EtcdctlCluster): Promise<void> {
   await report.test('watch prints puts and deletes in order', async () => {
     const change = async (): Promise<void> => {
       await cluster.ctl('put', 'w/one', '1');
@@ -98,7 +98,7 @@ export async function testWatch(report: Report, cluster: Cluster): Promise<void>
 }
 
 /** The new lease's id. */
-async function grantLease(cluster: Cluster, ttl: number): Promise<string> {
+async function grantLease(cluster: EtcdctlCluster, ttl: number): Promise<string> {
   const output = await cluster.ctl('lease', 'grant', String(ttl));
   const match = /^lease ([0-9a-f]+) granted with TTL\((\d+)s\)$/.exec(output);
   assert.ok(match, output);
@@ -106,7 +106,7 @@ async function grantLease(cluster: Cluster, ttl: number): Promise<string> {
   return match[1] as string; // it matched
 }
 
-export async function testLease(report: Report, cluster: Cluster): Promise<void> {
+export async function testLease(report: Report, cluster: EtcdctlCluster): Promise<void> {
   await report.test('lease grant, timetolive, list', async () => {
     const id = await grantLease(cluster, 100);
     const output = await cluster.ctl('lease', 'timetolive', id);
@@ -140,7 +140,7 @@ export async function testLease(report: Report, cluster: Cluster): Promise<void>
   await testKeepAlive(report, cluster);
 }
 
-async function testKeepAlive(report: Report, cluster: Cluster): Promise<void> {
+async function testKeepAlive(report: Report, cluster: EtcdctlCluster): Promise<void> {
   await report.test('lease keep-alive --once renews, through any member', async () => {
     const id = await grantLease(cluster, 60);
     for (const endpoint of cluster.endpoints) {

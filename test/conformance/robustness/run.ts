@@ -19,9 +19,9 @@ import {
   removeScratchDirectories,
   scratchDirectory,
   serverBinary,
-} from '../lib/paths.ts';
-import { run, type Outcome } from '../lib/process.ts';
-import { Report } from '../lib/report.ts';
+} from '../../support/paths.ts';
+import { run, type Outcome } from '../../support/process.ts';
+import { Report } from '../../support/report.ts';
 
 /** The suite allows itself five minutes to check a history. */
 const SCENARIO_TIMEOUT_MS = 7 * 60_000;

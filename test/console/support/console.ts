@@ -2,7 +2,7 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
-import { BINARY } from '../../integration/support/binary.ts';
+import { BINARY } from '../../support/binary.ts';
 
 export class ConsoleProcess {
   /** Includes the token. */

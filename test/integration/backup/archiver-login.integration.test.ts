@@ -4,7 +4,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { openDestination, runArchiver } from '../../../node/src/backup/index.ts';
 import type { ClusterAccess } from '../../../node/src/connect/access.ts';
 import { Client } from '../../../node/src/client/index.ts';
-import { startCluster } from '../support/cluster.ts';
+import { startCluster } from '../../support/cluster.ts';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 
 const WAIT_MS = 60_000;

@@ -7,7 +7,7 @@ import { openDestination, type SealingKey } from '../../../node/src/backup/index
 import { decode } from '../../../node/src/wire/index.ts';
 import { EntryType } from '../../../node/src/wire/gen/raft.ts';
 import { InternalRaftRequest } from '../../../node/src/wire/gen/raft-internal.ts';
-import { BINARY } from '../support/binary.ts';
+import { BINARY } from '../../support/binary.ts';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 
 export class ArchiverProcess implements Disposable {

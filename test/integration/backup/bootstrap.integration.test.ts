@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { Client } from '../../../node/src/client/index.ts';
-import { BINARY } from '../support/binary.ts';
+import { BINARY } from '../../support/binary.ts';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 
 /** A loopback address of this file's own, so that the ports are free. */

@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { Client } from '../../../node/src/client/index.ts';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
-import { startCluster } from '../support/cluster.ts';
-import { runBinnacle } from '../support/run-binnacle.ts';
+import { startCluster } from '../../support/cluster.ts';
+import { runBinnacle } from '../../support/run-binnacle.ts';
 import { ArchiverProcess } from './archiver-process.ts';
 import { AZURE, GCS, STORE_ENVIRONMENT, available } from './stores.ts';
 

@@ -8,7 +8,7 @@ import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { openDestination, type Destination } from '../../../node/src/backup/index.ts';
-import { startCuttingProxy } from '../support/cutting-proxy.ts';
+import { startCuttingProxy } from '../../support/cutting-proxy.ts';
 import { startForwardProxy } from './forward-proxy.ts';
 import { startStub } from './http-stub.ts';
 import { AZURE, GCS, S3, STORE_ENVIRONMENT, available, sasToken, type Store } from './stores.ts';

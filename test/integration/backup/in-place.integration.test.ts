@@ -6,8 +6,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { Client, WatchCompactedError } from '../../../node/src/client/index.ts';
-import { startCluster, type TestCluster } from '../support/cluster.ts';
-import { runBinnacle, type Outcome } from '../support/run-binnacle.ts';
+import { startCluster, type TestCluster } from '../../support/cluster.ts';
+import { runBinnacle, type Outcome } from '../../support/run-binnacle.ts';
 import { eventually, sleep } from '../../../node/src/platform/testing/waiting.ts';
 
 /** Generous, because other tests may be running. */

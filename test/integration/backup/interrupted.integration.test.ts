@@ -5,8 +5,8 @@ import { mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { BINARY } from '../support/binary.ts';
-import { startCluster } from '../support/cluster.ts';
+import { BINARY } from '../../support/binary.ts';
+import { startCluster } from '../../support/cluster.ts';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 
 test('an interrupted verification leaves neither the temporary member nor its data', async () => {

@@ -4,9 +4,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
 import { parseAllDocuments } from 'yaml';
-import { MANUAL_PAGES, manualBlocks, textOf } from '../../conformance/lib/manual.ts';
-import { oracle, repositoryDirectory } from '../../conformance/lib/paths.ts';
-import { runInShell } from '../support/shell.ts';
+import { MANUAL_PAGES, manualBlocks, textOf } from '../../support/manual.ts';
+import { oracle, repositoryDirectory } from '../../support/paths.ts';
+import { runInShell } from '../../support/shell.ts';
 
 interface Rendered {
   readonly kind: string;

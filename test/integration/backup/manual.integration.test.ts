@@ -11,10 +11,10 @@ import {
   manualBlocks,
   runInTerminal,
   withValues,
-} from '../../conformance/lib/manual.ts';
+} from '../../support/manual.ts';
 import { freePorts } from '../../../node/src/platform/testing/ports.ts';
-import { startCluster, type TestCluster } from '../support/cluster.ts';
-import { Running, shellFor, type Shell } from '../support/shell.ts';
+import { startCluster, type TestCluster } from '../../support/cluster.ts';
+import { Running, shellFor, type Shell } from '../../support/shell.ts';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 import { BUCKET, CREDENTIALS, startVersitygw, versitygw } from './versitygw.ts';
 

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { loadCatalog, openDestination, run, statusFile } from '../../../node/src/backup/index.ts';
-import { startCluster } from '../support/cluster.ts';
+import { startCluster } from '../../support/cluster.ts';
 
 test('a run that cannot delete old backups or write its status still succeeds, so it is not retried', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'binnacle-no-deletion-'));

@@ -7,9 +7,9 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { withoutChecksums } from '../../../node/src/storage/backend/testing/raw-file.ts';
 import { Client } from '../../../node/src/client/index.ts';
-import { startCluster, type TestCluster } from '../support/cluster.ts';
-import { runBinnacle, type Outcome } from '../support/run-binnacle.ts';
-import { startCuttingProxy, type CuttingProxy } from '../support/cutting-proxy.ts';
+import { startCluster, type TestCluster } from '../../support/cluster.ts';
+import { runBinnacle, type Outcome } from '../../support/run-binnacle.ts';
+import { startCuttingProxy, type CuttingProxy } from '../../support/cutting-proxy.ts';
 import { BUCKET, CREDENTIALS, startVersitygw, versitygw, type S3Server } from './versitygw.ts';
 
 const VALUE_BYTES = 256 * 1024;

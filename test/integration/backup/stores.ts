@@ -6,7 +6,7 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { freePorts } from '../../../node/src/platform/testing/ports.ts';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
-import { oracle } from '../support/oracle.ts';
+import { oracle } from '../../support/oracle.ts';
 import { BUCKET, CREDENTIALS, startVersitygw, versitygw } from './versitygw.ts';
 
 const ACCOUNT = 'tester';

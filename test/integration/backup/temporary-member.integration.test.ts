@@ -12,7 +12,7 @@ import { get as getSecure } from 'node:https';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { withTemporaryMember } from '../../../node/src/backup/index.ts';
 import { Client } from '../../../node/src/client/index.ts';
-import { startCluster, type TestCluster } from '../support/cluster.ts';
+import { startCluster, type TestCluster } from '../../support/cluster.ts';
 
 const PROGRAM = fileURLToPath(new URL('../../../node/src/cli/main.ts', import.meta.url));
 const { argv, execArgv } = process;

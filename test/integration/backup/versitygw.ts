@@ -6,7 +6,7 @@ import { connect } from 'node:net';
 import { join } from 'node:path';
 import { freePorts } from '../../../node/src/platform/testing/ports.ts';
 import type { CertificateFiles } from '../../../node/src/platform/testing/certificates.ts';
-import { oracle } from '../support/oracle.ts';
+import { oracle } from '../../support/oracle.ts';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 
 export const BUCKET = 'backups';

@@ -1,7 +1,7 @@
 // Runs `binnacle` as a process that a test can write to and interrupt.
 import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
-import { BINARY } from '../support/binary.ts';
-import type { Outcome } from '../support/run-binnacle.ts';
+import { BINARY } from '../../support/binary.ts';
+import type { Outcome } from '../../support/run-binnacle.ts';
 
 const LIMIT_MS = 60_000;
 

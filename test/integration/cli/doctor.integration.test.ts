@@ -1,8 +1,8 @@
 // `binnacle doctor` names the cause when a member rejects requests or does not serve.
 import { expect, onTestFinished, test } from 'vitest';
 import { Client } from '../../../node/src/client/index.ts';
-import { startCluster, type ClusterOptions } from '../support/cluster.ts';
-import { doctorFinding } from '../support/doctor.ts';
+import { startCluster, type ClusterOptions } from '../../support/cluster.ts';
+import { doctorFinding } from '../../support/doctor.ts';
 
 async function started(options: ClusterOptions) {
   const cluster = await startCluster(options);

@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
-import { BINARY } from '../support/binary.ts';
-import { startCluster } from '../support/cluster.ts';
+import { BINARY } from '../../support/binary.ts';
+import { startCluster } from '../../support/cluster.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'binnacle-links-'));
 for (const name of ['etcd', 'etcdctl', 'etcdutl']) symlinkSync(BINARY, join(directory, name));

@@ -7,8 +7,8 @@ import { buffer } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { runProgram } from '../../../node/src/command-line/commands.ts';
 import { CTL } from '../../../node/src/cli/ctl.ts';
-import { startCluster, type TestCluster } from '../support/cluster.ts';
-import { oracle } from '../support/oracle.ts';
+import { startCluster, type TestCluster } from '../../support/cluster.ts';
+import { oracle } from '../../support/oracle.ts';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 
 const etcdctl = oracle('etcdctl');

@@ -2,8 +2,8 @@ import { spawnSync } from 'node:child_process';
 import { closeSync, openSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { BINARY } from '../support/binary.ts';
-import { runBinnacle } from '../support/run-binnacle.ts';
+import { BINARY } from '../../support/binary.ts';
+import { runBinnacle } from '../../support/run-binnacle.ts';
 
 test('--version begins with the line that etcd prints', async () => {
   const { code, stdout, stderr } = await runBinnacle(['--version']);

@@ -4,8 +4,8 @@ import { once } from 'node:events';
 import { rm, symlink } from 'node:fs/promises';
 import { createServer, type AddressInfo } from 'node:net';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { startCluster, type TestCluster } from '../support/cluster.ts';
-import { runBinnacle, type Outcome } from '../support/run-binnacle.ts';
+import { startCluster, type TestCluster } from '../../support/cluster.ts';
+import { runBinnacle, type Outcome } from '../../support/run-binnacle.ts';
 
 const KEYS = 10;
 let cluster: TestCluster;

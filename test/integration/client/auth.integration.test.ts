@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { Client } from '../../../node/src/client/index.ts';
 import { CtlProcess } from '../cli/ctl-process.ts';
-import type { Outcome } from '../support/run-binnacle.ts';
-import { startCluster, type TestCluster } from '../support/cluster.ts';
+import type { Outcome } from '../../support/run-binnacle.ts';
+import { startCluster, type TestCluster } from '../../support/cluster.ts';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 
 let cluster: TestCluster;

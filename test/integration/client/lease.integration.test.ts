@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { Client, Election, LeaseLostError, Mutex } from '../../../node/src/client/index.ts';
-import { startCluster, type TestCluster } from '../support/cluster.ts';
+import { startCluster, type TestCluster } from '../../support/cluster.ts';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 
 let cluster: TestCluster;

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { Client, WatchCompactedError, type WatchEvent } from '../../../node/src/client/index.ts';
-import { startCluster, type TestCluster } from '../support/cluster.ts';
+import { startCluster, type TestCluster } from '../../support/cluster.ts';
 import { eventually, sleep } from '../../../node/src/platform/testing/waiting.ts';
 
 let cluster: TestCluster;

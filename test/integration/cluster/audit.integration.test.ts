@@ -12,9 +12,9 @@ import {
   KVService,
   LeaseService,
 } from '../../../node/src/wire/gen/rpc.ts';
-import { Caller } from '../support/caller.ts';
-import { startCluster } from '../support/cluster.ts';
-import { runBinnacle } from '../support/run-binnacle.ts';
+import { Caller } from '../../support/caller.ts';
+import { startCluster } from '../../support/cluster.ts';
+import { runBinnacle } from '../../support/run-binnacle.ts';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 
 const WRITERS = 20;

@@ -11,12 +11,12 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { Client } from '../../../node/src/client/index.ts';
 import { AuthService, MaintenanceService } from '../../../node/src/wire/gen/rpc.ts';
-import { run } from '../../conformance/lib/process.ts';
-import { Caller } from '../support/caller.ts';
-import { startCluster, type TestCluster } from '../support/cluster.ts';
-import type { TestMember } from '../support/member.ts';
-import { oracle } from '../support/oracle.ts';
-import { RawCall } from '../support/raw-call.ts';
+import { run } from '../../support/process.ts';
+import { Caller } from '../../support/caller.ts';
+import { startCluster, type TestCluster } from '../../support/cluster.ts';
+import type { TestMember } from '../../support/member.ts';
+import { oracle } from '../../support/oracle.ts';
+import { RawCall } from '../../support/raw-call.ts';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 
 const etcd = oracle('etcd');

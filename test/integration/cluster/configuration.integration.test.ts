@@ -13,9 +13,9 @@ import {
   MaintenanceService,
 } from '../../../node/src/wire/gen/rpc.ts';
 import { freePorts } from '../../../node/src/platform/testing/ports.ts';
-import { Caller, errorOf } from '../support/caller.ts';
-import { startCluster, type TestCluster } from '../support/cluster.ts';
-import { runBinnacle } from '../support/run-binnacle.ts';
+import { Caller, errorOf } from '../../support/caller.ts';
+import { startCluster, type TestCluster } from '../../support/cluster.ts';
+import { runBinnacle } from '../../support/run-binnacle.ts';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 
 let directory: string;

@@ -8,8 +8,8 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { extension, issue } from '../../../node/src/platform/testing/certificate-issuer.ts';
 import { DnsServer } from '../../../node/src/platform/testing/dns-server.ts';
 import { freePorts } from '../../../node/src/platform/testing/ports.ts';
-import { Background, run } from '../../conformance/lib/process.ts';
-import { BINARY } from '../support/binary.ts';
+import { Background, run } from '../../support/process.ts';
+import { BINARY } from '../../support/binary.ts';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 
 const canMount =

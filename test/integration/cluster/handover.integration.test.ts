@@ -2,8 +2,8 @@
 // pause.
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { Client } from '../../../node/src/client/index.ts';
-import { startCluster, type TestCluster } from '../support/cluster.ts';
-import type { TestMember } from '../support/member.ts';
+import { startCluster, type TestCluster } from '../../support/cluster.ts';
+import type { TestMember } from '../../support/member.ts';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 
 const WRITERS = 8;

@@ -1,7 +1,7 @@
 // A frozen container or a VM migration must not end the sessions of clients.
 import { expect, test } from 'vitest';
 import { Client } from '../../../node/src/client/index.ts';
-import { startCluster } from '../support/cluster.ts';
+import { startCluster } from '../../support/cluster.ts';
 import { eventually, sleep } from '../../../node/src/platform/testing/waiting.ts';
 
 const TTL_SECONDS = 6;

@@ -1,9 +1,9 @@
 // Limits on real members, through `binnacle limits` and etcdctl.
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { run, type Outcome } from '../../conformance/lib/process.ts';
-import { startCluster, type TestCluster } from '../support/cluster.ts';
-import { oracle } from '../support/oracle.ts';
-import { runBinnacle } from '../support/run-binnacle.ts';
+import { run, type Outcome } from '../../support/process.ts';
+import { startCluster, type TestCluster } from '../../support/cluster.ts';
+import { oracle } from '../../support/oracle.ts';
+import { runBinnacle } from '../../support/run-binnacle.ts';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 
 const etcdctl = oracle('etcdctl');

@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { afterAll, expect, test } from 'vitest';
-import { startCluster, type TestCluster } from '../support/cluster.ts';
-import { mountSmallDisk, unmount } from '../support/small-disk.ts';
+import { startCluster, type TestCluster } from '../../support/cluster.ts';
+import { mountSmallDisk, unmount } from '../../support/small-disk.ts';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 
 const MEGABYTE = 1024 * 1024;

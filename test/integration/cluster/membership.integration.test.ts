@@ -8,9 +8,9 @@ import {
   MaintenanceService,
   type Member,
 } from '../../../node/src/wire/gen/rpc.ts';
-import { Caller, errorOf } from '../support/caller.ts';
-import { startCluster, type TestCluster } from '../support/cluster.ts';
-import type { TestMember } from '../support/member.ts';
+import { Caller, errorOf } from '../../support/caller.ts';
+import { startCluster, type TestCluster } from '../../support/cluster.ts';
+import type { TestMember } from '../../support/member.ts';
 import { eventually, sleep } from '../../../node/src/platform/testing/waiting.ts';
 
 /** Keeps so few entries that a new member needs a snapshot. */

@@ -2,9 +2,9 @@
 import { afterEach, expect, test } from 'vitest';
 import { formatId, utf8FromText } from '../../../node/src/base/index.ts';
 import { KVService, MaintenanceService } from '../../../node/src/wire/gen/rpc.ts';
-import { Caller } from '../support/caller.ts';
-import { startCluster, type TestCluster } from '../support/cluster.ts';
-import type { TestMember } from '../support/member.ts';
+import { Caller } from '../../support/caller.ts';
+import { startCluster, type TestCluster } from '../../support/cluster.ts';
+import type { TestMember } from '../../support/member.ts';
 
 /** Keeps so few entries that a lagging member needs a snapshot. */
 const FLAGS = ['--snapshot-count', '100', '--snapshot-catchup-entries', '10'];

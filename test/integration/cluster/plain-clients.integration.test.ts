@@ -6,7 +6,7 @@ import { Client } from '../../../node/src/client/index.ts';
 import { messageFrame } from '../../../node/src/rpc/testing/raw-client.ts';
 import { WatchCreateRequest, WatchRequest, WatchService } from '../../../node/src/wire/gen/rpc.ts';
 import { encode } from '../../../node/src/wire/index.ts';
-import { startCluster } from '../support/cluster.ts';
+import { startCluster } from '../../support/cluster.ts';
 
 const FRAME_HEADER_BYTES = 9;
 

@@ -7,8 +7,8 @@ import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { utf8FromText } from '../../../node/src/base/index.ts';
 import { KVService } from '../../../node/src/wire/gen/rpc.ts';
-import { Caller } from '../support/caller.ts';
-import { startCluster, type TestCluster } from '../support/cluster.ts';
+import { Caller } from '../../support/caller.ts';
+import { startCluster, type TestCluster } from '../../support/cluster.ts';
 
 const run = promisify(execFile);
 const hasGo = spawnSync('go', ['version']).status === 0;

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { NotifySocket } from '../../../node/src/platform/testing/notify-socket.ts';
 import { freePorts } from '../../../node/src/platform/testing/ports.ts';
-import { TestMember } from '../support/member.ts';
+import { TestMember } from '../../support/member.ts';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 
 test('a member of a two-member cluster is ready only once both are running', async () => {

@@ -18,9 +18,9 @@ import {
 } from '../../../node/src/wire/gen/rpc.ts';
 import { LockService } from '../../../node/src/wire/gen/v3lock.ts';
 import type { Method } from '../../../node/src/wire/index.ts';
-import { Caller, errorOf } from '../support/caller.ts';
-import { startCluster, type ClusterOptions, type TestCluster } from '../support/cluster.ts';
-import { TraceCollector, type ReceivedSpan } from '../support/trace-collector.ts';
+import { Caller, errorOf } from '../../support/caller.ts';
+import { startCluster, type ClusterOptions, type TestCluster } from '../../support/cluster.ts';
+import { TraceCollector, type ReceivedSpan } from '../../support/trace-collector.ts';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 
 const ETCD = join(homedir(), '.cache/binnacle/bin/etcd');

@@ -2,8 +2,8 @@
 import { expect, test } from 'vitest';
 import { textFromUtf8 } from '../../../node/src/base/index.ts';
 import { Client, type UsageResult } from '../../../node/src/client/index.ts';
-import { startCluster, type TestCluster } from '../support/cluster.ts';
-import { runBinnacle } from '../support/run-binnacle.ts';
+import { startCluster, type TestCluster } from '../../support/cluster.ts';
+import { runBinnacle } from '../../support/run-binnacle.ts';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 
 /** [keys, live, history] by prefix, from each member. */

@@ -4,7 +4,7 @@ import { cpSync, readFileSync, rmSync } from 'node:fs';
 import fc from 'fast-check';
 import { afterEach, expect, test } from 'vitest';
 import { usedPages } from '../../../node/src/storage/backend/testing/raw-file.ts';
-import type { TestMember } from '../support/member.ts';
+import type { TestMember } from '../../support/member.ts';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 import { DamagedCluster, WAIT_MS, logOf } from './damaged-cluster.ts';
 import { databaseFile, overwrite } from './stopped-member.ts';

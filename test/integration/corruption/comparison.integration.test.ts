@@ -3,9 +3,9 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
 import { withoutChecksums } from '../../../node/src/storage/backend/testing/raw-file.ts';
-import { keptDatabases, replaceText } from '../support/damage.ts';
-import type { TestMember } from '../support/member.ts';
-import { runBinnacle } from '../support/run-binnacle.ts';
+import { keptDatabases, replaceText } from '../../support/damage.ts';
+import type { TestMember } from '../../support/member.ts';
+import { runBinnacle } from '../../support/run-binnacle.ts';
 import { BAD, DamagedCluster, GOOD, TIMEOUT, logOf } from './damaged-cluster.ts';
 import { databaseFile } from './stopped-member.ts';
 

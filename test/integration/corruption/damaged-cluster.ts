@@ -3,10 +3,10 @@ import { readFileSync } from 'node:fs';
 import { expect } from 'vitest';
 import { Client } from '../../../node/src/client/index.ts';
 import { samplesIn } from '../../../node/src/client/metrics-text.ts';
-import { startCluster, type ClusterOptions, type TestCluster } from '../support/cluster.ts';
-import { databaseHas, keptDatabases, replaceText } from '../support/damage.ts';
-import type { TestMember } from '../support/member.ts';
-import { runBinnacle } from '../support/run-binnacle.ts';
+import { startCluster, type ClusterOptions, type TestCluster } from '../../support/cluster.ts';
+import { databaseHas, keptDatabases, replaceText } from '../../support/damage.ts';
+import type { TestMember } from '../../support/member.ts';
+import { runBinnacle } from '../../support/run-binnacle.ts';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 
 export const GOOD = 'balance=1000';

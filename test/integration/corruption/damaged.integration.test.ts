@@ -7,8 +7,8 @@ import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { utf8FromText } from '../../../node/src/base/index.ts';
 import { KVService } from '../../../node/src/wire/gen/rpc.ts';
-import { Caller } from '../support/caller.ts';
-import { startCluster, type TestCluster } from '../support/cluster.ts';
+import { Caller } from '../../support/caller.ts';
+import { startCluster, type TestCluster } from '../../support/cluster.ts';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 import {
   databaseFile,

@@ -25,8 +25,8 @@ import {
   messageFrame,
   uint32,
 } from '../../../node/src/rpc/testing/raw-client.ts';
-import { Caller } from '../support/caller.ts';
-import { startCluster, type TestCluster } from '../support/cluster.ts';
+import { Caller } from '../../support/caller.ts';
+import { startCluster, type TestCluster } from '../../support/cluster.ts';
 import { eventually, sleep } from '../../../node/src/platform/testing/waiting.ts';
 
 const MIB = 1024 * 1024;

@@ -2,9 +2,9 @@
 import { rmSync } from 'node:fs';
 import { expect, onTestFinished, test } from 'vitest';
 import { ETCD, MixedCluster, NOT_BUILT } from '../migration/mixed-cluster.ts';
-import { databaseHas, keptDatabases, replaceText } from '../support/damage.ts';
-import { doctorFinding } from '../support/doctor.ts';
-import type { TestMember } from '../support/member.ts';
+import { databaseHas, keptDatabases, replaceText } from '../../support/damage.ts';
+import { doctorFinding } from '../../support/doctor.ts';
+import type { TestMember } from '../../support/member.ts';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 import { BAD, FREQUENT_SNAPSHOTS, GOOD, TIMEOUT } from './damaged-cluster.ts';
 

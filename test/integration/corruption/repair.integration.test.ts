@@ -3,14 +3,14 @@ import { cpSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } fro
 import { join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
 import { Client } from '../../../node/src/client/index.ts';
-import { manualBlocks, withValues } from '../../conformance/lib/manual.ts';
-import type { ClusterOptions } from '../support/cluster.ts';
-import { breakPage, databaseHas, keptDatabases, replaceText } from '../support/damage.ts';
-import { runBinnacle } from '../support/run-binnacle.ts';
-import { runInShell, shellFor } from '../support/shell.ts';
-import { mountSmallDisk, unmount } from '../support/small-disk.ts';
+import { manualBlocks, withValues } from '../../support/manual.ts';
+import type { ClusterOptions } from '../../support/cluster.ts';
+import { breakPage, databaseHas, keptDatabases, replaceText } from '../../support/damage.ts';
+import { runBinnacle } from '../../support/run-binnacle.ts';
+import { runInShell, shellFor } from '../../support/shell.ts';
+import { mountSmallDisk, unmount } from '../../support/small-disk.ts';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
-import { Writer } from '../support/writer.ts';
+import { Writer } from '../../support/writer.ts';
 import {
   BAD,
   DamagedCluster,
@@ -35,7 +35,7 @@ test('a follower is rebuilt three times in a row, each in one start', TIMEOUT, a
   const ids = async () => (await client.cluster.list()).members.map(({ id }) => id);
   const idsBefore = await ids();
   const healthy = new Client({ endpoints: [leader.clientUrl] });
-  const writer = new Writer(healthy);
+  const writer = new Writer(healthy, { timeoutMs: 4_000 });
 
   await damageStopped(follower, GOOD, BAD);
   await it.untilRebuilt(follower);
@@ -50,11 +50,11 @@ test('a follower is rebuilt three times in a row, each in one start', TIMEOUT, a
   follower.start();
   await it.untilRebuilt(follower, 3);
 
-  await writer.end();
+  await writer.stop();
   healthy.close();
   const written = await client.count('written/', { prefix: true, endpoint: follower.clientUrl });
-  expect(writer.acknowledged.length).toBeGreaterThan(0);
-  expect(written).toBeGreaterThanOrEqual(writer.acknowledged.length);
+  expect(writer.written).toBeGreaterThan(0);
+  expect(written).toBeGreaterThanOrEqual(writer.written);
   expect(await ids()).toEqual(idsBefore);
   expect(logOf(follower)).not.toContain('"fatal"');
   expect(readdirSync(snapDirectory).filter((name) => name.includes('rebuilt'))).toEqual([]);

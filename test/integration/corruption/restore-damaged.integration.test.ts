@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { Client } from '../../../node/src/client/index.ts';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
-import { manualBlocks, withValues } from '../../conformance/lib/manual.ts';
-import { replaceText } from '../support/damage.ts';
-import { runInShell, shellFor } from '../support/shell.ts';
+import { manualBlocks, withValues } from '../../support/manual.ts';
+import { replaceText } from '../../support/damage.ts';
+import { runInShell, shellFor } from '../../support/shell.ts';
 import { DamagedCluster, GOOD, TIMEOUT, damageStopped } from './damaged-cluster.ts';
 
 test(

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { FakeApi } from '../../../node/src/kubernetes/testing/fake-api.ts';
 import { testKit } from '../../../node/src/reconcile/testing/kit.ts';
-import { BINARY } from '../support/binary.ts';
+import { BINARY } from '../../support/binary.ts';
 
 test('exits with status 0 when its pod is deleted', async () => {
   const api = new FakeApi();

@@ -31,7 +31,7 @@ import { ISSUER_SETTINGS, putLeaf } from '../../../node/src/reconcile/testing/is
 import { testKit } from '../../../node/src/reconcile/testing/kit.ts';
 import { MemoryApi } from '../../../node/src/reconcile/testing/memory-api.ts';
 import { restore } from '../../../node/src/recovery/index.ts';
-import { TestMember } from '../support/member.ts';
+import { TestMember } from '../../support/member.ts';
 import { MountedDirectory } from '../tls/mounted-directory.ts';
 
 const OPTIONS = { gateTimeoutMs: 120_000, clientGraceMs: 0 };

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { Client } from '../../../node/src/client/index.ts';
-import { mountSmallDisk, unmount } from '../support/small-disk.ts';
+import { mountSmallDisk, unmount } from '../../support/small-disk.ts';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 import { startNodes } from './nodes.ts';
 

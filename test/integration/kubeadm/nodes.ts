@@ -5,10 +5,10 @@ import { copyFileSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } fro
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import { parse } from 'yaml';
-import { BINARY } from '../support/binary.ts';
-import { startCluster, type ClusterOptions, type TestCluster } from '../support/cluster.ts';
-import type { TestMember } from '../support/member.ts';
-import { runBinnacle } from '../support/run-binnacle.ts';
+import { BINARY } from '../../support/binary.ts';
+import { startCluster, type ClusterOptions, type TestCluster } from '../../support/cluster.ts';
+import type { TestMember } from '../../support/member.ts';
+import { runBinnacle } from '../../support/run-binnacle.ts';
 
 /** A member uses its node's certificate directory from its second start on. */
 export async function startNodes(options: ClusterOptions) {

@@ -2,8 +2,8 @@
 import { mkdirSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { manualBlocks, withValues } from '../../conformance/lib/manual.ts';
-import { runInShell, shellFor } from '../support/shell.ts';
+import { manualBlocks, withValues } from '../../support/manual.ts';
+import { runInShell, shellFor } from '../../support/shell.ts';
 import { protectedNodes } from './protected-nodes.ts';
 
 test('salvaged data replaces the data directory, with the writes since the last backup', async () => {

@@ -14,9 +14,9 @@ import {
   WatchService,
 } from '../../../node/src/wire/gen/rpc.ts';
 import { encode } from '../../../node/src/wire/index.ts';
-import { startCluster, type TestCluster } from '../support/cluster.ts';
-import type { TestMember } from '../support/member.ts';
-import { RawCall } from '../support/raw-call.ts';
+import { startCluster, type TestCluster } from '../../support/cluster.ts';
+import type { TestMember } from '../../support/member.ts';
+import { RawCall } from '../../support/raw-call.ts';
 
 const DESCRIPTORS = 400;
 const ETCD_CONNECTIONS = DESCRIPTORS - 150;

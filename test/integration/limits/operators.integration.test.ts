@@ -6,9 +6,9 @@ import { expect, test } from 'vitest';
 import { utf8FromText as bytes } from '../../../node/src/base/index.ts';
 import { Client } from '../../../node/src/client/index.ts';
 import { KVService } from '../../../node/src/wire/gen/rpc.ts';
-import { BINARY } from '../support/binary.ts';
-import { startCluster } from '../support/cluster.ts';
-import { runBinnacle } from '../support/run-binnacle.ts';
+import { BINARY } from '../../support/binary.ts';
+import { startCluster } from '../../support/cluster.ts';
+import { runBinnacle } from '../../support/run-binnacle.ts';
 import { TIMEOUT_MS, startSecuredMember } from './secured-member.ts';
 
 const key = bytes('/customers/acme/plan');

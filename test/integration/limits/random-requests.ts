@@ -5,7 +5,7 @@ import type { Method } from '../../../node/src/wire/index.ts';
 import * as rpc from '../../../node/src/wire/gen/rpc.ts';
 import { ElectionService } from '../../../node/src/wire/gen/v3election.ts';
 import { LockService } from '../../../node/src/wire/gen/v3lock.ts';
-import { TRANSPORTS } from '../support/transports.ts';
+import { TRANSPORTS } from '../../support/transports.ts';
 
 const USERS = ['writer', 'reader', 'anonymous'] as const;
 

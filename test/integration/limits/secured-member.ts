@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { utf8FromText as bytes } from '../../../node/src/base/index.ts';
 import { PermissionType } from '../../../node/src/wire/gen/auth.ts';
 import { AuthService, KVService } from '../../../node/src/wire/gen/rpc.ts';
-import { startCluster } from '../support/cluster.ts';
-import { Transports } from '../support/transports.ts';
+import { startCluster } from '../../support/cluster.ts';
+import { Transports } from '../../support/transports.ts';
 
 export const TIMEOUT_MS = 60_000;
 

@@ -3,10 +3,10 @@ import { symlinkSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Client } from '../../../node/src/client/index.ts';
-import { BINARY } from '../support/binary.ts';
-import { startCluster, type TestCluster } from '../support/cluster.ts';
-import { oracle } from '../support/oracle.ts';
-import { runBinnacle, type Outcome } from '../support/run-binnacle.ts';
+import { BINARY } from '../../support/binary.ts';
+import { startCluster, type TestCluster } from '../../support/cluster.ts';
+import { oracle } from '../../support/oracle.ts';
+import { runBinnacle, type Outcome } from '../../support/run-binnacle.ts';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 
 export const ETCD = {

@@ -8,8 +8,8 @@ import { SILENT_LOGGER, formatId, utf8FromText } from '../../../node/src/base/in
 import { Client } from '../../../node/src/client/index.ts';
 import { realWorld } from '../../../node/src/platform/index.ts';
 import { Backend } from '../../../node/src/storage/index.ts';
-import { startCluster } from '../support/cluster.ts';
-import type { TestMember } from '../support/member.ts';
+import { startCluster } from '../../support/cluster.ts';
+import type { TestMember } from '../../support/member.ts';
 import { ETCD, MixedCluster, NOT_BUILT, logOf } from './mixed-cluster.ts';
 
 const hasNoEtcd = ETCD['3.5'] === undefined;

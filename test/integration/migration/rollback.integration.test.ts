@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import type { Client } from '../../../node/src/client/index.ts';
 import { ArchiverProcess } from '../backup/archiver-process.ts';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
-import { Writer } from '../support/writer.ts';
+import { Writer } from '../../support/writer.ts';
 import { ETCD, MixedCluster, NOT_BUILT, logOf } from './mixed-cluster.ts';
 
 const ROOT = { user: 'root', password: 'secret' };
@@ -46,7 +46,7 @@ test.for(['3.5', '3.6'] as const)(
     await using mixed = await MixedCluster.start([version, version, version], FLAGS);
     await mixed.untilVersion(version);
     using client = mixed.client();
-    const writer = new Writer(client);
+    const writer = new Writer(client, { timeoutMs: 4_000 });
 
     await mixed.replace(0, 'drop-in');
     // The initial corruption check compares the hashes of both programs.
@@ -59,7 +59,7 @@ test.for(['3.5', '3.6'] as const)(
     // One member that keeps the version is enough.
     await mixed.replace(1, 'binnacle');
     await mixed.replace(2, 'binnacle');
-    await writer.end();
+    await writer.stop();
 
     await client.auth.addUser(ROOT.user, ROOT.password);
     await client.auth.grantRole('root', 'root');
@@ -90,8 +90,8 @@ test.for(['3.5', '3.6'] as const)(
     );
     expect(new Set(hashes).size).toBe(1);
     await again.auth.disable();
-    expect(writer.acknowledged.length).toBeGreaterThan(0);
-    expect(await writer.lost()).toEqual([]);
+    expect(writer.written).toBeGreaterThan(0);
+    expect(await writer.violations()).toEqual([]);
   },
 );
 

@@ -7,9 +7,9 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { Flags, type FlagSpec } from '../../../node/src/command-line/flags.ts';
 import { CTL } from '../../../node/src/cli/ctl.ts';
 import { Client } from '../../../node/src/client/index.ts';
-import { startCluster, type TestCluster } from '../support/cluster.ts';
-import { oracle } from '../support/oracle.ts';
-import { runBinnacle } from '../support/run-binnacle.ts';
+import { startCluster, type TestCluster } from '../../support/cluster.ts';
+import { oracle } from '../../support/oracle.ts';
+import { runBinnacle } from '../../support/run-binnacle.ts';
 import { spellingsOf } from './flag-spellings.ts';
 import { NOT_BUILT } from './mixed-cluster.ts';
 

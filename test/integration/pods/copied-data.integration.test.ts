@@ -2,7 +2,7 @@
 import { cpSync } from 'node:fs';
 import { afterAll, expect, test } from 'vitest';
 import { Client } from '../../../node/src/client/index.ts';
-import { TestStatefulSet } from '../support/pods.ts';
+import { TestStatefulSet } from '../../support/pods.ts';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 
 const WAIT_MS = 150_000;

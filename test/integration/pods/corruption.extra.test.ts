@@ -2,8 +2,8 @@
 import { join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
 import { Client } from '../../../node/src/client/index.ts';
-import { databaseHas, keptDatabases, replaceText } from '../support/damage.ts';
-import { TestStatefulSet } from '../support/pods.ts';
+import { databaseHas, keptDatabases, replaceText } from '../../support/damage.ts';
+import { TestStatefulSet } from '../../support/pods.ts';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 
 const set = new TestStatefulSet('127.0.93');

@@ -6,7 +6,7 @@ import { readdirSync } from 'node:fs';
 import { connect } from 'node:http2';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { Client } from '../../../node/src/client/index.ts';
-import { TestStatefulSet } from '../support/pods.ts';
+import { TestStatefulSet } from '../../support/pods.ts';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 
 let set: TestStatefulSet;

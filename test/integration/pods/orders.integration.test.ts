@@ -4,8 +4,8 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { Client } from '../../../node/src/client/index.ts';
-import { TestStatefulSet } from '../support/pods.ts';
-import { runBinnacle } from '../support/run-binnacle.ts';
+import { TestStatefulSet } from '../../support/pods.ts';
+import { runBinnacle } from '../../support/run-binnacle.ts';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 
 const TIMEOUT_MS = 100_000;

@@ -3,9 +3,9 @@
 import { readdirSync } from 'node:fs';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { Client } from '../../../node/src/client/index.ts';
-import { TestStatefulSet } from '../support/pods.ts';
+import { TestStatefulSet } from '../../support/pods.ts';
 import { eventually, sleep } from '../../../node/src/platform/testing/waiting.ts';
-import { Writer } from '../support/writer.ts';
+import { Writer } from '../../support/writer.ts';
 
 const LONGEST_PAUSE_MS = 5_000;
 
@@ -18,7 +18,7 @@ beforeEach(() => {
   client = new Client({ endpoints: set.members(5).map((pod) => pod.clientUrl) });
 });
 afterEach(async () => {
-  await writer?.end();
+  await writer?.stop();
   writer = undefined;
   client.close();
   await set.end();
@@ -36,7 +36,7 @@ test('3 → 5 → 3 → 1 → 3 under writes', async () => {
   await set.begin(3);
   await set.untilReady(3);
   const { clusterId } = set.record ?? {};
-  writer = new Writer(client);
+  writer = new Writer(client, { timeoutMs: 4_000 });
   const steps: string[] = [];
   for (const replicas of [5, 3, 1, 3]) {
     writer.longestPauseMs = 0;
@@ -46,9 +46,9 @@ test('3 → 5 → 3 → 1 → 3 under writes', async () => {
     steps.push(`to ${replicas}: ${Math.round(writer.longestPauseMs)} ms`);
     expect(writer.longestPauseMs, steps.join(', ')).toBeLessThan(LONGEST_PAUSE_MS);
   }
-  await writer.end();
-  expect(writer.acknowledged.length).toBeGreaterThan(100);
-  expect(await writer.lost()).toEqual([]);
+  await writer.stop();
+  expect(writer.written).toBeGreaterThan(100);
+  expect(await writer.violations()).toEqual([]);
   expect(set.record).toMatchObject({ clusterId, state: 'founded', generation: 1 });
   // A returning pod rejoins as a new member, and its old data is kept next to the new.
   expect(readdirSync(set.pod(2).volume).filter((name) => name.startsWith('old-'))).toHaveLength(1);
@@ -59,7 +59,7 @@ test('restarting pods one at a time or all at once does not change the membershi
   await set.begin(3);
   await set.untilReady(3);
   const before = await client.cluster.list();
-  writer = new Writer(client);
+  writer = new Writer(client, { timeoutMs: 4_000 });
   for (const pod of [set.pod(2), set.pod(1), set.pod(0)]) {
     await pod.stop();
     pod.start();
@@ -71,8 +71,8 @@ test('restarting pods one at a time or all at once does not change the membershi
   await set.untilReady(3);
   const after = await client.cluster.list();
   expect(after.members.map(({ id }) => id)).toEqual(before.members.map(({ id }) => id));
-  await writer.end();
-  expect(await writer.lost()).toEqual([]);
+  await writer.stop();
+  expect(await writer.violations()).toEqual([]);
 });
 
 test('members stay in the cluster if the StatefulSet is deleted, scaled to zero or unreadable', async () => {

@@ -2,7 +2,7 @@
 // automatically.
 import { afterEach, expect, test } from 'vitest';
 import { Client } from '../../../node/src/client/index.ts';
-import { TestStatefulSet } from '../support/pods.ts';
+import { TestStatefulSet } from '../../support/pods.ts';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 
 const QUOTA_BYTES = 16 * 1024 * 1024;

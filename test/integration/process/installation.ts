@@ -6,8 +6,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freePorts } from '../../../node/src/platform/testing/ports.ts';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
-import { BINARY } from '../support/binary.ts';
-import { oracle } from '../support/oracle.ts';
+import { BINARY } from '../../support/binary.ts';
+import { oracle } from '../../support/oracle.ts';
 
 const TOOLS = ['etcd', 'etcdctl', 'etcdutl'];
 export const canCompare = process.platform === 'linux' && TOOLS.every((name) => oracle(name));

@@ -11,7 +11,7 @@ import {
   statSync,
 } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { BINARY } from '../support/binary.ts';
+import { BINARY } from '../../support/binary.ts';
 import { canCompare, Installation, sendHarmlessSignals, type Member } from './installation.ts';
 
 const proc = ({ child }: Member, file: string): string =>

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { Authority } from '../../../node/src/platform/testing/certificates.ts';
 import { freePorts } from '../../../node/src/platform/testing/ports.ts';
-import { TestMember } from '../support/member.ts';
+import { TestMember } from '../../support/member.ts';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 import { MountedDirectory, type MountedContent, type Policy } from './mounted-directory.ts';
 

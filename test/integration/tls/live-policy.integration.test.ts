@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import { request } from 'node:http';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { Authority } from '../../../node/src/platform/testing/certificates.ts';
-import { runBinnacle } from '../support/run-binnacle.ts';
+import { runBinnacle } from '../../support/run-binnacle.ts';
 import { eventually, sleep } from '../../../node/src/platform/testing/waiting.ts';
 import {
   ETCDCTL,
@@ -15,7 +15,8 @@ import {
   type UserFiles,
 } from './live-cluster.ts';
 import type { MountedContent, Policy } from './mounted-directory.ts';
-import { WritingClient } from './writing-client.ts';
+import { Client } from '../../../node/src/client/index.ts';
+import { Writer } from '../../support/writer.ts';
 
 const PLAIN: Policy = { accept: 'plain', advertise: 'http' };
 const BOTH_HTTP: Policy = { accept: 'both', advertise: 'http' };
@@ -83,16 +84,17 @@ test('TLS is enabled, made mutual and disabled again while a client writes', asy
   const ids = (await Promise.all(cluster.members.map((member) => cluster.report(member)))).map(
     (report) => report.memberId,
   );
-  const writer = new WritingClient({
+  using writing = new Client({
     endpoints: cluster.endpoints(),
     tls: user,
     syncIntervalMs: SYNC_MS,
   });
+  const writer = new Writer(writing, { concurrency: 4 });
   let seen = 0;
   let ended = false;
   // Watch from the first revision: each write must be seen exactly once across all changes.
-  writer.client.watch(
-    'writes/',
+  writing.watch(
+    'written/',
     { prefix: true, startRevision: 1 },
     { events: ({ events }) => void (seen += events.length), end: () => void (ended = true) },
   );
@@ -106,11 +108,10 @@ test('TLS is enabled, made mutual and disabled again while a client writes', asy
     await sleep(3 * SYNC_MS);
     expect(writer.failures, JSON.stringify(policy)).toEqual([]);
   }
-  await writer.finish();
+  await writer.stop();
   await eventually('an event for each write', () => seen >= writer.written);
   expect(seen).toBe(writer.written);
   expect(ended).toBe(false);
-  await writer.stop();
   expect(writer.failures).toEqual([]);
   const after = await Promise.all(cluster.members.map((member) => cluster.report(member)));
   expect(after.map((report) => report.memberId)).toEqual(ids);

@@ -3,7 +3,7 @@
 import { readFileSync } from 'node:fs';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { Authority } from '../../../node/src/platform/testing/certificates.ts';
-import { runBinnacle, type Outcome } from '../support/run-binnacle.ts';
+import { runBinnacle, type Outcome } from '../../support/run-binnacle.ts';
 import { LiveCluster, PEER_NAME } from './live-cluster.ts';
 
 let cluster: LiveCluster;

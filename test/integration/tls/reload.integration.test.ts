@@ -11,12 +11,12 @@ import {
   WatchService,
   type WatchResponse,
 } from '../../../node/src/wire/gen/rpc.ts';
-import { Caller, errorOf, type CallerTls } from '../support/caller.ts';
+import { Caller, errorOf, type CallerTls } from '../../support/caller.ts';
 import {
   makeCertificates,
   type CertificateFiles,
 } from '../../../node/src/platform/testing/certificates.ts';
-import { startCluster, type TestCluster } from '../support/cluster.ts';
+import { startCluster, type TestCluster } from '../../support/cluster.ts';
 import { eventually, sleep } from '../../../node/src/platform/testing/waiting.ts';
 
 /** The client library's possible messages for a connection that is closed before any response. */

@@ -11,7 +11,8 @@ import {
   type TlsReport,
   type UserFiles,
 } from './live-cluster.ts';
-import { WritingClient } from './writing-client.ts';
+import { Client } from '../../../node/src/client/index.ts';
+import { Writer } from '../../support/writer.ts';
 
 const MUTUAL = { accept: 'mutual', advertise: 'https' } as const;
 
@@ -84,17 +85,18 @@ async function restartLast(): Promise<void> {
   await last.restart();
   await eventually(
     'the last member to be back',
-    () => etcdctl(cluster.endpoints('https').slice(2), user, 'get', 'writes/0'),
+    () => etcdctl(cluster.endpoints('https').slice(2), user, 'get', 'written/000/0'),
     15_000,
   );
 }
 
 test('old CA, both CAs, new leaves, new CA only: nothing fails, and new connections work at each step', async () => {
   await eventually('a leader elsewhere', () => leadElsewhere().then(() => true));
-  const writer = new WritingClient({
+  using writing = new Client({
     endpoints: cluster.endpoints('https').slice(0, 2),
     tls: user,
   });
+  const writer = new Writer(writing, { concurrency: 4 });
   await writer.untilWritten(20);
   const both = former.pem + next.pem;
   const check = async (step: string): Promise<void> => {
@@ -138,7 +140,7 @@ test('a peer with the wrong common name is rejected until it has the right one',
   await eventually('the refusal', () =>
     cluster.log(cluster.member(0)).slice(seen).includes('client certificate authentication failed'),
   );
-  const get = () => etcdctl(cluster.endpoints('https').slice(2), user, 'get', 'writes/0');
+  const get = () => etcdctl(cluster.endpoints('https').slice(2), user, 'get', 'written/000/0');
   await expect(get()).rejects.toThrow();
   last.directory.update({ peer: { pair: right, trust: next.pem } });
   await eventually('the member to be let in', get);

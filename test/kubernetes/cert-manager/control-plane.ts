@@ -5,9 +5,9 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { KubernetesApi } from '../../../node/src/kubernetes/index.ts';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
-import { cacheDirectory, oracle } from '../../conformance/lib/paths.ts';
-import { Background, run } from '../../conformance/lib/process.ts';
-import { ApiServer, kubernetesProgram } from '../api-server.ts';
+import { cacheDirectory, oracle } from '../../support/paths.ts';
+import { Background, run } from '../../support/process.ts';
+import { ApiServer, kubernetesProgram } from '../../support/api-server.ts';
 
 const UNSHARE = ['--map-root-user', '--net', '--mount'];
 

@@ -11,7 +11,7 @@ import {
 } from '../../../node/src/kubernetes/index.ts';
 import { eventually, sleep } from '../../../node/src/platform/testing/waiting.ts';
 import { textsOf } from '../../../node/src/reconcile/objects.ts';
-import { Background } from '../../conformance/lib/process.ts';
+import { Background } from '../../support/process.ts';
 import { MountedDirectory, type Side } from '../../integration/tls/mounted-directory.ts';
 
 export const NAMESPACE = 'db';

@@ -4,7 +4,7 @@ import { appendFileSync, mkdtempSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { CONFIG_MAPS, DEPLOYMENTS, runTimeMetadata } from '../../../node/src/kubernetes/index.ts';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
-import { Background, run, type Outcome } from '../../conformance/lib/process.ts';
+import { Background, run, type Outcome } from '../../support/process.ts';
 import { Application } from './application.ts';
 import type { ControlPlane } from './control-plane.ts';
 import { MemberPod, NAMESPACE, ORDINALS } from './pods.ts';

@@ -6,10 +6,10 @@
  *
  * KUBERNETES_CACHE names the directory whose bin/ has kube-apiserver, kube-controller-manager and kubectl, unless they are on PATH.
  */
-import { removeScratchDirectories, scratchDirectory } from '../../conformance/lib/paths.ts';
-import { killChildren } from '../../conformance/lib/process.ts';
-import { Report } from '../../conformance/lib/report.ts';
-import { exitWithoutApiServer } from '../api-server.ts';
+import { removeScratchDirectories, scratchDirectory } from '../../support/paths.ts';
+import { killChildren } from '../../support/process.ts';
+import { Report } from '../../support/report.ts';
+import { exitWithoutApiServer } from '../../support/api-server.ts';
 import { lastRelease } from '../last-release.ts';
 import { ControlPlane, isolate, resolveNames } from './control-plane.ts';
 import { NAMESPACE, ORDINALS, addressOf, hostOf } from './pods.ts';

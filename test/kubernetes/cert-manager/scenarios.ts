@@ -12,7 +12,7 @@ import { base64 } from '../../../node/src/reconcile/act.ts';
 import { idOf, readableCertificates } from '../../../node/src/reconcile/certificates.ts';
 import { ROLES, wantedLeaves } from '../../../node/src/reconcile/names.ts';
 import { testKit } from '../../../node/src/reconcile/testing/kit.ts';
-import { repositoryDirectory } from '../../conformance/lib/paths.ts';
+import { repositoryDirectory } from '../../support/paths.ts';
 import type { Side } from '../../integration/tls/mounted-directory.ts';
 import { attempt } from './application.ts';
 import { caIssuer, type ControlPlane } from './control-plane.ts';

@@ -5,7 +5,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Client, optionsFromDirectory } from '../../../node/src/client/index.ts';
 import { eventually, sleep } from '../../../node/src/platform/testing/waiting.ts';
-import { type Background } from '../../conformance/lib/process.ts';
+import { type Background } from '../../support/process.ts';
 import { Kubectl } from '../kit/kubectl.ts';
 
 const PAUSE_MS = 200;

@@ -3,9 +3,9 @@
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { oracle, repositoryDirectory, scratchDirectory } from '../../conformance/lib/paths.ts';
-import { run, type Outcome } from '../../conformance/lib/process.ts';
-import type { Report } from '../../conformance/lib/report.ts';
+import { oracle, repositoryDirectory, scratchDirectory } from '../../support/paths.ts';
+import { run, type Outcome } from '../../support/process.ts';
+import type { Report } from '../../support/report.ts';
 import { Kubectl } from '../kit/kubectl.ts';
 import { COMMAND_LIMIT_MS, succeed } from './checkout.ts';
 import { ctlInPod, loadedImage } from './client-pod.ts';

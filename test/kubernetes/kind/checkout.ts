@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { cpSync, existsSync, lstatSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { repositoryDirectory } from '../../conformance/lib/paths.ts';
-import { Background, run, type Outcome, type RunOptions } from '../../conformance/lib/process.ts';
+import { repositoryDirectory } from '../../support/paths.ts';
+import { Background, run, type Outcome, type RunOptions } from '../../support/process.ts';
 
 export const COMMAND_LIMIT_MS = 15 * 60_000;
 export const STACK = 'infra/Pulumi.kind.yaml';

@@ -3,8 +3,8 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { repositoryDirectory, scratchDirectory } from '../../conformance/lib/paths.ts';
-import { run } from '../../conformance/lib/process.ts';
+import { repositoryDirectory, scratchDirectory } from '../../support/paths.ts';
+import { run } from '../../support/process.ts';
 
 const SCRIPTS = resolve(repositoryDirectory, process.env['BINNACLE_SHARED'] ?? '../shared', 'kind');
 const LIMIT_MS = 45 * 60_000;

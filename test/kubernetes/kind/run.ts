@@ -10,8 +10,8 @@
  * tests `pulumi up` instead, which requires Pulumi and docker-registry; `--only upgrade` starts from the last release.
  */
 import { parseArgs } from 'node:util';
-import { removeScratchDirectories, scratchDirectory } from '../../conformance/lib/paths.ts';
-import { Report } from '../../conformance/lib/report.ts';
+import { removeScratchDirectories, scratchDirectory } from '../../support/paths.ts';
+import { Report } from '../../support/report.ts';
 import { KIND_CLUSTER } from '../pulumi/registry.ts';
 import { runPulumiSteps } from '../pulumi/steps.ts';
 import { runChartSteps } from './chart-upgrades.ts';

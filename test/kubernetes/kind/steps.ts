@@ -1,12 +1,13 @@
 // What an operator does with the kit on kind. Each step builds on the one before, so the first failure ends the run.
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
-import { run, type RunOptions } from '../../conformance/lib/process.ts';
-import type { Report } from '../../conformance/lib/report.ts';
+import { run, type RunOptions } from '../../support/process.ts';
+import type { Report } from '../../support/report.ts';
 import { Kubectl, type Pod } from '../kit/kubectl.ts';
 import { STACK, succeed, type Checkout } from './checkout.ts';
 import { Clients } from './clients.ts';
-import { Writer } from './writer.ts';
+import type { Writer } from '../../support/writer.ts';
+import { startLoad } from './service-load.ts';
 
 /** A restore continues this far after the backup's revision. */
 const REVISION_BUMP = 1_000_000_000;
@@ -40,9 +41,13 @@ const UNDER_LOAD: Steps = {
   },
 
   async 'declare two clients, which cannot read each other’s keys'({ writer, clients }) {
-    const { failures } = writer;
+    const failures = writer.failures.length;
     await clients.declare();
-    assert.equal(writer.failures, failures, 'requests with the root certificate failed');
+    assert.deepEqual(
+      writer.failures.slice(failures),
+      [],
+      'requests with the root certificate failed',
+    );
   },
 
   'a pod connects with its client’s Secret': ({ clients }) => clients.useFromPod(),
@@ -134,8 +139,9 @@ export async function runKitSteps(
   withSlowSteps: boolean,
   only: readonly string[],
 ): Promise<void> {
-  const writer = await Writer.start(kubectl, join(checkout.directory, '.binnacle/client'));
-  const clients = new Clients(checkout, writer.endpoint);
+  const load = await startLoad(kubectl, join(checkout.directory, '.binnacle/client'));
+  const { writer } = load;
+  const clients = new Clients(checkout, load.endpoint);
   const steps = { ...UNDER_LOAD, ...(withSlowSteps && SLOW_UNDER_LOAD) };
   try {
     for (const text of only)
@@ -155,7 +161,7 @@ export async function runKitSteps(
     }
   } finally {
     await clients.stop();
-    await writer.stop();
+    await load[Symbol.asyncDispose]();
   }
   if (only.length > 0) return;
   await report.test('a missing context and a stopped node are explained', () =>

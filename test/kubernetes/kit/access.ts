@@ -2,7 +2,7 @@
 import { mkdirSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Client, type ClientOptions } from '../../../node/src/client/index.ts';
-import type { Background } from '../../conformance/lib/process.ts';
+import type { Background } from '../../support/process.ts';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 import type { Kubectl } from './kubectl.ts';
 

@@ -1,6 +1,6 @@
 /** Has the API server validate every object of the chart's test configurations. */
 import assert from 'node:assert/strict';
-import type { Report } from '../../conformance/lib/report.ts';
+import type { Report } from '../../support/report.ts';
 import { configurations } from '../../../infra/chart/testing/matrix.ts';
 import { clusterSchema } from '../../../node/src/cluster-config/index.ts';
 import { kitObjects, type KubernetesObject } from '../../../infra/objects/index.ts';

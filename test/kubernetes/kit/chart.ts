@@ -2,8 +2,8 @@
 // rejects fields that another manager owns.
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { oracle, repositoryDirectory } from '../../conformance/lib/paths.ts';
-import { run } from '../../conformance/lib/process.ts';
+import { oracle, repositoryDirectory } from '../../support/paths.ts';
+import { run } from '../../support/process.ts';
 import type { Config, Installation } from './installation.ts';
 import type { Kubectl } from './kubectl.ts';
 import { RELEASE } from './kit.ts';

@@ -1,7 +1,7 @@
 // The Kubernetes cluster under the test: the one that KUBECONFIG names, or one that is brought up for it.
 import { existsSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { run } from '../../conformance/lib/process.ts';
+import { run } from '../../support/process.ts';
 import { environmentOf, hasScripts, script } from '../scripts.ts';
 import { startKindCluster } from './kind-cluster.ts';
 

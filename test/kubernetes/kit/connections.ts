@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Connection, Endpoint } from '../../../infra/objects/testing/network-policies.ts';
-import type { Background } from '../../conformance/lib/process.ts';
+import type { Background } from '../../support/process.ts';
 import type { Kubectl } from './kubectl.ts';
 import { clusterDirectory } from './nodes.ts';
 

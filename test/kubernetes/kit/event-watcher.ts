@@ -7,7 +7,7 @@ import {
 } from '../../../node/src/client/index.ts';
 import { eventually, sleep } from '../../../node/src/platform/testing/waiting.ts';
 import type { ApplicationAccess } from './access.ts';
-import { KEY_PREFIX, type Ledger } from './ledger.ts';
+import { KEY_PREFIX, type Ledger } from '../../support/ledger.ts';
 
 const RETRY_MS = 200;
 

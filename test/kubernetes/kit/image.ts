@@ -1,7 +1,7 @@
 // The image under test: built by `npm run image`, on a base made on this machine where no registry can be reached.
 import { chooseTool, save } from '../../../images/tool.ts';
-import { repositoryDirectory } from '../../conformance/lib/paths.ts';
-import { run } from '../../conformance/lib/process.ts';
+import { repositoryDirectory } from '../../support/paths.ts';
+import { run } from '../../support/process.ts';
 import { script } from '../scripts.ts';
 
 const BUILD_TIMEOUT_MS = 10 * 60_000;

@@ -1,5 +1,5 @@
 // kubectl on the cluster that the environment names, in one namespace.
-import { Background, run, type Outcome } from '../../conformance/lib/process.ts';
+import { Background, run, type Outcome } from '../../support/process.ts';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 
 /** The parts of Kubernetes' objects that the test reads. */

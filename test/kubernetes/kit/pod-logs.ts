@@ -1,7 +1,7 @@
 // Keeps what members and jobs logged: pods, and their logs with them, come and go during the test.
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { Background } from '../../conformance/lib/process.ts';
+import { Background } from '../../support/process.ts';
 import type { Kubectl } from './kubectl.ts';
 
 const POLL_MS = 500;

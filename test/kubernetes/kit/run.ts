@@ -17,9 +17,9 @@ import {
   conformanceDirectory,
   removeScratchDirectories,
   scratchDirectory,
-} from '../../conformance/lib/paths.ts';
-import { run } from '../../conformance/lib/process.ts';
-import { Report } from '../../conformance/lib/report.ts';
+} from '../../support/paths.ts';
+import { run } from '../../support/process.ts';
+import { Report } from '../../support/report.ts';
 import { lastRelease } from '../last-release.ts';
 import { hasScripts } from '../scripts.ts';
 import { testAdmission } from './admission.ts';

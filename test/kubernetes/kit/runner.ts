@@ -1,9 +1,9 @@
 // Runs the steps, checks the invariants after each, and collects the results.
 import { sleep } from '../../../node/src/platform/testing/waiting.ts';
-import type { Report } from '../../conformance/lib/report.ts';
+import type { Report } from '../../support/report.ts';
 import { check } from './checks.ts';
 import type { Kit } from './kit.ts';
-import { KEY_PREFIX } from './ledger.ts';
+import { KEY_PREFIX } from '../../support/ledger.ts';
 import type { Step } from './step.ts';
 import type { Row } from './table.ts';
 

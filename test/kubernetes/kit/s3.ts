@@ -1,9 +1,9 @@
 // An S3 server on this machine: versitygw, over a directory.
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { oracle } from '../../conformance/lib/paths.ts';
+import { oracle } from '../../support/paths.ts';
 import { freePorts } from '../../../node/src/platform/testing/ports.ts';
-import { Background } from '../../conformance/lib/process.ts';
+import { Background } from '../../support/process.ts';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 
 export interface S3Server {

@@ -4,7 +4,7 @@ import { monitorEventLoopDelay } from 'node:perf_hooks';
 import type { Client } from '../../../node/src/client/index.ts';
 import { sleep } from '../../../node/src/platform/testing/waiting.ts';
 import type { ApplicationAccess } from './access.ts';
-import { Ledger, type Write } from './ledger.ts';
+import { Ledger, type Write } from '../../support/ledger.ts';
 import { EventWatcher } from './event-watcher.ts';
 
 const WRITERS = 5;

@@ -1,7 +1,7 @@
 // Runs the drop-in image in Docker, with the settings that Compose files use for etcd's image.
 import assert from 'node:assert/strict';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
-import { run } from '../../conformance/lib/process.ts';
+import { run } from '../../support/process.ts';
 import { DROP_IN_IMAGE } from './images.ts';
 import { LIMIT_MS, succeed } from './node.ts';
 import type { Steps } from './scenarios.ts';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { ETCD_IMAGE_NAME, etcdImageTag } from '../../../images/etcd/name.ts';
-import { oracle, repositoryDirectory } from '../../conformance/lib/paths.ts';
+import { oracle, repositoryDirectory } from '../../support/paths.ts';
 import { hasEngineScripts } from '../kind/engine.ts';
 import { succeed } from './node.ts';
 

@@ -1,7 +1,7 @@
 // A root shell on a kind node.
 import assert from 'node:assert/strict';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
-import { run, type Outcome, type RunOptions } from '../../conformance/lib/process.ts';
+import { run, type Outcome, type RunOptions } from '../../support/process.ts';
 
 export const LIMIT_MS = 10 * 60_000;
 

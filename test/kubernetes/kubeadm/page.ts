@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { repositoryDirectory } from '../../conformance/lib/paths.ts';
+import { repositoryDirectory } from '../../support/paths.ts';
 
 const HEADING_OR_BLOCK =
   /^#+ (?<heading>.+)$|^(?<indent> *)```(?<language>\w*)\n(?<text>[^]*?)^\k<indent>```$/gm;

@@ -9,8 +9,8 @@
  * test/conformance, and either Docker and kind or ${BINNACLE_SHARED:-../shared}/kind.
  */
 import { parseArgs } from 'node:util';
-import { cacheSubdirectory, removeScratchDirectories } from '../../conformance/lib/paths.ts';
-import { Report } from '../../conformance/lib/report.ts';
+import { cacheSubdirectory, removeScratchDirectories } from '../../support/paths.ts';
+import { Report } from '../../support/report.ts';
 import { hasEngineScripts, runInEngineNetwork } from '../kind/engine.ts';
 import { Cluster, type ClusterSpec } from './cluster.ts';
 import { CONTAINER_STEPS } from './containers.ts';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { engineEnvironment, isBuiltFromSource } from '../../../infra/components/testing/engine.ts';
-import { run, type RunOptions } from '../../conformance/lib/process.ts';
+import { run, type RunOptions } from '../../support/process.ts';
 import { COMMAND_LIMIT_MS, succeed } from '../kind/checkout.ts';
 import { kubectl } from '../kind/steps.ts';
 

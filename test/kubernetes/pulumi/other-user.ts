@@ -1,7 +1,7 @@
 // The environments of a colleague's machine.
 import { copyFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { scratchDirectory } from '../../conformance/lib/paths.ts';
+import { scratchDirectory } from '../../support/paths.ts';
 
 export const withoutDocker = (): Record<string, string> => ({
   DOCKER_HOST: `unix://${scratchDirectory('no-docker')}/docker.sock`,

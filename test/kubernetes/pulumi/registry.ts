@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { pipeline } from 'node:stream';
 import { freePort } from '../../../node/src/platform/testing/ports.ts';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
-import { scratchDirectory } from '../../conformance/lib/paths.ts';
-import { Background } from '../../conformance/lib/process.ts';
+import { scratchDirectory } from '../../support/paths.ts';
+import { Background } from '../../support/process.ts';
 import { succeed } from '../kind/checkout.ts';
 
 export const LOGIN = { username: 'test', password: 'test-password' };

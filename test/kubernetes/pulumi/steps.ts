@@ -4,13 +4,13 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ownArchitecture } from '../../../images/architecture.ts';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
-import { scratchDirectory } from '../../conformance/lib/paths.ts';
-import { Background, run } from '../../conformance/lib/process.ts';
-import type { Report } from '../../conformance/lib/report.ts';
+import { scratchDirectory } from '../../support/paths.ts';
+import { Background, run } from '../../support/process.ts';
+import type { Report } from '../../support/report.ts';
 import { Application } from '../kind/application.ts';
 import { Checkout, COMMAND_LIMIT_MS, succeed } from '../kind/checkout.ts';
 import { assertVoters, binnacle, kubectl, members } from '../kind/steps.ts';
-import { Writer } from '../kind/writer.ts';
+import { startLoad } from '../kind/service-load.ts';
 import { assertRejected, pulumi, set, UP, usePulumi } from './cli.ts';
 import { otherUser, withoutDocker } from './other-user.ts';
 import { KIND_CLUSTER, KIND_CONFIG, LOGIN, startRegistry } from './registry.ts';
@@ -168,8 +168,9 @@ async function runReadmeSteps(
   only: readonly string[],
 ): Promise<void> {
   if (!(await report.test('pulumi up builds and deploys', () => deploy(checkout)))) return;
-  const writer = await Writer.start(kubectl, join(checkout.directory, '.binnacle/client'));
-  const shop = new Application('shop', writer.endpoint, join(checkout.directory, '.binnacle'));
+  const load = await startLoad(kubectl, join(checkout.directory, '.binnacle/client'));
+  const { writer } = load;
+  const shop = new Application('shop', load.endpoint, join(checkout.directory, '.binnacle'));
   try {
     await writer.verify();
     await shop.start();
@@ -183,7 +184,7 @@ async function runReadmeSteps(
     }
   } finally {
     await shop.stop();
-    await writer.stop();
+    await load[Symbol.asyncDispose]();
   }
   await report.test('destroy needs no Docker, and keeps only the data', async () => {
     await succeed('pulumi', ['destroy', '--yes', '--skip-preview'], { env: withoutDocker() });

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { copyFileSync, mkdirSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
-import { repositoryDirectory, scratchDirectory } from '../../conformance/lib/paths.ts';
+import { repositoryDirectory, scratchDirectory } from '../../support/paths.ts';
 import { Checkout, STACK, succeed } from '../kind/checkout.ts';
 import { assertVoters, binnacle, kubectl, SETTINGS } from '../kind/steps.ts';
 import { assertRejected, pulumi, UP } from './cli.ts';

@@ -1,11 +1,11 @@
 // Backups to a volume and to S3, and restores, through the kubectl plugin while clients work.
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
-import { repositoryDirectory } from '../../../conformance/lib/paths.ts';
+import { repositoryDirectory } from '../../../support/paths.ts';
 import { eventually } from '../../../../node/src/platform/testing/waiting.ts';
-import { run, type Outcome } from '../../../conformance/lib/process.ts';
+import { run, type Outcome } from '../../../support/process.ts';
 import { RELEASE, type Kit } from '../kit.ts';
-import type { RolledBack } from '../ledger.ts';
+import type { RolledBack } from '../../../support/ledger.ts';
 import type { S3Server } from '../s3.ts';
 import type { Step } from '../step.ts';
 

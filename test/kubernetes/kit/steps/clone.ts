@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '../../../../node/src/platform/testing/waiting.ts';
-import { run } from '../../../conformance/lib/process.ts';
+import { run } from '../../../support/process.ts';
 import { environmentOf, script } from '../../scripts.ts';
 import { chart } from '../chart.ts';
 import { Kit, RELEASE } from '../kit.ts';

@@ -2,13 +2,8 @@
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import {
-  EXAMPLE_TIME,
-  manualBlocks,
-  runInTerminal,
-  withValues,
-} from '../../../conformance/lib/manual.ts';
-import { repositoryDirectory } from '../../../conformance/lib/paths.ts';
+import { EXAMPLE_TIME, manualBlocks, runInTerminal, withValues } from '../../../support/manual.ts';
+import { repositoryDirectory } from '../../../support/paths.ts';
 import { eventually } from '../../../../node/src/platform/testing/waiting.ts';
 import { RELEASE, type Kit } from '../kit.ts';
 import { RESTORE_TIMEOUT_MS, untilArchived } from './point-in-time.ts';

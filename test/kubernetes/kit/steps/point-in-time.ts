@@ -5,7 +5,7 @@ import { eventually } from '../../../../node/src/platform/testing/waiting.ts';
 import type { Config } from '../installation.ts';
 import { RELEASE, type Kit } from '../kit.ts';
 import type { Kubectl } from '../kubectl.ts';
-import { KEY_PREFIX } from '../ledger.ts';
+import { KEY_PREFIX } from '../../../support/ledger.ts';
 import type { S3Server } from '../s3.ts';
 import type { Step } from '../step.ts';
 import { plugin } from './backup.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { scratchDirectory } from '../../../conformance/lib/paths.ts';
+import { scratchDirectory } from '../../../support/paths.ts';
 import type { Cluster } from '../cluster.ts';
 import { DROP_IN_IMAGE } from '../images.ts';
 import { succeed, type Node } from '../node.ts';

@@ -4,11 +4,13 @@ import assert from 'node:assert/strict';
 import { parse } from 'yaml';
 import type { Cluster } from '../cluster.ts';
 import { DROP_IN_IMAGE } from '../images.ts';
-import type { Node } from '../node.ts';
+import { LIMIT_MS, type Node } from '../node.ts';
 import { RUN_KUBERNETES } from '../page.ts';
 import type { Steps } from '../scenarios.ts';
 import { assertIntact, deployWorkload, scaleWorkload, storedObjects } from '../workload.ts';
-import { Writer } from '../writer.ts';
+import { Writer } from '../../../support/writer.ts';
+import { clientOf } from '../client.ts';
+import type { Client } from '../../../../node/src/client/index.ts';
 
 /** kind's nodes fail the checks of the kernel and of swap. */
 const LENIENT =
@@ -17,10 +19,11 @@ const LENIENT =
 export function threeNodeSteps({ node: first, workers }: Cluster): Steps {
   const [second, third, fourth] = workers as [Node, Node, Node]; // the cluster has three workers
   const members = [first, second, third];
+  let client: Client;
   let writer: Writer;
   const underLoad = (body: () => Promise<void>) => async (): Promise<void> => {
     await body();
-    console.log(`       ${await writer.verify()}`);
+    console.log(`       ${await writer.verify(LIMIT_MS)}`);
   };
   const switchNode = (node: Node) =>
     underLoad(async () => {
@@ -37,7 +40,8 @@ export function threeNodeSteps({ node: first, workers }: Cluster): Steps {
       // No worker is left for the workload.
       await first.until(`kubectl patch node ${first.name} -p '{"spec":{"taints":[]}}'`);
       await deployWorkload(first, 'three');
-      writer = await Writer.start(members);
+      client = await clientOf(members);
+      writer = new Writer(client, { pauseMs: 50 });
     },
     'the second node switches': switchNode(second),
     'the first node switches': switchNode(first),
@@ -62,7 +66,9 @@ export function threeNodeSteps({ node: first, workers }: Cluster): Steps {
       await switchNode(third)();
       const finalize = RUN_KUBERNETES.commands('Finalize the migration');
       assert.match(await first.run(finalize), /3\.7, finalized/);
+      await writer.verify(LIMIT_MS);
       await writer.stop();
+      client.close();
     },
     'kubeadm init uses an external cluster': () => initOnExternal(fourth, [first, second]),
   };

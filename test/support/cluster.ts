@@ -4,20 +4,21 @@ import { request as httpRequest } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { freePorts } from '../../../node/src/platform/testing/ports.ts';
+import { freePorts } from '../../node/src/platform/testing/ports.ts';
 import {
   makeCertificates,
   type CertificateFiles,
-} from '../../../node/src/platform/testing/certificates.ts';
-import { memberFlags } from '../../../node/src/platform/testing/member-flags.ts';
+} from '../../node/src/platform/testing/certificates.ts';
+import { memberFlags } from '../../node/src/platform/testing/member-flags.ts';
 import { TestMember, type Launch } from './member.ts';
-import { eventually } from '../../../node/src/platform/testing/waiting.ts';
+import { eventually } from '../../node/src/platform/testing/waiting.ts';
 
 /** Overrides where a member runs. The default is loopback and the cluster's directory. */
 export interface Place {
   /** IPv4 address of its listeners. */
   readonly address?: string;
-  /** Defaults to a port on `address`. */
+  /** Both default to a port on `address`. */
+  readonly clientUrl?: string;
   readonly peerUrl?: string;
   readonly dataDir?: string;
   readonly launch?: () => Launch;
@@ -101,7 +102,8 @@ export class TestCluster {
     const peerUrls = places.map(({ peerUrl }, index) => peerUrl ?? url(index, 1));
     const initial = names.map((name, index) => `${name}=${peerUrls[index]}`).join(',');
     names.forEach((name, index) => {
-      this.#add(name, url(index, 0), peerUrls[index]!, initial, 'new', places[index]);
+      const clientUrl = places[index]?.clientUrl ?? url(index, 0);
+      this.#add(name, clientUrl, peerUrls[index]!, initial, 'new', places[index]);
     });
   }
 
@@ -109,13 +111,13 @@ export class TestCluster {
    * Defines one more member for a running cluster. Add its `peerUrl` with MemberAdd, then call its
    * `start`.
    */
-  async join(name: string): Promise<TestMember> {
+  async join(name: string, launch?: () => Launch): Promise<TestMember> {
     const [clientPort, peerPort] = await freePorts(2);
     const peerUrl = `${this.#scheme}://127.0.0.1:${peerPort}`;
     const others = this.members.map((member) => `${member.name}=${member.peerUrl}`);
     const initial = [...others, `${name}=${peerUrl}`].join(',');
     const clientUrl = `${this.#scheme}://127.0.0.1:${clientPort}`;
-    return this.#add(name, clientUrl, peerUrl, initial, 'existing');
+    return this.#add(name, clientUrl, peerUrl, initial, 'existing', launch && { launch });
   }
 
   /** Resolves once every running member serves a linearizable read. */

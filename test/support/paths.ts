@@ -8,8 +8,8 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { homedir, tmpdir } from 'node:os';
 import { delimiter, join, resolve } from 'node:path';
 
-export const conformanceDirectory = resolve(import.meta.dirname, '..');
-export const repositoryDirectory = resolve(conformanceDirectory, '../..');
+export const repositoryDirectory = resolve(import.meta.dirname, '../..');
+export const conformanceDirectory = join(repositoryDirectory, 'test/conformance');
 
 export const cacheDirectory =
   process.env['BINNACLE_CACHE'] ??

@@ -1,5 +1,5 @@
 // The writes that were acknowledged, and whether the store still has them.
-import type { Client, KeyValue } from '../../../node/src/client/index.ts';
+import type { Client, KeyValue } from '../../node/src/client/index.ts';
 
 export interface Write {
   readonly key: string;
@@ -13,7 +13,7 @@ export interface RolledBack {
   readonly to: number;
 }
 
-export const KEY_PREFIX = 'kit/';
+export const KEY_PREFIX = 'written/';
 
 export class Ledger {
   readonly writes: Write[] = [];

@@ -27,6 +27,8 @@ export interface Launch {
   readonly binary?: string;
   /** Added to the test's own environment. */
   readonly env?: Readonly<Record<string, string>>;
+  /** Runs it in a session of its own, which Linux gives its own share of the CPU. */
+  readonly detached?: boolean;
 }
 
 /** A member and the process that serves it, which may be killed and started again. */
@@ -77,12 +79,13 @@ export class TestMember implements MemberDescription {
   /** Starts a process on the same data directory without waiting. See TestCluster.untilHealthy. */
   start(extraArgs: readonly string[] = []): void {
     if (this.isRunning) throw new Error(`${this.name} is running`);
-    const { command = [], binary = BINARY, env = {} } = this.#launch();
+    const { command = [], binary = BINARY, env = {}, detached = false } = this.#launch();
     const [file, ...args] = [...command, binary, ...this.#args, ...extraArgs];
     const log = openSync(this.logFile, 'a');
     const child = spawn(file ?? BINARY, args, {
       stdio: ['ignore', log, log],
       env: { ...process.env, ...env },
+      detached,
     });
     closeSync(log);
     running.add(child);
@@ -99,10 +102,10 @@ export class TestMember implements MemberDescription {
     await this.#end('SIGKILL');
   }
 
-  /** Sends SIGTERM, then SIGKILL after 30 s, and waits for the process to exit. */
-  async stop(): Promise<void> {
-    const timer = setTimeout(() => void this.kill(), 30_000);
-    await this.#end('SIGTERM');
+  /** Sends the signal, then SIGKILL after `graceMs`, and waits for the process to exit. */
+  async stop(signal: NodeJS.Signals = 'SIGTERM', graceMs = 30_000): Promise<void> {
+    const timer = setTimeout(() => void this.kill(), graceMs);
+    await this.#end(signal);
     clearTimeout(timer);
   }
 

@@ -5,8 +5,8 @@
 import { createHash } from 'node:crypto';
 import { cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { cacheSubdirectory, conformanceDirectory } from './paths.ts';
-import { run } from './process.ts';
+import { cacheSubdirectory, conformanceDirectory } from '../support/paths.ts';
+import { run } from '../support/process.ts';
 
 const sources = join(conformanceDirectory, 'clients');
 /** Without cgo, as in build-oracles.sh, so that gRPC comes from Go's build cache. */
