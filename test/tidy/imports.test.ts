@@ -51,9 +51,19 @@ const MODULES: Record<string, readonly string[]> = {
   ],
   recovery: [
     ...DATA,
-    ...['platform', 'client', 'connect', 'kubernetes', 'server', 'pod', 'backup', 'testing'],
+    ...[
+      'peer',
+      'platform',
+      'client',
+      'connect',
+      'kubernetes',
+      'server',
+      'pod',
+      'backup',
+      'testing',
+    ],
   ],
-  reconcile: ['base', 'platform', 'config', 'pki', 'kubernetes', 'client'],
+  reconcile: ['base', 'wire', 'peer', 'platform', 'config', 'pki', 'kubernetes', 'client'],
   console: ['base', 'wire', 'platform', 'client', 'testing'],
   'command-line': ['base', 'platform', 'config', 'client'],
   status: ['base', 'wire', 'platform', 'client', 'kubernetes', 'kubeadm'],
@@ -177,6 +187,7 @@ const DIRECTORIES: Record<string, readonly string[]> = {
     'kubeadm',
     'backup',
     'base',
+    'wire',
     'config',
     'server',
     'cli',
@@ -186,7 +197,7 @@ const DIRECTORIES: Record<string, readonly string[]> = {
   'test/walk': ['client'],
   'test/transcripts': ['base', 'wire', 'storage'],
   'node/proto': ['console'],
-  'node/reference': ['cli', 'command-line', 'base', 'policy', 'server', 'pod'],
+  'node/reference': ['cli', 'command-line', 'base', 'wire', 'policy', 'server', 'pod'],
   '.': [],
 };
 

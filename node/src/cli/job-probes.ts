@@ -1,8 +1,9 @@
 // Answers the kubelet's probes in the pods of jobs and Deployments. A response shows that the process
 // is running and that its event loop is not stuck.
 import { http } from '../platform/http.ts';
+import { PROBE_ROUTES } from '../wire/probe-routes.ts';
 
-const PATHS = ['/probe/live', '/probe/ready'];
+const PATHS = [PROBE_ROUTES.live.path, PROBE_ROUTES.ready.path];
 
 export function serveJobProbes(port: number): void {
   http

@@ -5,6 +5,8 @@ import type { DataPaths, ServerConfig } from '../config/index.ts';
 import type { EntryId } from '../raft/index.ts';
 import type { Backend, MvccStore, SnapshotFiles } from '../storage/index.ts';
 import type { AlarmRequest } from '../wire/gen/rpc.ts';
+import type { Route } from '../wire/route.ts';
+import type { PeerResponse, RouteRequest } from '../peer/index.ts';
 import type { LandmarkFile } from './history/landmark-file.ts';
 import type { Landmark } from './history/landmarks.ts';
 import type { Reply } from './stale-disk-check/stale-disk-check.ts';
@@ -18,15 +20,12 @@ export interface PeerHash {
 
 /** Each query rejects if the peer is unreachable. */
 export interface PeerQueries {
-  get(url: string, path: string): Promise<{ readonly body: string }>;
+  get(url: string, route: Route): Promise<{ readonly body: string }>;
   peerReport(peer: ClusterMember, clusterId: ClusterId, about: MemberId): Promise<Reply>;
   landmarks(peer: Pick<ClusterMember, 'peerUrls'>, id: ClusterId): Promise<Landmark[] | undefined>;
   hashKv(peer: ClusterMember, clusterId: ClusterId, revision: number): Promise<PeerHash>;
-  dataCheck(
-    urls: readonly string[],
-    path: string,
-    request: { clusterId: ClusterId; body: Uint8Array; timeoutMs: number; maxBodyBytes?: number },
-  ): Promise<{ readonly status: number; readonly body: Uint8Array }>;
+  /** Resolves for any HTTP status. */
+  call(route: Route, urls: readonly string[], request: RouteRequest): Promise<PeerResponse>;
 }
 
 export interface OpenedFiles {
@@ -57,7 +56,7 @@ interface CheckDeps {
 export interface HistoryDeps extends CheckDeps {
   readonly boot: OpenedFiles;
   readonly landmarks: LandmarkFile;
-  readonly calls: Omit<PeerQueries, 'dataCheck' | 'hashKv'>;
+  readonly calls: Omit<PeerQueries, 'call' | 'hashKv'>;
   readonly onFatal: (error: unknown) => void;
 }
 

@@ -26,16 +26,7 @@ export {
 } from './history/diverged.ts';
 export { HistoryCheck } from './history/history-check.ts';
 export { LandmarkFile } from './history/landmark-file.ts';
-export {
-  HISTORY_PATH,
-  jsonFromLandmarks,
-  landmarksFromJson,
-  type Landmark,
-} from './history/landmarks.ts';
+export { jsonFromLandmarks, landmarksFromJson, type Landmark } from './history/landmarks.ts';
 export { membersOnDisk } from './stale-disk-check/known-members.ts';
-export {
-  PEER_REPORT_PATH,
-  jsonFromPeerReport,
-  peerReportFromJson,
-} from './stale-disk-check/peer-report-json.ts';
+export { jsonFromPeerReport, peerReportFromJson } from './stale-disk-check/peer-report-json.ts';
 export { StaleDiskCheck, type Reply } from './stale-disk-check/stale-disk-check.ts';

@@ -65,3 +65,9 @@ function podNames(release: Release): string[] {
     `${any}.svc.${clusterDomain}`,
   ];
 }
+
+/** `host` is a pod's name or address. */
+export function probeUrl(host: string): string {
+  const isBareIpv6 = host.includes(':') && !host.startsWith('[');
+  return `http://${isBareIpv6 ? `[${host}]` : host}:${PROBE_PORT}`;
+}

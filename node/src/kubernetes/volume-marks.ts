@@ -20,9 +20,7 @@ export const storageGenerationOf = ({ metadata }: KubernetesObject): number =>
 export const isRetiring = ({ metadata }: KubernetesObject): boolean =>
   metadata.annotations?.[RETIRING] !== undefined;
 
-export const POD_REPORT_PATH = '/probe/member';
-
-/** The response at POD_REPORT_PATH. */
+/** The response of /probe/member. */
 export interface PodReport {
   /** Why the member is not fully working, or null. */
   readonly problem: string | null;

@@ -1,19 +1,20 @@
 // Measures the round-trip time to a peer, and warns if its clock differs.
-import { textFromUtf8 } from '../base/index.ts';
-import { peerGet } from './http-client.ts';
+import { RAFT_ROUTES } from '../wire/peer-routes.ts';
 import type { PeerAddress } from './peer-address.ts';
-import { PROBING_PATH } from './stream-kind.ts';
+import { callRoute, textOf } from './route-client.ts';
 
 const MAX_DRIFT_MS = 1_000;
 
 export async function checkClock({ context, id, best }: PeerAddress): Promise<void> {
-  const { clock, agent, metrics, linkTimeoutMs: timeoutMs } = context;
+  const { clock, requester, metrics, linkTimeoutMs: timeoutMs } = context;
   const startMs = clock.monotonicMs();
-  const response = await peerGet(best, PROBING_PATH, { agent, timeoutMs }).catch(() => undefined);
+  const response = await callRoute(requester, RAFT_ROUTES.clock, [best], { timeoutMs }).catch(
+    () => undefined,
+  );
   if (response?.status !== 200) return;
   const roundTripMs = clock.monotonicMs() - startMs;
   metrics.roundTripSeconds?.(id, roundTripMs / 1000);
-  const theirMs = Date.parse(/"Now":"([^"]+)"/.exec(textFromUtf8(response.body) ?? '')?.[1] ?? '');
+  const theirMs = Date.parse(/"Now":"([^"]+)"/.exec(textOf(response))?.[1] ?? '');
   // The peer read its clock at some point of the round trip, so the drift is measured from the
   // nearest end of that period.
   const driftMs = Math.max(theirMs - clock.wallMs(), clock.wallMs() - roundTripMs - theirMs);

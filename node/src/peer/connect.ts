@@ -6,7 +6,7 @@ import { resolver } from '../platform/dns/resolver.ts';
 import { checkServerName } from '../platform/x509/names.ts';
 import { serverNameOf, verifyServerLikeGo } from '../platform/x509/trust.ts';
 import type { Destination } from './destination.ts';
-import type { PeerTls } from './options.ts';
+import type { DialTls } from './options.ts';
 import { checkServer } from './tls-check.ts';
 
 const KEEP_ALIVE_MS = 30_000;
@@ -30,7 +30,7 @@ export function readyEvent({ isSecure }: Destination): 'connect' | 'secureConnec
  */
 export function connectTo(
   destination: Destination,
-  peerTls: PeerTls | undefined,
+  peerTls: DialTls | undefined,
   timeoutMs: number,
 ): net.Socket {
   const { host, port, socketPath, isSecure } = destination;
@@ -60,7 +60,7 @@ export function connectTo(
   return socket;
 }
 
-function connectSecurely(base: net.TcpNetConnectOpts, peerTls: PeerTls | undefined): tls.TLSSocket {
+function connectSecurely(base: net.TcpNetConnectOpts, peerTls: DialTls | undefined): tls.TLSSocket {
   const options = peerTls?.clientOptions() ?? {};
   const socket = tls.connect({
     ...base,

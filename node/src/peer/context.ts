@@ -7,6 +7,7 @@ import { createPeerAgent } from './http-client.ts';
 import { DIAL_TIMEOUT_MS, LINK_TIMEOUT_MS, MIN_CLUSTER_VERSION } from './limits.ts';
 import { LogLimiter } from './log-limiter.ts';
 import type { PeerTransportOptions } from './options.ts';
+import { agentRequester } from './route-client.ts';
 
 export type TransportContext = ReturnType<typeof newContext>;
 
@@ -21,6 +22,7 @@ export function newContext(options: PeerTransportOptions) {
     serverVersion: options.serverVersion,
     minClusterVersion: MIN_CLUSTER_VERSION,
   });
+  const agent = createPeerAgent(tls, dialTimeoutMs);
   let isRemoved = false;
   return {
     ...options,
@@ -31,7 +33,8 @@ export function newContext(options: PeerTransportOptions) {
     dialTimeoutMs,
     linkTimeoutMs,
     writeTimeoutMs: options.writeTimeoutMs ?? linkTimeoutMs,
-    agent: createPeerAgent(tls, dialTimeoutMs),
+    agent,
+    requester: agentRequester(agent),
     headersFor: (to: MemberId): Record<string, string> => ({
       ...identityHeaders(identity()),
       'X-Raft-To': formatId(to),

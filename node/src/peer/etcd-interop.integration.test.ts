@@ -7,7 +7,7 @@ import { eventually } from '../platform/testing/waiting.ts';
 import { ConfState, Message, MessageType, Snapshot, SnapshotMetadata } from '../wire/gen/raft.ts';
 import { encode } from '../wire/index.ts';
 import { identityHeaders } from './headers.ts';
-import { peerGet, peerPost } from './http-client.ts';
+import { peerGet, peerPost } from './testing/requests.ts';
 import type { PeerTransportOptions } from './options.ts';
 import { freePorts } from '../platform/testing/ports.ts';
 import { Authority } from '../platform/testing/certificates.ts';

@@ -1,7 +1,8 @@
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { createPeerAgent, peerGet, peerPost } from './http-client.ts';
+import { createPeerAgent } from './http-client.ts';
+import { peerGet, peerPost } from './testing/requests.ts';
 
 let server: Server;
 let url: string;

@@ -1,6 +1,8 @@
-// HTTP client for peer ports.
-import type { Agent, ClientRequest, ClientRequestArgs, IncomingHttpHeaders } from 'node:http';
+// HTTP exchanges with peer and probe ports. route-client.ts builds the requests.
+import type { Agent, ClientRequest, ClientRequestArgs } from 'node:http';
 import https from 'node:https';
+import type { Readable } from 'node:stream';
+import { pipeline } from 'node:stream/promises';
 import { codeOf } from '../base/index.ts';
 import { http, readBody, responseTo } from '../platform/http.ts';
 import {
@@ -11,7 +13,7 @@ import {
 } from './limits.ts';
 import { connectTo } from './connect.ts';
 import { destinationOf } from './destination.ts';
-import type { PeerTls } from './options.ts';
+import type { DialTls } from './options.ts';
 
 /** Keeps peer connections open between requests. */
 export interface PeerAgent {
@@ -25,7 +27,7 @@ const IDLE_MS = IDLE_CONNECTION_TIMEOUT_MS - 5_000;
 const MAX_SOCKETS_PER_MEMBER = 64;
 
 export function createPeerAgent(
-  tls: PeerTls | undefined,
+  tls: DialTls | undefined,
   dialTimeoutMs = DIAL_TIMEOUT_MS,
 ): PeerAgent {
   const options = { keepAlive: true, maxSockets: MAX_SOCKETS_PER_MEMBER, timeout: IDLE_MS };
@@ -52,73 +54,49 @@ export function createPeerAgent(
 }
 
 export interface PeerRequestOptions {
-  /** Without an agent, the request opens its own connection using `tls`. */
-  readonly agent?: PeerAgent;
-  readonly tls?: PeerTls | undefined;
   readonly headers?: Readonly<Record<string, string>>;
   /** Covers the whole exchange. Default: 5 s. */
   readonly timeoutMs?: number;
   /** A larger response is an error. Default: 64 KiB. */
-  readonly maxBodyBytes?: number;
+  readonly maxBodyBytes?: number | undefined;
   readonly signal?: AbortSignal;
   /**
    * The request must be delivered at most once, so it uses its own connection and is never retried.
    */
-  readonly isOnce?: boolean;
+  readonly isOnce?: boolean | undefined;
   /** False to fail instead of retrying when a reused connection turns out to be closed. */
   readonly mayRetry?: boolean;
-  /** Body of a GET request, which etcd's /members/hashkv expects. */
+  /** Also sent with a GET request, as etcd's /members/hashkv expects. */
   readonly body?: Uint8Array;
+  /** Opens a body that is too large for memory. The timeout restarts whenever a part is sent. */
+  readonly upload?: () => Readable;
 }
 
 export interface PeerResponse {
   readonly status: number;
-  readonly headers: IncomingHttpHeaders;
+  /** Names are lowercase. */
+  readonly headers: Readonly<Record<string, string | string[] | undefined>>;
   readonly body: Uint8Array;
 }
 
 /** Resolves for any HTTP status. Rejects unless the complete response arrives in time. */
-export function peerGet(
-  url: string,
-  path: string,
-  options: PeerRequestOptions = {},
-): Promise<PeerResponse> {
-  return exchange('GET', url, path, options.body, options);
-}
-
-export function peerPost(
-  url: string,
-  path: string,
-  body: Uint8Array,
-  contentType: string,
-  options: PeerRequestOptions = {},
-): Promise<PeerResponse> {
-  const headers = { ...options.headers, 'Content-Type': contentType };
-  return exchange('POST', url, path, body, { ...options, headers });
-}
-
-async function exchange(
+export async function exchange(
+  agent: PeerAgent,
   method: string,
   url: string,
   path: string,
-  body: Uint8Array | undefined,
   options: PeerRequestOptions,
 ): Promise<PeerResponse> {
-  const agent = options.agent ?? createPeerAgent(options.tls, options.timeoutMs);
-  try {
-    for (let again = 0; ; again++) {
-      const request = openRequest(method, url, path, options.headers ?? {}, agent, options.isOnce);
-      try {
-        return await finish(request, body, options);
-      } catch (error) {
-        // Retry if the server had already closed a reused connection.
-        const isClosed = codeOf(error) === 'ECONNRESET' || codeOf(error) === 'EPIPE';
-        if (!request.reusedSocket || again >= 2 || !isClosed || options.mayRetry === false)
-          throw error;
-      }
+  for (let again = 0; ; again++) {
+    const request = openRequest(method, url, path, options.headers ?? {}, agent, options.isOnce);
+    try {
+      return await finish(request, options);
+    } catch (error) {
+      // Retry if the server had already closed a reused connection.
+      const isClosed = codeOf(error) === 'ECONNRESET' || codeOf(error) === 'EPIPE';
+      if (!request.reusedSocket || again >= 2 || !isClosed || options.mayRetry === false)
+        throw error;
     }
-  } finally {
-    if (options.agent === undefined) agent.close();
   }
 }
 
@@ -140,11 +118,7 @@ export function openRequest(
   return isSecure ? https.request(options) : http.request(options);
 }
 
-async function finish(
-  request: ClientRequest,
-  body: Uint8Array | undefined,
-  options: PeerRequestOptions,
-): Promise<PeerResponse> {
+async function finish(request: ClientRequest, options: PeerRequestOptions): Promise<PeerResponse> {
   const timeoutMs = options.timeoutMs ?? LINK_TIMEOUT_MS;
   const abort = (reason: Error): void => void request.destroy(reason);
   const timer = setTimeout(
@@ -156,10 +130,7 @@ async function finish(
   if (options.signal?.aborted === true) onAbort();
   try {
     const responded = responseTo(request);
-    // Node does not frame a GET body automatically, so the server would parse it as the next
-    // request.
-    if (body !== undefined) request.setHeader('Content-Length', body.length);
-    request.end(body);
+    writeBody(request, options, () => timer.refresh());
     const response = await responded;
     const content = await readBody(response, options.maxBodyBytes ?? RESPONSE_LIMIT_BYTES);
     return { status: response.statusCode ?? 0, headers: response.headers, body: content };
@@ -167,4 +138,22 @@ async function finish(
     clearTimeout(timer);
     options.signal?.removeEventListener('abort', onAbort);
   }
+}
+
+function writeBody(
+  request: ClientRequest,
+  options: PeerRequestOptions,
+  onProgress: () => void,
+): void {
+  const { body, upload } = options;
+  if (upload !== undefined) {
+    // A member can reject the request before reading the body. Its response is more useful than
+    // the broken pipe error.
+    pipeline(upload(), request).catch(() => {});
+    request.on('drain', onProgress);
+    return;
+  }
+  // Node does not frame a GET body automatically, so the server would parse it as the next request.
+  if (body !== undefined) request.setHeader('Content-Length', body.length);
+  request.end(body);
 }

@@ -1,6 +1,8 @@
 // Writes HTTP responses in the same form as etcd's handlers.
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { utf8FromText } from '../base/text.ts';
+import type { Route } from '../wire/route.ts';
+import { acceptsMethod } from './endpoint.ts';
 
 /** Equivalent to Go's http.Error. */
 export function sendText(response: ServerResponse, status: number, text: string): void {
@@ -28,14 +30,14 @@ function sendResponse(
   response.end(body);
 }
 
-/** Returns true if the request uses `method`; otherwise responds with 405. */
+/** Returns true if the request uses a method of the route; otherwise responds with 405. */
 export function allowMethod(
   request: IncomingMessage,
   response: ServerResponse,
-  method: 'GET' | 'POST',
+  route: Route,
 ): boolean {
-  if (request.method === method) return true;
-  response.setHeader('Allow', method);
+  if (acceptsMethod(route, request.method)) return true;
+  response.setHeader('Allow', route.methods.join(', '));
   sendText(response, 405, 'Method Not Allowed');
   return false;
 }

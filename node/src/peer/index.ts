@@ -1,14 +1,18 @@
 // The transport between members, compatible with etcd's rafthttp. See docs/design/peer-protocol.md.
 export { PeerTransport } from './transport.ts';
-export { allowMethod, sendJson, sendText } from './http-responses.ts';
+export { httpRoutes } from './http-adapter.ts';
+export type { PeerResponse } from './http-client.ts';
 export {
-  createPeerAgent,
-  peerGet,
-  peerPost,
-  type PeerAgent,
-  type PeerResponse,
-  type PeerRequestOptions,
-} from './http-client.ts';
+  callRoute,
+  callUrl,
+  firstSuccess,
+  httpRequester,
+  successText,
+  textOf,
+  type PeerCall,
+  type PeerRequester,
+  type RouteRequest,
+} from './route-client.ts';
 export { listenAddress, type ListenAddress } from './listen-address.ts';
 export { Router } from './routing/router.ts';
 export type { DirectTransport } from './routing/deps.ts';
@@ -23,8 +27,14 @@ export type {
   SnapshotOutcome,
 } from './options.ts';
 export {
+  bufferedRequest,
+  dispatch,
+  endpoint,
+  endpointFor,
+  json,
+  jsonLine,
   plain,
-  routeFor,
+  withFailure,
   type Endpoint,
   type EndpointRequest,
   type EndpointResponse,

@@ -1,6 +1,6 @@
 import { networkInterfaces } from 'node:os';
 import { afterEach, expect, test } from 'vitest';
-import { peerGet } from './http-client.ts';
+import { peerGet } from './testing/requests.ts';
 import { listenAddress } from './listen-address.ts';
 import { stopMembers, TestMember } from './testing/harness.ts';
 

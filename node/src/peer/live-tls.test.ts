@@ -2,7 +2,7 @@
 import { afterEach, beforeAll, beforeEach, expect, test } from 'vitest';
 import { eventually } from '../platform/testing/waiting.ts';
 import { connect } from 'node:net';
-import { peerGet } from './http-client.ts';
+import { peerGet } from './testing/requests.ts';
 import type { PeerTls } from './options.ts';
 import { Authority, type PemPair } from '../platform/testing/certificates.ts';
 import { tlsOptions } from './testing/certificates.ts';

@@ -111,6 +111,12 @@ export interface PeerMetrics {
 }
 export type SnapshotOutcome = 'started' | 'success' | 'failure';
 
+/** What an outgoing connection needs. */
+export type DialTls = Pick<
+  PeerTls,
+  'clientOptions' | 'lookup' | 'allowedCommonName' | 'allowedHostname'
+>;
+
 export type PeerRoute = (request: IncomingMessage, response: ServerResponse) => void;
 
 export interface PeerTransportOptions {

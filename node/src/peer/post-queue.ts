@@ -3,13 +3,14 @@
 import { concatBytes, messageOf } from '../base/index.ts';
 import { Message, MessageType } from '../wire/gen/raft.ts';
 import { encode } from '../wire/index.ts';
+import { RAFT_ROUTES } from '../wire/peer-routes.ts';
+import type { Route } from '../wire/route.ts';
 import { encodeMessageFrame } from './codec/message.ts';
 import { isDialError } from './connect.ts';
-import { peerPost } from './http-client.ts';
 import { BATCH_BYTES, QUEUE_LENGTH } from './limits.ts';
 import type { PeerAddress } from './peer-address.ts';
 import { isPacket } from './routing/packets.ts';
-import { PACKETS_PATH, RAFT_PATH } from './stream-kind.ts';
+import { callRoute } from './route-client.ts';
 
 const MAX_SINGLE_POSTS = 4;
 const MAX_WAITING_SINGLES = 64;
@@ -46,8 +47,8 @@ export class PostQueue {
   /** Posts one packet at once. Only its receiver learns whether it has arrived. */
   probe(packet: Message, url: string): void {
     const { context, id } = this.peer;
-    peerPost(url, PACKETS_PATH, encodeMessageFrame(packet), 'application/protobuf', {
-      agent: context.agent,
+    callRoute(context.requester, RAFT_ROUTES.packets, [url], {
+      body: encodeMessageFrame(packet),
       headers: context.headersFor(id),
       timeoutMs: context.dialTimeoutMs,
       signal: this.closing.signal,
@@ -80,7 +81,9 @@ export class PostQueue {
     this.isPostingPackets = true;
     // If the request fails, the queued packets are outdated. Their senders resend them if
     // necessary.
-    await this.post(PACKETS_PATH, concatBytes(frames), false).catch(() => this.packets.splice(0));
+    await this.post(RAFT_ROUTES.packets, concatBytes(frames), false).catch(() =>
+      this.packets.splice(0),
+    );
     this.isPostingPackets = false;
     this.flush();
   }
@@ -90,7 +93,11 @@ export class PostQueue {
     let failure: string | undefined;
     try {
       // On a new connection, a failure to connect proves that a proposal was not sent.
-      await this.post(RAFT_PATH, encode(Message, message), message.type === MessageType.MsgProp);
+      await this.post(
+        RAFT_ROUTES.message,
+        encode(Message, message),
+        message.type === MessageType.MsgProp,
+      );
     } catch (error) {
       failure = messageOf(error);
       this.events.lost([message], isDialError(error));
@@ -100,17 +107,17 @@ export class PostQueue {
     this.flush();
   }
 
-  private async post(path: string, body: Uint8Array, isOnce: boolean): Promise<void> {
+  private async post(route: Route, body: Uint8Array, isOnce: boolean): Promise<void> {
     const { context, id } = this.peer;
     await this.peer.deliver((url) =>
-      peerPost(url, path, body, 'application/protobuf', {
-        agent: context.agent,
+      callRoute(context.requester, route, [url], {
+        body,
         headers: context.headersFor(id),
         timeoutMs: context.linkTimeoutMs,
         signal: this.closing.signal,
         isOnce,
         // A packet can contain a proposal, which would be applied twice.
-        mayRetry: path === RAFT_PATH,
+        mayRetry: route === RAFT_ROUTES.message,
       }),
     );
     context.metrics.sentBytes?.(id, body.length);

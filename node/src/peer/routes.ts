@@ -5,28 +5,24 @@ import { formatId, messageOf, NO_MEMBER, parseId, type MemberId } from '../base/
 import { readBody } from '../platform/http.ts';
 import { Message, MessageType } from '../wire/gen/raft.ts';
 import { decode } from '../wire/index.ts';
+import { RAFT_ROUTES } from '../wire/peer-routes.ts';
+import type { Route } from '../wire/route.ts';
 import type { Channel } from './channel.ts';
 import { MessageDecoder } from './codec/message.ts';
 import { escalate, type TransportContext } from './context.ts';
-import { routeFor } from './endpoint.ts';
 import { findIncompatibility, headerOf, ROUTER_HEADER } from './headers.ts';
 import { allowMethod, sendJson, sendText } from './http-responses.ts';
 import { ENVELOPE_LIMIT_BYTES, MAX_INCOMING_SNAPSHOTS } from './limits.ts';
 import type { PeerRoute } from './options.ts';
 import { SnapshotBody } from './snapshot-body.ts';
 import { observeReceive } from './snapshot-events.ts';
-import {
-  PACKETS_PATH,
-  PROBING_PATH,
-  RAFT_PATH,
-  SNAPSHOT_PATH,
-  STREAM_KINDS,
-  STREAM_PREFIX,
-} from './stream-kind.ts';
+import { STREAM_KINDS } from './stream-kind.ts';
+import { matches, splitUrl } from './endpoint.ts';
 
 /** Returns the sender's channel. An unknown sender gets one if it has URLs. */
 type ChannelOf = (id: MemberId, urls: readonly string[]) => Channel | undefined;
 type Serve = (request: IncomingMessage, from: MemberId, response: ServerResponse) => Promise<void>;
+type TableEntry = readonly [path: string, serve: PeerRoute];
 
 class Rejection extends Error {
   readonly status: number;
@@ -40,37 +36,42 @@ class Rejection extends Error {
 export class Routes {
   private readonly context: TransportContext;
   private readonly channelOf: ChannelOf;
-  private readonly table: Readonly<Record<string, PeerRoute>>;
+  private readonly table: readonly TableEntry[];
   private snapshots = 0;
 
   constructor(context: TransportContext, channelOf: ChannelOf) {
     this.context = context;
     this.channelOf = channelOf;
-    this.table = {
-      ...context.routes,
-      [STREAM_PREFIX]: this.raftRoute('GET', async (request, _from, response) =>
+    const { stream, message, packets, snapshot, clock } = RAFT_ROUTES;
+    this.table = [
+      this.raftRoute(stream, async (request, _from, response) =>
         this.openStream(request, response),
       ),
-      [RAFT_PATH]: this.raftRoute('POST', (request, from) =>
+      this.raftRoute(message, (request, from) =>
         this.receive(request, from, (body, messages) => messages.push(decode(Message, body))),
       ),
-      [PACKETS_PATH]: this.raftRoute('POST', (request, from) =>
+      this.raftRoute(packets, (request, from) =>
         this.receive(request, from, (body, messages) => new MessageDecoder().push(body, messages)),
       ),
-      [SNAPSHOT_PATH]: this.raftRoute('POST', (...args) => this.receiveSnapshot(...args)),
-      [PROBING_PATH]: (_request, response) =>
-        sendJson(response, 200, { OK: true, Now: new Date(context.clock.wallMs()).toISOString() }),
-    };
+      this.raftRoute(snapshot, (...args) => this.receiveSnapshot(...args)),
+      [clock.path, (_request, response) => this.sendTime(response)],
+      ...Object.entries(context.routes ?? {}),
+    ];
   }
 
   readonly serve: PeerRoute = (request, response) => {
     request.on('error', () => {}); // handled by whoever reads the body
-    const route = routeFor(this.table, pathOf(request));
+    const path = pathOf(request);
+    const route = this.table.find(([pattern]) => matches(pattern, path))?.[1];
     if (route === undefined) sendText(response, 404, '404 page not found');
     else route(request, response);
   };
 
-  private raftRoute(method: 'GET' | 'POST', serve: Serve): PeerRoute {
+  private sendTime(response: ServerResponse): void {
+    sendJson(response, 200, { OK: true, Now: new Date(this.context.clock.wallMs()).toISOString() });
+  }
+
+  private raftRoute(route: Route, serve: Serve): TableEntry {
     const { context } = this;
     const run: Serve = async (request, from, response) => {
       const problem = findIncompatibility(request.headers, context.identity());
@@ -78,10 +79,10 @@ export class Routes {
       const urls = headerOf(request.headers, 'x-peerurls').split(',').filter(isPeerUrl);
       if (from !== NO_MEMBER && !context.handlers.isIdRemoved(from)) this.channelOf(from, urls);
       await serve(request, from, response);
-      if (method === 'POST') response.writeHead(204).end();
+      if (request.method === 'POST') response.writeHead(204).end();
     };
-    return (request, response) => {
-      if (!allowMethod(request, response, method)) return;
+    const handle: PeerRoute = (request, response) => {
+      if (!allowMethod(request, response, route)) return;
       const from = parseId(headerOf(request.headers, 'x-server-from')) ?? NO_MEMBER;
       response.setHeader('X-Server-Version', context.serverVersion);
       response.setHeader('X-Etcd-Cluster-ID', formatId(context.clusterId));
@@ -93,15 +94,18 @@ export class Routes {
         if (status === 400) context.metrics.receivedFailure?.(request.socket.remoteAddress ?? '');
         if (status === 403) sendJson(response, status, { message });
         // The sender logs why a snapshot failed, such as a full disk.
-        else if (request.url === SNAPSHOT_PATH && status !== 412 && cause instanceof Error)
+        else if (route === RAFT_ROUTES.snapshot && status !== 412 && cause instanceof Error)
           sendText(response, status, `${message} (${cause.message})`);
         else sendText(response, status, message);
       });
     };
+    return [route.path, handle];
   }
 
   private openStream(request: IncomingMessage, response: ServerResponse): void {
-    const [name, id = '', ...rest] = pathOf(request).slice(STREAM_PREFIX.length).split('/');
+    const [name, id = '', ...rest] = pathOf(request)
+      .slice(RAFT_ROUTES.stream.path.length)
+      .split('/');
     const kind = STREAM_KINDS.find((one) => one === name);
     const from = parseId(id);
     if (kind === undefined || rest.length > 0) throw new Rejection(404, 'unknown stream type');
@@ -184,5 +188,5 @@ export class Routes {
 
 const notProcessed = (cause: unknown) =>
   new Rejection(500, 'the Raft message was not delivered', cause);
-const pathOf = ({ url = '' }: IncomingMessage): string => url.replace(/\?.*$/s, '');
+const pathOf = ({ url }: IncomingMessage): string => splitUrl(url).path;
 const isPeerUrl = (url: string): boolean => /^(http|unix)s?:$/.test(URL.parse(url)?.protocol ?? '');

@@ -3,6 +3,7 @@
 import type { ClientRequest } from 'node:http';
 import { freeBytes } from '../base/bytes.ts';
 import { readBody, responseTo } from '../platform/http.ts';
+import { RAFT_ROUTES } from '../wire/peer-routes.ts';
 import { encodeMessageFrame } from './codec/message.ts';
 import { openRequest, type PeerResponse } from './http-client.ts';
 import {
@@ -13,7 +14,6 @@ import {
 import type { OutgoingSnapshot } from './options.ts';
 import type { PeerAddress } from './peer-address.ts';
 import { observeSend } from './snapshot-events.ts';
-import { SNAPSHOT_PATH } from './stream-kind.ts';
 
 export class SnapshotSender {
   private readonly peer: PeerAddress;
@@ -41,7 +41,7 @@ export class SnapshotSender {
   private async post(url: string, snapshot: OutgoingSnapshot): Promise<PeerResponse> {
     const { context, id } = this.peer;
     const headers = { ...context.headersFor(id), 'Content-Type': 'application/octet-stream' };
-    const request = openRequest('POST', url, SNAPSHOT_PATH, headers, context.agent);
+    const request = openRequest('POST', url, RAFT_ROUTES.snapshot.path, headers, context.agent);
     this.requests.add(request);
     const responded = responseTo(request);
     responded.catch(() => {}); // awaited below, after the body is written

@@ -5,7 +5,7 @@ import { eventually } from '../platform/testing/waiting.ts';
 import { Message, MessageType } from '../wire/gen/raft.ts';
 import { concatBytes } from '../base/bytes.ts';
 import { encodeMessageFrame } from './codec/message.ts';
-import { peerPost } from './http-client.ts';
+import { peerPost } from './testing/requests.ts';
 import type { PeerHandlers } from './options.ts';
 import { CLUSTER, snapshotMessage, stopMembers, TestMember } from './testing/harness.ts';
 

@@ -5,10 +5,10 @@ import { messageOf } from '../base/thrown.ts';
 import { resolver } from '../platform/dns/resolver.ts';
 import { canonicalIp } from '../platform/ip-address.ts';
 import { checkServerName, matchesHost, parseNames } from '../platform/x509/names.ts';
-import type { PeerTls } from './options.ts';
+import type { DialTls } from './options.ts';
 
 /** Checks the certificate against the allowed common names or hosts. */
-export function isAllowed(certificate: Partial<PeerCertificate>, options: PeerTls): boolean {
+export function isAllowed(certificate: Partial<PeerCertificate>, options: DialTls): boolean {
   const hosts = listOf(options.allowedHostname);
   const names = parseNames(certificate.subjectaltname);
   if (hosts.length > 0) return hosts.some((host) => matchesHost(names, host));
@@ -68,7 +68,7 @@ async function mismatchesInDns(
 }
 
 /** checkServerIdentity for tls.connect: verifies the server name, then the allow lists. */
-export function checkServer(options: PeerTls) {
+export function checkServer(options: DialTls) {
   return (host: string, certificate: PeerCertificate): Error | undefined =>
     checkServerName(host, certificate) ??
     (isAllowed(certificate, options)

@@ -3,7 +3,7 @@ import tls from 'node:tls';
 import { afterEach, beforeAll, expect, test } from 'vitest';
 import { eventually } from '../platform/testing/waiting.ts';
 import { Message, MessageType, Snapshot, SnapshotMetadata } from '../wire/gen/raft.ts';
-import { peerGet } from './http-client.ts';
+import { peerGet } from './testing/requests.ts';
 import { Authority, type PemPair } from '../platform/testing/certificates.ts';
 import { tlsOptions } from './testing/certificates.ts';
 import { append, introduce, startMembers, stopMembers, TestMember } from './testing/harness.ts';

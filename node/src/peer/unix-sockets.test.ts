@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { eventually } from '../platform/testing/waiting.ts';
 import { destinationOf } from './destination.ts';
-import { peerGet } from './http-client.ts';
+import { peerGet } from './testing/requests.ts';
 import type { PeerTransportOptions } from './options.ts';
 import { Authority } from '../platform/testing/certificates.ts';
 import { tlsOptions } from './testing/certificates.ts';

@@ -12,7 +12,7 @@ import { BootstrapWaker } from './request-bootstrap.ts';
 import type { DiscoveryDeps } from './discovery.ts';
 import { recordBootstrapped, type StartPlan } from './join.ts';
 import { prepareShutdown } from './shutdown.ts';
-import { memberRoutes } from './member-routes.ts';
+import { memberEndpoints } from './member-routes.ts';
 import { becomeVoter } from './promotion.ts';
 import { Reconciler } from './reconciler.ts';
 import { type DataMark, isAbandoned, isUnrecorded } from '../kubernetes/index.ts';
@@ -81,7 +81,7 @@ export class MemberInstance {
         bootstrapPlan: entry.bootstrapPlan,
         knownPeers: entry.neighbours,
         report: (code, reason) => void deps.reporter.recordEvent(code, reason),
-        peerRoutes: (member) => memberRoutes(member, () => generation),
+        peerEndpoints: (member) => memberEndpoints(member, () => generation),
         beforeServing: async ({ membership: { clusterId } }) => {
           const recorded = untilRecorded(deps, { clusterId, generation }, stopping.signal);
           // Only new data waits. Other starts must not depend on the API server.

@@ -3,10 +3,6 @@ import { formatId, parseId } from '../base/index.ts';
 import type { ClusterMember } from '../apply/index.ts';
 import type { MembershipResponse } from './situation.ts';
 
-export const MEMBERSHIP_PATH = '/binnacle/membership';
-export const ADD_PATH = '/binnacle/members/add';
-export const REMOVE_PATH = '/binnacle/members/remove';
-
 export function encodeMembership(response: MembershipResponse): string {
   return JSON.stringify({
     ...response,

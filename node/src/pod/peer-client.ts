@@ -6,27 +6,23 @@ import {
   errorCodeFromText,
   formatId,
   messageOf,
-  textFromUtf8,
   utf8FromText,
   type MemberId,
 } from '../base/index.ts';
 import {
-  createPeerAgent,
-  peerGet,
-  peerPost,
-  type PeerAgent,
+  callRoute,
+  callUrl,
+  httpRequester,
+  textOf,
+  type PeerRequester,
   type PeerResponse,
   type PeerTls,
+  type RouteRequest,
 } from '../peer/index.ts';
-import {
-  ADD_PATH,
-  MEMBERSHIP_PATH,
-  REMOVE_PATH,
-  decodeMembership,
-  idFrom,
-  objectFrom,
-} from './membership-json.ts';
-import { SPACE_PATH } from '../server/index.ts';
+import { PEER_ROUTES } from '../wire/peer-routes.ts';
+import { PROBE_ROUTES } from '../wire/probe-routes.ts';
+import type { Route } from '../wire/route.ts';
+import { decodeMembership, idFrom, objectFrom } from './membership-json.ts';
 import type { Pods, Scheme } from './pods.ts';
 import type { MembershipResponse, PeerReport, PeerState } from './situation.ts';
 
@@ -36,23 +32,21 @@ export const PROBE_TIMEOUT_MS = 1_000;
 /** A change goes through raft and may queue behind another. */
 const CHANGE_TIMEOUT_MS = 10_000;
 
-export const DISCOVERY_PATH = '/probe/discovery';
-
 export class PeerClient {
   private readonly pods: Pods;
   private readonly tls: PeerTls | undefined;
   private readonly scheme: () => Scheme;
-  private readonly agent: PeerAgent;
+  private readonly requester: PeerRequester;
 
   constructor(pods: Pods, tls: PeerTls | undefined, scheme: () => Scheme) {
     this.pods = pods;
     this.tls = tls;
     this.scheme = scheme;
-    this.agent = createPeerAgent(tls, PROBE_TIMEOUT_MS);
+    this.requester = httpRequester(tls, PROBE_TIMEOUT_MS);
   }
 
   close(): void {
-    this.agent.close();
+    this.requester.close();
   }
 
   /**
@@ -72,13 +66,9 @@ export class PeerClient {
 
   /** @throws Error if the member does not respond */
   async membership(ordinal: number, about?: MemberId): Promise<MembershipResponse> {
-    const query = about === undefined ? '' : `?of=${formatId(about)}`;
-    const response = await this.reach(ordinal, (url) =>
-      peerGet(url, `${MEMBERSHIP_PATH}${query}`, {
-        agent: this.agent,
-        timeoutMs: QUERY_TIMEOUT_MS,
-      }),
-    );
+    const suffix = about === undefined ? '' : `?of=${formatId(about)}`;
+    const request = { suffix, timeoutMs: QUERY_TIMEOUT_MS };
+    const response = await this.call(PEER_ROUTES.membership, ordinal, request);
     return decodeMembership(bodyOf(response));
   }
 
@@ -90,7 +80,7 @@ export class PeerClient {
     through: number,
     peerUrl: string,
   ): Promise<{ id: MemberId; membership: MembershipResponse }> {
-    const response = await this.change(through, ADD_PATH, { peerUrls: [peerUrl] });
+    const response = await this.change(PEER_ROUTES.addMember, through, { peerUrls: [peerUrl] });
     const fields = objectFrom(bodyOf(response));
     return {
       id: idFrom(fields['id']),
@@ -100,14 +90,12 @@ export class PeerClient {
 
   /** @throws EtcdError if the cluster rejects the change; Error if the member does not respond */
   async remove(through: number, id: MemberId): Promise<void> {
-    bodyOf(await this.change(through, REMOVE_PATH, { id: formatId(id) }));
+    bodyOf(await this.change(PEER_ROUTES.removeMember, through, { id: formatId(id) }));
   }
 
   /** Whether a member reports the size of its database. @throws Error if it does not respond */
   async reportsSpace(ordinal: number): Promise<boolean> {
-    const { status } = await this.reach(ordinal, (url) =>
-      peerGet(url, SPACE_PATH, { agent: this.agent, timeoutMs: QUERY_TIMEOUT_MS }),
-    );
+    const { status } = await this.call(PEER_ROUTES.space, ordinal, { timeoutMs: QUERY_TIMEOUT_MS });
     return status !== 404;
   }
 
@@ -128,8 +116,8 @@ export class PeerClient {
       const url = this.pods.probeUrlOf(ordinal);
       // The probe port never uses TLS. `tls` is passed for its address lookup, because DNS can
       // return a pod's old address.
-      const options = { tls: this.tls, timeoutMs: PROBE_TIMEOUT_MS };
-      const response = await peerGet(url, DISCOVERY_PATH, options);
+      const request = { timeoutMs: PROBE_TIMEOUT_MS };
+      const response = await callUrl(PROBE_ROUTES.discovery, url, request, this.tls);
       const { state } = objectFrom(bodyOf(response));
       return state === 'empty' || state === 'holding' ? { kind: state } : undefined;
     } catch {
@@ -137,37 +125,19 @@ export class PeerClient {
     }
   }
 
-  private change(ordinal: number, path: string, body: object): Promise<PeerResponse> {
-    const bytes = utf8FromText(JSON.stringify(body));
-    return this.reach(ordinal, (url) =>
-      peerPost(url, path, bytes, 'application/json', {
-        agent: this.agent,
-        timeoutMs: CHANGE_TIMEOUT_MS,
-      }),
-    );
+  private change(route: Route, ordinal: number, fields: object): Promise<PeerResponse> {
+    const body = utf8FromText(JSON.stringify(fields));
+    return this.call(route, ordinal, { body, timeoutMs: CHANGE_TIMEOUT_MS });
   }
 
-  /** Tries both schemes while TLS is being enabled or disabled. */
-  private async reach(
-    ordinal: number,
-    ask: (url: string) => Promise<PeerResponse>,
-  ): Promise<PeerResponse> {
-    const url = this.pods.peerUrlOf(ordinal, this.scheme());
-    let last: unknown;
-    for (const target of this.tls?.dialUrls?.([url]) ?? [url]) {
-      try {
-        return await ask(target);
-      } catch (error) {
-        last = error;
-      }
-    }
-    throw last;
+  private call(route: Route, ordinal: number, request: RouteRequest): Promise<PeerResponse> {
+    return callRoute(this.requester, route, [this.pods.peerUrlOf(ordinal, this.scheme())], request);
   }
 }
 
 /** The body of a successful response. @throws EtcdError or Error for any other status */
 function bodyOf(response: PeerResponse): string {
-  const text = textFromUtf8(response.body) ?? '';
+  const text = textOf(response);
   if (response.status === 200) return text;
   let message = text.trim();
   try {

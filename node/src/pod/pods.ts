@@ -1,7 +1,7 @@
 // Names and addresses of a StatefulSet's members, all derived from this pod's name.
 import { createServer } from 'node:net';
 import type { ClusterMember } from '../apply/index.ts';
-import { CLIENT_PORT, PEER_PORT, PROBE_PORT, podHost } from '../kubernetes/index.ts';
+import { CLIENT_PORT, PEER_PORT, podHost, probeUrl } from '../kubernetes/index.ts';
 import { ConfigError, type KubernetesConfig, type ServerConfig } from '../server/index.ts';
 
 export type Environment = Readonly<Record<string, string | undefined>>;
@@ -58,7 +58,7 @@ export function podsOf(config: KubernetesConfig, environment: Environment): Pods
     hostOf,
     peerUrlOf: (of, scheme) => `${scheme}://${hostOf(of)}:${PEER_PORT}`,
     clientUrlOf: (of, scheme) => `${scheme}://${hostOf(of)}:${CLIENT_PORT}`,
-    probeUrlOf: (of) => `http://${hostOf(of)}:${PROBE_PORT}`,
+    probeUrlOf: (of) => probeUrl(hostOf(of)),
     ordinalOf({ name, peerUrls }) {
       if (name !== '') return ordinalIn(name, statefulSet);
       return peerUrls

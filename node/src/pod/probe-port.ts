@@ -2,12 +2,20 @@
 // report why. Only readiness depends on other members.
 import type { Clock, Logger } from '../base/index.ts';
 import { RpcServer, type HttpHandler, type HttpRequest, type HttpResponder } from '../rpc/index.ts';
-import { DISCOVERY_PATH } from './peer-client.ts';
-import { POD_REPORT_PATH, PROBE_PORT, type PodReport } from '../kubernetes/index.ts';
-import { VOLUME_SURVEY_PATH } from './volume-survey.ts';
+import { PROBE_PORT, type PodReport } from '../kubernetes/index.ts';
+import { EMPTY_BYTES } from '../base/text.ts';
+import {
+  bufferedRequest,
+  dispatch,
+  endpoint,
+  endpointFor,
+  jsonLine,
+  plain,
+  type Endpoint,
+  type EndpointResponse,
+} from '../peer/index.ts';
+import { PROBE_ROUTES } from '../wire/probe-routes.ts';
 
-const TEXT = { 'Content-Type': 'text/plain; charset=utf-8' };
-const JSON_TYPE = { 'Content-Type': 'application/json' };
 const GRACE_MS = 200;
 
 export interface ProbeState {
@@ -31,9 +39,11 @@ export interface ProbeState {
 export class ProbePort {
   private readonly server: RpcServer;
   private readonly state: () => ProbeState;
+  private readonly endpoints: readonly Endpoint[];
 
   constructor(clock: Clock, logger: Logger, state: () => ProbeState) {
     this.state = state;
+    this.endpoints = probeEndpoints(state);
     this.server = new RpcServer({
       clock,
       logger,
@@ -52,35 +62,46 @@ export class ProbePort {
   }
 
   private async serve(request: HttpRequest, responder: HttpResponder): Promise<void> {
-    const { startProblem, readyProblem, undecided, report, rest } = this.state();
-    const [path = ''] = request.url.split('?', 1);
-    // kubectl prints the body of a 500 but replaces that of a 503. The kubelet treats both as
-    // failures.
-    const respond = (problem: string | undefined): void => {
-      responder.respond(problem === undefined ? 200 : 500, TEXT, `${problem ?? 'ok'}\n`);
-    };
-    // Any response proves liveness.
-    if (path === '/probe/live') respond(undefined);
-    else if (path === '/probe/startup') respond(startProblem);
-    else if (path === '/probe/ready') respond(startProblem ?? readyProblem);
-    else if (path === DISCOVERY_PATH) {
-      const body = JSON.stringify({ state: undecided ?? 'decided' });
-      responder.respond(200, JSON_TYPE, `${body}\n`);
-    } else if (path === POD_REPORT_PATH) {
-      responder.respond(200, JSON_TYPE, `${JSON.stringify(await report())}\n`);
-    } else if (path === VOLUME_SURVEY_PATH) {
-      await this.serveSurvey(responder);
-    } else if (rest !== undefined) await rest(request, responder);
-    else responder.respond(503, TEXT, `${startProblem ?? 'the member is starting'}\n`);
+    const probe = bufferedRequest(request.method, request.url, request.headers, EMPTY_BYTES);
+    const found = endpointFor(this.endpoints, probe.path);
+    if (found !== undefined) return send(responder, await dispatch(found, probe));
+    const { startProblem, rest } = this.state();
+    if (rest !== undefined) return rest(request, responder);
+    send(responder, plain(503, `${startProblem ?? 'the member is starting'}\n`));
   }
+}
 
-  private async serveSurvey(responder: HttpResponder): Promise<void> {
-    try {
-      const found = await this.state().survey();
-      if (found === undefined) responder.respond(404, TEXT, 'the volume is empty or in use\n');
-      else responder.respond(200, JSON_TYPE, `${JSON.stringify(found)}\n`);
-    } catch (error) {
-      responder.respond(503, TEXT, `failed to read the volume: ${String(error)}\n`);
-    }
+function send(responder: HttpResponder, { status, type, headers, body }: EndpointResponse): void {
+  responder.respond(status, { ...headers, 'Content-Type': type }, body);
+}
+
+function probeEndpoints(state: () => ProbeState): Endpoint[] {
+  const routes = PROBE_ROUTES;
+  return [
+    // Any response proves liveness.
+    endpoint(routes.live, () => outcome(undefined)),
+    endpoint(routes.startup, () => outcome(state().startProblem)),
+    endpoint(routes.ready, () => {
+      const { startProblem, readyProblem } = state();
+      return outcome(startProblem ?? readyProblem);
+    }),
+    endpoint(routes.discovery, () => jsonLine(200, { state: state().undecided ?? 'decided' })),
+    endpoint(routes.member, async () => jsonLine(200, await state().report())),
+    endpoint(routes.survey, () => survey(state())),
+  ];
+}
+
+/** kubectl prints the body of a 500 but replaces that of a 503. The kubelet treats both as failures. */
+function outcome(problem: string | undefined): EndpointResponse {
+  return problem === undefined ? plain(200, 'ok\n') : plain(500, `${problem}\n`);
+}
+
+async function survey(state: ProbeState): Promise<EndpointResponse> {
+  try {
+    const found = await state.survey();
+    if (found === undefined) return plain(404, 'the volume is empty or in use\n');
+    return jsonLine(200, found);
+  } catch (error) {
+    return plain(503, `failed to read the volume: ${String(error)}\n`);
   }
 }

@@ -4,8 +4,6 @@ import { formatId, type Logger, type World } from '../base/index.ts';
 import { surveyDisk } from '../server/index.ts';
 import type { DiskState } from './disk.ts';
 
-export const VOLUME_SURVEY_PATH = '/probe/survey';
-
 /** @throws Error if the data is corrupt or being replaced */
 export async function surveyVolume(
   tools: { readonly world: World; readonly logger: Logger },

@@ -1,7 +1,6 @@
 // Version 0.1 members do not drive rollouts, so the manifest's hold would block their upgrade
 // forever. The job lifts it for them.
 import {
-  PROBE_PORT,
   STATEFUL_SETS,
   isOutdated,
   isReady,
@@ -12,8 +11,9 @@ import {
   type KubernetesApi,
   type ObjectName,
 } from '../kubernetes/index.ts';
+import { PROBE_ROUTES } from '../wire/probe-routes.ts';
+import { getProbe } from './pods.ts';
 
-const TIMEOUT_MS = 3_000;
 /** Exported by every version that drives rollouts. */
 const LATER_METRIC = 'binnacle_wanted_members';
 
@@ -39,13 +39,6 @@ export async function startRolloutOfFirstRelease(
   }
 }
 
-async function fetchMetrics(address: string): Promise<string | undefined> {
-  const host = address.includes(':') ? `[${address}]` : address;
-  try {
-    const signal = AbortSignal.timeout(TIMEOUT_MS);
-    const response = await fetch(`http://${host}:${PROBE_PORT}/metrics`, { signal });
-    return response.ok ? await response.text() : undefined;
-  } catch {
-    return undefined;
-  }
+function fetchMetrics(address: string): Promise<string | undefined> {
+  return getProbe(address, PROBE_ROUTES.metrics).catch(() => undefined);
 }

@@ -5,9 +5,13 @@ import {
   PROBE_PORT,
   SPARE_ORDINAL,
   isKubernetesError,
+  probeUrl,
   type KitFile,
   type Pod,
 } from '../kubernetes/index.ts';
+import { callUrl, successText } from '../peer/route-client.ts';
+import { PROBE_ROUTES } from '../wire/probe-routes.ts';
+import type { Route } from '../wire/route.ts';
 import { parseReport, type MemberReport, type Reports } from './gates.ts';
 import { podName } from './names.ts';
 import type { Api } from './objects.ts';
@@ -23,18 +27,12 @@ export const REFRESH = 'binnacle.dev/refresh';
 export type QueryMember = (address: string) => Promise<MemberReport>;
 
 export async function queryOverHttp(address: string): Promise<MemberReport> {
-  return parseReport(await getProbe(address, '/probe/tls'));
+  return parseReport(await getProbe(address, PROBE_ROUTES.tls));
 }
 
 /** @throws Error unless the pod responds with success */
-export async function getProbe(address: string, path: string): Promise<string> {
-  const host = address.includes(':') ? `[${address}]` : address;
-  const response = await fetch(`http://${host}:${PROBE_PORT}${path}`, {
-    signal: AbortSignal.timeout(PROBE_TIMEOUT_MS),
-  });
-  const body = await response.text();
-  if (!response.ok) throw new Error(`status ${response.status}: ${body.trim().slice(0, 200)}`);
-  return body;
+export async function getProbe(address: string, route: Route): Promise<string> {
+  return successText(await callUrl(route, probeUrl(address), { timeoutMs: PROBE_TIMEOUT_MS }));
 }
 
 /** Queries all pods. Uses pod IPs from the API, because DNS can be stale after a restart. */
@@ -67,7 +65,7 @@ export async function queryPod<Report>(
   try {
     return await query(address);
   } catch (error) {
-    return `is unreachable at ${address}:${PROBE_PORT} (${causeOf(error)}; ${phaseText(pod)})`;
+    return `is unreachable at ${address}:${PROBE_PORT} (${messageOf(error)}; ${phaseText(pod)})`;
   }
 }
 
@@ -75,12 +73,6 @@ function phaseText({ status }: Pod): string {
   const scheduled = status?.conditions?.find((one) => one.type === 'PodScheduled');
   const reason = scheduled?.status === 'False' ? `: ${scheduled.message ?? 'not scheduled'}` : '';
   return `pod is ${status?.phase ?? 'unknown'}${reason}`;
-}
-
-/** fetch reports only "fetch failed" and puts the reason in `cause`. */
-function causeOf(error: unknown): string {
-  const inner = error instanceof Error && error.cause instanceof Error ? error.cause : error;
-  return messageOf(inner);
 }
 
 /**

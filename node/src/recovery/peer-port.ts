@@ -1,19 +1,21 @@
 // Client for the peer port API that an in-place restore uses.
 import { createReadStream } from 'node:fs';
 import type { PeerCertificate } from 'node:tls';
-import { pipeline } from 'node:stream/promises';
 import { messageOf } from '../base/index.ts';
 import { TlsContext } from '../client/tls-credentials.ts';
-import { readText, requestTo, responseTo, type HttpOptions } from '../platform/http.ts';
 import type { ClusterAccess } from '../connect/access.ts';
 import { BackupError } from '../backup/errors.ts';
+import { checkServerName } from '../platform/x509/names.ts';
+import type { DialTls } from '../peer/options.ts';
+import { callUrl, textOf, type RouteRequest } from '../peer/route-client.ts';
+import { PEER_ROUTES } from '../wire/peer-routes.ts';
+import type { Method, Route } from '../wire/route.ts';
 
 const REQUEST_TIMEOUT_MS = 5_000;
 /** After the upload, the member checks every page, which takes a few seconds per gigabyte. */
 const STAGE_TIMEOUT_MS = 15 * 60_000;
 /** The member first has to apply its pending requests. */
 const HOLD_TIMEOUT_MS = 10_000;
-const MAX_RESPONSE_BYTES = 64 * 1024;
 
 /** How long a member may take to read this much on a slow disk, at 10 MB/s. */
 export const slowReadMs = (bytes: number): number => Math.ceil(bytes / 10_000);
@@ -84,14 +86,6 @@ export class RefusedError extends BackupError {
   }
 }
 
-interface Exchange {
-  readonly method: string;
-  readonly path: string;
-  readonly headers?: Record<string, string>;
-  readonly file?: string;
-  readonly timeoutMs?: number;
-}
-
 export class PeerPort {
   readonly url: string;
   private readonly name: string;
@@ -105,15 +99,15 @@ export class PeerPort {
   }
 
   survey(): Promise<Survey> {
-    return this.exchange({ method: 'GET', path: '/binnacle/survey' });
+    return this.call(PEER_ROUTES.survey, {});
   }
 
   /** Resolves once the member has stored and verified the whole snapshot. */
   stage(order: StageRequest): Promise<Staged> {
-    return this.exchange({
+    return this.call(PEER_ROUTES.restore, {
       method: 'PUT',
-      path: `/binnacle/restore/${order.generation}`,
-      file: order.file,
+      suffix: String(order.generation),
+      upload: () => createReadStream(order.file, { highWaterMark: 1 << 20 }),
       timeoutMs: STAGE_TIMEOUT_MS + slowReadMs(order.bytes),
       headers: {
         'x-etcd-cluster-id': order.clusterId,
@@ -137,9 +131,9 @@ export class PeerPort {
     clusterId: string,
     holder: string | undefined,
   ): Promise<void> {
-    await this.exchange({
+    await this.call(PEER_ROUTES.restore, {
       method: 'POST',
-      path: `/binnacle/restore/${staged.generation}/commit`,
+      suffix: `${staged.generation}/commit`,
       headers: {
         'x-etcd-cluster-id': clusterId,
         'x-binnacle-restored-id': staged.clusterId,
@@ -169,10 +163,10 @@ export class PeerPort {
     await this.holding('DELETE', order, 0);
   }
 
-  private holding<T>(method: string, order: HoldRequest, forMs: number): Promise<T> {
-    return this.exchange({
+  private holding<T>(method: Method, order: HoldRequest, forMs: number): Promise<T> {
+    return this.call(PEER_ROUTES.restore, {
       method,
-      path: `/binnacle/restore/${order.generation}/hold`,
+      suffix: `${order.generation}/hold`,
       headers: {
         'x-etcd-cluster-id': order.clusterId,
         'x-binnacle-holder': order.holder,
@@ -183,13 +177,16 @@ export class PeerPort {
   }
 
   async drop(generation: number, clusterId: string): Promise<void> {
-    const path = `/binnacle/restore/${generation}`;
-    await this.exchange({ method: 'DELETE', path, headers: { 'x-etcd-cluster-id': clusterId } });
+    await this.call(PEER_ROUTES.restore, {
+      method: 'DELETE',
+      suffix: String(generation),
+      headers: { 'x-etcd-cluster-id': clusterId },
+    });
   }
 
-  private async exchange<T>(exchange: Exchange): Promise<T> {
+  private async call<T>(route: Route, request: Partial<RouteRequest>): Promise<T> {
     try {
-      return (await this.attempt(exchange)) as T; // the response comes from a member and is trusted
+      return (await this.attempt(route, request)) as T; // the response comes from a member and is trusted
     } catch (error) {
       if (error instanceof BackupError) throw error;
       throw new BackupError('Member', `${this.name} (${this.url}): ${messageOf(error)}`, {
@@ -198,42 +195,30 @@ export class PeerPort {
     }
   }
 
-  private async attempt({ method, path, headers, file, timeoutMs }: Exchange): Promise<unknown> {
-    const target = new URL(path, this.url);
-    const request = requestTo(target, {
-      method,
-      headers,
-      timeout: timeoutMs ?? REQUEST_TIMEOUT_MS,
-      ...(target.protocol === 'https:' && tlsOf(this.access)),
-    });
-    const responded = responseTo(request);
-    if (file === undefined) request.end();
-    else {
-      // A member can reject the request before reading the body. Its response is more useful than
-      // the broken pipe error.
-      pipeline(createReadStream(file, { highWaterMark: 1 << 20 }), request).catch(() => {});
-    }
-    const response = await responded;
-    const body = await readText(response, MAX_RESPONSE_BYTES);
-    if (response.statusCode === 200) return JSON.parse(body);
-    throw new RefusedError(
-      `${this.name} rejected the request: ${errorIn(body)}`,
-      response.statusCode ?? 0,
+  private async attempt(route: Route, request: Partial<RouteRequest>): Promise<unknown> {
+    const tls = new URL(this.url).protocol === 'https:' ? tlsOf(this.access) : undefined;
+    const response = await callUrl(
+      route,
+      this.url,
+      { timeoutMs: REQUEST_TIMEOUT_MS, ...request },
+      tls,
     );
+    const body = textOf(response);
+    if (response.status === 200) return JSON.parse(body);
+    throw new RefusedError(`${this.name} rejected the request: ${errorIn(body)}`, response.status);
   }
 }
 
-function tlsOf({ tls, peerName }: ClusterAccess): HttpOptions {
+function tlsOf({ tls, peerName }: ClusterAccess): DialTls {
   const files = tls?.peer;
   if (files === undefined) {
     throw new Error(
       'the peer port requires a client certificate: set --peer-cert, --peer-key and --peer-cacert',
     );
   }
-  return {
-    secureContext: new TlsContext(files).current(),
-    ...(peerName === undefined ? {} : { checkServerIdentity: nameCheck(peerName) }),
-  };
+  const secureContext = new TlsContext(files).current();
+  const checkServerIdentity = peerName === undefined ? checkServerName : nameCheck(peerName);
+  return { clientOptions: () => ({ secureContext, checkServerIdentity }) };
 }
 
 /**

@@ -36,13 +36,9 @@ export { learnerGuard } from './member/learner-guard.ts';
 export type { Member } from './member/member.ts';
 export type { MemberTransport } from './member/member-transport.ts';
 export { openMember, publish, type OpenedMember } from './open-member.ts';
-export { peerEndpoints, type Endpoint } from './peer-api/peer-endpoints.ts';
-export {
-  PeerCalls,
-  type PeerRequester,
-  type PeerCall,
-  type PeerReply,
-} from './peer-api/peer-calls.ts';
+export { peerEndpoints } from './peer-api/peer-endpoints.ts';
+export { PeerCalls } from './peer-api/peer-calls.ts';
+export type { PeerRequester } from '../peer/index.ts';
 export { dataPaths, type DataPaths } from '../config/index.ts';
 export { assertMovable } from './restore/movable.ts';
 export { SnapshotError, placeSnapshot } from './restore/place-snapshot.ts';
@@ -74,4 +70,3 @@ export type { FlagSource } from '../config/index.ts';
 export type { OnFormerFlag } from '../config/index.ts';
 export { whileLocked } from './data-dir/while-locked.ts';
 export { claimRestoredData, markRestoredAs } from './data-dir/misplaced-data.ts';
-export { SPACE_PATH } from './space/messages.ts';

@@ -104,7 +104,7 @@ async function openData(
     onOpened,
     bootstrapPlan: options.bootstrapPlan,
     knownPeers: options.knownPeers,
-    peerGet: (url, path) => calls.get(url, path),
+    peerGet: (url, route) => calls.get(url, route),
     initialCluster: () => initialClusterOf(options),
     onWalSync: options.onWalSync,
     onCommit: options.onCommit,

@@ -3,7 +3,13 @@ import { formatId, type Logger, type World } from '../base/index.ts';
 import type { ClusterMember } from '../apply/index.ts';
 import { healthService, HealthStatus } from '../api/index.ts';
 import type { EventReason } from '../kubernetes/index.ts';
-import { PeerTransport, type PeerRoute, type Router } from '../peer/index.ts';
+import {
+  PeerTransport,
+  httpRequester,
+  httpRoutes,
+  type Endpoint,
+  type Router,
+} from '../peer/index.ts';
 import type { HttpHandler } from '../rpc/index.ts';
 import { realWorld, notifyServiceManager } from '../platform/index.ts';
 import { Wal } from '../storage/index.ts';
@@ -29,6 +35,7 @@ import { registerDataCheckMetrics } from '../integrity/index.ts';
 import { membersFromJson } from '../apply/index.ts';
 import { findData } from './data-dir/found-data.ts';
 import { configOnNode } from '../kubeadm/startup.ts';
+import { PEER_ROUTES } from '../wire/peer-routes.ts';
 import { LeaseForwarder } from './peer-api/lease-forwarder.ts';
 import { BackgroundTasks, taskObservers } from './background/background-tasks.ts';
 import { Member } from './member/member.ts';
@@ -38,13 +45,12 @@ import { assertNoOldPeers } from './migration/old-peers.ts';
 import { migrationService } from './migration/service.ts';
 import { openMemberData, publish, type MemberData, type MemberExitHooks } from './open-member.ts';
 import { OwnUrls, advertisedUrls } from './tls/own-urls.ts';
-import { PeerCalls, httpRequester } from './peer-api/peer-calls.ts';
+import { PeerCalls } from './peer-api/peer-calls.ts';
 import { peerEndpoints } from './peer-api/peer-endpoints.ts';
-import { peerRoutes } from './peer-api/peer-routes.ts';
 import { newRouter } from './peer-api/routing.ts';
 import { Failover } from './ports/failover.ts';
 import { assertPortsFree } from './ports/port-check.ts';
-import { restoreRoutes } from './restore/routes.ts';
+import { restoreEndpoints } from './restore/routes.ts';
 import { spaceEndpoints } from './space/endpoints.ts';
 import { SpaceManager } from './space/manager.ts';
 import { Startup } from './states/startup.ts';
@@ -100,8 +106,8 @@ export interface StartExtras {
    * --initial-cluster format.
    */
   readonly discover?: Discover | undefined;
-  /** Additional routes for the peer port. */
-  readonly peerRoutes?: ((member: Member) => Record<string, PeerRoute>) | undefined;
+  /** Additional endpoints for the peer port. */
+  readonly peerEndpoints?: ((member: Member) => Endpoint[]) | undefined;
   /**
    * Awaited before serving clients. Resolves with false if the member is shutting down and should
    * not start serving.
@@ -300,7 +306,7 @@ async function openComponents(args: StartArgs): Promise<Components> {
       startup: args.startup,
       end,
       findData: () => findData(world, dataPaths(config), logger),
-      membersAt: async (url) => membersFromJson((await calls.get(url, '/members')).body),
+      membersAt: async (url) => membersFromJson((await calls.get(url, PEER_ROUTES.members)).body),
     }),
     world,
     logger,
@@ -398,11 +404,14 @@ function connectPeers(deps: TransportDeps): Pick<Components, 'transport' | 'rout
   const { config, logger, world } = member;
   // Pods also use these endpoints to recognize the leader's version.
   const reportsSpace = config.autoDefragment || config.kubernetes !== undefined;
-  const routes = {
-    ...peerRoutes(member, { ...deps.tasks.endpoints, ...(reportsSpace && spaceEndpoints(member)) }),
-    ...restoreRoutes({ member, boot, restart: end.onRestore }),
-    ...extras.peerRoutes?.(member),
-  };
+  const endpoints = [
+    ...peerEndpoints(member),
+    ...deps.tasks.endpoints,
+    ...(reportsSpace ? spaceEndpoints(member) : []),
+    ...restoreEndpoints({ member, boot, restart: end.onRestore }),
+    ...(extras.peerEndpoints?.(member) ?? []),
+  ];
+  const routes = httpRoutes(endpoints, boot.clusterId);
   const transport = new PeerTransport({
     memberId: boot.localId,
     clusterId: boot.clusterId,
@@ -431,7 +440,7 @@ function connectPeers(deps: TransportDeps): Pick<Components, 'transport' | 'rout
     member,
     calls: deps.calls,
     direct: transport,
-    endpoints: peerEndpoints(member),
+    endpoints,
     metrics: metrics.peer,
   });
   return { transport, router };

@@ -8,8 +8,7 @@ import { encodeMessageFrame } from '../../../node/src/peer/codec/message.ts';
 import { newContext } from '../../../node/src/peer/context.ts';
 import { Routes } from '../../../node/src/peer/routes.ts';
 import type { Member } from '../../../node/src/server/member/member.ts';
-import { peerRoutes } from '../../../node/src/server/peer-api/peer-routes.ts';
-import { RENEWALS_PATH, bytesFromIds } from '../../../node/src/server/peer-api/renewal-body.ts';
+import { bytesFromIds } from '../../../node/src/server/peer-api/renewal-body.ts';
 import { encode } from '../../../node/src/wire/codec.ts';
 import { LeaseInternalRequest } from '../../../node/src/wire/gen/lease.ts';
 import {
@@ -21,6 +20,9 @@ import {
 import { LeaseKeepAliveRequest, LeaseTimeToLiveRequest } from '../../../node/src/wire/gen/rpc.ts';
 import type { Target } from '../engine/target.ts';
 import { FakeResponse, fakeRequest } from '../support/fake-http.ts';
+import { httpRoutes } from '../../../node/src/peer/index.ts';
+import { PEER_ROUTES } from '../../../node/src/wire/peer-routes.ts';
+import { peerEndpoints } from '../../../node/src/server/peer-api/peer-endpoints.ts';
 import { Parts, expectSame, expectThat, partOf } from './input.ts';
 
 const CLUSTER = 0xc1n;
@@ -99,7 +101,7 @@ class World {
       clusterId: CLUSTER,
       urls: () => [],
       serverVersion: '3.7.3',
-      routes: peerRoutes(member),
+      routes: httpRoutes(peerEndpoints(member), CLUSTER),
       handlers: {
         process: (messages: readonly Message[]) => void this.processed.push(...messages),
         reportUnreachable() {},
@@ -192,7 +194,7 @@ function seeds(): Uint8Array[] {
       '',
       encode(LeaseInternalRequest, { leaseTimeToLiveRequest: ttl }),
     ),
-    request(2, RENEWALS_PATH, '', bytesFromIds([7n, 8n])),
+    request(2, PEER_ROUTES.renewLeases.path, '', bytesFromIds([7n, 8n])),
     request(0, '/binnacle/testimony/b2', ''),
     request(0, '/downgrade/enabled', ''),
     request(0, '/version', ''),

@@ -1,5 +1,5 @@
 // Simulates DNS and listening sockets.
-import type { Endpoint as PeerEndpoint } from '../../../node/src/server/index.ts';
+import type { Endpoint as PeerEndpoint } from '../../../node/src/peer/index.ts';
 import type { ProcessClock } from '../world/clock.ts';
 import type { SimTransport } from './peer-transport.ts';
 
@@ -9,7 +9,7 @@ export interface Endpoint {
   readonly transport: SimTransport | undefined;
   readonly clusterId: bigint;
   /** The peer port's handlers by path. */
-  readonly questions: Readonly<Record<string, PeerEndpoint>>;
+  readonly questions: readonly PeerEndpoint[];
 }
 
 export interface Directory {

@@ -1,11 +1,13 @@
 // Peer HTTP requests over the simulated network.
 import { EtcdError, formatId } from '../../../node/src/base/index.ts';
-import type {
-  Endpoint as PeerEndpoint,
-  PeerRequester,
-  PeerCall,
-  PeerReply,
-} from '../../../node/src/server/index.ts';
+import type { PeerRequester } from '../../../node/src/server/index.ts';
+import {
+  bufferedRequest,
+  dispatch,
+  endpointFor,
+  type PeerCall,
+  type PeerResponse,
+} from '../../../node/src/peer/index.ts';
 import type { ProcessClock } from '../world/clock.ts';
 import type { Network } from '../world/network.ts';
 import { hostIn, type Directory, type Endpoint } from './directory.ts';
@@ -20,7 +22,7 @@ export interface AskerParts {
 }
 
 export function simAsker({ host, clock, network, directory }: AskerParts): PeerRequester {
-  const ask = (question: PeerCall): Promise<PeerReply> =>
+  const ask = (question: PeerCall): Promise<PeerResponse> =>
     new Promise((resolve, reject) => {
       const to = hostIn(question.url);
       if (to === undefined) {
@@ -53,30 +55,19 @@ export function simAsker({ host, clock, network, directory }: AskerParts): PeerR
   return { request: ask, dialUrls: (urls) => urls, close() {} };
 }
 
-async function replyOf(there: Endpoint, question: PeerCall): Promise<PeerReply> {
+async function replyOf(there: Endpoint, question: PeerCall): Promise<PeerResponse> {
   const headers = { 'x-etcd-cluster-id': formatId(there.clusterId) };
-  const endpoint = endpointFor(there, question.path);
+  const { method, path, body: given = new Uint8Array(0) } = question;
+  const lowercase = Object.entries(question.headers).map(
+    ([name, value]) => [name.toLowerCase(), value] as const,
+  );
+  const request = bufferedRequest(method, path, Object.fromEntries(lowercase), given.slice());
+  const endpoint = endpointFor(there.questions, request.path);
   if (endpoint === undefined) return { status: 404, headers, body: new Uint8Array(0) };
-  if (endpoint.method !== question.method) return { status: 405, headers, body: new Uint8Array(0) };
-  const { status, body } = await endpoint.handle({
-    path: question.path.replace(/\?.*$/s, ''),
-    header: (name) => headerIn(question.headers, name),
-    async body() {
-      const given = question.body ?? new Uint8Array(0);
-      if (given.length > MAX_BODY_BYTES) throw new EtcdError('RequestTooLarge');
-      return given.slice();
-    },
-  });
+  const tooLarge = { ...request, body: () => Promise.reject(new EtcdError('RequestTooLarge')) };
+  const { status, body } = await dispatch(
+    endpoint,
+    given.length > MAX_BODY_BYTES ? tooLarge : request,
+  );
   return { status, headers, body: body.slice() };
-}
-
-function endpointFor({ questions }: Endpoint, path: string): PeerEndpoint | undefined {
-  const exact = questions[path.replace(/\?.*$/s, '')];
-  if (exact !== undefined) return exact;
-  const prefix = Object.keys(questions).find((one) => one.endsWith('/') && path.startsWith(one));
-  return prefix === undefined ? undefined : questions[prefix];
-}
-
-function headerIn(headers: Readonly<Record<string, string>>, name: string): string | undefined {
-  return Object.entries(headers).find(([key]) => key.toLowerCase() === name)?.[1];
 }

@@ -12,7 +12,11 @@ import {
   interceptMethod,
   type Registration,
 } from '../../../node/src/api/index.ts';
-import { isPacket, type Router } from '../../../node/src/peer/index.ts';
+import {
+  isPacket,
+  type Endpoint as PeerEndpoint,
+  type Router,
+} from '../../../node/src/peer/index.ts';
 import { Passwords } from '../../../node/src/platform/index.ts';
 import {
   archiveService,
@@ -31,7 +35,6 @@ import {
   publish,
   taskObservers,
   type DataCheckHooks,
-  type Endpoint as PeerEndpoint,
   type Member,
   type OpenedMember,
   type ServerConfig,
@@ -92,7 +95,7 @@ export class SimProcess implements Endpoint {
   transport: SimTransport | undefined;
   router: Router | undefined;
   failover: Failover | undefined;
-  questions: Readonly<Record<string, PeerEndpoint>> = {};
+  questions: readonly PeerEndpoint[] = [];
   isServing = false;
   durable: DurableState | undefined;
   archiving: BackgroundTasks['archiving'] | undefined;
@@ -187,7 +190,7 @@ export class SimProcess implements Endpoint {
     const duties: BackgroundTasks = new BackgroundTasks(member, boot, calls, this.dataCheckHooks());
     this.duties = duties;
     this.archiving = duties.archiving;
-    this.questions = { ...peerEndpoints(member, this.parts.version), ...duties.endpoints };
+    this.questions = [...peerEndpoints(member, this.parts.version), ...duties.endpoints];
     await duties.checkBeforeServing();
     const router = this.connect(opened, calls, spy.sent);
     this.serve(opened, calls, new Failover(member));

@@ -189,8 +189,7 @@ export class Stage {
     queueMicrotask(() => {
       const { process } = host;
       if (process === undefined) return;
-      const known = Object.entries(process.questions);
-      process.questions = Object.fromEntries(known.filter(([to]) => !to.startsWith('/binnacle/')));
+      process.questions = process.questions.filter(({ route }) => route.isInEtcd === true);
     });
   }
 

@@ -9,9 +9,8 @@ import {
   PeerCalls,
   type Member,
   type MemberTransport,
-  type PeerCall,
-  type PeerReply,
 } from '../../../node/src/server/index.ts';
+import type { PeerCall, PeerResponse } from '../../../node/src/peer/index.ts';
 import { decode, encode } from '../../../node/src/wire/index.ts';
 import { Message, MessageType } from '../../../node/src/wire/gen/raft.ts';
 import { hostIn, peerUrlOf } from '../cluster/directory.ts';
@@ -182,7 +181,7 @@ export class Subject {
     };
   }
 
-  private replyTo({ url, path }: PeerCall): PeerReply {
+  private replyTo({ url, path }: PeerCall): PeerResponse {
     const text = this.http(idOf(hostIn(url) ?? ''), path);
     const headers = { 'x-etcd-cluster-id': formatId(clusterIdOf(this.names.map(idOf))) };
     return { status: text === undefined ? 404 : 200, headers, body: utf8FromText(text ?? '') };

@@ -1,8 +1,10 @@
 // Reports why the member in this pod has not started. Its client port is closed, so the reason
 // comes from the probe port.
-import { PROBE_PORT } from '../../kubernetes/index.ts';
 import { podContext } from '../recover/pod-context.ts';
 import type { Finding } from '../../status/finding.ts';
+import { probeUrl } from '../../kubernetes/index.ts';
+import { callUrl, textOf } from '../../peer/route-client.ts';
+import { PROBE_ROUTES } from '../../wire/probe-routes.ts';
 
 const TIMEOUT_MS = 10_000;
 
@@ -28,10 +30,8 @@ export async function podStartFinding(
 
 async function startProblem(host: string): Promise<string | undefined> {
   try {
-    const signal = AbortSignal.timeout(TIMEOUT_MS);
-    const response = await fetch(`http://${host}:${PROBE_PORT}/probe/startup`, { signal });
-    const text = await response.text();
-    return response.status === 500 ? text.trim() : undefined;
+    const response = await callUrl(PROBE_ROUTES.startup, probeUrl(host), { timeoutMs: TIMEOUT_MS });
+    return response.status === 500 ? textOf(response).trim() : undefined;
   } catch {
     return undefined;
   }

@@ -2,8 +2,9 @@
 import { formatId, pause, utf8FromText, type MemberId } from '../../base/index.ts';
 import type { ClusterMember } from '../../apply/index.ts';
 import type { CheckedMember, PeerQueries } from '../deps.ts';
+import { PEER_ROUTES } from '../../wire/peer-routes.ts';
 import type { Hasher, PartHash } from './hasher.ts';
-import { HASH_PATH, fieldsIn, isInteger, type HashRequest, type Part } from './parts.ts';
+import { fieldsIn, isInteger, type HashRequest, type Part } from './parts.ts';
 import { voteOn, type Vote } from './vote.ts';
 
 /** A background request waits for the peer's CPU budget. */
@@ -118,7 +119,7 @@ export class Comparer {
   private async ask(peer: ClusterMember, request: HashRequest, found: Responses): Promise<void> {
     const { member, calls } = this.deps;
     const response = await calls
-      .dataCheck(peer.peerUrls, HASH_PATH, {
+      .call(PEER_ROUTES.hashPart, peer.peerUrls, {
         clusterId: member.membership.clusterId,
         body: utf8FromText(JSON.stringify(request)),
         timeoutMs: this.isUrgent ? URGENT_TIMEOUT_MS : BACKGROUND_TIMEOUT_MS,

@@ -15,7 +15,9 @@ import { SnapshotFiles, verifyFile } from '../../storage/index.ts';
 import { dataPaths, type ServerConfig } from '../../config/index.ts';
 import { conflictText, firstConflict, type Landmark } from '../history/landmarks.ts';
 import type { PeerQueries } from '../deps.ts';
-import { CHUNK_BYTES, CHUNK_PATH, COPY_PATH, fieldsIn, isInteger } from './parts.ts';
+import { PEER_ROUTES } from '../../wire/peer-routes.ts';
+import type { Route } from '../../wire/route.ts';
+import { CHUNK_BYTES, fieldsIn, isInteger } from './parts.ts';
 import { Quarantine } from './quarantine.ts';
 
 /**
@@ -80,7 +82,7 @@ export class Download {
     const { config, world, logger, calls, clusterId } = this.deps;
     // Probe with a short timeout first, so that a peer that hangs does not use up the long one.
     const probe = { clusterId, body: new Uint8Array(0), timeoutMs: PROBE_TIMEOUT_MS };
-    await calls.dataCheck([url], COPY_PATH, probe);
+    await calls.call(PEER_ROUTES.openCopy, [url], probe);
     const { index, sizeBytes } = fieldsIn(await this.open(url, request));
     if (!isInteger(index) || !isInteger(sizeBytes) || index < request.minIndex)
       throw new Error('the response is invalid');
@@ -99,7 +101,7 @@ export class Download {
     const timeoutMs = this.openTimeoutsMs.get(url) ?? FIRST_OPEN_TIMEOUT_MS;
     const startedMs = clock.monotonicMs();
     try {
-      return await this.post(url, COPY_PATH, request, timeoutMs);
+      return await this.post(url, PEER_ROUTES.openCopy, request, timeoutMs);
     } finally {
       if (clock.monotonicMs() - startedMs > timeoutMs / 2)
         this.openTimeoutsMs.set(url, Math.min(2 * timeoutMs, MAX_OPEN_TIMEOUT_MS));
@@ -132,7 +134,7 @@ export class Download {
 
   private async *chunks(url: string, index: number, sizeBytes: number): AsyncGenerator<Uint8Array> {
     for (let offset = 0; ;) {
-      const chunk = await this.post(url, CHUNK_PATH, { index, offset }, CHUNK_TIMEOUT_MS);
+      const chunk = await this.post(url, PEER_ROUTES.readCopy, { index, offset }, CHUNK_TIMEOUT_MS);
       if (chunk.length === 0 && offset === sizeBytes) return;
       offset += chunk.length;
       if (chunk.length === 0 || offset > sizeBytes)
@@ -143,14 +145,14 @@ export class Download {
 
   private async post(
     url: string,
-    path: string,
+    route: Route,
     fields: object,
     timeoutMs: number,
   ): Promise<Uint8Array> {
     const { calls, clusterId, localId } = this.deps;
     const body = utf8FromText(JSON.stringify({ ...fields, memberId: formatId(localId) }));
     const request = { clusterId, body, timeoutMs, maxBodyBytes: CHUNK_BYTES };
-    const response = await calls.dataCheck([url], path, request);
+    const response = await calls.call(route, [url], request);
     if (response.status === 200) return response.body;
     if (response.status === 404) throw new Error('the peer is etcd, or runs without --data-check');
     throw new Error(textFromUtf8(response.body)?.trim() ?? `status ${response.status}`);

@@ -1,19 +1,20 @@
 // The peer endpoints of the data check: hashes, and a verified copy of the database for a rebuild.
-import { formatId, messageOf, parseId, utf8FromText, type Timer } from '../../base/index.ts';
+import { formatId, messageOf, parseId, type Timer } from '../../base/index.ts';
 import { positionIn } from '../../apply/index.ts';
 import type { CheckedMember } from '../deps.ts';
-import { plain, type Endpoint, type EndpointResponse } from '../../peer/index.ts';
+import {
+  endpoint,
+  json,
+  plain,
+  withFailure,
+  type Endpoint,
+  type EndpointResponse,
+} from '../../peer/index.ts';
+import { PEER_ROUTES } from '../../wire/peer-routes.ts';
+import type { Route } from '../../wire/route.ts';
 import { STATUS_CHANGED, reaches } from './comparer.ts';
 import type { DataCheck } from './data-check.ts';
-import {
-  CHUNK_BYTES,
-  CHUNK_PATH,
-  COPY_PATH,
-  HASH_PATH,
-  fieldsIn,
-  hashRequestIn,
-  isInteger,
-} from './parts.ts';
+import { CHUNK_BYTES, fieldsIn, hashRequestIn, isInteger } from './parts.ts';
 
 /** An open copy keeps the database from reusing pages, so an abandoned one is closed. */
 const IDLE_TIMEOUT_MS = 60_000;
@@ -27,30 +28,22 @@ export function dataCheckEndpoints(
   member: CheckedMember,
   check: DataCheck,
   objection: Objection,
-): Record<string, Endpoint> {
+): Endpoint[] {
   const copies = new Copies(member, objection);
-  const post = (serve: (body: Uint8Array) => Promise<EndpointResponse>): Endpoint => ({
-    method: 'POST',
-    async handle(request) {
+  const inCluster = (route: Route, serve: (body: Uint8Array) => Promise<EndpointResponse>) =>
+    endpoint(route, async (request) => {
       if (request.header('x-etcd-cluster-id') !== formatId(member.membership.clusterId))
         return plain(412, 'cluster ID mismatch\n');
-      try {
-        return await serve(await request.body());
-      } catch (error) {
-        return plain(500, `${messageOf(error)}\n`);
-      }
-    },
-  });
-  return {
-    [HASH_PATH]: post((body) => hashPart(member, check, body)),
-    [COPY_PATH]: post((body) => copies.open(body)),
-    [CHUNK_PATH]: post((body) => copies.next(body)),
-  };
+      return serve(await request.body());
+    });
+  return withFailure(failure, [
+    inCluster(PEER_ROUTES.hashPart, (body) => hashPart(member, check, body)),
+    inCluster(PEER_ROUTES.openCopy, (body) => copies.open(body)),
+    inCluster(PEER_ROUTES.readCopy, (body) => copies.next(body)),
+  ]);
 }
 
-function json(value: object): EndpointResponse {
-  return { status: 200, type: 'application/json', body: utf8FromText(JSON.stringify(value)) };
-}
+const failure = (error: unknown): EndpointResponse => plain(500, `${messageOf(error)}\n`);
 
 async function hashPart(
   member: CheckedMember,
@@ -67,7 +60,7 @@ async function hashPart(
   const { hash, index } = found;
   const isComparable = part.name === 'keys' || index === request.index;
   if (isComparable && hash !== (request.hash ?? hash)) check.investigate(part);
-  return json({ memberId: formatId(member.localId), hash, index });
+  return json(JSON.stringify({ memberId: formatId(member.localId), hash, index }));
 }
 
 interface OpenCopy {
@@ -114,7 +107,7 @@ class Copies {
       to: memberId,
       bytes: sizeBytes,
     });
-    return json({ index, sizeBytes });
+    return json(JSON.stringify({ index, sizeBytes }));
   }
 
   /** Responds with the next chunk, which is empty at the end. */

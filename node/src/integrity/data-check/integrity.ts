@@ -25,7 +25,7 @@ export class Integrity {
   readonly scrubber: Scrubber;
   /** Undefined without --data-check, like the repair and the endpoints. */
   readonly check: DataCheck | undefined;
-  readonly endpoints: Record<string, Endpoint> = {};
+  readonly endpoints: readonly Endpoint[] = [];
   private readonly member: CheckedMember;
   private readonly repair: Repair | undefined;
   private isStopped = false;

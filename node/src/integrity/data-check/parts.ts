@@ -3,9 +3,6 @@
 // interrupted by them.
 import { textFromUtf8 } from '../../base/index.ts';
 
-export const HASH_PATH = '/binnacle/data-check/v1/hash';
-export const COPY_PATH = '/binnacle/data-check/v1/copy';
-export const CHUNK_PATH = '/binnacle/data-check/v1/chunk';
 export const CHUNK_BYTES = 4 * 1024 * 1024;
 
 /**

@@ -10,9 +10,6 @@ import {
 } from '../../raft/index.ts';
 import type { Entry } from '../../wire/gen/raft.ts';
 
-/** Returns the member's landmarks. etcd and older versions respond with 404. */
-export const HISTORY_PATH = '/binnacle/history';
-
 /** Each term needs three landmarks. The list must fit into a peer response of 64 KiB. */
 export const MAX_LANDMARKS = 1_200;
 

@@ -4,6 +4,7 @@
 import { membersFromJson, type ClusterMember } from '../../apply/index.ts';
 import { crc32c, utf8FromText } from '../../base/index.ts';
 import type { HistoryDeps } from '../deps.ts';
+import { PEER_ROUTES } from '../../wire/peer-routes.ts';
 import type { Landmark } from './landmarks.ts';
 
 /** The landmark for the data that the log starts from. Valid until a leader's entry is applied. */
@@ -26,7 +27,7 @@ export async function earlierRunConflict(
   peers: readonly ClusterMember[],
 ): Promise<string | undefined> {
   const urls = peers.flatMap(({ peerUrls }) => peerUrls);
-  const { body } = await Promise.any(urls.map((url) => calls.get(url, '/members')));
+  const { body } = await Promise.any(urls.map((url) => calls.get(url, PEER_ROUTES.members)));
   const own = membersFromJson(body).find(({ id }) => id === boot.localId);
   if (own === undefined || own.clientUrls.length === 0) return undefined;
   return 'this member was restored from a snapshot, but that one was not restored with it';

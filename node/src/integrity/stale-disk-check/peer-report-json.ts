@@ -4,9 +4,6 @@ import { formatId, parseId, type MemberId } from '../../base/index.ts';
 import { jsonFromMembers, membersFromJson, type ClusterMember } from '../../apply/index.ts';
 import type { EntryId, PeerReport } from '../../raft/index.ts';
 
-/** Followed by the requesting member's ID in hexadecimal. */
-export const PEER_REPORT_PATH = '/binnacle/testimony/';
-
 const UNKNOWN_TERM = 0;
 
 /** A peer's report, and the members it knows, which should also be queried. */

@@ -4,19 +4,14 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { TLSSocket } from 'node:tls';
 import { GrpcStatus } from '../../base/index.ts';
 import type { PeerRoute } from '../../peer/index.ts';
+import { PEER_ROUTES } from '../../wire/peer-routes.ts';
+import type { Route } from '../../wire/route.ts';
 import { Level, type Policy } from './policy.ts';
 import type { Records } from './records.ts';
 import { quoted } from './texts.ts';
 
-/** Verbs by path. A path that ends in a slash matches everything under it. */
-const VERBS: Readonly<Record<string, string>> = {
-  '/members/promote/': 'member-promote',
-  '/binnacle/members/add': 'member-add',
-  '/binnacle/members/remove': 'member-remove',
-  '/binnacle/defragment': 'defragment',
-  '/binnacle/restore/': 'restore',
-  '/binnacle/data-check/v1/copy': 'snapshot',
-};
+/** By path. */
+const VERBS = new Map(Object.values<Route>(PEER_ROUTES).map((one) => [one.path, one.auditVerb]));
 /** Requests with a short body that identifies the affected member. */
 const LOGGED_WITH_BODY = new Set(['member-add', 'member-remove']);
 const MAX_BODY_CHARACTERS = 4_096;
@@ -30,7 +25,7 @@ type Routes = Readonly<Record<string, PeerRoute>>;
 export function recordedRoutes(routes: Routes, records: Records, policy: () => Policy): Routes {
   return Object.fromEntries(
     Object.entries(routes).map(([path, route]) => {
-      const verb = VERBS[path];
+      const verb = VERBS.get(path);
       return [path, verb === undefined ? route : recorded(route, verb, records, policy)];
     }),
   );

@@ -3,7 +3,6 @@ import { z } from 'zod';
 import {
   PERSISTENT_VOLUME_CLAIMS,
   PODS,
-  POD_REPORT_PATH,
   SPARE_ORDINAL,
   STATEFUL_SETS,
   isRetiring,
@@ -16,6 +15,7 @@ import {
 import { claimName, podName } from '../names.ts';
 import type { Api } from '../objects.ts';
 import { getProbe, queryPod } from '../pods.ts';
+import { PROBE_ROUTES } from '../../wire/probe-routes.ts';
 import { isCreatedByJob, isOutdated, isUnused } from './claims.ts';
 
 /** The objects of one ordinal. */
@@ -51,7 +51,7 @@ const podReport = z.object({
 });
 
 export const queryPodOverHttp: QueryPod = async (address) =>
-  podReport.parse(JSON.parse(await getProbe(address, POD_REPORT_PATH)));
+  podReport.parse(JSON.parse(await getProbe(address, PROBE_ROUTES.member)));
 
 /**
  * Claims are read before pods are queried. A write that is conditional on a claim's version is

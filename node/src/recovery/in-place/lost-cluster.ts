@@ -8,18 +8,19 @@ import type { RestorePlan } from './plan.ts';
 import { messageOf } from '../../base/index.ts';
 import {
   PEER_PORT,
-  PROBE_PORT,
   RecordStore,
   STATEFUL_SETS,
   awaitsRestore,
   newestGeneration,
   placeholderRecord,
   podHost,
+  probeUrl,
   type ClusterRecord,
   type KitFile,
   type KubernetesApi,
 } from '../../kubernetes/index.ts';
-import { DISCOVERY_PATH } from '../../pod/index.ts';
+import { callUrl, textOf } from '../../peer/route-client.ts';
+import { PROBE_ROUTES } from '../../wire/probe-routes.ts';
 
 const PROBE_TIMEOUT_MS = 2_000;
 /** Cluster DNS can return a pod's stale address for up to 30 seconds. */
@@ -174,10 +175,10 @@ export class LostClusterRestore {
 
 async function stateAt(host: string): Promise<PodState['state']> {
   try {
-    const response = await fetch(`http://${host}:${PROBE_PORT}${DISCOVERY_PATH}`, {
-      signal: AbortSignal.timeout(PROBE_TIMEOUT_MS),
+    const response = await callUrl(PROBE_ROUTES.discovery, probeUrl(host), {
+      timeoutMs: PROBE_TIMEOUT_MS,
     });
-    const { state } = (await response.json()) as { state?: string }; // pod/probe-port.ts
+    const { state } = JSON.parse(textOf(response)) as { state?: string }; // pod/probe-port.ts
     return state === 'empty' || state === 'holding' ? state : 'decided';
   } catch {
     return 'unreachable';

@@ -7,22 +7,22 @@ import { parseId, present } from '../../base/index.ts';
 import { PeerPort, type Survey } from '../peer-port.ts';
 import type { ClusterAccess } from '../../connect/access.ts';
 import {
-  type ClusterRecord,
+  PEER_PORT,
+  PODS,
+  RecordStore,
+  STATEFUL_SETS,
   isAbandoned,
   isSameData,
   isSurvivor,
-  type KubernetesApi,
   newestGeneration,
-  PEER_PORT,
-  PODS,
-  PROBE_PORT,
-  RecordStore,
-  STATEFUL_SETS,
+  probeUrl,
   withRequest,
+  type ClusterRecord,
+  type KubernetesApi,
 } from '../../kubernetes/index.ts';
-import { readText, requestTo, responseTo } from '../../platform/http.ts';
-import { VOLUME_SURVEY_PATH } from '../../pod/index.ts';
 import type { DiskSurvey } from '../../server/index.ts';
+import { callUrl, successText } from '../../peer/route-client.ts';
+import { PROBE_ROUTES } from '../../wire/probe-routes.ts';
 import { planRecovery, type RecoveryPlan } from './plan.ts';
 
 const ALIVE_TIMEOUT_MS = 2_000;
@@ -136,20 +136,13 @@ type VolumeSurvey = Survey & { readonly hasLeft: boolean; readonly copiedFrom?: 
 
 /** Returns undefined unless the pod responds and is waiting with data. */
 async function surveyVolume(host: string): Promise<VolumeSurvey | undefined> {
-  const ask = async (path: string, timeoutMs: number) => {
-    const url = new URL(`http://${host}:${PROBE_PORT}${path}`);
-    const response = await responseTo(
-      requestTo(url, { signal: AbortSignal.timeout(timeoutMs) }).end(),
-    );
-    return { status: response.statusCode, body: await readText(response, Infinity) };
-  };
+  const url = probeUrl(host);
   try {
     // Check liveness first, so that a missing pod fails fast instead of using the long volume
     // timeout.
-    await ask('/probe/live', ALIVE_TIMEOUT_MS);
-    const response = await ask(VOLUME_SURVEY_PATH, VOLUME_TIMEOUT_MS);
-    if (response.status !== 200) return undefined;
-    return JSON.parse(response.body) as VolumeSurvey; // the format that the probe port serves
+    await callUrl(PROBE_ROUTES.live, url, { timeoutMs: ALIVE_TIMEOUT_MS });
+    const response = await callUrl(PROBE_ROUTES.survey, url, { timeoutMs: VOLUME_TIMEOUT_MS });
+    return JSON.parse(successText(response)) as VolumeSurvey; // the format that the probe port serves
   } catch {
     return undefined;
   }

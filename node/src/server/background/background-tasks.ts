@@ -12,7 +12,7 @@ import type { MemberObservers } from '../member/observers.ts';
 import { MemoryMonitor } from '../memory/monitor.ts';
 import { dataPaths } from '../../config/index.ts';
 import type { PeerCalls } from '../peer-api/peer-calls.ts';
-import type { Endpoint } from '../peer-api/peer-endpoints.ts';
+import type { Endpoint } from '../../peer/index.ts';
 
 /**
  * The observers that a member with background tasks must be built with.
@@ -29,7 +29,7 @@ export class BackgroundTasks {
   readonly archiving: Archiving;
   readonly integrity: Integrity | undefined;
   /** What the tasks serve on the peer port. */
-  readonly endpoints: Record<string, Endpoint> = {};
+  readonly endpoints: readonly Endpoint[] = [];
   private readonly member: Member;
   private readonly boot: Bootstrapped;
   private readonly corruption: CorruptionCheck;

@@ -31,10 +31,10 @@ const find = (host: string): Promise<string> => {
 const nobody: PeerGet = () => Promise.reject(new Error('connection refused'));
 const responding =
   (members: readonly ClusterMember[], url?: string): PeerGet =>
-  (asked) =>
+  (asked, route) =>
     url === undefined || asked === url
       ? Promise.resolve({ body: jsonFromMembers(members), clusterId: 77n })
-      : nobody(asked, '/members');
+      : nobody(asked, route);
 
 describe('bootstrapping a cluster', () => {
   const found = (get: PeerGet, flags?: Record<string, string>, cluster = CLUSTER) =>
@@ -114,8 +114,8 @@ describe('joining a cluster', () => {
     const behind = [member(9n, 23901), running[1]!, running[2]!];
     const four = `${CLUSTER},d=http://127.0.0.1:23904`;
     const fourth = member(14n, 23904);
-    const get: PeerGet = (asked, path) =>
-      responding([...(asked.endsWith('2') ? behind : running), fourth])(asked, path);
+    const get: PeerGet = (asked, route) =>
+      responding([...(asked.endsWith('2') ? behind : running), fourth])(asked, route);
     expect((await join(get, four)).localId).toBe(11n);
   });
 

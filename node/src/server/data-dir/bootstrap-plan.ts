@@ -19,11 +19,13 @@ import {
   type FindAddress,
   type ServerConfig,
 } from '../../config/index.ts';
+import { PEER_ROUTES } from '../../wire/peer-routes.ts';
+import type { Route } from '../../wire/route.ts';
 
 /** Sends a GET request to a peer port. @throws Error unless the status is 200 */
 export type PeerGet = (
   url: string,
-  path: string,
+  route: Route,
 ) => Promise<{ readonly body: string; readonly clusterId: ClusterId | undefined }>;
 
 export interface BootstrapPlan {
@@ -171,7 +173,7 @@ async function fetchMembers(
 ): Promise<RunningCluster | undefined> {
   for (const url of urls) {
     try {
-      const { body, clusterId } = await get(url, '/members');
+      const { body, clusterId } = await get(url, PEER_ROUTES.members);
       if (clusterId !== undefined) return { clusterId, members: membersFromJson(body) };
     } catch (error) {
       logger[level]('failed to get the member list from a peer', {

@@ -16,7 +16,8 @@ import { collectFlags } from '../../config/collect-flags.ts';
 import type { Member } from './member.ts';
 import type { MemberTransport } from './member-transport.ts';
 import { openMember } from '../open-member.ts';
-import { PeerCalls, type PeerRequester } from '../peer-api/peer-calls.ts';
+import { PeerCalls } from '../peer-api/peer-calls.ts';
+import type { PeerRequester } from '../../peer/index.ts';
 import { buildConfig } from '../../config/build-config.ts';
 
 const KEYS = 1000;

@@ -1,4 +1,4 @@
-// The non-raft endpoints of the peer port, independent of the transport.
+// The endpoints that every member serves for its peers. The router can reach them too.
 import {
   bytesFromLatin1,
   EtcdError,
@@ -7,7 +7,6 @@ import {
   parseId,
   StatusError,
   textFromUtf8,
-  utf8FromText,
 } from '../../base/index.ts';
 import { jsonFromMembers } from '../../apply/index.ts';
 import { stoppedPeerIn } from '../../wire/member-states.ts';
@@ -19,52 +18,44 @@ import {
   LeaseTimeToLiveResponse,
   ResponseHeader,
 } from '../../wire/gen/rpc.ts';
-import {
-  HISTORY_PATH,
-  jsonFromLandmarks,
-  PEER_REPORT_PATH,
-  jsonFromPeerReport,
-} from '../../integrity/index.ts';
+import { jsonFromLandmarks, jsonFromPeerReport } from '../../integrity/index.ts';
 import type { Member } from '../member/member.ts';
 import {
   RENEW_INDIVIDUALLY,
   LEASE_NOT_FOUND,
-  RENEWALS_PATH,
   bytesFromTtls,
   idsFromBytes,
 } from './renewal-body.ts';
 import { ETCD_VERSION } from '../../config/index.ts';
 import { localVersion, versionFields } from '../migration/member-version.ts';
-import { STOPPED_PATH } from '../states/stopped-peers.ts';
 import {
+  endpoint,
+  json,
   plain,
+  withFailure,
   type Endpoint,
   type EndpointRequest,
   type EndpointResponse,
 } from '../../peer/index.ts';
+import { PEER_ROUTES } from '../../wire/peer-routes.ts';
 
-export { plain, type Endpoint, type EndpointRequest, type EndpointResponse };
-
-/** Endpoints by path. A path that ends in a slash matches everything under it. */
-export function peerEndpoints(
-  member: Member,
-  serverVersion: string = ETCD_VERSION,
-): Record<string, Endpoint> {
-  return {
-    '/members': get(async () => json(jsonFromMembers(member.membership.list()))),
-    '/members/promote/': post((request) => promote(member, request.path)),
-    '/members/hashkv': get((request) => hashKv(member, request)),
-    '/leases': post((request) => renew(member, request)),
-    '/leases/internal': post((request) => timeToLive(member, request)),
-    [RENEWALS_PATH]: post((request) => renewAll(member, request)),
-    [PEER_REPORT_PATH]: get(async ({ path }) => peerReport(member, path)),
-    [STOPPED_PATH]: post((request) => peerStopped(member, request)),
-    [HISTORY_PATH]: get(async () => json(jsonFromLandmarks(member.history.landmarks()))),
-    '/downgrade/enabled': get(async () => {
+export function peerEndpoints(member: Member, serverVersion: string = ETCD_VERSION): Endpoint[] {
+  const routes = PEER_ROUTES;
+  return withFailure(failure, [
+    endpoint(routes.members, () => json(jsonFromMembers(member.membership.list()))),
+    endpoint(routes.promote, ({ path }) => promote(member, path)),
+    endpoint(routes.hashKv, (request) => hashKv(member, request)),
+    endpoint(routes.renewLease, (request) => renew(member, request)),
+    endpoint(routes.leaseTimeToLive, (request) => timeToLive(member, request)),
+    endpoint(routes.renewLeases, (request) => renewAll(member, request)),
+    endpoint(routes.peerReport, ({ path }) => peerReport(member, path)),
+    endpoint(routes.stopped, (request) => peerStopped(member, request)),
+    endpoint(routes.history, () => json(jsonFromLandmarks(member.history.landmarks()))),
+    endpoint(routes.downgradeEnabled, async () => {
       await member.linearizableRead();
       return plain(200, String(member.membership.downgrade.enabled));
     }),
-    '/version': get(async () =>
+    endpoint(routes.version, () =>
       json(
         JSON.stringify({
           ...versionFields(localVersion(member, serverVersion)),
@@ -73,25 +64,7 @@ export function peerEndpoints(
         }),
       ),
     ),
-  };
-}
-
-type Serve = (request: EndpointRequest) => Promise<EndpointResponse>;
-
-function get(serve: Serve): Endpoint {
-  return { method: 'GET', handle: (request) => orFailure(serve(request)) };
-}
-
-function post(serve: Serve): Endpoint {
-  return { method: 'POST', handle: (request) => orFailure(serve(request)) };
-}
-
-function orFailure(response: Promise<EndpointResponse>): Promise<EndpointResponse> {
-  return response.catch((error: unknown) => failure(error));
-}
-
-function json(text: string): EndpointResponse {
-  return { status: 200, type: 'application/json', body: utf8FromText(text) };
+  ]);
 }
 
 function failure(error: unknown): EndpointResponse {
@@ -118,14 +91,14 @@ const STATUS_OF: Readonly<Record<string, number>> = {
 };
 
 async function promote(member: Member, path: string): Promise<EndpointResponse> {
-  const text = path.slice('/members/promote/'.length);
+  const text = path.slice(PEER_ROUTES.promote.path.length);
   if (!/^\d{1,20}$/.test(text)) return plain(404, `member ${text} not found in cluster\n`);
   await member.promoteHere(BigInt(text));
   return json(jsonFromMembers(member.membership.list()));
 }
 
 function peerReport(member: Member, path: string): EndpointResponse {
-  const about = parseId(path.slice(PEER_REPORT_PATH.length));
+  const about = parseId(path.slice(PEER_ROUTES.peerReport.path.length));
   if (about === undefined) return plain(400, `${path} does not end in a valid member ID\n`);
   member.stoppedPeers.started(about);
   return json(

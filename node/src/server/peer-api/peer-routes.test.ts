@@ -18,14 +18,15 @@ import {
   LeaseTimeToLiveRequest,
 } from '../../wire/gen/rpc.ts';
 import type { Member } from '../member/member.ts';
-import { peerRoutes } from './peer-routes.ts';
+import { httpRoutes } from '../../peer/index.ts';
+import { PEER_ROUTES } from '../../wire/peer-routes.ts';
 import {
   RENEW_INDIVIDUALLY,
   LEASE_NOT_FOUND,
-  RENEWALS_PATH,
   bytesFromIds,
   ttlsFromBytes,
 } from './renewal-body.ts';
+import { peerEndpoints } from './peer-endpoints.ts';
 
 const CLUSTER_ID = 'c1';
 const LEASE = 7n;
@@ -43,7 +44,7 @@ let promoted: bigint[];
 /** The error for the next operation. */
 let failure: EtcdError | undefined;
 let leads: boolean;
-let routes: ReturnType<typeof peerRoutes>;
+let routes: ReturnType<typeof httpRoutes>;
 
 beforeAll(async () => {
   server = createServer((request, response) => {
@@ -88,7 +89,8 @@ beforeEach(async () => {
       promoted.push(id);
     },
   };
-  routes = peerRoutes(member as unknown as Member); // the routes use only these fields
+  const endpoints = peerEndpoints(member as unknown as Member); // they use only these fields
+  routes = httpRoutes(endpoints, membership.clusterId);
 });
 
 function ask(
@@ -233,7 +235,11 @@ describe('leases', () => {
   test('are renewed in batches, in which a missing or expired lease does not affect the others', async () => {
     fake.leaseTable.grant(9n, 1);
     fake.clock.advance(1_000);
-    const { status, body } = await ask('POST', RENEWALS_PATH, bytesFromIds([9n, LEASE, 8n, -1n]));
+    const { status, body } = await ask(
+      'POST',
+      PEER_ROUTES.renewLeases.path,
+      bytesFromIds([9n, LEASE, 8n, -1n]),
+    );
     expect(status).toBe(200);
     expect(ttlsFromBytes(body)).toEqual([RENEW_INDIVIDUALLY, 10, LEASE_NOT_FOUND, LEASE_NOT_FOUND]);
     fake.clock.advance(9_999);
@@ -242,7 +248,7 @@ describe('leases', () => {
 
   test.each([
     ['/leases', renewal(LEASE)],
-    [RENEWALS_PATH, bytesFromIds([LEASE])],
+    [PEER_ROUTES.renewLeases.path, bytesFromIds([LEASE])],
   ])(
     'do not expire while %s fails because the leader is applying a backlog',
     async (path, body) => {
@@ -259,10 +265,14 @@ describe('leases', () => {
   test('are not renewed by a member that may have lost leadership', async () => {
     leads = false;
     expect((await ask('POST', '/leases', renewal(LEASE))).status).toBe(400);
-    expect((await ask('POST', RENEWALS_PATH, bytesFromIds([LEASE]))).status).toBe(400);
+    expect((await ask('POST', PEER_ROUTES.renewLeases.path, bytesFromIds([LEASE]))).status).toBe(
+      400,
+    );
     failure = new EtcdError('TimeoutWaitAppliedIndex');
-    expect((await ask('POST', RENEWALS_PATH, bytesFromIds([LEASE]))).status).toBe(408);
-    expect((await ask('POST', RENEWALS_PATH, new Uint8Array(12))).status).toBe(400);
+    expect((await ask('POST', PEER_ROUTES.renewLeases.path, bytesFromIds([LEASE]))).status).toBe(
+      408,
+    );
+    expect((await ask('POST', PEER_ROUTES.renewLeases.path, new Uint8Array(12))).status).toBe(400);
   });
 
   test.each([true, false])('report their remaining TTL (keys: %s)', async (keys) => {

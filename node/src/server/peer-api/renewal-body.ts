@@ -7,7 +7,6 @@ import type { LeaseId } from '../../base/index.ts';
  * The POST body is a list of 8-byte little-endian lease IDs. The response has one little-endian
  * double for each: the TTL in seconds, or one of the two values below.
  */
-export const RENEWALS_PATH = '/binnacle/leases/renew';
 export const MAX_RENEWALS = 4096;
 export const LEASE_NOT_FOUND = 0;
 /** The renewal would block, so it must be sent on its own to /leases. */

@@ -2,63 +2,69 @@
 import { formatId, type MemberId } from '../../base/index.ts';
 import { EMPTY_BYTES } from '../../base/text.ts';
 import {
-  plain,
-  routeFor,
   Router,
+  bufferedRequest,
+  dispatch,
+  endpointFor,
+  plain,
   type DirectTransport,
   type Endpoint,
+  type PeerCall,
   type PeerMetrics,
+  type PeerRequester,
+  type PeerResponse,
 } from '../../peer/index.ts';
 import type { Member } from '../member/member.ts';
-import type { PeerCall, PeerCalls, PeerReply, PeerRequester } from './peer-calls.ts';
+import type { PeerCalls } from './peer-calls.ts';
 
 export interface RoutingDeps {
   readonly member: Member;
   readonly direct: DirectTransport;
   readonly calls: PeerCalls;
-  /** The endpoints that can be reached through the router. All others need a direct connection. */
-  readonly endpoints: Readonly<Record<string, Endpoint>>;
+  /** Only those of routed routes are served. All others need a direct connection. */
+  readonly endpoints: readonly Endpoint[];
   readonly metrics?: PeerMetrics;
 }
 
 export function newRouter(deps: RoutingDeps): Router {
-  const { member, calls, endpoints } = deps;
+  const { member, calls } = deps;
+  const endpoints = deps.endpoints.filter(({ route }) => route.isRouted === true);
   // The transport has checked that every packet comes from this cluster.
   const headers: Record<string, string> = {
     'x-etcd-cluster-id': formatId(member.membership.clusterId),
   };
   const router = new Router({
     ...deps,
-    serve: async ({ path, body }) =>
-      routeFor(endpoints, path)?.handle({
-        path,
-        header: (name) => headers[name],
-        body: async () => body,
-      }) ?? plain(404, '404 page not found\n'),
+    async serve({ path, body }) {
+      const found = endpointFor(endpoints, path);
+      if (found === undefined) return plain(404, '404 page not found\n');
+      // A packet has no method.
+      return dispatch(found, bufferedRequest(found.route.methods[0], path, headers, body));
+    },
   });
   member.progress.follow(router);
-  calls.requester = routedRequester(calls.requester, router, deps, headers);
+  calls.requester = routedRequester(calls.requester, router, member, headers);
   return router;
 }
 
 function routedRequester(
   http: PeerRequester,
   router: Router,
-  { member, endpoints }: RoutingDeps,
-  headers: PeerReply['headers'],
+  member: Member,
+  headers: PeerResponse['headers'],
 ): PeerRequester {
   const ownerOf = (url: string): MemberId | undefined =>
     member.membership.list().find(({ peerUrls }) => http.dialUrls(peerUrls).includes(url))?.id;
 
-  function request(call: PeerCall): Promise<PeerReply> {
-    const { path, body = EMPTY_BYTES, isOnce, to = ownerOf(call.url) } = call;
-    if (to === undefined || routeFor(endpoints, path) === undefined) return http.request(call);
+  function request(call: PeerCall): Promise<PeerResponse> {
+    const { route, path, body = EMPTY_BYTES, isOnce, to = ownerOf(call.url) } = call;
+    if (to === undefined || route.isRouted !== true) return http.request(call);
     const deadlineMs = member.world.clock.monotonicMs() + call.timeoutMs;
-    const routed = async (): Promise<PeerReply> => {
+    const routed = async (): Promise<PeerResponse> => {
       const response = await router.calls.call(to, { path, body }, { deadlineMs, isOnce });
       return { status: response.status, body: response.body, headers };
     };
-    if (call.isFrequent === true ? router.canCall(to) : router.mustCall(to)) return routed();
+    if (route.isFrequent === true ? router.canCall(to) : router.mustCall(to)) return routed();
     if (isOnce === true) return http.request(call);
     return new Promise((resolve, reject) => {
       // The link may turn out to be broken while the request waits.

@@ -33,6 +33,7 @@ import { requestPath } from './request-path.ts';
 import { withProfiles, type Tracing } from '../../diagnostics/index.ts';
 import { respondWithStates } from '../states/startup-port.ts';
 import type { TlsReport } from '../tls/tls-report.ts';
+import { PROBE_ROUTES } from '../../wire/probe-routes.ts';
 
 /**
  * Grace period for in-flight calls at shutdown. etcd's test harness allows 1.5 s for the whole
@@ -170,7 +171,7 @@ export class ClientPorts {
   /** Serves a request on a metrics URL. */
   async serveProbe(request: HttpRequest, responder: HttpResponder): Promise<void> {
     const { certificates, tlsReport } = this.deps;
-    if (certificates.live === undefined || request.url !== '/probe/tls') {
+    if (certificates.live === undefined || request.url !== PROBE_ROUTES.tls.path) {
       await this.serveHttp(request, responder);
       return;
     }

@@ -1,11 +1,18 @@
-// Peer port routes for in-place restores and for commands that survey the cluster. With TLS,
+// Peer port endpoints for in-place restores and for commands that survey the cluster. With TLS,
 // callers need a peer certificate.
-import type { IncomingMessage, ServerResponse } from 'node:http';
 import { formatId, isDiskFull, messageOf, NO_MEMBER } from '../../base/index.ts';
-import type { PeerRoute } from '../../peer/index.ts';
 import type { Bootstrapped } from '../member/member-deps.ts';
 import { ConfigError } from '../../config/index.ts';
 import type { Member } from '../member/member.ts';
+import {
+  endpoint,
+  jsonLine,
+  withFailure,
+  type Endpoint,
+  type EndpointRequest,
+  type EndpointResponse,
+} from '../../peer/index.ts';
+import { PEER_ROUTES } from '../../wire/peer-routes.ts';
 import { SnapshotError } from './place-snapshot.ts';
 import { readGeneration } from './siblings.ts';
 import { WriteHold } from './write-hold.ts';
@@ -14,7 +21,6 @@ import { commitStaged, dropStaged, stageRestore, stagedRestore } from './staging
 /** The header that identifies the restore. */
 const HOLDER = 'x-binnacle-holder';
 const WRITES_RESUMED = 'this member has resumed writes since the safety backup started';
-const PREFIX = '/binnacle/restore/';
 /** An upload that sends nothing for this long is aborted. */
 const STALL_TIMEOUT_MS = 60_000;
 /** Clients give up after this long. The restore must renew its hold within this time. */
@@ -24,7 +30,7 @@ const DRAIN_TIMEOUT_MS = 5_000;
 /** Gives the commit response time to be sent before the process is replaced. */
 const RESTART_DELAY_MS = 20;
 
-export interface RestoreRouteDeps {
+export interface RestoreDeps {
   readonly member: Member;
   readonly boot: Bootstrapped;
   /** Restarts the member on the staged data. Undefined if the process cannot restart itself. */
@@ -40,7 +46,7 @@ class HttpError extends Error {
   }
 }
 
-export function restoreRoutes(deps: RestoreRouteDeps): Record<string, PeerRoute> {
+export function restoreEndpoints(deps: RestoreDeps): Endpoint[] {
   const staging = { busy: false };
   const { member } = deps;
   const hold = new WriteHold({
@@ -49,26 +55,21 @@ export function restoreRoutes(deps: RestoreRouteDeps): Record<string, PeerRoute>
     writes: member.proposer,
     dropStaged: () => dropStaged(member.config.dataDir),
   });
-  const route =
-    (serve: (request: IncomingMessage, response: ServerResponse) => Promise<unknown>): PeerRoute =>
-    (request, response) => {
-      serve(request, response)
-        .then((value) => respond(response, 200, value))
-        .catch((error: unknown) => {
-          deps.member.logger.warn('rejected a restore request', { error: String(error) });
-          respond(response, statusOf(error), { error: errorMessage(error) });
-          // The unread body would otherwise be parsed as the next request.
-          if (!request.complete) response.once('finish', () => request.destroy());
-        });
-    };
-  return {
-    '/binnacle/survey': route(() => survey(deps)),
-    [PREFIX]: route((request) => serveRestore({ ...deps, hold }, request, staging)),
+  const failure = (error: unknown): EndpointResponse => {
+    member.logger.warn('rejected a restore request', { error: String(error) });
+    // The rest of an upload can be gigabytes.
+    return { ...jsonLine(statusOf(error), { error: errorMessage(error) }), abandonsRequest: true };
   };
+  return withFailure(failure, [
+    endpoint(PEER_ROUTES.survey, async () => jsonLine(200, await survey(deps))),
+    endpoint(PEER_ROUTES.restore, async (request) =>
+      jsonLine(200, await serveRestore({ ...deps, hold }, request, staging)),
+    ),
+  ]);
 }
 
 /** Reports this member's identity and progress from local state, without contacting peers. */
-async function survey({ member, boot }: RestoreRouteDeps): Promise<unknown> {
+async function survey({ member, boot }: RestoreDeps): Promise<unknown> {
   const { commitIndex, appliedIndex } = member.raft();
   const { membership, store, config } = member;
   const staged = await stagedRestore(config.dataDir);
@@ -96,24 +97,24 @@ async function survey({ member, boot }: RestoreRouteDeps): Promise<unknown> {
   };
 }
 
-interface Serving extends RestoreRouteDeps {
+interface Serving extends RestoreDeps {
   readonly hold: WriteHold;
 }
 
 async function serveRestore(
   deps: Serving,
-  request: IncomingMessage,
+  request: EndpointRequest,
   staging: { busy: boolean },
 ): Promise<unknown> {
   const match = /^(?<generation>\d{1,15})(?<step>\/commit|\/hold)?$/.exec(
-    (request.url ?? '').slice(PREFIX.length),
+    `${request.path}${request.search}`.slice(PEER_ROUTES.restore.path.length),
   );
   if (match?.groups === undefined)
     throw new HttpError(404, 'expected a path of the form /binnacle/restore/GENERATION');
   const generation = Number(match.groups['generation']);
   const step = match.groups['step'];
   const { member } = deps;
-  const sender = request.headers['x-etcd-cluster-id'];
+  const sender = request.header('x-etcd-cluster-id');
   if (sender !== formatId(member.membership.clusterId)) {
     throw new HttpError(412, 'cluster ID mismatch: this restore is meant for another cluster');
   }
@@ -137,12 +138,12 @@ async function serveRestore(
 }
 
 async function stage(
-  { member }: RestoreRouteDeps,
-  request: IncomingMessage,
+  { member }: RestoreDeps,
+  request: EndpointRequest,
   generation: number,
 ): Promise<unknown> {
   const { config, world, logger } = member;
-  const header = (name: string): string => String(request.headers[name] ?? '');
+  const header = (name: string): string => request.header(name) ?? '';
   if (config.walDir !== '') {
     throw new HttpError(
       409,
@@ -172,12 +173,10 @@ async function stage(
 }
 
 /** POST suspends writes, PUT renews the hold, and DELETE resumes writes. */
-async function holdWrites(
-  { member, hold }: Serving,
-  { method, headers }: IncomingMessage,
-): Promise<unknown> {
-  const holder = String(headers[HOLDER] ?? '');
-  const forMs = Number(headers['x-binnacle-hold-ms'] ?? 0);
+async function holdWrites({ member, hold }: Serving, request: EndpointRequest): Promise<unknown> {
+  const { method } = request;
+  const holder = request.header(HOLDER) ?? '';
+  const forMs = Number(request.header('x-binnacle-hold-ms') ?? 0);
   if (holder === '') throw new HttpError(400, `${HOLDER} is missing`);
   if (method === 'DELETE') {
     await hold.end(holder);
@@ -199,11 +198,11 @@ async function holdWrites(
 async function commit(
   { member, restart, hold }: Serving,
   generation: number,
-  { headers }: IncomingMessage,
+  request: EndpointRequest,
 ): Promise<unknown> {
   const { logger, world, config } = member;
-  const clusterId = String(headers['x-binnacle-restored-id'] ?? '');
-  const holder = headers[HOLDER];
+  const clusterId = request.header('x-binnacle-restored-id') ?? '';
+  const holder = request.header(HOLDER);
   if (restart === undefined) throw new HttpError(501, 'this process cannot restart itself');
   const commitHere = () => commitStaged(config.dataDir, generation, clusterId);
   if (typeof holder === 'string' && !hold.isHeldBy(holder))
@@ -226,23 +225,19 @@ async function commit(
 }
 
 async function* bodyOf(
-  request: IncomingMessage,
+  request: EndpointRequest,
   { world }: Member,
 ): AsyncGenerator<Uint8Array, void, undefined> {
-  let timer = world.clock.after(STALL_TIMEOUT_MS, () => request.destroy());
+  let timer = world.clock.after(STALL_TIMEOUT_MS, () => request.abort());
   try {
-    // With no encoding set, node:http yields bytes. Keep the connection open so that a rejected
-    // sender can read the error.
-    const pieces: AsyncIterable<Uint8Array> = request.iterator({ destroyOnReturn: false });
-    for await (const piece of pieces) {
+    for await (const piece of request.chunks()) {
       timer.cancel();
       yield piece;
-      timer = world.clock.after(STALL_TIMEOUT_MS, () => request.destroy());
+      timer = world.clock.after(STALL_TIMEOUT_MS, () => request.abort());
     }
   } finally {
     timer.cancel();
   }
-  if (!request.complete) throw new HttpError(400, 'the snapshot upload was incomplete');
 }
 
 function statusOf(error: unknown): number {
@@ -256,11 +251,4 @@ function errorMessage(error: unknown): string {
     return 'the disk is full: an in-place restore needs space for both the restored and the current data. Expand the volume or free some space';
   }
   return messageOf(error);
-}
-
-function respond(response: ServerResponse, status: number, value: unknown): void {
-  if (response.headersSent || response.destroyed) return;
-  const body = Buffer.from(`${JSON.stringify(value)}\n`);
-  response.writeHead(status, { 'Content-Type': 'application/json', 'Content-Length': body.length });
-  response.end(body);
 }

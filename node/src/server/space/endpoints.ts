@@ -1,26 +1,20 @@
 // Peer-port endpoints for database size and defragmentation.
-import { sizeText, utf8FromText } from '../../base/index.ts';
+import { sizeText } from '../../base/index.ts';
 import type { Member } from '../member/member.ts';
-import type { Endpoint, EndpointResponse } from '../peer-api/peer-endpoints.ts';
-import { SPACE_PATH, DEFRAGMENT_PATH, type SpaceResponse } from './messages.ts';
+import { endpoint, json, type Endpoint } from '../../peer/index.ts';
+import { PEER_ROUTES } from '../../wire/peer-routes.ts';
+import type { SpaceResponse } from './messages.ts';
 
 type SpaceMember = Pick<Member, 'stored' | 'defragment' | 'state' | 'logger'>;
 
-export function spaceEndpoints(member: SpaceMember): Record<string, Endpoint> {
-  return {
-    [SPACE_PATH]: { method: 'GET', handle: async () => json(spaceOf(member)) },
-    [DEFRAGMENT_PATH]: {
-      method: 'POST',
-      async handle() {
-        beginDefragmentation(member);
-        return json({});
-      },
-    },
-  };
-}
-
-function json(value: object): EndpointResponse {
-  return { status: 200, type: 'application/json', body: utf8FromText(JSON.stringify(value)) };
+export function spaceEndpoints(member: SpaceMember): Endpoint[] {
+  return [
+    endpoint(PEER_ROUTES.space, () => json(JSON.stringify(spaceOf(member)))),
+    endpoint(PEER_ROUTES.defragment, () => {
+      beginDefragmentation(member);
+      return json('{}');
+    }),
+  ];
 }
 
 const isBusy = ({ state }: SpaceMember): boolean => state.backend.isDefragmenting;

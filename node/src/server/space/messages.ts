@@ -1,9 +1,5 @@
 // The paths and the response that members use to coordinate defragmentation.
 
-export const SPACE_PATH = '/binnacle/space';
-
-export const DEFRAGMENT_PATH = '/binnacle/defragment';
-
 export interface SpaceResponse {
   readonly sizeBytes: number;
   readonly inUseBytes: number;

@@ -9,7 +9,7 @@ import { parseInitialCluster, type ServerConfig } from '../../config/config.ts';
 import { dataPaths } from '../../config/paths.ts';
 import { surveyMembership, DivergedError } from '../../integrity/index.ts';
 import type { PeerCalls } from '../peer-api/peer-calls.ts';
-import { STOPPED_PATH } from './stopped-peers.ts';
+import { PEER_ROUTES } from '../../wire/peer-routes.ts';
 
 const TIMEOUT_MS = 1_000;
 
@@ -50,5 +50,5 @@ async function send(deps: ExitDeps, error: unknown): Promise<void> {
       : { code: 'start-failed', detail: messageOf(error) }),
   };
   const request = { clusterId, body: utf8FromText(JSON.stringify(stopped)), timeoutMs: TIMEOUT_MS };
-  await Promise.allSettled(peers.map((urls) => calls.dataCheck(urls, STOPPED_PATH, request)));
+  await Promise.allSettled(peers.map((urls) => calls.call(PEER_ROUTES.stopped, urls, request)));
 }

@@ -2,9 +2,6 @@
 import { parseId, type MemberId } from '../../base/index.ts';
 import type { StoppedPeer } from '../../wire/member-states.ts';
 
-/** Takes a StoppedPeer as JSON. */
-export const STOPPED_PATH = '/binnacle/stopped';
-
 export interface KnownPeers {
   readonly membership: { get(id: MemberId): unknown };
   activeSinceMs(id: MemberId): number;
