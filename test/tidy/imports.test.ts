@@ -119,6 +119,8 @@ const DIRECTORIES: Record<string, readonly string[]> = {
     ...['cluster-config', 'kubectl', 'local', 'node/reference'],
   ],
   'test/bench': [
+    'api',
+    'rpc',
     'test/chaos',
 
     'platform',
@@ -235,6 +237,7 @@ const ENTRIES = new Map([
   ['infra/generate.ts', 'npm run generate'],
   ['test/bench/run.ts', 'npm run bench'],
   ['test/bench/audit.ts', 'docs/tasks/audit-logging.md'],
+  ['test/bench/rpc/run.ts', 'docs/design/dependencies.md'],
   ['test/bench/micro/run.ts', 'npm run bench:micro'],
   ['test/bench/steps/run.ts', 'npm run bench:steps'],
   ['test/bench/usage/run.ts', 'npm run bench:usage'],

@@ -62,6 +62,8 @@ test('a member is identified by its address, or by its common name on Kubernetes
 test('both certificates must come from the peer CA', async () => {
   const untrusting = { ...trusted, caFile: foreign.caFile };
   await expect(survey('127.0.0.1', untrusting, 'shop-peer')).rejects.toThrow('certificate');
-  await expect(survey('127.0.0.1', { ...foreign, caFile: trusted.caFile })).rejects.toThrow('alert');
+  await expect(survey('127.0.0.1', { ...foreign, caFile: trusted.caFile })).rejects.toThrow(
+    'alert',
+  );
   await expect(survey('127.0.0.1', undefined)).rejects.toThrow('set --peer-cert');
 });
