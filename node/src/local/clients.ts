@@ -4,7 +4,6 @@ import { randomBytes } from 'node:crypto';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { isEtcdError, messageOf } from '../base/index.ts';
-import type { ClientOptions } from '../client/index.ts';
 import {
   readClientState,
   writeClientState,
@@ -23,7 +22,7 @@ import { clientWarnings } from '../cluster-config/client-checks.ts';
 import { kitClientsOf } from '../cluster-config/clients.ts';
 import { removeOthers, writeClientFiles } from './client-files.ts';
 import { PRIVATE_MODE, readIfThere, writeAtomically } from './files.ts';
-import { accessTo, type ClientConnection } from './member-flags.ts';
+import { accessTo, clientOptionsOf } from './member-flags.ts';
 import type { Notices } from './notices.ts';
 import type { Paths } from './paths.ts';
 import type { ClusterState } from './state.ts';
@@ -113,7 +112,7 @@ export class LocalClients {
     this.password = access.login?.password;
     const { login = { user: ROOT, password: generated } } = access;
     const result = await this.keeper.sync({
-      connection: connectionOf(access),
+      connection: clientOptionsOf(access),
       state,
       clients,
       seed,
@@ -163,18 +162,6 @@ function ensureFile(path: string, initial: string): string {
   const found = readIfThere(path);
   if (found === undefined) writeAtomically(path, initial, PRIVATE_MODE);
   return found ?? initial;
-}
-
-function connectionOf({
-  endpoints,
-  caFile,
-  certFile,
-  keyFile,
-  login,
-}: ClientConnection): ClientOptions {
-  if (caFile === undefined || certFile === undefined || keyFile === undefined)
-    return { endpoints, ...login };
-  return { endpoints, tls: { caFile, certFile, keyFile } };
 }
 
 function explain(error: unknown): string {

@@ -12,6 +12,7 @@ import {
 import { CLIENT } from './pki.ts';
 import type { Paths } from './paths.ts';
 import type { ClusterState, MemberState } from './state.ts';
+import type { ClientOptions } from '../client/index.ts';
 
 export function clientUrl(state: ClusterState, member: MemberState): string {
   return url(state, member.clientPort);
@@ -46,6 +47,18 @@ export function accessTo(paths: Paths, state: ClusterState): ClientConnection {
     keyFile: isSecure ? paths.keyFile(CLIENT) : undefined,
     ...(login && { login }),
   };
+}
+
+export function clientOptionsOf({
+  endpoints,
+  caFile,
+  certFile,
+  keyFile,
+  login,
+}: ClientConnection): ClientOptions {
+  if (caFile === undefined || certFile === undefined || keyFile === undefined)
+    return { endpoints, ...login };
+  return { endpoints, tls: { caFile, certFile, keyFile } };
 }
 
 export function memberFlags(

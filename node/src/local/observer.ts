@@ -1,11 +1,12 @@
 // Polls the members for their status.
+import { Client } from '../client/index.ts';
+import { readMetrics } from '../client/member-pages.ts';
 import { roleOf, type RaftRole } from '../status/member-notes.ts';
 import type { StatusResponse } from '../wire/gen/rpc.ts';
-import { MemberConnection } from './cluster-calls.ts';
-import { accessTo, clientUrl, peerUrl } from './member-flags.ts';
-import { pollMember } from '../status/poll.ts';
+import { accessTo, clientOptionsOf, clientUrl, peerUrl } from './member-flags.ts';
+import { pollMember, type PolledMember } from '../status/poll.ts';
 import type { Paths } from './paths.ts';
-import type { ClusterState } from './state.ts';
+import type { ClusterState, MemberState } from './state.ts';
 
 /**
  * `stopped`: no process. `starting`: running but not responding yet. `stopping`: shutting down. `no
@@ -37,24 +38,33 @@ interface Reading {
   readonly requests: number;
 }
 
-/** Keeps one connection per member. */
+const CALL_TIMEOUT_MS = 5000;
+const RECONNECT_DELAY_MS = 1000;
+
+/** Keeps one client per member, so that a login never depends on another member. */
 export class Observer {
   private readonly paths: Paths;
-  private readonly connections = new Map<string, MemberConnection>();
+  private readonly clients = new Map<string, Client>();
   private readonly readings = new Map<string, Reading>();
 
   constructor(paths: Paths) {
     this.paths = paths;
   }
 
-  connection(state: ClusterState, name: string): MemberConnection {
-    const known = this.connections.get(name);
+  /** A client whose only endpoint is that member. */
+  client(state: ClusterState, name: string): Client {
+    const known = this.clients.get(name);
     if (known !== undefined) return known;
     const member = state.members.find((each) => each.name === name);
     if (member === undefined) throw new Error(`there is no member ${name}`);
-    const made = new MemberConnection(clientUrl(state, member), accessTo(this.paths, state));
-    this.connections.set(name, made);
-    return made;
+    const client = new Client({
+      ...clientOptionsOf(accessTo(this.paths, state)),
+      endpoints: [clientUrl(state, member)],
+      timeoutMs: CALL_TIMEOUT_MS,
+      maxReconnectDelayMs: RECONNECT_DELAY_MS,
+    });
+    this.clients.set(name, client);
+    return client;
   }
 
   /** Queries all members in parallel. `withRates` also reads their request counters. */
@@ -67,7 +77,7 @@ export class Observer {
       state.members.map(async (member): Promise<MemberView> => {
         const { pid, isStopping = false } = processOf(member.name);
         const { status, metrics } =
-          pid === undefined || isStopping ? {} : await this.query(state, member.name, withRates);
+          pid === undefined || isStopping ? {} : await this.query(state, member, withRates);
         const rate = withRates ? this.rateOf(member.name, metrics) : undefined;
         return {
           name: member.name,
@@ -84,19 +94,26 @@ export class Observer {
     );
   }
 
-  /** Drops the connection to a removed member, or all connections after a certificate change. */
+  /** Closes the client of a removed member, or all clients after the credentials have changed. */
   forget(name?: string): void {
-    for (const [each, connection] of this.connections) {
+    for (const [each, client] of this.clients) {
       if (name !== undefined && each !== name) continue;
-      connection.close();
-      this.connections.delete(each);
+      client.close();
+      this.clients.delete(each);
       this.readings.delete(each);
     }
   }
 
-  private async query(state: ClusterState, name: string, withMetrics: boolean) {
+  private async query(state: ClusterState, member: MemberState, withMetrics: boolean) {
     try {
-      return await pollMember(name, this.connection(state, name), withMetrics);
+      const url = clientUrl(state, member);
+      const { maintenance } = this.client(state, member.name);
+      const { tls } = clientOptionsOf(accessTo(this.paths, state));
+      const polled: PolledMember = {
+        status: (timeoutMs) => maintenance.status(url, { timeoutMs }),
+        metrics: (timeoutMs) => readMetrics(url, tls, timeoutMs),
+      };
+      return await pollMember(member.name, polled, withMetrics);
     } catch {
       return {}; // its certificates cannot be read
     }

@@ -1,6 +1,6 @@
 // Chooses the next step toward the member count in cluster.yaml. Each step depends only on the
 // cluster's membership and the saved state, so scaling resumes after a crash.
-import type { Member } from '../wire/gen/rpc.ts';
+import type { Member } from '../client/index.ts';
 import { ordinalOf, type MemberState } from './state.ts';
 
 export type Step =

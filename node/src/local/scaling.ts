@@ -33,7 +33,7 @@ export async function scaleOnce(host: ScalingHost): Promise<boolean> {
   const { state, observer } = host;
   const leader = await findLeader(host);
   if (leader === undefined) throw new Error('the cluster has no leader');
-  const cluster = await observer.connection(state, leader.name).members();
+  const { members: cluster } = await observer.client(state, leader.name).cluster.list();
   const step = nextStep({
     desired: host.desired,
     members: state.members,
@@ -47,7 +47,7 @@ export async function scaleOnce(host: ScalingHost): Promise<boolean> {
 
 async function execute(host: ScalingHost, step: Step, leader: string): Promise<void> {
   const { state, paths, notices, observer } = host;
-  const connection = observer.connection(state, leader);
+  const { cluster } = observer.client(state, leader);
   switch (step.kind) {
     case 'none':
       return;
@@ -61,12 +61,12 @@ async function execute(host: ScalingHost, step: Step, leader: string): Promise<v
       return;
     }
     case 'add':
-      await connection.addLearner(peerUrl(state, step.member));
+      await cluster.addLearner([peerUrl(state, step.member)]);
       await host.startMember(step.member);
       return;
     case 'promote':
       if (!host.isRunning(step.member.name)) await host.startMember(step.member);
-      await connection.promote(step.id);
+      await cluster.promote(step.id);
       setPhase(host, step.member, 'member');
       notices.done(`${step.member.name} has caught up and is now a voter: ${countText(state)}`);
       return;
@@ -93,15 +93,15 @@ async function remove(
   leader: string,
 ): Promise<void> {
   const { state, observer, notices } = host;
-  const connection = observer.connection(state, leader);
+  const { cluster, maintenance } = observer.client(state, leader);
   if (step.successor !== undefined) {
     notices.info(`${step.member.name} is transferring leadership first`);
-    await connection.moveLeader(step.successor);
+    await maintenance.moveLeader(step.successor);
     return; // the next step finds the new leader
   }
   host.expectEnd(step.member.name, true);
   try {
-    await connection.remove(step.id);
+    await cluster.remove(step.id);
   } catch (error) {
     host.expectEnd(step.member.name, false);
     throw error;
