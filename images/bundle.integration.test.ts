@@ -81,14 +81,25 @@ test('a member and its threads load only the code that they run', () => {
   }
 });
 
+const withImports = (name: string, found = new Set<string>()): Set<string> => {
+  if (found.has(name)) return found;
+  found.add(name);
+  for (const [, file = ''] of texts.get(name)!.matchAll(/^(?:import|.*\bfrom) "\.\/([^"]+)";$/gm))
+    withImports(file, found);
+  return found;
+};
+
+test('a member loads neither zod nor the parsers of schedules and archives', () => {
+  const MEMBER =
+    /^\/\/ node\/src\/(cli\/server-command|server\/start-member|pod\/pod-member)\.ts$/m;
+  const entries = [...texts.keys()].filter((name) => MEMBER.test(texts.get(name)!));
+  expect(entries).not.toEqual([]);
+  const loaded = [PROGRAM, ...entries].flatMap((name) => [...withImports(name)]);
+  const PACKAGE = /^\/\/ node_modules\/(zod|croner|yauzl)\//m;
+  expect(loaded.flatMap((name) => PACKAGE.exec(texts.get(name)!)?.[1] ?? [])).toEqual([]);
+});
+
 test('the SDK of a cloud is loaded only when its destination is opened', () => {
-  const withImports = (name: string, found = new Set<string>()): Set<string> => {
-    if (found.has(name)) return found;
-    found.add(name);
-    for (const [, file = ''] of texts.get(name)!.matchAll(/^(?:import|.*\bfrom) "\.\/([^"]+)";$/gm))
-      withImports(file, found);
-    return found;
-  };
   const SDK = /^\/\/ node_modules\/(@aws-sdk|@azure|@google-cloud|google-auth-library)\//m;
   const ENTRY = /^\/\/ node\/src\/backup\/destinations\/(s3|azure|gcs)\.ts$/m;
   const OWN = /^\/\/ node\/src\//m;

@@ -3,6 +3,7 @@ import type { KitFile } from '../../node/src/kubernetes/index.ts';
 import { Problem } from '../../node/src/command-line/problem.ts';
 import type { JsonObject, KubernetesObject } from '../objects/index.ts';
 import type { Kubectl } from '../../node/src/kubectl/kubectl.ts';
+import { KitFileError, parseKitFile } from '../../node/src/kubernetes/kit-reader.ts';
 
 /** Kinds that can be pruned. Claims are never pruned, because they hold data. */
 const REMOVABLE = [
@@ -26,19 +27,21 @@ export function keyOfObject({ kind, metadata: { name, namespace } }: KubernetesO
   return `${kind} ${name.includes(':') ? `${namespace}/` : ''}${name}`;
 }
 
-/** The deployed kit.json, or undefined if it is missing or invalid. */
+/** The deployed kit.json, why it is invalid, or undefined if its ConfigMap does not exist. */
 export async function deployedKitFile(
   kubectl: Kubectl,
   cluster: string,
-): Promise<KitFile | undefined> {
+): Promise<KitFile | KitFileError | undefined> {
   const found = await kubectl.get<{ data?: Record<string, string> }>(
     'configmap',
     `${cluster}-config`,
   );
+  if (found === undefined) return undefined;
   try {
-    return JSON.parse(found?.data?.['kit.json'] ?? '') as KitFile; // written by the kit
-  } catch {
-    return undefined;
+    return parseKitFile(found.data?.['kit.json'] ?? '', `ConfigMap ${cluster}-config, kit.json`);
+  } catch (error) {
+    if (error instanceof KitFileError) return error;
+    throw error;
   }
 }
 
@@ -67,7 +70,8 @@ export async function owned(kubectl: Kubectl, cluster: string): Promise<Kubernet
   const labels = `app.kubernetes.io/name=binnacle,app.kubernetes.io/instance=${cluster},app.kubernetes.io/managed-by=Pulumi`;
   const found = await kubectl.list<KubernetesObject>(REMOVABLE.join(','), labels);
   for (const kind of OPERATORS) found.push(...(await kubectl.list<KubernetesObject>(kind, labels)));
-  const clients = (await deployedKitFile(kubectl, cluster))?.clients ?? [];
+  const deployed = await deployedKitFile(kubectl, cluster);
+  const clients = deployed instanceof KitFileError ? [] : (deployed?.clients ?? []);
   for (const namespace of new Set(clients.map((client) => client.namespace))) {
     if (namespace === '' || namespace === kubectl.namespace) continue;
     const there = kubectl.within(namespace);

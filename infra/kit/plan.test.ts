@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import { clusterSchema, type ClusterConfigInput } from '../../node/src/cluster-config/index.ts';
 import { kitFileOf } from '../objects/kit-json.ts';
 import { summarizeChange } from './plan.ts';
+import { KitFileError } from '../../node/src/kubernetes/kit-reader.ts';
 
 const told = (input: ClusterConfigInput) =>
   kitFileOf({ config: clusterSchema.parse(input), namespace: 'default', managedBy: 'Pulumi' });
@@ -30,4 +31,11 @@ test.each<[ClusterConfigInput, ClusterConfigInput, RegExp]>([
   [{ backup: { enabled: true } }, {}, /backups: disabled; existing backups are kept/],
 ])('%j → %j', (from, to, meaning) => {
   expect(summarizeChange(told(from), told(to)).join('\n')).toMatch(meaning);
+});
+
+test('a damaged configuration is not described as a new cluster', () => {
+  const summary = summarizeChange(new KitFileError('kit.json', 'is not valid JSON'), told({}));
+  expect(summary).toEqual([
+    expect.stringMatching(/changes are unknown.*kit.json: is not valid JSON/),
+  ]);
 });

@@ -2,17 +2,22 @@
 // diff.
 import type { KitClient, KitFile } from '../../node/src/kubernetes/index.ts';
 import { canonicalJson } from '../objects/kit-json.ts';
+import { KitFileError } from '../../node/src/kubernetes/kit-reader.ts';
 
 /**
- * @param before the deployed configuration, or undefined if the cluster is not deployed
+ * @param before the deployed configuration, why it is invalid, or undefined if the cluster is not deployed
  * @param keptVolumes member claims retained from an earlier deployment
  */
 export function summarizeChange(
-  before: KitFile | undefined,
+  before: KitFile | KitFileError | undefined,
   after: KitFile,
   keptVolumes: readonly string[] = [],
 ): string[] {
   if (before === undefined) return [startOf(after, keptVolumes)];
+  if (before instanceof KitFileError)
+    return [
+      `the changes are unknown, because the deployed configuration is invalid (${before.message}); it will be replaced`,
+    ];
   const changes = [...memberChanges(before.members, after.members), ...tlsChanges(before, after)];
   if (before.storage.size !== after.storage.size)
     changes.push(

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { parseKitFile } from '../../node/src/kubernetes/index.ts';
+import { parseKitFile } from '../../node/src/kubernetes/kit-reader.ts';
 import {
   clusterSchema,
   type ClusterConfigInput,

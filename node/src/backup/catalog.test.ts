@@ -122,12 +122,22 @@ test('pruning deletes expired backups and old orphaned data', async () => {
 });
 
 test.each([
-  ['format', { format: 2 }],
-  ['numeric fields', { newestRevision: 'x' }],
-  ['string fields', { savedAt: 5 }],
-  ['checksums', { snapshot: { bytes: 1, sha256: '../x' } }],
+  ['format is 2, but must be 1', { format: 2 }],
+  ['newestRevision is "x", but must be a number', { newestRevision: 'x' }],
+  ['savedAt is 5, but must be a string', { savedAt: 5 }],
+  ['verified is missing', { verified: undefined }],
+  [
+    'snapshot.sha256 is "../x", but must be a SHA-256 checksum',
+    { snapshot: { bytes: 1, sha256: '../x' } },
+  ],
   ['another object', { data: { ...OLD.data, object: '../../etc/passwd' } }],
-])('a manifest with bad %s is rejected', (what, change) => {
+])('a manifest is rejected: %s', (what, change) => {
   const text = JSON.stringify({ ...OLD, ...change });
   expect(() => parseManifest(text, manifestObject(OLD.name))).toThrow(what);
+});
+
+test("a newer release's fields are written back unchanged", () => {
+  const newer = { tier: 'cold', ...OLD, data: { ...OLD.data, parts: 2 } };
+  const text = manifestText(newer);
+  expect(manifestText(parseManifest(text, manifestObject(OLD.name)))).toBe(text);
 });

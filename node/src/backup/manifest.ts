@@ -1,6 +1,9 @@
 // A backup consists of two objects: the data, and a small manifest that is written last. Data
 // without a manifest is ignored.
 import { randomBytes } from 'node:crypto';
+import { z } from 'zod';
+import { messageOf } from '../base/index.ts';
+import { parseJsonRecord } from '../platform/json-record.ts';
 import type { BaseLink } from './archive/base-link.ts';
 import { BackupError } from './errors.ts';
 import type { Owner } from './owner.ts';
@@ -120,40 +123,37 @@ export function manifestText(manifest: Manifest): string {
   return `${JSON.stringify(manifest, undefined, 2)}\n`;
 }
 
-/** @throws BackupError Damaged */
+const stored = { bytes: z.int(), sha256: z.string().regex(/^[0-9a-f]{64}$/, 'a SHA-256 checksum') };
+const mark = { revision: z.int(), compactRevision: z.int(), hash: z.int(), keys: z.int() };
+
+/** The fields that select, protect and restore a backup. The others are only shown or copied. */
+const essentials = z.object({
+  format: z.literal(FORMAT),
+  name: z.string(),
+  savedAt: z.string(),
+  cluster: z.object({ name: z.string(), id: z.string() }),
+  content: z.object(mark),
+  newestRevision: z.int(),
+  data: z.object({ object: z.string(), ...stored }),
+  snapshot: z.object(stored),
+  encryption: z.object({ keyId: z.string() }).nullable(),
+  verified: z.object({ at: z.string() }).nullable(),
+  failed: z.object({ reason: z.string() }).nullable(),
+});
+
+/** Keeps unknown fields, because verification writes the manifest again. @throws BackupError Damaged */
 export function parseManifest(text: string, object: string): Manifest {
   const damaged = (what: string): BackupError =>
-    new BackupError('Damaged', `manifest ${object} ${what}; the backup cannot be used`);
-  let value: unknown;
+    new BackupError('Damaged', `manifest ${object}: ${what}; the backup cannot be used`);
   try {
-    value = JSON.parse(text);
-  } catch {
-    throw damaged('is not valid JSON');
+    parseJsonRecord(essentials, text);
+  } catch (error) {
+    throw damaged(messageOf(error));
   }
-  const manifest = value as Manifest; // the fields in use are checked below
-  if (manifest?.format !== FORMAT) {
-    throw damaged(`has format ${JSON.stringify(manifest?.format)}, not ${FORMAT}`);
-  }
-  const { name, content, data, snapshot } = manifest;
-  const numbers = [
-    content?.revision,
-    content?.compactRevision,
-    content?.hash,
-    content?.keys,
-    data?.bytes,
-    snapshot?.bytes,
-    manifest.newestRevision,
-  ];
-  if (!numbers.every(Number.isSafeInteger)) throw damaged('is missing numeric fields');
-  const { cluster, savedAt } = manifest;
-  const texts = [name, savedAt, cluster?.id, cluster?.name, data?.object];
-  if (!texts.every((one) => typeof one === 'string')) throw damaged('is missing string fields');
-  if (![data.sha256, snapshot.sha256].every((one) => /^[0-9a-f]{64}$/.test(one))) {
-    throw damaged('is missing checksums');
-  }
+  const manifest = JSON.parse(text) as Manifest; // just checked
+  const { name, data } = manifest;
   // The data is stored next to its manifest. An edited name must not point to another object.
-  if (backupOf(data.object)?.name !== name || manifestObject(name) !== object) {
+  if (backupOf(data.object)?.name !== name || manifestObject(name) !== object)
     throw damaged('belongs to another object');
-  }
   return manifest;
 }

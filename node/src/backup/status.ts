@@ -14,7 +14,8 @@ import {
   type KitFile,
 } from '../kubernetes/index.ts';
 import { writeAtomically } from '../platform/atomic-file.ts';
-import type { BackupStatus } from '../wire/backup-status.ts';
+import { jsonRecordIn } from '../platform/json-record.ts';
+import { storedBackupStatus, type BackupStatus } from '../wire/backup-status.ts';
 import { loadCatalog } from './catalog.ts';
 import type { Destination } from './destinations/destination.ts';
 import type { Manifest } from './manifest.ts';
@@ -160,12 +161,6 @@ function textOf(status: BackupStatus): string {
   return `${JSON.stringify(status, undefined, 2)}\n`;
 }
 
-/** Earlier versions also write this status. Anything other than an object is treated as missing. */
-function parse(text: string | undefined): Partial<BackupStatus> | undefined {
-  try {
-    const value: unknown = JSON.parse(text ?? '');
-    return typeof value === 'object' && value !== null ? value : undefined;
-  } catch {
-    return undefined;
-  }
-}
+/** An invalid status is treated as missing, and the next run replaces it from the destination's contents. */
+const parse = (text: string | undefined): Partial<BackupStatus> | undefined =>
+  jsonRecordIn(storedBackupStatus, text);

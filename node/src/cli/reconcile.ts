@@ -1,5 +1,6 @@
 // `binnacle reconcile`: the Kubernetes job that manages certificates, the TLS policy and volumes.
-import { KubernetesApi, readKitFile } from '../kubernetes/index.ts';
+import { KubernetesApi } from '../kubernetes/index.ts';
+import { readKitFile } from '../kubernetes/kit-reader.ts';
 import { reconcile, reconcileClients } from '../reconcile/index.ts';
 import { rejectFlags } from '../command-line/arguments.ts';
 import { exactly, type Program } from '../command-line/commands.ts';

@@ -1,19 +1,37 @@
 // Collects the status of a cluster on Kubernetes from its objects and members.
 import { X509Certificate } from 'node:crypto';
+import { z } from 'zod';
 import { CLIENT_STATE_FILE, parseClientState } from '../kubernetes/client-state.ts';
 import { memberSlices, zonesOf } from '../kubernetes/failure-domains.ts';
 import type { EndpointSlice } from '../kubernetes/types.ts';
+import { jsonRecordIn } from '../platform/json-record.ts';
 import { clientStatuses } from '../status/clients.ts';
-import type { Finding } from '../status/finding.ts';
-import type { MemberNote } from '../status/member-notes.ts';
+import { storedBackupStatus } from '../wire/backup-status.ts';
 import { gatherArchiveState } from './archive-state.ts';
-import type { KitNames, MemberRow, StatusModel } from './status-model.ts';
+import { DAMAGED, type KitNames, type MemberRow, type StatusModel } from './status-model.ts';
 import type { Kubectl } from './kubectl.ts';
 import { reachablePod } from './member-pod.ts';
 import { jobState, type Job, type PrintedPod, type PrintedSet } from './objects.ts';
 
 /** An item of `binnacle doctor -w json`. */
-type Reported = Finding & Partial<MemberNote>;
+const reported = z.object({
+  severity: z.string(),
+  what: z.string(),
+  member: z
+    .object({
+      name: z.string(),
+      role: z.enum(['leader', 'follower', 'learner', 'no leader']).optional().catch(undefined),
+      revision: z.number().optional(),
+      dbSize: z.number().optional(),
+    })
+    .optional(),
+});
+type Reported = z.infer<typeof reported>;
+
+const storedPolicy = z.object({ accept: z.string(), advertise: z.string() });
+
+const recordOf = <T>(schema: z.ZodType<T>, text: string | undefined) =>
+  text === undefined ? undefined : (jsonRecordIn(schema, text) ?? DAMAGED);
 
 /** Returns undefined if the cluster does not exist. */
 export async function gatherStatus(
@@ -48,14 +66,14 @@ export async function gatherStatus(
       .map((pod) => ({ ...memberRow(pod, responses), zone: zones.get(pod.metadata.name) ?? '' }))
       .sort((a, b) => (a.name < b.name ? -1 : 1)),
     alarms: findings.flatMap(({ severity, what }) => (severity === 'critical' ? what : [])),
-    policy: policy === undefined ? undefined : (JSON.parse(policy) as StatusModel['policy']), // written by the reconcile job
+    policy: recordOf(storedPolicy, policy),
     certificateNotAfter: notAfter(certificate),
     reconcile: reconcileState(jobs),
     archive,
     ...(clients !== undefined && {
       clients: clientStatuses(parseClientState(clients), Date.now()),
     }),
-    backup: backup === undefined ? undefined : (JSON.parse(backup) as StatusModel['backup']), // written by the backup job
+    backup: recordOf(storedBackupStatus, backup),
   };
 }
 
@@ -64,16 +82,12 @@ async function askMembers(kubectl: Kubectl, pod: string | undefined): Promise<Re
   if (pod === undefined) return [];
   const command = ['binnacle', 'doctor', '--skip-hash', '-w', 'json'];
   const { stdout } = await kubectl.try(['exec', pod, '-c', 'binnacle', '--', ...command]);
-  try {
-    return JSON.parse(stdout) as Reported[];
-  } catch {
-    return [];
-  }
+  return jsonRecordIn(z.array(reported), stdout) ?? [];
 }
 
 function memberRow(
   pod: PrintedPod,
-  responses: readonly MemberNote['member'][],
+  responses: readonly NonNullable<Reported['member']>[],
 ): Omit<MemberRow, 'zone'> {
   const { name, deletionTimestamp } = pod.metadata;
   const response = responses.find((member) => member.name === name);

@@ -30,6 +30,9 @@ export interface MemberRow {
   readonly restarts: number;
 }
 
+/** A record that exists, but is invalid. */
+export const DAMAGED = 'damaged';
+
 export interface StatusModel {
   readonly name: string;
   readonly image: string;
@@ -37,10 +40,11 @@ export interface StatusModel {
   readonly members: readonly MemberRow[];
   readonly alarms: readonly string[];
   readonly clients?: readonly ClientStatus[];
-  readonly policy: { readonly accept: string; readonly advertise: string } | undefined;
+  readonly policy:
+    { readonly accept: string; readonly advertise: string } | typeof DAMAGED | undefined;
   readonly certificateNotAfter: Date | undefined;
   readonly reconcile: (JobState & { readonly job: string }) | undefined;
-  readonly backup: BackupStatus | undefined;
+  readonly backup: Partial<BackupStatus> | typeof DAMAGED | undefined;
   /** Only with backup.continuous. */
   readonly archive?: ArchiveState | undefined;
 }

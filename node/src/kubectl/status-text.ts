@@ -3,7 +3,7 @@ import { sizeText } from '../base/humanize.ts';
 import { placementRisks } from '../kubernetes/index.ts';
 import { paint, type Paint } from '../command-line/paint.ts';
 import { ageText } from '../base/index.ts';
-import type { MemberRow, StatusModel } from './status-model.ts';
+import { DAMAGED, type MemberRow, type StatusModel } from './status-model.ts';
 
 /** A footer line and its style. */
 type Line = readonly [text: string, style?: Paint | undefined];
@@ -98,6 +98,7 @@ function upkeepLines(
 
 function tlsLine(policy: StatusModel['policy'], notAfter: Date | undefined, now: Date): Line {
   if (policy === undefined) return ['TLS         waiting for the reconcile job', 'yellow'];
+  if (policy === DAMAGED) return ['TLS         unknown: policy.json is damaged', 'red'];
   if (policy.accept === 'plain') return ['TLS         none'];
   const days =
     notAfter === undefined ? undefined : Math.floor((notAfter.getTime() - now.getTime()) / DAY_MS);
@@ -112,8 +113,10 @@ function tlsLine(policy: StatusModel['policy'], notAfter: Date | undefined, now:
 
 function backupLines(backup: StatusModel['backup'], now: Date): Line[] {
   if (backup === undefined) return [['backup      no result recorded yet']];
-  const { lastVerified, lastVerifiedAt, lastError, verifiedBackups, destination } = backup;
-  const { lastWarning = '' } = backup; // older versions omit it
+  if (backup === DAMAGED)
+    return [['backup      unknown: status.json is damaged; the next backup replaces it', 'red']];
+  const { lastVerified = null, lastVerifiedAt = null, verifiedBackups = 0 } = backup;
+  const { lastError = '', lastWarning = '', destination = 'the destination' } = backup;
   const lines: Line[] = [];
   if (lastVerified === null || lastVerifiedAt === null)
     lines.push(['backup      none verified yet', 'yellow']);

@@ -1,5 +1,4 @@
 // The declared clients in kit.json, and the names that the deployment tools and the job agree on.
-import type { Fields } from './kit-fields.ts';
 
 export const ACCESSES = ['read', 'write', 'readwrite'] as const;
 
@@ -72,44 +71,3 @@ export const issuedSecretName = (cluster: string, client: string): string =>
 /** The Certificate and Secret that the job adds when a client's user is not named after its generation. */
 export const reissuedSecretName = (cluster: string, client: string): string =>
   `${cluster}-client-${client}-reissued`;
-
-export function parseClient(client: Fields): KitClient {
-  const limits = client.object('limits');
-  const secret = client.object('secret');
-  const keys = secret.object('keys');
-  return {
-    name: client.text('name'),
-    namespace: client.text('namespace', true),
-    commonName: client.text('commonName', true),
-    credentialGeneration: client.count('credentialGeneration', 1),
-    permissions: client.objects('permissions').map(parsePermission),
-    limits: Object.fromEntries(
-      [...RATE_LIMITS, ...PREFIX_LIMITS]
-        .filter((name) => limits.has(name))
-        .map((name) => [name, limits.count(name, 1)]),
-    ),
-    compacts: client.flag('compacts'),
-    secret: {
-      name: secret.text('name'),
-      mountPath: secret.text('mountPath'),
-      keys: {
-        ca: keys.text('ca'),
-        certificate: keys.text('certificate'),
-        key: keys.text('key'),
-        endpoints: keys.text('endpoints'),
-        username: keys.text('username'),
-        password: keys.text('password'),
-      },
-    },
-  };
-}
-
-function parsePermission(permission: Fields): KitPermission {
-  const access = permission.oneOf('access', ACCESSES);
-  if (permission.has('prefix')) return { access, prefix: permission.text('prefix') };
-  return {
-    access,
-    key: permission.text('key'),
-    ...(permission.has('rangeEnd') && { rangeEnd: permission.text('rangeEnd') }),
-  };
-}

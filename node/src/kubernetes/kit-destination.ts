@@ -1,5 +1,4 @@
 // A backup destination in kit.json.
-import type { Fields } from './kit-fields.ts';
 
 export type KitDestination =
   | KitVolume
@@ -43,27 +42,4 @@ export interface GcsBucket {
   readonly prefix: string;
   /** '' for storage.googleapis.com. */
   readonly endpoint: string;
-}
-
-export function parseDestination(fields: Fields): KitDestination {
-  const kind = fields.oneOf('kind', ['volume', 's3', 'azure', 'gcs']);
-  if (kind === 'volume') return { kind, path: fields.text('path') };
-  if (kind === 's3') return parseS3(fields);
-  const common = { prefix: fields.text('prefix', true), endpoint: fields.text('endpoint', true) };
-  return kind === 'gcs'
-    ? { kind, bucket: fields.text('bucket'), ...common }
-    : { kind, account: fields.text('account'), container: fields.text('container'), ...common };
-}
-
-function parseS3(s3: Fields): KitS3 {
-  return {
-    kind: 's3',
-    bucket: s3.text('bucket'),
-    prefix: s3.text('prefix', true),
-    endpoint: s3.text('endpoint', true),
-    region: s3.text('region', true),
-    forcePathStyle: s3.flag('forcePathStyle'),
-    serverSideEncryption: s3.oneOf('serverSideEncryption', SERVER_SIDE_ENCRYPTIONS),
-    kmsKeyId: s3.text('kmsKeyId', true),
-  };
 }

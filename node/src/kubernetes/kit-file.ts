@@ -1,12 +1,8 @@
 // kit.json: the jobs' configuration, written by the chart or the Pulumi program and mounted from
-// the <name>-config ConfigMap.
-import { readTextFile } from '../platform/user-files.ts';
-import { parseClient, type KitClient } from './kit-clients.ts';
-import { parseDestination, type KitDestination } from './kit-destination.ts';
-import { Fields, KitFileError } from './kit-fields.ts';
-import { parseStorage, type KitStorage } from './kit-storage.ts';
-
-export { KitFileError };
+// the <name>-config ConfigMap. kit-reader.ts validates it.
+import type { KitClient } from './kit-clients.ts';
+import type { KitDestination } from './kit-destination.ts';
+import type { KitStorage } from './kit-storage.ts';
 
 export interface KitFile {
   /** The StatefulSet name, which prefixes all other names. */
@@ -101,119 +97,4 @@ export interface KitClaim {
   readonly size: string;
   /** '' is the default StorageClass. */
   readonly storageClass: string;
-}
-
-/**
- * The pod's namespace takes precedence, because in a copied namespace the file still names the
- * original.
- * @throws KitFileError
- */
-export async function readKitFile(path: string, podNamespace?: string): Promise<KitFile> {
-  let text: string;
-  try {
-    text = await readTextFile(path, 'configuration');
-  } catch (error) {
-    throw new KitFileError(
-      path,
-      `cannot be read: ${String(error)}. Is ConfigMap <name>-config mounted?`,
-    );
-  }
-  const kit = parseKitFile(text, path);
-  return podNamespace ? { ...kit, namespace: podNamespace } : kit;
-}
-
-/** `path` is used in error messages. @throws KitFileError */
-export function parseKitFile(text: string, path: string): KitFile {
-  let json: unknown;
-  try {
-    json = JSON.parse(text);
-  } catch (error) {
-    throw new KitFileError(path, `is not JSON: ${String(error)}`);
-  }
-  const kit = new Fields(json, path, '');
-  const backup = kit.optional('backup');
-  const bootstrap = kit.optional('bootstrap');
-  return {
-    name: kit.text('name'),
-    namespace: kit.text('namespace'),
-    clusterDomain: kit.text('clusterDomain'),
-    members: kit.count('members', 1),
-    tls: parseTls(kit.object('tls')),
-    storage: parseStorage(kit.object('storage')),
-    backup: backup === undefined ? null : parseBackup(backup),
-    ...(bootstrap !== undefined && { bootstrap: parseBootstrap(bootstrap) }),
-    ...(kit.has('clients') && { clients: kit.objects('clients').map(parseClient) }),
-  };
-}
-
-function parseSecrets(secrets: Fields): KitSecrets {
-  return {
-    serverSecret: secrets.text('serverSecret'),
-    peerSecret: secrets.text('peerSecret'),
-    clientSecret: secrets.text('clientSecret'),
-  };
-}
-
-function parseTls(tls: Fields): KitTls {
-  const certManager = tls.optional('certManager');
-  const provided = tls.optional('provided');
-  const bundle = tls.optional('trustBundle');
-  return {
-    mode: tls.oneOf('mode', ['plain', 'server', 'mutual']),
-    issuer: tls.oneOf('issuer', ['self', 'cert-manager', 'provided']),
-    caGeneration: tls.count('caGeneration', 1),
-    caLifetimeDays: tls.count('caLifetimeDays', 1),
-    certificateLifetimeDays: tls.count('certificateLifetimeDays', 1),
-    extraSans: tls.texts('extraSans'),
-    ...parseSecrets(tls),
-    ...(certManager !== undefined && {
-      certManager: {
-        issuerName: certManager.text('issuerName', true),
-        issuerKind: certManager.text('issuerKind'),
-      },
-    }),
-    ...(provided !== undefined && { provided: parseSecrets(provided) }),
-    ...(bundle !== undefined && {
-      trustBundle: {
-        kind: bundle.oneOf('kind', ['ConfigMap', 'Secret']),
-        name: bundle.text('name'),
-        key: bundle.text('key'),
-      },
-    }),
-    ...(tls.has('certificateGeneration') && {
-      certificateGeneration: tls.count('certificateGeneration', 1),
-    }),
-    ...(tls.has('clientGraceSeconds') && {
-      clientGraceSeconds: tls.count('clientGraceSeconds', 0),
-    }),
-  };
-}
-
-function parseBackup(backup: Fields): KitBackup {
-  const retention = backup.object('retention');
-  const claim = backup.optional('claim');
-  return {
-    destination: parseDestination(backup.object('destination')),
-    retention: { count: retention.count('count', 0), days: retention.count('days', 0) },
-    encryptionKeyFile: backup.text('encryptionKeyFile', true),
-    verify: backup.flag('verify'),
-    ...(backup.has('waitForRestore') && { waitForRestore: backup.flag('waitForRestore') }),
-    ...(backup.has('pruneWhenFull') && { pruneWhenFull: backup.flag('pruneWhenFull') }),
-    ...(claim !== undefined && {
-      claim: { size: claim.text('size'), storageClass: claim.text('storageClass', true) },
-    }),
-  };
-}
-
-function parseBootstrap(from: Fields): KitBootstrap {
-  return {
-    destination: parseDestination(from.object('destination')),
-    encryptionKeyFile: from.text('encryptionKeyFile', true),
-    cluster: from.text('cluster', true),
-    name: from.text('name', true),
-    time: from.text('time', true),
-    revision: from.count('revision', 0),
-    timeline: from.text('timeline', true),
-    allowUnverified: from.flag('allowUnverified'),
-  };
 }

@@ -1,5 +1,4 @@
 // The `storage` section of kit.json: what the claims of members should be.
-import type { Fields } from './kit-fields.ts';
 
 /** Fields that have their default value are absent. */
 export interface KitStorage {
@@ -10,14 +9,4 @@ export interface KitStorage {
   readonly class?: string;
   readonly labels?: Readonly<Record<string, string>>;
   readonly annotations?: Readonly<Record<string, string>>;
-}
-
-export function parseStorage(storage: Fields): KitStorage {
-  return {
-    size: storage.text('size'),
-    ...(storage.has('generation') && { generation: storage.count('generation', 1) }),
-    ...(storage.has('class') && { class: storage.text('class') }),
-    ...(storage.has('labels') && { labels: storage.textMap('labels') }),
-    ...(storage.has('annotations') && { annotations: storage.textMap('annotations') }),
-  };
 }

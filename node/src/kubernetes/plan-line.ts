@@ -1,4 +1,6 @@
 // How a restore in a Job passes its plan to the command that started it: as one line of JSON in the pod's log.
+import { z } from 'zod';
+import { jsonRecordIn } from '../platform/json-record.ts';
 
 /** Set to `json` in the Job. Unlike a flag, an older image ignores it. */
 export const PLAN_FORMAT_VARIABLE = 'BINNACLE_PLAN_FORMAT';
@@ -12,5 +14,11 @@ export interface PlanLine {
 
 export const planLine = (plan: PlanLine): string => `${JSON.stringify({ plan })}\n`;
 
+const texts = z.array(z.string());
+const stored: z.ZodType<{ plan: PlanLine }> = z.object({
+  plan: z.object({ text: z.string(), warnings: texts, selection: texts }),
+});
+
+/** Undefined for any other line, and for a damaged plan. */
 export const planIn = (line: string): PlanLine | undefined =>
-  line.startsWith('{"plan":') ? (JSON.parse(line) as { plan: PlanLine }).plan : undefined;
+  line.startsWith('{"plan":') ? jsonRecordIn(stored, line)?.plan : undefined;

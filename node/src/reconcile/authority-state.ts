@@ -1,5 +1,7 @@
 // The <name>-ca Secret of the built-in CA. It says nothing about trust, which trust.ts records.
+import { z } from 'zod';
 import { certificatesOf, type Pair } from '../pki/index.ts';
+import { jsonRecordIn } from '../platform/json-record.ts';
 
 export const CA_ORGANIZATION = 'O=Binnacle';
 
@@ -44,27 +46,17 @@ export function writeAuthority(state: AuthorityState): SecretData {
   };
 }
 
-interface Counts {
-  readonly number: number;
-  readonly generation: number;
-  readonly nextGeneration: number;
-}
+/** Each count that is unreadable gets its default. */
+const count = z.int().positive().optional().catch(undefined);
+const storedCounts = z.object({ number: count, generation: count, nextGeneration: count });
 
-function parseCounts(text: string): Counts {
-  const count = (value: unknown, fallback: number): number =>
-    typeof value === 'number' && Number.isSafeInteger(value) && value > 0 ? value : fallback;
-  let json: Partial<Record<keyof Counts, unknown>> = {};
-  try {
-    json = { ...(JSON.parse(text) as object) }; // each field is checked
-  } catch {
-    // All counts default to 1.
-  }
-  const generation = count(json.generation, 1);
-  return {
-    number: count(json.number, 1),
-    generation,
-    nextGeneration: count(json.nextGeneration, generation),
-  };
+function parseCounts(text: string) {
+  const {
+    number = 1,
+    generation = 1,
+    nextGeneration = generation,
+  } = jsonRecordIn(storedCounts, text) ?? {};
+  return { number, generation, nextGeneration };
 }
 
 function isCertificate(pem: string): boolean {

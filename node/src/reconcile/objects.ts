@@ -5,7 +5,6 @@ import {
   STATEFUL_SETS,
   awaitsRestore,
   isKubernetesError,
-  parseKitFile,
   parseRecord,
   type ConfigMap,
   type KitFile,
@@ -14,6 +13,7 @@ import {
   type Secret,
   type StatefulSet,
 } from '../kubernetes/index.ts';
+import { parseKitFile } from '../kubernetes/kit-reader.ts';
 import { mergeRetirements } from '../config/tls-policy.ts';
 import { parseAuthority } from './authority-state.ts';
 import type { StoredLeaf } from './certificates.ts';

@@ -1,8 +1,10 @@
 // trust.json: the CAs that sign the cluster's certificates, and how far each is in its rotation. It is
 // stored with the TLS policy, so that no issuer and no old copy of a Secret can change it.
 import { createHash, type X509Certificate } from 'node:crypto';
+import { z } from 'zod';
 import { mergeRetirements, type Retirements } from '../config/tls-policy.ts';
 import { bundleOf, fingerprintOf } from '../pki/index.ts';
+import { jsonRecordIn } from '../platform/json-record.ts';
 import { hasCa, idOf, newestCopies, readableCertificates, type Leaves } from './certificates.ts';
 import { anchorsOf } from './checks.ts';
 import { ROLES, byRole, type Role } from './names.ts';
@@ -63,23 +65,25 @@ export const isUsedKey = ({ signers, retiredCas }: Trust, ca: X509Certificate): 
 export const isRetired = (trust: Trust, ca: X509Certificate): boolean =>
   isListed(trust, ca) || signerOf(trust, ca)?.stage === 'removed';
 
+const storedSigner = z.object({
+  ca: z.string(),
+  role: z.enum(ROLES),
+  stage: z.enum(STAGES),
+  issuer: z.string(),
+  generation: z.int(),
+});
+type StoredSigner = z.infer<typeof storedSigner>;
+const storedTrust = z.object({ serial: z.int(), signers: z.array(storedSigner) });
+
 /** Returns undefined if the text is invalid. */
 export function parseTrust(text: string | undefined): Stored | undefined {
-  try {
-    const json = JSON.parse(text ?? '') as { serial: number; signers: StoredSigner[] }; // checked below
-    const signers = json.signers.flatMap(({ ca: pem, role, stage, issuer, generation }) =>
-      readableCertificates(pem).map((ca) => ({ ca, role, stage, issuer, generation })),
-    );
-    const isValid = ({ role, stage, generation }: Signer) =>
-      ROLES.includes(role) && STAGES.includes(stage) && Number.isSafeInteger(generation);
-    if (!Number.isSafeInteger(json.serial) || !signers.every(isValid)) return undefined;
-    return { serial: json.serial, signers };
-  } catch {
-    return undefined;
-  }
+  const stored = jsonRecordIn(storedTrust, text);
+  if (stored === undefined) return undefined;
+  const signers = stored.signers.flatMap((signer) =>
+    readableCertificates(signer.ca).map((ca) => ({ ...signer, ca })),
+  );
+  return { serial: stored.serial, signers };
 }
-
-type StoredSigner = Omit<Signer, 'ca'> & { readonly ca: string };
 
 export function writeTrust({ serial, signers }: Stored): string {
   const stored = signers.map(({ role, stage, issuer, generation, ca }): StoredSigner => {

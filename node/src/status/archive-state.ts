@@ -1,5 +1,6 @@
 // The state of continuous archiving as `binnacle archive --status` reports it, for the status of local and Kubernetes clusters.
-import type { ArchiveStatus } from '../client/index.ts';
+import { z } from 'zod';
+import { jsonRecordIn } from '../platform/json-record.ts';
 
 export const ARCHIVE_STATUS_ARGS = ['archive', '--status', '--write-out=json'];
 
@@ -14,16 +15,22 @@ export interface ArchiveState {
   readonly summary: string;
 }
 
+const archiveReport = z.object({
+  enabled: z.boolean(),
+  summary: z.string().default(''),
+  archivedMs: z.number().default(0),
+  lagMs: z.number().default(0),
+  isExpired: z.boolean().default(false),
+  error: z.string().default(''),
+});
+
 /** For a cluster that is configured to archive. @param output of the command; empty when it failed */
 export function archiveStateOf(output: string): ArchiveState {
   const unhealthy = { isHealthy: false, lagMs: undefined };
-  let report: Partial<ArchiveStatus> & { enabled: boolean; summary: string };
-  try {
-    report = JSON.parse(output) as typeof report;
-  } catch {
+  const report = jsonRecordIn(archiveReport, output);
+  if (report === undefined)
     return { ...unhealthy, isStarted: undefined, summary: 'unknown: no member reported it' };
-  }
-  const { enabled, summary, archivedMs = 0, lagMs = 0, isExpired, error = '' } = report;
+  const { enabled, summary, archivedMs, lagMs, isExpired, error } = report;
   if (!enabled)
     return { ...unhealthy, isStarted: false, summary: 'not started: nothing is being archived' };
   const isHealthy = archivedMs > 0 && lagMs < LAG_WARNING_MS && !isExpired && error === '';

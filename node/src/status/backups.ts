@@ -4,7 +4,8 @@ import { REPLACED, isRestored } from '../client/archive-summary.ts';
 import type { KubeadmMember } from '../kubeadm/member.ts';
 import { isOnNodeDisk, mountProblem } from '../kubeadm/mount.ts';
 import { nodeBackup } from '../kubeadm/backup-settings.ts';
-import type { BackupStatus } from '../wire/backup-status.ts';
+import { RecordError, parseJsonRecord } from '../platform/json-record.ts';
+import { storedBackupStatus } from '../wire/backup-status.ts';
 import { readTextFileSync } from '../platform/user-files.ts';
 import { stateFinding, type Finding } from './finding.ts';
 import type { BackupObservation, NodeObservation, Observation } from './observation.ts';
@@ -16,8 +17,7 @@ const BACKUP_DUE_DAYS = 2;
 export function observeBackup(file: string): BackupObservation | undefined {
   if (file === '') return undefined;
   try {
-    const status = JSON.parse(readTextFileSync(file, 'configuration')) as Partial<BackupStatus>;
-    if (typeof status !== 'object') return undefined;
+    const status = parseJsonRecord(storedBackupStatus, readTextFileSync(file, 'configuration'));
     return {
       file,
       lastVerifiedMs: Date.parse(String(status.lastVerifiedAt)) || undefined,
@@ -25,8 +25,9 @@ export function observeBackup(file: string): BackupObservation | undefined {
       lastVerified: status.lastVerified ?? undefined,
       replaces: status.replaces,
     };
-  } catch {
-    return undefined;
+  } catch (error) {
+    if (!(error instanceof RecordError)) return undefined;
+    return { file, lastVerifiedMs: undefined, lastError: undefined, damage: error.message };
   }
 }
 
@@ -103,7 +104,7 @@ function nodeFindings({ node, archive, hasQuorum }: Observation): Finding[] {
 
 function scheduleFindings({ backup, nowMs }: Observation): Finding[] {
   if (backup === undefined) return [];
-  const { file, lastVerifiedMs, lastError } = backup;
+  const { file, lastVerifiedMs, lastError, damage } = backup;
   const warning = (what: string): Finding[] => [
     {
       severity: 'warning',
@@ -111,6 +112,7 @@ function scheduleFindings({ backup, nowMs }: Observation): Finding[] {
       advice: `check the log of the last backup job (${file})`,
     },
   ];
+  if (damage !== undefined) return warning(`the backup status is damaged (${damage})`);
   if (lastVerifiedMs === undefined) return warning('no backup has been verified yet');
   const days = Math.floor((nowMs - lastVerifiedMs) / DAY_MS);
   if (days >= BACKUP_DUE_DAYS) return warning(`the last verified backup is ${days} days old`);

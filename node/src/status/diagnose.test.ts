@@ -131,6 +131,9 @@ test('old or missing backups are reported with the last error', () => {
   expect(summary(seen({ backup: never }))).toEqual(['warning: no backup has been verified yet']);
   const fresh = { file, lastVerifiedMs: NOW_MS - DAY_MS, lastError: undefined };
   expect(diagnose(seen({ backup: fresh }))).toEqual([]);
+  expect(summary(seen({ backup: { ...never, damage: 'is not valid JSON' } }))).toEqual([
+    'warning: the backup status is damaged (is not valid JSON)',
+  ]);
 });
 
 test('a full audit disk is named, and no restore is recommended', () => {

@@ -63,6 +63,8 @@ export interface BackupObservation {
   /** Undefined if no backup has ever been verified. */
   readonly lastVerifiedMs: number | undefined;
   readonly lastError: string | undefined;
+  /** Why the file is invalid, if it is. */
+  readonly damage?: string;
   readonly lastVerified?: { readonly name: string; readonly revision: number } | undefined;
   readonly replaces?: string | undefined;
 }

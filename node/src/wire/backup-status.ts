@@ -1,4 +1,5 @@
 // The JSON status that a backup job writes, and that `status` and `doctor` read.
+import { z } from 'zod';
 
 /** Times are ISO 8601, or null if the event has not happened yet. */
 export interface BackupStatus {
@@ -28,3 +29,33 @@ export interface BackupStatus {
   readonly verifiedBackups: number;
   readonly destination: string;
 }
+
+const text = z.string().exactOptional();
+const time = z.string().nullable().exactOptional();
+const count = z.number().exactOptional();
+
+/** As any release has written it. Unknown fields are kept, because the archiver writes the status again. */
+export const storedBackupStatus: z.ZodType<Partial<BackupStatus>> = z.looseObject({
+  lastRunAt: text,
+  lastSuccessAt: time,
+  lastVerifiedAt: time,
+  lastVerified: z
+    .looseObject({
+      name: z.string(),
+      savedAt: z.string(),
+      verifiedAt: z.string(),
+      revision: z.number(),
+      keys: z.number(),
+      bytes: z.number(),
+      verificationMs: z.number(),
+    })
+    .nullable()
+    .exactOptional(),
+  lastError: text,
+  lastErrorAt: time,
+  lastWarning: text,
+  replaces: text,
+  backups: count,
+  verifiedBackups: count,
+  destination: text,
+});

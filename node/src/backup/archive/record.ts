@@ -1,12 +1,24 @@
 // A timeline's record: whose history it is, and why it began. Each base backup holds a copy, because a lifecycle rule expires
 // the object long before the timeline ends.
+import { z } from 'zod';
+import { messageOf } from '../../base/index.ts';
 import { isRestored } from '../../client/archive-summary.ts';
+import { parseJsonRecord } from '../../platform/json-record.ts';
 import type { Destination } from '../destinations/destination.ts';
 import { BackupError } from '../errors.ts';
 import type { Manifest } from '../manifest.ts';
 import { ownerText } from '../owner.ts';
 import type { BaseLink, TimelineRecord } from './base-link.ts';
-import { timelineObject, type Point } from './names.ts';
+import { timelineObject } from './names.ts';
+
+const point = z.object({ index: z.int(), id: z.string(), timeMs: z.int(), revision: z.int() });
+
+const essentials = z.object({
+  format: z.literal(1),
+  id: z.string(),
+  cluster: z.object({ name: z.string(), id: z.string() }),
+  start: point,
+});
 
 /** Drops the other fields of a timeline. */
 export function recordOf(timeline: TimelineRecord): TimelineRecord {
@@ -24,12 +36,15 @@ export async function readRecord(destination: Destination, id: string): Promise<
   const object = timelineObject(id);
   const text = Buffer.from(await destination.get(object)).toString('utf8');
   try {
-    const record = JSON.parse(text) as TimelineRecord;
-    if (isRecord(record, id)) return recordOf(record);
-  } catch {
-    // Reported below.
+    const found = parseJsonRecord(essentials, text).id;
+    if (found !== id) throw new Error(`it belongs to timeline ${found}`);
+  } catch (error) {
+    throw new BackupError(
+      'Damaged',
+      `${object} is not a valid timeline record: ${messageOf(error)}`,
+    );
   }
-  throw new BackupError('Damaged', `${object} is not a valid timeline record`);
+  return recordOf(JSON.parse(text) as TimelineRecord); // just checked
 }
 
 /**
@@ -43,7 +58,9 @@ export function recordFromBases(
   earlier: readonly TimelineRecord[],
 ): TimelineRecord | undefined {
   const bases = backups.filter((backup) => isBaseOf(backup, id));
-  const copy = bases.map(({ archive }) => archive.record).find((one) => isRecord(one, id));
+  const copy = bases
+    .map(({ archive }) => archive.record)
+    .find((one) => essentials.safeParse(one).data?.id === id);
   const oldest = bases.at(-1);
   if (copy !== undefined || oldest === undefined) return copy && recordOf(copy);
   // Without a copy, assume nothing that would let this timeline replace an earlier one unnoticed.
@@ -62,13 +79,4 @@ export function isBaseOf(
   return archive?.timeline === timeline && isPoint(archive.start) && isPoint(archive.end);
 }
 
-function isRecord(record: TimelineRecord | undefined, id: string): boolean {
-  const names = [record?.cluster?.name, record?.cluster?.id];
-  const hasNames = names.every((name) => typeof name === 'string');
-  return record?.format === 1 && record.id === id && hasNames && isPoint(record.start);
-}
-
-function isPoint(point: Point | undefined): boolean {
-  const numbers = [point?.index, point?.timeMs, point?.revision];
-  return typeof point?.id === 'string' && numbers.every(Number.isSafeInteger);
-}
+const isPoint = (value: unknown): boolean => point.safeParse(value).success;

@@ -14,7 +14,8 @@ import { kitCluster } from '../../connect/kit-cluster.ts';
 import type { ClusterAccess } from '../../connect/access.ts';
 import { nodeBackup } from '../../kubeadm/backup-settings.ts';
 import { nodeCluster, nodeDestination } from '../kubeadm/defaults.ts';
-import { readKitFile, type KitFile } from '../../kubernetes/index.ts';
+import type { KitFile } from '../../kubernetes/index.ts';
+import { readKitFile } from '../../kubernetes/kit-reader.ts';
 import { backupSelector } from '../../command-line/arguments.ts';
 import { UsageError } from '../../command-line/errors.ts';
 import {

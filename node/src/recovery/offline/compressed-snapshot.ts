@@ -1,13 +1,13 @@
 // Reads compressed snapshots: zip as k3s, RKE2 and RKE write it, gzip and zstd. The content decides, not the file name.
 import { createReadStream, createWriteStream } from 'node:fs';
-import { open, stat, type FileHandle } from 'node:fs/promises';
+import { open, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { createGunzip, createZstdDecompress } from 'node:zlib';
 import { withTemporaryDirectory } from '../../backup/index.ts';
 import { codeOf, messageOf } from '../../base/index.ts';
-import { zipContent, zipEntries, type ZipEntry } from './zip.ts';
+import { withZipEntries, type ZipEntry } from './zip.ts';
 
 /** The offset and the bytes that identify each format. A database starts with zeros. */
 const SIGNATURES = {
@@ -57,12 +57,9 @@ export async function withDecompressed<T>(
 async function decompress(path: string, format: Format, copy: string): Promise<void> {
   const target = () => createWriteStream(copy, { mode: 0o600 });
   if (format === 'zip') {
-    const file = await open(path, 'r');
-    try {
-      await pipeline(zipContent(file, await snapshotEntry(file)), target());
-    } finally {
-      await file.close();
-    }
+    await withZipEntries(path, async (entries) =>
+      pipeline((await snapshotEntry(entries)).content(), target()),
+    );
   } else if (format === 'gzip' || format === 'zstd') {
     const decoder = format === 'gzip' ? createGunzip() : createZstdDecompress();
     await pipeline(createReadStream(path), decoder, target());
@@ -77,11 +74,10 @@ async function decompress(path: string, format: Format, copy: string): Promise<v
 }
 
 /** RKE stores the cluster's state file next to the snapshot. */
-async function snapshotEntry(file: FileHandle): Promise<ZipEntry> {
-  const entries = await zipEntries(file);
+async function snapshotEntry(entries: readonly ZipEntry[]): Promise<ZipEntry> {
   const candidates: ZipEntry[] = [];
   for (const entry of entries)
-    if (entries.length === 1 || (await isDatabase(zipContent(file, entry)))) candidates.push(entry);
+    if (entries.length === 1 || (await isDatabase(entry.content()))) candidates.push(entry);
   const [only, ...others] = candidates;
   if (only !== undefined && others.length === 0) return only;
   const listed = (only === undefined ? entries : candidates).slice(0, MAX_LISTED_NAMES);

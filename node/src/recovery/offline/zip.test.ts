@@ -1,18 +1,16 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { open } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { expect, onTestFinished, test } from 'vitest';
 import { zipOf } from '../testing/zip-writer.ts';
-import { zipContent, zipEntries } from './zip.ts';
+import { withZipEntries } from './zip.ts';
 
-async function firstFileIn(path: string): Promise<string> {
-  await using file = await open(path, 'r');
-  const [entry] = await zipEntries(file);
-  if (entry === undefined) throw new Error('no file');
-  return (await buffer(zipContent(file, entry))).toString();
-}
+const firstFileIn = (path: string): Promise<string> =>
+  withZipEntries(path, async ([entry]) => {
+    if (entry === undefined) throw new Error('no file');
+    return (await buffer(entry.content())).toString();
+  });
 
 test.each([false, true])(
   'damage to any byte gives the original content or an explained error (ZIP64: %s)',
@@ -21,7 +19,7 @@ test.each([false, true])(
     onTestFinished(() => rmSync(directory, { recursive: true }));
     const path = join(directory, 'a.zip');
     const content = 'the content of a snapshot';
-    const archive = zipOf({ a: Buffer.from(content) }, { isZip64 });
+    const archive = zipOf({ '/backup/a': Buffer.from(content) }, { isZip64 });
     let intact = 0;
     for (const [at, byte] of archive.entries()) {
       writeFileSync(path, archive.with(at, byte ^ 0xff));

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { parseKitFile, readKitFile } from './kit-file.ts';
+import { parseKitFile, readKitFile } from './kit-reader.ts';
 
 const TLS = {
   mode: 'mutual',
@@ -37,6 +37,11 @@ test('a whole file is read as it is', () => {
   expect(parse({ ...KIT, backup: null }).backup).toBeNull();
 });
 
+test("a newer release's fields are ignored, and a null section is not set", () => {
+  const newer = { ...KIT, shards: 2, bootstrap: null, tls: { ...TLS, curve: 'x', provided: null } };
+  expect(parse(newer)).toStrictEqual(KIT);
+});
+
 test('an S3 destination is read', () => {
   const destination = {
     kind: 's3',
@@ -55,14 +60,14 @@ test('an S3 destination is read', () => {
 test.each([
   [{ ...KIT, members: 0 }, 'kit.json: members is 0, but must be an integer of at least 1'],
   [{ ...KIT, name: '' }, 'kit.json: name is "", but must be a non-empty string'],
-  [{ ...KIT, tls: undefined }, 'kit.json: tls is not an object'],
+  [{ ...KIT, tls: undefined }, 'kit.json: tls is missing, but must be an object'],
   [
     { ...KIT, tls: { ...TLS, mode: 'off' } },
     'kit.json: tls.mode is "off", but must be one of plain, server, mutual',
   ],
   [
     { ...KIT, tls: { ...TLS, extraSans: [1] } },
-    'kit.json: tls.extraSans is [1], but must be a list of strings',
+    'kit.json: tls.extraSans.0 is 1, but must be a string',
   ],
   [
     { ...KIT, backup: { ...KIT.backup, verify: 'yes' } },
@@ -72,13 +77,13 @@ test.each([
     { ...KIT, backup: { ...KIT.backup, destination: { kind: 'tape' } } },
     'kit.json: backup.destination.kind is "tape", but must be one of volume, s3',
   ],
-  [[], 'kit.json: the file is not an object'],
+  [[], 'kit.json: the file is a list, but must be an object'],
 ])('a wrong field is named: %#', (value, message) => {
   expect(() => parse(value)).toThrow(message);
 });
 
 test('reports invalid JSON', () => {
-  expect(() => parseKitFile('name: b', 'kit.json')).toThrow('kit.json: is not JSON');
+  expect(() => parseKitFile('name: b', 'kit.json')).toThrow('kit.json: is not valid JSON');
 });
 
 test("a job in a copied namespace acts on its own namespace, not on the original's", async (context) => {
