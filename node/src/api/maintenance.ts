@@ -3,6 +3,7 @@ import {
   EtcdError,
   FairQueue,
   SharedBudget,
+  freeBytes,
   holderOf,
   resourceShares,
   type Logger,
@@ -158,6 +159,7 @@ async function sendSnapshot(
         if (!more) await responses.drained();
         if (canceled()) return;
       }
+      freeBytes(bytes);
     }
     responses.send({ header: undefined, remainingBytes: 0, blob: digest.digest(), version });
   } finally {

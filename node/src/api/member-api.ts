@@ -37,6 +37,7 @@ export interface StoredState {
 /** A consistent copy of the database as a stream. */
 export interface DatabaseCopy {
   readonly sizeBytes: number;
+  /** The caller owns the chunks, and may free them. */
   read(): AsyncIterable<Uint8Array>;
   close(): Promise<void> | void;
 }

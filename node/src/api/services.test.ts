@@ -345,7 +345,7 @@ describe('Maintenance', () => {
       databaseCopy: async () => ({
         sizeBytes: 72_768,
         read: async function* () {
-          yield* chunks;
+          yield* chunks.map((chunk) => chunk.slice());
         },
         close: () => void (closed = true),
       }),

@@ -1,5 +1,4 @@
-// Byte stream helpers: fixed-size chunking, counting and hashing.
-import { createHash, type Hash } from 'node:crypto';
+// Splits a byte stream into chunks of a fixed size.
 
 export interface Pieces {
   readonly bytes: Buffer;
@@ -31,23 +30,4 @@ export async function* inPieces(
     length += bytes.length;
   }
   yield { bytes: Buffer.concat(held), isLast: true };
-}
-
-/** Computes the length and SHA-256 of a stream as it passes through. */
-export class Meter {
-  bytes = 0;
-  private readonly hash: Hash = createHash('sha256');
-  private digest: string | undefined;
-
-  async *of(content: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, void, undefined> {
-    for await (const piece of content) {
-      this.bytes += piece.length;
-      this.hash.update(piece);
-      yield piece;
-    }
-  }
-
-  get sha256(): string {
-    return (this.digest ??= this.hash.digest('hex'));
-  }
 }

@@ -2,11 +2,11 @@
 // against the manifest.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '../base/index.ts';
+import { DigestedStream } from '../platform/index.ts';
 import type { Destination } from './destinations/destination.ts';
 import { decryptionKey, open, type SealingKey } from './encryption.ts';
 import { BackupError, isBackupError } from './errors.ts';
 import type { Manifest } from './manifest.ts';
-import { Meter } from './pieces.ts';
 
 /** Consecutive failures without progress. The delay doubles after each one. */
 const MAX_FAILURES = 6;
@@ -17,31 +17,35 @@ const FIRST_PAUSE_MS = 100;
  * @throws BackupError Damaged if the data differs from what was saved, possibly only at the end of
  * the stream; also Key, NotFound, Destination
  */
-export async function* readSnapshot(
+export function readSnapshot(
   destination: Destination,
   manifest: Manifest,
   key: SealingKey | undefined,
   firstPauseMs = FIRST_PAUSE_MS,
-): AsyncGenerator<Uint8Array, void, undefined> {
-  const stored = new Meter();
-  const { data, snapshot, encryption } = manifest;
-  const plain = encryption === null ? stored : new Meter();
-  const content = stored.of(readResuming(destination, data.object, data.bytes, firstPauseMs));
-  yield* encryption === null
-    ? content
-    : plain.of(open(content, decryptionKey(key, encryption.keyId, manifest.name), manifest.name));
-  if (stored.bytes !== data.bytes || stored.sha256 !== data.sha256) {
-    throw new BackupError(
-      'Damaged',
-      `${data.object} has ${stored.bytes} bytes with SHA-256 ${stored.sha256}, but its manifest records ${data.bytes} bytes with SHA-256 ${data.sha256}`,
-    );
+): DigestedStream {
+  const { data, snapshot, encryption, name } = manifest;
+  const check = (): void => {
+    if (stored.bytes !== data.bytes || stored.sha256 !== data.sha256) {
+      throw new BackupError(
+        'Damaged',
+        `${data.object} has ${stored.bytes} bytes with SHA-256 ${stored.sha256}, but its manifest records ${data.bytes} bytes with SHA-256 ${data.sha256}`,
+      );
+    }
+    if (plain.sha256 !== snapshot.sha256) {
+      throw new BackupError(
+        'Damaged',
+        `the decrypted content of ${data.object} does not match its manifest`,
+      );
+    }
+  };
+  async function* decrypted(keyId: string): AsyncGenerator<Uint8Array, void, undefined> {
+    yield* open(stored, decryptionKey(key, keyId, name), name);
   }
-  if (plain.sha256 !== snapshot.sha256) {
-    throw new BackupError(
-      'Damaged',
-      `the decrypted content of ${data.object} does not match its manifest`,
-    );
-  }
+  const content = readResuming(destination, data.object, data.bytes, firstPauseMs);
+  const stored = new DigestedStream(content, encryption === null ? check : undefined);
+  const plain =
+    encryption === null ? stored : new DigestedStream(decrypted(encryption.keyId), check);
+  return plain;
 }
 
 /** Streams an object, resuming at the same offset when the connection breaks. */

@@ -4,6 +4,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { formatId, messageOf } from '../base/index.ts';
 import type { Client } from '../client/index.ts';
 import { openClient, type ClusterAccess } from '../connect/access.ts';
+import { BULK_CHANNEL } from '../client/options.ts';
+import { DigestedStream } from '../platform/index.ts';
 import { renewMarkers } from './bootstrap-markers.ts';
 import type { Destination } from './destinations/destination.ts';
 import { seal, type SealingKey } from './encryption.ts';
@@ -15,7 +17,6 @@ import {
   newBackupName,
   type Manifest,
 } from './manifest.ts';
-import { Meter } from './pieces.ts';
 import { replacedBackup } from './replaced.ts';
 import { pinnedSnapshot, type PinnedSnapshot } from './snapshot-stream.ts';
 import {
@@ -56,7 +57,7 @@ export async function save(
   options: SaveOptions,
 ): Promise<Manifest> {
   await destination.prepare();
-  const client = openClient(access);
+  const client = openClient(access, { channelOptions: BULK_CHANNEL });
   try {
     return await saveFromAny(client, access, destination, options);
   } finally {
@@ -151,12 +152,12 @@ async function copy(
   const name = newBackupName(now);
   const object = dataObject(name, key !== undefined);
   const pinned = await pin();
-  const plain = new Meter();
-  const stored = key === undefined ? plain : new Meter();
+  const plain = new DigestedStream(pinned.bytes, () => {
+    if (!plain.endsWithOwnDigest) throw new Error('the snapshot does not match its checksum');
+  });
+  const stored = key === undefined ? plain : new DigestedStream(seal(plain, key, name));
   try {
-    const snapshot = plain.of(pinned.bytes);
-    const content = key === undefined ? snapshot : stored.of(seal(snapshot, key, name));
-    await destination.write(object, content, member.status.dbSize);
+    await destination.write(object, stored, member.status.dbSize);
   } finally {
     pinned.cancel();
   }

@@ -15,7 +15,7 @@ const MAX_ATTEMPTS = 5;
 export interface PinnedSnapshot {
   readonly content: ContentMark;
   readonly newestRevision: number;
-  /** Must be read to the end or released with `cancel`. */
+  /** Must be read to the end or released with `cancel`. The reader checks the final SHA-256. */
   readonly bytes: AsyncIterable<Uint8Array>;
   cancel(): void;
 }
@@ -46,6 +46,7 @@ async function tryToPin(
       endpoint,
       timeoutMs: Infinity,
       signal: abort.signal,
+      skipHashCheck: true,
     });
     const first = await stream.next();
     const after = await contentMark(client, endpoint);

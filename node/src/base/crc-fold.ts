@@ -112,10 +112,13 @@ export class CrcAccumulator {
   static readonly MIN_BYTES = 1024;
   /** Holds the result of `fold`, starting at REST_AT. */
   readonly memory: Uint8Array;
+  /** The same memory. WebAssembly's is little-endian on every processor. */
+  readonly view: DataView;
   private readonly run: (from: number, to: number, apart: number) => void;
 
   private constructor(memory: Uint8Array, run: CrcAccumulator['run']) {
     this.memory = memory;
+    this.view = new DataView(memory.buffer);
     this.run = run;
   }
 

@@ -68,6 +68,28 @@ test('a stream has the CRC of its pieces', () => {
   checkStream(new Crc32cStream());
 });
 
+test('a part of bytes with a known CRC counts like any other piece', () => {
+  const stream = new Crc32cStream();
+  stream.add(new Uint8Array(2 << 20));
+  let expected = stream.value;
+  for (let i = 0; i < 300; i++) {
+    const [start, length, padding] = [(i * 7) % 90, (i * 131) % 30_000, (i * 61) % 5000];
+    const page = noise.slice(i, i + start + length + padding);
+    if (i % 5 !== 0) page.fill(0, start + length);
+    stream.addPart(page, start, start + length, crc32c(0, page) | 0);
+    expected = crc32c(expected, page, start, start + length);
+    expect(stream.value).toBe(expected);
+  }
+});
+
+test('a part that only zeros follow is not read', () => {
+  const page = noise.slice(0, 4096).fill(0, 3000);
+  const [crcOfAll, expected] = [crc32c(0, page), crc32c(0, page, 32, 3000)];
+  const stream = new Crc32cStream();
+  stream.addPart(page.fill(1, 32, 3000), 32, 3000, crcOfAll);
+  expect(stream.value).toBe(expected);
+});
+
 test('gives the same result without WebAssembly', async () => {
   vi.stubGlobal('WebAssembly', undefined);
   vi.resetModules();

@@ -1,8 +1,9 @@
 // CRC-32 with the Castagnoli polynomial (RFC 3720 §12.1), as used by etcd's WAL and HashKV. Uses
 // slicing-by-8; long inputs are folded first.
+import { equalBytes } from './bytes.ts';
 import { CHUNK_AT, CrcAccumulator, REST_AT } from './crc-fold.ts';
+import { CrcShifter, POLYNOMIAL } from './crc-shift.ts';
 
-const POLYNOMIAL = 0x82f63b78;
 const TABLE = buildTable();
 /** Created on first use; null if unsupported. */
 let accumulator: CrcAccumulator | null | undefined;
@@ -32,7 +33,7 @@ export function crc32c(crc: number, bytes: Uint8Array, start = 0, end = bytes.le
     if (accumulator === null) break;
     const to = Math.min(end, from + CrcAccumulator.MAX_BYTES);
     const left = accumulator.fold(register, bytes, from, to);
-    register = overBytes(0, accumulator.memory, REST_AT, REST_AT + left);
+    register = overRemainder(accumulator, left);
     from = to;
   }
   return ~overBytes(register, bytes, from, end) >>> 0;
@@ -40,6 +41,8 @@ export function crc32c(crc: number, bytes: Uint8Array, start = 0, end = bytes.le
 
 /** Below this, a stream does not repay its WebAssembly instance. */
 const STREAM_MIN_BYTES = 1 << 20;
+/** As long as the padding of a database page can be. */
+const ZEROS = new Uint8Array(4096);
 
 /**
  * The CRC of many pieces. Unlike repeated calls of `crc32c`, it folds short pieces too, and needs
@@ -51,6 +54,7 @@ export class Crc32cStream {
   private unfoldedBytes = 0;
   private accumulator: CrcAccumulator | null | undefined;
   private chunkBytes = 0;
+  private readonly shifter = new CrcShifter();
 
   add(bytes: Uint8Array, start = 0, end = bytes.length): void {
     const { accumulator } = this;
@@ -75,6 +79,21 @@ export class Crc32cStream {
     }
   }
 
+  /**
+   * Like `add`, for a part of bytes whose CRC is known. If only zeros follow the part, its effect is
+   * derived from the CRC of what precedes it, and the part itself is not read.
+   */
+  addPart(bytes: Uint8Array, start: number, end: number, crcOfAll: number): void {
+    const padding = bytes.subarray(end);
+    if (start > end - start || !equalBytes(padding, ZEROS.subarray(0, padding.length)))
+      return this.add(bytes, start, end);
+    // A CRC is linear: the registers before the part differ by this, and the part only shifts it.
+    const difference = this.value ^ crc32c(0, bytes, 0, start);
+    const afterAll = ~crcOfAll ^ this.shifter.shift(difference, bytes.length - start);
+    this.crc = ~this.shifter.shift(afterAll, -padding.length) >>> 0;
+    this.chunkBytes = 0;
+  }
+
   get value(): number {
     const { accumulator, crc, chunkBytes } = this;
     return accumulator ? crc32c(crc, accumulator.memory, CHUNK_AT, CHUNK_AT + chunkBytes) : crc;
@@ -92,6 +111,27 @@ export function flippedBit(bytes: Uint8Array, expected: number): number | undefi
     effect = effect & 1 ? (effect >>> 1) ^ POLYNOMIAL : effect >>> 1;
   }
   return undefined;
+}
+
+/** Like overBytes for the result of a fold. It loads whole words, which halves its time. */
+function overRemainder({ memory, view }: CrcAccumulator, length: number): number {
+  const end = REST_AT + length;
+  let c = 0;
+  let i = REST_AT;
+  for (; i + 8 <= end; i += 8) {
+    const a = c ^ view.getInt32(i, true);
+    const b = view.getInt32(i + 4, true);
+    c =
+      TABLE[1792 + (a & 0xff)]! ^
+      TABLE[1536 + ((a >>> 8) & 0xff)]! ^
+      TABLE[1280 + ((a >>> 16) & 0xff)]! ^
+      TABLE[1024 + (a >>> 24)]! ^
+      TABLE[768 + (b & 0xff)]! ^
+      TABLE[512 + ((b >>> 8) & 0xff)]! ^
+      TABLE[256 + ((b >>> 16) & 0xff)]! ^
+      TABLE[b >>> 24]!;
+  }
+  return overBytes(c, memory, i, end);
 }
 
 /** Table indexes are in range by construction. */

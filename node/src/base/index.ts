@@ -32,6 +32,7 @@ export * from './text-decoding.ts';
 export * from './thrown.ts';
 export * from './fair-queue.ts';
 export * from './world.ts';
+export * from './write-stream.ts';
 export * from './pause.ts';
 export * from './period.ts';
 export * from './managed-access.ts';

@@ -37,6 +37,7 @@ export {
   type AlarmsResult,
   type HashResult,
   type MemberCallOptions,
+  type SnapshotOptions,
   type StatusResult,
 } from './maintenance.ts';
 export type { CallOptions, ClientOptions, Login, TlsOptions, TlsPem } from './options.ts';

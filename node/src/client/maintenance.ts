@@ -23,6 +23,11 @@ import type { Transport } from './transport.ts';
 /** Options for calls that take the member's endpoint as an argument. */
 export type MemberCallOptions = Omit<CallOptions, 'endpoint'>;
 
+export interface SnapshotOptions extends CallOptions {
+  /** Leaves the check of the final SHA-256 to a caller that hashes the stream anyway. */
+  readonly skipHashCheck?: boolean;
+}
+
 export interface StatusResult {
   readonly header: Header;
   readonly version: string;
@@ -111,7 +116,7 @@ export class MaintenanceClient {
    * last chunk is the SHA-256 that `etcdutl snapshot` checks, and this method verifies it too.
    * @throws StatusError DataLoss if the checksum does not match
    */
-  async *snapshot(options: CallOptions = {}): AsyncGenerator<Uint8Array, void, void> {
+  async *snapshot(options: SnapshotOptions = {}): AsyncGenerator<Uint8Array, void, void> {
     const request = SnapshotRequest.create();
     const { signal } = options;
     const stream = await this.#transport.serverStream(
@@ -122,14 +127,15 @@ export class MaintenanceClient {
     const cancel = (): void => stream.cancel();
     signal?.addEventListener('abort', cancel, { once: true });
     try {
-      const sha256 = createHash('sha256');
+      const sha256 = options.skipHashCheck === true ? undefined : createHash('sha256');
       let last: Uint8Array | undefined;
       for await (const message of stream) {
         const { blob } = message as SnapshotResponse; // the stream's iterator is untyped
-        if (last !== undefined) sha256.update(last);
+        if (last !== undefined) sha256?.update(last);
         last = blob;
         yield blob;
       }
+      if (sha256 === undefined) return;
       if (last?.length !== SHA256_BYTES || !equalBytes(last, sha256.digest())) {
         throw new StatusError(GrpcStatus.DataLoss, 'the snapshot does not match its checksum');
       }

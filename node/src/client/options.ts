@@ -106,6 +106,9 @@ export interface CallOptions {
 export const DEFAULT_TIMEOUT_MS = 10_000;
 const FIRST_RECONNECT_DELAY_MS = 50;
 
+/** For snapshots. With grpc-js's window, a stream carries at most 64 KiB per round trip. */
+export const BULK_CHANNEL = { 'grpc-node.flow_control_window': 4 * 1024 * 1024 };
+
 export function channelOptions(options: ClientOptions): Partial<ChannelOptions> {
   return {
     'grpc.keepalive_time_ms': options.keepAliveTimeMs ?? 10_000,

@@ -4,6 +4,7 @@ export { connectionBudget } from './connections/connection-budget.ts';
 export { LockedError } from './file-lock.ts';
 export { tuneHeapGrowth } from './memory/heap-policy.ts';
 export { trimMemoryWhenIdle } from './memory/idle-memory.ts';
+export { DIGEST_BYTES, DigestedStream } from './crypto/digested-stream.ts';
 export { JsonWebTokens } from './crypto/json-web-tokens.ts';
 export { createLogger, isLogLevel, shortPlace } from './log/logger.ts';
 export type { RootLogger } from './log/logger.ts';

@@ -1,21 +1,13 @@
 // Stores backups in a directory, for example on a local disk, a Kubernetes volume or a network
 // share.
 import { randomInt } from 'node:crypto';
-import { createReadStream } from 'node:fs';
-import {
-  access,
-  constants,
-  mkdir,
-  open,
-  readFile,
-  opendir,
-  rename,
-  rm,
-  stat,
-} from 'node:fs/promises';
+import { createReadStream, open } from 'node:fs';
+import { access, constants, mkdir, readFile, opendir, rename, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { codeOf } from '../../base/index.ts';
+import { promisify } from 'node:util';
+import { codeOf, writeStream } from '../../base/index.ts';
 import { syncDirectory } from '../../platform/real-disk.ts';
+import { RealFile } from '../../platform/real-file.ts';
 import { isArchiveObject } from '../archive/names.ts';
 import { mountProblem } from '../../kubeadm/mount.ts';
 import { nodeBackup } from '../../kubeadm/backup-settings.ts';
@@ -34,6 +26,8 @@ const PART = /^(?<object>.+)-\d+\.part$/;
 const ABANDONED_AGE_MS = 60 * 60_000;
 const FILE_MODE = 0o600;
 const DIRECTORY_MODE = 0o700;
+
+const openFile = promisify(open);
 
 export class DirectoryDestination implements Destination {
   readonly label: string;
@@ -118,13 +112,17 @@ export class DirectoryDestination implements Destination {
     const writer = isArchiveObject(name) ? randomInt(2 ** 47) : process.pid;
     const part = `${path}-${writer}${PART_SUFFIX}`;
     await this.prepare();
-    const file = await this.attempt('write to', () => open(part, 'w', FILE_MODE), name);
+    const file = new RealFile(
+      part,
+      await this.attempt('write to', () => openFile(part, 'w', FILE_MODE), name),
+    );
     try {
       try {
-        for await (const piece of content) {
-          await this.attempt('write to', () => writeAll(file, piece), name);
-        }
-        await this.attempt('write to', () => file.sync(), name);
+        const datasync = () => this.attempt('write to', () => file.datasync(), name);
+        const writevAt = (parts: readonly Uint8Array[], position: number) =>
+          this.attempt('write to', () => file.writevAt(parts, position), name);
+        await writeStream({ writevAt, datasync }, content);
+        await datasync();
       } finally {
         // A network file system may report a failed write only now.
         await this.attempt('write to', () => file.close(), name);
@@ -183,13 +181,6 @@ const HINTS: Readonly<Record<string, string>> = {
     "it is not a directory. To restore a single snapshot file, use 'binnacle util snapshot restore'",
   EROFS: 'the file system is read-only',
 };
-
-async function writeAll(file: Awaited<ReturnType<typeof open>>, bytes: Uint8Array): Promise<void> {
-  for (let at = 0; at < bytes.length;) {
-    const { bytesWritten } = await file.write(bytes, at, bytes.length - at);
-    at += bytesWritten;
-  }
-}
 
 async function* once(bytes: Uint8Array): AsyncGenerator<Uint8Array, void, undefined> {
   yield bytes;

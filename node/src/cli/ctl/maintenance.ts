@@ -1,7 +1,16 @@
 // snapshot save, defrag, alarm and move-leader.
-import { open, rename, rm } from 'node:fs/promises';
-import { durationText, formatId, messageOf, EtcdError, StatusError } from '../../base/index.ts';
+import { openSync } from 'node:fs';
+import { rename, rm } from 'node:fs/promises';
+import {
+  durationText,
+  formatId,
+  messageOf,
+  writeStream,
+  EtcdError,
+  StatusError,
+} from '../../base/index.ts';
 import type { Client, MaintenanceClient } from '../../client/index.ts';
+import { BULK_CHANNEL } from '../../client/options.ts';
 import type { Transport } from '../../client/transport.ts';
 import { AlarmAction, MaintenanceService, type AlarmMember } from '../../wire/gen/rpc.ts';
 import { exactly, type Command } from '../../command-line/commands.ts';
@@ -20,6 +29,7 @@ import { inFormats, printResponse, print } from './format.ts';
 import { memberIdOf } from './ids.ts';
 import { unaryCall, endpointsOf, withClient, withTransport } from './session.ts';
 import { hasEtcdName } from '../../platform/process/identity.ts';
+import { RealFile } from '../../platform/real-file.ts';
 
 const MESSAGE_FORMATS = ['json', 'protobuf'] as const;
 const ALARM_FORMATS = [...MESSAGE_FORMATS, 'fields'] as const;
@@ -77,7 +87,8 @@ async function saveSnapshot(args: readonly string[], flags: Flags): Promise<void
     });
     return storageVersion;
   };
-  const version = await withClient(flags, work, [endpoint]).catch((error: unknown) => {
+  const bulk = { channelOptions: BULK_CHANNEL };
+  const version = await withClient(flags, work, [endpoint], bulk).catch((error: unknown) => {
     const isFromServer = error instanceof StatusError || error instanceof EtcdError;
     throw isFromServer && hasEtcdName() ? new ExitError(EXIT_INTERRUPTED, error.message) : error;
   });
@@ -104,13 +115,12 @@ async function download(
   expectedBytes: number,
 ): Promise<void> {
   const part = `${path}.part`;
-  const file = await open(part, 'w', 0o600);
+  const file = new RealFile(part, openSync(part, 'w', 0o600));
   try {
     try {
       const content = client.maintenance.snapshot({ timeoutMs });
-      for await (const chunk of withProgress(content, { title: path, totalBytes: expectedBytes }))
-        await file.appendFile(chunk);
-      await file.sync();
+      await writeStream(file, withProgress(content, { title: path, totalBytes: expectedBytes }));
+      await file.datasync();
     } finally {
       await file.close();
     }

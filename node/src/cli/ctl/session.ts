@@ -85,8 +85,9 @@ export async function withClient<T>(
   flags: Flags,
   work: (client: Client) => Promise<T>,
   endpoints?: readonly string[],
+  options: Pick<ClientOptions, 'channelOptions'> = {},
 ): Promise<T> {
-  const client = new Client(await clientOptions(flags, endpoints));
+  const client = new Client({ ...(await clientOptions(flags, endpoints)), ...options });
   try {
     const list = (timeoutMs: number) => client.cluster.list({ serializable: true, timeoutMs });
     return await whileReachable(list, work(client), reachableWithinMs(flags));

@@ -11,7 +11,7 @@ import {
   type MemberId,
   type World,
 } from '../../base/index.ts';
-import { SnapshotFiles, verifyFile } from '../../storage/index.ts';
+import { ReceivedFile, SnapshotFiles } from '../../storage/index.ts';
 import { dataPaths, type ServerConfig } from '../../config/index.ts';
 import { conflictText, firstConflict, type Landmark } from '../history/landmarks.ts';
 import type { PeerQueries } from '../deps.ts';
@@ -91,9 +91,8 @@ export class Download {
     await this.requireSpace(sizeBytes, quarantine);
     logger.info('copying the database of a healthy member', { url, index, bytes: sizeBytes });
     const files = new SnapshotFiles(world.disk, dataPaths(config).snapDir, logger);
-    await files.saveDatabaseAs(quarantine.copyName, this.chunks(url, index, sizeBytes), (path) =>
-      verifyFile(world, path),
-    );
+    const chunks = this.chunks(url, index, sizeBytes);
+    await files.saveDatabaseAs(quarantine.copyName, chunks, new ReceivedFile(world));
   }
 
   private async open(url: string, request: CopyRequest): Promise<Uint8Array> {

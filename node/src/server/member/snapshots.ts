@@ -4,7 +4,7 @@ import { formatId, present, type Logger, type MemberId, type World } from '../..
 import { v2StoreIn, positionIn } from '../../apply/index.ts';
 import type { Log } from '../../raft/index.ts';
 import {
-  verifyFile,
+  ReceivedFile,
   type Backend,
   type BackendSnapshot,
   type SnapshotFiles,
@@ -225,7 +225,7 @@ export class Snapshots {
   /** Saves the database of the leader's snapshot. @throws BackendCorruptError, and keeps nothing */
   receive(index: number, database: AsyncIterable<Uint8Array>): Promise<number> {
     const { files, world } = this.deps;
-    return files.saveDatabase(index, database, (path) => verifyFile(world, path));
+    return files.saveDatabase(index, database, new ReceivedFile(world));
   }
 
   /** Installs a snapshot whose database the transport has saved and whose record is in the WAL. */

@@ -6,7 +6,6 @@ import { FIRST_DATA_PAGE } from './format.ts';
 import { PageSet } from './free-pages.ts';
 import { bucketsOf, claim, treePages } from './scan.ts';
 import type { Page } from './page.ts';
-import { SCRUB_START, BackendSnapshot, type ScrubPosition } from './snapshot.ts';
 
 const CACHE_BYTES = 4 * 1024 * 1024;
 /** Pages checked between yields. */
@@ -45,23 +44,6 @@ export async function checkFile(world: BackendWorld, path: string): Promise<stri
     await database.close();
   }
   return problems;
-}
-
-/**
- * Reads every page of a file that another member sent. Unlike checkFile, it accepts flaws that lose
- * no data, such as a leaked page.
- * @throws BackendCorruptError, BackendUnsupportedError
- */
-export async function verifyFile({ disk, clock }: BackendWorld, path: string): Promise<void> {
-  const database = await Database.open(disk, path, 'read', { cacheBytes: CACHE_BYTES, clock });
-  try {
-    const file = new BackendSnapshot(database.store, database.meta, clock, () => {});
-    let from: ScrubPosition | undefined = SCRUB_START;
-    while ((from = file.scrub(from, SLICE_PAGES * database.meta.pageBytes)) !== undefined)
-      await clock.yieldNow();
-  } finally {
-    await database.close();
-  }
 }
 
 async function walk(

@@ -1,12 +1,13 @@
 // Whatever happens to a page that has a checksum, its content is never read, copied or sent.
 import fc from 'fast-check';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { bytesFromLatin1 as bytes, concatBytes } from '../../base/index.ts';
 import { FakeClock } from '../../base/testing/fake-clock.ts';
 import { MemoryDisk } from '../../base/testing/memory-disk.ts';
 import type { Backend } from './backend.ts';
-import { checkFile, verifyFile } from './check.ts';
+import { checkFile } from './check.ts';
 import { BackendCorruptError } from './errors.ts';
+import { ReceivedFile, verifyFile } from './received-file.ts';
 import { SCRUB_START, type ScrubPosition } from './snapshot.ts';
 import { TEST_PAGE_BYTES, contentOf, numbered, openBackend } from './testing/backend-world.ts';
 import { usedPages, withoutChecksums } from './testing/raw-file.ts';
@@ -53,6 +54,19 @@ async function streamed(backend: Backend, chunkBytes: number, chunks: Uint8Array
   return chunks;
 }
 
+/** Verifies a file that arrives in blocks. Returns the number of bytes that it had to read. */
+async function receive(file: Uint8Array, blockBytes: number): Promise<number> {
+  const world = worldWith(file);
+  const opened = await world.disk.open('/db', 'read');
+  const reads = vi.spyOn(opened, 'readAt');
+  vi.spyOn(world.disk, 'open').mockResolvedValue(opened);
+  const received = new ReceivedFile(world);
+  for (let at = 0; at < file.length; at += blockBytes)
+    received.observe(file.subarray(at, at + blockBytes), at);
+  await received.verify('/db');
+  return reads.mock.calls.reduce((sum, [target]) => sum + target.length, 0);
+}
+
 const coverageOf = async (backend: Backend): Promise<number> => {
   const file = await backend.lastCommit();
   return file.checksumCoverage().finally(() => file.close());
@@ -83,11 +97,23 @@ test.each(Object.entries(DAMAGE))('%s in any page is detected by every reader', 
       fc.pre(Buffer.compare(page, original) !== 0);
       const world = worldWith(file);
       await expect(verifyFile(world, '/db')).rejects.toThrow(BackendCorruptError);
+      await expect(receive(file, 16 * TEST_PAGE_BYTES)).rejects.toThrow(BackendCorruptError);
       expect(await checkFile(world, '/db')).not.toEqual([]);
       await expect(openBackend(world).then<unknown>(read)).rejects.toThrow(BackendCorruptError);
     }),
     { numRuns: 60 },
   );
+});
+
+test('only the leaves that were not verified on arrival are read again', async () => {
+  const leafBytes = PAGES.filter(({ isLeaf }) => isLeaf).reduce(
+    (n, one) => n + one.bytes.length,
+    0,
+  );
+  expect(await receive(FILE, 1 << 20)).toBeLessThan(leafBytes / 2);
+  expect(await receive(withoutChecksums(FILE), 1 << 20)).toBeGreaterThan(leafBytes);
+  // Blocks that end within a page, or within its overflow.
+  for (const blockBytes of [100, TEST_PAGE_BYTES, 2500]) await receive(FILE, blockBytes);
 });
 
 test('a snapshot ends before the damaged page, even if the cache has it intact', async () => {

@@ -26,6 +26,10 @@ export const NO_PAGE: PageRef = { id: 0, checksum: NO_CHECKSUM };
 /** CRC-32C of a page and its overflow pages. Signed, so that V8 stores it unboxed. */
 export const checksumOf = (bytes: Uint8Array): number => crc32c(0, bytes) | 0 || 1;
 
+/** The checksum 1 stands for two CRCs. */
+export const crcOfChecksum = (checksum: number): number | undefined =>
+  checksum === NO_CHECKSUM || checksum === 1 ? undefined : checksum;
+
 export const readChecksum = (bytes: Uint8Array, at: number): number => readU32(bytes, at) | 0;
 
 export const trailerBytes = (children: number): number => children * CHECKSUM_BYTES + MARKER_BYTES;

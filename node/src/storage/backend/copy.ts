@@ -29,13 +29,13 @@ export class Copy {
     yield encodeMeta({ ...meta, txid: meta.txid - 1 }, 1);
     const pages = Math.ceil(chunkBytes / meta.pageBytes);
     let id = FIRST_DATA_PAGE;
-    let next = this.verified(id, pages);
+    let next = this.verified(id, this.chunkEnd(id, pages));
     try {
       while (id < meta.highWater) {
         const bytes = await next;
         id += bytes.length / meta.pageBytes;
         // Prefetch while the consumer handles this chunk.
-        next = this.verified(id, pages);
+        next = this.verified(id, this.chunkEnd(id, pages));
         next.catch(() => undefined); // rethrown when it is awaited
         if (bytes.length <= chunkBytes) yield bytes;
         else
@@ -58,18 +58,27 @@ export class Copy {
     });
   }
 
-  /** About `pages` pages from `first` on. They never end within a page's overflow. */
-  private async verified(first: number, pages: number): Promise<Uint8Array> {
+  /** Ends a chunk of up to `pages` pages before a page in use, so that no overflow is cut off. */
+  private chunkEnd(first: number, pages: number): number {
+    const limit = first + pages;
+    if (limit >= this.meta.highWater) return this.meta.highWater;
+    for (let id = limit; id > first; id--) if (this.used.has(id)) return id;
+    return limit;
+  }
+
+  /** The pages from `first` to about `end`. They never end within a page's overflow. */
+  private async verified(first: number, end: number): Promise<Uint8Array> {
     const { store, meta } = this;
     const { pageBytes } = meta;
-    const end = Math.min(first + pages, meta.highWater);
     const bytes = await this.read(first, end);
     for (let id = first; id < end;) {
       const rest = bytes.subarray((id - first) * pageBytes);
       const isUsed = this.used.has(id);
       const count = isUsed || id === meta.freelistId ? store.checkHeader(id, rest) + 1 : 1;
       if (id + count > end)
-        return id === first ? this.verified(id, count) : bytes.slice(0, bytes.length - rest.length);
+        return id === first
+          ? this.verified(id, id + count)
+          : bytes.slice(0, bytes.length - rest.length);
       const page = rest.subarray(0, count * pageBytes);
       const ref = { id, checksum: this.checksums[id]! };
       if (isUsed) store.checked(ref, page, this.ofRootTree.has(id));

@@ -28,31 +28,40 @@ export async function defragmentInto(
 ): Promise<void> {
   let pairs = 0;
   let bytes = 0;
+  // The next batch is filled while a commit is being written.
+  let committing = Promise.resolve();
   const between = async (): Promise<void> => {
     if (isCanceled()) throw new EtcdError('Stopped');
     if (pairs >= COMMIT_PAIRS || bytes >= COMMIT_BYTES) {
+      await committing;
       await checkFreeSpace(bytes);
       pairs = bytes = 0;
-      await target.commit();
+      committing = target.commit();
+      committing.catch(() => undefined); // rethrown when it is awaited
     }
     await clock.yieldNow();
   };
-  for (const { name, tree } of bucketsOf(source.store, source.meta)) {
-    target.treeForWrite(name);
-    const copy = (key: Uint8Array, value: Uint8Array): void => {
-      target.append(name, key, value);
-      pairs++;
-      bytes += key.length + value.length;
-    };
-    await forEachInSlices(tree, clock, copy, between);
-  }
-  for (let journal = takeJournal(); ; journal = takeJournal()) {
-    for (let i = 0; i < journal.length; i += SMALL_JOURNAL) {
-      target.replay(journal.slice(i, i + SMALL_JOURNAL));
-      pairs += SMALL_JOURNAL;
-      await between();
+  try {
+    for (const { name, tree } of bucketsOf(source.store, source.meta)) {
+      target.treeForWrite(name);
+      const copy = (key: Uint8Array, value: Uint8Array): void => {
+        target.append(name, key, value);
+        pairs++;
+        bytes += key.length + value.length;
+      };
+      await forEachInSlices(tree, clock, copy, between);
     }
-    if (journal.length <= SMALL_JOURNAL) break;
+    for (let journal = takeJournal(); ; journal = takeJournal()) {
+      for (let i = 0; i < journal.length; i += SMALL_JOURNAL) {
+        target.replay(journal.slice(i, i + SMALL_JOURNAL));
+        pairs += SMALL_JOURNAL;
+        await between();
+      }
+      if (journal.length <= SMALL_JOURNAL) break;
+    }
+  } finally {
+    // Also after a failure, because the caller then closes the file.
+    await committing;
   }
   await checkFreeSpace(bytes);
   await target.commit();

@@ -1,6 +1,6 @@
 // Looks up pages by ID in the commit being written, the cache and the file.
 import { type DiskFile, Slab, assert, codeOf } from '../../base/index.ts';
-import { NO_CHECKSUM, checksumOf, type PageRef } from './checksum.ts';
+import { NO_CHECKSUM, checksumOf, crcOfChecksum, type PageRef } from './checksum.ts';
 import { BackendCorruptError } from './errors.ts';
 import { FIRST_DATA_PAGE, MAX_DEPTH, PAGE_HEADER_BYTES, readU32, readU64 } from './format.ts';
 import { Page, validatePage } from './page.ts';
@@ -199,6 +199,7 @@ export class PageStore {
   checked({ id, checksum }: PageRef, bytes: Uint8Array, holdsBuckets: boolean): Page {
     this.verify(id, checksum, bytes);
     const page = new Page(id, bytes);
+    page.crc = crcOfChecksum(checksum);
     validatePage(page, this, this.pageBytes, holdsBuckets);
     return page;
   }

@@ -27,6 +27,8 @@ export class Page {
   checkedAt = -1;
   /** Branches only: the exclusive upper bound of the subtree's keys, derived from its ancestors. */
   upper: Uint8Array | undefined;
+  /** The CRC-32C of `bytes`, if it was computed when they were read from the file. */
+  crc: number | undefined = undefined;
   private readonly posAt: number;
   /** Length of the keys' common prefix; -1 until computed. */
   private differAt = -1;

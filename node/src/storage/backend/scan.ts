@@ -101,7 +101,7 @@ export function leafDepth(store: PageStore, root: Page, holdsBuckets: boolean): 
 }
 
 /** The branches of a tree whose leaves are at `depth`. */
-function* branchesOf(
+export function* branchesOf(
   store: PageStore,
   page: Page,
   depth: number,

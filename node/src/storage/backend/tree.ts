@@ -12,12 +12,16 @@ export type Visit = (key: Uint8Array, value: Uint8Array) => boolean | void;
 
 /**
  * The key is [start, valueStart) and the value [valueStart, end) of `bytes`. Return false to stop.
+ * `crc` is the CRC-32C of all `bytes`, if it is known. The pairs of such a page are then adjacent,
+ * and `isLast` marks the one after which the bytes become invalid.
  */
 export type VisitInPlace = (
   bytes: Uint8Array,
   start: number,
   valueStart: number,
   end: number,
+  crc?: number,
+  isLast?: boolean,
 ) => boolean;
 
 /** Visits a leaf's pairs from index `first` on. Returning false stops the walk. */
@@ -349,7 +353,8 @@ function visitInPlace(leaf: Page | Node, first: number, visit: VisitInPlace): bo
     } else {
       const start = leaf.keyStart(i);
       const valueStart = start + leaf.keyBytes(i);
-      if (!visit(leaf.bytes, start, valueStart, valueStart + leaf.valueBytes(i))) return false;
+      const end = valueStart + leaf.valueBytes(i);
+      if (!visit(leaf.bytes, start, valueStart, end, leaf.crc, i === leaf.count - 1)) return false;
     }
   }
   return true;

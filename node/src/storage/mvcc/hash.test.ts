@@ -1,7 +1,10 @@
 // transcript.test.ts compares the hashes of many more histories with those of a real etcd.
+import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { isEtcdError, SILENT_LOGGER, utf8FromText } from '../../base/index.ts';
+import { MemoryDisk } from '../../base/testing/memory-disk.ts';
 import { MvccStore } from './store.ts';
+import { openStore } from './testing/checkpointed-store.ts';
 import { MemoryBackend } from './testing/memory-backend.ts';
 import { QUICK_CLOCK } from './testing/quick-clock.ts';
 
@@ -89,4 +92,29 @@ test('close aborts a running hash', async () => {
   await Promise.resolve();
   await store.close();
   expect(isEtcdError(await hashing, 'Stopped')).toBe(true);
+});
+
+test('records that are read from the file have the same hash as in memory', async () => {
+  const write = fc.tuple(fc.nat(30), fc.constantFrom(-1, 5, 300, 3000, 20_000));
+  const history = fc.array(write, { minLength: 40, maxLength: 120 });
+  await fc.assert(
+    fc.asyncProperty(history, fc.nat(), fc.nat(), async (writes, compacted, hashed) => {
+      const disk = new MemoryDisk();
+      const [written, inMemory] = [await openStore(disk), await open()];
+      for (const store of [written.store, inMemory]) {
+        put(store, 'first', '');
+        for (const [i, [key, bytes]] of writes.entries()) {
+          if (bytes < 0) del(store, `${key}`);
+          else put(store, `${key}`, `${i}`.repeat(bytes));
+        }
+        await store.compact(1 + (compacted % (store.revision - 1)));
+      }
+      await written.store.close();
+      await written.backend.close();
+      const { store } = await openStore(disk);
+      const revision = store.revision - (hashed % (store.revision - store.compactRevision));
+      expect(await store.hashKv(revision)).toEqual(await inMemory.hashKv(revision));
+    }),
+    { numRuns: 15 },
+  );
 });

@@ -29,8 +29,8 @@ export interface KeyValueHash {
 }
 
 /** A step takes about 2 ms. A small record costs as much as one of MIN_RECORD_BYTES. */
-const STEP_BYTES = 1 << 20;
-const MIN_RECORD_BYTES = 512;
+const STEP_BYTES = 4 << 20;
+const MIN_RECORD_BYTES = 2048;
 
 export const ambiguityOf = (compactRevision: number, hasKeys: boolean) =>
   compactRevision > 0 && !hasKeys ? ({ isAmbiguous: true } as const) : undefined;
@@ -51,6 +51,32 @@ export function isHashed(
   return main > compactRevision || (isCurrent && !(isTombstone && main === compactRevision));
 }
 
+/**
+ * Adjacent records of a page, which are hashed together. Reading the page has already computed its
+ * CRC, so a run that fills the page needs no second pass over the bytes.
+ */
+class RecordRun {
+  private readonly crc: Crc32cStream;
+  private from = 0;
+  private to = 0;
+
+  constructor(crc: Crc32cStream) {
+    this.crc = crc;
+  }
+
+  extend(start: number, end: number): void {
+    if (this.to === 0) this.from = start;
+    this.to = end;
+  }
+
+  end(page: Uint8Array, pageCrc?: number): void {
+    if (this.to === 0) return;
+    if (pageCrc === undefined) this.crc.add(page, this.from, this.to);
+    else this.crc.addPart(page, this.from, this.to, pageCrc);
+    this.to = 0;
+  }
+}
+
 /** No record may be removed between the steps. New ones are after `revision`. */
 export function* hashInSteps(
   { index, keys }: StoreState,
@@ -58,22 +84,28 @@ export function* hashInSteps(
   revision: number,
 ): Steps<KeyValueHash> {
   const crc = startHash();
+  const run = new RecordRun(crc);
   // If no key exists at `revision`, etcd hashes all that the compaction leaves of the base.
   const hasKeys = index.anyAt(revision);
   const currentAt = hasKeys ? revision : compactRevision;
   for (let from: Uint8Array = EMPTY_BYTES; ;) {
     let spareBytes = STEP_BYTES;
     let next: Uint8Array | undefined;
-    keys.forEachInPlace(from, (page, start, valueStart, end) => {
+    keys.forEachInPlace(from, (page, start, valueStart, end, pageCrc, isLast) => {
       const main = mainAt(page, start, valueStart);
       if (spareBytes <= 0) next = copyBytes(page.subarray(start, valueStart));
-      if (spareBytes <= 0 || main > revision) return false;
+      if (spareBytes <= 0 || main > revision) {
+        run.end(page);
+        return false;
+      }
       spareBytes -= Math.max(end - start, MIN_RECORD_BYTES);
       const isCurrent =
         main <= compactRevision &&
         index.keeps(keyOfEncoded(page, valueStart, end), currentAt, main, subAt(page, start));
-      if (isHashed(main, compactRevision, isCurrent, isTombstoneAt(page, start, valueStart)))
-        crc.add(page, start, end);
+      if (isHashed(main, compactRevision, isCurrent, isTombstoneAt(page, start, valueStart))) {
+        run.extend(start, end);
+        if (pageCrc === undefined || isLast === true) run.end(page, pageCrc);
+      } else run.end(page);
       return true;
     });
     if (next === undefined)

@@ -5,6 +5,7 @@ import { freeBytes } from '../../base/bytes.ts';
 import type { Distribution } from '../../base/distribution.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { Clock, Disk, DiskFile } from '../../base/world.ts';
+import { writeStream } from '../../base/write-stream.ts';
 import type { Snapshot } from '../../wire/gen/raft.ts';
 import {
   databaseFileName,
@@ -16,12 +17,12 @@ import {
 } from './snapshot-file.ts';
 import { SnapshotTimes } from './snapshot-times.ts';
 
-/**
- * Incoming data is written in batches of this size, because each write waits for the thread pool.
- */
-const WRITE_BYTES = 1024 * 1024;
-
-type Verify = (path: string) => Promise<void>;
+/** Checks a database while it arrives, and again when it is complete. */
+interface Verifier {
+  observe(block: Uint8Array, position: number): void;
+  /** Rejects if the file must not be used. */
+  verify(path: string): Promise<void>;
+}
 
 export class SnapshotFiles {
   readonly times = new SnapshotTimes();
@@ -71,46 +72,39 @@ export class SnapshotFiles {
   /**
    * Durably saves the database of the snapshot at `index`. The chunks are freed after they are
    * written.
-   * @param verify rejects if the file must not be used
    * @returns the size in bytes
    */
-  saveDatabase(index: number, chunks: AsyncIterable<Uint8Array>, verify?: Verify): Promise<number> {
-    return this.saveDatabaseAs(databaseFileName(index), chunks, verify);
+  saveDatabase(
+    index: number,
+    chunks: AsyncIterable<Uint8Array>,
+    verifier?: Verifier,
+  ): Promise<number> {
+    return this.saveDatabaseAs(databaseFileName(index), chunks, verifier);
   }
 
   /** Like saveDatabase, with any file name. */
   async saveDatabaseAs(
     name: string,
     chunks: AsyncIterable<Uint8Array>,
-    verify?: Verify,
+    verifier?: Verifier,
   ): Promise<number> {
     const path = this.pathOf(name);
     const temporary = this.pathOf(`tmp-${this.received++}-${name}`);
     const beganMs = this.nowMs();
-    let position = 0;
+    let sizeBytes = 0;
     await this.write(temporary, this.times.databaseSync, async (file) => {
-      // Overlap writing with receiving.
-      let written = Promise.resolve();
-      try {
-        for await (const parts of gathered(chunks)) {
-          await written;
-          written = file.writevAt(parts, position).then(() => parts.forEach(freeBytes));
-          written.catch(() => undefined); // rethrown when it is awaited
-          for (const part of parts) position += part.length;
-        }
-      } finally {
-        // Wait even if receiving failed, because the file is closed after this.
-        await written;
-      }
-      await verify?.(temporary);
+      sizeBytes = await writeStream(file, freedAfterUse(chunks), (block, position) =>
+        verifier?.observe(block, position),
+      );
+      await verifier?.verify(temporary);
     });
     // An existing file is complete: it comes from an earlier attempt whose response was lost.
     if (await this.disk.exists(path)) await this.disk.remove(temporary);
     else await this.disk.rename(temporary, path);
     await this.disk.syncDirectory(this.directory);
     this.observe(this.times.databaseSave, beganMs);
-    this.logger.info('stored the database received from the leader', { path, bytes: position });
-    return position;
+    this.logger.info('stored the database received from the leader', { path, bytes: sizeBytes });
+    return sizeBytes;
   }
 
   /** Indexes of all snapshots that have a file. */
@@ -184,17 +178,9 @@ export class SnapshotFiles {
   }
 }
 
-/** Groups chunks into batches of at least WRITE_BYTES, except for the last. */
-async function* gathered(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array[]> {
-  let parts: Uint8Array[] = [];
-  let bytes = 0;
+async function* freedAfterUse(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   for await (const chunk of chunks) {
-    parts.push(chunk);
-    bytes += chunk.length;
-    if (bytes < WRITE_BYTES) continue;
-    yield parts;
-    parts = [];
-    bytes = 0;
+    yield chunk;
+    freeBytes(chunk);
   }
-  if (parts.length > 0) yield parts;
 }

@@ -65,7 +65,7 @@ export const storageMutants: readonly Mutant[] = [
     like: 'textbook',
     profiles: ['single', 'crash'],
     file: 'storage/backend/defragment.ts',
-    find: '      target.replay(journal.slice(i, i + SMALL_JOURNAL));\n',
+    find: '        target.replay(journal.slice(i, i + SMALL_JOURNAL));\n',
     replace: '',
   },
   {
