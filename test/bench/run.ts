@@ -24,7 +24,6 @@ import { RECOVERY_BENCHMARKS } from './recovery/all.ts';
 import { checkRegressions } from './regression/check.ts';
 import { failureCells } from './report/failures.ts';
 import { publishedWorkloads } from './report/published.ts';
-import { targetCells } from './report/targets.ts';
 import { allWorkloads } from './workloads/all.ts';
 
 const failures: string[] = [];
@@ -70,7 +69,7 @@ async function publish(options: Options): Promise<void> {
     earlier: start.rows.filter(({ origin }) => origin === undefined),
     save: (all) => writeResults(withMeasured(start, all)),
   });
-  console.log(`\n${asText(targetCells(rows))}\n`);
+  console.log(`\n${asText(resultCells(rows))}\n`);
   log('wrote test/bench/results and README.md. --resume repeats what failed or was skipped');
 }
 

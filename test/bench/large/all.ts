@@ -1,4 +1,4 @@
-/** Maintenance of the large database, under a steady load of puts. */
+/** Maintenance of large databases, under a steady load of puts. */
 import { randomUUID } from 'node:crypto';
 import { rmSync } from 'node:fs';
 import { sleep } from '../../../node/src/platform/testing/waiting.ts';
@@ -8,10 +8,10 @@ import { runLoad, SteadyLoad, target } from '../special/run-load.ts';
 import { addLearner } from '../special/snapshot-to-new-member.ts';
 import { startOnce } from '../special/start.ts';
 import { loadWorkload } from '../workloads/kv.ts';
-import { evict, keysAt, LargeDatabase, VALUE_BYTES } from './database.ts';
+import { backupJob, snapshotSave, type Steps } from './copies.ts';
+import { evict, LargeDatabase } from './database.ts';
 
-type Steps = Pick<Workload, 'prepare' | 'run' | 'finish' | 'isLong'>;
-
+const VALUE_BYTES = 10_000;
 /** About three times as long as a member needs to join an idle cluster. */
 const JOIN_TIMEOUT = '200s';
 /** A database that is too small for an index checkpoint never gets one. */
@@ -23,21 +23,41 @@ const puts = (perSecond: number): string[] => [
   ...['--before', '500ms', '--after', '500ms'],
 ];
 
-/** The restarts come last, because they evict the page cache. */
 export function largeWorkloads(): Workload[] {
-  const dataset = new LargeDatabase();
-  const workloads: Record<string, Steps> = {
-    compaction: underPuts('compact', overwriteFifth),
-    hashkv: underPuts('hash'),
+  const largest = new LargeDatabase(1_000_000, VALUE_BYTES);
+  return [
+    ...workloadsOn(largest, 'large', {
+      compaction: underPuts('compact', overwriteFifth(largest)),
+      ...copying(),
+      'join-5mb': join(5e6 / VALUE_BYTES),
+      // The restarts come last, because they evict the page cache.
+      'restart-sigkill': restart('SIGKILL'),
+      'restart-sigterm': restart('SIGTERM'),
+    }),
+    ...workloadsOn(new LargeDatabase(300_000, VALUE_BYTES), '3gb-10kb', copying()),
+    ...workloadsOn(new LargeDatabase(3_000_000, 1_000), '3gb-1kb', copying()),
+  ];
+}
+
+/** Defragmentation comes first, so that each server then reads pages that it wrote itself. */
+function copying(): Record<string, Steps> {
+  return {
     defragmentation: { ...underPuts('defragment'), isLong: true },
+    hashkv: underPuts('hash'),
+    'snapshot-save': snapshotSave(puts(20)),
+    'backup-job': backupJob(puts(20)),
     'join-20-puts': join(20),
-    'join-5mb': join(5e6 / VALUE_BYTES),
-    'restart-sigkill': restart('SIGKILL'),
-    'restart-sigterm': restart('SIGTERM'),
   };
-  return Object.entries(workloads).map(([name, steps]) => ({
-    name: `large-${name}`,
-    group: 'large',
+}
+
+function workloadsOn(
+  dataset: LargeDatabase,
+  group: string,
+  all: Record<string, Steps>,
+): Workload[] {
+  return Object.entries(all).map(([name, steps]) => ({
+    name: `${group}-${name}`,
+    group,
     members: 1,
     tls: false,
     short: false,
@@ -52,12 +72,14 @@ function underPuts(action: string, before?: Steps['prepare']): Steps {
 }
 
 /** Uses single puts, because both servers keep thousands of log entries in memory. */
-async function overwriteFifth(cluster: Cluster, scale: number): Promise<void> {
-  const keys = keysAt(scale);
-  const args = ['--keys', String(keys), ...VALUES];
-  const count = Math.ceil(keys / 5);
-  const load = await startLoad(cluster, 'overwrite', 200, count, args, LONG_TIMEOUT_MS);
-  await load.work().finally(() => load.end());
+function overwriteFifth(dataset: LargeDatabase): Steps['prepare'] {
+  return async (cluster, scale) => {
+    const keys = dataset.keysAt(scale);
+    const args = ['--keys', String(keys), ...VALUES];
+    const count = Math.ceil(keys / 5);
+    const load = await startLoad(cluster, 'overwrite', 200, count, args, LONG_TIMEOUT_MS);
+    await load.work().finally(() => load.end());
+  };
 }
 
 /** A learner receives a snapshot and catches up. It is removed afterward. */

@@ -1,5 +1,5 @@
 /**
- * One member's data directory with 1,000,000 values of 10 kB. It is filled once, and the two servers
+ * One member's data directory with gigabytes of values. It is filled once, and the two servers
  * take turns running on it: two copies would not fit in the page cache.
  */
 import { readdirSync, statfsSync } from 'node:fs';
@@ -12,29 +12,38 @@ import { LONG_TIMEOUT_MS } from '../lib/generator.ts';
 import type { Dataset } from '../lib/workload.ts';
 import { runLoad, target } from '../special/run-load.ts';
 
-export const VALUE_BYTES = 10_000;
-export const keysAt = (scale: number): number => Math.ceil(1_000_000 * scale);
-
-/** The database with its history, a second copy of it, and the logs. */
+/** The database with its history, a backup, the copy that verifies it, and the logs. */
 const SPACE_PER_VALUE = 4;
 const QUOTA = ['--quota-backend-bytes', String(64 * 2 ** 30)];
-/** Each entry of the fill has 1 MB, so few of them may stay in the log. */
+/** An entry of the fill has up to 1 MB, so few of them may stay in the log. */
 const FILL_FLAGS = [
   ...QUOTA,
   ...['--unsafe-no-fsync', '--snapshot-count', '50', '--snapshot-catchup-entries', '10'],
 ];
 
 export class LargeDatabase implements Dataset {
-  readonly title = 'the large database';
+  readonly title: string;
+  readonly valueBytes: number;
+  readonly #keys: number;
   #filled: Promise<{ directory: string; creator: EtcdctlCluster }> | undefined;
+
+  constructor(keys: number, valueBytes: number) {
+    this.title = `the database of ${keys.toLocaleString('en')} values of ${valueBytes / 1000} kB`;
+    this.valueBytes = valueBytes;
+    this.#keys = keys;
+  }
+
+  keysAt(scale: number): number {
+    return Math.ceil(this.#keys * scale);
+  }
 
   checkSpace(scale: number): void {
     const { bavail, bsize } = statfsSync(tmpdir());
-    const [free, needed] = [bavail * bsize, SPACE_PER_VALUE * keysAt(scale) * VALUE_BYTES];
+    const [free, needed] = [bavail * bsize, SPACE_PER_VALUE * this.keysAt(scale) * this.valueBytes];
     if (free >= needed) return;
     const gb = (bytes: number): string => `${(bytes / 1e9).toFixed(1)} GB`;
     throw new Error(
-      `the large database needs ${gb(needed)} in ${tmpdir()}, but only ${gb(free)} are free. ` +
+      `${this.title} needs ${gb(needed)} in ${tmpdir()}, but only ${gb(free)} are free. ` +
         'Free some space, set TMPDIR to another disk, or lower --scale',
     );
   }
@@ -67,7 +76,7 @@ export class LargeDatabase implements Dataset {
     };
     const creator = await EtcdctlCluster.start(options);
     try {
-      const sizes = ['--keys', String(keysAt(scale)), '--value-size', String(VALUE_BYTES)];
+      const sizes = ['--keys', String(this.keysAt(scale)), '--value-size', String(this.valueBytes)];
       await runLoad('fill', [...target(creator), ...sizes, '--per-txn', '100', '--writers', '4']);
     } finally {
       await creator.members[0]?.stop('SIGTERM', LONG_TIMEOUT_MS);

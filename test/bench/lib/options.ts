@@ -15,9 +15,9 @@ figures in README.md. The apiserver workloads run $KUBE_APISERVER, or kube-apise
   --restart          discard the results of this commit
   --allow-dirty      accept uncommitted changes, and list them in the results
   --minutes N        skip rounds that would end after N minutes (60; no limit for a selection).
-                     The last 40% of that time are reserved for the large database
+                     The last 40% of that time are reserved for the large databases
   --rounds N         how often both servers are measured (3)
-  --long-rounds N    the same for failures, and for the slowest workloads on the large database (1)
+  --long-rounds N    the same for failures, and for the slowest workloads on large databases (1)
   --scale X          multiply operations, durations and data sizes by X (1)
 
 A selection from all workloads is only printed:

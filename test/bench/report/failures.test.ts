@@ -7,17 +7,18 @@ const etcd = { failedRequests: 9, slowRequests: 600, eventDelayMs: 15_000, broke
 const row = (ours: Figures, name = 'failure-all-link') => ({ name, rounds: [{ ours, etcd }] });
 
 test.each([
-  [GOOD, '0 / 20', 'met'],
-  [{ ...GOOD, failedRequests: 1 }, '1 / 20', 'missed'],
-  [{ ...GOOD, eventDelayMs: 2001 }, '0 / 20', 'missed'],
-  [{}, '– / –', 'unknown'],
-  [FAILED, 'run failed', 'unknown'],
-])('%j is shown as %s, and its target is %s', (ours, cell, verdict) => {
-  expect(failureCells([row(ours)])[1]?.slice(2, 5)).toEqual([
-    cell,
-    '9 / 600',
-    `0 / 20, ${verdict}`,
-  ]);
+  [GOOD, '0 / 20', '300 ms / 0'],
+  [{}, '– / –', '– / –'],
+  [FAILED, 'run failed', 'run failed'],
+])('%j is shown as %s, and its watch as %s', (ours, cell, watch) => {
+  expect(failureCells([row(ours)])[1]?.slice(2, 5)).toEqual([cell, '9 / 600', watch]);
+});
+
+test('the text says how many rounds the figures are from', () => {
+  const once = row(GOOD);
+  const thrice = { ...once, rounds: [...once.rounds, ...once.rounds, ...once.rounds] };
+  expect(mainFailures([once])[0]).toContain('in a single round');
+  expect(mainFailures([thrice])[0]).toContain('the median of 3 rounds');
 });
 
 test('the README has only the main rows, and nothing is shown that was not measured', () => {

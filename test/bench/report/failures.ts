@@ -6,7 +6,6 @@ import { asMarkdown, type Row } from '../lib/table.ts';
 import type { Server } from '../lib/workload.ts';
 import { withUnit } from './finding.ts';
 
-const MAX_EVENT_DELAY_MS = 2000;
 const SERVERS = ['ours', 'etcd'] as const;
 const HEAD = ['Fault', 'Endpoints', 'Binnacle', 'etcd'];
 const MAIN = [
@@ -17,10 +16,16 @@ const MAIN = [
   'leader-isolated',
   'leader-off',
 ];
-const SUMMARY = [
-  'kube-apiserver receives 924 requests in 22 s, during which one of three members has a fault for 15 s.',
-  `Each cell counts the requests that **failed / took longer than ${SLOW_MS} ms**.`,
-].join('\n');
+
+function summaryOf(rows: readonly Row[]): string {
+  const measured = rows.filter(({ name }) => FAILURE_CASES.some((one) => one.name === name));
+  const rounds = Math.min(...measured.map((row) => row.rounds.length));
+  const source = rounds === 1 ? 'in a single round' : `as the median of ${rounds} rounds`;
+  return [
+    'kube-apiserver receives 924 requests in 22 s, during which one of three members has a fault for 15 s.',
+    `Each cell counts the requests that **failed / took longer than ${SLOW_MS} ms**, ${source}.`,
+  ].join('\n');
+}
 
 export const isMainFailure = ({ name }: Row): boolean =>
   MAIN.some((main) => name === `failure-all-${main}`);
@@ -33,10 +38,10 @@ export function failureCells(rows: readonly Row[]): string[][] {
   const lines = FAILURE_CASES.flatMap((failure) =>
     rows.filter(({ name }) => name === failure.name).map((row) => cellsOf(failure, row)),
   );
-  return [[...HEAD, 'Target', 'Binnacle’s watch', 'etcd’s watch'], ...lines];
+  return [[...HEAD, 'Binnacle’s watch', 'etcd’s watch'], ...lines];
 }
 
-function cellsOf({ title, endpoints, target }: FailureCase, row: Row): string[] {
+function cellsOf({ title, endpoints }: FailureCase, row: Row): string[] {
   const pairs = (...figures: string[]): string[] =>
     SERVERS.map((server) => {
       if (row.rounds.some((round) => hasFailed(round[server]))) return 'run failed';
@@ -50,23 +55,8 @@ function cellsOf({ title, endpoints, target }: FailureCase, row: Row): string[] 
     row.origin === undefined ? title : `${title} (${row.origin.commit.slice(0, 8)})`,
     endpoints,
     ...pairs('failedRequests', 'slowRequests'),
-    target === undefined ? '–' : `${target.join(' / ')}, ${verdictOf(row, ...target)}`,
     ...pairs('eventDelayMs', 'brokenWatches'),
   ];
-}
-
-function verdictOf(row: Row, failedRequests: number, slowRequests: number): string {
-  const limits = {
-    failedRequests,
-    slowRequests,
-    eventDelayMs: MAX_EVENT_DELAY_MS,
-    brokenWatches: 0,
-  };
-  const excess = Math.max(
-    ...Object.entries(limits).map(([figure, limit]) => medianOf(row, 'ours', figure) - limit),
-  );
-  if (Number.isNaN(excess) || row.rounds.some(({ ours }) => hasFailed(ours))) return 'unknown';
-  return excess > 0 ? 'missed' : 'met';
 }
 
 export function failureSection(rows: readonly Row[]): string[] {
@@ -74,15 +64,14 @@ export function failureSection(rows: readonly Row[]): string[] {
   if (cells.length === 1) return [];
   const details = [
     'The API server has all three endpoints, or only that of its local member, as with kubeadm. The watch columns show the longest delay of an event, and how',
-    `often the watch broke. A target also requires a delay of at most ${MAX_EVENT_DELAY_MS / 1000} s, and no break. No server can save a write that is in flight to a killed member,`,
-    'or a request that is sent to a host without power.',
+    'often the watch broke. No server can save a write that is in flight to a killed member, or a request that is sent to a host without power.',
   ];
-  return ['## When one member fails', SUMMARY, details.join('\n'), asMarkdown(cells, 2)];
+  return ['## When one member fails', summaryOf(rows), details.join('\n'), asMarkdown(cells, 2)];
 }
 
 export function mainFailures(rows: readonly Row[]): string[] {
   const cells = failureCells(rows.filter(isMainFailure)).map((line) =>
     line.slice(0, HEAD.length).toSpliced(1, 1),
   );
-  return cells.length === 1 ? [] : [SUMMARY, asMarkdown(cells)];
+  return cells.length === 1 ? [] : [summaryOf(rows), asMarkdown(cells)];
 }

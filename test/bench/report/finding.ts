@@ -84,7 +84,7 @@ export function withUnit(figure: string, value: number): string {
 }
 
 /** Rounds a value as `withUnit` does. */
-export function asShown(figure: string, value: number): number {
+function asShown(figure: string, value: number): number {
   const [, size] = unitOf(figure, value);
   return Number(number(value / size).replaceAll(',', '')) * size;
 }

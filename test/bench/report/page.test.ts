@@ -8,7 +8,6 @@ import { withUnit } from './finding.ts';
 import { page } from './page.ts';
 import { ENTRIES, publishedWorkloads } from './published.ts';
 import { withFigures } from './readme.ts';
-import { targetCells } from './targets.ts';
 
 const row = (name: string, ours: Figures, etcd: Figures): Row => ({
   name,
@@ -40,31 +39,16 @@ test('etcd wins with a higher rate or a lower cost, but not by a small differenc
       ),
     ),
   );
-  const section = text.slice(text.indexOf('## Where etcd wins'), text.indexOf('## Targets'));
+  const section = text.slice(
+    text.indexOf('## Where etcd wins'),
+    text.indexOf('## Behind kube-apiserver'),
+  );
   expect(section).toContain(
     'Of 4 comparisons, etcd is more than 5% better in 2, and Binnacle in 1',
   );
   expect(section.match(/^\| Put.*/gm)).toEqual([
     '| Put, 100 clients | CPU per request | 30.0 µs | 10.0 µs | 3.00 |',
     '| Put, 100 clients | Requests per second | 50.0 | 100 | 0.50 |',
-  ]);
-});
-
-test('a target is met, missed, at the limit or not measured', () => {
-  const cells = targetCells([
-    row('large-restart-sigterm', { startMs: 5010 }, { startMs: 20_000 }),
-    row('large-restart-sigkill', { startMs: 6000 }, { startMs: 20_000 }),
-    row('large-hashkv', { longestStallMs: 251 }, { longestStallMs: 3000 }),
-    row('large-join-20-puts', { actionMs: 1, timedOut: 0 }, { actionMs: 2, timedOut: 1 }),
-    row('large-join-5mb', { actionMs: 2, timedOut: 1 }, { actionMs: 1, timedOut: 0 }),
-  ]);
-  const measured = cells.slice(1).filter((line) => line.at(-1) !== 'Not measured');
-  expect(measured.map((line) => line.slice(2).join(' | '))).toEqual([
-    '5.01 s | 20.0 s | 0.25 | ≤ 0.25 × etcd | At the limit',
-    '6.00 s | 20.0 s | 0.30 | ≤ 0.25 × etcd | Missed',
-    '251 ms | 3.00 s | 0.08 | ≤ 250 ms | Missed',
-    '1.00 ms | timed out (2.00 ms) | – | Completes | Met',
-    'timed out (2.00 ms) | 1.00 ms | – | Completes | Missed',
   ]);
 });
 

@@ -6,7 +6,6 @@ import { asMarkdown, type Row } from '../lib/table.ts';
 import { failureSection } from './failures.ts';
 import { findingsOf, shortRatio, valueCells, type Finding } from './finding.ts';
 import { ENTRIES, SECTIONS, type Entry } from './published.ts';
-import { targetCells } from './targets.ts';
 
 /** Smaller differences count as a tie. */
 const MARGIN = 1.05;
@@ -22,8 +21,6 @@ export function page(results: Results): string {
     ...introduction(results),
     '## Where etcd wins',
     ...etcdWins(findingsOf(rows, ENTRIES)),
-    '## Targets',
-    asMarkdown(targetCells(rows), 2),
     ...failureSection(rows),
     ...SECTIONS.flatMap(({ title, text, entries }) => [
       `## ${title}`,
@@ -90,7 +87,7 @@ function introduction({ commit, date, machine, versions, rows }: Results): strin
     ...originsOf(rows),
     [
       'Each figure is the median of the rounds. The ratio is Binnacle’s figure divided by etcd’s. The range is the lowest and the highest ratio',
-      'within one round. A target is “At the limit” if the printed figure equals it.',
+      'within one round.',
     ].join('\n'),
   ];
 }

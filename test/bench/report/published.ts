@@ -57,6 +57,15 @@ const LOADING = [
   lower('startMs', 'Time until the watch cache is full'),
 ];
 
+const copying = (group: string, size: string): Entry[] =>
+  Object.entries({
+    defragmentation: 'Defragmentation',
+    hashkv: 'HashKV',
+    'snapshot-save': '`etcdctl snapshot save`',
+    'backup-job': 'Backup job',
+    'join-20-puts': 'New member',
+  }).map(([name, title]) => entry(`${group}-${name}`, `${title}, ${size}`, duration, slowestPut));
+
 export const SECTIONS: readonly Section[] = [
   {
     title: 'Behind kube-apiserver',
@@ -225,6 +234,8 @@ export const SECTIONS: readonly Section[] = [
     text: [
       'One member without TLS has 1,000,000 values of 10 kB. Except during restarts, it receives 20 puts per second unless another rate is given. The compaction',
       'follows 200,000 overwrites of random keys. Before a restart, the member’s files are evicted from the page cache.',
+      '',
+      'The backup job is `binnacle backup run` for both servers. It copies the database to a local S3 server, restores it into a temporary member and compares it with the source.',
     ].join('\n'),
     entries: [
       entry(
@@ -234,12 +245,18 @@ export const SECTIONS: readonly Section[] = [
         slowestPut,
         anonymous,
       ),
-      entry('large-hashkv', 'HashKV, 10 GB', duration, slowestPut),
-      entry('large-defragmentation', 'Defragmentation, 10 GB', duration, slowestPut),
-      entry('large-join-20-puts', 'New member, 10 GB', duration, slowestPut),
+      ...copying('large', '10 GB'),
       entry('large-join-5mb', 'New member at 5 MB/s of puts, 10 GB', duration, slowestPut),
       entry('large-restart-sigkill', 'Restart after `kill -9`, 10 GB', start),
       entry('large-restart-sigterm', 'Restart after SIGTERM, 10 GB', start, anonymous),
+    ],
+  },
+  {
+    title: 'Copying 3 GB',
+    text: 'As for the large database, with 300,000 values of 10 kB or 3,000,000 values of 1 kB.',
+    entries: [
+      ...copying('3gb-10kb', '3 GB of 10 kB values'),
+      ...copying('3gb-1kb', '3 GB of 1 kB values'),
     ],
   },
 ];
