@@ -89,6 +89,7 @@ test.each([
 
 test.each([
   [['restore', 'a', '--backup', 'b'], 'use only one of NAME and --backup'],
+  [['restore', '--name', 'a', '--backup', 'b'], 'use only one of --backup and --name'],
   [['restore', 'a', '--revision', '5'], 'use only one of NAME and --revision'],
   [['restore', '', '--yes'], 'NAME is empty'],
   [['restore', '--backup=', '--yes'], '--backup is empty'],

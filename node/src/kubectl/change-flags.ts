@@ -10,7 +10,7 @@ const CONFIRM_FLAGS: readonly FlagSpec[] = [
   { ...boolFlag('yes', 'Skip the confirmation prompt.'), short: 'y' },
 ];
 
-export const SELECTORS = ['backup', 'time', 'revision'] as const;
+export const SELECTORS = ['backup', 'name', 'time', 'revision'] as const;
 
 /** Forwarded to `binnacle restore`. */
 export const RESTORE_OPTIONS: readonly FlagSpec[] = [
@@ -45,6 +45,8 @@ export const LEAF_ONLY = boolFlag('leaf-only', 'Rotate the leaf certificates and
 export const RESTORE_FLAGS: readonly FlagSpec[] = [
   ...CONFIRM_FLAGS,
   textFlag('backup', '', 'Name of the backup to restore. Defaults to the newest verified backup.'),
+  // The restore job's messages advise this spelling.
+  textFlag('name', '', 'The same as --backup.'),
   textFlag(
     'time',
     '',
