@@ -2,10 +2,11 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { Client, op } from '../../node/src/client/index.ts';
 import { TestServer } from '../../node/src/testing/index.ts';
-import { Browser, missingBrowser, type Page } from './support/browser.ts';
+import { ConsolePage, missingBrowser, startBrowser } from './support/browser.ts';
 import { ConsoleProcess } from './support/console.ts';
 
 if (missingBrowser !== undefined) console.warn(`skipped: ${missingBrowser}`);
@@ -15,15 +16,15 @@ const SCRIPT = '<img src=x onerror="document.title=1">';
 describe.skipIf(missingBrowser !== undefined)('console', () => {
   let browser: Browser;
   beforeAll(async () => {
-    browser = await Browser.start();
+    browser = await startBrowser();
   });
-  afterAll(() => browser.stop());
+  afterAll(() => browser.close());
 
   describe('with data', () => {
     let server: TestServer;
     let client: Client;
     let console: ConsoleProcess;
-    let page: Page;
+    let page: ConsolePage;
     beforeAll(async () => {
       server = await TestServer.start();
       client = new Client({ endpoints: [server.endpoint] });
@@ -34,10 +35,10 @@ describe.skipIf(missingBrowser !== undefined)('console', () => {
       const { id } = await client.leases.grant(600);
       await client.put(`locks/deploy/${id.toString(16)}`, '', { lease: id });
       console = await ConsoleProcess.start([server.endpoint], '--write');
-      page = await browser.open(console.url);
+      page = await ConsolePage.open(browser, console.url);
     });
     afterAll(async () => {
-      await page.close();
+      await page.tab.close();
       await console.stop();
       client.close();
       await server.stop();
@@ -48,12 +49,12 @@ describe.skipIf(missingBrowser !== undefined)('console', () => {
       await page.click('jobs/');
       await page.click('1/');
       await page.sees('10');
-      await page.press('/');
-      await page.type('OBS/2/2');
-      await page.press('Enter');
+      await page.tab.keyboard.press('/');
+      await page.tab.keyboard.insertText('OBS/2/2');
+      await page.tab.keyboard.press('Enter');
       await page.sees('No matches in 34 keys');
-      await page.fill('Search', 'obs/2/2');
-      await page.press('Enter');
+      await page.field('Search').fill('obs/2/2');
+      await page.tab.keyboard.press('Enter');
       await page.sees('5 found');
       await page.click('Health');
       await page.click('Keys');
@@ -82,14 +83,14 @@ describe.skipIf(missingBrowser !== undefined)('console', () => {
 
     test('saves an edit only if the key has not changed', async () => {
       await page.click('Edit');
-      await page.fill('Value', 'first');
+      await page.field('Value').fill('first');
       await page.click('Save');
       await page.sees(/first/, '.value');
       await page.click('Edit');
       await page.sees('Save', '.editor');
       await client.put('greeting', 'by somebody else');
       await page.sees('was changed in the meantime');
-      await page.fill('Value', 'mine');
+      await page.field('Value').fill('mine');
       await page.click('Save');
       await page.sees('Nothing was saved');
       expect((await client.get('greeting'))?.text()).toBe('by somebody else');
@@ -98,18 +99,18 @@ describe.skipIf(missingBrowser !== undefined)('console', () => {
 
     test('edits bytes as hex and Base64, and rejects invalid input', async () => {
       await client.put('token', Uint8Array.of(0, 0xff, 0x10));
-      await page.run(`location.hash = '#keys/token'`);
+      await page.tab.evaluate(`location.hash = '#keys/token'`);
       await page.sees('00 ff 10', '.value');
       await page.click('Edit');
-      await page.fill('Value', '00 ff 1');
+      await page.field('Value').fill('00 ff 1');
       await page.click('Save');
       await page.sees('Each byte needs two hex digits');
-      await page.fill('Value', '00 ff 11 AB');
-      await page.choose('Encoding', 'Text');
+      await page.field('Value').fill('00 ff 11 AB');
+      await page.field('Encoding').selectOption({ label: 'Text' });
       await page.sees('not valid UTF-8 text');
-      await page.choose('Encoding', 'Base64');
-      await page.until(async () => (await page.valueOf('Value')) === 'AP8Rqw==', 'Base64');
-      await page.fill('Value', 'AP8RrA==');
+      await page.field('Encoding').selectOption({ label: 'Base64' });
+      await expect.poll(() => page.field('Value').inputValue()).toBe('AP8Rqw==');
+      await page.field('Value').fill('AP8RrA==');
       await page.click('Save');
       await page.sees('00 ff 11 ac', '.value');
       expect((await client.get('token'))?.value).toEqual(Buffer.of(0, 0xff, 0x11, 0xac));
@@ -117,7 +118,7 @@ describe.skipIf(missingBrowser !== undefined)('console', () => {
 
     test('saves a binary edit only if the key has not changed', async () => {
       await page.click('Edit');
-      await page.fill('Value', '01');
+      await page.field('Value').fill('01');
       await client.put('token', Uint8Array.of(0xfe));
       await page.sees('was changed in the meantime');
       await page.click('Save');
@@ -128,7 +129,7 @@ describe.skipIf(missingBrowser !== undefined)('console', () => {
 
     test('does not edit Kubernetes objects', async () => {
       await client.put('pod', 'k8s\0\x0a\x09\x0a\x02v1\x12\x03Pod');
-      await page.run(`location.hash = '#keys/pod'`);
+      await page.tab.evaluate(`location.hash = '#keys/pod'`);
       await page.sees('v1 Pod');
       await page.click('Edit');
       await page.sees('Kubernetes objects cannot be edited here');
@@ -136,7 +137,7 @@ describe.skipIf(missingBrowser !== undefined)('console', () => {
     });
 
     test('previews and deletes the selection, except keys written after the preview', async () => {
-      await page.run(`document.querySelector('.row[title="jobs/"] input').click()`);
+      await page.tab.locator('.row[title="jobs/"] input').dispatchEvent('click');
       await page.click('Delete …', '.selection');
       await page.sees('30 keys will be deleted');
       await client.put('jobs/0/0', 'written since');
@@ -166,7 +167,7 @@ describe.skipIf(missingBrowser !== undefined)('console', () => {
       await page.click('Leases');
       await page.sees('5 keys');
       const first = `document.querySelector('.lease .keys button')`;
-      expect(await page.run(`${first}.scrollWidth <= ${first}.clientWidth`)).toBe(true);
+      expect(await page.tab.evaluate(`${first}.scrollWidth <= ${first}.clientWidth`)).toBe(true);
       await page.click('Health');
       await page.sees('there is only one voting member');
     });
@@ -179,35 +180,35 @@ describe.skipIf(missingBrowser !== undefined)('console', () => {
           .thenDo(...puts)
           .commit();
       }
-      const other = await browser.open(`${console.url}#keys/wide%2Fa%2F12400`);
+      const other = await ConsolePage.open(browser, `${console.url}#keys/wide%2Fa%2F12400`);
       await other.sees('12400', '.row[aria-selected=true]');
-      await other.run(`location.hash = '#keys/config%2Fshop'`);
+      await other.tab.evaluate(`location.hash = '#keys/config%2Fshop'`);
       await other.sees('shop', '.row[aria-selected=true]');
       expect(other.complaints).toEqual([]);
-      await other.close();
+      await other.tab.close();
       await client.delete('wide/', { prefix: true });
     });
 
     test('asks before it discards an edit, and keeps labels readable on hover', async () => {
-      await page.run(`location.hash = '#keys/greeting'`);
+      await page.tab.evaluate(`location.hash = '#keys/greeting'`);
       await page.sees('by somebody else', '.value');
       await page.click('Edit');
-      await page.fill('Value', 'unsaved');
+      await page.field('Value').fill('unsaved');
       for (const selector of ['.search .primary', '.editor .primary']) {
         const background = `getComputedStyle(document.querySelector('${selector}')).backgroundColor`;
-        const before = await page.run(background);
-        await page.hover(selector);
-        expect(await page.run(background)).toBe(before);
+        const before = await page.tab.evaluate(background);
+        await page.tab.hover(selector);
+        expect(await page.tab.evaluate(background)).toBe(before);
       }
       const waysOut = [
-        () => page.press('Escape'),
+        () => page.tab.keyboard.press('Escape'),
         () => page.click('History'),
         () => page.click('Live'),
       ];
       for (const leave of waysOut) {
         await leave();
         await page.click('Keep editing');
-        expect(await page.valueOf('Value')).toBe('unsaved');
+        expect(await page.field('Value').inputValue()).toBe('unsaved');
       }
       await page.click('Live');
       await page.click('Discard');
@@ -244,8 +245,8 @@ describe.skipIf(missingBrowser !== undefined)('console', () => {
       await page.click(`${SCRIPT}/`);
       await page.click('x');
       await page.sees(SCRIPT, '.value');
-      expect(await page.run('document.title')).toContain('Binnacle');
-      expect(await page.run('document.images.length')).toBe(0);
+      expect(await page.tab.title()).toContain('Binnacle');
+      expect(await page.tab.locator('img').count()).toBe(0);
       expect([...page.hosts]).toEqual([new URL(console.url).host]);
       expect(page.complaints).toEqual([]);
     });
@@ -254,7 +255,10 @@ describe.skipIf(missingBrowser !== undefined)('console', () => {
   test('every tab has an empty state', async () => {
     await using server = await TestServer.start();
     const console = await ConsoleProcess.start([server.endpoint]);
-    const page = await browser.open(console.url, { width: 400, height: 700, isDark: true });
+    const page = await ConsolePage.open(browser, console.url, {
+      viewport: { width: 400, height: 700 },
+      colorScheme: 'dark',
+    });
     await page.sees('There are no keys yet');
     await page.click('Usage');
     await page.sees('There are no keys here');
@@ -265,9 +269,9 @@ describe.skipIf(missingBrowser !== undefined)('console', () => {
     await page.sees('no active locks');
     await page.click('Health');
     await page.sees('No backup job');
-    await page.run(`location.hash = '#keys/missing'`);
+    await page.tab.evaluate(`location.hash = '#keys/missing'`);
     await page.sees('The key does not exist');
-    await page.close();
+    await page.tab.close();
     await console.stop();
   });
 
@@ -284,13 +288,13 @@ describe.skipIf(missingBrowser !== undefined)('console', () => {
     await root.auth.grantRole('alice', 'app');
     await root.auth.enable();
     const console = await ConsoleProcess.start([server.endpoint], '--user=alice:a', '--write');
-    const page = await browser.open(console.url);
+    const page = await ConsolePage.open(browser, console.url);
     await page.sees('User alice does not have permission');
     await page.click('app/');
     await page.click('app/a');
     await page.sees('mine', '.value');
     await page.click('Edit');
-    await page.fill('Value', 'more');
+    await page.field('Value').fill('more');
     await page.click('Save');
     await page.sees('does not have permission');
     await page.click('Cancel');
@@ -300,13 +304,13 @@ describe.skipIf(missingBrowser !== undefined)('console', () => {
     }
     await page.click('Health');
     await page.sees('Members');
-    await page.close();
+    await page.tab.close();
     await console.stop();
 
     const anonymous = await ConsoleProcess.start([server.endpoint]);
-    const health = await browser.open(`${anonymous.url}#health/`);
+    const health = await ConsolePage.open(browser, `${anonymous.url}#health/`);
     await health.sees('is up, but the cluster cannot be checked without a valid login');
-    await health.close();
+    await health.tab.close();
     await anonymous.stop();
   });
 });

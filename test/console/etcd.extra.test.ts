@@ -1,9 +1,10 @@
 // The console against a real etcd cluster.
+import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { Client } from '../../node/src/client/index.ts';
 import { startCluster, type TestCluster } from '../support/cluster.ts';
 import { oracle } from '../support/oracle.ts';
-import { Browser, missingBrowser, type Page } from './support/browser.ts';
+import { ConsolePage, missingBrowser, startBrowser } from './support/browser.ts';
 import { ConsoleProcess } from './support/console.ts';
 
 if (missingBrowser !== undefined) console.warn(`skipped: ${missingBrowser}`);
@@ -16,7 +17,7 @@ describe.skipIf(missingBrowser !== undefined || etcd === undefined)('with etcd',
   let client: Client;
   let browser: Browser;
   let console: ConsoleProcess;
-  let page: Page;
+  let page: ConsolePage;
   beforeAll(async () => {
     const launch = () => ({ command: ['sh', '-c', `exec ${etcd} "$@"`] });
     cluster = await startCluster({ place: () => ({ launch }) });
@@ -25,13 +26,13 @@ describe.skipIf(missingBrowser !== undefined || etcd === undefined)('with etcd',
     const { id } = await client.leases.grant(600);
     await client.put(`locks/deploy/${id.toString(16)}`, '', { lease: id });
     [browser, console] = await Promise.all([
-      Browser.start(),
+      startBrowser(),
       ConsoleProcess.start(cluster.endpoints, '--write'),
     ]);
-    page = await browser.open(console.url);
+    page = await ConsolePage.open(browser, console.url);
   });
   afterAll(async () => {
-    await browser.stop();
+    await browser.close();
     await console.stop();
     client.close();
     await cluster.stop();
@@ -45,7 +46,7 @@ describe.skipIf(missingBrowser !== undefined || etcd === undefined)('with etcd',
     await page.sees(/-hello\s+\+good day/);
     await page.click('Value');
     await page.click('Edit');
-    await page.fill('Value', 'by the console');
+    await page.field('Value').fill('by the console');
     await page.click('Save');
     await expect
       .poll(async () => (await client.get('app/greeting'))?.text())

@@ -1,8 +1,9 @@
 // The console with a million keys, of which it must read only the visible ones.
+import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { Client, op } from '../../node/src/client/index.ts';
 import { TestServer } from '../../node/src/testing/index.ts';
-import { Browser, missingBrowser, type Page } from './support/browser.ts';
+import { ConsolePage, missingBrowser, startBrowser } from './support/browser.ts';
 import { ConsoleProcess } from './support/console.ts';
 
 if (missingBrowser !== undefined) console.warn(`skipped: ${missingBrowser}`);
@@ -36,19 +37,19 @@ describe.skipIf(missingBrowser !== undefined)('with a million keys', () => {
   let client: Client;
   let browser: Browser;
   let console: ConsoleProcess;
-  let page: Page;
+  let page: ConsolePage;
   beforeAll(async () => {
     server = await TestServer.start();
     client = new Client({ endpoints: [server.endpoint] });
     await fillStore(client);
     [browser, console] = await Promise.all([
-      Browser.start(),
+      startBrowser(),
       ConsoleProcess.start([server.endpoint], '--write'),
     ]);
-    page = await browser.open(console.url);
+    page = await ConsolePage.open(browser, console.url);
   }, 180_000);
   afterAll(async () => {
-    await browser.stop();
+    await browser.close();
     await console.stop();
     client.close();
     await server.stop();
@@ -58,24 +59,24 @@ describe.skipIf(missingBrowser !== undefined)('with a million keys', () => {
     await page.sees(/flat\/\s+100,000\s+tree\/\s+900,000/);
     await page.click('flat/');
     await page.sees('10000');
-    const rows = await page.run<number>(`document.querySelectorAll('.row').length`);
+    const rows = await page.tab.locator('.row').count();
     expect(rows).toBeLessThan(100);
     // More entries are loaded at the end of the folder.
     const height = (): Promise<number> =>
-      page.run(`document.querySelector('[role=tree] .space').clientHeight`);
+      page.tab.evaluate(`document.querySelector('[role=tree] .space').clientHeight`);
     const before = await height();
-    await page.press('End');
-    await page.until(async () => (await height()) > before, 'more of the folder');
-    await page.press('Home');
-    await page.press('ArrowLeft');
+    await page.tab.keyboard.press('End');
+    await expect.poll(height).toBeGreaterThan(before);
+    await page.tab.keyboard.press('Home');
+    await page.tab.keyboard.press('ArrowLeft');
     await page.click('tree/');
     await page.sees(/\s1\/\s+1,000/);
   });
 
   test('a search shows results as they arrive, and can be stopped', async () => {
-    await page.press('/');
-    await page.type('/1000');
-    await page.press('Enter');
+    await page.tab.keyboard.press('/');
+    await page.tab.keyboard.insertText('/1000');
+    await page.tab.keyboard.press('Enter');
     await page.click('flat/1000');
     await page.sees('v1000', '.value');
     await page.click('Only in tree/');
@@ -85,7 +86,9 @@ describe.skipIf(missingBrowser !== undefined)('with a million keys', () => {
   });
 
   test('a folder is counted before deletion', async () => {
-    await page.run(`document.querySelector('.row[title="tree/"] input').click()`);
+    // The first page has scrolled to the key that it opened.
+    page = await ConsolePage.open(browser, console.url);
+    await page.tab.locator('.row[title="tree/"] input').dispatchEvent('click');
     await page.click('Delete …', '.selection');
     await page.sees('900,000 keys will be deleted');
     await page.click('Cancel', 'dialog');

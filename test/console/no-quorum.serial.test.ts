@@ -1,8 +1,9 @@
 // With one of three members left, the console shows that member's data and marks it as stale.
+import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { Client } from '../../node/src/client/index.ts';
 import { startCluster, type TestCluster } from '../support/cluster.ts';
-import { Browser, missingBrowser, type Page } from './support/browser.ts';
+import { ConsolePage, missingBrowser, startBrowser } from './support/browser.ts';
 import { ConsoleProcess } from './support/console.ts';
 
 if (missingBrowser !== undefined) console.warn(`skipped: ${missingBrowser}`);
@@ -13,7 +14,7 @@ describe.skipIf(missingBrowser !== undefined)('without a quorum', () => {
   let cluster: TestCluster;
   let browser: Browser;
   let console: ConsoleProcess;
-  let page: Page;
+  let page: ConsolePage;
   beforeAll(async () => {
     cluster = await startCluster({ members: 3 });
     using client = new Client({ endpoints: cluster.endpoints });
@@ -22,14 +23,14 @@ describe.skipIf(missingBrowser !== undefined)('without a quorum', () => {
     // Make sure that the surviving member has the write.
     await client.get('app/other', { endpoint: cluster.endpoints[0]!, revision });
     [browser, console] = await Promise.all([
-      Browser.start(),
+      startBrowser(),
       ConsoleProcess.start(cluster.endpoints, '--write'),
     ]);
     await Promise.all([cluster.member(1).kill(), cluster.member(2).kill()]);
-    page = await browser.open(console.url);
+    page = await ConsolePage.open(browser, console.url);
   }, 120_000);
   afterAll(async () => {
-    await browser.stop();
+    await browser.close();
     await console.stop();
     await cluster.stop();
   });
@@ -43,7 +44,7 @@ describe.skipIf(missingBrowser !== undefined)('without a quorum', () => {
 
   test('a failed write shows the reason', async () => {
     await page.click('Edit');
-    await page.fill('Value', 'changed');
+    await page.field('Value').fill('changed');
     await page.click('Save');
     await page.sees('The cluster is unavailable', '.editor');
     expect(await page.text()).not.toMatch(GRPC_INTERNALS);
