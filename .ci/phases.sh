@@ -1,11 +1,11 @@
-# shellcheck shell=bash disable=SC2034,SC2154
+# shellcheck shell=bash disable=SC2034,SC2046,SC2154
 # The phases of .ci/run. Each is a function phase_NAME that runs under `set -e`.
 #
 # An optional function prepare_NAME downloads and builds what the phase needs, or skips the phase. It runs at idle priority
 # during earlier phases, so it must not write to the checkout.
 
 DEFAULT_PHASES=(unit kind pulumi processes conformance clients robustness kubeadm compat simulation fuzz)
-SLOW_PHASES=(bench kubernetes certificates image package helm kit)
+SLOW_PHASES=(bench kubernetes certificates image package kit)
 # These are deterministic, so they can run at idle priority while other phases wait for their members.
 IDLE_PHASES=(simulation fuzz)
 
@@ -14,8 +14,8 @@ IDLE_PHASES=(simulation fuzz)
 # for pods, and measure no time.
 companion_of() {
   repeats || case $1 in
-    kubeadm) echo compat ;;
     kind) echo pulumi ;;
+    kubeadm) echo compat ;;
   esac
 }
 
@@ -41,6 +41,7 @@ step() {
 
 has() { command -v "$1" >/dev/null; }
 repeats() { [ -n "$REPETITIONS" ]; }
+all_flag() { ! repeats || echo --all; }
 is_root() { [ "$(id -u)" = 0 ]; }
 oracles() { step test/conformance/build-oracles.sh "$@"; }
 require_go() { has go || skip "Go 1.26 or later is required to build etcd's tools"; }
@@ -116,11 +117,11 @@ prepare_conformance() {
 phase_conformance() {
   # etcd's suites repeat each test for up to a dozen cluster configurations.
   repeats || export BEHAVIOUR_SAMPLE='^Test(KV|Txn|Watch$|Lease|Compact$|Alarm$|Status|MemberList|AuthTxn|CurlV3Watch|ReleaseUpgrade|V3Metrics)'
-  npm run conformance
+  npm run conformance -- $(all_flag)
 }
 
 phase_clients() {
-  local each_kind='^(leader-killed|leader-isolated|follower-disk|quorum-)'
+  local each_kind='^(leader-killed|leader-isolated|follower-disk|quorum-lost)'
   require_go
   require python3 javac mvn
   require_root "injecting network faults"
@@ -133,8 +134,9 @@ prepare_robustness() {
 }
 
 phase_robustness() {
-  local each_fault='^(Kill/EtcdHighTraffic/.*1|(KillUntilSnapshot|MemberReplace)/KubernetesHigh|Pause/EtcdTrafficDelete|d.*Network/KubernetesLow)'
-  npm run --silent test:robustness -- --only "$(repeats || echo "$each_fault")"
+  # One scenario for each kind of traffic. The chaos tests also replace members and break the network.
+  local each_traffic='^(Kill/EtcdHighTraffic/.*1|Pause/EtcdTrafficDelete|KillUntilSnapshot/KubernetesHigh)'
+  npm run --silent test:robustness -- --only "$(repeats || echo "$each_traffic")"
 }
 
 releases() { cut -d' ' -f1 test/compat/releases.txt | if repeats; then cat; else sed -n 1p; fi; }
@@ -155,7 +157,7 @@ phase_compat() {
   return "$status"
 }
 
-prepare_kind() {
+require_kind() {
   if has_shared kind; then
     step "$shared/kind/install.sh"
   else
@@ -165,27 +167,21 @@ prepare_kind() {
   fi
 }
 
-phase_kind() {
-  local flags=()
-  ! repeats || flags=(--all)
-  "$node" test/kubernetes/kind/run.ts "${flags[@]}"
-}
-
-prepare_helm() {
+prepare_kind() {
   require_go
-  require_history
-  prepare_kind
+  ! repeats || require_history
+  require_kind
 }
 
-phase_helm() { "$node" test/kubernetes/kind/run.ts --chart; }
+phase_kind() { "$node" test/kubernetes/kind/run.ts $(all_flag); }
 
 prepare_kubeadm() {
   require_go
-  prepare_kind
+  require_kind
   oracles etcd-last-release
 }
 
-phase_kubeadm() { "$node" test/kubernetes/kubeadm/run.ts; }
+phase_kubeadm() { "$node" test/kubernetes/kubeadm/run.ts $(all_flag); }
 
 phase_simulation() {
   local times=1 profile mutants=(--sample)
@@ -208,6 +204,9 @@ phase_bench() {
   require_go
   require_history
   npm run --silent bench -- --short
+  step npm run --silent bench:steps
+  step npm run --silent test:elections
+  step test/large/run.sh 1 1
 }
 
 phase_kubernetes() {
@@ -245,12 +244,14 @@ phase_image() {
   as_root "$node" test/image/run.ts "${flags[@]}"
 }
 
-phase_package() { npm run --silent test:package; }
+phase_package() {
+  if repeats; then npm run --silent test:package -- --nodes; else npm run --silent test:package; fi
+}
 
 kit_test() {
   require_go
   require_root "adding routes to the cluster's pods"
-  if has_shared kubernetes; then install_kubernetes; else prepare_kind; fi
+  if has_shared kubernetes; then install_kubernetes; else require_kind; fi
   env -u KUBECONFIG "$node" test/kubernetes/kit/run.ts "$@"
 }
 
@@ -288,7 +289,7 @@ unpack_registry() {
 
 prepare_pulumi() {
   local version kubernetes
-  prepare_kind
+  require_kind
   if has_shared pulumi; then build_pulumi; else require pulumi; fi
   has docker-registry || [ -x "$cache/docker-registry/usr/bin/docker-registry" ] || unpack_registry
   kubernetes=$("$node" -p 'require("./package.json").devDependencies["@pulumi/kubernetes"]')
@@ -299,9 +300,8 @@ prepare_pulumi() {
 }
 
 phase_pulumi() {
-  local version flags=()
-  ! repeats || flags=(--all)
-  PATH=$PATH:$cache/docker-registry/usr/bin "$node" test/kubernetes/kind/run.ts --pulumi "${flags[@]}"
+  local version
+  PATH=$PATH:$cache/docker-registry/usr/bin "$node" test/kubernetes/pulumi/run.ts $(all_flag)
   for version in $(pulumi_sdks); do PULUMI_SDK=$cache/pulumi-sdk-$version step npx vitest run --project pulumi; done
   # Only the steps in which Pulumi differs from Helm: the kit phase tests the members.
   ! repeats || kit_test --install program --only scale --only rotate --only again

@@ -15,7 +15,7 @@ permissions:
 jobs:
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: 120
+    timeout-minutes: 180
     strategy:
       fail-fast: false
       matrix:
@@ -31,6 +31,10 @@ jobs:
           - kit
           - kubernetes image
           - certificates
+          - bench
+        # It measures time on a shared runner, so it must not hold up a change or a release.
+        exclude:
+          - phases: ${{ github.event_name != 'schedule' && 'bench' || '' }}
     steps:
       - uses: actions/checkout@v5
         with:
@@ -50,9 +54,9 @@ jobs:
       - if: matrix.phases == 'pulumi'
         run: sudo apt-get update -qq
       - if: startsWith(matrix.phases, 'kubernetes') || matrix.phases == 'certificates'
-        name: Install kube-apiserver and kube-controller-manager
+        name: Install the control plane
         run: |
-          for name in kube-apiserver kube-controller-manager; do
+          for name in kube-apiserver kube-controller-manager kube-scheduler; do
             curl -fsSLo "$RUNNER_TEMP/$name" "https://dl.k8s.io/v1.36.3/bin/linux/amd64/$name"
             sudo install "$RUNNER_TEMP/$name" /usr/local/bin
           done

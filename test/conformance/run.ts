@@ -1,15 +1,16 @@
 /**
- * `npm run conformance [-- PART...]` tests the server with etcd's own tools and suites.
+ * `npm run conformance [-- --all | PART...]` tests the server with etcd's own tools and suites.
  *
- * The parts are etcdctl, auth, gateway, files, clients, behaviour and e2e. BINNACLE_BIN selects
- * another server, such as etcd to validate the tests. The last line is `N passed, N failed`.
+ * The parts are etcdctl, auth, gateway, files, clients, behaviour and e2e, and --all adds
+ * binnacle-ctl and check-perf. BINNACLE_BIN selects another server, such as etcd to validate the
+ * tests. The last line is `N passed, N failed`.
  */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { authSession } from './auth/session.ts';
 import { behaviourSuite, e2eSuite } from './behaviour.ts';
 import { clientTests } from './clients.ts';
-import { binnacleCtlSession, etcdctlSession } from './etcdctl/session.ts';
+import { binnacleCtlSession, checkPerfSession, etcdctlSession } from './etcdctl/session.ts';
 import { fileTests } from './files.ts';
 import { gatewayTests } from './gateway.ts';
 import { conformanceDirectory, removeScratchDirectories, serverBinary } from '../support/paths.ts';
@@ -19,6 +20,7 @@ import { Report } from '../support/report.ts';
 const parts: Record<string, (report: Report) => Promise<void>> = {
   etcdctl: etcdctlSession,
   'binnacle-ctl': binnacleCtlSession,
+  'check-perf': checkPerfSession,
   auth: authSession,
   gateway: gatewayTests,
   files: fileTests,
@@ -37,11 +39,12 @@ const ORACLES = [
   'e2e.test',
 ];
 
-/** Repeats the etcdctl session, so it runs only when named. */
-const ON_DEMAND = ['binnacle-ctl'];
-const usual = Object.keys(parts).filter((name) => !ON_DEMAND.includes(name));
+/** These run only with --all, or when they are named. */
+const EXTRA = ['binnacle-ctl', 'check-perf'];
 
-const wanted = process.argv.length > 2 ? process.argv.slice(2) : usual;
+const named = process.argv.slice(2).filter((word) => word !== '--all');
+const isSelected = (name: string) => process.argv.includes('--all') || !EXTRA.includes(name);
+const wanted = named.length > 0 ? named : Object.keys(parts).filter(isSelected);
 for (const name of wanted) {
   if (parts[name] !== undefined) continue;
   console.error(`conformance: no part '${name}'; there are: ${Object.keys(parts).join(', ')}`);

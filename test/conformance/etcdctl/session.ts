@@ -23,6 +23,13 @@ export const etcdctlSession = (report: Report): Promise<void> => session(report)
 export const binnacleCtlSession = (report: Report): Promise<void> =>
   session(report, [join(repositoryDirectory, 'node_modules/.bin/binnacle'), 'ctl']);
 
+/** Takes a minute on an idle machine. */
+export async function checkPerfSession(report: Report): Promise<void> {
+  const directory = scratchDirectory('check-perf');
+  const cluster = await EtcdctlCluster.start({ binary: serverBinary, members: 3, directory });
+  await testCheckPerf(report, cluster).finally(() => cluster.stop());
+}
+
 async function session(report: Report, ctl?: readonly string[]): Promise<void> {
   const directory = scratchDirectory('etcdctl');
   console.log(`  data and logs: ${directory}`);
@@ -40,9 +47,6 @@ async function session(report: Report, ctl?: readonly string[]): Promise<void> {
     await testSnapshot(report, cluster, directory);
     await testMirror(report, cluster, directory);
     await testAlarms(report, serverBinary, directory);
-    // .ci/run sets this to an empty string without --all.
-    if (process.env['REPETITIONS'] !== '') await testCheckPerf(report, cluster);
-    else console.log('  skipped: check perf takes a minute on an idle machine; use .ci/run --all');
   } finally {
     await cluster.stop();
   }

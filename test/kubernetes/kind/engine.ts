@@ -4,10 +4,11 @@ import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { repositoryDirectory, scratchDirectory } from '../../support/paths.ts';
+import { KIND_CLUSTER } from './installation.ts';
 import { run } from '../../support/process.ts';
 
 const SCRIPTS = resolve(repositoryDirectory, process.env['BINNACLE_SHARED'] ?? '../shared', 'kind');
-const LIMIT_MS = 45 * 60_000;
+const LIMIT_MS = 120 * 60_000;
 
 export const hasEngineScripts = (): boolean => existsSync(SCRIPTS);
 
@@ -51,7 +52,7 @@ export async function runInEngineNetwork(
  * Keeps the test away from the user's clusters and kubeconfig.
  * @throws Error if a kind cluster has the name that the test uses
  */
-export async function isolateFromUser(keep: boolean, cluster = 'binnacle'): Promise<void> {
+export async function isolateFromUser(keep: boolean, cluster = KIND_CLUSTER): Promise<void> {
   const { code, stdout, stderr } = await run('kind', ['get', 'clusters']);
   if (code !== 0) throw new Error(`kind cannot list its clusters: ${stderr.trim()}`);
   if (stdout.split('\n').includes(cluster))

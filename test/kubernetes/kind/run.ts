@@ -1,48 +1,60 @@
 /**
- * Tests `npm run kit` on real Docker and kind, from installation through day-two operations, while a client writes.
+ * Tests `npm run kit` and the chart on one kind cluster, on real Docker, from installation through day-two operations.
  *
- *   run.ts [--keep] [--all | --only TEXT...] [--chart | --pulumi]
+ *   run.ts [--keep] [--all] [--part kit|chart] [--only TEXT]...
  *
- * It works on a copy of the checkout. With ${BINNACLE_SHARED:-../shared}/kind it starts a Docker engine of its own, which
- * requires root; otherwise it uses the machine's Docker, kind and kubectl. --keep leaves the cluster running for inspection.
- * --all adds the slow steps, and --only selects steps by a part of their title; include those that they build on.
- * --chart tests upgrades with Helm instead, which requires the full Git history. --pulumi
- * tests `pulumi up` instead, which requires Pulumi and docker-registry; `--only upgrade` starts from the last release.
+ * The kit creates the cluster, from a copy of the checkout. With ${BINNACLE_SHARED:-../shared}/kind the test starts its own
+ * Docker engine, which requires root; otherwise it uses the machine's Docker, kind and kubectl. --keep leaves the cluster
+ * running for inspection. --all adds the slow steps, which require the full Git history. --only selects the kit's steps by
+ * a part of their title; include those that they build on.
  */
 import { parseArgs } from 'node:util';
 import { removeScratchDirectories, scratchDirectory } from '../../support/paths.ts';
 import { Report } from '../../support/report.ts';
-import { KIND_CLUSTER } from '../pulumi/registry.ts';
-import { runPulumiSteps } from '../pulumi/steps.ts';
-import { runChartSteps } from './chart-upgrades.ts';
+import { runChartSteps } from './chart.ts';
 import { Checkout } from './checkout.ts';
 import { hasEngineScripts, isolateFromUser, runInEngineNetwork } from './engine.ts';
-import { deploy, runKitSteps } from './steps.ts';
+import { deploy, runKitSteps, runLastKitSteps } from './steps.ts';
 
-const { keep, inside, all, only, chart, pulumi } = parseArgs({
+const PARTS = ['kit', 'chart'];
+
+const {
+  keep,
+  inside,
+  all,
+  only,
+  part: parts,
+} = parseArgs({
   options: {
     keep: { type: 'boolean', default: false },
     all: { type: 'boolean', default: false },
     only: { type: 'string', multiple: true, default: [] },
-    chart: { type: 'boolean', default: false },
-    pulumi: { type: 'boolean', default: false },
+    part: { type: 'string', multiple: true, default: PARTS },
     // Set when this program restarts itself in the engine's network namespace.
     inside: { type: 'boolean', default: false },
   },
 }).values;
 
+const unknown = parts.find((name) => !PARTS.includes(name));
+if (unknown !== undefined) {
+  console.error(`--part ${unknown}: the parts are ${PARTS.join(', ')}`);
+  process.exit(2);
+}
 if (!inside && hasEngineScripts()) {
   const args = [import.meta.filename, '--inside', ...process.argv.slice(2)];
-  process.exit(await runInEngineNetwork(args, keep, { name: pulumi ? 'pulumi' : 'kind' }));
+  process.exit(await runInEngineNetwork(args, keep));
 }
 
 if (!keep) process.on('exit', removeScratchDirectories);
 const report = new Report();
-await report.part('the kit on kind', async () => {
-  await isolateFromUser(keep, pulumi ? KIND_CLUSTER : undefined);
+await report.part('the kit and the chart on kind', async () => {
+  await isolateFromUser(keep);
   const checkout = await Checkout.copyTo(scratchDirectory('kind'));
-  if (pulumi) await runPulumiSteps(report, checkout, all, only);
-  else if (await report.test('up from nothing, and a put', () => deploy(checkout)))
-    await (chart ? runChartSteps(report) : runKitSteps(report, checkout, all, only));
+  if (!(await report.test('up from nothing, and a put', () => deploy(checkout)))) return;
+  if (parts.includes('chart')) await runChartSteps(report, all);
+  if (!parts.includes('kit')) return;
+  await runKitSteps(report, checkout, all, only);
+  if (only.length === 0 && !keep && report.failures.length === 0)
+    await runLastKitSteps(report, checkout, all);
 });
 process.exit(report.finish());

@@ -3,26 +3,16 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { run, type RunOptions } from '../../support/process.ts';
 import type { Report } from '../../support/report.ts';
-import { Kubectl, type Pod } from '../kit/kubectl.ts';
 import { STACK, succeed, type Checkout } from './checkout.ts';
 import { Clients } from './clients.ts';
 import type { Writer } from '../../support/writer.ts';
+import { installationIn, SETTINGS } from './installation.ts';
 import { startLoad } from './service-load.ts';
 
 /** A restore continues this far after the backup's revision. */
 const REVISION_BUMP = 1_000_000_000;
 
-export const SETTINGS = `config:
-  # With the default, a rotation spends minutes waiting for clients.
-  binnacle:tls: { clientGraceSeconds: 3 }
-  # All nodes share one machine, where starting pods can stall the leader for over a second.
-  binnacle:extraFlags: [--heartbeat-interval=500, --election-timeout=5000]
-`;
-
-export const kubectl = new Kubectl('default');
-export const members = () => kubectl.list<Pod>('pods', 'app.kubernetes.io/component=member');
-export const binnacle = (pod: string, ...args: string[]) =>
-  kubectl.run('exec', pod, '--', 'binnacle', ...args);
+const { kubectl, members, binnacle, assertVoters } = installationIn('default');
 
 interface Context {
   readonly checkout: Checkout;
@@ -101,7 +91,8 @@ const UNDER_LOAD: Steps = {
   },
 };
 
-const REPETITIONS = new Set([
+/** Only --all runs these. */
+const REPEATED = new Set([
   // ../pulumi/steps.ts does these by default.
   ...['renew the certificates', 'rotate the CA', 'scale to 5', 'scale to 3'],
   // So does test/integration/declared-clients.
@@ -109,7 +100,7 @@ const REPETITIONS = new Set([
   'a manual change to a role is reverted',
 ]);
 
-const SLOW_UNDER_LOAD: Steps = {
+const EXTRA_UNDER_LOAD: Steps = {
   async 'up after a source change rolls out a new image'({ checkout }) {
     // Of the same length: no file of the build context changes its size.
     checkout.replace('node/src/cli/version.ts', 'Binnacle Version:', 'Binnacle Changed:');
@@ -136,13 +127,13 @@ const SLOW_UNDER_LOAD: Steps = {
 export async function runKitSteps(
   report: Report,
   checkout: Checkout,
-  withSlowSteps: boolean,
+  all: boolean,
   only: readonly string[],
 ): Promise<void> {
   const load = await startLoad(kubectl, join(checkout.directory, '.binnacle/client'));
   const { writer } = load;
   const clients = new Clients(checkout, load.endpoint);
-  const steps = { ...UNDER_LOAD, ...(withSlowSteps && SLOW_UNDER_LOAD) };
+  const steps = { ...UNDER_LOAD, ...(all && EXTRA_UNDER_LOAD) };
   try {
     for (const text of only)
       assert.ok(
@@ -151,7 +142,7 @@ export async function runKitSteps(
       );
     await writer.verify();
     for (const [title, step] of Object.entries(steps)) {
-      const isDefault = only.length === 0 && (withSlowSteps || !REPETITIONS.has(title));
+      const isDefault = only.length === 0 && (all || !REPEATED.has(title));
       if (!isDefault && !only.some((text) => title.includes(text))) continue;
       const passed = await report.test(title, async () => {
         await step({ checkout, writer, clients });
@@ -163,11 +154,18 @@ export async function runKitSteps(
     await clients.stop();
     await load[Symbol.asyncDispose]();
   }
-  if (only.length > 0) return;
+}
+
+/** Ends by deleting the kind cluster. */
+export async function runLastKitSteps(
+  report: Report,
+  checkout: Checkout,
+  all: boolean,
+): Promise<void> {
   await report.test('a missing context and a stopped node are explained', () =>
     breakKind(checkout),
   );
-  if (!withSlowSteps) return;
+  if (!all) return;
   // An empty DOCKER_CONFIG hides the plugin unless it is installed system-wide.
   const { directory } = checkout;
   const options = { cwd: directory, env: { DOCKER_CONFIG: join(directory, '.binnacle/docker') } };
@@ -182,15 +180,6 @@ export async function deploy(checkout: Checkout): Promise<void> {
   const nodes = (await members()).map(({ spec }) => spec.nodeName ?? '');
   assert.deepEqual(nodes.sort(), ['binnacle-worker', 'binnacle-worker2', 'binnacle-worker3']);
   assert.equal(await binnacle('binnacle-0', 'ctl', 'put', 'greeting', 'hello'), 'OK');
-}
-
-export async function assertVoters(count: number): Promise<void> {
-  const listed = await binnacle('binnacle-0', 'ctl', 'member', 'list', '-w', 'json');
-  const { members: all } = JSON.parse(listed) as { members: { isLearner?: boolean }[] }; // etcdctl's format
-  assert.deepEqual(
-    all.map(({ isLearner }) => isLearner === true),
-    Array<boolean>(count).fill(false),
-  );
 }
 
 async function breakKind(checkout: Checkout): Promise<void> {

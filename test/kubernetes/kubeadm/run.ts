@@ -1,9 +1,9 @@
 /**
  * Runs the manual's commands for kubeadm clusters on kind, with the real kubeadm.
  *
- *   run.ts [--only SCENARIO]... [--keep] [--engine NAME]
+ *   run.ts [--all | --only SCENARIO...] [--keep] [--engine NAME]
  *
- * Without --only, it runs all scenarios that are not slow. --keep leaves the clusters running, and
+ * By default, it runs one scenario of each kind. --keep leaves the clusters running, and
  * continues with those of an earlier --keep; a node keeps the image that it was created with.
  * Runs with different --engine names do not interfere. Requires root, etcd's tools from
  * test/conformance, and either Docker and kind or ${BINNACLE_SHARED:-../shared}/kind.
@@ -17,8 +17,9 @@ import { CONTAINER_STEPS } from './containers.ts';
 import { buildImages, type Images } from './images.ts';
 import { SCENARIOS, type Scenario } from './scenarios.ts';
 
-const { only, keep, engine, inside } = parseArgs({
+const { all, only, keep, engine, inside } = parseArgs({
   options: {
+    all: { type: 'boolean', default: false },
     only: { type: 'string', multiple: true, default: [] },
     keep: { type: 'boolean', default: false },
     engine: { type: 'string', default: 'kubeadm' },
@@ -36,8 +37,8 @@ else if (!inside) {
   process.exit(await runInEngineNetwork(args, keep, { name: engine, reuse: keep }));
 }
 
-const selected = SCENARIOS.filter(({ name, isSlow }) =>
-  only.length === 0 ? isSlow !== true : only.includes(name),
+const selected = SCENARIOS.filter(({ name, isExtra }) =>
+  only.length === 0 ? all || isExtra !== true : only.includes(name),
 );
 process.on('exit', removeScratchDirectories);
 const report = new Report();

@@ -15,8 +15,8 @@ export interface Scenario {
   /** For --only. */
   readonly name: string;
   readonly cluster: ClusterSpec;
-  /** Runs only when --only names it. */
-  readonly isSlow?: boolean;
+  /** Runs only with --all, or when --only names it. */
+  readonly isExtra?: boolean;
   /** Must work on a new cluster too, and leave the cluster healthy. */
   readonly steps: (cluster: Cluster) => Steps;
 }
@@ -28,13 +28,13 @@ const ON_BINNACLE: ClusterSpec = { name: 'on-binnacle', store: 'binnacle' };
 
 export const SCENARIOS: readonly Scenario[] = [
   { name: 'switch', cluster: ON_ETCD, steps: switchSteps },
-  { name: 'operators', cluster: ON_ETCD, isSlow: true, steps: operatorSteps },
-  { name: 'events', cluster: ON_ETCD, isSlow: true, steps: eventSteps },
-  { name: 'three-nodes', cluster: FOUR_NODES, isSlow: true, steps: threeNodeSteps },
+  { name: 'operators', cluster: ON_ETCD, isExtra: true, steps: operatorSteps },
+  { name: 'events', cluster: ON_ETCD, isExtra: true, steps: eventSteps },
+  { name: 'three-nodes', cluster: FOUR_NODES, isExtra: true, steps: threeNodeSteps },
   // In this order, the archive must survive a certificate renewal, an upgrade and a restored snapshot.
   { name: 'namespace', cluster: ON_BINNACLE, steps: namespaceSteps },
   { name: 'lifecycle', cluster: ON_BINNACLE, steps: lifecycleSteps },
   { name: 'lost-data', cluster: ON_BINNACLE, steps: lostDataSteps },
-  { name: 'reset', cluster: ON_BINNACLE, isSlow: true, steps: resetSteps },
-  { name: 'lost-nodes', cluster: THREE_NODES, isSlow: true, steps: lostNodeSteps },
+  { name: 'reset', cluster: ON_BINNACLE, isExtra: true, steps: resetSteps },
+  { name: 'lost-nodes', cluster: THREE_NODES, isExtra: true, steps: lostNodeSteps },
 ];

@@ -5,7 +5,9 @@ import { delimiter, join } from 'node:path';
 import { engineEnvironment, isBuiltFromSource } from '../../../infra/components/testing/engine.ts';
 import { run, type RunOptions } from '../../support/process.ts';
 import { COMMAND_LIMIT_MS, succeed } from '../kind/checkout.ts';
-import { kubectl } from '../kind/steps.ts';
+import { installationIn } from '../kind/installation.ts';
+
+export const { kubectl, members, binnacle, assertVoters } = installationIn('default');
 
 const standIn = (file: string): string =>
   `'${process.execPath}' '${join(import.meta.dirname, 'stand-ins', file)}'`;

@@ -9,9 +9,18 @@ import { Background, run } from '../../support/process.ts';
 import type { Report } from '../../support/report.ts';
 import { Application } from '../kind/application.ts';
 import { Checkout, COMMAND_LIMIT_MS, succeed } from '../kind/checkout.ts';
-import { assertVoters, binnacle, kubectl, members } from '../kind/steps.ts';
 import { startLoad } from '../kind/service-load.ts';
-import { assertRejected, pulumi, set, UP, usePulumi } from './cli.ts';
+import {
+  assertRejected,
+  assertVoters,
+  binnacle,
+  kubectl,
+  members,
+  pulumi,
+  set,
+  UP,
+  usePulumi,
+} from './cli.ts';
 import { otherUser, withoutDocker } from './other-user.ts';
 import { KIND_CLUSTER, KIND_CONFIG, LOGIN, startRegistry } from './registry.ts';
 import { configure, upgradeRelease } from './upgrade.ts';

@@ -4,8 +4,8 @@ import { copyFileSync, mkdirSync, readFileSync, rmSync, symlinkSync } from 'node
 import { join } from 'node:path';
 import { repositoryDirectory, scratchDirectory } from '../../support/paths.ts';
 import { Checkout, STACK, succeed } from '../kind/checkout.ts';
-import { assertVoters, binnacle, kubectl, SETTINGS } from '../kind/steps.ts';
-import { assertRejected, pulumi, UP } from './cli.ts';
+import { SETTINGS } from '../kind/installation.ts';
+import { assertRejected, assertVoters, binnacle, kubectl, pulumi, UP } from './cli.ts';
 import { withoutDocker } from './other-user.ts';
 import { KIND_CLUSTER } from './registry.ts';
 

@@ -1,5 +1,4 @@
-// Small releases that are installed with Helm, alongside the kit's cluster: every upgrade mode, a
-// client with a password, and the upgrade from the last released chart.
+// Releases that are installed with Helm, with the image that the kit has loaded into the nodes.
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -9,6 +8,7 @@ import type { Report } from '../../support/report.ts';
 import { Kubectl } from '../kit/kubectl.ts';
 import { COMMAND_LIMIT_MS, succeed } from './checkout.ts';
 import { ctlInPod, loadedImage } from './client-pod.ts';
+import { installationIn } from './installation.ts';
 
 const CHART = 'helm/binnacle';
 /** Version 0.3.0. */
@@ -16,7 +16,7 @@ const RELEASED = '3ec202ad';
 const MODES = ['--reset-values', '--reuse-values', '--reset-then-reuse-values', '--force'];
 const WAIT = ['--wait', '--wait-for-jobs', '--timeout=10m'];
 
-/** A release of one member in its own namespace. */
+/** A release in its own namespace, by default of one member. */
 class Release {
   readonly kubectl: Kubectl;
   readonly #values: object;
@@ -70,13 +70,34 @@ class Release {
 
   async uninstall(): Promise<void> {
     await this.helm('uninstall', 'binnacle');
+    assert.match(await this.kubectl.run('get', 'pvc', '-o', 'name'), /data-binnacle-0/);
     await this.kubectl.run('delete', 'namespace', this.kubectl.namespace, '--wait=false');
   }
 }
 
-export async function runChartSteps(report: Report): Promise<void> {
+export async function runChartSteps(report: Report, all: boolean): Promise<void> {
+  await report.test('the chart installs, serves, upgrades and uninstalls', install);
+  if (!all) return;
   await report.test('the chart upgrades in every mode', upgradeInEveryMode);
   await report.test('an upgrade from the released chart changes nothing', upgradeFromRelease);
+}
+
+async function install(): Promise<void> {
+  const web = { permissions: [{ prefix: '/web/', access: 'readwrite' }] };
+  // All nodes share one machine, where starting pods can stall the leader for over a second.
+  const extraFlags = ['--heartbeat-interval=500', '--election-timeout=5000'];
+  const release = new Release('helm', { members: 3, extraFlags, clients: { web } });
+  const asWeb = (...args: string[]) => ctlInPod(release.kubectl, 'binnacle-web', ...args);
+  await release.upgrade(WAIT);
+  await installationIn('helm').assertVoters(3);
+  assert.equal(await asWeb('put', '/web/a', 'x'), 'OK');
+  assert.match(await asWeb('put', '/other/a', 'x'), /permission denied/);
+  // Helm renders the chart again, with what it looks up in the cluster.
+  const installed = await release.fingerprint();
+  await release.upgrade(WAIT);
+  assert.deepEqual(await release.fingerprint(), installed);
+  assert.equal(await release.ctl('get', '/web/a', '--print-value-only'), 'x');
+  await release.uninstall();
 }
 
 async function upgradeInEveryMode(): Promise<void> {

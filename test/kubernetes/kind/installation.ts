@@ -1,0 +1,29 @@
+// An installation named binnacle, in one namespace of the shared kind cluster.
+import assert from 'node:assert/strict';
+import { Kubectl, type Pod } from '../kit/kubectl.ts';
+
+export const KIND_CLUSTER = 'binnacle';
+
+/** For a Pulumi.kind.yaml. */
+export const SETTINGS = `config:
+  # With the default, a rotation spends minutes waiting for clients.
+  binnacle:tls: { clientGraceSeconds: 3 }
+  # All nodes share one machine, where starting pods can stall the leader for over a second.
+  binnacle:extraFlags: [--heartbeat-interval=500, --election-timeout=5000]
+`;
+
+export function installationIn(namespace: string) {
+  const kubectl = new Kubectl(namespace);
+  const members = () => kubectl.list<Pod>('pods', 'app.kubernetes.io/component=member');
+  const binnacle = (pod: string, ...args: string[]) =>
+    kubectl.run('exec', pod, '--', 'binnacle', ...args);
+  const assertVoters = async (count: number): Promise<void> => {
+    const listed = await binnacle('binnacle-0', 'ctl', 'member', 'list', '-w', 'json');
+    const { members: all } = JSON.parse(listed) as { members: { isLearner?: boolean }[] }; // etcdctl's format
+    assert.deepEqual(
+      all.map(({ isLearner }) => isLearner === true),
+      Array<boolean>(count).fill(false),
+    );
+  };
+  return { kubectl, members, binnacle, assertVoters };
+}

@@ -1,0 +1,95 @@
+// Every test runs in some phase of .ci/run, and GitHub's workflow runs every phase.
+import { execFileSync } from 'node:child_process';
+import { expect, test } from 'vitest';
+import { parse } from 'yaml';
+import config from '../../vitest.config.ts';
+import { allFiles, ROOT, sources, textOf } from './tree.ts';
+
+const NOT_IN_A_PHASE = [
+  // They print figures, and have no result that could fail.
+  'test/bench/rpc/run.ts',
+  'test/bench/usage/run.ts',
+  // A module of `npm run sim`.
+  'test/simulation/run.ts',
+];
+
+const { scripts } = JSON.parse(textOf('package.json')) as { scripts: Record<string, string> };
+const projects = config.test!.projects as { test: { name: string } }[];
+const tiers = projects.map(({ test: { name } }) => name);
+
+const withPhases = (script: string): string =>
+  execFileSync('bash', ['-ec', `. .ci/phases.sh; ${script}`], { cwd: ROOT, encoding: 'utf8' });
+
+const words = (text: string): string[] => text.trim().split(/\s+/);
+const phases = words(withPhases('echo "${DEFAULT_PHASES[@]}" "${SLOW_PHASES[@]}"'));
+const functions = words(withPhases('compgen -A function'));
+
+/** The text, followed by every npm script that it runs. */
+function withScripts(text: string): string {
+  const names = [...text.matchAll(/\bnpm (?:run (?:--silent )?)?([\w:]+)/g)].map(
+    ([, name]) => name!,
+  );
+  return [text, ...names.map((name) => (name in scripts ? withScripts(scripts[name]!) : ''))].join(
+    '\n',
+  );
+}
+
+/** What the phases run. Bash prints the functions without their comments. */
+function commandsOfPhases(): string {
+  const own = withPhases(`declare -f ${phases.map((name) => `phase_${name}`).join(' ')}`);
+  const called = functions.filter((name) => new RegExp(`\\b${name}\\b`).test(own));
+  return withScripts(withPhases(`declare -f ${called.join(' ')}`));
+}
+
+const commands = commandsOfPhases();
+
+test('every phase function belongs to a phase', () => {
+  const defined = functions.flatMap((name) => /^phase_(.*)/.exec(name)?.[1] ?? []);
+  expect(defined.sort()).toEqual(['setup', ...phases].sort());
+});
+
+test('the workflow runs every phase, and with --all on a schedule', () => {
+  const { on, jobs } = parse(textOf('.github/workflows/test.yaml')) as {
+    on: { schedule?: unknown[] };
+    jobs: { test: { strategy: { matrix: { phases: string[] } }; steps: { run?: string }[] } };
+  };
+  expect(jobs.test.strategy.matrix.phases.flatMap(words).sort()).toEqual(phases.toSorted());
+  expect(on.schedule).toHaveLength(1);
+  expect(jobs.test.steps.at(-1)?.run).toMatch(/^\.ci\/run .*'schedule' && '--all'.*matrix\.phases/);
+});
+
+test('every tier runs in a phase', () => {
+  expect(tiers.filter((tier) => !commands.includes(`--project ${tier}`))).toEqual([]);
+});
+
+test('every test file is in a directory that Vitest searches, and has a known suffix', () => {
+  const suffix = `(\\.property)?(\\.(${tiers.slice(1).join('|')}))?\\.test\\.ts`;
+  const found = new RegExp(`^(node/src|images|infra|test)/[\\w/-]+${suffix}$`);
+  expect(allFiles.filter((path) => path.endsWith('.test.ts') && !found.test(path))).toEqual([]);
+});
+
+test('the unit tier has no test of a directory whose tests start members', () => {
+  const isUnit = /^test\/(integration|chaos|console)\/[\w/-]+\.test\.ts$/;
+  expect(allFiles.filter((path) => isUnit.test(path))).toEqual([]);
+});
+
+/** Programs that run tests without Vitest. */
+const programs = allFiles
+  .filter((path) => !NOT_IN_A_PHASE.includes(path))
+  .filter(
+    (path) =>
+      /^test\/.*\/run\.(ts|sh)$/.test(path) ||
+      (path.startsWith('test/') && sources.includes(path) && /= new Report\(\)/.test(textOf(path))),
+  );
+
+test('every test program runs in a phase', () => {
+  expect(programs.length).toBeGreaterThan(10);
+  expect(programs.filter((path) => !commands.includes(path))).toEqual([]);
+});
+
+test('a program that has --all gets it from `.ci/run --all`', () => {
+  const hasAll = programs.filter((path) => /\ball: \{ type|'--all'/.test(textOf(path)));
+  const passing = commands.split('\n').filter((line) => line.includes('$(all_flag)'));
+  const given = passing.map(withScripts).join('\n');
+  expect(hasAll.filter((path) => !given.includes(path))).toEqual([]);
+});
