@@ -15,7 +15,9 @@ const TIERS = {
   unit: { isolate: false, maxWorkers: 2 },
   // No deadlines, so that CI can run them at idle priority.
   slow: { isolate: false, maxWorkers: 2, testTimeout: 3_600_000, hookTimeout: 3_600_000 },
-  integration: { maxWorkers: 2 },
+  // They mostly wait for members to start or time out.
+  integration: { maxWorkers: 3 },
+  // Each keeps two cores busy, or needs them to be free.
   serial: { maxWorkers: 1 },
   extra: { maxWorkers: 1 },
   pulumi: { maxWorkers: 1, testTimeout: 600_000 },

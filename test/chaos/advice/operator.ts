@@ -6,6 +6,7 @@ import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 import type { Finding } from '../../../node/src/status/finding.ts';
 import type { StateCode } from '../../../node/src/status/states.ts';
 import { startCluster, type ClusterOptions } from '../../support/cluster.ts';
+import { trackStates } from '../../support/doctor-states.ts';
 import type { TestMember } from '../../support/member.ts';
 import { runBinnacle } from '../../support/run-binnacle.ts';
 
@@ -15,6 +16,8 @@ const WAIT_MS = 120_000;
 export const LOGIN = { user: 'root', password: 'secret' };
 /** Findings that a busy machine causes, and the reminder to check the hardware after a rebuild. */
 const HARMLESS = /ms to respond|is slow|and rebuilt it/;
+
+const recordState = trackStates();
 
 export async function operate(options: ClusterOptions = {}) {
   const flags = ['--bcrypt-cost=4', '--backend-batch-interval=10ms', ...(options.flags ?? [])];
@@ -82,6 +85,7 @@ export class Operator {
   async sees(state: StateCode, advice: string, ...flags: string[]): Promise<Finding> {
     const found = await this.finds((all) => all.find((one) => one.state === state), flags);
     expect(found.advice).toContain(advice);
+    recordState(state);
     return found;
   }
 

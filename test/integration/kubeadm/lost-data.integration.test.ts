@@ -2,7 +2,10 @@
 import { mkdirSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { trackStates } from '../../support/doctor-states.ts';
 import { expectRejection, protectedNodes, sharedFiles, untilDoctor } from './protected-nodes.ts';
+
+const recordState = trackStates();
 
 test('a single node waits for its backup mount and a restore, and starts empty only after a reset', async () => {
   const { cluster, nodes, path, loseData, expectHealthy } = await protectedNodes(1, true);
@@ -14,6 +17,10 @@ test('a single node waits for its backup mount and a restore, and starts empty o
   expect((await node.run('backup', 'save')).stderr).toContain('is not mounted');
   await loseData(node);
   expect(await untilDoctor(node, 1, '`binnacle recover-node`')).toContain('is not mounted');
+  expect(JSON.parse((await node.run('doctor', '-w', 'json')).stdout)).toContainEqual(
+    expect.objectContaining({ state: 'data-lost' }),
+  );
+  recordState('data-lost');
   await expectRejection(node, 'is not mounted');
   expect(readdirSync(path)).toEqual([]);
   renameSync(`${path}.unmounted`, path);

@@ -1,21 +1,10 @@
 // Each test of this directory creates states that doctor reports, follows the advice, and ends with a healthy cluster.
-import { mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
-import { STATES } from '../../../node/src/status/states.ts';
 import { Operator, TEST_MS, operate } from './operator.ts';
-
-test('every state has a test', () => {
-  const directory = import.meta.dirname;
-  const text = [...readdirSync(directory), '../progress.serial.test.ts']
-    .map((name) => readFileSync(join(directory, name)))
-    .join();
-  const tested = [...text.matchAll(/\.sees\(\s*'([\w-]+)'/g)].map(([, state]) => state);
-  // That one needs the nodes of test/integration/kubeadm/lost-data.integration.test.ts.
-  expect(Object.keys(STATES).filter((state) => !tested.includes(state))).toEqual(['data-lost']);
-});
 
 test('a full database, a limit and a blocked audit log', { timeout: TEST_MS }, async () => {
   const logs = mkdtempSync(join(tmpdir(), 'binnacle-audit-'));
