@@ -52,7 +52,8 @@ export async function startCuttingProxy(target: number): Promise<CuttingProxy> {
     from.on('error', () => {});
     from.once('close', () => {
       sockets.delete(from);
-      to.destroy();
+      // A slow reader must still get the end of a response after which the server has closed.
+      to.destroySoon();
     });
     sockets.add(from);
   };
