@@ -42,5 +42,4 @@ test.each(SEEDS)(
     }
     expect(site.eras).toHaveLength(3);
   },
-  600_000,
 );

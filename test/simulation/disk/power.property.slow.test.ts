@@ -45,5 +45,4 @@ test.each<(typeof LIVES)[number]>([
       expect(full.crashes).toBeGreaterThan(8);
     }
   },
-  180_000,
 );
