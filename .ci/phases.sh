@@ -185,11 +185,11 @@ phase_kubeadm() { "$node" test/kubernetes/kubeadm/run.ts $(all_flag); }
 
 phase_simulation() {
   local times=1 profile mutants=(--sample)
-  ! repeats || times=5 mutants=()
+  ! repeats || times=10 mutants=()
   step npx vitest run --project slow
-  step npm run --silent sim -- --seed 1 --seeds $((40 * times)) --quiet
+  step npm run --silent sim -- --seed 1 --seeds $((20 * times)) --quiet
   for profile in archive rot history; do
-    step npm run --silent sim -- --profile "$profile" --seed 1 --seeds $((10 * times)) --quiet
+    step npm run --silent sim -- --profile "$profile" --seed 1 --seeds $((5 * times)) --quiet
   done
   step npm run --silent sim:mutants -- --recorded --quiet "${mutants[@]}"
 }

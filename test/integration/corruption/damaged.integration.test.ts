@@ -23,6 +23,7 @@ import {
 
 const PAGE_BYTES = 4096;
 const PUTS = 400;
+const VALUE = new Uint8Array(500).fill(7);
 
 let cluster: TestCluster;
 let dir: string;
@@ -47,7 +48,7 @@ beforeAll(async () => {
   const member = cluster.member(0);
   const caller = new Caller(member.clientUrl);
   const put = (key: string) =>
-    caller.unary(KVService.put, { key: utf8FromText(key), value: new Uint8Array(500).fill(7) });
+    caller.unary(KVService.put, { key: utf8FromText(key), value: VALUE });
   for (let i = 0; i < 20; i++) await put(`early-${i}`);
   await member.stop();
   cpSync(databaseFile(member.dataDir), oldDatabase);
@@ -86,8 +87,8 @@ describe('the write-ahead log', () => {
   test.each([0.2, 0.7])('with a bit flipped at %d of it', async (share) => {
     dataDir = copy('wal-flip');
     const path = lastSegment(dataDir);
-    const offset = Math.floor(usedBytes(path) * share);
-    flipBit(path, offset);
+    // In a value, because the padding between records has no checksum.
+    flipBit(path, readFileSync(path).indexOf(VALUE, Math.floor(usedBytes(path) * share)));
     await expectRefused([path.slice(dataDir.length), /at byte \d+/]);
   });
 

@@ -93,9 +93,9 @@ const UNDER_LOAD: Steps = {
 
 /** Only --all runs these. */
 const REPEATED = new Set([
-  // ../pulumi/steps.ts does these by default.
+  // By default, ../pulumi/steps.ts rotates and scales up, and test/integration/pods scales down.
   ...['renew the certificates', 'rotate the CA', 'scale to 5', 'scale to 3'],
-  // So does test/integration/declared-clients.
+  // test/integration/declared-clients does these by default.
   'a deleted or outdated TLS policy opens nothing',
   'a manual change to a role is reverted',
 ]);

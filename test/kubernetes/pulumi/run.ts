@@ -4,7 +4,7 @@
  *
  *   run.ts [--keep] [--all | --only TEXT...]
  *
- * --all adds the upgrade from the last release, and `--only upgrade` runs only that.
+ * --all adds the slow steps and the upgrade from the last release. `--only upgrade` runs only the upgrade.
  */
 import { parseArgs } from 'node:util';
 import { removeScratchDirectories, scratchDirectory } from '../../support/paths.ts';

@@ -121,7 +121,7 @@ const UNDER_LOAD: Record<string, (checkout: Checkout, shop: Application) => Prom
       run('docker', ['logout', registry.host]),
     );
     assert.doesNotMatch(output, /StatefulSet \S+ +\S*replac/);
-    assert.match(output, /rolling update: \d of 3 members updated/);
+    assert.match(output, /rolling update: \d of [35] members updated/);
     const image = await ofMembers('..containers[0].image');
     assert.match(image, /^localhost:\d+\/binnacle@sha256:/);
     const outputs = JSON.parse(await pulumi('stack', 'output', '--json')) as Record<
@@ -146,6 +146,12 @@ const UNDER_LOAD: Record<string, (checkout: Checkout, shop: Application) => Prom
   },
 };
 
+/** Only --all runs these. By default, infra/kit and infra/components test them without a cluster. */
+const REPEATED = new Set([
+  'the kit scales the same stack to 3, without a passphrase',
+  'an interrupted update is reverted',
+]);
+
 async function resourceInputs(): Promise<Record<string, unknown>> {
   const { deployment } = JSON.parse(await pulumi('stack', 'export', '--show-secrets')) as {
     deployment: { resources: { urn: string; inputs: unknown }[] };
@@ -156,7 +162,7 @@ async function resourceInputs(): Promise<Record<string, unknown>> {
 export async function runPulumiSteps(
   report: Report,
   checkout: Checkout,
-  withUpgrade: boolean,
+  all: boolean,
   only: readonly string[],
 ): Promise<void> {
   usePulumi(scratchDirectory('pulumi'));
@@ -164,8 +170,8 @@ export async function runPulumiSteps(
   const create = ['create', 'cluster', '--name', KIND_CLUSTER, '--config', '-'];
   await succeed('kind', create, { input: KIND_CONFIG });
   const isUpgrade = only.includes('upgrade');
-  if (!isUpgrade) await runReadmeSteps(report, checkout, only);
-  if (isUpgrade || (withUpgrade && report.failures.length === 0))
+  if (!isUpgrade) await runReadmeSteps(report, checkout, all, only);
+  if (isUpgrade || (all && report.failures.length === 0))
     await report.test('a stack of the last release is upgraded in place', () =>
       upgradeRelease(checkout),
     );
@@ -174,6 +180,7 @@ export async function runPulumiSteps(
 async function runReadmeSteps(
   report: Report,
   checkout: Checkout,
+  all: boolean,
   only: readonly string[],
 ): Promise<void> {
   if (!(await report.test('pulumi up builds and deploys', () => deploy(checkout)))) return;
@@ -184,7 +191,8 @@ async function runReadmeSteps(
     await writer.verify();
     await shop.start();
     for (const [title, step] of Object.entries(UNDER_LOAD)) {
-      if (only.length > 0 && !only.some((text) => title.includes(text))) continue;
+      const isDefault = only.length === 0 && (all || !REPEATED.has(title));
+      if (!isDefault && !only.some((text) => title.includes(text))) continue;
       const passed = await report.test(title, async () => {
         await step(checkout, shop);
         console.log(`       ${await writer.verify()}`);
