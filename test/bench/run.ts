@@ -12,6 +12,7 @@ import { chosen, parseOptions, type Options } from './lib/options.ts';
 import {
   checkCommitted,
   currentProvenance,
+  isSameCode,
   startingResults,
   withMeasured,
 } from './lib/provenance.ts';
@@ -60,7 +61,9 @@ async function measure(
 }
 
 async function publish(options: Options): Promise<void> {
-  const start = startingResults(currentProvenance(options.scale), readResults(), options);
+  const [now, stored] = [currentProvenance(options.scale), readResults()];
+  const { commit } = options.shouldResume && isSameCode(stored.commit) ? stored : now;
+  const start = startingResults({ ...now, commit }, stored, options);
   const workloads = publishedWorkloads(allWorkloads(), options.isMainOnly);
   const reason = options.isMainOnly ? 'use --failures' : noFaultInjection();
   if (reason === undefined) workloads.push(...failureWorkloads());

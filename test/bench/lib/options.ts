@@ -11,7 +11,8 @@ figures in README.md. The apiserver workloads run $KUBE_APISERVER, or kube-apise
                      other results are kept, with the commit that they were measured on
   --failures         measure only the failure table, or the rows that --only names, and keep the
                      other results. Requires root, gcc, strace and iptables
-  --resume           measure only what the results of this commit lack, or what failed
+  --resume           measure only what the stored results lack, or what failed. Since their
+                     commit, only results, documentation and tests may have changed
   --restart          discard the results of this commit
   --allow-dirty      accept uncommitted changes, and list them in the results
   --minutes N        skip rounds that would end after N minutes (60; no limit for a selection).

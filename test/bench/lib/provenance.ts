@@ -1,5 +1,5 @@
 /** What a run measured and where, and whether it may replace or continue the stored results. */
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { cpus, release, totalmem } from 'node:os';
 import { apiServerVersion } from '../apiserver/api-server.ts';
 import { oracle, repositoryDirectory, serverBinary } from '../../support/paths.ts';
@@ -22,9 +22,12 @@ export interface Provenance {
 /** The run itself changes these. */
 const OUTPUT = /^(README\.md$|test\/bench\/results\/)/;
 
+const NOT_MEASURED = /(\.md|\.test\.ts)$|^(\.ci|\.github|test\/bench\/results)\//;
+
+const output = (command: string, ...args: string[]): string =>
+  execFileSync(command, args, { cwd: repositoryDirectory, encoding: 'utf8' });
+
 export function currentProvenance(scale: number): Provenance {
-  const output = (command: string, ...args: string[]): string =>
-    execFileSync(command, args, { cwd: repositoryDirectory, encoding: 'utf8' });
   const version = (binary: string, name: string): string => {
     const found = new RegExp(`^${name} Version: v?(\\S+)`, 'm').exec(output(binary, '--version'));
     if (found?.[1] === undefined) throw new Error(`${binary} does not report a ${name} version`);
@@ -45,6 +48,13 @@ export function currentProvenance(scale: number): Provenance {
     },
     scale,
   };
+}
+
+/** Whether only results, documentation or tests were committed since then, so that a run can resume. */
+export function isSameCode(commit: string, directory = repositoryDirectory): boolean {
+  const args = ['diff', '--name-only', '--no-renames', commit, 'HEAD', '--'];
+  const { status, stdout } = spawnSync('git', args, { cwd: directory, encoding: 'utf8' });
+  return status === 0 && stdout.split('\n').every((path) => path === '' || NOT_MEASURED.test(path));
 }
 
 export function checkCommitted(now: Provenance, options: Pick<Options, 'allowsDirty'>): void {
@@ -69,7 +79,10 @@ export function startingResults(
   );
   if (!options.shouldResume) {
     const { rows, ...origin } = stored;
-    const kept = options.isMainOnly ? rows.map((row) => ({ origin, ...row })) : [];
+    const kept =
+      options.isMainOnly || difference !== undefined
+        ? rows.map((row) => ({ origin, ...row }))
+        : rows.filter((row) => row.origin !== undefined);
     if (difference !== undefined || options.shouldRestart) return { ...now, rows: kept };
     throw new Error('this commit already has results. Use --resume, or --restart to discard them');
   }

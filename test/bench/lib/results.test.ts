@@ -1,8 +1,11 @@
-import { readFileSync } from 'node:fs';
-import { expect, test } from 'vitest';
+import { execFileSync } from 'node:child_process';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
 import { page } from '../report/page.ts';
 import { withFigures } from '../report/readme.ts';
-import { startingResults, withMeasured } from './provenance.ts';
+import { isSameCode, startingResults, withMeasured } from './provenance.ts';
 import { jsonOf, pageFile, readmeFile, readResults, type Results } from './results.ts';
 
 const HINT = 'run `npm run bench -- --report`';
@@ -56,7 +59,7 @@ const start = (now: Partial<Results>, ...flags: string[]): Results =>
   });
 
 test('results of the same commit are only discarded on request', () => {
-  expect(start({ commit: 'def' }).rows).toEqual([]);
+  expect(start({ commit: 'def' }).rows).toMatchObject([{ name: 'a', origin: { commit: 'abc' } }]);
   expect(() => start({})).toThrow('already has results');
   expect(start({}, 'restart').rows).toEqual([]);
   expect(start({ date: '2026-01-02' }, 'resume')).toEqual(stored);
@@ -87,6 +90,30 @@ test.each([{ commit: 'def' }, { scale: 0.1 }, { machine: 'other' }])(
     expect(() => start(now, 'resume')).toThrow(`cannot resume: the ${Object.keys(now).join()}`);
   },
 );
+
+test('the code is the same after a commit of documentation, but not of a source file', () => {
+  const cwd = mkdtempSync(join(tmpdir(), 'binnacle-provenance-'));
+  onTestFinished(() => rmSync(cwd, { recursive: true }));
+  const settings = ['user.name=test', 'user.email=test@example.com', 'commit.gpgsign=false'];
+  const git = (...args: string[]) =>
+    execFileSync('git', [...settings.flatMap((each) => ['-c', each]), ...args], {
+      cwd,
+      encoding: 'utf8',
+    });
+  const commit = (file: string) => {
+    writeFileSync(join(cwd, file), '');
+    git('add', file);
+    git('commit', '--quiet', '--message', file);
+    return git('rev-parse', 'HEAD').trim();
+  };
+  git('init', '--quiet');
+  const measured = commit('a.ts');
+  commit('README.md');
+  expect(isSameCode(measured, cwd)).toBe(true);
+  expect(isSameCode('0123456789ab', cwd)).toBe(false);
+  commit('b.ts');
+  expect(isSameCode(measured, cwd)).toBe(false);
+});
 
 test('uncommitted changes are rejected, or recorded', () => {
   const now = { uncommitted: ['a.ts'] };
