@@ -9,15 +9,9 @@ SLOW_PHASES=(bench kubernetes certificates image package kit)
 # These are deterministic, so they can run at idle priority while other phases wait for their members.
 IDLE_PHASES=(simulation fuzz)
 
-# Prints the phase that runs at the same time as this one. kubeadm mostly waits for the kubelet, and compat ends before
-# kubeadm's last scenario, the only one that measures time. With the repetitions it would not. kind and pulumi mostly wait
-# for pods, and measure no time.
-companion_of() {
-  repeats || case $1 in
-    kind) echo pulumi ;;
-    kubeadm) echo compat ;;
-  esac
-}
+# Prints the phase that runs at the same time as this one. kubeadm mostly waits for the kubelet, and only its repetitions
+# measure time. kind and pulumi do not overlap, because two clusters would use most of two cores just to run.
+companion_of() { repeats || [ "$1" != kubeadm ] || echo compat; }
 
 # Optional scripts that build Docker, kind, Kubernetes and Pulumi for a machine without an image registry.
 shared=${BINNACLE_SHARED:-../shared}

@@ -31,7 +31,7 @@ export async function startLoad(kubectl: Kubectl, directory: string): Promise<Se
   await access.start({ host, port: await exposeOnNodes(kubectl) });
   const client = access.client();
   const beforeWrite = (): void => access.refresh();
-  const writer = new Writer(client, { pauseMs: 50, timeoutMs: 4_000, beforeWrite });
+  const writer = new Writer(client, { pauseMs: 150, timeoutMs: 4_000, beforeWrite });
   return {
     writer,
     endpoint: access.urlOf(host),

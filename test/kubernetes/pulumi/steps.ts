@@ -146,7 +146,7 @@ const UNDER_LOAD: Record<string, (checkout: Checkout, shop: Application) => Prom
   },
 };
 
-/** Only --all runs these. By default, infra/kit and infra/components test them without a cluster. */
+/** Only --all runs these. By default, test/integration/pods scales down, and the engine tests recover from a failed update. */
 const REPEATED = new Set([
   'the kit scales the same stack to 3, without a passphrase',
   'an interrupted update is reverted',
