@@ -22,7 +22,7 @@ export interface Provenance {
 /** The run itself changes these. */
 const OUTPUT = /^(README\.md$|test\/bench\/results\/)/;
 
-const NOT_MEASURED = /(\.md|\.test\.ts)$|^(\.ci|\.github|test\/bench\/results)\//;
+const NOT_MEASURED = /(\.md|\.test\.ts)$|^(\.ci|\.github|test\/bench\/results|test\/kubernetes)\//;
 
 const output = (command: string, ...args: string[]): string =>
   execFileSync(command, args, { cwd: repositoryDirectory, encoding: 'utf8' });

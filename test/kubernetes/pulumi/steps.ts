@@ -121,7 +121,7 @@ const UNDER_LOAD: Record<string, (checkout: Checkout, shop: Application) => Prom
       run('docker', ['logout', registry.host]),
     );
     assert.doesNotMatch(output, /StatefulSet \S+ +\S*replac/);
-    assert.match(output, /rolling update: \d of [35] members updated/);
+    assert.match(output, /rolling update: \d of 3 members updated/);
     const image = await ofMembers('..containers[0].image');
     assert.match(image, /^localhost:\d+\/binnacle@sha256:/);
     const outputs = JSON.parse(await pulumi('stack', 'output', '--json')) as Record<
@@ -146,10 +146,15 @@ const UNDER_LOAD: Record<string, (checkout: Checkout, shop: Application) => Prom
   },
 };
 
-/** Only --all runs these. By default, test/integration/pods scales down, and the engine tests recover from a failed update. */
+/** Only --all runs these. The comments name what tests the same by default. */
 const REPEATED = new Set([
+  // test/integration/pods
   'the kit scales the same stack to 3, without a passphrase',
+  // infra/components
   'an interrupted update is reverted',
+  'a source change is pushed and rolled out, once the registry allows it',
+  // infra/stack
+  'a second clone needs the settings, and then changes nothing',
 ]);
 
 async function resourceInputs(): Promise<Record<string, unknown>> {
