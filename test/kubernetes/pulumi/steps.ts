@@ -146,7 +146,7 @@ const UNDER_LOAD: Record<string, (checkout: Checkout, shop: Application) => Prom
   },
 };
 
-/** Only --all runs these. The comments name what tests the same by default. */
+/** Only --all runs these. The comments name the closest default tests, which use no real cluster. */
 const REPEATED = new Set([
   // test/integration/pods
   'the kit scales the same stack to 3, without a passphrase',
