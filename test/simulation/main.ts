@@ -6,7 +6,7 @@ import { terminal } from './cli/screen.ts';
 import { runSim } from './cli/sim.ts';
 import { PROFILES, scenarioOf } from './faults/profiles.ts';
 
-/** A run takes a few seconds, so this leaves a wide margin for a busy machine. */
+/** A run takes a few seconds, so this leaves a wide margin for a slow machine. */
 const HANG_LIMIT_MS = 5 * 60_000;
 
 const interruption = new AbortController();

@@ -2,7 +2,10 @@
 import { Endless, begin, passedLimit } from './coverage.ts';
 import { DEFAULT_MAX_ALLOCATED, DEFAULT_MAX_STEPS, type Target } from './target.ts';
 
-/** Catches slowness that the counters miss, such as regular expression backtracking. */
+/**
+ * Catches slowness that the counters miss, such as regular expression backtracking. It is CPU time,
+ * because CI runs the fuzzer at idle priority.
+ */
 const SLOW_MS = 10_000;
 
 export interface Failure {
@@ -20,7 +23,7 @@ export function execute(
     maxSteps: target.maxSteps ?? DEFAULT_MAX_STEPS,
     maxAllocated: target.maxAllocated ?? DEFAULT_MAX_ALLOCATED,
   });
-  const startMs = performance.now();
+  const startMs = cpuMs();
   try {
     const running = target.run(input.slice());
     if (running === undefined) return excess(startMs);
@@ -34,9 +37,14 @@ export function execute(
 function excess(startMs: number): Failure | undefined {
   const limit = passedLimit();
   if (limit !== undefined) return failureOf(limit);
-  const tookMs = performance.now() - startMs;
+  const tookMs = cpuMs() - startMs;
   if (tookMs < SLOW_MS) return undefined;
-  return { signature: 'slow', error: new Error(`took ${Math.round(tookMs)} ms`) };
+  return { signature: 'slow', error: new Error(`took ${Math.round(tookMs)} ms of CPU time`) };
+}
+
+function cpuMs(): number {
+  const { user, system } = process.threadCpuUsage();
+  return (user + system) / 1000;
 }
 
 function failureOf(error: unknown): Failure {

@@ -1,5 +1,7 @@
+import { spawnSync } from 'node:child_process';
+import { existsSync } from 'node:fs';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { getPriority, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
@@ -9,12 +11,28 @@ import type { Run } from './runner.ts';
 
 /** A child whose behavior depends on its seed. It responds with the number of tasks it has run. */
 const CHILD = `
+import { execFileSync, spawn } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { getPriority, setPriority } from 'node:os';
+
+// For 3 s, competes for one CPU with a process of higher priority.
+function starve() {
+  const [, cpu] = /Cpus_allowed_list:\\s+(\\d+)/.exec(readFileSync('/proc/self/status', 'utf8'));
+  execFileSync('taskset', ['-cp', cpu, String(process.pid)]);
+  const untilMs = Date.now() + 3000;
+  spawn(process.execPath, ['-e', 'while (Date.now() < ' + untilMs + ');']);
+  setPriority(getPriority() + 10);
+  while (Date.now() < untilMs);
+}
+
 let tasks = 0;
 process.on('message', ({ scenario }) => {
   tasks++;
   if (scenario.seed === 666) { console.error('the disk is on fire'); process.exit(3); }
   if (scenario.seed === 667) process.kill(process.pid, 'SIGKILL');
   if (scenario.seed === 668) for (;;);
+  if (scenario.seed === 670) return;
+  if (scenario.seed === 671) starve();
   const report = { scenario, events: tasks, violations: [] };
   process.send({ report, residentBytes: scenario.seed === 669 ? 2 ** 40 : 1 });
 });
@@ -76,11 +94,24 @@ test('a child that dies is a failed run that includes its output, and is replace
   expect((await run(1)).report.violations).toEqual([]);
 });
 
-test('a child that hangs is a failed run, and is killed', async () => {
+test.each([
+  ['in a loop', 668],
+  ['while idle', 670],
+])('a child that hangs %s is a failed run, and is killed', async (_, seed) => {
   pool = new ChildPool({ jobs: 1, program, hangLimitMs: 1000 });
-  expect(violationOf(await run(668))).toMatchObject({
+  expect(violationOf(await run(seed))).toMatchObject({
     check: 'hang',
     text: 'the run had not ended after 1 s',
   });
   expect((await run(1)).report.violations).toEqual([]);
+});
+
+test('a child that waits for a CPU does not count as hung', async ({ skip }) => {
+  skip(getPriority() > 9, 'the tests already run at a low priority');
+  skip(!existsSync('/proc/self/schedstat'), "requires Linux's scheduler statistics");
+  skip(spawnSync('taskset', ['--version']).status !== 0, 'taskset is not installed');
+  pool = new ChildPool({ jobs: 1, program, hangLimitMs: 2000 });
+  const { report, realMs } = await run(671);
+  expect(report.violations).toEqual([]);
+  expect(realMs).toBeGreaterThan(2000);
 });

@@ -2,13 +2,14 @@
 // state, memory and crashes, and a run that never yields can still be killed.
 import { fork, type ChildProcess } from 'node:child_process';
 import type { Response } from './child.ts';
+import { startRunTime } from './run-time.ts';
 import { failedReport, RunnerCheck, type Run, type Runner, type Task } from './runner.ts';
 
 export interface PoolSettings {
   readonly jobs: number;
   /** The child's program, which responds to each Task with a Response. */
   readonly program: URL;
-  /** Wall-clock time after which a run counts as hung. */
+  /** The time after which a run counts as hung. Waiting for a CPU does not count. */
   readonly hangLimitMs: number;
   /** A child that uses more memory after a run is replaced. */
   readonly maxResidentBytes?: number;
@@ -22,6 +23,7 @@ interface Waiting {
 const DEFAULT_MAX_RESIDENT_BYTES = 2 ** 30;
 /** The number of characters of a child's output that are kept. */
 const MAX_LAST_WORDS = 4000;
+const HANG_CHECKS_PER_LIMIT = 10;
 
 export class ChildPool implements Runner {
   readonly jobs: number;
@@ -117,12 +119,14 @@ class Child {
     return new Promise((resolve) => {
       const fail = (check: string, text: string): void =>
         finish({ report: failedReport(task.scenario, check, text), residentBytes: 0 });
-      const hanging = setTimeout(() => {
+      const runTimeMs = startRunTime(this.#process.pid);
+      const hanging = setInterval(() => {
+        if (runTimeMs() < hangLimitMs) return;
         fail(RunnerCheck.Hang, `the run had not ended after ${Math.round(hangLimitMs / 1000)} s`);
         this.end();
-      }, hangLimitMs);
+      }, hangLimitMs / HANG_CHECKS_PER_LIMIT);
       const finish = (response: Response): void => {
-        clearTimeout(hanging);
+        clearInterval(hanging);
         this.#responded = undefined;
         this.#died = undefined;
         resolve(response);

@@ -33,7 +33,7 @@ export interface Runner {
 export const RunnerCheck = {
   /** The run threw, or its process died. */
   Crash: 'crash',
-  /** The run exceeded the wall-clock limit. */
+  /** The run exceeded the time limit. */
   Hang: 'hang',
   /** The same scenario produced different traces. */
   Determinism: 'determinism',

@@ -35,7 +35,7 @@ Exits with 0 when all were found, 1 when one escaped, 2 for a bad command line.
 /** A bug that took `runs` runs to find escapes six times as many with a probability of e^-6. */
 const RUNS_FOR_EACH_RECORDED = 6;
 const FEWEST_AFTER_RECORDED = 50;
-const HANG_LIMIT_MS = 120_000;
+const HANG_LIMIT_MS = 5 * 60_000;
 const ALL_PROFILES = PROFILES.map(({ name }) => name);
 const SEARCH = 'search/';
 const OUTAGE = 'outage/';

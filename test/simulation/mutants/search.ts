@@ -59,7 +59,7 @@ export async function search(
     for (const place of places) {
       runs++;
       const violation = await firstViolation(runner, mutant.name, parts.scenarioOf(place));
-      // A run that exceeds the time limit may only show that the machine is busy.
+      // A run that exceeds the time limit may only show that the machine is slow.
       if (violation?.check === RunnerCheck.Hang) continue;
       if (violation === undefined || (await parts.failsAnyway(place))) continue;
       const finding = { ...place, runs, check: violation.check };
