@@ -12,8 +12,8 @@ import { backupJob, snapshotSave, type Steps } from './copies.ts';
 import { evict, LargeDatabase } from './database.ts';
 
 const VALUE_BYTES = 10_000;
-/** About three times as long as a member needs to join an idle cluster. */
-const JOIN_TIMEOUT = '200s';
+/** About three times as long as the slowest join. */
+const JOIN_TIMEOUT = '10m';
 /** A database that is too small for an index checkpoint never gets one. */
 const CHECKPOINT_WAIT_SECONDS = 20;
 const VALUES = ['--value-size', String(VALUE_BYTES)];
