@@ -68,7 +68,7 @@ async function publish(options: Options): Promise<void> {
   const reason = options.isMainOnly ? 'use --failures' : noFaultInjection();
   if (reason === undefined) workloads.push(...failureWorkloads());
   else log(`skipped the failure table: ${reason}`);
-  const rows = await measure(workloads, options, {
+  const rows = await measure(chosen(workloads, options), options, {
     earlier: start.rows.filter(({ origin }) => origin === undefined),
     save: (all) => writeResults(withMeasured(start, all)),
   });
@@ -106,12 +106,12 @@ async function measureSelection(workloads: readonly Workload[], options: Options
 }
 
 async function main(options: Options): Promise<void> {
-  const workloads = chosen(allWorkloads(), options);
+  const selection = (): Workload[] => chosen(allWorkloads(), options);
   if (options.isList) {
     const published = [...publishedWorkloads(allWorkloads()), ...failureWorkloads()].map(
       ({ name }) => name,
     );
-    for (const { name } of workloads)
+    for (const { name } of selection())
       console.log(published.includes(name) ? `${name} (published)` : name);
   } else if (options.isReport) {
     writeResults(readResults());
@@ -123,7 +123,7 @@ async function main(options: Options): Promise<void> {
   } else {
     await buildGenerators();
     if (options.isShort) failures.push(...(await checkRegressions(options, log)));
-    else await (options.isSelection ? measureSelection(workloads, options) : publish(options));
+    else await (options.isSelection ? measureSelection(selection(), options) : publish(options));
   }
 }
 

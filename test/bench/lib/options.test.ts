@@ -56,7 +56,7 @@ test.each([
   [['--clients', '7'], /--clients takes 1,100,1000, not 7/],
   [['--tls', 'yes'], /--tls takes off,on, not yes/],
   [['--short=1'], /'--short' does not take an argument/],
-  [['--resume', '--only', 'put'], /--resume cannot be combined with a selection/],
+  [['--resume', '--members', '1'], /--resume accepts no selection except --only/],
   [['--resume', '--restart'], /cannot be combined/],
   [['--main', '--short'], /--main cannot be combined with a selection/],
   [['--short', '--rounds=2'], /--short chooses its own rounds/],
@@ -69,4 +69,12 @@ test.each([
 test('a choice of nothing is an error', () => {
   expect(() => namesFor('--only', 'watch')).toThrow(/--only watch: there is no such workload/);
   expect(() => namesFor('--only', 'range', '--members', '3')).toThrow(/no workload is left/);
+});
+
+test('--only limits a resumed run, which is still published', () => {
+  expect(parseOptions(['--resume', '--only', '3gb'])).toMatchObject({
+    isSelection: false,
+    shouldResume: true,
+    only: ['3gb'],
+  });
 });

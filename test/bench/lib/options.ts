@@ -11,8 +11,9 @@ figures in README.md. The apiserver workloads run $KUBE_APISERVER, or kube-apise
                      other results are kept, with the commit that they were measured on
   --failures         measure only the failure table, or the rows that --only names, and keep the
                      other results. Requires root, gcc, strace and iptables
-  --resume           measure only what the stored results lack, or what failed. Since their
-                     commit, only results, documentation and tests may have changed
+  --resume           measure only what the stored results lack, or what failed; --only limits that
+                     further. Since their commit, only documentation and test/ may have changed.
+                     After you change what a workload does, use --restart instead
   --restart          discard the results of this commit
   --allow-dirty      accept uncommitted changes, and list them in the results
   --minutes N        skip rounds that would end after N minutes (60; no limit for a selection).
@@ -76,9 +77,10 @@ export function parseOptions(args: readonly string[]): Options {
 function optionsOf(args: readonly string[]) {
   const { values } = parseArgs({ args: [...args], options: FLAGS });
   const { only, members, tls, clients, short, against, resume, restart, minutes, main } = values;
-  const isSelection = short || [only, members, tls, clients].some((each) => each !== undefined);
+  const filters = [resume ? undefined : only, members, tls, clients];
+  const isSelection = short || filters.some((each) => each !== undefined);
   if (resume && restart) throw new Error('--resume and --restart cannot be combined');
-  if (resume && isSelection) throw new Error('--resume cannot be combined with a selection');
+  if (resume && isSelection) throw new Error('--resume accepts no selection except --only');
   if (main && isSelection) throw new Error('--main cannot be combined with a selection');
   if (values.failures && (main || short || resume || restart))
     throw new Error('--failures cannot be combined with --main, --short, --resume or --restart');

@@ -22,7 +22,7 @@ export interface Provenance {
 /** The run itself changes these. */
 const OUTPUT = /^(README\.md$|test\/bench\/results\/)/;
 
-const NOT_MEASURED = /(\.md|\.test\.ts)$|^(\.ci|\.github|test\/bench\/results|test\/kubernetes)\//;
+const NOT_MEASURED = /(\.md|\.test\.ts)$|^(\.ci|\.github|test)\//;
 
 const output = (command: string, ...args: string[]): string =>
   execFileSync(command, args, { cwd: repositoryDirectory, encoding: 'utf8' });
@@ -50,7 +50,7 @@ export function currentProvenance(scale: number): Provenance {
   };
 }
 
-/** Whether only results, documentation or tests were committed since then, so that a run can resume. */
+/** Whether the product is the same as in that commit, so that a run can resume. */
 export function isSameCode(commit: string, directory = repositoryDirectory): boolean {
   const args = ['diff', '--name-only', '--no-renames', commit, 'HEAD', '--'];
   const { status, stdout } = spawnSync('git', args, { cwd: directory, encoding: 'utf8' });

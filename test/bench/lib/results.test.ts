@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
@@ -109,6 +109,8 @@ test('the code is the same after a commit of documentation, but not of a source 
   git('init', '--quiet');
   const measured = commit('a.ts');
   commit('README.md');
+  mkdirSync(join(cwd, 'test'));
+  commit('test/simulator.ts');
   expect(isSameCode(measured, cwd)).toBe(true);
   expect(isSameCode('0123456789ab', cwd)).toBe(false);
   commit('b.ts');
