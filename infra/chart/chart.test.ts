@@ -112,7 +112,7 @@ describe.concurrent('empty values', () => {
 
   it('mean the defaults, in the chart as in the configuration', async (test) => {
     needsHelm(test);
-    const usual = await template({});
+    const usual = await template({ renderJobs: false });
     const sections = Object.keys(chartDefaults()).map((key) => [key, null]);
     expect(await template(Object.fromEntries(sections) as Values)).toEqual(usual);
     expect(await template(nothingIn(chartDefaults()) as Values)).toEqual(usual);

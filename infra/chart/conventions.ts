@@ -1,7 +1,9 @@
 // Standard Helm chart values, in addition to the keys in node/src/cluster-config/index.ts.
 import { z } from 'zod';
 import {
+  annotations,
   domain,
+  flag,
   labels,
   objectName,
   section,
@@ -43,6 +45,14 @@ export const conventions = section({
     .default('cluster.local')
     .describe('Alias for tls.clusterDomain, which parent charts read under this name.'),
   commonLabels: labels().default({}).describe('Additional labels for all resources and pods.'),
+  commonAnnotations: annotations()
+    .default({})
+    .describe('Additional annotations for all resources. For pods, use podAnnotations.'),
+  renderJobs: flag()
+    .default(false)
+    .describe(
+      'Include the Jobs when the chart is rendered without cluster access (helm template, Argo CD). Their image can then be changed only through the values.',
+    ),
   extraDeploy: z
     .array(z.union([verbatim('an object'), text('an object as YAML')]), {
       error: 'must be a list of Kubernetes objects, each a mapping or a template string',

@@ -14,7 +14,7 @@ function said(path: string): string {
 
 /** Keys of Bitnami's chart version 12, including those in sections that both charts have. */
 const BITNAMI = `
-  affinity args auth autoCompactionMode autoCompactionRetention automountServiceAccountToken command commonAnnotations configuration
+  affinity args auth autoCompactionMode autoCompactionRetention automountServiceAccountToken command configuration
   containerPorts containerSecurityContext customLivenessProbe customReadinessProbe customStartupProbe defrag diagnosticMode
   disasterRecovery existingConfigmap extraEnvVars extraEnvVarsCM extraEnvVarsSecret extraVolumeClaimTemplates hostAliases
   initialClusterToken kubeVersion lifecycleHooks livenessProbe logLevel maxProcs metrics namespaceOverride nodeAffinityPreset

@@ -90,7 +90,7 @@ async function render(parent: Parent, etcd = {}, release = 'my'): Promise<Kubern
 const find = (objects: readonly KubernetesObject[], kind: string, name: string) =>
   objects.find((each) => each.kind === kind && each.metadata.name === name);
 
-/** The mode in which members serve, as the reconcile job reads it. */
+/** The mode in which members serve, as the reconciler reads it. */
 function kitOf(objects: readonly KubernetesObject[], name: string) {
   const config = find(objects, 'ConfigMap', `${name}-config`) as { data?: Record<string, string> };
   return JSON.parse(config.data?.['kit.json'] ?? '{}') as object;

@@ -37,9 +37,9 @@ describe.concurrent('an upgrade', () => {
   it('does not reuse the gate of an earlier attempt, and keeps the one that is in use', async (test) => {
     needsHelm(test);
     const installed = await template({});
-    const [gate] = ofKind(installed, 'Deployment');
+    const [gate] = gatesIn(installed);
     const gateAfter = async (live: readonly KubernetesObject[]) =>
-      ofKind(await upgradeOf(live, {}), 'Deployment')[0]!.metadata.name;
+      gatesIn(await upgradeOf(live, {}))[0]!.metadata.name;
     expect(await gateAfter(installed)).toBe(gate!.metadata.name);
     const other = ofKind(await template({ image: { tag: 'other' } }), 'StatefulSet');
     expect(await gateAfter([...other, gate!])).toBe(`${gate!.metadata.name}-1`);
@@ -47,13 +47,13 @@ describe.concurrent('an upgrade', () => {
 
   it('creates a gate for a new template, and scales the gate of a failed upgrade to zero', async (test) => {
     needsHelm(test);
-    const failed = ofKind(await template({ image: { tag: 'broken' } }), 'Deployment')[0]!;
+    const failed = gatesIn(await template({ image: { tag: 'broken' } }))[0]!;
     const live = {
       ...failed,
       metadata: { ...failed.metadata, annotations: { 'meta.helm.sh/release-name': RELEASE } },
       spec: { ...(failed['spec'] as object), replicas: 1 },
     };
-    const [current, previous] = ofKind(await upgradeOf([live], {}), 'Deployment');
+    const [current, previous] = gatesIn(await upgradeOf([live], {}));
     expect(current!['spec']).not.toHaveProperty('replicas');
     expect(previous).toMatchObject({
       metadata: { name: failed.metadata.name },

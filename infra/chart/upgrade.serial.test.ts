@@ -113,7 +113,7 @@ describe.concurrent('an upgrade', () => {
     { placement: { nodeSelector: { disktype: 'ssd' } } },
     { commonLabels: { team: 'storage' } },
     { resources: { requests: { cpu: '2' } } },
-  ])('runs the reconcile job anew for %j', async (values, test) => {
+  ])('runs the reconciler anew for %j', async (values, test) => {
     needsHelm(test);
     const before = jobIn(await template({})).metadata.name;
     expect(jobIn(await template(values)).metadata.name).not.toBe(before);

@@ -18,6 +18,11 @@ export interface ClusterArgs {
    * Default: 3.
    */
   members?: Input<number>;
+  /**
+   * On Kubernetes, stop the members and backups, and keep the data. Set it back to false to
+   * resume. Default: false.
+   */
+  stopped?: boolean;
   /** Container image for members and jobs. */
   image?: ImageArgs;
   /** Resource requests and limits for members. The defaults of backup.resources follow them. */
@@ -47,7 +52,7 @@ export interface ClusterArgs {
   service?: ServiceArgs;
   /** One Service per member, for clients outside Kubernetes. */
   memberServices?: MemberServicesArgs;
-  /** The reconcile job, which manages certificates, TLS mode changes and volumes. */
+  /** The reconciler, which manages certificates, the TLS mode, clients and volumes. */
   reconcile?: ReconcileArgs;
   /** Scheduled backups. */
   backup?: BackupArgs;
@@ -258,9 +263,8 @@ export type TlsIssuer = (typeof TlsIssuer)[keyof typeof TlsIssuer];
 /** Certificate renewal. */
 export interface RenewalArgs {
   /**
-   * Cron schedule (UTC) on which the reconcile job renews certificates. It must run more often
-   * than a third of the certificate lifetime, and daily for lifetimes under four days. Default:
-   * 17 3 * * *.
+   * Cron schedule (UTC) of the reconcile Job, which checks for a new CA at cert-manager's
+   * issuer, and renews certificates if the reconciler is down. Default: 17 3 * * *.
    */
   schedule?: Input<string>;
 }
@@ -602,9 +606,9 @@ export interface MemberServicesArgs {
 export const MemberServiceType = { loadBalancer: 'LoadBalancer', nodePort: 'NodePort' } as const;
 export type MemberServiceType = (typeof MemberServiceType)[keyof typeof MemberServiceType];
 
-/** The reconcile job, which manages certificates, TLS mode changes and volumes. */
+/** The reconciler, which manages certificates, the TLS mode, clients and volumes. */
 export interface ReconcileArgs {
-  /** Resource requests and limits for the reconcile job and the other small pods. */
+  /** Resource requests and limits for the reconciler and the other small pods. */
   resources?: ResourcesArgs;
 }
 
@@ -1150,9 +1154,15 @@ export interface NetworkPolicyArgs {
 
 /** ServiceAccounts for members and jobs. */
 export interface ServiceAccountArgs {
-  /**
-   * Annotations for the ServiceAccounts, for example to grant access to a bucket through a
-   * cloud IAM role.
-   */
+  /** Annotations for all ServiceAccounts. */
   annotations?: Input<{ [key: string]: Input<string> }>;
+  /** Further annotations for the ServiceAccount of the members. */
+  memberAnnotations?: Input<{ [key: string]: Input<string> }>;
+  /** Further annotations for the ServiceAccount of the reconciler and its Jobs. */
+  reconcileAnnotations?: Input<{ [key: string]: Input<string> }>;
+  /**
+   * Further annotations for the ServiceAccount of backups and restores, for example a cloud IAM
+   * role for the bucket.
+   */
+  backupAnnotations?: Input<{ [key: string]: Input<string> }>;
 }

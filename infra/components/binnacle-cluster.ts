@@ -25,7 +25,7 @@ import {
   withStorageLabel,
 } from './existing.ts';
 import { Monitoring } from './monitoring.ts';
-import { DELETE_FIRST, JOB_TIMEOUT, RETRY_FAILED } from './provider-options.ts';
+import { DELETE_FIRST, JOB_TIMEOUT, RETRY_FAILED, SKIP_AWAIT } from './provider-options.ts';
 import { Reconciler } from './reconciler.ts';
 import { settingsOf, type Settings } from './settings.ts';
 import { validAndUnique } from './unique-name.ts';
@@ -109,7 +109,7 @@ export class BinnacleCluster extends pulumi.ComponentResource {
     );
     declareMembers(name, settings, checked, configMap);
 
-    // The members and the reconcile job must not depend on each other: members wait for
+    // The members and the reconciler must not depend on each other: members wait for
     // certificates, and the job waits for any existing members.
     const part = { namespace, cluster };
     const configured = { parent: this, dependsOn: [configMap] };
@@ -185,10 +185,11 @@ function declareMembers(
       ),
     );
 
+  const moving = config.storage.generation > 1 && MOVING;
   const members = new k8s.apps.v1.StatefulSet(
     `${name}-stateful-set`,
     from(hasBootstrap(config) ? bootstrappedStatefulSet : statefulSet),
-    { ...opts, dependsOn: needed, ...MEMBERS },
+    { ...opts, dependsOn: needed, ...MEMBERS, ...moving },
   );
   const claim = members.spec.apply((spec) => spec?.volumeClaimTemplates?.[0]?.spec);
   // After a replacement the template is outdated, and only the job knows the volumes' class.
@@ -196,21 +197,26 @@ function declareMembers(
     warnOfClass(members, 'storage.class', kit.config.storage.class, claim);
 
   // Pulumi waits for a Service's endpoints, which exist only once members are ready.
+  const endpoints = config.stopped ? SKIP_AWAIT : {};
   const running = { ...opts, dependsOn: [sameVolumes(members, settings)] };
   new k8s.apps.v1.Deployment(`${name}-deployment-rollout`, from(rolloutGate, GATE_OPEN), {
     ...running,
     ...GATE,
+    ...moving,
   });
-  new k8s.core.v1.Service(`${name}-service`, from(clientService), running);
+  new k8s.core.v1.Service(`${name}-service`, from(clientService, endpoints), running);
   for (let ordinal = 0; config.memberServices.enabled && ordinal < config.members; ordinal++) {
-    const service = from((known) => memberService(known, ordinal));
+    const service = from((known) => memberService(known, ordinal), endpoints);
     new k8s.core.v1.Service(`${name}-service-${ordinal}`, service, running);
   }
 }
 
+/** Members that move to other nodes are updated only as fast as the database is copied. */
+const MOVING = { customTimeouts: { create: '3h', update: '3h' } };
+
 const MEMBERS = {
   // The field is immutable, so the provider would replace the StatefulSet and stop every member.
-  // The reconcile job expands and replaces volumes instead.
+  // The reconciler expands and replaces volumes instead.
   ignoreChanges: ['spec.volumeClaimTemplates'],
   // A rolling update waits for each member to catch up before the next.
   customTimeouts: { create: '20m', update: '40m' },

@@ -1,4 +1,4 @@
-// The component for the reconcile job: certificates, TLS mode, volumes and declared clients.
+// The component for the reconciler: certificates, TLS mode, volumes and declared clients.
 import k8s from '@pulumi/kubernetes';
 import * as pulumi from '@pulumi/pulumi';
 import { clientEntries, kitClientsOf } from '../../node/src/cluster-config/clients.ts';
@@ -12,15 +12,15 @@ import {
   roleCertificate,
   selfSignedIssuer,
 } from '../objects/certificates.ts';
-import { clientAccess, clientsDeployment, needsClientsDeployment } from '../objects/clients.ts';
+import { clientAccess } from '../objects/clients.ts';
 import type { Kit, Manifest } from '../objects/index.ts';
-import { reconcileCronJob, reconcileJob } from '../objects/jobs.ts';
+import { reconcileCronJob, reconcileJob, reconcilerDeployment } from '../objects/reconciler.ts';
 import { namesOf } from '../objects/names.ts';
 import { declareAccess } from './access.ts';
 import type { ClusterArgs } from './args.ts';
 import { countingJobs, withUniqueName } from './job-name.ts';
 import { knownValue } from './known-value.ts';
-import { JOB_TIMEOUT, RETRY_FAILED, SKIP_AWAIT } from './provider-options.ts';
+import { DELETE_FIRST, JOB_TIMEOUT, RETRY_FAILED, SKIP_AWAIT } from './provider-options.ts';
 import { settingsOf, type Settings } from './settings.ts';
 
 /** Arguments for the Reconciler component. */
@@ -32,7 +32,7 @@ export interface ReconcilerArgs {
 }
 
 /**
- * The reconcile job of a cluster. It issues and renews certificates, rotates the CA, changes the
+ * The reconciler of a cluster. It issues and renews certificates, rotates the CA, changes the
  * TLS mode, expands and replaces volumes and maintains declared clients, all without downtime. Private keys are
  * generated inside Kubernetes and never enter Pulumi's state.
  */
@@ -73,15 +73,19 @@ export function declareReconciler(name: string, settings: Settings, parent: pulu
       new k8s.rbac.v1.RoleBinding(`${name}-role-binding-client-${client}`, binding, { parent }),
     );
   }
-  // Its pod waits for the members.
-  if (needsClientsDeployment(config))
-    needed.push(
-      new k8s.apps.v1.Deployment(
-        `${name}-deployment-clients`,
-        from(clientsDeployment, SKIP_AWAIT),
-        { parent, dependsOn: [...needed] },
-      ),
-    );
+  // The Job does the work if this pod cannot start, for example under a ResourceQuota.
+  needed.push(
+    new k8s.apps.v1.Deployment(
+      `${name}-deployment-reconciler`,
+      from(reconcilerDeployment, SKIP_AWAIT),
+      {
+        parent,
+        dependsOn: [...needed],
+        aliases: [{ name: `${name}-deployment-clients` }],
+        ...DELETE_FIRST,
+      },
+    ),
+  );
 
   const opts = { parent, dependsOn: needed };
   const jobArgs = from(reconcileJob, RETRY_FAILED);

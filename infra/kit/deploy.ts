@@ -151,7 +151,7 @@ async function preview(
 }
 
 async function followTo({ kubectl, settings, print }: Deployment): Promise<void> {
-  const { name, members } = settings.config;
+  const { name, members, stopped } = settings.config;
   const jobs = await kubectl.list<{ metadata: { name: string; creationTimestamp: string } }>(
     'jobs',
     `app.kubernetes.io/name=binnacle,app.kubernetes.io/instance=${name},app.kubernetes.io/managed-by=Pulumi`,
@@ -165,7 +165,7 @@ async function followTo({ kubectl, settings, print }: Deployment): Promise<void>
   await follow({
     kubectl,
     statefulSet: name,
-    members,
+    members: stopped ? 0 : members,
     job,
     print,
     quotaSteps: quotaSteps(settings.config),

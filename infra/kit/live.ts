@@ -96,7 +96,7 @@ export async function obsolete(
   return (await owned(kubectl, cluster)).filter((object) => !keys.has(keyOfObject(object)));
 }
 
-/** Immutable spec fields by kind. The reconcile job expands member volumes instead. */
+/** Immutable spec fields by kind. The reconciler expands member volumes instead. */
 const FIXED_FIELDS: Readonly<Record<string, string>> = {
   StatefulSet: 'volumeClaimTemplates',
   PersistentVolumeClaim: 'storageClassName',

@@ -1,11 +1,11 @@
-// RBAC for members, the reconcile job and the backup job. Each gets only the verbs it uses,
+// RBAC for members, the reconciler and the backup job. Each gets only the verbs it uses,
 // restricted by resource name where Kubernetes allows it.
 import { issuedSecretName, reissuedSecretName } from '../../node/src/kubernetes/kit-clients.ts';
 import { SPARE_ORDINAL, claimOfPod } from '../../node/src/kubernetes/volume-marks.ts';
 import { clientEntries, hasClients } from '../../node/src/cluster-config/clients.ts';
 import { managesCa } from '../../node/src/cluster-config/tls.ts';
 import { hasProvidedSecrets } from './kit-json.ts';
-import { metadataOf, namesOf, type Component } from './names.ts';
+import { metadataOf, namesOf } from './names.ts';
 import { rolloutGateName } from './stateful-set.ts';
 import type { Manifest, PolicyRule } from './manifest.ts';
 import type { Kit } from './types.ts';
@@ -37,7 +37,7 @@ const ordinals = Array.from({ length: SPARE_ORDINAL + 1 }, (_, ordinal) => ordin
  * replaced, and maintain the cluster state ConfigMap.
  */
 function memberRules(kit: Kit): PolicyRule[] {
-  const { statefulSet, record } = namesOf(kit);
+  const { statefulSet, record, status } = namesOf(kit);
   const pods = ordinals.map((ordinal) => `${statefulSet}-${ordinal}`);
   return [
     rule('apps', 'statefulsets', ['get', 'patch'], [statefulSet]),
@@ -47,70 +47,78 @@ function memberRules(kit: Kit): PolicyRule[] {
     rule('discovery.k8s.io', 'endpointslices', ['list']),
     rule('', 'configmaps', ['create']),
     rule('', 'configmaps', ['get', 'update'], [record]),
+    rule('', 'configmaps', ['get'], [status]),
     EVENTS,
   ];
 }
 
 /**
- * The job reads the configuration, issues certificates, writes the TLS policy, triggers mount
+ * The reconciler reads the configuration, issues certificates, writes the TLS policy, triggers mount
  * refreshes, and expands and replaces volumes.
  */
 function reconcileRules(kit: Kit): PolicyRule[] {
-  const { statefulSet, headless, config, record, policy } = namesOf(kit);
+  const { statefulSet, headless, config, record, policy, status, backupStatus, reconciler } =
+    namesOf(kit);
   const { ca, serverTls, peerTls, clientTls } = namesOf(kit);
   const pods = ordinals.map((ordinal) => `${statefulSet}-${ordinal}`);
   const builtInCa = kit.config.tls.issuer === 'self' ? [ca] : [];
   return [
-    rule('apps', 'statefulsets', ['get', 'patch'], [statefulSet]),
+    rule('apps', 'statefulsets', ['get', 'watch', 'patch'], [statefulSet]),
+    // Selects the pod template for a member whose volume the newest one cannot reach.
+    rule('apps', 'statefulsets/status', ['patch'], [statefulSet]),
+    rule('apps', 'deployments', ['get', 'patch'], [rolloutGateName(kit)]),
+    rule('coordination.k8s.io', 'leases', ['create']),
+    rule('coordination.k8s.io', 'leases', ['get', 'update'], [reconciler]),
     rule('', 'pods', ['get', 'patch', 'delete'], pods),
-    // `create` is restricted by name too, because the job uses server-side apply.
+    // `create` is restricted by name too, because the reconciler uses server-side apply.
     rule('', 'pods', ['create'], [`${statefulSet}-${SPARE_ORDINAL}`]),
     rule('', 'services', ['get'], [headless]),
     rule('', 'persistentvolumeclaims', ['get', 'patch', 'delete'], pods.map(claimOfPod)),
     rule('', 'persistentvolumeclaims', ['create']),
     rule('', 'secrets', ['create']),
-    rule('', 'secrets', ['get', 'update'], [...builtInCa, serverTls, peerTls, clientTls]),
+    rule('', 'secrets', ['get', 'watch', 'update'], [...builtInCa, serverTls, peerTls, clientTls]),
     ...issuerRules(kit),
     ...clientRules(kit),
     rule('', 'configmaps', ['create']),
-    rule('', 'configmaps', ['get'], [config, record]),
-    rule('', 'configmaps', ['get', 'update'], [policy, `${policy}-copy`]),
+    rule('', 'configmaps', ['get', 'watch'], [config, record, backupStatus]),
+    rule('', 'configmaps', ['get', 'watch', 'update'], [policy, `${policy}-copy`, status]),
     // Only its Events say why a claim gets no volume.
     rule('', 'events', ['create', 'patch', 'list']),
   ];
 }
 
-/** The job reads what the issuer supplies. It deletes a Secret of cert-manager to have it reissued. */
+/** The reconciler reads what the issuer supplies. It deletes a Secret of cert-manager to have it reissued. */
 function issuerRules(kit: Kit): PolicyRule[] {
   const { name, tls } = kit.config;
   const { ca, issued } = namesOf(kit);
   const { name: bundle, kind } = tls.trustBundle;
-  const rules = bundle === '' ? [] : [rule('', `${kind.toLowerCase()}s`, ['get'], [bundle])];
+  const rules =
+    bundle === '' ? [] : [rule('', `${kind.toLowerCase()}s`, ['get', 'watch'], [bundle])];
   if (hasProvidedSecrets(tls)) {
     const { serverSecret, peerSecret, clientSecret } = tls.provided;
-    rules.push(rule('', 'secrets', ['get'], [serverSecret, peerSecret, clientSecret]));
+    rules.push(rule('', 'secrets', ['get', 'watch'], [serverSecret, peerSecret, clientSecret]));
   }
   if (tls.issuer !== 'cert-manager') return rules;
   const clients = clientEntries(kit.config).map(([client]) => client);
   const deployed = clients.map((client) => issuedSecretName(name, client));
   const copies = clients.map((client) => reissuedSecretName(name, client));
   const own = [...(managesCa(tls) ? [ca] : []), ...Object.values(issued)];
-  rules.push(rule('', 'secrets', ['get', 'delete'], [...own, ...deployed, ...copies]));
+  rules.push(rule('', 'secrets', ['get', 'watch', 'delete'], [...own, ...deployed, ...copies]));
   if (clients.length === 0) return rules;
   return [
     ...rules,
     rule('cert-manager.io', 'certificates', ['get'], deployed),
-    // `create` is restricted by name too, because the job uses server-side apply.
+    // `create` is restricted by name too, because the reconciler uses server-side apply.
     rule('cert-manager.io', 'certificates', ['get', 'create', 'patch'], copies),
   ];
 }
 
-/** The job reads the login and the seed of generated passwords. */
+/** The reconciler reads the login and the seed of generated passwords. */
 function clientRules(kit: Kit): PolicyRule[] {
   const { login, clients } = namesOf(kit);
-  if (hasClients(kit.config)) return [rule('', 'secrets', ['get'], [login, clients])];
-  // Without mutual TLS, the job needs the login to remove the last client.
-  return kit.config.tls.mode === 'mutual' ? [] : [rule('', 'secrets', ['get'], [login])];
+  if (hasClients(kit.config)) return [rule('', 'secrets', ['get', 'watch'], [login, clients])];
+  // Without mutual TLS, the reconciler needs the login to remove the last client.
+  return kit.config.tls.mode === 'mutual' ? [] : [rule('', 'secrets', ['get', 'watch'], [login])];
 }
 
 /**
@@ -159,11 +167,15 @@ export interface Access {
 function account(
   kit: Kit,
   name: string,
-  component: Component,
+  component: 'member' | 'reconcile' | 'backup',
   rules: readonly PolicyRule[],
 ): Access {
   const metadata = metadataOf(kit, name, component);
-  const { annotations } = kit.config.serviceAccount;
+  const { serviceAccount } = kit.config;
+  const annotations = {
+    ...serviceAccount.annotations,
+    ...serviceAccount[`${component}Annotations`],
+  };
   return {
     account: {
       apiVersion: 'v1',

@@ -50,7 +50,7 @@ describe('backup pods', () => {
     expect(all.map(({ requests }) => requests?.['memory'])).toEqual(['3Gi', '768Mi', '3Gi']);
   });
 
-  it('request no less than the reconcile job, which satisfies a LimitRange', () => {
+  it('request no less than the reconciler, which satisfies a LimitRange', () => {
     const reconcile = { resources: { requests: { cpu: '250m' } } };
     expect(resourcesOf({ ...PRODUCTION, reconcile })[1]?.requests?.['cpu']).toBe('250m');
   });

@@ -28,7 +28,7 @@ export function backupResources(
     ...(config.resources.requests[DISK] === undefined && { [DISK]: MAX_DISK_REQUEST }),
   };
   for (const [name, usual] of Object.entries(ceilings)) {
-    // A namespace's minimum is unknown, but the reconcile job satisfies it.
+    // A namespace's minimum is unknown, but the reconciler satisfies it.
     const least = config.reconcile.resources.requests[name] ?? '';
     const most = exceeds(least, usual) ? least : usual;
     // Without a request, Kubernetes reserves the limit.

@@ -1,4 +1,4 @@
-// cert-manager objects. With `issuer: cert-manager`, they issue the certificates, and the reconcile job
+// cert-manager objects. With `issuer: cert-manager`, they issue the certificates, and the reconciler
 // copies each to the Secret that pods mount once its CA is trusted.
 import { peerNames, serverNames } from '../../node/src/kubernetes/addresses.ts';
 import { clientUser, issuedSecretName } from '../../node/src/kubernetes/kit-clients.ts';
@@ -35,7 +35,7 @@ export function roleCertificate(
 export const certifiedClients = (config: Kit['config']): string[] =>
   config.tls.mode === 'mutual' ? clientEntries(config).map(([client]) => client) : [];
 
-/** Issued here, where the issuer is. The reconcile job copies it to the client's Secret. */
+/** Issued here, where the issuer is. The reconciler copies it to the client's Secret. */
 export function clientCertificate(kit: Kit, client: string): Manifest<'Certificate'> {
   const commonName = clientUser(client, kit.config.clients[client]!.credentialGeneration);
   const secret = issuedSecretName(kit.config.name, client);
@@ -68,7 +68,7 @@ function leaf(
 export const selfSignedIssuer = (kit: Kit): Manifest<'Issuer'> =>
   issuer(kit, `${namesOf(kit).ca}-selfsigned`, { selfSigned: {} });
 
-/** Keeps the key on renewal. For a new one, the reconcile job deletes the Secret. */
+/** Keeps the key on renewal. For a new one, the reconciler deletes the Secret. */
 export function caCertificate(kit: Kit): Manifest<'Certificate'> {
   const { ca } = namesOf(kit);
   return certificate(kit, ca, 'Never', {

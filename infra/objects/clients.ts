@@ -1,15 +1,10 @@
 // Objects for declared clients. The Secrets themselves are written at run time, so that private keys
 // never enter a manifest.
 import { clientRoleName } from '../../node/src/kubernetes/kit-clients.ts';
-import type { ClusterConfig } from '../../node/src/cluster-config/index.ts';
-import { clientEntries, hasClients, kitClientsOf } from '../../node/src/cluster-config/clients.ts';
-import { hasStrictSpread } from '../../node/src/cluster-config/pods.ts';
-import { followsIssuer } from '../../node/src/cluster-config/tls.ts';
+import { clientEntries, kitClientsOf } from '../../node/src/cluster-config/clients.ts';
 import { RBAC, rule, type Access } from './access.ts';
-import { reconcilePodSpec } from './jobs.ts';
-import { metadataOf, namesOf, releaseOf, selectorOf } from './names.ts';
-import { podTemplate } from './pods.ts';
-import type { Manifest, NetworkPeer } from './manifest.ts';
+import { metadataOf, namesOf, releaseOf } from './names.ts';
+import type { NetworkPeer } from './manifest.ts';
 import type { Kit } from './types.ts';
 
 /** In the client's namespace, a Role for its Secret and nothing else. */
@@ -19,8 +14,8 @@ export function clientAccess(kit: Kit, clientName: string): Omit<Access, 'accoun
   const namespace = client.namespace || kit.namespace;
   const metadata = { ...metadataOf(kit, name, 'clients'), namespace };
   const rules = [
-    // `create` is restricted by name too, because the job creates the Secret by server-side apply.
-    rule('', 'secrets', ['get', 'create', 'update', 'patch'], [client.secret.name]),
+    // `create` is restricted by name too, because the reconciler creates the Secret by server-side apply.
+    rule('', 'secrets', ['get', 'watch', 'create', 'update', 'patch'], [client.secret.name]),
     rule(RBAC, 'roles', ['get'], [name]),
   ];
   return {
@@ -33,28 +28,6 @@ export function clientAccess(kit: Kit, clientName: string): Omit<Access, 'accoun
       subjects: [
         { kind: 'ServiceAccount', name: namesOf(kit).reconcile, namespace: kit.namespace },
       ],
-    },
-  };
-}
-
-/** Whether anything can come up that must not wait for the daily job. */
-export const needsClientsDeployment = (config: ClusterConfig): boolean =>
-  hasClients(config) ||
-  followsIssuer(config.tls) ||
-  hasStrictSpread(config.placement) ||
-  config.storage.generation > 1;
-
-/** Corrects drift, copies renewed certificates and unblocks waiting members within seconds. */
-export function clientsDeployment(kit: Kit): Manifest<'Deployment'> {
-  const pod = reconcilePodSpec(kit, ['reconcile', '--watch-clients']);
-  return {
-    apiVersion: 'apps/v1',
-    kind: 'Deployment',
-    metadata: metadataOf(kit, namesOf(kit).clients, 'clients'),
-    spec: {
-      replicas: 1,
-      selector: { matchLabels: selectorOf(kit, 'clients') },
-      template: podTemplate(kit, 'clients', pod),
     },
   };
 }

@@ -11,15 +11,9 @@ import {
   roleCertificate,
   selfSignedIssuer,
 } from './certificates.ts';
-import { clientAccess, clientsDeployment, needsClientsDeployment } from './clients.ts';
+import { clientAccess } from './clients.ts';
 import { disruptionBudget } from './disruption.ts';
-import {
-  backupBindingJob,
-  backupClaim,
-  backupCronJob,
-  reconcileCronJob,
-  reconcileJob,
-} from './jobs.ts';
+import { backupBindingJob, backupClaim, backupCronJob } from './jobs.ts';
 import { hasBootstrap, hasOwnBackupClaim, kitConfigMap } from './kit-json.ts';
 import type { Manifest } from './manifest.ts';
 import { dashboardConfigMap, prometheusRule, serviceMonitor } from './monitoring.ts';
@@ -29,6 +23,7 @@ import {
   hasEgressPolicies,
   networkPolicy,
 } from './network-policy.ts';
+import { reconcileCronJob, reconcileJob, reconcilerDeployment } from './reconciler.ts';
 import { archiveDeployment, bootstrapDeployment, bootstrappedStatefulSet } from './recovery.ts';
 import { rolloutGate } from './rollout-gate.ts';
 import { clientService, headlessService, memberService } from './services.ts';
@@ -71,7 +66,7 @@ function reconciler(kit: Kit): Manifest[] {
     ...all(reconcileAccess(kit)),
     ...(config.tls.issuer === 'cert-manager' ? certManagerObjects(kit) : []),
     ...clientEntries(config).flatMap(([client]) => Object.values(clientAccess(kit, client))),
-    ...(needsClientsDeployment(config) ? [clientsDeployment(kit)] : []),
+    reconcilerDeployment(kit),
     reconcileJob(kit),
     reconcileCronJob(kit),
   ];

@@ -1,23 +1,13 @@
-// The reconcile job (certificates, TLS mode, volumes) and the backup job.
+// The backup job, and the Jobs that bind its volume and check the image.
 import { OUTLIVES_RELEASE } from '../../node/src/kubernetes/run-time-objects.ts';
 import { backupPodSpec } from './backup-pod.ts';
 import { identityLabels } from './cloud-credentials.ts';
-import { jobHash, kitFileOf, BACKUP_VOLUME_PATH } from './kit-json.ts';
+import { jobHash, BACKUP_VOLUME_PATH } from './kit-json.ts';
 import { metadataOf, namesOf } from './names.ts';
-import {
-  container,
-  cronSpec,
-  podTemplate,
-  KIT_DIR,
-  KIT_ENV,
-  kitVolume,
-  mount,
-  podSpec,
-} from './pods.ts';
+import { container, cronSpec, podTemplate, mount, podSpec } from './pods.ts';
 import { withoutEmpty } from '../../node/src/kubernetes/without-empty.ts';
 import { quotaSteps, resourcesOf } from '../../node/src/cluster-config/sizing.ts';
-import { memberTemplate } from './stateful-set.ts';
-import type { JobSpec, Manifest, Metadata, PodSpec, PodTemplate } from './manifest.ts';
+import type { JobSpec, Manifest, Metadata, PodSpec } from './manifest.ts';
 import type { Kit } from './types.ts';
 
 const FAILED_BACKUPS_KEPT = 3;
@@ -27,29 +17,16 @@ const BACKUP_STEP_GIB = 16;
 /** A pod that cannot pull its image never fails. This leaves an autoscaler time to add a node. */
 const IMAGE_CHECK_DEADLINE_SECONDS = 600;
 
-const reconcileJobSpec = (template: PodTemplate): JobSpec => ({ backoffLimit: 20, template });
-
-export function reconcilePodSpec(kit: Kit, args: readonly string[]): PodSpec {
-  const options = { args, variables: [KIT_ENV], mounts: [mount('kit', KIT_DIR)] };
-  const resources = resourcesOf(kit.config.reconcile.resources);
-  return {
-    ...podSpec(kit, namesOf(kit).reconcile, [kitVolume(kit)]),
-    containers: [{ ...container(kit, 'reconcile', options), ...resources }],
-  };
-}
-
-const reconcilePod = (kit: Kit): PodTemplate =>
-  podTemplate(kit, 'reconcile', {
-    ...reconcilePodSpec(kit, ['reconcile']),
-    restartPolicy: 'OnFailure',
-  });
-
 /**
  * A Job with its own selector: `helm upgrade --force` and `kubectl replace` would remove a generated
  * one, which is immutable.
  * @param inputs what the name's hash covers besides the spec
  */
-function job(metadata: Metadata, settings: JobSpec, ...inputs: readonly object[]): Manifest<'Job'> {
+export function job(
+  metadata: Metadata,
+  settings: JobSpec,
+  ...inputs: readonly object[]
+): Manifest<'Job'> {
   const spec = { ...settings, manualSelector: true };
   const unnamed: Manifest<'Job'> = { apiVersion: 'batch/v1', kind: 'Job', metadata, spec };
   return withJobName(unnamed, `${metadata.name}-${jobHash(spec, ...inputs)}`);
@@ -68,53 +45,28 @@ export function withJobName(unnamed: Manifest<'Job'>, name: string): Manifest<'J
   };
 }
 
-/**
- * Applies one configuration. The name includes a hash of the configuration and the job's pod
- * template, so a change creates a new Job. The hash also covers the member template, because only
- * the job can start a rollout when no member is running.
- */
-export function reconcileJob(kit: Kit): Manifest<'Job'> {
-  const metadata = metadataOf(kit, namesOf(kit).reconcile, 'reconcile');
-  return job(metadata, reconcileJobSpec(reconcilePod(kit)), kitFileOf(kit), memberTemplate(kit));
-}
-
-/**
- * Renews certificates and corrects drift. It is safe to interrupt, so `Replace` keeps a stuck run
- * from blocking later ones.
- */
-export function reconcileCronJob(kit: Kit): Manifest<'CronJob'> {
-  return {
-    apiVersion: 'batch/v1',
-    kind: 'CronJob',
-    metadata: metadataOf(kit, namesOf(kit).reconcile, 'reconcile'),
-    spec: cronSpec(
-      kit.config.tls.renewal.schedule,
-      1,
-      'Replace',
-      reconcileJobSpec(reconcilePod(kit)),
-    ),
-  };
-}
-
 export function backupCronJob(kit: Kit): Manifest<'CronJob'> {
   const { backup } = kit.config;
   return {
     apiVersion: 'batch/v1',
     kind: 'CronJob',
     metadata: metadataOf(kit, namesOf(kit).backup, 'backup'),
-    spec: cronSpec(backup.schedule, FAILED_BACKUPS_KEPT, 'Forbid', {
-      backoffLimit: 3,
-      activeDeadlineSeconds: BACKUP_DEADLINE_SECONDS * quotaSteps(kit.config, BACKUP_STEP_GIB),
-      template: podTemplate(
-        kit,
-        'backup',
-        {
-          ...backupPodSpec(kit, { name: 'backup', args: ['backup', 'run'] }),
-          restartPolicy: 'OnFailure',
-        },
-        { labels: identityLabels(backup) },
-      ),
-    }),
+    spec: {
+      ...(kit.config.stopped && { suspend: true }),
+      ...cronSpec(backup.schedule, FAILED_BACKUPS_KEPT, 'Forbid', {
+        backoffLimit: 3,
+        activeDeadlineSeconds: BACKUP_DEADLINE_SECONDS * quotaSteps(kit.config, BACKUP_STEP_GIB),
+        template: podTemplate(
+          kit,
+          'backup',
+          {
+            ...backupPodSpec(kit, { name: 'backup', args: ['backup', 'run'] }),
+            restartPolicy: 'OnFailure',
+          },
+          { labels: identityLabels(backup) },
+        ),
+      }),
+    },
   };
 }
 

@@ -24,6 +24,7 @@ export function kitFileOf(kit: Kit): KitFile {
     namespace,
     clusterDomain: config.tls.clusterDomain,
     members: config.members,
+    ...(config.stopped && { stopped: true }),
     tls: tlsOf(kit),
     storage: storageOf(config.storage),
     backup: config.backup.enabled ? backupOf(kit) : null,

@@ -1,6 +1,7 @@
 // Names and labels of a cluster's objects. Members, jobs and users look objects up by these names.
 import { VERSION } from '../../node/src/cluster-config/index.ts';
 import { bootstrapName } from '../../node/src/kubernetes/bootstrap-deployment.ts';
+import { statusConfigMap } from '../../node/src/kubernetes/reconciler-status.ts';
 import type { Release } from '../../node/src/kubernetes/index.ts';
 import type { Metadata } from './manifest.ts';
 import type { Kit } from './types.ts';
@@ -9,6 +10,7 @@ import type { Kit } from './types.ts';
 export type Component =
   | 'member'
   | 'reconcile'
+  | 'reconciler'
   | 'clients'
   | 'backup'
   | 'archive'
@@ -25,7 +27,7 @@ export const releaseOf = ({ config: { name, tls }, namespace }: Kit): Release =>
 
 export function namesOf({ config: { name, tls } }: Kit) {
   const provided = tls.issuer === 'provided' ? Object.values(tls.provided) : [];
-  // The reconcile job writes the Secrets that pods mount, so they must not be the user's.
+  // The reconciler writes the Secrets that pods mount, so they must not be the user's.
   const mounted = (role: string): string =>
     `${name}-${role}-${provided.includes(`${name}-${role}-tls`) ? 'active' : 'tls'}`;
   return {
@@ -51,6 +53,8 @@ export function namesOf({ config: { name, tls } }: Kit) {
     login: `${name}-login`,
     members: name,
     reconcile: `${name}-reconcile`,
+    reconciler: `${name}-reconciler`,
+    status: statusConfigMap(name),
     clients: `${name}-clients`,
     backup: `${name}-backup`,
     archive: `${name}-archive`,

@@ -62,6 +62,7 @@ describe('the objects', () => {
       'Service binnacle',
       'ServiceAccount binnacle-reconcile',
       ...['Role binnacle-reconcile', 'RoleBinding binnacle-reconcile'],
+      'Deployment binnacle-reconciler',
       expect.stringMatching(/^Job binnacle-reconcile-[0-9a-f]{8}$/),
       'CronJob binnacle-reconcile',
     ]);
@@ -333,7 +334,7 @@ describe('the StatefulSet', () => {
       const { metadata, spec } = only(objects, 'StatefulSet');
       const gate = objects.find(({ kind }) => kind === 'Deployment')!.metadata.name;
       expect(spec).toMatchObject({ updateStrategy: { rollingUpdate: { partition: 1000 } } });
-      expect(metadata.annotations).toEqual({ 'binnacle.dev/rollout-gate': gate });
+      expect(metadata.annotations).toMatchObject({ 'binnacle.dev/rollout-gate': gate });
       return gate;
     };
     expect(gateOf({ members: 5 })).toBe(gateOf({}));
@@ -435,7 +436,7 @@ describe('rights', () => {
     const secrets = rulesOf({ tls: { issuer: 'provided', provided } }, '-reconcile').filter(
       (each) => JSON.stringify(each).includes('"mine"'),
     );
-    expect(secrets.map((each) => each.verbs)).toEqual([['get']]);
+    expect(secrets.map((each) => each.verbs)).toEqual([['get', 'watch']]);
   });
 });
 

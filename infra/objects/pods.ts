@@ -131,6 +131,17 @@ export function podSpec(
   };
 }
 
+/** By default, a pod on a failed node is replaced only after five minutes. */
+export function leavingFailedNodes(pod: PodSpec): PodSpec {
+  const brief = ['not-ready', 'unreachable'].map((taint) => ({
+    key: `node.kubernetes.io/${taint}`,
+    operator: 'Exists',
+    effect: 'NoExecute',
+    tolerationSeconds: 10,
+  }));
+  return { ...pod, tolerations: [...brief, ...(pod.tolerations ?? [])] };
+}
+
 interface ContainerOptions {
   readonly args: readonly string[];
   readonly variables: readonly EnvVar[];
@@ -224,7 +235,8 @@ export function podTemplate(
 }
 
 /**
- * A CronJob spec in UTC that runs one job at a time.
+ * A CronJob spec in UTC that runs one job at a time. It has no starting deadline, so a run that
+ * was missed while Kubernetes was stopped is made up for.
  * @param ifStillRunning if the previous run is still active, Forbid lets it continue and Replace
  * terminates it
  */
@@ -238,7 +250,6 @@ export function cronSpec(
     schedule,
     timeZone: 'Etc/UTC',
     concurrencyPolicy: ifStillRunning,
-    startingDeadlineSeconds: 3600,
     successfulJobsHistoryLimit: 1,
     failedJobsHistoryLimit: failedJobs,
     jobTemplate: { spec: job },

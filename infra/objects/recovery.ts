@@ -11,30 +11,22 @@ import {
   kitFileOf,
 } from './kit-json.ts';
 import { metadataOf, namesOf, selectorOf } from './names.ts';
-import { podTemplate } from './pods.ts';
+import { leavingFailedNodes, podTemplate } from './pods.ts';
 import { statefulSet } from './stateful-set.ts';
 import type { DeploymentSpec, Manifest, PodSpec } from './manifest.ts';
 import type { Kit } from './types.ts';
 
 /** Restarts the pod when the settings that it reads from kit.json change. */
 const SETTINGS_CHECKSUM = 'binnacle.dev/settings-checksum';
-/** By default a pod on a failed node is replaced after five minutes, during which nothing would be archived. */
-const NODE_FAILURE_TOLERATIONS = ['not-ready', 'unreachable'].map((taint) => ({
-  key: `node.kubernetes.io/${taint}`,
-  operator: 'Exists',
-  effect: 'NoExecute',
-  tolerationSeconds: 10,
-}));
 
 export function archiveDeployment(kit: Kit): Manifest<'Deployment'> {
   const { interval, recoveryWindow } = kit.config.backup.archive;
   const args = ['archive', `--interval=${interval}`, `--window=${recoveryWindow}`];
   const pod = backupPodSpec(kit, { name: 'archive', args });
-  const own = pod.tolerations ?? [];
   return deployment(kit, 'archive', {
-    pod: { ...pod, tolerations: [...NODE_FAILURE_TOLERATIONS, ...own] },
+    pod: leavingFailedNodes(pod),
     // Two archivers may overlap, so a rolling update leaves no pause.
-    spec: { replicas: 1 },
+    spec: { replicas: kit.config.stopped ? 0 : 1 },
     settings: { backup: kitFileOf(kit).backup },
   });
 }

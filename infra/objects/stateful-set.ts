@@ -51,6 +51,7 @@ export function statefulSet(kit: Kit): Manifest<'StatefulSet'> {
     metadata: {
       ...metadataOf(kit, names.statefulSet),
       annotations: {
+        ...reloaderExclusions(kit),
         [ROLLOUT_GATE]: rolloutGateName(kit),
         ...(generation > 1 && { [STORAGE_GENERATION]: `${generation}` }),
         // Tells the chart that the memory is as configured (templates/_memory.tpl).
@@ -58,7 +59,7 @@ export function statefulSet(kit: Kit): Manifest<'StatefulSet'> {
       },
     },
     spec: {
-      replicas: config.members,
+      replicas: config.stopped ? 0 : config.members,
       serviceName: names.headless,
       podManagementPolicy: 'Parallel',
       minReadySeconds: 2,
@@ -70,6 +71,16 @@ export function statefulSet(kit: Kit): Manifest<'StatefulSet'> {
       template: memberTemplate(kit),
       ...(config.storage.ephemeral ? {} : { volumeClaimTemplates: [claimTemplate(kit)] }),
     },
+  };
+}
+
+/** Members reload these objects while they run, so Reloader need not restart them. */
+function reloaderExclusions(kit: Kit): Record<string, string> {
+  const { config, policy, backupStatus, serverTls, peerTls, clientTls, login } = namesOf(kit);
+  const configMaps = [config, policy, `${policy}-copy`, backupStatus];
+  return {
+    'configmaps.exclude.reloader.stakater.com/reload': configMaps.join(),
+    'secrets.exclude.reloader.stakater.com/reload': [serverTls, peerTls, clientTls, login].join(),
   };
 }
 
@@ -161,7 +172,7 @@ function memberArgs(kit: Kit): string[] {
   ];
 }
 
-/** The template is immutable, so the reconcile job expands and replaces volumes. */
+/** The template is immutable, so the reconciler expands and replaces volumes. */
 function claimTemplate(kit: Kit): ClaimTemplate {
   const { size, templateSize, templateClass, labels, annotations } = kit.config.storage;
   const storageClassName = templateClass ?? kit.config.storage.class;

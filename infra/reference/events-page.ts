@@ -29,7 +29,7 @@ const SECTIONS: Readonly<Record<string, Readonly<Record<string, EventInfo>>>> = 
   'Startup and membership': MEMBERSHIP_EVENTS,
   'Rolling updates': ROLLOUT_EVENTS,
   'Disk space and volumes': STORAGE_EVENTS,
-  'Certificates and the reconcile job': RECONCILE_EVENTS,
+  'Certificates and the reconciler': RECONCILE_EVENTS,
   'Backups and bootstrap': BACKUP_EVENTS,
 };
 

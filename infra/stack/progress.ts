@@ -6,14 +6,16 @@ import {
   podProblemLines,
   podProblems,
   type PodProblem,
+  type Workload,
   type WorkloadEvent,
 } from '../../node/src/kubernetes/index.ts';
 import { isNodeProject } from '../components/docker-provider.ts';
 import { Kubectl } from '../../node/src/kubectl/kubectl.ts';
 import { selectorOf } from '../../node/src/kubectl/member-pod.ts';
 import { podProblemPrinter, readable } from '../../node/src/kubectl/pod-watch.ts';
+import { gatherReconcilerState } from '../../node/src/kubectl/reconciler-state.ts';
 import type { StackSettings } from './keys.ts';
-import { concerns, currentStep, isPermanent, jobOf, runningJobs, type Observed } from './steps.ts';
+import { concerns, currentStep, isPermanent, runningJobs } from './steps.ts';
 
 const INTERVAL_MS = 3_000;
 
@@ -27,7 +29,7 @@ export async function progressReporter({
   if (pulumi.runtime.isDryRun() || !isNodeProject()) return () => undefined;
   const kubectl = new Kubectl(context, namespace);
   const observe = () =>
-    readable<Observed>(kubectl, ['pods,statefulsets,jobs', '-l', selectorOf(config.name)]);
+    readable<Workload>(kubectl, ['pods,statefulsets,jobs', '-l', selectorOf(config.name)]);
   // An interrupted update can leave a Job that is stuck, which must not fail this one.
   const earlier = new Set((await observe().catch(() => [])).map(({ metadata }) => metadata.uid));
 
@@ -40,7 +42,7 @@ export async function progressReporter({
         ({ kind, metadata }) => kind !== 'Job' || !earlier.has(metadata.uid),
       );
       const jobs = runningJobs(workloads);
-      const step = currentStep(workloads, await logOf(kubectl, jobOf(jobs, 'reconcile')));
+      const step = currentStep(jobs, await gatherReconcilerState(kubectl, config.name));
       if (step !== shown) await pulumi.log.info(step || 'ready', resource, undefined, true);
       shown = step;
       if (step === '' && jobs.length === 0) continue;
@@ -61,19 +63,13 @@ export async function progressReporter({
   return (resource) => void report(resource).catch(() => undefined);
 }
 
-const isFatalTo = (job: Observed, problem: PodProblem) =>
+const isFatalTo = (job: Workload, problem: PodProblem) =>
   concerns(problem, job) && isPermanent(problem);
-
-async function logOf(kubectl: Kubectl, job: Observed | undefined): Promise<string> {
-  if (job === undefined) return '';
-  const flags = ['--tail=100', '--pod-running-timeout=1s', '--request-timeout=10s'];
-  return (await kubectl.try(['logs', `job/${job.metadata.name}`, ...flags])).stdout;
-}
 
 /** Only the Job's failure ends the provider's wait. The next update recreates the Job. */
 async function fail(
   kubectl: Kubectl,
-  job: Observed,
+  job: Workload,
   problem: PodProblem,
   resource: pulumi.Resource,
 ): Promise<void> {

@@ -1,13 +1,6 @@
-// Describes what an update is doing and what it waits for, from the cluster's workloads and the reconcile job's log.
-import type { PodProblem, Workload } from '../../node/src/kubernetes/index.ts';
-
-export interface Observed extends Workload {
-  readonly status?: Workload['status'] & {
-    readonly updatedReplicas?: number;
-    readonly currentRevision?: string;
-    readonly updateRevision?: string;
-  };
-}
+// Describes what an update is doing and what it waits for, from the cluster's workloads and the reconciler's status.
+import type { ReconcilerState } from '../../node/src/kubectl/reconciler-state.ts';
+import { conditionLine, type PodProblem, type Workload } from '../../node/src/kubernetes/index.ts';
 
 const labelOf = ({ metadata }: Workload, key: string) => metadata.labels?.[key];
 const componentOf = (workload: Workload) => labelOf(workload, 'app.kubernetes.io/component');
@@ -15,7 +8,7 @@ const holds = ({ status }: Workload, type: string): boolean =>
   status?.conditions?.some((each) => each.type === type && each.status === 'True') === true;
 
 /** The unfinished Jobs that an update waits for, which excludes those of CronJobs. */
-export const runningJobs = (workloads: readonly Observed[]): Observed[] =>
+export const runningJobs = (workloads: readonly Workload[]): Workload[] =>
   workloads.filter(
     (each) =>
       each.kind === 'Job' &&
@@ -24,51 +17,16 @@ export const runningJobs = (workloads: readonly Observed[]): Observed[] =>
       !holds(each, 'Failed'),
   );
 
-export const jobOf = (jobs: readonly Observed[], component: string): Observed | undefined =>
-  jobs.findLast((job) => componentOf(job) === component);
-
-/** @param log the end of the running reconcile Job's log @returns '' if nothing is in progress */
-export function currentStep(workloads: readonly Observed[], log: string): string {
-  const jobs = runningJobs(workloads);
-  const check = jobOf(jobs, 'image-check');
+/** @returns '' if nothing is in progress */
+export function currentStep(jobs: readonly Workload[], state: ReconcilerState | undefined): string {
+  const check = jobs.findLast((job) => componentOf(job) === 'image-check');
   if (check !== undefined)
     return `image: waiting for Job ${check.metadata.name} to pull and run it`;
-  const reconciling = jobOf(jobs, 'reconcile') && `reconcile job: ${stepInLog(log)}`;
-  return [membersStep(workloads), reconciling].filter(Boolean).join(' · ');
-}
-
-function membersStep(workloads: readonly Observed[]): string {
-  const set = workloads.find(({ kind }) => kind === 'StatefulSet');
-  if (set === undefined) return '';
-  const wanted = set.spec?.replicas ?? 0;
-  const { replicas = 0, updatedReplicas = 0, currentRevision, updateRevision } = set.status ?? {};
-  const isReady = (name: string) =>
-    workloads.some(
-      (each) => each.kind === 'Pod' && each.metadata.name === name && holds(each, 'Ready'),
-    );
-  const unready = Array.from(
-    { length: wanted },
-    (_, ordinal) => `${set.metadata.name}-${ordinal}`,
-  ).filter((name) => !isReady(name));
-  const waiting = unready.length === 0 ? '' : `, waiting for ${unready.join(', ')}`;
-  if (currentRevision !== updateRevision)
-    return `rolling update: ${updatedReplicas} of ${wanted} members updated${waiting}`;
-  if (unready.length > 0) return `members: ${wanted - unready.length} of ${wanted} ready${waiting}`;
-  return replicas > wanted ? `members: waiting for ${replicas - wanted} to leave` : '';
-}
-
-/** After a timestamp, the job prints each step or wait, and indents what it waits for. */
-function stepInLog(log: string): string {
-  const lines = log
-    .split('\n')
-    .map((line) => line.replace(/^\S+Z |\p{Cc}/gu, ''))
-    .filter((line) => line !== '');
-  const last = lines.findLastIndex((line) => !line.startsWith(' '));
-  if (last < 0) return 'waiting for its pod to start';
-  const stage = lines.slice(0, last).findLast((line) => line.startsWith('CA rotation'));
-  const detail = lines.length > last + 1 ? ` (${lines.at(-1)!.trim()})` : '';
-  const prefix = stage && !lines[last]!.startsWith('CA rotation') ? `${stage.split(',')[0]}, ` : '';
-  return `${prefix}${lines[last]}${detail}`;
+  if (state?.stale !== undefined) return `waiting: ${state.stale}`;
+  return (state?.status?.conditions ?? [])
+    .filter(({ reason }) => reason !== 'UpToDate' && reason !== 'Deferred')
+    .map(conditionLine)
+    .join(' · ');
 }
 
 const REJECTED_PULL =

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { Registry } from 'prom-client';
 import { SILENT_LOGGER } from '../src/base/index.ts';
 import { registerMembershipMetrics } from '../src/pod/metrics.ts';
+import { registerReconcilerMetrics } from '../src/pod/reconciler-metrics.ts';
 import { spaceCounters } from '../src/server/space/metrics.ts';
 import { buildConfig, startMember, type ServerConfig } from '../src/server/index.ts';
 import { registerUsageMetrics } from '../src/policy/usage/metrics.ts';
@@ -36,6 +37,7 @@ async function describeMember(
     const others = new Registry();
     registerUsageMetrics(others, () => Promise.resolve([]));
     registerMembershipMetrics(others, running.member, '', () => undefined);
+    registerReconcilerMetrics(others, () => undefined);
     spaceCounters(others);
     return [running.metrics.registry, others].flatMap(
       // Registered metrics have `labelNames`, although prom-client's types omit it.

@@ -72,7 +72,7 @@ const SECTIONS: readonly Section[] = [
   },
   {
     title: 'Kubernetes',
-    names: /^binnacle_(wanted_members|cluster_members|auto_|space_)/,
+    names: /^binnacle_(wanted_members|cluster_members|reconciler_|auto_|space_)/,
     note: 'Requires `--discovery-mode=kubernetes`.',
   },
   {

@@ -68,7 +68,11 @@ function compare(name, before, after) {
 
 /** Each pod template has its own rollout gate, which holds no state, so a new image replaces it. */
 const withoutGateHash = (...args) =>
-  execFileSync(...args).replaceAll(/-rollout-[0-9a-f]{8}\b/g, '-rollout-hash');
+  execFileSync(...args).replaceAll(/-rollout-[0-9a-f]{8}\b/g, '-rollout');
+
+/** Jobs are immutable, so each version creates its own. The reconciler replaces the clients' Deployment. */
+const isReplaced = ({ kind, metadata }) =>
+  kind === 'Job' || (kind === 'Deployment' && metadata.name.endsWith('-clients'));
 
 function helm() {
   const render = (checkout, file) => {
@@ -97,9 +101,8 @@ function helm() {
     );
   };
   const [before, after] = [render(old, values), render(main, values)];
-  // Jobs are immutable, so each version creates its own.
   for (const [name, object] of before)
-    if (object.kind !== 'Job') compare(name, object, after.get(name));
+    if (!isReplaced(object)) compare(name, object, after.get(name));
   // helm upgrade --reuse-values gives the new chart all values of the old one, defaults among them.
   const all = `${process.cwd()}/reused.yaml`;
   fs.writeFileSync(
@@ -147,7 +150,7 @@ function pulumi() {
   } of before.resources) {
     const next = after.resources.find(({ urns }) => urns.includes(urn)); // by its name, or by an alias
     if (next === undefined) problems.push(`removed without an alias: ${urn}`);
-    else if (inputs.kind !== undefined && inputs.kind !== 'Job') {
+    else if (inputs.kind !== undefined && !isReplaced(inputs)) {
       compare(urn.split('::').slice(2).join(' '), inputs, next.inputs);
       const [was, is] = [inputs, next.inputs].map(
         ({ kind, metadata }) => `${kind} ${metadata.namespace}/${metadata.name}`,

@@ -3,7 +3,7 @@
 # backups, and cosign with a registry, which take a release, from the Go module proxy.
 #
 #   build-oracles.sh [NAME...]     etcd etcd-last-release etcd-3.5 etcdctl etcdutl bbolt benchmark behaviour.test e2e.test helm
-#                                  versitygw cosign registry; all by default
+#                                  versitygw cosign registry, which are the default; helm4, writer and argo (Argo CD's engine)
 #
 # The go.mod here and those of the folders beside it pin the versions. Programs go to
 # ${BINNACLE_CACHE:-~/.cache/binnacle}/bin, each beside a NAME.stamp that holds the checksum of the files that pin it: what
@@ -19,7 +19,7 @@ mkdir -p "$bin"
 exec 9>"$cache/build.lock"
 flock 9
 
-stamp() { cat "$1/go.mod" "$1/go.sum" "$here/build-oracles.sh" | cksum; }
+stamp() { cat "$1/go.mod" "$1/go.sum" "$1"/*.go "$1"/writer/*.go "$here/build-oracles.sh" 2>/dev/null | cksum; }
 
 build() { # NAME MODULE-FOLDER build|test PACKAGE
   now=$(stamp "$here/$2")
@@ -63,6 +63,9 @@ for name in "$@"; do
     bbolt) build bbolt . build go.etcd.io/bbolt/cmd/bbolt ;;
     benchmark) build benchmark benchmark build go.etcd.io/etcd/v3/tools/benchmark ;;
     helm) ldflags=$(helm_ldflags) build helm helm build helm.sh/helm/v3/cmd/helm ;;
+    helm4) build helm4 helm4 build helm.sh/helm/v4/cmd/helm ;;
+    writer) build writer . build ./writer ;;
+    argo) build argo argo build . ;;
     versitygw) build versitygw versitygw build github.com/versity/versitygw/cmd/versitygw ;;
     cosign) build cosign cosign build github.com/sigstore/cosign/v3/cmd/cosign ;;
     registry) build registry cosign build github.com/google/go-containerregistry/cmd/registry ;;

@@ -4,9 +4,11 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { repositoryDirectory } from '../support/paths.ts';
 
+const COMPAT = join(repositoryDirectory, 'test/compat');
+
 /** Installs it unless it is in the cache. @returns its directory */
-export function lastRelease(): string {
-  const compat = join(repositoryDirectory, 'test/compat');
-  const [commit = ''] = readFileSync(join(compat, 'releases.txt'), 'utf8').split(' ');
-  return execFileSync(join(compat, 'install.sh'), [commit], { encoding: 'utf8' }).trim();
-}
+export const release = (commit: string): string =>
+  execFileSync(join(COMPAT, 'install.sh'), [commit], { encoding: 'utf8' }).trim();
+
+export const lastRelease = (): string =>
+  release(readFileSync(join(COMPAT, 'releases.txt'), 'utf8').split(' ')[0] ?? '');

@@ -34,6 +34,8 @@ export function oracle(
     | 'robustness.test'
     | 'helm'
     | 'helm4'
+    | 'argo'
+    | 'writer'
     | 'versitygw'
     | 'cert-manager'
     | 'cosign'

@@ -168,6 +168,7 @@ const DIRECTORIES: Record<string, readonly string[]> = {
     'wire',
     'client',
     'kubernetes',
+    ...['platform', 'pod', 'tls'],
   ],
   'test/package': [],
   'test/support': ['base', 'wire', 'platform', 'client', 'rpc', 'kubernetes', 'status'],

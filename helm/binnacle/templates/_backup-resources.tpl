@@ -17,7 +17,7 @@ member's, but they must fit alongside the members. (list $ COMPONENT)
 {{- /* GKE Autopilot rejects a pod that requests more. */}}
 {{- if not (hasKey $root.Values.resources.requests "ephemeral-storage") }}{{ $_ := set $ceilings "ephemeral-storage" "10Gi" }}{{ end }}
 {{- range $name, $usual := $ceilings }}
-{{- /* A namespace's minimum is unknown, but the reconcile job satisfies it. */}}
+{{- /* A namespace's minimum is unknown, but the reconciler satisfies it. */}}
 {{- $least := get $root.Values.reconcile.resources.requests $name }}
 {{- $most := include "binnacle.exceeds" (list $least $usual) | empty | ternary $usual $least }}
 {{- /* Without a request, Kubernetes reserves the limit. */}}

@@ -1,5 +1,5 @@
 {{- /*
-Who creates and grows the backup volume: "job" (the reconcile Job), "chart", or "" when there is none to create.
+Who creates and grows the backup volume: "reconciler", "chart", "both", or "" when there is none to create.
 `helm rollback` applies an earlier manifest, and Kubernetes rejects a smaller size for a claim, so the claim stays out of a release.
 It is in the manifest when there is no release (helm template, Argo CD: lookups return nothing), or when the release already owns it.
 */}}
@@ -9,7 +9,7 @@ It is in the manifest when there is no release (helm template, Argo CD: lookups 
 {{- $claim := lookup "v1" "PersistentVolumeClaim" .Release.Namespace (printf "%s-backup" (include "binnacle.fullname" .)) | default dict }}
 {{- $isOwned := eq (dig "metadata" "annotations" "meta.helm.sh/release-name" "" $claim) .Release.Name }}
 {{- $isConnected := lookup "v1" "PersistentVolumeClaim" .Release.Namespace "" | empty | not }}
-{{- and $isConnected (not $isOwned) | ternary "job" "chart" }}
+{{- and $isConnected (not $isOwned) | ternary "reconciler" (include "binnacle.hasJobs" . | empty | ternary "both" "chart") }}
 {{- end }}
 {{- end }}
 

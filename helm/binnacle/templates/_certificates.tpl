@@ -9,12 +9,6 @@
 {{- if and (eq .Values.tls.issuer "provided") (not (has "" (values .Values.tls.provided))) }}true{{ end }}
 {{- end }}
 
-{{- /* Whether certificates or CAs can change without a deployment. */}}
-{{- define "binnacle.followsIssuer" -}}
-{{- $tls := .Values.tls }}
-{{- if and (ne $tls.mode "plain") (or (ne $tls.issuer "self") $tls.trustBundle.name) }}true{{ end }}
-{{- end }}
-
 {{- /* Fields common to all certificates. They renew when a third of the lifetime remains. (list $ DAYS ROTATIONPOLICY) */}}
 {{- define "binnacle.certificate" -}}
 duration: {{ mul 24 (index . 1) }}h

@@ -50,7 +50,8 @@ none has this name, so a normal upgrade does not need the list permission.
 {{- if and .Release.IsUpgrade (not (lookup "apps/v1" "StatefulSet" .Release.Namespace $name)) }}
 {{- range (lookup "apps/v1" "StatefulSet" .Release.Namespace "").items }}
 {{- $isOurs := eq (dig "metadata" "annotations" "meta.helm.sh/release-name" "" .) $.Release.Name }}
-{{- if and $isOurs (eq (dig "metadata" "labels" "app.kubernetes.io/name" "" .) "binnacle") }}
+{{- $alias := regexReplaceAll "-v?[0-9]+[.].*" (dig "metadata" "labels" "helm.sh/chart" "" .) "" }}
+{{- if and $isOurs (eq (dig "metadata" "labels" "app.kubernetes.io/name" "" .) "binnacle") (not (include "binnacle.hasSibling" (list $ $alias))) }}
 {{- $there := .metadata.name }}
 {{- $found = append $found (printf "name, fullnameOverride, nameOverride: these values would rename the cluster from %s to %s, which deletes it and creates an empty one. To keep it, set fullnameOverride=%s and unset name. For a second cluster, install another release" $there $name $there) }}
 {{- end }}
@@ -84,6 +85,9 @@ none has this name, so a normal upgrade does not need the list permission.
 {{- end }}
 {{- $existing := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "binnacle.fullname" .) | default dict }}
 {{- $hasVolumes := dig "spec" "volumeClaimTemplates" list $existing | empty | not }}
+{{- if and $storage.ephemeral .Values.stopped }}
+{{- $found = append $found "stopped: would delete the data, because storage.ephemeral is true; set it to false, or uninstall the cluster" }}
+{{- end }}
 {{- if and $storage.ephemeral $hasVolumes }}
 {{- $found = append $found "storage.ephemeral: is true, but the members have persistent volumes, which cannot be removed from a StatefulSet; set it to false, or install another release without volumes" }}
 {{- else if and $existing (not $storage.ephemeral) (not $hasVolumes) }}

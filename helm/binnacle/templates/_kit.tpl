@@ -19,6 +19,7 @@
         "clientSecret" (include "binnacle.tlsSecret" (list . "client")))
       "storage" (dict "size" .Values.storage.size)
       "backup" (.Values.backup.enabled | ternary (include "binnacle.kitBackup" . | fromJson) nil) }}
+{{- if .Values.stopped }}{{ $_ := set $kit "stopped" true }}{{ end }}
 {{- with .Values.storage }}
 {{- if gt (int .generation) 1 }}{{ $_ := set $kit.storage "generation" (int .generation) }}{{ end }}
 {{- range $key, $value := dict "class" (include "binnacle.storageClass" $) "labels" .labels "annotations" .annotations }}
@@ -88,7 +89,7 @@
 {{- if $backup.waitForRestore }}{{ $_ := set $kit "waitForRestore" true }}{{ end }}
 {{- $claimOwner := include "binnacle.backupClaimOwner" . }}
 {{- if $claimOwner }}{{ $_ := set $kit "pruneWhenFull" true }}{{ end }}
-{{- if eq $claimOwner "job" }}
+{{- if has $claimOwner (list "reconciler" "both") }}
 {{- $_ := set $kit "claim" (dict "size" $backup.destination.volume.size "storageClass" (include "binnacle.backupClass" .)) }}
 {{- end }}
 {{- toRawJson $kit }}

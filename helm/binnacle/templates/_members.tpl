@@ -92,7 +92,7 @@ volumeMounts:
 {{- end }}
 
 {{- /*
-The claim template is immutable, so an existing one is kept and the reconcile job expands or replaces the claims. Tools that
+The claim template is immutable, so an existing one is kept and the reconciler expands or replaces the claims. Tools that
 render without cluster access (GitOps) set storage.templateSize and storage.templateClass instead.
 */}}
 {{- define "binnacle.claimTemplate" -}}

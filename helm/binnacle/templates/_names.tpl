@@ -35,18 +35,23 @@ app.kubernetes.io/component: member
 {{- merge $labels $root.Values.commonLabels | toYaml }}
 {{- end }}
 
-{{- /* Metadata common to all objects. (list $ NAME COMPONENT [LABELS]) */}}
+{{- /* Metadata common to all objects. (list $ NAME COMPONENT [LABELS [ANNOTATIONS]]) */}}
 {{- define "binnacle.metadata" -}}
 {{- $root := index . 0 }}
 {{- $labels := include "binnacle.podLabels" (list $root (index . 2)) | fromYaml }}
 {{- $_ := set $labels "app.kubernetes.io/version" $root.Chart.AppVersion }}
 {{- $_ := set $labels "app.kubernetes.io/managed-by" $root.Release.Service }}
 {{- $_ := set $labels "helm.sh/chart" (printf "%s-%s" $root.Chart.Name ($root.Chart.Version | replace "+" "_")) }}
-{{- range slice . 3 }}{{ $labels = mergeOverwrite $labels . }}{{ end }}
+{{- $own := concat (slice . 3) (list dict dict) }}
+{{- $labels = mergeOverwrite $labels (index $own 0) }}
 name: {{ index . 1 | quote }}
 namespace: {{ $root.Release.Namespace | quote }}
 labels:
   {{- toYaml $labels | nindent 2 }}
+{{- with mergeOverwrite dict $root.Values.commonAnnotations (index $own 1) }}
+annotations:
+  {{- toYaml . | nindent 2 }}
+{{- end }}
 {{- end }}
 
 {{- /*
@@ -62,7 +67,7 @@ argocd.argoproj.io/compare-options: IgnoreExtraneous
 {{ include "binnacle.fullname" . }}.{{ .Release.Namespace }}.svc.{{ .Values.tls.clusterDomain }}
 {{- end }}
 
-{{- /* The name of a TLS Secret that pods mount. The reconcile job writes it, so it must not be the user's. (list $ server|peer|client) */}}
+{{- /* The name of a TLS Secret that pods mount. The reconciler writes it, so it must not be the user's. (list $ server|peer|client) */}}
 {{- define "binnacle.tlsSecret" -}}
 {{- $root := index . 0 }}
 {{- $tls := $root.Values.tls }}

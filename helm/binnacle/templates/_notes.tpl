@@ -6,6 +6,11 @@
 {{- $spare := div (sub .Values.members 1) 2 }}
 The cluster has {{ .Values.members }} member{{ if gt (int .Values.members) 1 }}s{{ end }} and tolerates {{ $spare }} failure{{ if ne (int $spare) 1 }}s{{ end }}. Clients inside Kubernetes connect to:
   {{ $scheme }}://{{ include "binnacle.host" . }}:2379
+{{- if .Values.stopped }}
+
+The cluster is stopped, and keeps its data. To resume it:
+  {{ $upgrade }} --set stopped=false
+{{- end }}
 {{- if hasPrefix "localhost/" (include "binnacle.image" .) }}
 
 image.registry is localhost, so the image must be preloaded on each node. To pull it from a registry instead, push it

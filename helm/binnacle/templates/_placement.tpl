@@ -47,10 +47,3 @@ topologySpreadConstraints:
   - {{- set (deepCopy .) "labelSelector" (set $selector "matchExpressions" $ignored) | toYaml | nindent 4 }}
   {{- end }}
 {{- end }}
-
-{{- /* Not empty if a constraint can leave a member Pending. */}}
-{{- define "binnacle.hasStrictSpread" -}}
-{{- range .Values.placement.topologySpreadConstraints | default (list .Values.placement) }}
-{{- if eq (toString .whenUnsatisfiable) "DoNotSchedule" }}true{{ end }}
-{{- end }}
-{{- end }}

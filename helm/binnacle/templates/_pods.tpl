@@ -38,6 +38,15 @@ tolerations:
 {{- end }}
 {{- end }}
 
+{{- /* Tolerations, as JSON. By default, a pod on a failed node is replaced only after five minutes. */}}
+{{- define "binnacle.leavingFailedNodes" -}}
+{{- $tolerations := list }}
+{{- range list "not-ready" "unreachable" }}
+{{- $tolerations = append $tolerations (dict "key" (printf "node.kubernetes.io/%s" .) "operator" "Exists" "effect" "NoExecute" "tolerationSeconds" 10) }}
+{{- end }}
+{{- concat $tolerations .Values.placement.tolerations | toJson }}
+{{- end }}
+
 {{- /* A container of a job or Deployment. Verifying a backup can keep the process busy for a while. (list $ NAME) */}}
 {{- define "binnacle.container" -}}
 {{- include "binnacle.containerWithoutProbes" . }}

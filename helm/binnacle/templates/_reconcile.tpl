@@ -32,12 +32,22 @@ spec:
 {{- end }}
 
 {{- /*
-A Job, whose name ends with a hash of its spec and of INPUT, because Jobs are immutable. It has its own selector: `helm upgrade --force`
-replaces the object, which would remove a generated one. (list $ NAME COMPONENT SPEC INPUT...)
+Not empty if the release includes Jobs. Without cluster access, there is no revision to name them after, and a tool that changes
+their image afterwards would be rejected.
+*/}}
+{{- define "binnacle.hasJobs" -}}
+{{- if or .Values.renderJobs (lookup "apps/v1" "Deployment" .Release.Namespace "") }}true{{ end }}
+{{- end }}
+
+{{- /*
+A Job, whose name ends with a hash of its spec, INPUT and the revision, because Jobs are immutable and run once. It has its own selector:
+`helm upgrade --force` replaces the object, which would remove a generated one. (list $ NAME COMPONENT SPEC INPUT...)
 */}}
 {{- define "binnacle.job" -}}
 {{- $spec := set (index . 3) "manualSelector" true }}
-{{- $name := printf "%s-%s" (index . 1) (prepend (slice . 4) (toRawJson $spec) | join "\n" | sha256sum | trunc 8) }}
+{{- $inputs := prepend (slice . 4) (toRawJson $spec) }}
+{{- if gt (first .).Release.Revision 1 }}{{ $inputs = append $inputs (first .).Release.Revision }}{{ end }}
+{{- $name := printf "%s-%s" (index . 1) (join "\n" $inputs | sha256sum | trunc 8) }}
 {{- $own := dict "batch.kubernetes.io/job-name" $name "job-name" $name }}
 {{- $_ := set $spec "selector" (dict "matchLabels" $own) }}
 {{- $_ := mergeOverwrite $spec.template.metadata.labels $own -}}

@@ -41,14 +41,15 @@ spec:
 
 {{- /*
 The name of the rollout gate: each pod template has its own, which is created unready. One that is left from an earlier attempt with
-this template may be scaled to zero already, so it is not used again.
+this template may be scaled to zero already, so it is not used again. A release without Jobs has one gate, so that nothing needs pruning.
 */}}
 {{- define "binnacle.rolloutGate" -}}
 {{- $name := include "binnacle.fullname" . }}
 {{- $gate := printf "%s-rollout-%s" $name (include "binnacle.memberPod" . | fromYaml | toRawJson | sha256sum | trunc 8) }}
 {{- $live := lookup "apps/v1" "StatefulSet" .Release.Namespace $name | default dict }}
 {{- $inUse := dig "metadata" "annotations" "binnacle.dev/rollout-gate" "" $live }}
-{{- if hasPrefix $gate $inUse }}{{ $inUse }}
+{{- if not (include "binnacle.hasJobs" .) }}{{ $name }}-rollout
+{{- else if hasPrefix $gate $inUse }}{{ $inUse }}
 {{- else if lookup "apps/v1" "Deployment" .Release.Namespace $gate }}{{ $gate }}-{{ .Release.Revision }}
 {{- else }}{{ $gate }}
 {{- end }}
@@ -69,4 +70,24 @@ hold. They guard this one upgrade as before, and the new members set the partiti
 {{- $isHeld := eq (dig "spec" "updateStrategy" "rollingUpdate" "partition" 0 $live | int) 1000 }}
 {{- $hasGate := dig "metadata" "annotations" "binnacle.dev/rollout-gate" "" $live }}
 {{- if and $isApplied $isOwned (not $isHeld) (not $hasGate) }}true{{ end }}
+{{- end }}
+
+{{- define "binnacle.statefulSetAnnotations" -}}
+{{- $name := include "binnacle.fullname" . }}
+{{- $secrets := list }}
+{{- range list "server" "peer" "client" }}{{ $secrets = append $secrets (include "binnacle.tlsSecret" (list $ .)) }}{{ end }}
+# Members reload these while they run.
+configmaps.exclude.reloader.stakater.com/reload: {{ $name }}-config,{{ $name }}-tls,{{ $name }}-tls-copy,{{ $name }}-backup-status
+secrets.exclude.reloader.stakater.com/reload: {{ join "," $secrets }},{{ $name }}-login
+binnacle.dev/rollout-gate: {{ include "binnacle.rolloutGate" . | quote }}
+{{- $kept := include "binnacle.keptMemory" . | fromJson }}
+{{- if or $kept (ne (include "binnacle.quotaSteps" (list . 4)) "1") }}
+binnacle.dev/kept-memory: {{ keys $kept | sortAlpha | join "," | default "none" }}
+{{- end }}
+{{- if gt (int .Values.storage.generation) 1 }}
+binnacle.dev/storage-generation: {{ int .Values.storage.generation | toString | quote }}
+{{- end }}
+{{- if include "binnacle.hasBootstrap" . }}
+binnacle.dev/bootstrap-members: {{ int .Values.members | toString | quote }}
+{{- end }}
 {{- end }}

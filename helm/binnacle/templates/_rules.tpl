@@ -26,6 +26,7 @@
 {{ include "binnacle.rule" (list "discovery.k8s.io" "endpointslices" "list") }}
 {{ include "binnacle.rule" (list "" "configmaps" "create") }}
 {{ include "binnacle.rule" (list "" "configmaps" "get update" (printf "%s-cluster" $name)) }}
+{{ include "binnacle.rule" (list "" "configmaps" "get" (printf "%s-status" $name)) }}
 {{ include "binnacle.rule" (list "" "events" "create patch") }}
 {{- end }}
 
@@ -41,43 +42,47 @@
 {{- $pods = append $pods (printf "%s-%d" $name .) }}
 {{- $claims = append $claims (printf "data-%s-%d" $name .) }}
 {{- end -}}
-{{ include "binnacle.rule" (list "apps" "statefulsets" "get patch" $name) }}
+{{ include "binnacle.rule" (list "apps" "statefulsets" "get watch patch" $name) }}
+{{ include "binnacle.rule" (list "apps" "statefulsets/status" "patch" $name) }}
+{{ include "binnacle.rule" (list "apps" "deployments" "get patch" (include "binnacle.rolloutGate" .)) }}
+{{ include "binnacle.rule" (list "coordination.k8s.io" "leases" "create") }}
+{{ include "binnacle.rule" (list "coordination.k8s.io" "leases" "get update" (printf "%s-reconciler" $name)) }}
 {{ include "binnacle.rule" (concat (list "" "pods" "get patch delete") $pods) }}
-{{- /* `create` is restricted by name too, because the job uses server-side apply. */}}
+{{- /* `create` is restricted by name too, because the reconciler uses server-side apply. */}}
 {{ include "binnacle.rule" (list "" "pods" "create" (last $pods)) }}
 {{ include "binnacle.rule" (list "" "services" "get" (include "binnacle.headless" .)) }}
 {{ include "binnacle.rule" (concat (list "" "persistentvolumeclaims" "get patch delete") $claims) }}
 {{ include "binnacle.rule" (list "" "persistentvolumeclaims" "create") }}
-{{- if eq (include "binnacle.backupClaimOwner" .) "job" }}
+{{- if has (include "binnacle.backupClaimOwner" .) (list "reconciler" "both") }}
 {{ include "binnacle.rule" (list "" "persistentvolumeclaims" "get patch" (printf "%s-backup" $name)) }}
 {{- end }}
 {{- if eq .Values.tls.issuer "self" }}{{ $secrets = prepend $secrets (printf "%s-ca" $name) }}{{ end }}
 {{ include "binnacle.rule" (list "" "secrets" "create") }}
-{{ include "binnacle.rule" (concat (list "" "secrets" "get update") $secrets) }}
+{{ include "binnacle.rule" (concat (list "" "secrets" "get watch update") $secrets) }}
 {{- include "binnacle.issuerRules" . }}
 {{- $clients := include "binnacle.clients" . | fromJsonArray }}
 {{- $read := list }}
-{{- /* Without mutual TLS, the job needs the login to remove the last client. */}}
+{{- /* Without mutual TLS, the reconciler needs the login to remove the last client. */}}
 {{- if or $clients (ne .Values.tls.mode "mutual") }}{{ $read = append $read (printf "%s-login" $name) }}{{ end }}
 {{- if $clients }}{{ $read = append $read (printf "%s-clients" $name) }}{{ end }}
 {{- with $read }}
-{{ include "binnacle.rule" (concat (list "" "secrets" "get") .) }}
+{{ include "binnacle.rule" (concat (list "" "secrets" "get watch") .) }}
 {{- end }}
 {{ include "binnacle.rule" (list "" "configmaps" "create") }}
-{{ include "binnacle.rule" (list "" "configmaps" "get" (printf "%s-config" $name) (printf "%s-cluster" $name)) }}
-{{ include "binnacle.rule" (list "" "configmaps" "get update" (printf "%s-tls" $name) (printf "%s-tls-copy" $name)) }}
+{{ include "binnacle.rule" (list "" "configmaps" "get watch" (printf "%s-config" $name) (printf "%s-cluster" $name) (printf "%s-backup-status" $name)) }}
+{{ include "binnacle.rule" (list "" "configmaps" "get watch update" (printf "%s-tls" $name) (printf "%s-tls-copy" $name) (printf "%s-status" $name)) }}
 {{ include "binnacle.rule" (list "" "events" "create patch list") }}
 {{- end }}
 
-{{- /* The job reads what the issuer supplies. It deletes a Secret of cert-manager to have it reissued. */}}
+{{- /* The reconciler reads what the issuer supplies. It deletes a Secret of cert-manager to have it reissued. */}}
 {{- define "binnacle.issuerRules" -}}
 {{- $name := include "binnacle.fullname" . }}
 {{- $tls := .Values.tls }}
 {{- with $tls.trustBundle.name }}
-{{ include "binnacle.rule" (list "" (printf "%ss" (lower $tls.trustBundle.kind)) "get" .) }}
+{{ include "binnacle.rule" (list "" (printf "%ss" (lower $tls.trustBundle.kind)) "get watch" .) }}
 {{- end }}
 {{- if include "binnacle.hasProvidedSecrets" . }}
-{{ include "binnacle.rule" (list "" "secrets" "get" $tls.provided.serverSecret $tls.provided.peerSecret $tls.provided.clientSecret) }}
+{{ include "binnacle.rule" (list "" "secrets" "get watch" $tls.provided.serverSecret $tls.provided.peerSecret $tls.provided.clientSecret) }}
 {{- end }}
 {{- if eq $tls.issuer "cert-manager" }}
 {{- $own := include "binnacle.managesCa" . | empty | ternary list (list (printf "%s-ca" $name)) }}
@@ -88,10 +93,10 @@
 {{- $deployed = append $deployed (printf "%s-client-%s-tls" $name .name) }}
 {{- $copies = append $copies (printf "%s-client-%s-reissued" $name .name) }}
 {{- end }}
-{{ include "binnacle.rule" (concat (list "" "secrets" "get delete") $own $deployed $copies) }}
+{{ include "binnacle.rule" (concat (list "" "secrets" "get watch delete") $own $deployed $copies) }}
 {{- if $deployed }}
 {{ include "binnacle.rule" (concat (list "cert-manager.io" "certificates" "get") $deployed) }}
-{{- /* `create` is restricted by name too, because the job uses server-side apply. */}}
+{{- /* `create` is restricted by name too, because the reconciler uses server-side apply. */}}
 {{ include "binnacle.rule" (concat (list "cert-manager.io" "certificates" "get create patch") $copies) }}
 {{- end }}
 {{- end }}

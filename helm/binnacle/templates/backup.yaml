@@ -1,17 +1,19 @@
 {{- include "binnacle.defaults" . }}
 {{- $backup := .Values.backup }}
 {{- $volume := $backup.destination.volume }}
-{{- $metadata := include "binnacle.metadata" (list . (printf "%s-backup" (include "binnacle.fullname" .)) "backup") }}
+{{- $name := printf "%s-backup" (include "binnacle.fullname" .) }}
 {{- if $backup.enabled }}
 apiVersion: batch/v1
 kind: CronJob
 metadata:
-  {{- $metadata | nindent 2 }}
+  {{- include "binnacle.metadata" (list . $name "backup") | nindent 2 }}
 spec:
   schedule: {{ $backup.schedule | toJson }}
   timeZone: Etc/UTC
   concurrencyPolicy: Forbid
-  startingDeadlineSeconds: 3600
+  {{- if .Values.stopped }}
+  suspend: true
+  {{- end }}
   successfulJobsHistoryLimit: 1
   failedJobsHistoryLimit: 3
   jobTemplate:
@@ -22,12 +24,12 @@ spec:
       template:
         {{- include "binnacle.backupPod" . | nindent 8 }}
 {{- $owner := include "binnacle.backupClaimOwner" . }}
-{{- if eq $owner "chart" }}
+{{- if has $owner (list "chart" "both") }}
 {{- $class := include "binnacle.backupClass" . }}
 {{- $size := $volume.size }}
 {{- $bound := "" }}
 {{- /* A claim cannot shrink, or change its class or volume. --force would remove a field that is not in the manifest. */}}
-{{- with lookup "v1" "PersistentVolumeClaim" .Release.Namespace (printf "%s-backup" (include "binnacle.fullname" .)) }}
+{{- with lookup "v1" "PersistentVolumeClaim" .Release.Namespace $name }}
 {{- $class = .spec.storageClassName | default "" }}
 {{- $bound = .spec.volumeName | default "" }}
 {{- $live := .spec.resources.requests.storage }}
@@ -37,11 +39,10 @@ spec:
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
-  {{- $metadata | nindent 2 }}
-  annotations:
-    # Backups outlive the release.
-    helm.sh/resource-policy: keep
-    {{- include "binnacle.outlivesRelease" . | nindent 4 }}
+  {{- $annotations := include "binnacle.outlivesRelease" . | fromYaml | merge (dict "helm.sh/resource-policy" "keep") }}
+  {{- /* Argo CD leaves it to the reconciler, because Replace=true would fail on a bound claim. */}}
+  {{- if eq $owner "both" }}{{ $_ := set $annotations "argocd.argoproj.io/hook" "Skip" }}{{ end }}
+  {{- include "binnacle.metadata" (list . $name "backup" dict $annotations) | nindent 2 }}
 spec:
   accessModes: [ReadWriteOnce]
   {{- with $class }}
@@ -54,7 +55,7 @@ spec:
     requests:
       storage: {{ $size | quote }}
 {{- end }}
-{{- if $owner }}
+{{- if and $owner (include "binnacle.hasJobs" .) }}
 ---
 {{- $pod := include "binnacle.bindingPod" . }}
 # Mounts the backup volume and exits. Most StorageClasses bind a volume only for its first consumer, which would

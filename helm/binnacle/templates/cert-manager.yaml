@@ -23,7 +23,7 @@ spec:
   commonName: {{ $name }} CA
   isCA: true
   usages: [cert sign, crl sign, digital signature]
-  {{- /* Keep the key on renewal. For a new one, the reconcile job deletes the Secret. */}}
+  {{- /* Keep the key on renewal. For a new one, the reconciler deletes the Secret. */}}
   {{- include "binnacle.certificate" (list $ $tls.caLifetimeDays "Never") | nindent 2 }}
   issuerRef:
     name: {{ $ca }}-selfsigned
@@ -43,7 +43,7 @@ spec:
 {{- /* The probe has the server's subject, which the issuer's policy already allows. */}}
 {{- $subject := include "binnacle.subject" (list $ (eq . "probe" | ternary "server" .)) | fromYaml }}
 ---
-# {{ eq . "probe" | ternary "Reissued in each run of the reconcile job, to show which CA the issuer signs with." "The reconcile job copies it to the Secret that pods mount, once its CA is trusted." }}
+# {{ eq . "probe" | ternary "Reissued in each run of the reconciler, to show which CA the issuer signs with." "The reconciler copies it to the Secret that pods mount, once its CA is trusted." }}
 apiVersion: cert-manager.io/v1
 kind: Certificate
 metadata:
@@ -59,7 +59,7 @@ spec:
 {{- $secret := printf "%s-client-%s-tls" $name .name }}
 {{- $generation := int .credentialGeneration }}
 ---
-# Issued here, where the issuer is. The reconcile job copies it to the client's Secret.
+# Issued here, where the issuer is. The reconciler copies it to the client's Secret.
 apiVersion: cert-manager.io/v1
 kind: Certificate
 metadata:

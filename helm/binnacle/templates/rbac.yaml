@@ -9,11 +9,8 @@
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  {{- include "binnacle.metadata" (list $ $account $component) | nindent 2 }}
-  {{- with $.Values.serviceAccount.annotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- $own := get $.Values.serviceAccount (printf "%sAnnotations" $component) }}
+  {{- include "binnacle.metadata" (list $ $account $component dict (mergeOverwrite dict $.Values.serviceAccount.annotations $own)) | nindent 2 }}
 automountServiceAccountToken: false
 ---
 apiVersion: rbac.authorization.k8s.io/v1

@@ -1,10 +1,43 @@
 {{- include "binnacle.defaults" . }}
 {{- $name := include "binnacle.fullname" . }}
 {{- $pod := include "binnacle.reconcilePod" . }}
-{{- /* The Job runs again for a new member template too, because only it can start a rollout when no member is running. */}}
-{{- $members := include "binnacle.memberPod" . | fromYaml | toRawJson }}
+{{- $inputs := list (include "binnacle.kit" .) (include "binnacle.memberPod" . | fromYaml | toRawJson) }}
+{{- $metadata := include "binnacle.podMetadata" (list . "reconciler") | fromYaml }}
+{{- $reconciler := include "binnacle.reconcilePodSpec" (list . "reconcile" "--watch") | fromYaml }}
+{{- $_ := set $reconciler "tolerations" (include "binnacle.leavingFailedNodes" . | fromJsonArray) }}
+{{- $hasJobs := include "binnacle.hasJobs" . }}
+{{- if not $hasJobs }}
+{{- /* The Deployment takes the Job's place: each change starts a new pod, which is ready once the change is applied. */}}
+{{- $_ := set $metadata.annotations "binnacle.dev/settings-checksum" (join "\n" $inputs | sha256sum | trunc 8) }}
+{{- $_ := set (first $reconciler.containers).readinessProbe.httpGet "path" "/probe/converged" }}
+{{- end }}
+# Applies the configuration, and publishes its status in ConfigMap {{ $name }}-status.
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  {{- include "binnacle.metadata" (list . (printf "%s-reconciler" $name) "reconciler") | nindent 2 }}
+spec:
+  replicas: 1
+  {{- if not $hasJobs }}
+  progressDeadlineSeconds: 2400
+  {{- end }}
+  # A second pod may not fit a ResourceQuota, and Recreate would wait for a pod on a failed node.
+  strategy:
+    type: RollingUpdate
+    rollingUpdate:
+      maxSurge: 0
+      maxUnavailable: 1
+  selector:
+    matchLabels:
+      {{- include "binnacle.selector" . | fromYaml | merge (dict "app.kubernetes.io/component" "reconciler") | toYaml | nindent 6 }}
+  template:
+    {{- dict "metadata" $metadata "spec" $reconciler | toYaml | nindent 4 }}
+{{- if $hasJobs }}
+---
+# Completes when the configuration is applied.
 {{- $spec := dict "backoffLimit" 20 "template" (fromYaml $pod) }}
-{{ include "binnacle.job" (list . (printf "%s-reconcile" $name) "reconcile" $spec (include "binnacle.kit" .) $members) }}
+{{ include "binnacle.job" (concat (list . (printf "%s-reconcile" $name) "reconcile" $spec) $inputs) }}
+{{- end }}
 ---
 apiVersion: batch/v1
 kind: CronJob
@@ -14,7 +47,6 @@ spec:
   schedule: {{ .Values.tls.renewal.schedule | toJson }}
   timeZone: Etc/UTC
   concurrencyPolicy: Replace
-  startingDeadlineSeconds: 3600
   successfulJobsHistoryLimit: 1
   failedJobsHistoryLimit: 1
   jobTemplate:

@@ -33,11 +33,7 @@ spec:
 apiVersion: v1
 kind: Service
 metadata:
-  {{- include "binnacle.metadata" (list . $name "member") | nindent 2 }}
-  {{- with $service.annotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "binnacle.metadata" (list . $name "member" dict $service.annotations) | nindent 2 }}
 spec:
   type: {{ $service.type | quote }}
   {{- /* Copy the remaining known keys to the spec. A parent chart may add its own keys to this section. */}}
@@ -69,13 +65,9 @@ spec:
 apiVersion: v1
 kind: Service
 metadata:
-  {{- include "binnacle.metadata" (list $ $pod "member") | nindent 2 }}
-  {{- with $.Values.memberServices.annotations }}
-  annotations:
-    {{- range $key, $value := . }}
-    {{ $key | quote }}: {{ $value | replace "%POD%" $pod | quote }}
-    {{- end }}
-  {{- end }}
+  {{- $annotations := dict }}
+  {{- range $key, $value := $.Values.memberServices.annotations }}{{ $_ := set $annotations $key (replace "%POD%" $pod $value) }}{{ end }}
+  {{- include "binnacle.metadata" (list $ $pod "member" dict $annotations) | nindent 2 }}
 spec:
   type: {{ $.Values.memberServices.type | quote }}
   # Clients do their own load balancing, so an address must reach only its own member.

@@ -3,21 +3,9 @@
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  {{- include "binnacle.metadata" (list . $name "member") | nindent 2 }}
-  annotations:
-    binnacle.dev/rollout-gate: {{ include "binnacle.rolloutGate" . | quote }}
-    {{- $kept := include "binnacle.keptMemory" . | fromJson }}
-    {{- if or $kept (ne (include "binnacle.quotaSteps" (list . 4)) "1") }}
-    binnacle.dev/kept-memory: {{ keys $kept | sortAlpha | join "," | default "none" }}
-    {{- end }}
-    {{- if gt (int .Values.storage.generation) 1 }}
-    binnacle.dev/storage-generation: {{ int .Values.storage.generation | toString | quote }}
-    {{- end }}
-    {{- if include "binnacle.hasBootstrap" . }}
-    binnacle.dev/bootstrap-members: {{ int .Values.members | toString | quote }}
-    {{- end }}
+  {{- include "binnacle.metadata" (list . $name "member" dict (include "binnacle.statefulSetAnnotations" . | fromYaml)) | nindent 2 }}
 spec:
-  replicas: {{ .Values.members }}
+  replicas: {{ ternary 0 .Values.members .Values.stopped }}
   serviceName: {{ include "binnacle.headless" . | quote }}
   podManagementPolicy: Parallel
   minReadySeconds: 2

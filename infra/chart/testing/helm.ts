@@ -54,7 +54,9 @@ const rendered = new Map<string, Promise<string>>();
 /** The objects that `helm install` would apply. */
 export async function template(values: Values, release = RELEASE): Promise<KubernetesObject[]> {
   const key = JSON.stringify([release, values]);
-  const output = rendered.get(key) ?? helm(['template', release, CHART, ...OPTIONS], values);
+  const output =
+    rendered.get(key) ??
+    helm(['template', release, CHART, ...OPTIONS], { renderJobs: true, ...values });
   rendered.set(key, output);
   return objectsIn(await output);
 }

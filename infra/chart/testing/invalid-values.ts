@@ -25,6 +25,7 @@ export const CONTRADICTIONS: readonly Values[] = [
     extraVolumes: [{ name: 'audit-log', configMap: { name: 'x' } }],
     extraVolumeMounts: [{ name: 'audit-log', mountPath: '/mnt/audit/' }],
   },
+  { stopped: true, storage: { ephemeral: true } },
   s3({ bucket: '' }),
   s3({ kmsKeyId: 'abc' }),
   { backup: { enabled: true, destination: { s3: { bucket: 'backups' } } } },

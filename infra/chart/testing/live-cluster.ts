@@ -56,6 +56,7 @@ function responds(live: readonly KubernetesObject[]): Record<string, unknown> {
 export async function upgradeOf(
   live: readonly KubernetesObject[],
   values: Values,
+  chart = CHART,
 ): Promise<KubernetesObject[]> {
   const known = responds(live);
   const server = createServer((request, response) => {
@@ -68,7 +69,7 @@ export async function upgradeOf(
   const kubeconfig = join(tmpdir(), `binnacle-chart-${process.pid}-${port}.json`);
   try {
     writeFileSync(kubeconfig, JSON.stringify(configFor(`http://127.0.0.1:${port}`)));
-    const args = ['template', RELEASE, CHART, '-n', NAMESPACE, '--dry-run=server', '--is-upgrade'];
+    const args = ['template', RELEASE, chart, '-n', NAMESPACE, '--dry-run=server', '--is-upgrade'];
     return objectsIn(await helm(args, values, { KUBECONFIG: kubeconfig }));
   } finally {
     rmSync(kubeconfig, { force: true });

@@ -234,7 +234,13 @@ const SINGLE: readonly Input[] = [
   },
   {
     podAnnotations: { 'sidecar.istio.io/inject': 'false' },
-    serviceAccount: { annotations: { 'eks.amazonaws.com/role-arn': 'arn:aws:iam::1:role/backup' } },
+    serviceAccount: {
+      annotations: { 'eks.amazonaws.com/role-arn': 'arn:aws:iam::1:role/backup' },
+      memberAnnotations: { owner: 'storage' },
+      reconcileAnnotations: { owner: 'platform' },
+      backupAnnotations: { 'eks.amazonaws.com/role-arn': 'arn:aws:iam::1:role/bucket' },
+    },
+    stopped: true,
     extraEnv: [
       { name: 'NODE_EXTRA_CA_CERTS', value: '/etc/ca/ca.crt' },
       // A reserved name, and a duplicate.

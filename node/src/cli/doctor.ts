@@ -17,6 +17,7 @@ import { memberNotes } from '../status/member-notes.ts';
 import { migrationLine, migrationNotes, observeMigration } from './doctor/migration.ts';
 import { observe, type Connection } from '../status/observe.ts';
 import { podStartFinding } from './doctor/pod-start.ts';
+import { ownReconcilerFindings } from '../status/reconciler.ts';
 import { report } from '../status/report.ts';
 import type { Program } from '../command-line/program.ts';
 
@@ -77,11 +78,13 @@ async function examine(flags: Flags): Promise<void> {
   const migration = await observeMigration(flags, seen);
   const waiting = await podStartFinding(process.env);
   const clients = (await declaredClients(flags, seen)).map(clientFinding);
-  const ready = clients.filter(({ severity }) => severity === 'note');
+  const reconciler = flags.isGiven('endpoints') ? [] : await ownReconcilerFindings();
+  const reported = [...clients, ...reconciler];
+  const ready = reported.filter(({ severity }) => severity === 'note');
   const findings = [
     ...(waiting === undefined ? [] : [waiting]),
     ...diagnose(seen),
-    ...clients.filter((one) => !ready.includes(one)),
+    ...reported.filter((one) => !ready.includes(one)),
   ];
   if (format === 'json')
     process.stdout.write(

@@ -5,11 +5,16 @@ import { PROBE_ROUTES } from '../wire/probe-routes.ts';
 
 const PATHS = [PROBE_ROUTES.live.path, PROBE_ROUTES.ready.path];
 
+/** Where a release has no Job, deployment tools wait until the reconciler passes this probe. */
+const CONVERGED_PATH = '/probe/converged';
+export const jobProbes = { isConverged: false };
+
 export function serveJobProbes(port: number): void {
   http
     .createServer(({ url = '' }, response) => {
-      const isKnown = PATHS.includes(url);
-      response.writeHead(isKnown ? 200 : 404, { Connection: 'close' }).end(isKnown ? 'ok\n' : '');
+      const converged = jobProbes.isConverged ? 200 : 503;
+      const status = url === CONVERGED_PATH ? converged : PATHS.includes(url) ? 200 : 404;
+      response.writeHead(status, { Connection: 'close' }).end(status === 200 ? 'ok\n' : '');
     })
     // A command that is started with `kubectl exec` finds the port in use.
     .on('error', () => {})

@@ -140,7 +140,7 @@ const GROUPS: readonly Group[] = [
       },
       {
         name: 'reconcile',
-        summary: 'Reconcile certificates and volumes (run by a Job in Kubernetes)',
+        summary: 'Apply the configuration of a cluster (run by pods in Kubernetes)',
         load: async () => (await import('./reconcile.ts')).RECONCILE,
       },
       {

@@ -1,11 +1,13 @@
-// `binnacle reconcile`: the Kubernetes job that manages certificates, the TLS policy and volumes.
-import { KubernetesApi } from '../kubernetes/index.ts';
+// `binnacle reconcile`: the reconciler on Kubernetes, and the Job that waits for it.
+import { KubernetesApi, isInProgress, type ReconcilerStatus } from '../kubernetes/index.ts';
 import { readKitFile } from '../kubernetes/kit-reader.ts';
-import { reconcile, reconcileClients } from '../reconcile/index.ts';
+import { reconcile } from '../reconcile/index.ts';
 import { rejectFlags } from '../command-line/arguments.ts';
 import { exactly, type Program } from '../command-line/commands.ts';
 import { boolFlag, durationFlag, type Flags } from '../command-line/flags.ts';
+import { jobProbes } from './job-probes.ts';
 
+const SHUTDOWN_MS = 5_000;
 const DEFAULT_KIT_FILE = '/etc/binnacle/kit/kit.json';
 
 /**
@@ -33,13 +35,13 @@ export const RECONCILE: Program = {
       name: 'reconcile',
       summary:
         "Reconcile a release's certificates, TLS policy, clients and volumes with its kit.json",
+      description:
+        'By default, it requests a check from the running reconciler and waits for the result. If no reconciler runs, it does the work itself.',
       examples: ['binnacle reconcile --dry-run'],
       flags: [
         boolFlag('once', 'Run once and exit. This is the default.'),
-        boolFlag(
-          'watch-clients',
-          'Reconcile the declared clients, certificates from an external issuer, new volumes and unschedulable members every ten seconds until stopped.',
-        ),
+        boolFlag('watch', 'Run as the reconciler until stopped.'),
+        boolFlag('watch-clients', 'Like --watch, but also runs without permission for the Lease.'),
         boolFlag('dry-run', 'Print the next step without performing it.'),
         boolFlag(
           'reissue',
@@ -48,8 +50,9 @@ export const RECONCILE: Program = {
       ],
       run: (args, flags) => {
         exactly(args, 'reconcile');
-        if (flags.bool('watch-clients'))
-          rejectFlags(flags, ['once', 'dry-run', 'reissue'], 'with --watch-clients');
+        for (const flag of ['watch', 'watch-clients'])
+          if (flags.bool(flag))
+            rejectFlags(flags, ['once', 'dry-run', 'reissue'], `with --${flag}`);
         return run(flags);
       },
     },
@@ -61,11 +64,20 @@ async function run(flags: Flags): Promise<void> {
     process.env['BINNACLE_KIT_FILE'] || DEFAULT_KIT_FILE,
     process.env['POD_NAMESPACE'],
   );
-  // Process 1 ignores signals that it does not handle. A pass can be interrupted at any point.
-  if (flags.bool('watch-clients')) process.on('SIGTERM', () => process.exit(0));
+  const watch = flags.bool('watch') || flags.bool('watch-clients');
+  const stopped = new AbortController();
+  // A step can be interrupted at any point. Finishing it only saves the successor a wait for the Lease.
+  process.on('SIGTERM', () => {
+    stopped.abort();
+    setTimeout(() => process.exit(watch ? 0 : 1), SHUTDOWN_MS);
+  });
   const api = KubernetesApi.forJob();
   try {
-    await (flags.bool('watch-clients') ? reconcileClients : reconcile)(api, kit, {
+    await reconcile(api, kit, {
+      watch,
+      isLeaseOptional: !flags.bool('watch'),
+      signal: stopped.signal,
+      onStatus: (status) => (jobProbes.isConverged = isConverged(status)),
       gateTimeoutMs: flags.durationMs('gate-timeout'),
       clientGraceMs: flags.durationMs('client-grace'),
       reissue: flags.bool('reissue'),
@@ -76,3 +88,6 @@ async function run(flags: Flags): Promise<void> {
     api.close();
   }
 }
+
+const isConverged = ({ conditions }: ReconcilerStatus): boolean =>
+  !conditions.some((one) => isInProgress(one) || one.reason === 'Failed');

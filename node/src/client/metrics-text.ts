@@ -85,3 +85,7 @@ export function dataCheckIn(metrics: string): DataCheckState {
     rebuiltAtMs: valueOf('last_rebuild_timestamp_seconds') * 1000,
   };
 }
+
+/** Undefined for etcd. The Status call reports the etcd version that a member implements. */
+export const binnacleVersionIn = (metrics: string): string | undefined =>
+  samplesIn(metrics, 'binnacle_version')[0]?.labels['version'];

@@ -19,12 +19,16 @@ export const podAnnotations = annotations()
   .default({})
   .describe('Annotations for all pods, for example to configure a service mesh.');
 
+const annotationsFor = (whose: string) =>
+  annotations().default({}).describe(`Further annotations for the ServiceAccount of ${whose}.`);
+
 export const serviceAccount = section({
-  annotations: annotations()
-    .default({})
-    .describe(
-      'Annotations for the ServiceAccounts, for example to grant access to a bucket through a cloud IAM role.',
-    ),
+  annotations: annotations().default({}).describe('Annotations for all ServiceAccounts.'),
+  memberAnnotations: annotationsFor('the members'),
+  reconcileAnnotations: annotationsFor('the reconciler and its Jobs'),
+  backupAnnotations: annotationsFor(
+    'backups and restores, for example a cloud IAM role for the bucket',
+  ),
 });
 
 export const extraEnv = list(variable, '{name: TZ, value: UTC}')

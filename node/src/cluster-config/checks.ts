@@ -85,6 +85,13 @@ const checks: readonly Check[] = [
     const clash = portClash(members, local.clientPort, local.peerPort);
     return clash === undefined ? [] : finding('local.peerPort', clash);
   },
+  ({ stopped, storage }) =>
+    stopped && storage.ephemeral
+      ? finding(
+          'stopped',
+          'would delete the data, because storage.ephemeral is true; set it to false, or uninstall the cluster',
+        )
+      : [],
   ({ autoCompaction }) => {
     const problem = retentionProblem(autoCompaction);
     return problem === undefined ? [] : finding('autoCompaction.retention', problem);

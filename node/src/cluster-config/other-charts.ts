@@ -48,7 +48,6 @@ export const OTHER_CHARTS: Readonly<Record<string, string>> = {
   autoCompactionMode: 'use autoCompaction.mode',
   autoCompactionRetention: 'use autoCompaction.retention',
   autoscaling: 'use members',
-  commonAnnotations: 'use podAnnotations, service.annotations and storage.annotations',
   configuration: 'use extraFlags',
   containerPorts: 'remove it; the client port is 2379 and the peer port is 2380',
   defrag: 'remove it; members are defragmented automatically',

@@ -133,7 +133,7 @@ const jobResources = section({
 export const reconcile = section({
   resources: jobResources
     .prefault({})
-    .describe('Resource requests and limits for the reconcile job and the other small pods.'),
+    .describe('Resource requests and limits for the reconciler and the other small pods.'),
 });
 
 export const platform = choice('Platform', ['auto', 'generic', 'openshift', 'gke-autopilot'])
@@ -207,12 +207,6 @@ export const placement = section({
     .default('')
     .describe('PriorityClass for member and job pods.'),
 });
-
-/** Whether a constraint can leave a member Pending. */
-export function hasStrictSpread(of: z.output<typeof placement>): boolean {
-  const constraints = of.topologySpreadConstraints.length > 0 ? of.topologySpreadConstraints : [of];
-  return constraints.some(({ whenUnsatisfiable }) => whenUnsatisfiable === 'DoNotSchedule');
-}
 
 export const disruptionBudget = section({
   enabled: flag().meta(structural).default(true).describe('Create a PodDisruptionBudget.'),

@@ -14,7 +14,7 @@ import { audit } from './audit.ts';
 import { backup } from './backup.ts';
 import { bootstrap } from './bootstrap-from.ts';
 import { clients } from './clients.ts';
-import { section, structural, text, wholeNumber } from './fields.ts';
+import { flag, section, structural, text, wholeNumber } from './fields.ts';
 import { local } from './local.ts';
 import { monitoring } from './monitoring.ts';
 import { memberServices, networkPolicy, service } from './network.ts';
@@ -49,6 +49,12 @@ export const clusterShape = section({
     .describe(
       'Number of members. 3 tolerate one failure, 5 tolerate two. Can be changed at any time.',
     ),
+  stopped: flag()
+    .meta(structural)
+    .default(false)
+    .describe(
+      'On Kubernetes, stop the members and backups, and keep the data. Set it back to false to resume.',
+    ),
   image: image.prefault({}).describe('Container image for members and jobs.'),
   resources: resources
     .prefault({})
@@ -70,7 +76,7 @@ export const clusterShape = section({
     .describe('One Service per member, for clients outside Kubernetes.'),
   reconcile: reconcile
     .prefault({})
-    .describe('The reconcile job, which manages certificates, TLS mode changes and volumes.'),
+    .describe('The reconciler, which manages certificates, the TLS mode, clients and volumes.'),
   backup: backup.prefault({}).describe('Scheduled backups.'),
   bootstrap: bootstrap.prefault({}).describe('How a cluster without data starts.'),
   autoCompaction: autoCompaction.prefault({}).describe('Automatic compaction of key history.'),

@@ -17,7 +17,7 @@ const renewal = section({
   schedule: schedule('17 3 * * *')
     .default('17 3 * * *')
     .describe(
-      'Cron schedule (UTC) on which the reconcile job renews certificates. It must run more often than a third of the certificate lifetime, and daily for lifetimes under four days.',
+      "Cron schedule (UTC) of the reconcile Job, which checks for a new CA at cert-manager's issuer, and renews certificates if the reconciler is down.",
     ),
 });
 
@@ -123,7 +123,3 @@ type Tls = z.output<typeof tls>;
 /** Whether the kit creates the CA, itself or through cert-manager. */
 export const managesCa = ({ issuer, certManager }: Tls): boolean =>
   issuer === 'self' || (issuer === 'cert-manager' && certManager.issuerName === '');
-
-/** Whether certificates or CAs can change without a deployment. */
-export const followsIssuer = ({ mode, issuer, trustBundle }: Tls): boolean =>
-  mode !== 'plain' && (issuer !== 'self' || trustBundle.name !== '');

@@ -94,6 +94,8 @@ export interface MemberHealth {
   /** Why there is no status. */
   readonly error?: string;
   readonly version?: string;
+  /** Absent for a member that runs etcd. */
+  readonly binnacleVersion?: string;
   readonly revision?: number;
   /** Number of applied entries by which it trails the most advanced member. */
   readonly behind?: number;

@@ -11,7 +11,8 @@ import { gatherArchiveState } from './archive-state.ts';
 import { DAMAGED, type KitNames, type MemberRow, type StatusModel } from './status-model.ts';
 import type { Kubectl } from './kubectl.ts';
 import { reachablePod } from './member-pod.ts';
-import { jobState, type Job, type PrintedPod, type PrintedSet } from './objects.ts';
+import type { PrintedPod, PrintedSet } from './objects.ts';
+import { gatherReconcilerState } from './reconciler-state.ts';
 
 /** An item of `binnacle doctor -w json`. */
 const reported = z.object({
@@ -21,6 +22,7 @@ const reported = z.object({
     .object({
       name: z.string(),
       role: z.enum(['leader', 'follower', 'learner', 'no leader']).optional().catch(undefined),
+      binnacleVersion: z.string().optional(),
       revision: z.number().optional(),
       dbSize: z.number().optional(),
     })
@@ -41,16 +43,17 @@ export async function gatherStatus(
   const set = await kubectl.get<PrintedSet>('statefulset', names.statefulSet);
   if (set === undefined) return undefined;
   const reachable = await reachablePod(kubectl, names.statefulSet);
-  const [pods, findings, jobs, policy, clients, certificate, backup, archive] = await Promise.all([
-    kubectl.list<PrintedPod>('pods', `${names.selector},app.kubernetes.io/component=member`),
-    askMembers(kubectl, reachable),
-    kubectl.list<Job>('jobs', `${names.selector},app.kubernetes.io/component=reconcile`),
-    readData(kubectl, 'configmap', names.policy, 'policy.json'),
-    readData(kubectl, 'configmap', names.policy, CLIENT_STATE_FILE),
-    readData(kubectl, 'secret', names.serverTls, 'tls.crt'),
-    readData(kubectl, 'configmap', names.backupStatus, 'status.json'),
-    gatherArchiveState(kubectl, names.statefulSet, reachable),
-  ]);
+  const [pods, findings, reconciler, policy, clients, certificate, backup, archive] =
+    await Promise.all([
+      kubectl.list<PrintedPod>('pods', `${names.selector},app.kubernetes.io/component=member`),
+      askMembers(kubectl, reachable),
+      gatherReconcilerState(kubectl, names.statefulSet),
+      readData(kubectl, 'configmap', names.policy, 'policy.json'),
+      readData(kubectl, 'configmap', names.policy, CLIENT_STATE_FILE),
+      readData(kubectl, 'secret', names.serverTls, 'tls.crt'),
+      readData(kubectl, 'configmap', names.backupStatus, 'status.json'),
+      gatherArchiveState(kubectl, names.statefulSet, reachable),
+    ]);
   // Not every user may list them.
   const zones = zonesOf(
     await kubectl
@@ -68,7 +71,7 @@ export async function gatherStatus(
     alarms: findings.flatMap(({ severity, what }) => (severity === 'critical' ? what : [])),
     policy: recordOf(storedPolicy, policy),
     certificateNotAfter: notAfter(certificate),
-    reconcile: reconcileState(jobs),
+    reconciler,
     archive,
     ...(clients !== undefined && {
       clients: clientStatuses(parseClientState(clients), Date.now()),
@@ -91,7 +94,7 @@ function memberRow(
 ): Omit<MemberRow, 'zone'> {
   const { name, deletionTimestamp } = pod.metadata;
   const response = responses.find((member) => member.name === name);
-  const container = pod.status.containerStatuses?.[0];
+  const container = pod.status.containerStatuses?.find((one) => one.name === 'binnacle');
   const isReady = pod.status.conditions?.some(
     ({ type, status }) => type === 'Ready' && status === 'True',
   );
@@ -110,6 +113,7 @@ function memberRow(
               ? 'starting'
               : (pod.status.phase ?? ''))),
     role: response?.role,
+    version: response?.binnacleVersion,
     revision: response?.revision,
     dbSize: response?.dbSize,
     restarts: container?.restartCount ?? 0,
@@ -136,11 +140,4 @@ function notAfter(pem: string | undefined): Date | undefined {
   } catch {
     return undefined;
   }
-}
-
-function reconcileState(jobs: readonly Job[]): StatusModel['reconcile'] {
-  const latest = jobs.toSorted((a, b) =>
-    a.metadata.creationTimestamp < b.metadata.creationTimestamp ? 1 : -1,
-  )[0];
-  return latest && { job: latest.metadata.name, ...jobState(latest) };
 }

@@ -5,6 +5,9 @@ import { gatherArchiveState } from './archive-state.ts';
 import type { Target } from './cluster-operations.ts';
 import { kubernetesProblems } from './kubernetes-problems.ts';
 import { reachablePod, selectorOf } from './member-pod.ts';
+import type { PrintedSet } from './objects.ts';
+import { gatherReconcilerState } from './reconciler-state.ts';
+import { reconcilerFindings } from '../status/reconciler.ts';
 import { execIn } from './exec.ts';
 import type { Screen } from './screen.ts';
 import type { Finding } from '../status/finding.ts';
@@ -32,10 +35,16 @@ export async function runDoctor(
   if (pod !== undefined && findings.length === 0) return execIn(kubectl, pod, ['doctor', ...args]);
   let report = args.some((one) => /^(-[wo]=?|--write-out=)?json$/.test(one)) ? '[]' : '';
   if (pod === undefined) {
+    const reconciler = await gatherReconcilerState(kubectl, name);
+    const about = { cluster: name, kubectl: kubectl.command, nowMs: Date.now() };
+    if (reconciler !== undefined) findings.push(...reconcilerFindings(reconciler.status, about));
+    const isStopped = (await kubectl.get<PrintedSet>('statefulset', name))?.spec.replicas === 0;
     findings.unshift({
       severity: 'critical',
       what: `no member pod of ${name} is running on a reachable node`,
-      advice: `\`${kubectl.command} describe pods -l ${selectorOf(name)}\``,
+      advice: isStopped
+        ? 'the cluster is stopped; set `stopped` to false, and apply the configuration'
+        : `\`${kubectl.command} describe pods -l ${selectorOf(name)}\``,
     });
   } else {
     const command = ['exec', pod, '-c', 'binnacle', '--', 'binnacle', 'doctor', ...args];

@@ -1,5 +1,5 @@
 // The `kubectl binnacle` commands that run as Jobs, because they need the backup destination or the
-// reconcile job's permissions.
+// reconciler's permissions.
 import { exactly } from '../command-line/commands.ts';
 import { UsageError } from '../command-line/errors.ts';
 import { textFlag, type FlagSpec, type Flags } from '../command-line/flags.ts';

@@ -7,9 +7,6 @@ type Printed<T> = Required<T> & { readonly metadata: Metadata };
 export type PrintedPod = Printed<Pod> & {
   readonly status: {
     readonly message?: string;
-    readonly containerStatuses?: readonly {
-      readonly state?: { readonly waiting?: { readonly reason?: string } };
-    }[];
   };
 };
 

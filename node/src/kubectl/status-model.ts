@@ -2,7 +2,7 @@
 import type { BackupStatus } from '../wire/backup-status.ts';
 import type { ClientStatus } from '../status/clients.ts';
 import type { ArchiveState } from '../status/archive-state.ts';
-import type { JobState } from './objects.ts';
+import type { ReconcilerState } from './reconciler-state.ts';
 
 /** The objects that status is read from, and the cluster's label selector. */
 export interface KitNames {
@@ -25,6 +25,7 @@ export interface MemberRow {
   readonly state: string;
   /** Undefined if the member does not respond. */
   readonly role: 'leader' | 'follower' | 'learner' | 'no leader' | undefined;
+  readonly version: string | undefined;
   readonly revision: number | undefined;
   readonly dbSize: number | undefined;
   readonly restarts: number;
@@ -43,7 +44,7 @@ export interface StatusModel {
   readonly policy:
     { readonly accept: string; readonly advertise: string } | typeof DAMAGED | undefined;
   readonly certificateNotAfter: Date | undefined;
-  readonly reconcile: (JobState & { readonly job: string }) | undefined;
+  readonly reconciler: ReconcilerState | undefined;
   readonly backup: Partial<BackupStatus> | typeof DAMAGED | undefined;
   /** Only with backup.continuous. */
   readonly archive?: ArchiveState | undefined;

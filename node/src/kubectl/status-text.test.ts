@@ -1,10 +1,18 @@
 import { expect, test } from 'vitest';
+import { testStatus } from '../kubernetes/testing/status.ts';
 import { archiveStateOf } from '../status/archive-state.ts';
 import { statusLines } from './status-text.ts';
 import type { StatusModel } from './status-model.ts';
 
 const NOW = new Date('2026-11-21T12:00:00Z');
-const member = { node: 'node-1', zone: 'zone-a', restarts: 0, revision: 1_234, dbSize: 25_000 };
+const member = {
+  node: 'node-1',
+  zone: 'zone-a',
+  version: '0.6.0',
+  restarts: 0,
+  revision: 1_234,
+  dbSize: 25_000,
+};
 const model: StatusModel = {
   name: 'binnacle',
   image: 'localhost/binnacle:1',
@@ -17,6 +25,7 @@ const model: StatusModel = {
       name: 'binnacle-2',
       state: 'ErrImagePull',
       role: undefined,
+      version: undefined,
       revision: undefined,
       dbSize: undefined,
     },
@@ -24,7 +33,7 @@ const model: StatusModel = {
   alarms: [],
   policy: { accept: 'mutual', advertise: 'https' },
   certificateNotAfter: new Date('2027-11-21T12:00:00Z'),
-  reconcile: { job: 'binnacle-reconcile-1', state: 'done', message: '' },
+  reconciler: { status: testStatus(), stale: undefined },
   backup: {
     version: 1,
     lastRunAt: '2026-11-21T11:00:00Z',
@@ -53,16 +62,17 @@ const textOf = (more: Partial<StatusModel>): string =>
 test('members, certificates and the last verified backup', () => {
   expect(textOf({})).toBe(`binnacle  2 of 3 members ready · localhost/binnacle:1
 
-  MEMBER       STATE          ROLE       REVISION   DB SIZE   RESTARTS   NODE     ZONE
-  binnacle-0   ready          leader        1,234     25 kB          0   node-1   zone-a
-  binnacle-1   ready          follower      1,234     25 kB          0   node-1   zone-a
-  binnacle-2   ErrImagePull   –                 –         –          0   node-1   zone-a
+  MEMBER       STATE          ROLE       REVISION   DB SIZE   RESTARTS   NODE     ZONE     VERSION
+  binnacle-0   ready          leader        1,234     25 kB          0   node-1   zone-a   0.6.0
+  binnacle-1   ready          follower      1,234     25 kB          0   node-1   zone-a   0.6.0
+  binnacle-2   ErrImagePull   –                 –         –          0   node-1   zone-a   –
 
   ! node node-1 runs 3 of 3 members (binnacle-0, binnacle-1, binnacle-2): if it fails, the cluster loses quorum
     → add nodes and set placement.whenUnsatisfiable to DoNotSchedule, then raise storage.generation to move the members and their volumes
   ! zone zone-a runs 3 of 3 members (binnacle-0, binnacle-1, binnacle-2): if it fails, the cluster loses quorum
     → make sure that nodes in three zones have free capacity, then raise storage.generation to move the members and their volumes
   TLS         mutual · certificates expire 2027-11-21 (365 days), renewed automatically
+  config      applied
   backup      verified: b1, 60 minutes ago, revision 1,200, 1 key, 30 kB · 4 in /backup`);
 });
 
@@ -72,7 +82,7 @@ test.each<[Partial<StatusModel>, RegExp]>([
     { policy: { accept: 'both', advertise: 'http' } },
     /changing: both TLS and plaintext are accepted/,
   ],
-  [{ policy: undefined }, /waiting for the reconcile job/],
+  [{ policy: undefined }, /waiting for the reconciler/],
   [{ certificateNotAfter: undefined }, /cannot read the certificates/],
   [{ backup: undefined }, /no result recorded yet/],
   [{ backup: { lastVerified: null } }, /none verified yet/],
@@ -81,9 +91,10 @@ test.each<[Partial<StatusModel>, RegExp]>([
   [{ backup: { lastError: 'disk full' } }, /the last run failed: disk full/],
   [{ backup: { lastWarning: 'not deleted' } }, /the last run: not deleted/],
   [
-    { reconcile: { job: 'j', state: 'failed', message: 'BackoffLimitExceeded' } },
-    /j: failed: BackoffLimitExceeded/,
+    { reconciler: { status: testStatus({ Volumes: ['Failed', 'too small'] }), stale: undefined } },
+    /not applied yet\n +volumes: too small/,
   ],
+  [{ reconciler: { status: testStatus(), stale: 'it is down' } }, /config +unknown: it is down/],
   [{ alarms: ['alarm:NOSPACE'] }, /! alarm:NOSPACE/],
 ])('%j', (more, text) => {
   expect(textOf(more)).toMatch(text);

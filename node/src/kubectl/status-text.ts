@@ -1,6 +1,11 @@
 // Formats the status of a cluster on Kubernetes.
 import { sizeText } from '../base/humanize.ts';
-import { placementRisks } from '../kubernetes/index.ts';
+import {
+  conditionLine,
+  isInProgress,
+  needsAttention,
+  placementRisks,
+} from '../kubernetes/index.ts';
 import { paint, type Paint } from '../command-line/paint.ts';
 import { ageText } from '../base/index.ts';
 import { DAMAGED, type MemberRow, type StatusModel } from './status-model.ts';
@@ -11,7 +16,17 @@ type Line = readonly [text: string, style?: Paint | undefined];
 const NOTHING = '–';
 const DAY_MS = 86_400_000;
 
-const HEADERS = ['MEMBER', 'STATE', 'ROLE', 'REVISION', 'DB SIZE', 'RESTARTS', 'NODE', 'ZONE'];
+const HEADERS = [
+  'MEMBER',
+  'STATE',
+  'ROLE',
+  'REVISION',
+  'DB SIZE',
+  'RESTARTS',
+  'NODE',
+  'ZONE',
+  'VERSION',
+];
 /** Numeric columns are right-aligned. */
 const RIGHT = new Set([3, 4, 5]);
 
@@ -27,7 +42,7 @@ export function statusLines(model: StatusModel, now: Date, color: boolean): stri
       .join('   ')
       .trimEnd()}`;
   return [
-    `${paint(model.name, 'bold', color)}  ${ready} of ${model.desired} members ready · ${model.image}`,
+    `${paint(model.name, 'bold', color)}  ${model.desired === 0 ? 'stopped' : `${ready} of ${model.desired} members ready`} · ${model.image}`,
     '',
     paint(line(HEADERS), 'dim', color),
     ...rows.map((row, i) => painted(line(row), model.members[i]!, color)),
@@ -47,6 +62,7 @@ function cellsOf({
   restarts,
   node,
   zone,
+  version,
 }: MemberRow): string[] {
   return [
     name,
@@ -57,6 +73,7 @@ function cellsOf({
     `${restarts}`,
     node === '' ? NOTHING : node,
     zone === '' ? NOTHING : zone,
+    version ?? NOTHING,
   ];
 }
 
@@ -70,7 +87,7 @@ function upkeepLines(
   {
     policy,
     certificateNotAfter,
-    reconcile,
+    reconciler,
     backup,
     archive,
     alarms,
@@ -83,11 +100,7 @@ function upkeepLines(
   for (const { what, advice } of placementRisks(members.filter(({ role }) => role !== 'learner')))
     lines.push([`! ${what}`, 'yellow'], [`  → ${advice}`]);
   lines.push(tlsLine(policy, certificateNotAfter, now));
-  if (reconcile !== undefined && reconcile.state !== 'done')
-    lines.push([
-      `jobs        ${reconcile.job}: ${reconcile.state}${reconcile.message === '' ? '' : `: ${reconcile.message}`}`,
-      reconcile.state === 'failed' ? 'red' : 'yellow',
-    ]);
+  if (reconciler !== undefined) lines.push(...reconcilerLines(reconciler));
   for (const { state, summary } of clients)
     lines.push([`client      ${summary}`, state === 'ready' ? undefined : 'red']);
   lines.push(...backupLines(backup, now));
@@ -96,8 +109,21 @@ function upkeepLines(
   return lines;
 }
 
+function reconcilerLines({ status, stale }: NonNullable<StatusModel['reconciler']>): Line[] {
+  if (stale !== undefined) return [[`config      unknown: ${stale}`, 'red']];
+  const open = (status?.conditions ?? []).filter(({ reason }) => reason !== 'UpToDate');
+  const isApplied = !open.some((one) => isInProgress(one) || one.reason === 'Failed');
+  return [
+    [`config      ${isApplied ? 'applied' : 'not applied yet'}`],
+    ...open.map((one): Line => [
+      `            ${conditionLine(one)}`,
+      needsAttention(one) ? 'red' : 'yellow',
+    ]),
+  ];
+}
+
 function tlsLine(policy: StatusModel['policy'], notAfter: Date | undefined, now: Date): Line {
-  if (policy === undefined) return ['TLS         waiting for the reconcile job', 'yellow'];
+  if (policy === undefined) return ['TLS         waiting for the reconciler', 'yellow'];
   if (policy === DAMAGED) return ['TLS         unknown: policy.json is damaged', 'red'];
   if (policy.accept === 'plain') return ['TLS         none'];
   const days =

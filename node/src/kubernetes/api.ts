@@ -206,6 +206,22 @@ export class KubernetesApi {
     }
   }
 
+  /**
+   * Calls `onChange` once the watch is established, and whenever the object may have changed. Resolves
+   * when the watch ends, for whatever reason.
+   */
+  watch(
+    of: Resource<KubernetesObject>,
+    { namespace, name }: ObjectName,
+    onChange: () => void,
+    signal: AbortSignal,
+  ): Promise<void> {
+    // With this selector, RBAC rules that name the object apply.
+    const query = new URLSearchParams({ watch: 'true', fieldSelector: `metadata.name=${name}` });
+    const path = `${collectionPath(of, namespace)}?${query.toString()}`;
+    return this.connection.follow(path, onChange, signal).catch(() => undefined);
+  }
+
   /** Closes keep-alive connections. */
   close(): void {
     this.connection.close();

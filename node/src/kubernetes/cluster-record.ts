@@ -38,6 +38,8 @@ export interface ClusterRecord extends DataMark {
    * it.
    */
   readonly placeholderGeneration?: number;
+  /** A person asked for that restore. Otherwise it only assumes that no volume has data. */
+  readonly isRestoreConfirmed?: true;
 }
 
 /** A request to switch to other data, identified by this cluster ID and generation. */
@@ -144,6 +146,14 @@ export function isUnrecorded(record: ClusterRecord, data: DataMark): boolean {
   );
 }
 
+/** Whether an automatic restore was started in the belief that this data did not exist. */
+export function isOverlooked(record: ClusterRecord, data: DataMark): boolean {
+  const { placeholderGeneration = 0, isRestoreConfirmed = false } = record;
+  return (
+    !isRestoreConfirmed && data.generation < Math.min(placeholderGeneration, record.generation)
+  );
+}
+
 /** Whether the cluster is only a placeholder for a restore. */
 export function awaitsRestore({ generation, placeholderGeneration }: ClusterRecord): boolean {
   return generation === placeholderGeneration;
@@ -241,6 +251,7 @@ export function parseRecord(object: ConfigMap, title: string): ClusterRecord {
     order: orderFrom(order),
     givenUp: givenUp.flatMap((one) => markFrom(one) ?? []),
     ...(typeof placeholderGeneration === 'number' && { placeholderGeneration }),
+    ...(parsed['isRestoreConfirmed'] === true && { isRestoreConfirmed: true }),
   };
 }
 

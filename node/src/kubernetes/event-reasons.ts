@@ -48,6 +48,10 @@ export const MEMBERSHIP_EVENTS = {
     "The volume holds another pod's data. The member does not start.",
     'If volumes were swapped, attach each to its own pod. If this one is a copy, delete its PersistentVolumeClaim and the pod.',
   ),
+  OverlookedData: warning(
+    'A backup was restored automatically although this volume had data, which may be newer. The member keeps it, and does not start.',
+    'Choose which data to keep, as the message describes.',
+  ),
   NobodyToJoin: warning(
     'The member must rejoin the cluster, but there is no member to join. Its own data is untouched.',
     `Run \`kubectl binnacle recover\` or restore a backup, as the message advises. See [Restore and recover](${RECOVERY}).`,
@@ -111,7 +115,7 @@ export const STORAGE_EVENTS = {
     'The replacement of a volume has made no progress for a minute.',
     `Fix the cause given in the message, or [revert the change](${REPLACE_VOLUMES}#if-it-does-not-finish).`,
   ),
-  VolumesGrown: normal('The reconcile job requested the expansion of volumes.'),
+  VolumesGrown: normal('The reconciler requested the expansion of volumes.'),
 };
 
 export const RECONCILE_EVENTS = {
@@ -139,8 +143,8 @@ export const RECONCILE_EVENTS = {
   ),
   ClientSecretWritten: normal("A declared client's Secret was written. The message says why."),
   ReconcileFailed: warning(
-    'The reconcile job could not bring certificates, the TLS mode, clients or volumes to the configured state.',
-    'Fix the cause given in the message. The next run resumes where this one stopped. See [Certificates](../tasks/certificates.md).',
+    'The reconciler could not bring certificates, the TLS mode, clients or volumes to the configured state.',
+    'Fix the cause given in the message. The reconciler then continues. See [Check that a change is applied](../tasks/check-convergence.md).',
   ),
 };
 

@@ -1,6 +1,7 @@
 // HTTP transport for the API server, with keep-alive and one deadline per request.
 import type { Agent as PlainAgent } from 'node:http';
 import { Agent } from 'node:https';
+import { finished } from 'node:stream/promises';
 import { messageOf } from '../base/index.ts';
 import { BodyTooLargeError, http, readText, requestTo, responseTo } from '../platform/http.ts';
 import type { ApiServerAccess, Credentials } from './access.ts';
@@ -10,6 +11,21 @@ import type { ApiRequest, ApiResponse } from './messages.ts';
 
 /** Our lists contain only a few objects, so a larger response is an error. */
 const MAX_RESPONSE_BYTES = 32 * 1024 * 1024;
+/** A watch can be silent for a long time, so only TCP notices that the API server is gone. */
+const KEEP_ALIVE_MS = 20_000;
+
+const headersFor = ({ token }: Credentials): Record<string, string> => ({
+  accept: 'application/json',
+  'user-agent': 'binnacle',
+  ...(token !== undefined && { authorization: `Bearer ${token}` }),
+});
+
+const tlsOf = ({ ca, clientCert: cert, clientKey: key }: Credentials) => ({
+  allowPartialTrustChain: true,
+  ca,
+  cert,
+  key,
+});
 
 export class ApiConnection {
   private readonly access: ApiServerAccess;
@@ -25,11 +41,7 @@ export class ApiConnection {
   /** @throws KubernetesError (Unreachable, Timeout, BadResponse) */
   async exchange(apiRequest: ApiRequest): Promise<ApiResponse> {
     const credentials = await this.access.credentials();
-    const headers: Record<string, string> = {
-      accept: 'application/json',
-      'user-agent': 'binnacle',
-    };
-    if (credentials.token !== undefined) headers['authorization'] = `Bearer ${credentials.token}`;
+    const headers = headersFor(credentials);
     if (apiRequest.contentType !== undefined) headers['content-type'] = apiRequest.contentType;
     if (apiRequest.body !== undefined)
       headers['content-length'] = `${Buffer.byteLength(apiRequest.body)}`;
@@ -72,6 +84,18 @@ export class ApiConnection {
     }
   }
 
+  /** Reads a streamed response on a connection of its own. @throws Error if the connection fails */
+  async follow(path: string, onData: () => void, signal: AbortSignal): Promise<void> {
+    const credentials = await this.access.credentials();
+    const options = { ...tlsOf(credentials), headers: headersFor(credentials), signal };
+    const request = requestTo(new URL(path, this.access.server), options);
+    request.setSocketKeepAlive(true, KEEP_ALIVE_MS);
+    const response = await responseTo(request.end());
+    if (response.statusCode !== 200) return void request.destroy();
+    onData();
+    await finished(response.on('data', onData));
+  }
+
   close(): void {
     this.agent?.destroy();
     this.agent = undefined;
@@ -90,7 +114,7 @@ export class ApiConnection {
     const keep = { keepAlive: true, maxSockets: 4 };
     this.agent = this.isPlain
       ? new http.Agent(keep)
-      : new Agent({ ...keep, allowPartialTrustChain: true, ca, cert: clientCert, key: clientKey });
+      : new Agent({ ...keep, ...tlsOf(credentials) });
     return this.agent;
   }
 }

@@ -3,6 +3,7 @@ export * from './access.ts';
 export * from './addresses.ts';
 export * from './api.ts';
 export * from './bootstrap-deployment.ts';
+export * from './change-order.ts';
 export * from './client-state.ts';
 export {
   RecordStore,
@@ -14,6 +15,7 @@ export {
   isSameData,
   isSurvivor,
   isUnrecorded,
+  isOverlooked,
   newestGeneration,
   withRequest,
   withoutRequest,
@@ -32,10 +34,13 @@ export * from './placement-labels.ts';
 export * from './pod-problems.ts';
 export { parseQuantity } from './quantity.ts';
 export * from './resources.ts';
-export { isOutdated, isReady, podsOf, rollForward } from './roll-forward.ts';
+export * from './member-pods.ts';
+export * from './reconciler-status.ts';
+export { rollForward } from './roll-forward.ts';
+export * from './rollout-gate.ts';
 export { releaseFieldOwnership } from './field-owners.ts';
-export { ROLLOUT_GATE } from './rollout-fields.ts';
 export {
+  isFrozen,
   isOwnStep,
   setStrategy,
   strategyOf,
@@ -45,3 +50,4 @@ export {
 export { runTimeMetadata } from './run-time-objects.ts';
 export * from './types.ts';
 export * from './volume-marks.ts';
+export * from './volume-placement.ts';

@@ -10,6 +10,7 @@ export interface KitFile {
   readonly namespace: string;
   readonly clusterDomain: string;
   readonly members: number;
+  readonly stopped?: boolean;
   readonly tls: KitTls;
   readonly storage: KitStorage;
   readonly backup: KitBackup | null;
@@ -54,7 +55,7 @@ export interface KitTrustBundle {
   readonly key: string;
 }
 
-/** Its Secrets are those that members and clients mount. Only the reconcile job writes them. */
+/** Its Secrets are those that members and clients mount. Only the reconciler writes them. */
 export interface KitTls extends KitSecrets {
   readonly mode: 'plain' | 'server' | 'mutual';
   readonly issuer: 'self' | 'cert-manager' | 'provided';
@@ -71,7 +72,7 @@ export interface KitTls extends KitSecrets {
   /** Further CAs to trust. */
   readonly trustBundle?: KitTrustBundle;
   /**
-   * How long a rotation waits for clients to load a Secret. Defaults to the reconcile job's flag.
+   * How long a rotation waits for clients to load a Secret. Defaults to the reconciler's flag.
    */
   readonly clientGraceSeconds?: number;
 }
@@ -87,7 +88,7 @@ export interface KitBackup {
   /** The oldest backups are deleted before their retention ends if the next one would not fit. */
   readonly pruneWhenFull?: boolean;
   /**
-   * Set if the reconcile job, rather than the deployment tool, creates and expands the backup
+   * Set if the reconciler, rather than the deployment tool, creates and expands the backup
    * volume.
    */
   readonly claim?: KitClaim;

@@ -122,6 +122,7 @@ const kitFile: z.ZodType<KitFile> = z.object({
   namespace: nonEmpty,
   clusterDomain: nonEmpty,
   members: integerFrom(1),
+  stopped: z.boolean().exactOptional(),
   tls,
   storage,
   backup: backup.nullable().default(null),

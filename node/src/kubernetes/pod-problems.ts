@@ -2,6 +2,7 @@
 // in the objects that they read.
 import { bootstrapName } from './bootstrap-deployment.ts';
 import type { Condition, ObjectMeta } from './types.ts';
+import { isStranded } from './volume-placement.ts';
 
 interface Terminated {
   readonly exitCode?: number;
@@ -122,6 +123,8 @@ function schedulingFix(message: string, kubectl: string): string {
     return `Check \`${kubectl} describe pvc\`: the cluster needs a default StorageClass, or storage.class must name one that can provision the volume.`;
   if (/were unschedulable/.test(message))
     return `A node is cordoned. A pod with a local volume can only run on that volume's node: find it with \`${kubectl} get nodes\`, then \`${kubectl} uncordon NODE\`.`;
+  if (isStranded(message))
+    return `The pod's volume is not on an available node that \`placement\` allows. If you changed \`placement\`, raise storage.generation to move the members, or revert it. Otherwise, check \`${kubectl} get nodes\`.`;
   if (/volume node affinity|PersistentVolume's node affinity/.test(message))
     return `The pod's volume is on a node or in a zone that is unavailable. Bring that node back (\`${kubectl} get nodes\`).`;
   return 'Add a node that fits, or relax `placement` (nodeSelector, tolerations, affinity, whenUnsatisfiable) in the configuration.';
@@ -180,7 +183,7 @@ function failedMount(
   return {
     reason,
     detail: message,
-    fix: `Create the Secret or ConfigMap named in the message. Certificates come from the reconcile Job (\`${kubectl} get jobs\`) or from your issuer. For a volume, check \`${kubectl} describe pvc\`.`,
+    fix: `Create the Secret or ConfigMap named in the message. Certificates come from the reconciler (\`${kubectl} get deployments\`) or from your issuer. For a volume, check \`${kubectl} describe pvc\`.`,
   };
 }
 

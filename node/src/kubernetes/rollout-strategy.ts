@@ -19,6 +19,8 @@ const USER_PARTITION = 'binnacle.dev/partition';
 /** The partition that a member set. Any other value was set by the user. */
 const STEP = 'binnacle.dev/rollout-step';
 
+const FROZEN_PARTITION = 1_001;
+
 /** `manual` means that the user chose OnDelete and replaces pods by hand. */
 export function strategyOf({ metadata, spec }: StatefulSet): Strategy | 'manual' {
   const { type, rollingUpdate } = spec?.updateStrategy ?? {};
@@ -28,7 +30,7 @@ export function strategyOf({ metadata, spec }: StatefulSet): Strategy | 'manual'
   return partition >= HELD_PARTITION ? 'hold' : partition;
 }
 
-/** Whether the partition was lowered by a member or by the reconcile job. */
+/** Whether the partition was lowered by a member or by the reconciler. */
 export function isOwnStep(set: StatefulSet): boolean {
   return set.metadata.annotations?.[STEP] === String(strategyOf(set));
 }
@@ -38,8 +40,12 @@ export function userPartition(set: StatefulSet): number {
   const strategy = strategyOf(set);
   if (typeof strategy === 'number' && !isOwnStep(set)) return strategy;
   const kept = Number(set.metadata.annotations?.[USER_PARTITION]);
-  return Number.isSafeInteger(kept) && kept >= 0 ? kept : 0;
+  return Number.isSafeInteger(kept) && kept >= 0 && !isFrozen(set) ? kept : 0;
 }
+
+/** A leader before 0.6 does not know `nextChange`, but it takes this for the user's partition. */
+export const isFrozen = ({ metadata }: StatefulSet): boolean =>
+  metadata.annotations?.[USER_PARTITION] === `${FROZEN_PARTITION}`;
 
 /**
  * @returns false if the StatefulSet changed after `set` was read, because the decision may be stale
@@ -49,7 +55,7 @@ export async function setStrategy(
   api: Pick<KubernetesApi, 'find' | 'patch'>,
   name: ObjectName,
   set: StatefulSet,
-  strategy: Strategy,
+  strategy: Strategy | 'freeze',
 ): Promise<boolean> {
   try {
     const changed = await api.patch(STATEFUL_SETS, name, 'merge', patchFor(set, strategy));
@@ -61,13 +67,13 @@ export async function setStrategy(
   }
 }
 
-function patchFor(set: StatefulSet, strategy: Strategy): object {
-  const kept = userPartition(set);
+function patchFor(set: StatefulSet, strategy: Strategy | 'freeze'): object {
+  const kept = userPartition(set) || (strategy === 'freeze' ? FROZEN_PARTITION : 0);
   const annotations = {
     [USER_PARTITION]: kept > 0 || strategy === 'replace' ? `${kept}` : null,
     [STEP]: typeof strategy === 'number' ? `${strategy}` : null,
   };
-  const partition = strategy === 'hold' ? HELD_PARTITION : strategy;
+  const partition = typeof strategy === 'number' ? strategy : HELD_PARTITION;
   return {
     metadata: { resourceVersion: set.metadata.resourceVersion, annotations },
     spec: {

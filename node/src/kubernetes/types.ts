@@ -52,8 +52,27 @@ export interface Condition {
   readonly message?: string;
 }
 
+export interface PodPlacement {
+  readonly nodeSelector?: Readonly<Record<string, string>>;
+  readonly affinity?: {
+    readonly nodeAffinity?: { readonly requiredDuringSchedulingIgnoredDuringExecution?: object };
+  };
+  readonly tolerations?: readonly { readonly key?: string }[];
+}
+
+export interface Lease extends KubernetesObject {
+  readonly spec?: {
+    readonly holderIdentity?: string;
+    readonly leaseDurationSeconds?: number;
+    readonly renewTime?: string;
+  };
+}
+
 export interface Pod extends KubernetesObject {
-  readonly spec?: { readonly nodeName?: string; readonly containers?: readonly unknown[] };
+  readonly spec?: PodPlacement & {
+    readonly nodeName?: string;
+    readonly containers?: readonly unknown[];
+  };
   readonly status?: {
     readonly phase?: string;
     readonly podIP?: string;
@@ -62,7 +81,10 @@ export interface Pod extends KubernetesObject {
       readonly name: string;
       readonly ready: boolean;
       readonly restartCount: number;
-      readonly state?: { readonly running?: object };
+      readonly state?: {
+        readonly running?: object;
+        readonly waiting?: { readonly reason?: string };
+      };
       readonly lastState?: { readonly terminated?: { readonly message?: string } };
       readonly imageID?: string;
     }[];
@@ -77,7 +99,10 @@ export interface StatefulSet extends KubernetesObject {
   readonly spec?: {
     readonly replicas?: number;
     readonly serviceName?: string;
-    readonly template?: unknown;
+    readonly template?: {
+      readonly metadata?: ObjectMeta;
+      readonly spec?: PodPlacement & { readonly volumes?: readonly object[] };
+    };
     readonly updateStrategy?: {
       readonly type?: string;
       readonly rollingUpdate?: { readonly partition?: number };

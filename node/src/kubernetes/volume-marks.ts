@@ -1,4 +1,4 @@
-// The names and annotations through which the reconcile job and the members coordinate the
+// The names and annotations through which the reconciler and the members coordinate the
 // replacement of volumes. See docs/design/volume-replacement.md.
 import { MAX_MEMBERS } from './addresses.ts';
 import type { KubernetesObject } from './types.ts';
@@ -11,6 +11,9 @@ export const STORAGE_GENERATION = 'binnacle.dev/storage-generation';
 
 /** On a claim that is about to be deleted. Its member leaves when it stops, and does not rejoin. */
 export const RETIRING = 'binnacle.dev/retiring';
+
+/** On the claims during a move, which then also follows later changes of the placement. */
+export const MOVING = 'binnacle.dev/moving';
 
 export const claimOfPod = (pod: string): string => `data-${pod}`;
 
@@ -28,6 +31,8 @@ export interface PodReport {
   readonly blankClaim: { readonly uid: string; readonly isRetiring: boolean } | null;
   /** Set if a quorum has just confirmed that this member has applied every committed entry. */
   readonly cluster: ClusterView | null;
+  /** Whether the volume also holds data that was set aside. Running members report it since 0.6. */
+  readonly hasOldData?: boolean | undefined;
 }
 
 /** Members are identified by their ordinal, or by -1 if they are not pods of the StatefulSet. */

@@ -15,6 +15,7 @@ import {
   accountOf,
   assignUsers,
   passwordOf,
+  problemText,
   withReport,
 } from '../reconcile/index.ts';
 import type { ClusterConfig } from '../cluster-config/index.ts';
@@ -90,10 +91,10 @@ export class LocalClients {
     try {
       const result = await this.provide(config, cluster, clients, state);
       this.save(withReport({ ...state, ...result.state }, clients, result.problems, Date.now()));
-      return result.problems;
+      return result.problems.map(problemText);
     } catch (error) {
       if (!this.isStopped)
-        this.save(withReport(state, clients, [`clients: ${explain(error)}`], Date.now()));
+        this.save(withReport(state, clients, [{ message: explain(error) }], Date.now()));
       throw error;
     }
   }

@@ -1,6 +1,7 @@
 // Polls the members for their status.
 import { Client } from '../client/index.ts';
 import { readMetrics } from '../client/member-pages.ts';
+import { binnacleVersionIn } from '../client/metrics-text.ts';
 import { roleOf, type RaftRole } from '../status/member-notes.ts';
 import type { StatusResponse } from '../wire/gen/rpc.ts';
 import { accessTo, clientOptionsOf, clientUrl, peerUrl } from './member-flags.ts';
@@ -23,6 +24,7 @@ export interface MemberView {
   readonly pid: number | undefined;
   /** Undefined if the member does not respond. */
   readonly status: StatusResponse | undefined;
+  readonly version?: string | undefined;
   /** Undefined until the counters have been read twice. */
   readonly requestsPerSecond: number | undefined;
 }
@@ -88,6 +90,7 @@ export class Observer {
           dataDir: this.paths.dataDir(member.name),
           pid,
           status,
+          version: binnacleVersionIn(metrics ?? ''),
           requestsPerSecond: rate,
         };
       }),

@@ -55,6 +55,7 @@ const COLUMNS: readonly Column[] = [
     cell: (view) => rate(view.requestsPerSecond),
   },
   { title: 'CLIENT URL', align: 'left', dropOrder: 5, cell: (view) => view.clientUrl },
+  { title: 'VERSION', align: 'left', dropOrder: 6, cell: (view) => view.version ?? NOTHING },
 ];
 
 const ROLE_PAINT: Readonly<Record<Role, Paint | undefined>> = {
@@ -136,7 +137,7 @@ function nameOf(members: readonly MemberView[], id: bigint): string {
 
 function columnsThatFit(members: readonly MemberView[], width: number): Column[] {
   let columns = [...COLUMNS];
-  for (let level = 5; level > 0; level--) {
+  for (let level = 6; level > 0; level--) {
     const widths = columns.map((column) => columnWidth(column, members));
     const total = widths.reduce((sum, each) => sum + each + GAP.length, MARGIN.length - GAP.length);
     if (total <= width) break;

@@ -244,3 +244,19 @@ test('recreated cluster state lists the abandoned data, whose volume may return'
   expect(over).toHaveLength(1);
   expect(await records.read()).toMatchObject({ generation: 1, clusterId: CLUSTER });
 });
+
+test('a leader cancels an automatic restore that overlooked it, but yields to a requested one', async () => {
+  const placeholder = { clusterId: RESTORED, generation: 2 };
+  const waiting = record({ ...placeholder, placeholderGeneration: 2 });
+  await records.update(() => waiting);
+  await keeper().sync();
+  expect(await records.read()).toMatchObject({
+    clusterId: CLUSTER,
+    generation: 1,
+    givenUp: [placeholder],
+  });
+  expect(over).toEqual([]);
+  await records.update(() => ({ ...waiting, isRestoreConfirmed: true }));
+  await keeper().sync();
+  expect(over).toHaveLength(1);
+});

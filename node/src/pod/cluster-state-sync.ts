@@ -5,13 +5,16 @@ import { formatId } from '../base/index.ts';
 import type { Logger } from '../base/index.ts';
 import type { Member } from '../server/index.ts';
 import type { Volume } from './disk.ts';
+import { withoutPlaceholder } from './overlooked-data.ts';
 import { requestedStep } from './restore-request.ts';
 import type { PeerClient } from './peer-client.ts';
 import type { Pods } from './pods.ts';
 import {
   type ClusterRecord,
   type DataMark,
+  awaitsRestore,
   isAbandoned,
+  isOverlooked,
   isSameData,
   isUnrecorded,
   type RestoreRequest,
@@ -90,6 +93,8 @@ export class ClusterStateSync {
       await this.write();
     } else if (isAbandoned(record, this.data)) {
       onRestart(`generation ${generation} was canceled; the cluster continued without it`);
+    } else if (isOverlooked(record, this.data) && awaitsRestore(record)) {
+      await this.cancelAutomaticRestore();
     } else if (record.generation > generation) {
       onRestart(`the cluster has moved to generation ${record.generation}`);
     } else if (isUnrecorded(record, this.data)) {
@@ -112,6 +117,16 @@ export class ClusterStateSync {
     } else if (record.order !== null) {
       await this.cancelIfStale(record.order);
     }
+  }
+
+  private async cancelAutomaticRestore(): Promise<void> {
+    let canceled: ClusterRecord | undefined;
+    await this.deps.records.update((newest) => (canceled = withoutPlaceholder(newest, this.data)));
+    if (canceled !== undefined)
+      await this.deps.warn(
+        'OrderWithdrawn',
+        'the restore of bootstrap.from was canceled, because the cluster still has its data and quorum',
+      );
   }
 
   private get data(): DataMark {

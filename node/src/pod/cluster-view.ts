@@ -1,4 +1,4 @@
-// A member's view of its cluster, on which the reconcile job bases the replacement of volumes.
+// A member's view of its cluster, on which the reconciler bases the replacement of volumes.
 import type { ClusterMember } from '../apply/index.ts';
 import type { PodReport } from '../kubernetes/index.ts';
 import type { Member } from '../server/index.ts';

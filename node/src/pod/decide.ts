@@ -2,6 +2,7 @@
 // priority: an empty disk never bootstraps a cluster where one existed, and data that may be the
 // last copy is never discarded on a guess.
 import { formatId } from '../base/index.ts';
+import { mustKeep, overlookedData } from './overlooked-data.ts';
 import { decideBootstrap, waitingForBootstrap } from './request-bootstrap.ts';
 import type { DiskState } from './disk.ts';
 import { requestedStep } from './restore-request.ts';
@@ -45,7 +46,7 @@ export function decide(situation: Situation): Decision {
     return decision;
   return wait(
     'WaitingForVolume',
-    `${name} is waiting for the reconcile job to give it a volume of the current storage.generation`,
+    `${name} is waiting for the reconciler to give it a volume of the current storage.generation`,
   );
 }
 
@@ -61,7 +62,9 @@ function decideWithBootstrap(situation: Situation): Decision {
 }
 
 function decideByData(situation: Situation): Decision {
-  const { disk, record } = situation;
+  const { name, disk, record } = situation;
+  if (record !== undefined && disk.kind === 'data' && mustKeep(name, disk, record))
+    return overlookedData(name, disk);
   if (record !== undefined && awaitsRestore(record) && !runsPlaceholder(situation, record))
     return wait('WaitingForRestore', WAITING_FOR_RESTORE);
   if (disk.kind === 'data') {
@@ -180,7 +183,9 @@ function withNothing(situation: Situation): Decision {
     return wait('WaitingForStatefulSet', 'the replica count of the StatefulSet is not known yet');
   }
   const unreachable = peers.filter(({ state }) => state.kind === 'unreachable');
-  if (unreachable.length > 0 && waitedMs < BOOTSTRAP_GRACE_MS) {
+  // The temporary member is listed only if it has a volume.
+  const hasVolume = unreachable.some(({ name }) => name.endsWith(`-${SPARE_ORDINAL}`));
+  if (hasVolume || (unreachable.length > 0 && waitedMs < BOOTSTRAP_GRACE_MS)) {
     return wait(
       'WaitingForPods',
       `checking all pods for existing data before bootstrapping; no response yet from ${namesOf(unreachable)}`,

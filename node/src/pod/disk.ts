@@ -228,6 +228,10 @@ export class Volume {
     return decode(Metadata, await readMetadata(this.world.disk, walDir, this.logger));
   }
 
+  async hasOldData(): Promise<boolean> {
+    return (await oldDirectories(this.config.dataDir)).length > 0;
+  }
+
   /** Deletes all but the newest renamed data directory. */
   async dropOld(): Promise<void> {
     await removeOldData(this.config.dataDir);

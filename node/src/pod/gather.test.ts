@@ -7,7 +7,7 @@ import { FakeApi } from '../kubernetes/testing/fake-api.ts';
 import { realWorld } from '../platform/index.ts';
 import { gather, type GatherDeps } from './gather.ts';
 import { podsOf } from './pods.ts';
-import { MEMBERS, data } from './testing/situations.ts';
+import { MEMBERS, SILENT, data, record } from './testing/situations.ts';
 
 const PATIENCE_MS = 15_000;
 
@@ -40,7 +40,7 @@ function look(): ReturnType<typeof gather> {
     api,
     pods,
     records: new RecordStore(api, pods),
-    client: { survey },
+    client: { survey, stateOf: async () => SILENT },
     logger: SILENT_LOGGER,
     world: { ...realWorld(), clock },
     volume: { members: async () => MEMBERS },
@@ -73,4 +73,15 @@ test('invalid cluster state blocks it indefinitely', async () => {
   });
   clock.advance(PATIENCE_MS);
   await expect(look()).rejects.toThrow('version is 2, not 1');
+});
+
+test('a claim that it may not read may be that of the temporary member', async () => {
+  await new RecordStore(api, { namespace: 'shop', statefulSet: 'b' }).create(record());
+  expect((await look()).situation.peers).toEqual([]);
+  const find = api.find.bind(api);
+  vi.spyOn(api, 'find').mockImplementation(async (of, name) => {
+    if (of.kind !== 'PersistentVolumeClaim') return find(of, name);
+    throw new KubernetesError(403, 'Forbidden', 'denied', 'get');
+  });
+  expect((await look()).situation.peers).toEqual([{ name: 'b-9', state: SILENT }]);
 });

@@ -2,13 +2,14 @@
 import type { Logger, MemberId, World } from '../base/index.ts';
 import {
   SPARE_ORDINAL,
+  findClaim,
   isKubernetesError,
   isRetiring,
+  readableClaim,
   storageGenerationOf,
   type KubernetesApi,
   type RecordStore,
 } from '../kubernetes/index.ts';
-import { findClaim } from './claims.ts';
 import type { DiskState, Volume } from './disk.ts';
 import type { PeerClient } from './peer-client.ts';
 import type { Pods } from './pods.ts';
@@ -46,19 +47,21 @@ export async function gather(
 ): Promise<Gathered> {
   const waitedMs = world.clock.monotonicMs() - sinceMs;
   const about: MemberId | undefined = disk.kind === 'data' ? disk.memberId : undefined;
-  const { ordinal } = pods;
+  const { ordinal, namespace } = pods;
   const place = { name: pods.nameOf(ordinal), ordinal, host: pods.hostOf(ordinal), disk, waitedMs };
   try {
     const [record, wanted, own, spare] = await Promise.all([
       records.read(),
       wantedMembers(api, pods),
-      findClaim(api, pods, ordinal),
-      findClaim(api, pods, SPARE_ORDINAL),
+      readableClaim(api, { namespace, name: place.name }),
+      findClaim(api, { namespace, name: pods.nameOf(SPARE_ORDINAL) }),
     ]);
     const replicas = wanted.isTerminating ? undefined : wanted.replicas;
     const peers = await client.survey(replicas ?? ordinal + 1, about);
     // In a cluster of one member, the temporary member may hold the only copy of the data.
-    if (spare !== undefined && ordinal !== SPARE_ORDINAL) {
+    const mayHaveData =
+      spare === 'forbidden' ? record !== undefined : spare && spare.status?.phase !== 'Pending';
+    if (mayHaveData === true && ordinal !== SPARE_ORDINAL) {
       const state = await client.stateOf(SPARE_ORDINAL, about);
       peers.push({ name: pods.nameOf(SPARE_ORDINAL), state });
     }

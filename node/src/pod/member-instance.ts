@@ -8,6 +8,7 @@ import {
   type RunningMember,
 } from '../server/index.ts';
 import { registerMembershipMetrics } from './metrics.ts';
+import { registerReconcilerMetrics, statusCache } from './reconciler-metrics.ts';
 import { BootstrapWaker } from './request-bootstrap.ts';
 import type { DiscoveryDeps } from './discovery.ts';
 import { recordBootstrapped, type StartPlan } from './join.ts';
@@ -160,7 +161,8 @@ export class MemberInstance {
 
   private registerMetrics(): void {
     const { member, metrics } = this.running;
-    const { wantedMembers, pods } = this.deps;
+    const { wantedMembers, pods, api } = this.deps;
+    registerReconcilerMetrics(metrics.registry, statusCache(api, pods, member.world.clock));
     registerMembershipMetrics(metrics.registry, member, pods.statefulSet, wantedMembers);
   }
 }

@@ -189,7 +189,11 @@ export class PodMember {
     const { instance } = this;
     const problem = instance === undefined ? this.problem() : instance.readyProblem;
     if (instance !== undefined && problem === undefined)
-      return { blankClaim: null, ...(await viewOfCluster(instance.member, this.pods)) };
+      return {
+        blankClaim: null,
+        ...(await viewOfCluster(instance.member, this.pods)),
+        hasOldData: await this.ready?.volume.hasOldData(),
+      };
     const { uid = '', isBlank = false, isRetiring = false } = this.discovery?.claim ?? {};
     return {
       problem: problem ?? null,

@@ -30,7 +30,7 @@ export interface ProbeState {
    * running.
    */
   readonly survey: () => Promise<object> | undefined;
-  /** For the reconcile job. */
+  /** For the reconciler. */
   readonly report: () => Promise<PodReport>;
   /** Handles all other paths once the member is running. */
   readonly rest: HttpHandler | undefined;

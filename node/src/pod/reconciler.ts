@@ -11,6 +11,8 @@ import { ClusterStateSync, type ClusterStateSyncDeps } from './cluster-state-syn
 import { isScaledBelow, wantedMembers, type Scale } from './stateful-set.ts';
 
 const INTERVAL_MS = 10_000;
+/** The temporary member must cancel a restore that overlooked it before that restore serves clients. */
+const SPARE_INTERVAL_MS = 500;
 /** A learner within this many entries is promoted, because the rest is already in flight. */
 const MAX_LAG_ENTRIES = 1_000;
 /**
@@ -56,8 +58,9 @@ export class Reconciler {
   }
 
   start(): void {
-    const { member, logger } = this.deps;
-    this.timer = member.world.clock.after(INTERVAL_MS, () => {
+    const { member, logger, pods } = this.deps;
+    const intervalMs = pods.ordinal === SPARE_ORDINAL ? SPARE_INTERVAL_MS : INTERVAL_MS;
+    this.timer = member.world.clock.after(intervalMs, () => {
       this.reconcile()
         .catch((error: unknown) => {
           if (!this.stopped)

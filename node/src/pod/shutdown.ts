@@ -12,11 +12,11 @@ import {
 import {
   SPARE_ORDINAL,
   isRetiring,
+  readableClaim,
   type KubernetesApi,
   type EventReason,
 } from '../kubernetes/index.ts';
 import type { Member } from '../server/index.ts';
-import { findClaim } from './claims.ts';
 import type { Volume } from './disk.ts';
 import type { PeerClient } from './peer-client.ts';
 import type { Pods } from './pods.ts';
@@ -55,7 +55,7 @@ export async function prepareShutdown(deps: ShutdownDeps): Promise<void> {
   });
   const problem = await leave(deps, departure);
   if (problem === '') return;
-  // With a retiring volume, the member restarts and the reconcile job tries again.
+  // With a retiring volume, the member restarts and the reconciler tries again.
   if (problem !== undefined && pods.ordinal >= departure.replicas) {
     await deps.warn(
       'NotLeft',
@@ -80,7 +80,8 @@ async function findDeparture(deps: ShutdownDeps): Promise<Departure | undefined>
     return { reason: 'the temporary member is stopping', replicas };
   if (isScaledBelow(scale, pods.ordinal))
     return { reason: 'the StatefulSet was scaled down', replicas };
-  const claim = await findClaim(api, pods, pods.ordinal).catch(() => undefined);
+  const pod = { namespace: pods.namespace, name: pods.nameOf(pods.ordinal) };
+  const claim = await readableClaim(api, pod).catch(() => undefined);
   return claim && isRetiring(claim)
     ? { reason: 'the volume is being replaced', replicas }
     : undefined;

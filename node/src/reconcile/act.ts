@@ -1,5 +1,5 @@
 // Executes one planned action by writing one object, or the policy and its copy. An object that changed after it was read is
-// not overwritten; the job plans again instead.
+// not overwritten; the reconciler plans again instead.
 import {
   CONFIG_MAPS,
   SECRETS,

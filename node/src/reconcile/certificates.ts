@@ -8,11 +8,11 @@ export interface StoredLeaf {
   readonly pair: Pair;
   /** ca.crt: the trusted CAs. */
   readonly bundle: string;
-  /** When the job last wrote it. */
+  /** When the reconciler last wrote it. */
   readonly writtenAt?: Date;
   /** The highest tls.certificateGeneration that it was issued for. Defaults to 1. */
   readonly generation?: number;
-  /** The serial of trust.json when the job last wrote it. */
+  /** The serial of trust.json when the reconciler last wrote it. */
   readonly serial?: number;
   /** If cert-manager wrote it: the issuer, as `KIND/NAME`. */
   readonly issuedBy?: string;

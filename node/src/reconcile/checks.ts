@@ -32,7 +32,7 @@ function keyProblem({ certificate, key }: Pair): string | undefined {
 export const keyMatches = (pair: Pair): boolean => keyProblem(pair) === undefined;
 
 /**
- * Whether the job can issue with this CA: the key matches and is ECDSA P-256. A CA from another
+ * Whether the reconciler can issue with this CA: the key matches and is ECDSA P-256. A CA from another
  * issuer may not be.
  */
 export function canIssue({ certificate, key }: Pair): boolean {

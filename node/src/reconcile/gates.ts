@@ -40,6 +40,8 @@ export interface Gate {
    * they could never meet the gate.
    */
   readonly onlyRunning?: boolean;
+  /** Ignores members that are down or starting. They load the current files before they serve. */
+  readonly onlyServing?: boolean;
 }
 
 type Port = 'server' | 'peer';
@@ -64,6 +66,7 @@ export function shortfalls(
     const report = reports.get(pod) ?? 'was not queried';
     const isRunning = typeof report !== 'string' && report.server && report.peer;
     if (gate.onlyRunning === true && !isRunning) continue;
+    if (gate.onlyServing === true && (typeof report === 'string' || !report.policy)) continue;
     const reason = typeof report === 'string' ? report : shortfall(gate, kit, replicas, report);
     if (reason !== undefined) found.push({ pod, reason });
   }

@@ -1,4 +1,4 @@
-// Log lines and Events for the job's actions.
+// Log lines and Events for the reconciler's actions.
 import type { EventReason, EventText, KitFile } from '../kubernetes/index.ts';
 import { secretNames } from './names.ts';
 import { policyText } from './policy.ts';
@@ -71,14 +71,7 @@ export function eventOf(action: Action, kit: KitFile): EventText | undefined {
   }
 }
 
-export const UP_TO_DATE = 'certificates and policy are up to date';
-
 export const ROTATION_DONE: EventText = {
   reason: 'RotationDone',
   message: 'CA rotation completed; the old CA is no longer trusted',
 };
-
-export const failed = (message: string): EventText => ({
-  reason: 'ReconcileFailed',
-  message,
-});

@@ -17,11 +17,11 @@ export function byRole<T>(valueOf: (role: Role) => T): Record<Role, T> {
 export const secretNames = ({ tls }: KitFile): Record<Role, string> =>
   byRole((role) => tls[`${role}Secret`]);
 
-/** The Secrets that cert-manager or the user supply, and that the job copies from. */
+/** The Secrets that cert-manager or the user supply, and that the reconciler copies from. */
 export const sourceNames = ({ name, tls }: KitFile): Record<Role, string> =>
   byRole((role) => tls.provided?.[`${role}Secret`] ?? `${name}-${role}-issued`);
 
-/** cert-manager reissues it in each run of the job, which shows the CA that it would sign with next. */
+/** cert-manager reissues it in each run of the reconciler, which shows the CA that it would sign with next. */
 export const probeSecret = ({ name }: KitFile): string => `${name}-probe-issued`;
 
 export const authoritySecret = ({ name }: KitFile): string => `${name}-ca`;

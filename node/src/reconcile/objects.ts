@@ -4,6 +4,7 @@ import {
   SECRETS,
   STATEFUL_SETS,
   awaitsRestore,
+  configurationId,
   isKubernetesError,
   parseRecord,
   type ConfigMap,
@@ -39,7 +40,7 @@ export type ClientApi = Api & Pick<KubernetesApi, 'apply'>;
 export const WRITTEN_AT = 'binnacle.dev/written-at';
 export const GENERATION = 'binnacle.dev/certificate-generation';
 export const SERIAL = 'binnacle.dev/trust-serial';
-/** The operator sets it on the policy's ConfigMap, and the job removes it. */
+/** The operator sets it on the policy's ConfigMap, and the reconciler removes it. */
 export const REINSTATE = 'binnacle.dev/reinstate-ca';
 const POLICY_KEY = 'policy.json';
 const KIT_KEY = 'kit.json';
@@ -53,16 +54,21 @@ export interface Snapshot {
   readonly secrets: ReadonlyMap<string, Secret | undefined>;
 }
 
-/**
- * Reads the current configuration, if its ConfigMap exists. The user can change it while a job
- * waits, and two jobs must not work toward different states.
- */
 export async function newestKit(api: Api, mounted: KitFile): Promise<KitFile | undefined> {
+  return (await readConfiguration(api, mounted))?.kit;
+}
+
+/** Reads the current configuration, if its ConfigMap exists. The mounted file can be a minute behind. */
+export async function readConfiguration(
+  api: Api,
+  mounted: KitFile,
+): Promise<{ kit: KitFile; id: string } | undefined> {
   const { namespace } = mounted;
   const name = kitConfigMap(mounted);
   const text = (await api.find(CONFIG_MAPS, { namespace, name }))?.data?.[KIT_KEY];
   if (text === undefined) return undefined;
-  return { ...parseKitFile(text, `ConfigMap ${name}, ${KIT_KEY}`), namespace };
+  const kit = { ...parseKitFile(text, `ConfigMap ${name}, ${KIT_KEY}`), namespace };
+  return { kit, id: configurationId(text) };
 }
 
 /**

@@ -37,10 +37,11 @@ it('issues no certificates when TLS is off', async () => {
   expect(kinds(await planner.untilDone(testKit({ mode: 'plain' })))).toEqual(['set-policy']);
 });
 
-it('queries no member when there is nothing to do, and all of them otherwise', async () => {
+it('waits for a member that is down only after a change', async () => {
   await planner.untilDone(testKit());
-  expect((await planner.look(testKit()))[0]).toEqual({ action: { kind: 'done' } });
+  expect((await planner.look(testKit()))[0].gate?.onlyServing).toBe(true);
   const [{ gate }] = await planner.look(testKit(), true);
+  expect(gate?.onlyServing).toBe(false);
   expect(gate?.trusts?.server.length).toBe(1);
   expect(gate?.leaves?.server).toMatch(/^[0-9a-f]{64}$/);
 });

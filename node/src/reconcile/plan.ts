@@ -32,7 +32,7 @@ export function plan(input: PlanInput): Step {
   }
   const probe = isInUse ? planProbe(input) : undefined;
   if (probe !== undefined) return { action: probe };
-  return changed ? { gate, action: { kind: 'done' } } : { action: { kind: 'done' } };
+  return { gate: { ...gate, onlyServing: !changed }, action: { kind: 'done' } };
 }
 
 /** Returns undefined if the certificates need no action. */

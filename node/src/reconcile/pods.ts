@@ -4,6 +4,7 @@ import {
   PODS,
   PROBE_PORT,
   SPARE_ORDINAL,
+  STATEFUL_SETS,
   isKubernetesError,
   probeUrl,
   type KitFile,
@@ -21,7 +22,7 @@ const PROBE_TIMEOUT_MS = 3000;
  * Changing an annotation makes the kubelet sync the pod, including its mounted Secrets and
  * ConfigMaps.
  */
-export const REFRESH = 'binnacle.dev/refresh';
+const REFRESH = 'binnacle.dev/refresh';
 
 /** Queries the member at a pod IP. @throws Error if there is no valid response */
 export type QueryMember = (address: string) => Promise<MemberReport>;
@@ -95,4 +96,10 @@ export async function refresh(
       }
     }),
   );
+}
+
+/** The StatefulSet controller backs off when it cannot create a pod, and watches neither claims nor quotas. */
+export async function wakeController(api: Api, kit: KitFile, now: Date): Promise<void> {
+  const annotations = { [REFRESH]: now.toISOString() };
+  await api.patch(STATEFUL_SETS, kit, 'merge', { metadata: { annotations } });
 }

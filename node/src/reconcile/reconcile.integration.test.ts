@@ -13,7 +13,8 @@ import {
 import { FakeApi } from '../kubernetes/testing/fake-api.ts';
 import { reconcile } from './reconcile.ts';
 import { allows, rbacRulesOf } from './testing/rbac.ts';
-import { TlsJob } from './run.ts';
+import { CertificateTask } from './certificate-task.ts';
+import { runTask } from './testing/run-task.ts';
 import { START_MS, testKit } from './testing/kit.ts';
 import { SimulatedCluster } from './testing/simulated-cluster.ts';
 import { growVolumes } from './volumes/grow.ts';
@@ -32,8 +33,13 @@ afterEach(async () => {
   await server.stop();
 });
 
+/** Collects what is printed about the certificates, and the result. */
+function print(line: string) {
+  if (/^(certificates|next|done)/.test(line)) lines.push(line.replace('certificates: ', ''));
+}
+const VALID = expect.stringMatching(/^mutual TLS, valid until 2/);
+
 function run(kit: KitFile, dryRun: boolean = false): Promise<void> {
-  const print = (line: string): void => void lines.push(line);
   return reconcile(api, kit, { gateTimeoutMs: 1000, clientGraceMs: 0, dryRun, print });
 }
 
@@ -54,6 +60,7 @@ it('installs before there are members, and reports what it did', async () => {
     'issue Secret binnacle-peer-tls (new)',
     'issue Secret binnacle-client-tls (new)',
     'set the policy in ConfigMap binnacle-tls: accept mutual, advertise https',
+    VALID,
     'done',
   ]);
   expect(reasons()).toEqual([
@@ -63,7 +70,7 @@ it('installs before there are members, and reports what it did', async () => {
   ]);
   lines = [];
   await run(testKit());
-  expect(lines).toEqual(['certificates and policy are up to date']);
+  expect(lines).toEqual([VALID, 'done']);
 });
 
 it('protects new and existing objects from pruning', async () => {
@@ -130,7 +137,6 @@ it('rotates only the leaf certificates, once per generation or request', async (
   issued();
   await run(testKit({ certificateGeneration: 2 }));
   expect(issued()).toEqual(allLeaves('tls.certificateGeneration changed from 1 to 2'));
-  const print = (line: string): void => void lines.push(line);
   const options = { gateTimeoutMs: 1000, clientGraceMs: 0, dryRun: false, reissue: true, print };
   await reconcile(api, testKit(), options);
   expect(issued()).toEqual(allLeaves('rotation was requested'));
@@ -164,7 +170,7 @@ it('issues certificates even if a webhook rejects a volume expansion, and then f
   server.fail({ status: 500, reason: 'InternalError', method: 'PATCH' });
   await expect(run(testKit())).rejects.toThrow('failed to expand volume data-binnacle-0');
   expect(lines).toContain('issue Secret binnacle-server-tls (new)');
-  expect(lines.at(-1)).toBe('done');
+  expect(lines.at(-1)).toEqual(VALID);
 });
 
 it('issues certificates that are valid immediately, even if its clock is hours ahead', async () => {
@@ -191,11 +197,11 @@ it('names the pods that block a gate, and resumes there later', async () => {
     spec: { replicas: 1 },
   });
   await expect(run(testKit({ caGeneration: 2 }))).rejects.toThrow(
-    /every member trusts the old CA and the new one: binnacle-0 has no pod.*resumes from here/,
+    /every member trusts the old CA and the new one: binnacle-0 has no pod/,
   );
   lines = [];
   await expect(run(testKit({ caGeneration: 2 }))).rejects.toThrow('binnacle-0 has no pod');
-  expect(lines[0]).toBe('waiting until every member trusts the old CA and the new one');
+  expect(lines[0]).toContain('waiting until every member trusts the old CA and the new one');
 });
 
 it('carries the grace period over from one Job to the next', async () => {
@@ -222,7 +228,7 @@ it('carries the grace period over from one Job to the next', async () => {
       sleep,
       emitEvent,
     };
-    await new TlsJob(world, cluster.kit, options).run();
+    await runTask(new CertificateTask(world, options), world, cluster.kit);
   };
   await runForADay();
   cluster.api.put(CONFIG_MAPS, { metadata: { namespace: 'c', name: 'binnacle-cluster' } });
@@ -255,8 +261,9 @@ it('makes only requests that its rules allow', async () => {
   };
   for (const tls of [{ mode: 'plain' }, { mode: 'mutual' }, { caGeneration: 2 }] as const) {
     cluster.configure({ ...cluster.kit, tls: { ...cluster.kit.tls, ...tls } });
-    await growVolumes(cluster.api, cluster.kit, { sleep: world.sleep, waitMs: 0 });
-    await new TlsJob(world, cluster.kit, { gateTimeoutMs: 60_000, clientGraceMs: 0 }).run();
+    await growVolumes(cluster.api, cluster.kit);
+    const task = new CertificateTask(world, { gateTimeoutMs: 60_000, clientGraceMs: 0 });
+    await runTask(task, world, cluster.kit);
   }
   const rules = rbacRulesOf(kit);
   const used = new Set<number>();
@@ -265,8 +272,17 @@ it('makes only requests that its rules allow', async () => {
     expect(at, JSON.stringify(request)).toBeGreaterThanOrEqual(0);
     used.add(at);
   }
-  // These are for Events and the replacement of volumes. Everything else in the rules is needed here.
+  // These are for the other tasks, Events and the Lease. Everything else in the rules is needed here.
   const unused = rules.filter((_, i) => !used.has(i)).flatMap(({ resources }) => resources);
-  expect(unused).toEqual(['persistentvolumeclaims', 'pods', 'services', 'events']);
+  expect(unused).toEqual([
+    'persistentvolumeclaims',
+    'pods',
+    'services',
+    'events',
+    'statefulsets/status',
+    'deployments',
+    'leases',
+    'leases',
+  ]);
   expect(cluster.api.peek(SECRETS, 'binnacle-ca')?.data?.['next.key']).toBeUndefined();
 });

@@ -1,122 +1,89 @@
-// One run of the job: it expands volumes, which is quick, then reconciles the certificates, the TLS
-// policy and the declared clients, and replaces volumes last, which can take hours.
-import { setTimeout as sleep } from 'node:timers/promises';
-import { messageOf } from '../base/index.ts';
+// Connects the reconciler's tasks to the API server, the members and the clock.
+import { hostname } from 'node:os';
 import {
   EventRecorder,
   STATEFUL_SETS,
-  rollForward,
   type EventText,
   type KitFile,
   type KubernetesApi,
 } from '../kubernetes/index.ts';
 import { realClock } from '../platform/index.ts';
-import { followIssuer, followMembers } from './between-jobs.ts';
+import { backupTask } from './backup-task.ts';
+import { CertificateTask, leavesToRetire } from './certificate-task.ts';
 import { ClientJob } from './clients/job.ts';
-import { settleClients, watchClients } from './clients/loops.ts';
-import { startRolloutOfFirstRelease } from './first-release.ts';
-import { newestKit } from './objects.ts';
+import { ClientTask } from './clients/task.ts';
+import type { ReconcilerDeps, Tasks } from './control/reconciler.ts';
+import { runForever, runOnce, type RunOptions } from './control/run.ts';
+import { membersTask } from './members/members-task.ts';
+import { RolloutTask } from './members/rollout-task.ts';
+import { newestKit, observe } from './objects.ts';
 import { queryOverHttp } from './pods.ts';
-import { ReconcileError, TlsJob, type JobOptions } from './run.ts';
-import { growVolumes } from './volumes/grow.ts';
+import type { TaskOptions } from './task.ts';
 import { queryPodOverHttp } from './volumes/observe.ts';
-import { VolumeJob } from './volumes/replace.ts';
-import { failed } from './messages.ts';
+import { VolumeTask } from './volumes/task.ts';
 
-export interface ReconcileOptions extends JobOptions {
-  /** Print the next step without executing it. */
-  readonly dryRun: boolean;
+export interface ReconcileOptions
+  extends
+    TaskOptions,
+    Partial<Pick<RunOptions, 'signal' | 'identity' | 'onStatus' | 'isLeaseOptional'>> {
+  /** Keep running until the signal is aborted. */
+  readonly watch?: boolean;
+  /** Print the next step for the certificates without executing it. */
+  readonly dryRun?: boolean;
+  /** Replace the leaf certificates that exist now. */
+  readonly reissue?: boolean;
   readonly print: (line: string) => void;
 }
 
 const COMPONENT = 'binnacle-reconcile';
-const VOLUME_WAIT_MS = 60_000;
 /** Certificates are backdated by an hour, so a small clock skew is harmless. */
 const TOLERATED_AHEAD_MS = 5 * 60_000;
 
-/** @throws ReconcileError if the job cannot proceed; KubernetesError if a request is rejected */
+const TASKS: Tasks = {
+  Members: (deps, _, options) => membersTask(deps, options),
+  Rollout: (deps) => new RolloutTask(deps),
+  Certificates: (deps, mounted, options) => {
+    const clients = new ClientJob(deps, mounted, options);
+    return new CertificateTask({ ...deps, syncClientSecrets: () => clients.passOn() }, options);
+  },
+  Clients: (deps, mounted, options) =>
+    new ClientTask(new ClientJob(deps, mounted, options), deps.now, options),
+  Volumes: (deps, _, options) => new VolumeTask(deps, options),
+  Backups: backupTask,
+};
+
+/** @throws ReconcileError if the configuration cannot be applied; KubernetesError if a request is rejected */
 export async function reconcile(
   api: KubernetesApi,
   mounted: KitFile,
   options: ReconcileOptions,
 ): Promise<void> {
-  const { print } = options;
-  const world = worldOf(api, mounted, print);
-  const { emitEvent } = world;
-  if (options.dryRun) return print(`next: ${await new TlsJob(world, mounted, options).nextStep()}`);
-  const clients = new ClientJob(world, mounted, options);
-  const syncClientSecrets = () => clients.passOn();
-  const job = new TlsJob({ ...world, syncClientSecrets }, mounted, options);
-  try {
-    const kit = (await newestKit(api, mounted)) ?? mounted;
-    // If no member is running, only the job can start the rollout.
-    const replaced = await rollForward(api, kit);
-    if (replaced.length > 0) {
-      const message = `recreating pods that were not running from the newest template: ${replaced.join(', ')}`;
-      print(message);
-      await emitEvent({ reason: 'OutdatedPodReplaced', message });
-    }
-    if (await startRolloutOfFirstRelease(api, kit))
-      print('started the rollout, because version 0.1 members cannot start it');
-    const volumes = await growVolumes(api, kit, { sleep: world.sleep, waitMs: VOLUME_WAIT_MS });
-    for (const line of volumes.lines) print(line);
-    if (volumes.lines.length > 0)
-      await emitEvent({
-        reason: 'VolumesGrown',
-        message: volumes.lines.join('; '),
-      });
-    for (const message of volumes.warnings) {
-      print(`warning: ${message}`);
-      await emitEvent({ reason: 'VolumeLargerThanRequested', message });
-    }
-    if (volumes.classWarning !== undefined) {
-      print(`warning: ${volumes.classWarning}`);
-      await emitEvent({ reason: 'VolumeClassIgnored', message: volumes.classWarning });
-    }
-    // A revocation must not wait for a CA rotation. Failures are reported by the second attempt.
-    await clients.sync().catch(() => undefined);
-    // Certificates wait for every member, including one whose volume an earlier job was replacing.
-    const replacement = new VolumeJob(world, kit, options);
-    const unfinished = await replacement.run('finish');
-    if (unfinished !== undefined) await emitEvent(failed(unfinished));
-    await job.run();
-    const problems = [...volumes.problems, ...(await settleClients(clients, world, options))];
-    const unreplaced = unfinished ?? (await replacement.run('replace'));
-    if (unreplaced !== undefined) problems.push(unreplaced);
-    if (problems.length > 0) throw new ReconcileError(problems.join('; '));
-  } catch (error) {
-    await emitEvent(failed(messageOf(error)));
-    throw error;
-  } finally {
-    clients.close();
-  }
-}
-
-/** Keeps the declared clients, external certificates and new claims reconciled until the process is stopped. */
-export function reconcileClients(
-  api: KubernetesApi,
-  mounted: KitFile,
-  options: ReconcileOptions,
-): Promise<never> {
-  const world = worldOf(api, mounted, options.print);
-  const clients = new ClientJob(world, mounted, options);
-  return Promise.race([
-    watchClients(clients, world),
-    followMembers(world, mounted, options),
-    followIssuer({ ...world, syncClientSecrets: () => clients.passOn() }, mounted, options),
-  ]);
-}
-
-function worldOf(api: KubernetesApi, mounted: KitFile, print: (line: string) => void) {
-  return {
+  const { print, watch = false, dryRun = false } = options;
+  const deps: ReconcilerDeps = {
     api,
     query: queryOverHttp,
     queryPod: queryPodOverHttp,
     now: () => earlierClock(api),
-    sleep: (milliseconds: number) => sleep(milliseconds),
     print,
     emitEvent: eventEmitter(api, mounted, print),
   };
+  const kit = watch ? mounted : ((await newestKit(api, mounted)) ?? mounted);
+  const reissue = options.reissue ? leavesToRetire(kit, await observe(api, kit, deps.now())) : [];
+  if (dryRun)
+    return print(
+      `next: ${await new CertificateTask(deps, options).describeNextStep(kit, reissue)}`,
+    );
+  await (watch ? runForever : runOnce)(deps, {
+    // A restarted container has the same process ID, so it need not wait for its own Lease.
+    identity: `${hostname()}_${process.pid}`,
+    signal: new AbortController().signal,
+    onStatus: () => {},
+    isLeaseOptional: true,
+    ...options,
+    tasks: TASKS,
+    mounted,
+    reissue,
+  });
 }
 
 /**
@@ -136,18 +103,18 @@ function eventEmitter(
   print: (line: string) => void,
 ): (event: EventText) => Promise<void> {
   const onError = (error: unknown): void => print(`failed to record Event: ${String(error)}`);
-  let known: EventRecorder | undefined;
+  let known: { readonly uid: string | undefined; readonly recorder: EventRecorder } | undefined;
   return async (event) => {
     try {
-      const found = known ?? (await api.find(STATEFUL_SETS, { namespace, name }));
+      const found = await api.find(STATEFUL_SETS, { namespace, name });
       if (found === undefined) return; // the StatefulSet does not exist yet
-      if (!(found instanceof EventRecorder)) {
-        const { uid } = found.metadata;
+      const { uid } = found.metadata;
+      if (known === undefined || known.uid !== uid) {
         const about = { apiVersion: 'apps/v1', kind: 'StatefulSet', namespace, name };
         const reference = { ...about, ...(uid !== undefined && { uid }) };
-        known = new EventRecorder(api, reference, COMPONENT, onError);
+        known = { uid, recorder: new EventRecorder(api, reference, COMPONENT, onError) };
       }
-      await known?.record(event);
+      await known.recorder.record(event);
     } catch (error) {
       onError(error);
     }

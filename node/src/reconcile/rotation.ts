@@ -195,7 +195,7 @@ export function loadedGate(observed: Observed, title: string): Gate {
   return { ...trustGate(observed), title, leaves };
 }
 
-/** The job cannot check when kubelets deliver Secrets to clients, so it waits for a grace period. */
+/** The reconciler cannot check when kubelets deliver Secrets to clients, so it waits for a grace period. */
 function afterGrace({ observed, clientGraceMs }: PlanInput): Date {
   const written = ROLES.map((role) => observed.leaves[role]?.writtenAt?.getTime() ?? 0);
   return new Date(Math.max(...written) + clientGraceMs);

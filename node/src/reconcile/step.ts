@@ -15,7 +15,7 @@ export interface Observed {
   readonly trust: Trust;
   /** Whether both of the policy's ConfigMaps contain `policy` and `trust`. */
   readonly isPolicySaved: boolean;
-  /** When the job last wrote the policy. */
+  /** When the reconciler last wrote the policy. */
   readonly policyWrittenAt?: Date;
   /** The start of the ID of a retired CA that the operator wants to use again, or ''. */
   readonly reinstated: string;

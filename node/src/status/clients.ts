@@ -27,7 +27,7 @@ const ADVICE = {
   failed:
     'fix that cause. The check repeats every ten seconds, and a pod sees its result within 90 seconds',
   unknown:
-    'read `kubectl logs -l app.kubernetes.io/component=clients` and apply the configuration again, or restart a local cluster',
+    'read `kubectl logs -l app.kubernetes.io/component=reconciler` and apply the configuration again, or restart a local cluster',
 };
 
 export const clientFinding = ({ state, summary }: ClientStatus): Finding => ({

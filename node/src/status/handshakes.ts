@@ -7,7 +7,7 @@ import type { Observation } from './observation.ts';
 const TLS_CODE = /CERT|^UNABLE_TO_|^INVALID_(CA|PURPOSE)$|^ERR_SSL_|^EPROTO$/;
 const ADVICE =
   'the member is running, and needs no restore. Check the scheme in --endpoints, and use certificates that the cluster trusts (--cacert, --cert, --key). ' +
-  'On Kubernetes, run the reconcile job and read its log; see docs/tasks/certificates.md';
+  'On Kubernetes, `kubectl binnacle status` shows what the reconciler is waiting for; see docs/tasks/certificates.md';
 
 /** Why a request failed, if the TLS handshake was the reason. */
 export function handshakeErrorOf(error: unknown): string | undefined {

@@ -15,6 +15,7 @@ export interface MemberNote extends Finding {
     readonly endpoint: string;
     readonly role: RaftRole;
     readonly version: string;
+    readonly binnacleVersion: string | undefined;
     readonly revision: number;
     readonly dbSize: number;
   };
@@ -22,7 +23,7 @@ export interface MemberNote extends Finding {
 
 /** Covers the reachable members. The others are reported as findings. */
 export function memberNotes({ endpoints, members }: Observation): MemberNote[] {
-  return endpoints.flatMap(({ endpoint, status }) => {
+  return endpoints.flatMap(({ endpoint, status, binnacleVersion }) => {
     if (status === undefined) return [];
     const { header, version, dbSize } = status;
     const id = formatId(header.memberId);
@@ -33,7 +34,7 @@ export function memberNotes({ endpoints, members }: Observation): MemberNote[] {
       severity: 'note',
       what: `${name} is reachable: ${role}, revision ${revision}, ${sizeText(dbSize)}`,
       advice: 'no action needed',
-      member: { id, name, endpoint, role, version, revision, dbSize },
+      member: { id, name, endpoint, role, version, binnacleVersion, revision, dbSize },
     };
   });
 }

@@ -25,6 +25,7 @@ export interface EndpointObservation {
   readonly members?: readonly Member[] | undefined;
   /** The request was rejected because credentials were missing or invalid. */
   readonly needsLogin?: boolean;
+  readonly binnacleVersion?: string | undefined;
   /** Set while the member cannot write its audit log. */
   readonly audit?: AuditFailure | undefined;
   readonly brokenLinks?: readonly BrokenLink[];

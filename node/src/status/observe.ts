@@ -8,6 +8,7 @@ import { plainMessageOf } from '../client/plain-message.ts';
 import { resolver } from '../platform/dns/resolver.ts';
 import {
   auditFailureIn,
+  binnacleVersionIn,
   dataCheckIn,
   diskProblemIn,
   rejectionsIn,
@@ -156,6 +157,7 @@ async function observeEndpoint(
     ...list,
     ...handshake,
     progress: statusFromMetrics(metrics),
+    binnacleVersion: binnacleVersionIn(metrics),
     audit: auditFailureIn(metrics),
     brokenLinks: brokenLinksIn(metrics),
     disk: diskProblemIn(metrics),

@@ -37,7 +37,7 @@ export async function openCertificates(
 ): Promise<Certificates> {
   if (config.tlsDir !== '') {
     const { kubernetes, tlsDir: directory } = config;
-    const madeBy = kubernetes && `Job ${kubernetes.statefulSet}-reconcile-…`;
+    const madeBy = kubernetes && `Deployment ${kubernetes.statefulSet}-reconciler`;
     const live = new LiveTls({ directory, settings: settingsOf(config), madeBy }, logger);
     return { live, client: undefined, peer: undefined, close: () => live.close() };
   }

@@ -168,7 +168,7 @@ test('certificates that trust a retired CA are not loaded, before or after a res
   await eventually('the reload', hasLogged('a rotation has replaced'));
   expect(live?.server.current?.summary()).toEqual(before);
   live?.close();
-  expect(open().waitingFor).toContain('run the reconcile job');
+  expect(open().waitingFor).toContain('the reconciler reissues');
 });
 
 test('a retired CA is recognized by its name and key, and only a newer policy reinstates it', async () => {

@@ -141,7 +141,7 @@ export class LiveTls {
     );
     if (retired !== undefined)
       throw new Error(
-        `ca.crt contains CA ${fingerprintOf(retired).slice(0, 8)}, which a rotation has replaced; run the reconcile job to reissue the certificates`,
+        `ca.crt contains CA ${fingerprintOf(retired).slice(0, 8)}, which a rotation has replaced; the reconciler reissues the certificates`,
       );
   };
 
@@ -177,7 +177,10 @@ export class LiveTls {
       const [{ accept, advertise }] = copies;
       if (this.policy === undefined || copies.every((copy) => samePolicy(copy, copies[0])))
         this.wanted = { accept, advertise };
-      else this.warn(`it differs from ${POLICY_COPY_FILE}; if this lasts, run the reconcile job`);
+      else
+        this.warn(
+          `it differs from ${POLICY_COPY_FILE}; if this lasts, check that the reconciler is running`,
+        );
     } catch (error) {
       const isAwaited = this.policy === undefined && codeOf(error) !== undefined;
       if (!isAwaited) this.warn(error);

@@ -25,7 +25,9 @@ import { ClientJob } from '../../../node/src/reconcile/clients/job.ts';
 import { parseReport } from '../../../node/src/reconcile/gates.ts';
 import { textsOf } from '../../../node/src/reconcile/objects.ts';
 import { ROLES } from '../../../node/src/reconcile/names.ts';
-import { TlsJob } from '../../../node/src/reconcile/run.ts';
+import { CertificateTask } from '../../../node/src/reconcile/certificate-task.ts';
+import { runTask } from '../../../node/src/reconcile/testing/run-task.ts';
+import { problemText } from '../../../node/src/reconcile/clients/accounts.ts';
 import { CertManager } from '../../../node/src/reconcile/testing/cert-manager.ts';
 import { ISSUER_SETTINGS, putLeaf } from '../../../node/src/reconcile/testing/issuers.ts';
 import { testKit } from '../../../node/src/reconcile/testing/kit.ts';
@@ -144,8 +146,8 @@ export class Installation {
     });
   }
 
-  runTlsJob(): Promise<void> {
-    return new TlsJob(this.world, this.kit, OPTIONS).run();
+  runTlsJob(): Promise<unknown> {
+    return runTask(new CertificateTask(this.world, OPTIONS), this.world, this.kit);
   }
 
   /** One pass of the Deployment. @returns the problems of individual clients */
@@ -154,7 +156,7 @@ export class Installation {
     // The first pass may ask cert-manager for a certificate.
     if (this.kit.tls.certManager !== undefined) await this.clientJob.sync();
     await this.certManager.issue(new Date());
-    return this.clientJob.sync();
+    return (await this.clientJob.sync()).map(problemText);
   }
 
   async reconcile(): Promise<string[]> {

@@ -19,9 +19,11 @@ import {
 } from '../../../node/src/kubernetes/index.ts';
 import { base64 } from '../../../node/src/reconcile/act.ts';
 import { ClientJob } from '../../../node/src/reconcile/clients/job.ts';
-import { settleClients } from '../../../node/src/reconcile/clients/loops.ts';
+import { ClientTask } from '../../../node/src/reconcile/clients/task.ts';
 import { textsOf } from '../../../node/src/reconcile/objects.ts';
-import { TlsJob } from '../../../node/src/reconcile/run.ts';
+import { CertificateTask } from '../../../node/src/reconcile/certificate-task.ts';
+import { runTask } from '../../../node/src/reconcile/testing/run-task.ts';
+import { problemText } from '../../../node/src/reconcile/clients/accounts.ts';
 import { ISSUER_SETTINGS } from '../../../node/src/reconcile/testing/issuers.ts';
 import { START_MS, testClient, testKit } from '../../../node/src/reconcile/testing/kit.ts';
 import { SimulatedCluster } from '../../../node/src/reconcile/testing/simulated-cluster.ts';
@@ -74,7 +76,13 @@ function configure(tls: Partial<KitTls>, ...clients: KitClient[]): void {
 }
 
 const runTlsJob = () =>
-  new TlsJob({ ...world(), syncClientSecrets: () => job.passOn() }, cluster.kit, OPTIONS).run();
+  runTask(
+    new CertificateTask({ ...world(), syncClientSecrets: () => job.passOn() }, OPTIONS),
+    world(),
+    cluster.kit,
+  );
+const settleClients = () =>
+  runTask(new ClientTask(job, world().now, OPTIONS), world(), cluster.kit);
 
 async function install(tls: Partial<KitTls>, ...clients: KitClient[]): Promise<void> {
   configure(tls, ...clients);
@@ -164,7 +172,7 @@ describe('with passwords', () => {
     await anonymous.auth.addUser('web', 'own');
     cluster.api.put(SECRETS, { metadata: { name: 'binnacle-jobs' }, data: base64({ a: 'own' }) });
     await install(plain, testClient({ name: 'jobs' }), shop, web);
-    expect(await job.sync()).toEqual([
+    expect((await job.sync()).map(problemText)).toEqual([
       expect.stringContaining('clients.web: the user web already exists'),
       expect.stringContaining('clients.jobs: Secret c/binnacle-jobs already exists'),
     ]);
@@ -178,9 +186,11 @@ describe('with passwords', () => {
     const failure = new KubernetesError(500, 'InternalError', 'failed calling webhook', 'patch');
     cluster.api.apply = (of, object) =>
       object.metadata.name === 'binnacle-shop' ? Promise.reject(failure) : apply(of, object);
-    expect(await settleClients(job, world(), OPTIONS)).toEqual([]);
+    expect(await settleClients()).toEqual({
+      reason: 'Degraded',
+      message: expect.stringMatching(/^clients.shop: .*webhook/),
+    });
     expect(secret('web')).toHaveProperty('password');
-    expect(events.at(-1)).toMatch(/^ReconcileFailed: clients.shop: .*webhook/);
     const { report } = parseClientState(
       cluster.api.peek(CONFIG_MAPS, 'binnacle-tls')?.data?.['clients.json'],
     );
@@ -303,9 +313,7 @@ describe('with certificates', () => {
     cluster.api.remove(CERTIFICATES, 'binnacle-client-shop-tls');
     cluster.api.remove(SECRETS, 'binnacle-client-shop-tls');
     job.sync = () => job.syncSecrets();
-    expect(await settleClients(job, world(), OPTIONS)).toEqual([
-      expect.stringContaining('clients.shop: it has no working certificate'),
-    ]);
+    await expect(settleClients()).rejects.toThrow('clients.shop: it has no working certificate');
   });
 
   test('a provided one stays with its owner, so the Secret has no key', async () => {

@@ -145,9 +145,10 @@ export class Release {
   }
 
   private async syncDeployment(): Promise<void> {
-    const place = { namespace: NAMESPACE, name: 'binnacle-clients' };
-    if ((await this.plane.api.find(DEPLOYMENTS, place)) === undefined) return this.stopDeployment();
-    const script = 'exec "$0" reconcile --watch-clients >&2';
+    const found = await this.plane.api.list(DEPLOYMENTS, { namespace: NAMESPACE });
+    const flag = /"(--watch[a-z-]*)"/.exec(JSON.stringify(found))?.[1];
+    if (flag === undefined) return this.stopDeployment();
+    const script = `exec "$0" reconcile ${flag} >&2`;
     this.deployment ??= new Background('sh', ['-c', script, this.binary], {
       env: await this.jobEnvironment(),
       logFile: join(this.directory, 'deployment.log'),

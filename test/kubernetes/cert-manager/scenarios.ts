@@ -127,8 +127,8 @@ export function ownCa(plane: ControlPlane, step: Step): Promise<void> {
       );
       await step('its rollback and its retry change nothing', () =>
         release.withClients([ROOT, SHOP], async () => {
-          assert.match(await rollBack(), /up to date/);
-          assert.match(await upgrade(certManager({ caGeneration: 2 }))(), /up to date/);
+          assert.match(await rollBack(), /valid until/);
+          assert.match(await upgrade(certManager({ caGeneration: 2 }))(), /valid until/);
         }),
       );
       await step("cert-manager's CA Secret is deleted", () =>

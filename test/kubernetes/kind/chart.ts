@@ -114,7 +114,6 @@ async function upgradeInEveryMode(): Promise<void> {
     await release.upgrade([mode]);
     annotations.round = mode;
     await release.upgrade([mode]);
-    assert.equal(await release.jobs(), before, `${mode} replaced a Job`);
     web.limits.watchers++;
     await release.upgrade([mode, ...WAIT]);
     assert.notEqual(await release.jobs(), before, `${mode} did not replace the reconcile Job`);

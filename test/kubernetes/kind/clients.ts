@@ -75,7 +75,7 @@ export class Clients {
     assert.ok(await replaced.get('/billing/count'));
   }
 
-  /** Follows the manual after `replaceKey`. Members log every policy that they apply. */
+  /** Runs after `replaceKey`. Members log every policy that they apply. */
   async losePolicy(): Promise<void> {
     const seen = async () => [
       (await cluster.run('logs', 'binnacle-0')).match(/.*applied the TLS policy.*/g),
@@ -89,7 +89,18 @@ export class Clients {
     };
     const before = await seen();
     await cluster.run('delete', 'configmap', 'binnacle-tls');
+    await eventually('the repair', () => cluster.get('configmap', 'binnacle-tls'), LIMIT_MS);
     await repair('after-deletion');
+    // Without the reconciler, the old policy reaches the member, and the Job does the work.
+    await cluster.run('scale', 'deployment/binnacle-reconciler', '--replicas=0');
+    await cluster.run(
+      'wait',
+      '--for=delete',
+      'pod',
+      '-l',
+      'app.kubernetes.io/component=reconciler',
+      '--timeout=90s',
+    );
     const data = { 'policy.json': '{"accept":"plain","advertise":"http"}', 'clients.json': null };
     await cluster.run('patch', 'configmap', 'binnacle-tls', '-p', JSON.stringify({ data }));
     const isIgnored = async () => {
@@ -104,6 +115,7 @@ export class Clients {
     };
     await eventually('the member ignores the old policy', isIgnored, LIMIT_MS);
     await repair('after-rollback');
+    await cluster.run('scale', 'deployment/binnacle-reconciler', '--replicas=1');
     assert.deepEqual(await seen(), before);
     assert.match(await this.#checkout.kit('status'), /billing: ready \(user billing\.2\)/);
   }

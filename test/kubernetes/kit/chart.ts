@@ -1,6 +1,6 @@
 // Installs the chart. Helm 3 merges changes itself, whereas Helm 4 uses server-side apply, which
 // rejects fields that another manager owns.
-import { existsSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { oracle, repositoryDirectory } from '../../support/paths.ts';
 import { run } from '../../support/process.ts';
@@ -9,10 +9,6 @@ import type { Kubectl } from './kubectl.ts';
 import { RELEASE } from './kit.ts';
 
 const HELM_TIMEOUT_MS = 240_000;
-
-export const HOW_TO_BUILD_HELM_4 = `go build -C test/conformance/helm4 -o ${oracle('helm4')} helm.sh/helm/v4/cmd/helm`;
-
-export const hasHelm4 = (): boolean => existsSync(oracle('helm4'));
 
 export const chart = (kubectl: Kubectl, directory: string): Installation =>
   chartBy('helm', kubectl, directory);

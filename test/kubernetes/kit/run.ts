@@ -6,7 +6,8 @@
  *
  * Works on the cluster that KUBECONFIG names; without it, one is brought up by the scripts of
  * ${BINNACLE_SHARED:-../shared}/kubernetes, or else by kind, and taken down again. --only takes groups
- * of steps: scale restart drain volume kill rotate rollout upgrade copy backup refusal pitr helm4 tls again zones hardened. --keep leaves the objects there; --loaded
+ * of steps: scale restart drain volume kill rotate rollout upgrade copy backup refusal pitr helm4 tls again zones hardened
+ * converge gitops single. --keep leaves the objects there; --loaded
  * takes the image that the nodes have from the last run.
  * The last line is `N passed, N failed`.
  */
@@ -20,10 +21,11 @@ import {
 } from '../../support/paths.ts';
 import { run } from '../../support/process.ts';
 import { Report } from '../../support/report.ts';
-import { lastRelease } from '../last-release.ts';
+import { lastRelease, release } from '../last-release.ts';
 import { hasScripts } from '../scripts.ts';
 import { testAdmission } from './admission.ts';
-import { chart, chartBy, chartByHelm4, hasHelm4, HOW_TO_BUILD_HELM_4 } from './chart.ts';
+import { argo } from './argo.ts';
+import { chart, chartBy, chartByHelm4 } from './chart.ts';
 import { kubernetesCluster, type KubernetesCluster } from './cluster.ts';
 import { buildImage, tagAnew } from './image.ts';
 import type { Config, Installation } from './installation.ts';
@@ -37,6 +39,9 @@ import type { Step } from './step.ts';
 import { again } from './steps/again.ts';
 import { backups } from './steps/backup.ts';
 import { clone } from './steps/clone.ts';
+import { IN_OLD_POOL, convergence, preparePools } from './steps/converge.ts';
+import { gitOps } from './steps/gitops.ts';
+import { rollbackDuringMove, strandedMember } from './steps/single-member.ts';
 import { copied } from './steps/copy.ts';
 import { disruptions } from './steps/disruption.ts';
 import { growths } from './steps/grow.ts';
@@ -52,12 +57,15 @@ import { upgradeTo } from './steps/upgrade.ts';
 import { IN_ONE_ZONE, zones } from './steps/zones.ts';
 import { failuresOf, tableOf } from './table.ts';
 
-const INSTALLATIONS = { chart, program, helm4: chartByHelm4 };
+const INSTALLATIONS = { chart, program, helm4: chartByHelm4, argo };
 type InstallationName = keyof typeof INSTALLATIONS;
 
 const TAG = 'kit-test';
 const NEXT_TAG = 'kit-test-next';
 const RELEASED_TAG = 'kit-test-released';
+const OLD_TAG = 'kit-test-0.4.0';
+/** The last release that neither spreads members nor replaces volumes. */
+const oldRelease = () => release('0085d9d5');
 
 const options = parseArgs({
   options: {
@@ -93,11 +101,16 @@ process.exit(code);
 
 /** The oracles, and the image under two tags on every node. */
 async function prepare(cluster: KubernetesCluster): Promise<void> {
-  const oracles = await run(join(conformanceDirectory, 'build-oracles.sh'), ['helm', 'versitygw'], {
-    timeoutMs: 20 * 60_000,
-    echo: true,
-  });
-  if (oracles.code !== 0) throw new Error('helm and versitygw could not be built');
+  const forChart = installations.includes('chart') ? ['helm4', 'argo', 'writer'] : [];
+  const oracles = await run(
+    join(conformanceDirectory, 'build-oracles.sh'),
+    ['helm', 'versitygw', ...forChart],
+    {
+      timeoutMs: 20 * 60_000,
+      echo: true,
+    },
+  );
+  if (oracles.code !== 0) throw new Error('the tools could not be built');
   if (options.loaded) return;
   const [archive, next] = [TAG, NEXT_TAG].map((tag) => join(directory, `${tag}.tar`)) as [
     string,
@@ -108,10 +121,12 @@ async function prepare(cluster: KubernetesCluster): Promise<void> {
     await cluster.load(archive);
     await tagAnew(TAG, NEXT_TAG, next);
     await cluster.load(next);
-    if (!hasScripts || !isSelected('zones')) return;
-    const released = join(directory, `${RELEASED_TAG}.tar`);
-    await buildImage(RELEASED_TAG, released, lastRelease());
-    await cluster.load(released);
+    const loadRelease = async (tag: string, root: string) => {
+      await buildImage(tag, join(directory, `${tag}.tar`), root);
+      await cluster.load(join(directory, `${tag}.tar`));
+    };
+    if (isSelected('converge')) await loadRelease(RELEASED_TAG, lastRelease());
+    if (isSelected('zones') || isSelected('single')) await loadRelease(OLD_TAG, oldRelease());
   });
 }
 
@@ -154,29 +169,41 @@ async function testAll(cluster: KubernetesCluster): Promise<void> {
       await testInstallation(first, 'hardened', 'mutual', inHardened, setup);
     }
     if (!installations.includes('chart')) return;
-    await testByHelm4();
+    await testInstallation('helm4', 'tls', 'plain', [
+      deployedAfterScaling,
+      brokenRelease,
+      ...tlsModes,
+    ]);
+    await testConvergence();
     if (hasScripts)
       await testInstallation('chart', 'zones', 'mutual', zones(TAG), {
-        config: { ...IN_ONE_ZONE, image: { tag: RELEASED_TAG } },
-        install: (kubectl, own) => chartBy('helm', kubectl, own, lastRelease()),
+        config: { ...IN_ONE_ZONE, image: { tag: OLD_TAG } },
+        install: (kubectl, own) => chartBy('helm', kubectl, own, oldRelease()),
       });
   } finally {
     await s3.stop();
   }
 }
 
-/** A second, short installation: by the other Helm, and without TLS at first. */
-async function testByHelm4(): Promise<void> {
-  if (hasHelm4()) {
-    await testInstallation('helm4', 'tls', 'plain', [
-      deployedAfterScaling,
-      brokenRelease,
-      ...tlsModes,
-    ]);
-    return;
-  }
-  console.log(`\n  HELM 4 IS NOT TESTED: ${HOW_TO_BUILD_HELM_4}\n`);
-  await testInstallation('chart', 'tls', 'plain', tlsModes);
+async function testConvergence(): Promise<void> {
+  const install = (kubectl: Kubectl, own: string) => chartBy('helm4', kubectl, own, lastRelease());
+  const image = { tag: RELEASED_TAG };
+  const rollBack = (kit: Kit) =>
+    install(kit.kubectl, kit.directory).apply({ ...kit.config, image });
+  const steps = convergence({ current: TAG, next: NEXT_TAG }, rollBack);
+  const setup = { config: { ...IN_OLD_POOL, image }, prepare: preparePools, install };
+  await testInstallation('helm4', 'converge', 'mutual', steps, setup);
+  await testInstallation('argo', 'gitops', 'mutual', gitOps(NEXT_TAG), { config: {} });
+  await testInstallation(
+    'chart',
+    'single',
+    'mutual',
+    [rollbackDuringMove(TAG, oldRelease), strandedMember],
+    {
+      config: { members: 1, image: { tag: OLD_TAG }, backup: { enabled: true } },
+      install: (kubectl, own) => chartBy('helm', kubectl, own, oldRelease()),
+    },
+  );
 }
 
 function isInstallation(name: string): name is InstallationName {

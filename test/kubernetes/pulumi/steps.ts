@@ -121,7 +121,7 @@ const UNDER_LOAD: Record<string, (checkout: Checkout, shop: Application) => Prom
       run('docker', ['logout', registry.host]),
     );
     assert.doesNotMatch(output, /StatefulSet \S+ +\S*replac/);
-    assert.match(output, /rolling update: \d of 3 members updated/);
+    assert.match(output, /rollout: \d of 3 members updated/);
     const image = await ofMembers('..containers[0].image');
     assert.match(image, /^localhost:\d+\/binnacle@sha256:/);
     const outputs = JSON.parse(await pulumi('stack', 'output', '--json')) as Record<

@@ -10,7 +10,7 @@ import { withoutDocker } from './other-user.ts';
 import { KIND_CLUSTER } from './registry.ts';
 
 /** Their names contain a hash of the version or the image. */
-const REPLACED_BY_DESIGN = /-(job-[\w-]+|deployment-rollout)$/;
+const REPLACED_BY_DESIGN = /-(job-[\w-]+|deployment-(rollout|clients))$/;
 
 export function configure(checkout: Checkout, more = ''): void {
   checkout.replace(STACK, 'config:\n', SETTINGS + more);

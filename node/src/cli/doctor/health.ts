@@ -57,6 +57,7 @@ async function memberOf(
     ...about,
     role: roleOf(status),
     version: status.version,
+    ...(one.binnacleVersion !== undefined && { binnacleVersion: one.binnacleVersion }),
     revision: status.header.revision,
     tookMs,
     behind: Math.max(0, furthest - status.raftAppliedIndex),

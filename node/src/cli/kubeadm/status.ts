@@ -63,26 +63,30 @@ async function printStatus(flags: Flags): Promise<void> {
     process.stdout.write(`${jsonText({ endpoints, members, archive, backup, findings })}\n`);
     return;
   }
-  const rows = members.map(({ name, role, revision, dbSize, clientUrl }) => [
+  const rows = members.map(({ name, role, revision, dbSize, clientUrl, version }) => [
     name,
     role,
     String(revision ?? ''),
     dbSize === null ? '' : sizeText(dbSize),
     clientUrl ?? '',
+    version ?? '',
   ]);
   const lines = [
     ...new Set(members.flatMap(({ errors }) => errors.map((error) => `! ${error}`))),
     `archive: ${archive}`,
     ...(backup === undefined ? [] : [`backup: ${backup}`]),
   ];
-  process.stdout.write(drawTable(['member', 'role', 'revision', 'db size', 'client URL'], rows));
+  process.stdout.write(
+    drawTable(['member', 'role', 'revision', 'db size', 'client URL', 'version'], rows),
+  );
   process.stdout.write(printableLines(`${lines.join('\n')}\n`));
   for (const line of findings.flatMap(findingLines)) process.stdout.write(`${line}\n`);
 }
 
 function membersOf({ members, endpoints }: Observation) {
   const rows = members.map((member) => {
-    const { status } = endpoints.find((one) => one.status && isMembers(one, member)) ?? {};
+    const { status, binnacleVersion } =
+      endpoints.find((one) => one.status && isMembers(one, member)) ?? {};
     return {
       name: titleOf(member),
       id: formatId(member.id),
@@ -91,6 +95,7 @@ function membersOf({ members, endpoints }: Observation) {
       peerUrl: member.peerUrls[0] ?? null,
       revision: status?.header.revision ?? null,
       dbSize: status?.dbSize ?? null,
+      version: binnacleVersion ?? (status ? `etcd ${status.version}` : null),
       errors: status?.errors ?? [],
     };
   });

@@ -120,7 +120,8 @@ function memberCard(member: MemberHealth): HTMLElement {
     if (member.leaderChanges !== undefined)
       add('Leader changes', `${countText(member.leaderChanges)} since start`);
     add('Latency', `${(member.tookMs ?? 0).toFixed(1)} ms`);
-    add('Version', member.version);
+    const { binnacleVersion: own, version } = member;
+    add('Version', own ? `Binnacle ${own} (etcd API ${version})` : `etcd ${version}`);
   }
   if (certificate !== undefined) {
     const days = Math.floor((certificate.notAfterMs - Date.now()) / DAY_MS);

@@ -27,6 +27,7 @@ export class FakeApi {
   readonly seen: Seen[] = [];
   private readonly objects = new Map<string, Stored>();
   private readonly server: Server;
+  private readonly watches = new Map<ServerResponse, string>();
   private version = 0;
   private fault: Fault | undefined;
 
@@ -76,6 +77,11 @@ export class FakeApi {
 
   remove(collection: string, name: string): void {
     this.objects.delete(`${collection}/${name}`);
+    this.notify(`${collection}/${name}`);
+  }
+
+  private notify(path: string): void {
+    for (const [response, watched] of this.watches) if (watched === path) response.write('{}\n');
   }
 
   private store(path: string, object: Stored): Stored {
@@ -90,6 +96,7 @@ export class FakeApi {
       },
     };
     this.objects.set(path, stored);
+    this.notify(path);
     return stored;
   }
 
@@ -119,7 +126,11 @@ export class FakeApi {
   private respond(request: Request, response: ServerResponse): void {
     const { method, path, body } = request;
     const found = this.objects.get(path);
-    if (method === 'POST') {
+    if (request.searchParams.has('watch')) {
+      const name = request.searchParams.get('fieldSelector')?.replace('metadata.name=', '');
+      this.watches.set(response, `${path}/${name}`);
+      response.on('close', () => this.watches.delete(response)).flushHeaders();
+    } else if (method === 'POST') {
       const target = `${path}/${body?.metadata.name ?? ''}`;
       if (this.objects.has(target))
         refuse(response, 409, 'AlreadyExists', `${target} already exists`);
@@ -132,6 +143,7 @@ export class FakeApi {
       reply(response, 200, found);
     } else if (method === 'DELETE') {
       this.objects.delete(path);
+      this.notify(path);
       reply(response, 200, { kind: 'Status', status: 'Success' });
     } else if (method === 'PUT' && body !== undefined) {
       const expected = body.metadata.resourceVersion;

@@ -2,6 +2,7 @@
 import type { World } from '../../base/index.ts';
 import {
   isOwnStep,
+  isRolledOut,
   rollForward,
   setStrategy,
   strategyOf,
@@ -12,7 +13,6 @@ import {
 import type { Member } from '../../server/index.ts';
 import type { PeerClient } from '../peer-client.ts';
 import type { Pods } from '../pods.ts';
-import { isRolledOut } from './gate.ts';
 
 /** How long to wait for the leader to act, or for one to be elected. */
 const WAIT_MS = 15_000;

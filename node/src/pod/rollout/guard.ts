@@ -4,8 +4,15 @@ import type { Logger, Timer, World } from '../../base/index.ts';
 import {
   PODS,
   STATEFUL_SETS,
+  gateOf,
   isOutdated,
   isReady,
+  isRolledOut,
+  isStranded,
+  nextChange,
+  schedulingFailure,
+  setGate,
+  withClaims,
   podsOf,
   releaseFieldOwnership,
   setStrategy,
@@ -22,7 +29,6 @@ import type { PeerClient } from '../peer-client.ts';
 import type { Pods } from '../pods.ts';
 import type { Member } from '../../server/index.ts';
 import { UnavailableMembers, type AvailabilityDeps } from './availability.ts';
-import { gateOf, isRolledOut, openGate } from './gate.ts';
 import { planRollout, type RolloutPod } from './plan.ts';
 import { FollowerFallback } from './follower-fallback.ts';
 
@@ -151,6 +157,9 @@ export class RolloutGuard {
     const replicas = set.spec?.replicas ?? 1;
     const newest = set.status?.updateRevision;
     const all = await podsOf(api, this.place, replicas);
+    const hasSurplus = leader.membership
+      .voters()
+      .some((one) => (pods.ordinalOf(one) ?? 0) >= replicas);
     const plan = planRollout({
       pods: all.map((pod, ordinal): RolloutPod => ({
         ordinal,
@@ -160,9 +169,7 @@ export class RolloutGuard {
       strategy,
       hasNewTemplate: set.status?.currentRevision !== newest,
       userPartition: userPartition(set),
-      isScalingDown: leader.membership
-        .voters()
-        .some((one) => (pods.ordinalOf(one) ?? 0) >= replicas),
+      change: nextChange({ set, members: await withClaims(api, this.place, all) }, hasSurplus),
     });
     this.isRolling = true;
     if (plan.strategy === strategy) {
@@ -185,7 +192,8 @@ export class RolloutGuard {
     const atMs = world.clock.monotonicMs();
     const { openedGate: last } = this;
     if (name === undefined || (last?.name === name && atMs - last.atMs < GATE_INTERVAL_MS)) return;
-    if (await openGate(api, { namespace: pods.namespace, name })) this.openedGate = { name, atMs };
+    if (await setGate(api, { namespace: pods.namespace, name }, 'open'))
+      this.openedGate = { name, atMs };
   }
 
   private async reportHold(isHeld: boolean): Promise<void> {
@@ -228,6 +236,7 @@ export class RolloutGuard {
       isTerminating: isDeleted && !isStuck,
       isStuck,
       isReady: isReady(pod),
+      isStranded: isStranded(schedulingFailure(pod)),
     };
   }
 }

@@ -10,6 +10,7 @@ function podOf(text: string, ordinal: number): RolloutPod {
     isOutdated: has('old'),
     isTerminating: has('ending'),
     isStuck: has('stuck'),
+    isStranded: has('stranded'),
     isReady: has('up') && !has('unready'),
   };
   return {
@@ -25,7 +26,7 @@ const plan = (pods: string, strategy: Strategy = 'hold', more: Partial<Rollout> 
     strategy,
     hasNewTemplate: true,
     userPartition: 0,
-    isScalingDown: false,
+    change: 'rollout',
     ...more,
   });
 
@@ -56,12 +57,26 @@ test('a member that goes down closes a step that has not begun, and restarts on 
   expect(plan('starting gone, up old, up').strategy).toBe('hold');
 });
 
+test.each(['up old ending', 'starting gone', 'starting old'])(
+  'a step resumes when the partition was reset under a pod that is %s',
+  (pod) => expect(plan(`up old, ${pod}, up`).strategy).toBe(1),
+);
+
+test('a stranded pod would be recreated from the new template', () => {
+  expect(plan('up old, down stranded, up').strategy).toBe(1);
+});
+
+test('no pod is replaced while members move to other nodes', () => {
+  const held = { strategy: 'hold', replace: [] };
+  expect(plan('up old, up old, down old', 2, { change: 'relocate' })).toMatchObject(held);
+});
+
 test('the correction of a broken template replaces the broken pod', () => {
   expect(plan('up old, up old, down old')).toMatchObject({ strategy: 2, replace: [2] });
 });
 
 test("a rollout waits for members that are leaving, and stops at the user's partition", () => {
-  expect(plan('up old, up old, up old', 'hold', { isScalingDown: true }).strategy).toBe('hold');
+  expect(plan('up old, up old, up old', 'hold', { change: 'scale' }).strategy).toBe('hold');
   expect(plan('up old, up old, up', 'hold', { userPartition: 2 }).strategy).toBe('hold');
   expect(plan('down old, up old, up', 'hold', { userPartition: 2 }).replace).toEqual([]);
 });

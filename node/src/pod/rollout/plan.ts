@@ -2,7 +2,7 @@
 //
 // The StatefulSet controller (updateStatefulSet in Kubernetes' stateful_set_control.go) replaces outdated pods from the highest
 // ordinal down to the partition, and ignores the state of the pods below: with one of those down, it would stop a second member.
-import type { Strategy } from '../../kubernetes/index.ts';
+import type { Change, Strategy } from '../../kubernetes/index.ts';
 
 /**
  * How long a member may be down before its pod is replaced out of order. A plain restart takes
@@ -26,6 +26,8 @@ export interface RolloutPod {
         /** Terminating for longer than its grace period: its node is unreachable. */
         readonly isStuck: boolean;
         readonly isReady: boolean;
+        /** Its template does not allow the node where its volume is. */
+        readonly isStranded: boolean;
       }
     | undefined;
 }
@@ -38,8 +40,7 @@ export interface Rollout {
   readonly hasNewTemplate: boolean;
   /** Pods below this ordinal are not updated. */
   readonly userPartition: number;
-  /** Members beyond `spec.replicas` still have a vote. */
-  readonly isScalingDown: boolean;
+  readonly change: Change;
 }
 
 export interface RolloutPlan {
@@ -51,6 +52,7 @@ export interface RolloutPlan {
 }
 
 export function planRollout(rollout: Rollout): RolloutPlan {
+  if (rollout.change === 'relocate') return { strategy: 'hold', replace: [], isBlocked: false };
   const pods = rollout.pods.slice(rollout.userPartition);
   const replace = pods.filter(isReplaceable);
   const first = pods.find((one) => replace.includes(one) || isBeingReplaced(one, rollout));
@@ -61,19 +63,25 @@ export function planRollout(rollout: Rollout): RolloutPlan {
   };
 }
 
-/** A running member is stopped only if all members can vote and every updated pod is ready. */
-function nextStep({ pods, userPartition, isScalingDown }: Rollout): Strategy {
-  const isHealthy = pods.every(
-    ({ downMs, pod }) =>
-      downMs === undefined &&
-      pod !== undefined &&
-      !pod.isTerminating &&
-      !pod.isStuck &&
-      (pod.isOutdated || pod.isReady),
-  );
-  if (!isHealthy || isScalingDown) return 'hold';
-  return pods.slice(userPartition).findLast(isWaiting)?.ordinal ?? 'hold';
+/**
+ * A pod is updated only while all other members can vote and every other updated pod is ready. Its own
+ * state does not count, so a step resumes after a GitOps tool has reset the partition. The step also stays
+ * open for a stranded pod, which then keeps the new template if its volume is deleted.
+ */
+function nextStep({ pods, userPartition, change, hasNewTemplate }: Rollout): Strategy {
+  const next = pods
+    .slice(userPartition)
+    .findLast(({ pod }) => pod?.isOutdated || (hasNewTemplate && (pod?.isStranded ?? true)));
+  if (next === undefined || change === 'scale') return 'hold';
+  return pods.every((one) => one === next || isHealthy(one)) ? next.ordinal : 'hold';
 }
+
+const isHealthy = ({ downMs, pod }: RolloutPod): boolean =>
+  downMs === undefined &&
+  pod !== undefined &&
+  !pod.isTerminating &&
+  !pod.isStuck &&
+  (pod.isOutdated || pod.isReady);
 
 /**
  * Lowering the partition exposes the pods above it to replacement: immediately if they are

@@ -44,11 +44,20 @@ export interface Assignment {
   readonly users: ReadonlyMap<KitClient, string>;
   /** The users that replace those in `users` once they have a certificate. */
   readonly successors: ReadonlyMap<KitClient, string>;
-  readonly problems: readonly string[];
+  readonly problems: readonly Problem[];
 }
 
-/** Part of each problem that makes the job fail. */
-export const LOCKED_OUT = 'it has no working certificate';
+export interface Problem {
+  /** Undefined if it affects all clients. */
+  readonly client?: string;
+  readonly message: string;
+  /** The client has no working credentials. */
+  readonly isLockedOut?: boolean;
+}
+
+/** Starts with the path of the setting. */
+export const problemText = ({ client, message }: Problem): string =>
+  `clients${client === undefined ? '' : `.${client}`}: ${message}`;
 
 /**
  * Gives a client a new user when its generation rises, or when it is declared again after its removal,
@@ -58,7 +67,7 @@ export function assignUsers(ledger: Ledger, { clients, issuedUsers }: Declaratio
   const after = new Map([...ledger.keys()].map((user) => [user, REVOKED]));
   const users = new Map<KitClient, string>();
   const successors = new Map<KitClient, string>();
-  const problems: string[] = [];
+  const problems: Problem[] = [];
   const known = [...ledger.keys()].map(splitClientUser);
   for (const client of clients) {
     const { name, commonName, credentialGeneration: generation } = client;
@@ -71,17 +80,20 @@ export function assignUsers(ledger: Ledger, { clients, issuedUsers }: Declaratio
     const serial = lowest >= generation ? newest : Math.max(newest + 1, generation);
     const user = commonName || clientUser(name, serial);
     if (ledger.get(user) === REVOKED) {
-      problems.push(
-        `clients.${name}: ${LOCKED_OUT}, because those of ${user} were revoked; issue one with another common name, and set commonName to it`,
-      );
+      problems.push({
+        client: name,
+        isLockedOut: true,
+        message: `it has no working certificate, because those of ${user} were revoked; issue one with another common name, and set commonName to it`,
+      });
       continue;
     }
     // A generation that was used before may be a retried upgrade, which must not lock the client out.
     const isRepeated = lowest !== REVOKED && lowest < generation && generation <= newest;
     if (isRepeated && issuedUsers?.includes(user) === false) {
-      problems.push(
-        `clients.${name}: ${current} stays valid until cert-manager has issued a certificate for ${user}. Check "kubectl describe certificates"`,
-      );
+      problems.push({
+        client: name,
+        message: `${current} stays valid until cert-manager has issued a certificate for ${user}. Check "kubectl describe certificates"`,
+      });
       successors.set(client, user);
       users.set(client, current);
       after.set(current, lowest);
@@ -93,18 +105,15 @@ export function assignUsers(ledger: Ledger, { clients, issuedUsers }: Declaratio
   return { ledger: mergeLedgers(after), users, successors, problems };
 }
 
-/** @param problems each starts with `clients.NAME: `, or with `clients: ` if it affects all */
 export function withReport(
   state: ClientState,
   declared: readonly KitClient[],
-  problems: readonly string[],
+  problems: readonly Problem[],
   nowMs: number,
 ): ClientState {
   const clients = declared.map(({ name }) => {
-    const own = problems.find(
-      (text) => text.startsWith(`clients.${name}: `) || text.startsWith('clients: '),
-    );
-    return { name, problem: own?.slice(own.indexOf(' ') + 1) ?? '' };
+    const own = problems.find(({ client = name }) => client === name);
+    return { name, problem: own?.message ?? '' };
   });
   const isRecent = Math.abs(nowMs - (state.report?.checkedAtMs ?? 0)) < REPORT_INTERVAL_MS;
   if (isRecent && isDeepStrictEqual(clients, state.report?.clients)) return state;

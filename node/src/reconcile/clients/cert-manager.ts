@@ -1,6 +1,6 @@
 // Certificates that cert-manager issues for declared clients. The deployment tool names a client's
 // Certificate after its credentialGeneration, but users only move forward. When the two differ, as
-// after a rollback, the job adds a copy of that Certificate with the right name.
+// after a rollback, the reconciler adds a copy of that Certificate with the right name.
 import { isDeepStrictEqual } from 'node:util';
 import {
   CERTIFICATES,
@@ -18,7 +18,7 @@ import { commonNameOf, leafFingerprint } from '../certificates.ts';
 import { anchorsOf, chainsTo } from '../checks.ts';
 import { issuedAtMs, newestIssued, nextCas } from '../issuers/cert-manager.ts';
 import { observe, storedLeaf, type ClientApi } from '../objects.ts';
-import { LOCKED_OUT, type Declaration } from './accounts.ts';
+import type { Declaration } from './accounts.ts';
 import {
   ClientProblem,
   acceptedCas,
@@ -81,7 +81,14 @@ export async function requestCertificate(
       await requestReissue(api, secret);
   }
   if (own === undefined)
-    return { pair: held, follows, problem: `${LOCKED_OUT}: Secret ${name} ${problem}. ${ADVICE}` };
+    return {
+      pair: held,
+      follows,
+      problem: new ClientProblem(
+        `it has no working certificate: Secret ${name} ${problem}. ${ADVICE}`,
+        { isLockedOut: true },
+      ),
+    };
   if (isCurrent(own.pair)) return own;
   return { ...own, awaited: `its certificate is still from the old CA. ${ADVICE}` };
 }

@@ -18,8 +18,9 @@ import { commonNameOf, type StoredLeaf } from '../certificates.ts';
 import { kitConfigMap, recordConfigMap } from '../names.ts';
 import { isPlaceholder, newestKit, observe, readPolicyMaps, type ClientApi } from '../objects.ts';
 import type { Policy } from '../policy.ts';
-import { graceMs, type JobOptions, type JobWorld } from '../run.ts';
-import { accountOf, assignUsers, passwordOf, withReport } from './accounts.ts';
+import { graceMs } from '../certificate-task.ts';
+import type { TaskDeps, TaskOptions } from '../task.ts';
+import { accountOf, assignUsers, passwordOf, withReport, type Problem } from './accounts.ts';
 import { declarationOf } from './cert-manager.ts';
 import { AccountKeeper, type KeeperPass } from './keeper.ts';
 import { ensureLogin, ensureSeed, loginSecret, type StoredLogin } from './passwords.ts';
@@ -27,7 +28,7 @@ import { endpointOf, usesPasswords } from './secret-contents.ts';
 import { writeSecrets, type SecretsResult } from './secrets.ts';
 import { ROOT } from './store.ts';
 
-export interface ClientWorld extends Omit<JobWorld, 'query'> {
+export interface ClientWorld extends Pick<TaskDeps, 'now' | 'print' | 'emitEvent'> {
   readonly api: ClientApi;
   /** Replaces the address of the client Service. */
   readonly endpoint?: string;
@@ -35,7 +36,7 @@ export interface ClientWorld extends Omit<JobWorld, 'query'> {
 
 /** The pass must wait for something that happens without the operator. */
 export class NotYet extends Error {
-  /** Whether the job may finish regardless, and leave the rest to the clients' Deployment. */
+  /** Whether a deployment may finish regardless. */
   readonly isOpenEnded: boolean;
 
   constructor(until: string, isOpenEnded = false) {
@@ -45,7 +46,7 @@ export class NotYet extends Error {
 }
 
 interface Stored {
-  /** The policy's ConfigMaps, which the job can still write after the last client is removed. */
+  /** The policy's ConfigMaps, which the reconciler can still write after the last client is removed. */
   readonly maps: readonly ConfigMap[];
   readonly state: ClientState;
 }
@@ -53,27 +54,27 @@ interface Stored {
 export class ClientJob {
   private readonly world: ClientWorld;
   private readonly mounted: KitFile;
-  private readonly options: Pick<JobOptions, 'clientGraceMs'>;
+  private readonly options: Pick<TaskOptions, 'clientGraceMs'>;
   private readonly keeper = new AccountKeeper();
 
-  constructor(world: ClientWorld, mounted: KitFile, options: Pick<JobOptions, 'clientGraceMs'>) {
+  constructor(world: ClientWorld, mounted: KitFile, options: Pick<TaskOptions, 'clientGraceMs'>) {
     this.world = world;
     this.mounted = mounted;
     this.options = options;
   }
 
   /** @returns the problems of individual clients @throws NotYet, or the store's or API server's error */
-  async sync(): Promise<string[]> {
+  async sync(): Promise<Problem[]> {
     const { kit, ...stored } = await this.read();
     if (kit.clients === undefined && stored.state.ledger.size === 0) return [];
-    const record = (problems: readonly string[]) =>
+    const record = (problems: readonly Problem[]) =>
       this.update((state) =>
         withReport(state, kit.clients ?? [], problems, this.world.now().getTime()),
       );
     const ofStore = await this.syncStore(kit, stored).catch(async (error: unknown) => {
       // Certificates are renewed even while the store is down.
       await this.syncSecrets();
-      await record([`clients: ${messageOf(error)}`]);
+      await record([{ message: messageOf(error) }]);
       throw error;
     });
     const problems = [...ofStore, ...(await this.syncSecrets())];
@@ -82,7 +83,7 @@ export class ClientJob {
   }
 
   /** Writes the Secrets of the clients whose users exist. @returns the problems of individual clients */
-  async syncSecrets(): Promise<string[]> {
+  async syncSecrets(): Promise<Problem[]> {
     return (await this.writeSecrets()).problems;
   }
 
@@ -91,7 +92,7 @@ export class ClientJob {
     try {
       return await this.writeSecrets();
     } catch (error) {
-      // The Deployment writes the same Secrets.
+      // The clients' task writes the same Secrets.
       if (!isKubernetesError(error, 'Conflict')) throw error;
       return this.writeSecrets();
     }
@@ -116,6 +117,10 @@ export class ClientJob {
       await emitEvent({ reason: 'ClientSecretWritten', message });
     }
     return result;
+  }
+
+  hasDrifted(): Promise<boolean> {
+    return this.keeper.hasDrifted();
   }
 
   close(): void {
@@ -158,7 +163,7 @@ export class ClientJob {
       });
   }
 
-  private async syncStore(kit: KitFile, { maps, state }: Stored): Promise<readonly string[]> {
+  private async syncStore(kit: KitFile, { maps, state }: Stored): Promise<readonly Problem[]> {
     const { api, now } = this.world;
     // A revocation is recorded even while the store is down.
     const declaration = await declarationOf(api, kit, now());

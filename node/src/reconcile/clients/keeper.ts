@@ -2,7 +2,14 @@
 import { isEtcdError } from '../../base/index.ts';
 import { Client, type ClientOptions } from '../../client/index.ts';
 import { mergeLedgers, type ClientState } from '../../kubernetes/index.ts';
-import { accountOf, assignUsers, digestOf, type Account, type Declaration } from './accounts.ts';
+import {
+  accountOf,
+  assignUsers,
+  digestOf,
+  type Account,
+  type Declaration,
+  type Problem,
+} from './accounts.ts';
 import { Ownership } from './ownership.ts';
 import { LIMITS_PREFIX } from './store.ts';
 import { syncAccounts, type SyncOptions } from './sync-accounts.ts';
@@ -19,8 +26,7 @@ export interface KeeperPass
 
 export interface KeeperResult {
   readonly state: ClientState;
-  /** Each starts with the path of the setting. */
-  readonly problems: readonly string[];
+  readonly problems: readonly Problem[];
 }
 
 export class AccountKeeper {
@@ -28,9 +34,12 @@ export class AccountKeeper {
   /** The last pass that found nothing to change. Reading users goes through Raft, so it is not repeated. */
   private verified: { readonly version: string; readonly result: KeeperResult } | undefined;
 
+  private last: KeeperPass | undefined;
+
   /** @throws EtcdError, StatusError; Error if authentication cannot be enabled */
   async sync(pass: KeeperPass): Promise<KeeperResult> {
     const client = this.connect(pass.connection);
+    this.last = pass;
     const changes: string[] = [];
     let result: KeeperResult | undefined;
     try {
@@ -46,6 +55,13 @@ export class AccountKeeper {
       if (changes.length > 0)
         await pass.report(changes, pass.state.applied === result?.state.applied);
     }
+  }
+
+  /** Whether the store may differ from what the last pass has verified. Never rejects. */
+  async hasDrifted(): Promise<boolean> {
+    if (this.open === undefined || this.last === undefined) return false;
+    const version = await versionOf(this.open.client, this.last).catch(() => '');
+    return version !== this.verified?.version;
   }
 
   close(): void {
@@ -98,7 +114,7 @@ async function syncStore(
       serial: owned.serial,
       users: Object.fromEntries(working.map((account) => [account.client, account.user])),
     },
-    problems: [...problems, ...[...failed].map(([name, problem]) => `clients.${name}: ${problem}`)],
+    problems: [...problems, ...[...failed].map(([name, message]) => ({ client: name, message }))],
   };
 }
 

@@ -10,14 +10,14 @@ import { ROOT } from './store.ts';
 export interface StoredLogin {
   readonly user: string;
   readonly password: string;
-  /** When the job created it, if pods may have been running without it. */
+  /** When the reconciler created it, if pods may have been running without it. */
   readonly writtenAt: Date | undefined;
 }
 
 export const seedSecret = ({ name }: KitFile): string => `${name}-clients`;
 export const loginSecret = ({ name }: KitFile): string => `${name}-login`;
 
-/** Without clients, the job has no access to the Secret and publishes no password. */
+/** Without clients, the reconciler has no access to the Secret and publishes no password. */
 export async function ensureSeed(api: Api, kit: KitFile): Promise<string> {
   const fresh = randomBytes(32).toString('hex');
   if (kit.clients === undefined) return fresh;

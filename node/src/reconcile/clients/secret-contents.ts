@@ -25,7 +25,14 @@ const FILE_VARIABLES = [
 ] as const;
 
 /** A problem with one client, which must not stop the others or the cluster's own certificates. */
-export class ClientProblem extends Error {}
+export class ClientProblem extends Error {
+  readonly isLockedOut: boolean;
+
+  constructor(message: string, { isLockedOut = false } = {}) {
+    super(message);
+    this.isLockedOut = isLockedOut;
+  }
+}
 
 export interface SecretTarget {
   readonly client: KitClient;
@@ -55,7 +62,7 @@ export interface Contents {
   /** The contents work now, but cert-manager has yet to replace the certificate. */
   readonly awaited: string | undefined;
   /** Why the contents have no working certificate. */
-  readonly problem: string | undefined;
+  readonly problem: ClientProblem | undefined;
 }
 
 /** A name that provided server certificates must have too. It does not change when the cluster scales. */
@@ -77,8 +84,7 @@ export async function contentsOf(input: ContentsInput): Promise<Contents> {
     if (kit.tls.mode === 'mutual' || policy.accept === 'mutual') own = await certificateOf(input);
   }
   // An existing Secret still gets the CAs. A new one is not created, so that the client's pods wait.
-  if (own?.problem !== undefined && Object.keys(input.held).length === 0)
-    throw new ClientProblem(own.problem);
+  if (own?.problem !== undefined && Object.keys(input.held).length === 0) throw own.problem;
   const connection = {
     endpoints: endpointOf(kit, policy),
     ca,
@@ -123,7 +129,7 @@ export function secretEntries(
 export interface OwnCertificate {
   readonly pair: Pair | undefined;
   readonly follows: string;
-  readonly problem?: string;
+  readonly problem?: ClientProblem;
   readonly reason?: string;
   readonly awaited?: string;
 }
@@ -176,7 +182,9 @@ async function selfIssued(
   );
   if (signer === undefined) {
     if (certificateProblem({ observed, now }, pair, wanted) === undefined) return { pair, follows };
-    const problem = 'no certificate can be issued until step 2 of the CA rotation';
+    const problem = new ClientProblem(
+      'no certificate can be issued until step 2 of the CA rotation',
+    );
     return { pair, follows, problem };
   }
   const current = leafFingerprint(leaves.client);

@@ -14,6 +14,7 @@ import {
 } from '../../kubernetes/index.ts';
 import { base64 } from '../act.ts';
 import { WRITTEN_AT, observe, textsOf, writtenAt, type Api, type ClientApi } from '../objects.ts';
+import { problemText, type Problem } from './accounts.ts';
 import { requestCertificate } from './cert-manager.ts';
 import { ClientProblem, contentsOf, type Contents, type SecretTarget } from './secret-contents.ts';
 
@@ -22,7 +23,7 @@ const FOLLOWS = 'binnacle.dev/issued-with';
 
 export interface SecretsResult {
   readonly written: string[];
-  readonly problems: string[];
+  readonly problems: Problem[];
   readonly awaited: string[];
   writtenMs: number;
 }
@@ -39,7 +40,7 @@ export async function writeSecrets(
     try {
       await work();
     } catch (error) {
-      result.problems.push(`clients.${client.name}: ${problemText(kit, client, error)}`);
+      result.problems.push(problemFrom(kit, client, error));
     }
   };
   // Read before the CA, so that stale contents fail the write instead of replacing newer ones.
@@ -61,9 +62,12 @@ export async function writeSecrets(
         request: (pair, wanted) => requestCertificate(api, input, pair, wanted),
       });
       if (contents.problem !== undefined)
-        result.problems.push(`clients.${target.client.name}: ${contents.problem}`);
-      if (contents.awaited !== undefined)
-        result.awaited.push(`clients.${target.client.name}: ${contents.awaited}`);
+        result.problems.push(problemFrom(kit, target.client, contents.problem));
+      if (contents.awaited !== undefined) {
+        const problem = { client: target.client.name, message: contents.awaited };
+        result.problems.push(problem);
+        result.awaited.push(problemText(problem));
+      }
       const isSame = isDeepStrictEqual(contents.texts, held);
       if (!isSame) await save(api, kit, target.client, before, contents, now);
       const at = isSame ? writtenAt(before) : now;
@@ -76,7 +80,7 @@ export async function writeSecrets(
   );
   await Promise.allSettled(writes);
   await Promise.all(writes);
-  const problems = [...result.problems, ...result.awaited].sort();
+  const problems = result.problems.sort((a, b) => (problemText(a) < problemText(b) ? -1 : 1));
   return { ...result, written: result.written.sort(), problems };
 }
 
@@ -141,9 +145,11 @@ function changedKeys(before: Record<string, string>, after: Record<string, strin
 }
 
 /** @throws the error, if another run wrote first and the pass must be repeated */
-function problemText(kit: KitFile, client: KitClient, error: unknown): string {
-  if (error instanceof ClientProblem) return error.message;
+function problemFrom(kit: KitFile, client: KitClient, error: unknown): Problem {
+  if (error instanceof ClientProblem)
+    return { client: client.name, message: error.message, isLockedOut: error.isLockedOut };
   if (isKubernetesError(error, 'Conflict')) throw error;
   const { namespace, name } = placeOf(kit, client);
-  return `cannot write Secret ${namespace}/${name}: ${messageOf(error)}. Check that the namespace ${namespace} exists and admits the Secret, then apply the configuration again`;
+  const message = `cannot write Secret ${namespace}/${name}: ${messageOf(error)}. Check that the namespace ${namespace} exists and admits the Secret, then apply the configuration again`;
+  return { client: client.name, message };
 }

@@ -1,5 +1,5 @@
 // cert-manager issues into Secrets that nothing mounts. It does not reissue a certificate when its CA
-// changes, so the job requests that by deleting the Secret. No manifest depends on a generation, and
+// changes, so the reconciler requests that by deleting the Secret. No manifest depends on a generation, and
 // a rollback therefore changes nothing.
 import type { X509Certificate } from 'node:crypto';
 import type { KitFile } from '../../kubernetes/index.ts';
@@ -100,7 +100,7 @@ function planSources(input: PlanInput): Action | undefined {
   return undefined;
 }
 
-/** The job can start before the deployment tool has updated the Certificates. */
+/** The reconciler can start before the deployment tool has updated the Certificates. */
 function issuerProblem(kit: KitFile, leaf: StoredLeaf | undefined): string | undefined {
   const { issuerKind = '', issuerName = '' } = kit.tls.certManager ?? {};
   const wanted = hasOwnCa(kit) ? `Issuer/${authoritySecret(kit)}` : `${issuerKind}/${issuerName}`;

@@ -14,7 +14,7 @@ import {
 } from '../names.ts';
 import { issuerSecrets } from '../objects.ts';
 import type { Asked } from './memory-api.ts';
-import { SPARE_ORDINAL } from '../../kubernetes/index.ts';
+import { LEASES, SPARE_ORDINAL } from '../../kubernetes/index.ts';
 
 /** A rule of rbac.authorization.k8s.io/v1. */
 export interface Rule {
@@ -25,7 +25,7 @@ export interface Rule {
   readonly resourceNames?: readonly string[];
 }
 
-export function rbacRulesOf(kit: KitFile): Rule[] {
+export function rbacRulesOf(kit: KitFile, gate = `${kit.name}-rollout`): Rule[] {
   const ordinals = Array.from({ length: SPARE_ORDINAL + 1 }, (_, i) => i);
   const leaves = Object.values(secretNames(kit));
   const isOwn = kit.tls.issuer === 'self';
@@ -37,12 +37,24 @@ export function rbacRulesOf(kit: KitFile): Rule[] {
     ...(resourceNames !== undefined && { resourceNames }),
   });
   return [
-    core('configmaps', ['get'], [kitConfigMap(kit), recordConfigMap(kit)]),
-    core('configmaps', ['get', 'update'], [policyConfigMap(kit), policyCopyConfigMap(kit)]),
+    core(
+      'configmaps',
+      ['get', 'watch'],
+      [kitConfigMap(kit), recordConfigMap(kit), `${kit.name}-backup-status`],
+    ),
+    core(
+      'configmaps',
+      ['get', 'watch', 'update'],
+      [policyConfigMap(kit), policyCopyConfigMap(kit), `${kit.name}-status`],
+    ),
     core('configmaps', ['create']),
-    core('secrets', ['get', 'update'], [...(isOwn ? [authoritySecret(kit)] : []), ...leaves]),
+    core(
+      'secrets',
+      ['get', 'watch', 'update'],
+      [...(isOwn ? [authoritySecret(kit)] : []), ...leaves],
+    ),
     core('secrets', ['create']),
-    ...(isOwn ? [] : [core('secrets', ['get', ...reissues], issuerSecrets(kit))]),
+    ...(isOwn ? [] : [core('secrets', ['get', 'watch', ...reissues], issuerSecrets(kit))]),
     core(
       'pods',
       ['get', 'patch', 'delete'],
@@ -60,12 +72,11 @@ export function rbacRulesOf(kit: KitFile): Rule[] {
       ? []
       : [core('persistentvolumeclaims', ['get', 'patch'], [backupClaimName(kit)])]),
     core('events', ['create', 'patch', 'list']),
-    {
-      apiGroups: ['apps'],
-      resources: ['statefulsets'],
-      verbs: ['get', 'patch'],
-      resourceNames: [kit.name],
-    },
+    { ...core('statefulsets', ['get', 'watch', 'patch'], [kit.name]), apiGroups: ['apps'] },
+    { ...core('statefulsets/status', ['patch'], [kit.name]), apiGroups: ['apps'] },
+    { ...core('deployments', ['get', 'patch'], [gate]), apiGroups: ['apps'] },
+    { ...core('leases', ['create']), apiGroups: [LEASES.group] },
+    { ...core('leases', ['get', 'update'], [`${kit.name}-reconciler`]), apiGroups: [LEASES.group] },
   ];
 }
 

@@ -1,32 +1,29 @@
-// A StatefulSet with its claims and members, whose controllers act late and in any order, and whose
-// nodes fail. It checks the promises of a volume replacement after every change.
+// The members of a simulated StatefulSet. They and the controllers act late and in any order, and their
+// nodes fail. The promises of a volume replacement are checked after every change.
 import {
   CONFIG_MAPS,
   PERSISTENT_VOLUME_CLAIMS as CLAIMS,
   PODS,
-  SERVICES,
   SPARE_ORDINAL,
-  STATEFUL_SETS,
   isRetiring,
-  type KitFile,
-  type PersistentVolumeClaim as Claim,
-  type Pod,
+  placeholderRecord,
+  recordData,
+  revisionOf,
+  storageGenerationOf,
   type PodReport,
 } from '../../kubernetes/index.ts';
-import { claimName, podName } from '../names.ts';
-import { isOutdated } from '../volumes/claims.ts';
-import { MemoryApi } from './memory-api.ts';
+import { SimulatedStatefulSet, type Settings } from './simulated-stateful-set.ts';
 
-/** No volume of this class is ever provisioned. */
-export const MISSING_CLASS = 'missing';
-const PROTECTION = 'kubernetes.io/pvc-protection';
-const TEMPLATE = { storageClassName: 'first', resources: { requests: { storage: '8Gi' } } };
+/** It never starts. */
+export const BROKEN_IMAGE = 'broken';
+/** Like 0.4, it has no /probe/member. */
+export const SILENT_IMAGE = 'silent';
+const ORDINALS = [0, 1, 2, 3, 4, SPARE_ORDINAL];
 
 /** What a volume holds. Only a voter's has every entry. */
 type Data = 'learner' | 'voter' | 'left';
 
-export class SimulatedVolumes {
-  readonly api = new MemoryApi();
+export class SimulatedVolumes extends SimulatedStatefulSet {
   readonly voters = new Set<number>();
   /** The ordinals whose node is down. */
   readonly down = new Set<number>();
@@ -34,9 +31,14 @@ export class SimulatedVolumes {
   readonly broken: string[] = [];
   /** The claims with data that were deleted, by name. */
   readonly deleted: string[] = [];
-  fewestVoters = Infinity;
+  fewestVotes = Infinity;
   hasFaults = false;
-  kit: KitFile;
+  /** The UIDs of the claims that have the last acknowledged write, and of those with data that was set aside. */
+  private newest: string[] = [];
+  private setAside: string[] = [];
+  private generation = 0;
+  /** The most voters since the last scale-down. Members that never joined have no copy to keep. */
+  private joined = 0;
   private readonly deletedUids = new Set<string>();
   private learner: number | undefined;
   /** By the claim's UID. */
@@ -45,58 +47,50 @@ export class SimulatedVolumes {
   private readonly seen = new Map<string, PodReport['blankClaim']>();
   private readonly random: () => number;
 
-  constructor(kit: KitFile, random: () => number) {
-    this.kit = kit;
+  constructor(settings: Settings, random: () => number) {
+    super();
     this.random = random;
-    this.configure(kit);
-    this.api.put(SERVICES, { metadata: { name: 'binnacle-headless' } });
-    this.api.finalizers = { persistentvolumeclaims: [PROTECTION], pods: ['kubelet'] };
-    for (let ordinal = 0; ordinal < kit.members; ordinal++) {
+    this.deploy(settings);
+    this.restore([]);
+    for (const ordinal of this.ordinals) {
       this.runController(ordinal);
-      this.provision(ordinal);
+      this.schedule(ordinal);
       this.data.set(this.uidOf(ordinal), 'voter');
       this.voters.add(ordinal);
+      this.runPod(ordinal);
     }
     this.api.onWrite = () => this.check();
   }
 
-  configure(kit: KitFile): void {
-    const { name, members: replicas } = kit;
-    this.kit = kit;
-    this.api.put(CONFIG_MAPS, {
-      metadata: { name: `${name}-config` },
-      data: { 'kit.json': JSON.stringify(kit) },
-    });
-    const volumeClaimTemplates = [{ metadata: {}, spec: TEMPLATE }];
-    this.api.put(STATEFUL_SETS, {
-      metadata: { name },
-      spec: { replicas, serviceName: 'binnacle-headless', template: {}, volumeClaimTemplates },
-      status: { currentRevision: 'r', updateRevision: 'r' },
-    });
+  /** @param ordinals the members that keep their previous data */
+  restore(ordinals: readonly number[]): void {
+    const record = { ...placeholderRecord(undefined, '', new Date(0)), placeholderGeneration: 0 };
+    const data = recordData({ ...record, generation: ++this.generation });
+    this.api.put(CONFIG_MAPS, { metadata: { name: 'binnacle-cluster' }, data });
+    this.setAside = ordinals.map((ordinal) => this.uidOf(ordinal));
   }
 
-  claim(ordinal: number): Claim | undefined {
-    return this.api.peek(CLAIMS, claimName(this.kit, ordinal));
-  }
-
-  pod(ordinal: number): Pod | undefined {
-    return this.api.peek(PODS, podName(this.kit, ordinal));
+  /** Members that a scale-down stops leave first. */
+  removeSurplus(): void {
+    for (const ordinal of ORDINALS.slice(this.kit.members, -1)) this.remove(ordinal);
   }
 
   /** Lets some of the controllers and members take a step. */
   advance(steps: number): void {
-    const ordinals = [...Array.from({ length: this.kit.members }, (_, i) => i), SPARE_ORDINAL];
     const actors = [
       (ordinal: number) => this.runController(ordinal),
-      (ordinal: number) => this.provision(ordinal),
-      (ordinal: number) => this.release(ordinal),
+      (ordinal: number) => this.schedule(ordinal),
+      (ordinal: number) => this.releaseClaim(ordinal),
       (ordinal: number) => this.runPod(ordinal),
       (ordinal: number) => this.failOrReturn(ordinal),
     ];
     const pick = <T>(all: readonly T[]): T => all[Math.floor(this.random() * all.length)]!;
     for (let step = 0; step < steps; step++) {
-      pick(actors)(pick(ordinals));
-      this.check();
+      pick(actors)(pick(ORDINALS));
+      const votes = [...this.voters].filter((one) => this.runs(one));
+      this.joined = Math.min(this.kit.members, Math.max(this.joined, this.voters.size));
+      this.fewestVotes = Math.min(this.fewestVotes, votes.length);
+      if (votes.length > this.voters.size / 2) this.newest = votes.map((one) => this.uidOf(one));
     }
   }
 
@@ -105,7 +99,8 @@ export class SimulatedVolumes {
     // The job's view is outdated by the time it acts.
     this.advance(2);
     const ordinal = Number(address);
-    if (!this.runs(ordinal)) return Promise.reject(new Error('connection refused'));
+    if (!this.runs(ordinal) || this.has(ordinal, SILENT_IMAGE))
+      return Promise.reject(new Error('connection refused'));
     const blankClaim = this.seen.get(this.pod(ordinal)?.metadata.uid ?? '') ?? null;
     if (!this.voters.has(ordinal) || !this.hasQuorum)
       return Promise.resolve({ problem: 'not ready', blankClaim, cluster: null });
@@ -113,7 +108,21 @@ export class SimulatedVolumes {
     const learners = this.learner === undefined ? [] : [this.learner];
     const impaired = voters.filter((one) => !this.runs(one));
     const cluster = { voters, learners, impaired, databaseBytes: 2 ** 30 };
-    return Promise.resolve({ problem: null, blankClaim: null, cluster });
+    const hasOldData = this.setAside.includes(this.uidOf(ordinal));
+    return Promise.resolve({ problem: null, blankClaim: null, cluster, hasOldData });
+  }
+
+  votes(ordinal: number): boolean {
+    return this.voters.has(ordinal) && this.runs(ordinal);
+  }
+
+  private has(ordinal: number, image: string): boolean {
+    return revisionOf(this.pod(ordinal)!)?.startsWith(image) === true;
+  }
+
+  /** The temporary member is surplus too, unless the cluster is stopped. */
+  private isSurplus(ordinal: number): boolean {
+    return ordinal >= (this.set.spec?.replicas || Infinity);
   }
 
   private uidOf(ordinal: number): string {
@@ -124,37 +133,8 @@ export class SimulatedVolumes {
     return this.pod(ordinal)?.status?.podIP !== undefined && !this.down.has(ordinal);
   }
 
-  private get hasQuorum(): boolean {
+  get hasQuorum(): boolean {
     return [...this.voters].filter((one) => this.runs(one)).length > this.voters.size / 2;
-  }
-
-  private runController(ordinal: number): void {
-    if (ordinal === SPARE_ORDINAL || this.pod(ordinal)?.status !== undefined) return;
-    const claim =
-      this.claim(ordinal) ??
-      this.api.add(CLAIMS, { metadata: { name: claimName(this.kit, ordinal) }, spec: TEMPLATE });
-    if (claim.metadata.deletionTimestamp !== undefined || this.pod(ordinal) !== undefined) return;
-    const labels = { 'controller-revision-hash': 'r' };
-    this.api.add(PODS, { metadata: { name: podName(this.kit, ordinal), labels } });
-  }
-
-  /** Binds the claim, and starts the pod. */
-  private provision(ordinal: number): void {
-    const [claim, pod] = [this.claim(ordinal), this.pod(ordinal)];
-    if (claim === undefined || pod === undefined || pod.status !== undefined) return;
-    const isDeleted =
-      (claim.metadata.deletionTimestamp ?? pod.metadata.deletionTimestamp) !== undefined;
-    if (isDeleted || claim.spec?.storageClassName === MISSING_CLASS) return;
-    if (claim.status?.phase !== 'Bound')
-      this.api.put(CLAIMS, { ...claim, status: { phase: 'Bound' } });
-    this.api.put(PODS, { ...pod, status: { podIP: `${ordinal}` } });
-  }
-
-  private release(ordinal: number): void {
-    const claim = this.claim(ordinal);
-    if (claim?.metadata.deletionTimestamp === undefined || this.pod(ordinal)?.status) return;
-    const finalizers = claim.metadata.finalizers?.filter((one) => one !== PROTECTION) ?? [];
-    this.api.put(CLAIMS, { ...claim, metadata: { ...claim.metadata, finalizers } });
   }
 
   /** Follows pod/decide.ts and pod/shutdown.ts. */
@@ -163,12 +143,22 @@ export class SimulatedVolumes {
     if (pod === undefined || this.down.has(ordinal)) return;
     const { uid = '', name = '', deletionTimestamp } = pod.metadata;
     if (deletionTimestamp !== undefined) {
-      const leaves = ordinal === SPARE_ORDINAL || (claim !== undefined && isRetiring(claim));
+      const isMoving = claim !== undefined && isRetiring(claim) && this.ordinals.length > 0;
+      const leaves = this.isSurplus(ordinal) || isMoving;
       // It may be killed before it has left.
       if (leaves && this.runs(ordinal) && this.random() < 0.8) this.remove(ordinal);
       return this.api.remove(PODS, name);
     }
-    if (claim === undefined || !this.runs(ordinal) || this.voters.has(ordinal)) return;
+    if (!claim || pod.spec?.nodeName === undefined || this.has(ordinal, BROKEN_IMAGE)) return;
+    const ready = this.voters.has(ordinal) && this.hasQuorum;
+    const status = {
+      podIP: `${ordinal}`,
+      conditions: [{ type: 'Ready', status: ready ? 'True' : 'False' }],
+      containerStatuses: [{ name: 'binnacle', ready, restartCount: 0, state: { running: {} } }],
+    };
+    this.api.put(PODS, { ...pod, status });
+    if (this.voters.has(ordinal) || (ordinal >= this.ordinals.length && ordinal !== SPARE_ORDINAL))
+      return;
     if (this.learner === ordinal && this.data.get(this.uidOf(ordinal)) === 'learner') {
       if (!this.hasQuorum) return;
       this.voters.add(ordinal);
@@ -176,7 +166,8 @@ export class SimulatedVolumes {
       return void this.data.set(this.uidOf(ordinal), 'voter');
     }
     const isBlank = !this.data.has(this.uidOf(ordinal));
-    const isHeld = isRetiring(claim) || (isBlank && isOutdated(claim, this.kit));
+    const isHeld =
+      isRetiring(claim) || (isBlank && storageGenerationOf(claim) < storageGenerationOf(this.set));
     const joins = !isHeld && this.hasQuorum && (this.learner ?? ordinal) === ordinal;
     this.seen.set(
       uid,
@@ -197,16 +188,16 @@ export class SimulatedVolumes {
 
   private failOrReturn(ordinal: number): void {
     // The leader removes a dead learner, and the temporary member when it is unreachable.
-    const isRemovable = ordinal === SPARE_ORDINAL || ordinal === this.learner;
+    const isRemovable = this.isSurplus(ordinal) || ordinal === this.learner;
     if (isRemovable && !this.runs(ordinal)) this.remove(ordinal);
     if (this.down.has(ordinal)) {
       if (!this.hasFaults || this.random() < 0.05) this.down.delete(ordinal);
     } else if (this.hasFaults && this.random() < 0.01) this.down.add(ordinal);
+    else if (this.hasFaults && this.random() < 0.01) this.deletePod(ordinal);
   }
 
   private check(): void {
-    const { members } = this.kit;
-    this.fewestVoters = Math.min(this.fewestVoters, this.voters.size);
+    const members = Math.min(this.ordinals.length, this.joined);
     const claims = this.api.all(CLAIMS);
     const complete = claims.filter(
       ({ metadata }) =>
@@ -218,6 +209,8 @@ export class SimulatedVolumes {
         continue;
       this.deletedUids.add(uid);
       this.deleted.push(name);
+      if (!complete.some((one) => this.newest.includes(one.metadata.uid ?? '')))
+        this.broken.push(`${name} had the newest data`);
       if (complete.length < members)
         this.broken.push(`${name} was deleted with only ${complete.length} other complete copies`);
     }

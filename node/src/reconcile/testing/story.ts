@@ -18,7 +18,9 @@ import { assignUsers } from '../clients/accounts.ts';
 import { declarationOf } from '../clients/cert-manager.ts';
 import { ClientJob } from '../clients/job.ts';
 import { ROLES, byRole, secretNames, type Role } from '../names.ts';
-import { ReconcileError, TlsJob } from '../run.ts';
+import { CertificateTask } from '../certificate-task.ts';
+import { ReconcileError } from '../task.ts';
+import { runTask } from './run-task.ts';
 import { ISSUER_SETTINGS, OutsideCa } from './issuers.ts';
 import { START_MS, testClient, testKit } from './kit.ts';
 import { Crash } from './memory-api.ts';
@@ -127,12 +129,14 @@ export class Story {
     else await this.putBack(change);
   }
 
-  job(): TlsJob {
+  job(): { run(): Promise<unknown> } {
     const { cluster } = this;
     const skewMs = SKEWS_MS[this.jobs++ % SKEWS_MS.length]!;
     const syncClientSecrets = () => this.syncClients();
     const now = () => new Date(cluster.nowMs + skewMs);
-    return new TlsJob({ ...this.world, now, syncClientSecrets }, cluster.kit, OPTIONS);
+    const task = new CertificateTask({ ...this.world, now, syncClientSecrets }, OPTIONS);
+    const { kit } = cluster;
+    return { run: () => runTask(task, this.world, kit) };
   }
 
   /** @returns whether the job succeeded */
@@ -243,7 +247,7 @@ export class Story {
       api.put(CONFIG_MAPS, { ...map, data: { ...map.data, [CLIENT_STATE_FILE]: text } });
     const result = await new ClientJob(this.world, kit, OPTIONS).passOn();
     // A crash that the pass reports as one client's problem would have ended the process.
-    if (result.problems.some((problem) => problem.includes('cannot write'))) throw new Crash();
+    if (result.problems.some(({ message }) => message.includes('cannot write'))) throw new Crash();
     return result;
   }
 

@@ -1,6 +1,10 @@
-// The claims that the job creates for members, and how an existing one compares with the configuration.
+// The claims that the reconciler creates for members, and how an existing one compares with the configuration.
 import {
+  LAST_POD,
+  MOVING,
   STORAGE_GENERATION,
+  placementOf,
+  type LastPod,
   parseQuantity,
   runTimeMetadata,
   storageGenerationOf,
@@ -9,6 +13,7 @@ import {
   type StatefulSet,
 } from '../../kubernetes/index.ts';
 import { claimName } from '../names.ts';
+import type { ClusterState } from './observe.ts';
 
 /** storage.class when the claim was created. The API server replaces an empty one in the spec. */
 const REQUESTED_CLASS = 'binnacle.dev/storage-class';
@@ -17,15 +22,17 @@ const REQUESTED_CLASS = 'binnacle.dev/storage-class';
 export const STANDS_IN_FOR = 'binnacle.dev/stands-in-for';
 
 /**
- * Keeps a deleted claim until the job is ready to create its successor. Otherwise the StatefulSet
+ * Keeps a deleted claim until the reconciler is ready to create its successor. Otherwise the StatefulSet
  * controller would create one first, from its immutable template.
  */
 export const HANDOVER = 'binnacle.dev/handover';
+/** On a claim: the epoch up to which it is known to hold nothing but the cluster's own history. */
+export const DATA_EPOCH = 'binnacle.dev/data-epoch';
 
 export const isOutdated = (claim: Claim, { storage }: KitFile): boolean =>
   storageGenerationOf(claim) < (storage.generation ?? 1);
 
-export const isCreatedByJob = ({ metadata }: Claim): boolean =>
+export const isCreatedByReconciler = ({ metadata }: Claim): boolean =>
   metadata.annotations?.[REQUESTED_CLASS] !== undefined;
 
 export const sizeOf = ({ spec }: Claim): string => spec?.resources?.requests?.['storage'] ?? '';
@@ -52,7 +59,13 @@ export const generationMarks = ({ storage }: KitFile): Record<string, string> =>
   [REQUESTED_CLASS]: storage.class ?? '',
 });
 
-export function newClaim(kit: KitFile, ordinal: number, standsInFor?: number): Claim {
+export function newClaim(
+  { kit, set, epoch }: ClusterState,
+  ordinal: number,
+  standsInFor?: number,
+): Claim {
+  const placement = placementOf(set.spec?.template?.spec);
+  const expected: LastPod = { revision: set.status?.updateRevision ?? '', placement };
   const { labels, annotations } = runTimeMetadata(kit.name);
   const { storage } = kit;
   return {
@@ -64,6 +77,9 @@ export function newClaim(kit: KitFile, ordinal: number, standsInFor?: number): C
         ...storage.annotations,
         ...annotations,
         ...generationMarks(kit),
+        [MOVING]: 'true',
+        [LAST_POD]: JSON.stringify(expected),
+        ...(epoch !== undefined && { [DATA_EPOCH]: epoch }),
         ...(standsInFor !== undefined && { [STANDS_IN_FOR]: `${standsInFor}` }),
       },
     },

@@ -7,15 +7,13 @@ import {
 } from '../../kubernetes/index.ts';
 import { testKit } from '../testing/kit.ts';
 import { MemoryApi } from '../testing/memory-api.ts';
-import { growVolumes } from './grow.ts';
+import { growBackupVolume, growVolumes } from './grow.ts';
 
 const kit: KitFile = { ...testKit(), storage: { size: '20Gi' } };
 let api: MemoryApi;
-let slept = 0;
 
 beforeEach(() => {
   api = new MemoryApi();
-  slept = 0;
 });
 
 function claim(ordinal: number, storage: string, phase: string = 'Bound'): void {
@@ -39,13 +37,7 @@ const sizeOf = (ordinal: number): string | undefined =>
     'storage'
   ];
 
-function grow(onSleep: () => void = () => {}) {
-  const sleep = (): Promise<void> => {
-    slept++;
-    return Promise.resolve(onSleep());
-  };
-  return growVolumes(api, kit, { sleep, waitMs: 5000 });
-}
+const grow = () => growVolumes(api, kit);
 
 it('expands smaller claims, including those of scaled-down members, and reports it', async () => {
   statefulSet(2, '8Gi');
@@ -59,36 +51,21 @@ it('expands smaller claims, including those of scaled-down members, and reports 
     'expand volume data-binnacle-4 from 8Gi to 20Gi',
   ]);
   expect([0, 1, 4].map(sizeOf)).toEqual(['20Gi', '20Gi', '20Gi']);
-  expect(await grow()).toEqual({ lines: [], warnings: [], problems: [] });
+  expect(await grow()).toMatchObject({ lines: [], warnings: [], problems: [] });
 });
 
-it('waits a limited time for claims that will be created too small', async () => {
+it('names the claims that will be too small until they are bound, and ignores unused ones', async () => {
   statefulSet(2, '8Gi');
-  claim(0, '8Gi');
-  const { lines } = await grow(() => claim(1, '8Gi'));
-  expect(lines.length).toBe(2);
-  api.remove(PERSISTENT_VOLUME_CLAIMS, 'data-binnacle-1');
-  slept = 0;
-  const { problems } = await grow();
-  expect(slept).toBe(5);
-  expect(problems).toEqual(['cannot expand unbound claims to 20Gi: data-binnacle-1']);
-});
-
-it('waits until claims are bound, and ignores unused ones', async () => {
-  statefulSet(1, '8Gi');
   claim(0, '8Gi', 'Pending');
   claim(3, '8Gi', 'Pending');
-  const { lines, problems } = await grow(() => claim(0, '8Gi'));
-  expect({ lines, problems }).toEqual({
+  expect((await grow()).unbound).toEqual(['data-binnacle-0', 'data-binnacle-1']);
+  claim(0, '8Gi');
+  expect(await grow()).toMatchObject({
     lines: ['expand volume data-binnacle-0 from 8Gi to 20Gi'],
-    problems: [],
+    unbound: ['data-binnacle-1'],
   });
-});
-
-it('does not wait where the template has the size already', async () => {
-  statefulSet(3, '20Gi');
-  await grow();
-  expect(slept).toBe(0);
+  statefulSet(2, '20Gi');
+  expect((await grow()).unbound).toEqual([]);
 });
 
 it('warns of a claim that is larger than requested, and does not fail', async () => {
@@ -112,7 +89,7 @@ it('creates the backup volume, grows it, and only warns when a rollback asks for
       verify: true,
       claim: { size, storageClass: 'slow' },
     };
-    return growVolumes(api, { ...kit, backup }, { sleep: async () => {}, waitMs: 0 });
+    return growBackupVolume(api, { ...kit, backup });
   };
   const stored = () => api.peek(PERSISTENT_VOLUME_CLAIMS, 'binnacle-backup')!;
   await withSize('10Gi');

@@ -1,5 +1,5 @@
 // Expands the members' claims to storage.size. The StatefulSet's claim template is immutable, so a
-// claim that it creates later is expanded by the next run.
+// claim that it creates later has to be expanded too.
 import {
   MAX_MEMBERS,
   PERSISTENT_VOLUME_CLAIMS,
@@ -12,6 +12,7 @@ import {
 } from '../../kubernetes/index.ts';
 import { backupClaimName, claimName } from '../names.ts';
 import type { Api } from '../objects.ts';
+import type { TaskDeps } from '../task.ts';
 import { isOutdated } from './claims.ts';
 
 export interface VolumeResult {
@@ -26,6 +27,10 @@ export interface VolumeResult {
   classWarning?: string;
   /** Why claims could not be expanded. */
   readonly problems: string[];
+  /** Claims that will be too small, and cannot be expanded until they are bound. */
+  readonly unbound: string[];
+  /** Claims whose volume is still smaller than they request. */
+  readonly expanding: string[];
 }
 
 type Claim = PersistentVolumeClaim & { readonly metadata: { readonly name: string } };
@@ -36,19 +41,18 @@ interface WantedSize {
   readonly size: string;
 }
 
-/**
- * Expands claims that are too small. Waits up to `waitMs` for those that the StatefulSet is about
- * to create from a smaller template.
- */
-export async function growVolumes(
-  api: Api,
-  kit: KitFile,
-  { sleep, waitMs }: { sleep: (milliseconds: number) => Promise<void>; waitMs: number },
-): Promise<VolumeResult> {
-  const result: VolumeResult = { lines: [], warnings: [], problems: [] };
-  await reconcileBackupClaim(api, kit, result);
+const emptyResult = (): VolumeResult => ({
+  lines: [],
+  warnings: [],
+  problems: [],
+  unbound: [],
+  expanding: [],
+});
+
+export async function growVolumes(api: Api, kit: KitFile): Promise<VolumeResult> {
   const { size } = kit.storage;
-  const { claims, unbound } = await claimsOf(api, kit, parseQuantity(size) ?? 0, sleep, waitMs);
+  const { claims, unbound } = await claimsOf(api, kit, parseQuantity(size) ?? 0);
+  const result: VolumeResult = { ...emptyResult(), unbound };
   const kept = claims.filter((claim) => !isOutdated(claim, kit));
   await resize(api, kit, kept, { key: 'storage.size', size }, result);
   const { class: wanted } = kit.storage;
@@ -57,9 +61,35 @@ export async function growVolumes(
   );
   if (others.length > 0)
     result.classWarning = `storage.class is ${wanted}, but these volumes keep their class: ${others.map(({ metadata, spec }) => `${metadata.name} (${spec?.storageClassName ?? 'none'})`).join(', ')}. Raise storage.generation to replace them`;
-  if (unbound.length > 0)
-    result.problems.push(`cannot expand unbound claims to ${size}: ${unbound.join(', ')}`);
+  result.expanding.push(
+    ...kept
+      .filter(({ metadata }) => Number(metadata.name.split('-').at(-1)) < kit.members)
+      .filter(
+        ({ status }) =>
+          (parseQuantity(status?.capacity?.['storage'] ?? size) ?? 0) < (parseQuantity(size) ?? 0),
+      )
+      .map(({ metadata }) => metadata.name),
+  );
   return result;
+}
+
+export async function growBackupVolume(api: Api, kit: KitFile): Promise<VolumeResult> {
+  const result = emptyResult();
+  await reconcileBackupClaim(api, kit, result);
+  return result;
+}
+
+/** @param withWarnings they last, so they are not repeated at each step */
+export async function reportGrowth(
+  { print, emitEvent }: Pick<TaskDeps, 'print' | 'emitEvent'>,
+  { lines, warnings, classWarning }: VolumeResult,
+  withWarnings: boolean,
+): Promise<void> {
+  for (const line of lines) print(line);
+  if (lines.length > 0) await emitEvent({ reason: 'VolumesGrown', message: lines.join('; ') });
+  if (!withWarnings) return;
+  for (const message of warnings) await emitEvent({ reason: 'VolumeLargerThanRequested', message });
+  if (classWarning) await emitEvent({ reason: 'VolumeClassIgnored', message: classWarning });
 }
 
 /** Under Helm the claim is not part of the release, because a rollback would try to shrink it. */
@@ -119,27 +149,14 @@ async function resize(
     );
 }
 
-/** Returns the bound claims, after waiting for those of current replicas. */
-async function claimsOf(
-  api: Api,
-  kit: KitFile,
-  wanted: number,
-  sleep: (milliseconds: number) => Promise<void>,
-  waitMs: number,
-): Promise<{ claims: Claim[]; unbound: string[] }> {
+async function claimsOf(api: Api, kit: KitFile, wanted: number) {
   const names = Array.from({ length: MAX_MEMBERS }, (_, i) => claimName(kit, i));
-  for (let waitedMs = 0; ; waitedMs += 1000) {
-    const found = await Promise.all(
-      names.map((name) => api.find(PERSISTENT_VOLUME_CLAIMS, { namespace: kit.namespace, name })),
-    );
-    const replicas = await replicasToGrow(api, kit, wanted);
-    const unbound = names.filter((_, i) => i < replicas && !isBound(found[i]));
-    if (unbound.length === 0 || waitedMs >= waitMs) {
-      const claims = found.filter(isBound);
-      return { claims, unbound };
-    }
-    await sleep(1000);
-  }
+  const found = await Promise.all(
+    names.map((name) => api.find(PERSISTENT_VOLUME_CLAIMS, { namespace: kit.namespace, name })),
+  );
+  const replicas = await replicasToGrow(api, kit, wanted);
+  const unbound = names.filter((_, i) => i < replicas && !isBound(found[i]));
+  return { claims: found.filter(isBound), unbound };
 }
 
 /** Only bound claims can be expanded. */
@@ -159,7 +176,7 @@ async function replicasToGrow(api: Api, kit: KitFile, wanted: number): Promise<n
 }
 
 /**
- * Returns the error instead of throwing it, because a volume problem must not block certificates.
+ * Returns the error instead of throwing it, because one claim must not block the others.
  */
 async function grow(
   api: Api,

@@ -1,22 +1,28 @@
-// Reads the state of the members' volumes. The job keeps no state of its own.
+// Reads the state of the members and their volumes. The reconciler keeps no state of its own.
 import { z } from 'zod';
+import { formatId } from '../../base/index.ts';
 import {
+  CONFIG_MAPS,
   PERSISTENT_VOLUME_CLAIMS,
   PODS,
   SPARE_ORDINAL,
   STATEFUL_SETS,
-  isRetiring,
+  awaitsRestore,
+  newestGeneration,
+  nextChange,
+  parseRecord,
+  type Change,
+  type ClusterRecord,
   type KitFile,
   type PersistentVolumeClaim,
   type Pod,
   type PodReport,
   type StatefulSet,
 } from '../../kubernetes/index.ts';
-import { claimName, podName } from '../names.ts';
+import { claimName, podName, recordConfigMap } from '../names.ts';
 import type { Api } from '../objects.ts';
 import { getProbe, queryPod } from '../pods.ts';
 import { PROBE_ROUTES } from '../../wire/probe-routes.ts';
-import { isCreatedByJob, isOutdated, isUnused } from './claims.ts';
 
 /** The objects of one ordinal. */
 export interface Slot {
@@ -29,13 +35,19 @@ export interface Slot {
   readonly report: PodReport | string;
 }
 
-export interface VolumeState {
+export interface ClusterState {
   readonly kit: KitFile;
   readonly set: StatefulSet;
   /** One for each replica. */
   readonly members: readonly Slot[];
   /** The temporary member. */
   readonly spare: Slot;
+  /** Pod 0, even if the cluster is stopped. */
+  readonly first: Slot;
+  readonly change: Change;
+  /** Undefined if the cluster state ConfigMap is unusable, or changed while the pods were queried. */
+  readonly epoch: string | undefined;
+  readonly awaitsRestore: boolean;
 }
 
 /** Queries the pod at an IP address. @throws Error if there is no valid response */
@@ -48,6 +60,7 @@ const podReport = z.object({
   cluster: z
     .object({ voters: ordinals, learners: ordinals, impaired: ordinals, databaseBytes: z.number() })
     .nullable(),
+  hasOldData: z.boolean().optional(),
 });
 
 export const queryPodOverHttp: QueryPod = async (address) =>
@@ -56,40 +69,56 @@ export const queryPodOverHttp: QueryPod = async (address) =>
 /**
  * Claims are read before pods are queried. A write that is conditional on a claim's version is
  * therefore based on reports that are newer than that version.
- * @returns undefined if no volume can need anything
+ * @returns undefined if there is no StatefulSet
  */
-export async function observeVolumes(
+export async function observeCluster(
   api: Api,
   kit: KitFile,
   query: QueryPod,
-): Promise<VolumeState | undefined> {
+): Promise<ClusterState | undefined> {
   const { namespace, name } = kit;
   const set = await api.find(STATEFUL_SETS, { namespace, name });
-  const { replicas = 0, volumeClaimTemplates = [] } = set?.spec ?? {};
+  const { replicas = 0 } = set?.spec ?? {};
   if (set === undefined || set.metadata.deletionTimestamp !== undefined) return undefined;
-  if (replicas === 0 || volumeClaimTemplates.length === 0) return undefined;
-  const all = [SPARE_ORDINAL, ...Array.from({ length: replicas }, (_, ordinal) => ordinal)];
+  const record = await readRecord(api, kit);
+  const all = [SPARE_ORDINAL, ...Array.from({ length: replicas || 1 }, (_, ordinal) => ordinal)];
   const claims = await Promise.all(
     all.map((one) => api.find(PERSISTENT_VOLUME_CLAIMS, { namespace, name: claimName(kit, one) })),
   );
   const pods = await Promise.all(
     all.map((one) => api.find(PODS, { namespace, name: podName(kit, one) })),
   );
-  const hasSpare = (claims[0] ?? pods[0]) !== undefined;
-  if (!hasSpare && claims.slice(1).every((claim) => isSettled(claim, kit))) return undefined;
-  const [spare, ...members] = await Promise.all(
+  const [spare, ...slots] = await Promise.all(
     all.map(async (ordinal, index): Promise<Slot> => {
       const [claim, pod] = [claims[index], pods[index]];
       const report = await queryPod(pod, query);
       return { ordinal, name: podName(kit, ordinal), claim, pod, report };
     }),
   );
-  return { kit, set, members, spare: spare! };
+  const members = slots.slice(0, replicas);
+  const [before, after] = [record, await readRecord(api, kit)].map((one) => one && epochOf(one));
+  return {
+    kit,
+    set,
+    members,
+    spare: spare!,
+    first: slots[0]!,
+    change: nextChange({ set, members }),
+    epoch: before === after ? before : undefined,
+    awaitsRestore: record !== undefined && awaitsRestore(record),
+  };
 }
 
-function isSettled(claim: PersistentVolumeClaim | undefined, kit: KitFile): boolean {
-  if (claim === undefined) return kit.storage.generation === undefined;
-  return (
-    !isOutdated(claim, kit) && !isRetiring(claim) && !(isCreatedByJob(claim) && isUnused(claim))
-  );
+/** Changes with each restore and recovery, including canceled ones. */
+const epochOf = (record: ClusterRecord): string =>
+  `${formatId(record.clusterId)}/${newestGeneration(record)}`;
+
+async function readRecord(api: Api, kit: KitFile): Promise<ClusterRecord | undefined> {
+  const place = { namespace: kit.namespace, name: recordConfigMap(kit) };
+  const found = await api.find(CONFIG_MAPS, place);
+  try {
+    return found && parseRecord(found, '');
+  } catch {
+    return undefined; // the members report it
+  }
 }

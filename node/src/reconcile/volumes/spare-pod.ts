@@ -5,28 +5,26 @@ import {
   SPARE_ORDINAL,
   type KitFile,
   type KubernetesObject,
-  type ObjectMeta,
+  fits,
   type Pod,
+  type PodPlacement,
   type StatefulSet,
 } from '../../kubernetes/index.ts';
 import { claimName, podName } from '../names.ts';
 
-interface Template {
-  readonly metadata?: ObjectMeta;
-  readonly spec?: { readonly volumes?: readonly object[] };
-}
-
 /**
  * @param owner the headless Service. The StatefulSet would adopt and delete a pod without an owner, and
  * the pod must not outlive the release.
+ * @param placement that of its volume, which applies if the template's has changed since
  */
 export function sparePod(
   kit: KitFile,
   set: StatefulSet,
   owner: KubernetesObject,
   standsInFor: number,
+  placement?: PodPlacement,
 ): Pod {
-  const { metadata, spec } = (set.spec?.template ?? {}) as Template; // validated by the API server
+  const { metadata, spec } = set.spec?.template ?? {};
   const name = podName(kit, SPARE_ORDINAL);
   const data = {
     name: 'data',
@@ -35,6 +33,7 @@ export function sparePod(
   const { name: service, uid } = owner.metadata;
   const ownSpec = {
     ...inPlaceOf(podName(kit, standsInFor), spec ?? {}),
+    ...(placement !== undefined && !fits(placement, spec) && placement),
     hostname: name,
     subdomain: service,
     volumes: [data, ...(spec?.volumes ?? [])],

@@ -117,11 +117,13 @@ export class LostClusterRestore {
   async prepare(
     { record: seen, firstPod, needsBootstrap }: LostCluster,
     { access, backup, bump }: { access: ClusterAccess; backup: Manifest; bump: number },
+    isConfirmed: boolean,
   ): Promise<RestorePlan> {
     const record = needsBootstrap ? placeholderRecord(seen, firstPod, new Date()) : seen;
     if (needsBootstrap)
       await this.records.update((newest) => {
-        if (newestGeneration(newest) === newestGeneration(seen)) return record;
+        if (newestGeneration(newest) === newestGeneration(seen))
+          return { ...record, ...(isConfirmed && { isRestoreConfirmed: true }) };
         throw new Error('nothing was restored: another restore or recovery has started meanwhile');
       });
     const ordinal = firstPod.slice(this.kit.name.length + 1);

@@ -107,7 +107,7 @@ async function propose(
     const bump = bumpAfterLoss(lost, { restored, newest }, revisionBump);
     return {
       shown: { kind: 'lost-cluster', point, state, auth, cluster: access.name, lost, bump },
-      prepare: () => rescue.prepare(lost, { access, backup, bump }),
+      prepare: () => rescue.prepare(lost, { access, backup, bump }, !cluster.requiresEmpty),
     };
   }
   const plan = await planRestore(access, backup, {

@@ -16,7 +16,7 @@ import { readClientState } from '../../kubernetes/client-state.ts';
 import { readLogin } from '../../kubernetes/login-secret.ts';
 
 const OUTDATED =
-  "access is suspended: the store's users are older than the declared clients; it resumes when the Deployment or the reconcile job has checked them";
+  "access is suspended: the store's users are older than the declared clients; it resumes when the reconciler has checked them";
 
 /**
  * A temporary token. Every member derives the same one, and rejects it once authentication is
@@ -35,7 +35,7 @@ export function outdatedAccess(tlsDir: string, auth: AuthStore): Suspension {
   };
   const isAdmitted = (user: string | undefined, token = ''): boolean => {
     if (user !== undefined) return !ledger.has(user) || user === ROOT || auth.hasRole(user, ROOT);
-    // Until the reconcile job has enabled authentication again, only its login distinguishes it
+    // Until the reconciler has enabled authentication again, only its login distinguishes it
     // from other clients.
     const login = auth.isEnabled ? undefined : readLogin(tlsDir);
     if (login === undefined) return auth.isEnabled;

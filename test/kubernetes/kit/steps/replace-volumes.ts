@@ -26,12 +26,12 @@ const uids = async (kit: Kit) => (await claims(kit)).map(({ metadata }) => metad
 const nextGeneration = (kit: Kit) => (kit.config.storage?.generation ?? 1) + 1;
 
 /** Another name for the default class. */
-async function createClass(kit: Kit, name: string): Promise<void> {
+export async function createClass(kit: Kit, name: string): Promise<void> {
   const usual = await kit.kubectl.get<object>('storageclass', 'standard');
   await kit.kubectl.apply({ ...usual, metadata: { name } });
 }
 
-async function assertVolumes(kit: Kit, storageClass: string, size: string): Promise<void> {
+export async function assertVolumes(kit: Kit, storageClass: string, size: string): Promise<void> {
   const found = (await claims(kit))
     .slice(0, kit.members)
     .map(({ spec }) => `${spec.storageClassName} ${spec.resources.requests.storage}`);
@@ -39,7 +39,7 @@ async function assertVolumes(kit: Kit, storageClass: string, size: string): Prom
   assert.equal(await kit.kubectl.get('pvc', `data-${SPARE}`), undefined);
 }
 
-async function untilEvent(kit: Kit, reason: string, text: string): Promise<void> {
+export async function untilEvent(kit: Kit, reason: string, text: string): Promise<void> {
   const selector = `--field-selector=reason=${reason}`;
   const messages = () => kit.kubectl.run('get', 'events', selector, '-o=jsonpath={..message}');
   await eventually(text, async () => (await messages()).includes(text) || undefined, LIMIT_MS);
@@ -76,7 +76,7 @@ const rejected = (title: string, storage: object, reason: string, cause: string)
 });
 
 const toAnotherClass: Step = {
-  title: 'smaller volumes of another class, with the job killed twice',
+  title: 'smaller volumes of another class, with the reconciler killed twice',
   group: 'zones',
   withoutFailures: true,
   async run(kit) {
@@ -86,7 +86,7 @@ const toAnotherClass: Step = {
       await kit.deploy({ storage: { class: 'encrypted', size: '4Gi', generation } });
       for (const step of ['delete the old volume', `replace the volume of ${kit.podName(1)}`]) {
         await untilEvent(kit, 'VolumeReplacement', step);
-        const job = `--selector=${kit.selector},app.kubernetes.io/component=reconcile`;
+        const job = `--selector=${kit.selector},app.kubernetes.io/component in (reconcile,reconciler)`;
         await kit.kubectl.run('delete', 'pods', job, '--force', '--grace-period=0');
       }
       await kit.untilJobs(LIMIT_MS);

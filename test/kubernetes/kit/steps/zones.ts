@@ -1,4 +1,4 @@
-// A cluster that the last release placed on one node is upgraded, moved to three zones, and loses one.
+// A cluster that version 0.4.0 placed on one node is upgraded, moved to three zones, and loses one.
 import assert from 'node:assert/strict';
 import { eventually } from '../../../../node/src/platform/testing/waiting.ts';
 import type { Config } from '../installation.ts';
@@ -9,7 +9,7 @@ import { singleVolumeReplacement, volumeReplacements } from './replace-volumes.t
 
 const LIMIT_MS = 10 * 60_000;
 
-/** The last release lets all members share the only node that matches, even with DoNotSchedule. */
+/** Version 0.4.0 lets all members share the only node that matches, even with DoNotSchedule. */
 export const IN_ONE_ZONE: Config = {
   storage: { quota: '128MiB' },
   placement: {
@@ -19,7 +19,7 @@ export const IN_ONE_ZONE: Config = {
 };
 
 const upgrade = (tag: string): Step => ({
-  title: 'upgrade from the last release, with volumes that violate the constraint',
+  title: 'upgrade from version 0.4.0, with volumes that violate the constraint',
   group: 'zones',
   withoutFailures: true,
   async run(kit) {

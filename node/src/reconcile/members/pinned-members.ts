@@ -5,30 +5,30 @@ import {
   PERSISTENT_VOLUME_CLAIMS,
   PODS,
   SPREAD_EXEMPT_LABEL,
-  STATEFUL_SETS,
-  podsOf,
   type KitFile,
   type PersistentVolumeClaim,
   type Pod,
   type StatefulSet,
-} from '../kubernetes/index.ts';
-import { claimName } from './names.ts';
-import type { JobWorld } from './run.ts';
+} from '../../kubernetes/index.ts';
+import { claimName } from '../names.ts';
+import type { TaskDeps } from '../task.ts';
 
 /** On claims that were placed before the constraint, so that later restarts are let through too. */
 const PREDATES_SPREAD = 'binnacle.dev/predates-spread';
 /** The pod that it replaces may still be counted for a moment. */
 const PENDING_MS = 15_000;
 
-type World = Pick<JobWorld, 'api' | 'now' | 'print' | 'emitEvent'>;
+type World = Pick<TaskDeps, 'api' | 'now' | 'print' | 'emitEvent'>;
 
 /** @throws KubernetesError */
-export async function admitPinnedMembers(world: World, kit: KitFile): Promise<void> {
+export async function admitPinnedMembers(
+  world: World,
+  kit: KitFile,
+  set: StatefulSet,
+  pods: readonly (Pod | undefined)[],
+): Promise<void> {
   const { api } = world;
   const { namespace } = kit;
-  const set = await api.find(STATEFUL_SETS, kit);
-  if (set === undefined) return;
-  const pods = await podsOf(api, kit, set.spec?.replicas ?? 1);
   const pinned = await findPinned(world, kit, set, pods);
   const labels = { [SPREAD_EXEMPT_LABEL]: pinned === undefined ? null : 'true' };
   const outdated = pods.filter(

@@ -4,10 +4,10 @@ import {
   PODS,
   SPREAD_EXEMPT_LABEL,
   STATEFUL_SETS,
-} from '../kubernetes/index.ts';
+} from '../../kubernetes/index.ts';
 import { admitPinnedMembers } from './pinned-members.ts';
-import { testKit } from './testing/kit.ts';
-import { MemoryApi } from './testing/memory-api.ts';
+import { testKit } from '../testing/kit.ts';
+import { MemoryApi } from '../testing/memory-api.ts';
 
 const SPREAD = "1 node(s) didn't match pod topology spread constraints";
 const creationTimestamp = '2026-01-01T00:00:00Z';
@@ -54,7 +54,8 @@ function cluster({
     emitEvent: () => Promise.resolve(),
   };
   const exempted = async () => {
-    await admitPinnedMembers(world, testKit());
+    const set = api.peek(STATEFUL_SETS, 'binnacle')!;
+    await admitPinnedMembers(world, testKit(), set, api.all(PODS));
     const labeled = api.all(PODS).filter(({ metadata }) => metadata.labels?.[SPREAD_EXEMPT_LABEL]);
     return labeled.map(({ metadata }) => metadata.name?.at(-1)).join('');
   };

@@ -1,18 +1,16 @@
 // Tells deployment tools when a rollout has finished. Helm and kstatus consider a StatefulSet with
 // a high partition to be rolled out, so the release includes one Deployment per pod template that
 // never becomes ready. Scaling it to zero makes it count as ready.
-import {
-  DEPLOYMENTS,
-  ROLLOUT_GATE,
-  userPartition,
-  type KubernetesApi,
-  type StatefulSet,
-} from '../../kubernetes/index.ts';
+import type { KubernetesApi, ObjectName } from './api.ts';
+import { DEPLOYMENTS } from './resources.ts';
+import { ROLLOUT_GATE } from './rollout-fields.ts';
+import { userPartition } from './rollout-strategy.ts';
+import type { StatefulSet } from './types.ts';
 
 /** Whether all pods are ready and every pod due for an update has the newest template. */
 export function isRolledOut(set: StatefulSet): boolean {
   const wanted = set.spec?.replicas ?? 1;
-  const { replicas, readyReplicas, updatedReplicas = 0 } = set.status ?? {};
+  const { replicas = 0, readyReplicas = 0, updatedReplicas = 0 } = set.status ?? {};
   return (
     replicas === wanted &&
     readyReplicas === wanted &&
@@ -29,13 +27,15 @@ export function gateOf({ metadata }: StatefulSet): string | undefined {
  * @returns false if the gate does not exist yet
  * @throws KubernetesError
  */
-export async function openGate(
+export async function setGate(
   api: Pick<KubernetesApi, 'find' | 'patch'>,
-  gate: { readonly namespace: string; readonly name: string },
+  gate: ObjectName,
+  state: 'open' | 'closed',
 ): Promise<boolean> {
   const found = await api.find(DEPLOYMENTS, gate);
   if (found === undefined) return false;
-  if (found.spec?.replicas !== 0)
-    await api.patch(DEPLOYMENTS, gate, 'merge', { spec: { replicas: 0 } });
+  const replicas = state === 'open' ? 0 : 1;
+  if (found.spec?.replicas !== replicas)
+    await api.patch(DEPLOYMENTS, gate, 'merge', { spec: { replicas } });
   return true;
 }

@@ -1,7 +1,7 @@
 // The job starts a rollout only for members that cannot, and only while all of them are ready.
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { KubernetesApi, type KubernetesObject } from '../kubernetes/index.ts';
-import { FakeApi } from '../kubernetes/testing/fake-api.ts';
+import { KubernetesApi, type KubernetesObject } from '../../kubernetes/index.ts';
+import { FakeApi } from '../../kubernetes/testing/fake-api.ts';
 import { startRolloutOfFirstRelease } from './first-release.ts';
 
 let fake: FakeApi;

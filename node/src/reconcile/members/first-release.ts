@@ -1,5 +1,5 @@
 // Version 0.1 members do not drive rollouts, so the manifest's hold would block their upgrade
-// forever. The job lifts it for them.
+// forever. The reconciler lifts it for them.
 import {
   STATEFUL_SETS,
   isOutdated,
@@ -10,9 +10,9 @@ import {
   userPartition,
   type KubernetesApi,
   type ObjectName,
-} from '../kubernetes/index.ts';
-import { PROBE_ROUTES } from '../wire/probe-routes.ts';
-import { getProbe } from './pods.ts';
+} from '../../kubernetes/index.ts';
+import { PROBE_ROUTES } from '../../wire/probe-routes.ts';
+import { getProbe } from '../pods.ts';
 
 /** Exported by every version that drives rollouts. */
 const LATER_METRIC = 'binnacle_wanted_members';

@@ -1,0 +1,73 @@
+// Reads the members' pods and claims, and the state of a pod.
+import type { KubernetesApi, ObjectName } from './api.ts';
+import { isKubernetesError } from './errors.ts';
+import { PERSISTENT_VOLUME_CLAIMS, PODS } from './resources.ts';
+import type { PersistentVolumeClaim, Pod } from './types.ts';
+import { claimOfPod } from './volume-marks.ts';
+
+type Api = Pick<KubernetesApi, 'find'>;
+
+/** Indexed by ordinal, with undefined for missing pods. */
+export function podsOf(
+  api: Api,
+  { namespace, name }: ObjectName,
+  replicas: number,
+): Promise<(Pod | undefined)[]> {
+  const ordinals = Array.from({ length: replicas }, (_, ordinal) => ordinal);
+  return Promise.all(
+    ordinals.map((ordinal) => api.find(PODS, { namespace, name: `${name}-${ordinal}` })),
+  );
+}
+
+/**
+ * `forbidden` under the Role of a release before 0.5. After a rollback, the claim may still exist.
+ * @throws KubernetesError
+ */
+export async function findClaim(
+  api: Api,
+  { namespace, name }: ObjectName,
+): Promise<PersistentVolumeClaim | 'forbidden' | undefined> {
+  try {
+    return await api.find(PERSISTENT_VOLUME_CLAIMS, { namespace, name: claimOfPod(name) });
+  } catch (error) {
+    if (isKubernetesError(error) && error.status === 403) return 'forbidden';
+    throw error;
+  }
+}
+
+/** For the marks on a pod's claim. A release that cannot read claims does not act on them either. */
+export async function readableClaim(
+  api: Api,
+  pod: ObjectName,
+): Promise<PersistentVolumeClaim | undefined> {
+  const claim = await findClaim(api, pod);
+  return claim === 'forbidden' ? undefined : claim;
+}
+
+/** Pairs the result of `podsOf` with the claims. */
+export const withClaims = (api: Api, set: ObjectName, pods: readonly (Pod | undefined)[]) =>
+  Promise.all(
+    pods.map(async (pod, ordinal) => {
+      const place = { namespace: set.namespace, name: `${set.name}-${ordinal}` };
+      return { pod, claim: await readableClaim(api, place) };
+    }),
+  );
+
+export const revisionOf = ({ metadata }: Pod): string | undefined =>
+  metadata.labels?.['controller-revision-hash'];
+
+export const isOutdated = (pod: Pod, newest: string | undefined): boolean =>
+  revisionOf(pod) !== newest;
+
+export function isReady({ status }: Pod): boolean {
+  return (
+    status?.conditions?.some(({ type, status: is }) => type === 'Ready' && is === 'True') === true
+  );
+}
+
+/** Statuses are sorted by name, so a sidecar's may come first. */
+export const memberContainerOf = ({ status }: Pod) =>
+  status?.containerStatuses?.find(({ name }) => name === 'binnacle');
+
+export const runsMember = (pod: Pod): boolean =>
+  isReady(pod) || memberContainerOf(pod)?.state?.running !== undefined;

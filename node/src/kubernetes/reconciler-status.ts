@@ -1,0 +1,82 @@
+// The status that the reconciler publishes in the ConfigMap <name>-status. Members read it too, so it is
+// parsed without zod.
+import { createHash } from 'node:crypto';
+
+export const STATUS_KEY = 'status.json';
+export const statusConfigMap = (cluster: string): string => `${cluster}-status`;
+
+/** Every condition is checked each minute. */
+export const STALE_STATUS_MS = 5 * 60_000;
+
+export const CONDITION_TYPES = [
+  'Members',
+  'Rollout',
+  'Certificates',
+  'Clients',
+  'Volumes',
+  'Backups',
+] as const;
+export type ConditionType = (typeof CONDITION_TYPES)[number];
+
+export type ConditionReason =
+  | 'UpToDate'
+  /** Not checked since the configuration changed. */
+  | 'Pending'
+  | 'Progressing'
+  /** Waits for something that has no deadline, such as a restore. A deployment does not wait for it. */
+  | 'Deferred'
+  /** Needs attention, but does not fail a deployment. */
+  | 'Degraded'
+  /** Needs attention. The reconciler keeps trying. */
+  | 'Failed';
+
+export interface StatusCondition {
+  readonly type: ConditionType;
+  readonly status: 'True' | 'False' | 'Unknown';
+  readonly reason: ConditionReason;
+  readonly message: string;
+  readonly lastTransitionTime: string;
+}
+
+export interface ReconcilerStatus {
+  /** The pod that wrote it. */
+  readonly reconciler: string;
+  /** The `configurationId` that the conditions refer to. */
+  readonly observedConfiguration: string;
+  /** The last request of `binnacle reconcile` that every condition reflects, or 0 while some do not. */
+  readonly observedRequest: number;
+  /** The time of the oldest condition's last check. */
+  readonly lastProbeTime: string;
+  readonly conditions: readonly StatusCondition[];
+}
+
+export const configurationId = (kitJson: string): string =>
+  createHash('sha256').update(kitJson).digest('hex').slice(0, 16);
+
+export const isInProgress = ({ reason }: Pick<StatusCondition, 'reason'>): boolean =>
+  reason === 'Pending' || reason === 'Progressing';
+
+export const needsAttention = ({ reason }: Pick<StatusCondition, 'reason'>): boolean =>
+  reason === 'Degraded' || reason === 'Failed';
+
+export const statusAgeMs = ({ lastProbeTime }: ReconcilerStatus, nowMs: number): number =>
+  nowMs - Date.parse(lastProbeTime);
+
+/** Messages quote registries and webhooks, and are printed to terminals. */
+export const conditionLine = ({ type, message }: StatusCondition): string =>
+  `${type.toLowerCase()}: ${message}`.replace(/[\p{Cc}\s]+/gu, ' ');
+
+/** Returns undefined if the text is missing or invalid. A later version may add types and reasons. */
+export function parseReconcilerStatus(text: string | undefined): ReconcilerStatus | undefined {
+  try {
+    const status = JSON.parse(text ?? '') as ReconcilerStatus; // checked below
+    const texts = status.conditions.flatMap((one) => [one.type, one.reason, one.message]);
+    const isValid =
+      [...texts, status.observedConfiguration].every((one) => typeof one === 'string') &&
+      Number.isSafeInteger(status.observedRequest) &&
+      !Number.isNaN(Date.parse(status.lastProbeTime));
+    return isValid ? status : undefined;
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,63 @@
+// Where a volume can be used. Reading nodes or PersistentVolumes would need a ClusterRole, so the evidence
+// is the last pod that was scheduled with it.
+import { isDeepStrictEqual } from 'node:util';
+import type { PersistentVolumeClaim, Pod, PodPlacement } from './types.ts';
+
+/** On a claim: a `LastPod`, as JSON. */
+export const LAST_POD = 'binnacle.dev/last-pod';
+
+export interface LastPod {
+  /** The StatefulSet revision that it was created from. */
+  readonly revision: string;
+  readonly placement: PodPlacement;
+}
+
+export function lastPodOf(claim: PersistentVolumeClaim | undefined): LastPod | undefined {
+  try {
+    const last = JSON.parse(claim?.metadata.annotations?.[LAST_POD] ?? '') as LastPod; // checked below
+    return { revision: String(last.revision), placement: placementOf(last.placement) };
+  } catch {
+    return undefined;
+  }
+}
+
+/** The rules of a pod spec that exclude nodes, without the tolerations that Kubernetes adds. */
+export function placementOf(spec: PodPlacement = {}): PodPlacement {
+  const required = spec.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution;
+  return {
+    nodeSelector: spec.nodeSelector ?? {},
+    affinity: {
+      nodeAffinity: required ? { requiredDuringSchedulingIgnoredDuringExecution: required } : {},
+    },
+    tolerations: (spec.tolerations ?? []).filter(
+      ({ key = '' }) => !/^(node\.)?kubernetes\.io\//.test(key),
+    ),
+  };
+}
+
+/** Whether `wanted` certainly allows every node that `known` does. */
+export function fits(known: PodPlacement, wanted: PodPlacement | undefined): boolean {
+  const [from, to] = [placementOf(known), placementOf(wanted)];
+  const hasAffinity = Object.keys(to.affinity?.nodeAffinity ?? {}).length > 0;
+  return (
+    Object.entries(to.nodeSelector ?? {}).every(([key, is]) => from.nodeSelector?.[key] === is) &&
+    (!hasAffinity || isDeepStrictEqual(from.affinity, to.affinity)) &&
+    (from.tolerations ?? []).every((one) =>
+      to.tolerations?.some((other) => isDeepStrictEqual(one, other)),
+    )
+  );
+}
+
+/** The scheduler's reason for leaving the pod Pending, if it has. */
+export function schedulingFailure(pod: Pod | undefined): string | undefined {
+  const found = pod?.status?.conditions?.find(({ reason }) => reason === 'Unschedulable');
+  return found && (found.message ?? '');
+}
+
+/** Whether the pod's placement excludes some nodes, and its volume excludes the others. */
+export function isStranded(schedulerMessage = ''): boolean {
+  return (
+    /Pod's node affinity\/selector/.test(schedulerMessage) &&
+    /volume node affinity|PersistentVolume's node affinity|VolumeBinding/.test(schedulerMessage)
+  );
+}

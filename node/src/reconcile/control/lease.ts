@@ -1,0 +1,74 @@
+// The Lease that selects one process to reconcile. Safety does not depend on it, because every write is
+// conditional.
+import {
+  LEASES,
+  isKubernetesError,
+  type KitFile,
+  type KubernetesApi,
+  type Lease,
+} from '../../kubernetes/index.ts';
+import { realClock } from '../../platform/index.ts';
+import { ownedMetadata } from './status-store.ts';
+import { sleepUnlessAborted } from './wakeup.ts';
+
+const DURATION_SECONDS = 30;
+const RENEW_MS = 10_000;
+
+export class ReconcilerLease {
+  private readonly api: KubernetesApi;
+  private readonly kit: KitFile;
+  private readonly identity: string;
+  private held: Lease | undefined;
+
+  constructor(api: KubernetesApi, kit: KitFile, identity: string) {
+    this.api = api;
+    this.kit = kit;
+    this.identity = identity;
+  }
+
+  /** Takes or renews the Lease. @returns false if another process has it */
+  async acquire(): Promise<boolean> {
+    const { api, kit, identity } = this;
+    const name = `${kit.name}-reconciler`;
+    const found = await api.find(LEASES, { namespace: kit.namespace, name });
+    // The API server's clock is the only one that all candidates share.
+    const nowMs = api.serverMs ?? realClock.wallMs();
+    const { holderIdentity = '', renewTime = '', leaseDurationSeconds = 0 } = found?.spec ?? {};
+    const isValid = Math.abs(nowMs - Date.parse(renewTime)) < leaseDurationSeconds * 1000;
+    if (isValid && holderIdentity !== '' && holderIdentity !== identity) return false;
+    const spec = {
+      holderIdentity: identity,
+      leaseDurationSeconds: DURATION_SECONDS,
+      renewTime: new Date(nowMs).toISOString().replace('Z', '000Z'),
+    };
+    try {
+      this.held = found
+        ? await api.replace(LEASES, { ...found, spec })
+        : await api.create(LEASES, { metadata: await ownedMetadata(api, kit, name), spec });
+      return true;
+    } catch (error) {
+      if (isKubernetesError(error) && error.status === 409) return false;
+      throw error;
+    }
+  }
+
+  /** Renews the acquired Lease while `work` runs, and aborts `work` if it is lost. */
+  async holdDuring<T>(work: (signal: AbortSignal) => Promise<T>, stop: AbortSignal): Promise<T> {
+    const over = new AbortController();
+    const signal = AbortSignal.any([over.signal, stop]);
+    const renewing = this.renewUntil(signal).then(() => over.abort());
+    try {
+      return await work(signal);
+    } finally {
+      over.abort();
+      await renewing;
+      // If this fails, the next holder waits until it expires.
+      if (this.held) await this.api.replace(LEASES, { ...this.held, spec: {} }).catch(() => {});
+    }
+  }
+
+  private async renewUntil(signal: AbortSignal): Promise<void> {
+    do await sleepUnlessAborted(RENEW_MS, signal);
+    while (!signal.aborted && (await this.acquire().catch(() => false)));
+  }
+}

@@ -1,0 +1,134 @@
+// The running reconciler, and the Job that waits for it, against a fake API server.
+import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import {
+  KubernetesApi,
+  configurationId,
+  parseReconcilerStatus,
+  type ConfigMap,
+  type KitFile,
+} from '../../kubernetes/index.ts';
+import { FakeApi } from '../../kubernetes/testing/fake-api.ts';
+import { reconcile, type ReconcileOptions } from '../reconcile.ts';
+import { testKit } from '../testing/kit.ts';
+
+const CORE = '/api/v1/namespaces/c';
+const SETS = '/apis/apps/v1/namespaces/c/statefulsets';
+
+let server: FakeApi;
+let api: KubernetesApi;
+let stops: (() => Promise<void>)[];
+
+beforeEach(async () => {
+  server = new FakeApi();
+  api = KubernetesApi.fromOptions({ server: await server.start() });
+  stops = [];
+  configure(testKit());
+});
+afterEach(async () => {
+  for (const stop of stops) await stop();
+  api.close();
+  await server.stop();
+});
+
+const run = (identity: string, more: Partial<ReconcileOptions> = {}) =>
+  reconcile(api, testKit(), {
+    gateTimeoutMs: 500,
+    clientGraceMs: 0,
+    print() {},
+    identity,
+    ...more,
+  });
+
+function start(identity: string) {
+  const stopped = new AbortController();
+  const running = run(identity, { watch: true, signal: stopped.signal });
+  stops.push(() => (stopped.abort(), running));
+  return stops.at(-1)!;
+}
+
+function configure(kit: KitFile) {
+  const data = { 'kit.json': JSON.stringify(kit) };
+  server.put(`${CORE}/configmaps`, { metadata: { name: 'binnacle-config' }, data });
+  return configurationId(data['kit.json']);
+}
+
+const read = (plural: string, name: string, key: string) =>
+  (server.peek(plural, 'c', `binnacle-${name}`) as ConfigMap | undefined)?.data?.[key];
+const status = () => parseReconcilerStatus(read('configmaps', 'status', 'status.json'));
+const reasonOf = (type: string) => status()?.conditions.find((one) => one.type === type)?.reason;
+/** Sooner than the periodic check. */
+const soon = (holds: () => unknown) => vi.waitUntil(holds, { timeout: 30_000 });
+
+it('applies a change and its revert, and repairs a deletion', async () => {
+  start('first');
+  for (const mode of ['mutual', 'server', 'mutual'] as const) {
+    const id = configure(testKit({ mode }));
+    await soon(
+      () => status()?.observedConfiguration === id && reasonOf('Certificates') === 'UpToDate',
+    );
+    expect(read('configmaps', 'tls', 'policy.json')).toContain(mode);
+  }
+  server.remove(`${CORE}/secrets`, 'binnacle-peer-tls');
+  server.remove(`${CORE}/configmaps`, 'binnacle-status');
+  await soon(() => read('secrets', 'peer-tls', 'tls.crt') && status());
+});
+
+it('does not return to the configuration that it started with', async () => {
+  configure(testKit({ mode: 'server' }));
+  start('first');
+  await soon(() => reasonOf('Certificates') === 'UpToDate');
+  server.remove(`${CORE}/configmaps`, 'binnacle-config');
+  await soon(() => reasonOf('Certificates') === 'Failed');
+  expect(read('configmaps', 'tls', 'policy.json')).toContain('server');
+});
+
+it('serves a Job, which fails with a blocked task while the others finish', async () => {
+  server.put(SETS, { metadata: { name: 'binnacle' } });
+  start('first');
+  await soon(() => reasonOf('Certificates') === 'UpToDate');
+  const before = read('secrets', 'peer-tls', 'tls.crt');
+  await run('job', { reissue: true });
+  expect(read('secrets', 'peer-tls', 'tls.crt')).not.toBe(before);
+  server.put(`${CORE}/persistentvolumeclaims`, {
+    metadata: { name: 'data-binnacle-0' },
+    spec: { resources: { requests: { storage: '1Gi' } } },
+    status: { phase: 'Bound' },
+  });
+  configure(testKit({ trustBundle: { kind: 'ConfigMap', name: 'missing', key: 'ca.crt' } }));
+  await expect(run('job')).rejects.toThrow('certificates: tls.trustBundle: ConfigMap missing');
+  const reasons = server.all('events', 'c').map((event) => event['reason']);
+  expect(reasons).toEqual(expect.arrayContaining(['VolumesGrown', 'ReconcileFailed']));
+  expect(status()?.reconciler).toBe('first');
+});
+
+it('takes a Lease only when it has expired or was released', async () => {
+  const renewTime = new Date(Date.now() - 31_000).toISOString();
+  server.put('/apis/coordination.k8s.io/v1/namespaces/c/leases', {
+    metadata: { name: 'binnacle-reconciler' },
+    spec: { holderIdentity: 'dead', leaseDurationSeconds: 30, renewTime },
+  });
+  const stopFirst = start('first');
+  await soon(status);
+  start('second');
+  await run('job');
+  expect(status()?.reconciler).toBe('first');
+  await stopFirst();
+  await soon(() => status()?.reconciler === 'second');
+});
+
+it('replaces a pod with a corrected image although its sidecar runs', async () => {
+  server.put(SETS, {
+    metadata: { name: 'binnacle' },
+    spec: { replicas: 1, updateStrategy: { rollingUpdate: { partition: 1000 } } },
+    status: { currentRevision: 'mistyped', updateRevision: 'corrected' },
+  });
+  server.put(`${CORE}/pods`, {
+    metadata: { name: 'binnacle-0', labels: { 'controller-revision-hash': 'mistyped' } },
+    status: {
+      containerStatuses: [{ name: 'agent', state: { running: {} } }, { name: 'binnacle' }],
+    },
+  });
+  start('first');
+  await soon(() => server.all('pods', 'c').length === 0);
+  expect(reasonOf('Rollout')).not.toBe('UpToDate');
+});

@@ -1,0 +1,146 @@
+// The reconciler: one loop for each task, so that none holds up another, and one that publishes their status.
+import { messageOf } from '../../base/index.ts';
+import {
+  CONDITION_TYPES,
+  isKubernetesError,
+  type ConditionType,
+  type KitFile,
+  type KubernetesApi,
+  type ReconcilerStatus,
+} from '../../kubernetes/index.ts';
+import { kitConfigMap } from '../names.ts';
+import { readConfiguration } from '../objects.ts';
+import type { Task, TaskDeps, TaskOptions } from '../task.ts';
+import { StatusBoard, type Basis } from './status-board.ts';
+import { FIRST_REQUEST, readStatus } from './status-store.ts';
+import { TaskRunner, untilDue } from './task-runner.ts';
+import { Wakeup, Watches, sleepUnlessAborted } from './wakeup.ts';
+
+/** Collects the events of one deployment, and limits the rate of requests. */
+const DEBOUNCE_MS = 200;
+const PUBLISH_RETRY_MS = 2_000;
+const PUBLISH_IDLE_MS = 10 * 60_000;
+
+export type Tasks = Record<
+  ConditionType,
+  (deps: TaskDeps, mounted: KitFile, options: TaskOptions) => Task
+>;
+
+export interface ReconcilerOptions extends TaskOptions {
+  readonly tasks: Tasks;
+  readonly mounted: KitFile;
+  readonly identity: string;
+  /** Whether `mounted` applies while its ConfigMap is missing. In a process that runs for long, it is outdated. */
+  readonly trustsMounted: boolean;
+  readonly reissue: readonly string[];
+  readonly onStatus: (status: ReconcilerStatus) => void;
+}
+
+export type ReconcilerDeps = TaskDeps & { readonly api: KubernetesApi };
+
+export class Reconciler {
+  private readonly deps: ReconcilerDeps;
+  private readonly options: ReconcilerOptions;
+  private readonly signal: AbortSignal;
+  private readonly watches: Watches;
+  private readonly board: StatusBoard;
+  private readonly publisher = new Wakeup();
+  private readonly wakeups: Wakeup[] = [];
+  private request = FIRST_REQUEST;
+  private configuration = '';
+  private changes = 0;
+
+  constructor(deps: ReconcilerDeps, options: ReconcilerOptions, signal: AbortSignal) {
+    this.deps = deps;
+    this.options = options;
+    this.signal = signal;
+    this.watches = new Watches(deps.api, signal);
+    this.board = new StatusBoard(options.identity, deps.now());
+  }
+
+  /** Resolves when the signal is aborted. */
+  async run(): Promise<void> {
+    await Promise.all([this.runPublisher(), ...CONDITION_TYPES.map((type) => this.runTask(type))]);
+  }
+
+  private get basis(): Basis {
+    const { configuration, request, changes } = this;
+    return { configuration, request: request.serial, changes };
+  }
+
+  private wakeTasks(): void {
+    for (const { wake } of this.wakeups) wake();
+  }
+
+  private async runTask(type: ConditionType): Promise<void> {
+    const { options, signal } = this;
+    const wakeup = new Wakeup();
+    this.wakeups.push(wakeup);
+    const deps = { ...this.deps, api: this.watches.apiFor(wakeup) };
+    const task = options.tasks[type](deps, options.mounted, options);
+    const runner = new TaskRunner(type, deps, options);
+    let seen = '';
+    while (!signal.aborted) {
+      let { basis } = this;
+      const reissue = [...options.reissue, ...this.request.reissue];
+      const outcome = await runner.attempt(async () => {
+        const { kit, id } = await this.readConfiguration(deps.api);
+        basis = { ...basis, configuration: id };
+        const isNew = seen !== `${id} ${basis.request}`;
+        seen = `${id} ${basis.request}`;
+        return task.step({ kit, isNew, reissue });
+      });
+      this.board.record(type, basis, outcome, deps.now());
+      this.publisher.wake();
+      if (outcome.hasActed === true) {
+        this.changes++;
+        this.wakeTasks();
+      } else {
+        await untilDue(task, outcome, wakeup);
+        await sleepUnlessAborted(DEBOUNCE_MS, signal);
+      }
+    }
+    task.close?.();
+  }
+
+  private async readConfiguration(api: TaskDeps['api']): Promise<{ kit: KitFile; id: string }> {
+    const { mounted, trustsMounted } = this.options;
+    const found = await readConfiguration(api, mounted);
+    if (found === undefined && !trustsMounted)
+      throw new Error(
+        `ConfigMap ${kitConfigMap(mounted)} is missing; apply the configuration again`,
+      );
+    const { kit = mounted, id = '' } = found ?? {};
+    if (id !== this.configuration) this.wakeTasks();
+    this.configuration = id;
+    return { kit, id };
+  }
+
+  private async runPublisher(): Promise<void> {
+    const api = this.watches.apiFor(this.publisher);
+    let shown = '';
+    while (!this.signal.aborted) {
+      const problem = await this.publish(api).then(() => '', messageOf);
+      if (problem !== '' && problem !== shown)
+        this.deps.print(`failed to publish the status, retrying: ${problem}`);
+      shown = problem;
+      await this.publisher.wait(problem === '' ? PUBLISH_IDLE_MS : PUBLISH_RETRY_MS);
+      await sleepUnlessAborted(DEBOUNCE_MS, this.signal);
+    }
+  }
+
+  private async publish(api: TaskDeps['api']): Promise<void> {
+    const stored = await readStatus(api, this.options.mounted).catch((error: unknown) => {
+      // A chart before 0.6 does not grant access to it.
+      if (!isKubernetesError(error, 'Forbidden')) throw error;
+    });
+    if (stored && stored.request.serial !== this.request.serial) this.wakeTasks();
+    this.request = stored?.request ?? this.request;
+    const status = this.board.status(this.basis, stored?.status, this.deps.now());
+    try {
+      await stored?.write({ status });
+    } finally {
+      this.options.onStatus(status);
+    }
+  }
+}

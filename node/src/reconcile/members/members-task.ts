@@ -1,0 +1,49 @@
+// The task for the membership. Members join and leave on their own, so it mostly reports.
+import {
+  WaitTimer,
+  deferred,
+  failed,
+  progressing,
+  upToDate,
+  waitingText,
+  type Outcome,
+  type Task,
+  type TaskDeps,
+  type TaskOptions,
+} from '../task.ts';
+import { obstaclesAmong, surplusMembers } from '../volumes/health.ts';
+import { observeCluster, type ClusterState } from '../volumes/observe.ts';
+import { admitPinnedMembers } from './pinned-members.ts';
+
+export function membersTask(deps: TaskDeps, { gateTimeoutMs }: TaskOptions): Task {
+  const timer = new WaitTimer(deps.now);
+  return {
+    async step({ kit, isNew }) {
+      if (isNew) timer.reset();
+      const state = await observeCluster(deps.api, kit, deps.queryPod);
+      if (state === undefined) return deferred(`waiting until StatefulSet ${kit.name} exists`);
+      const pods = state.members.map(({ pod }) => pod);
+      await admitPinnedMembers(deps, kit, state.set, pods);
+      const outcome = assess(state);
+      const isCopying = obstaclesAmong(state.members, state).some((one) => one.isCopying);
+      if (outcome.reason !== 'Progressing' || isCopying) timer.reset();
+      return timer.elapsedMs(outcome.reason) > gateTimeoutMs ? failed(outcome.message) : outcome;
+    },
+  };
+}
+
+function assess(state: ClusterState): Outcome {
+  const { kit, set, members } = state;
+  const wanted = kit.stopped === true ? 0 : kit.members;
+  if (members.length !== wanted)
+    return progressing(
+      `the StatefulSet has ${members.length} replicas instead of ${wanted}; if no deployment is in progress, apply the configuration again`,
+    );
+  if (wanted > 0 && state.awaitsRestore) return deferred('waiting until a backup is restored');
+  const causes = obstaclesAmong(members, state).map(({ text }) => text);
+  const working = `${wanted - causes.length} of ${wanted} voting`;
+  if (causes.length > 0) return progressing(`${working}: ${causes.join('; ')}`);
+  if (surplusMembers(members) > 0 || (set.status?.replicas ?? 0) > wanted)
+    return progressing(waitingText('the surplus members have stopped', []));
+  return upToDate(wanted === 0 ? 'stopped' : working);
+}

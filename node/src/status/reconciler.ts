@@ -1,0 +1,79 @@
+// Turns the reconciler's status into findings.
+import { ageText } from '../base/index.ts';
+import {
+  CONFIG_MAPS,
+  KubernetesApi,
+  STALE_STATUS_MS,
+  STATUS_KEY,
+  conditionLine,
+  isInProgress,
+  needsAttention,
+  parseReconcilerStatus,
+  statusAgeMs,
+  statusConfigMap,
+  type ReconcilerStatus,
+} from '../kubernetes/index.ts';
+import type { Finding } from './finding.ts';
+
+const API_TIMEOUT_MS = 3_000;
+
+/**
+ * Why the conditions cannot be relied on, or undefined if they can.
+ * @param configuration the ID of the deployed configuration, if it is known
+ */
+export function staleness(
+  status: ReconcilerStatus | undefined,
+  nowMs: number,
+  configuration = status?.observedConfiguration,
+): string | undefined {
+  if (status === undefined) return 'the reconciler has published no status';
+  const ageMs = statusAgeMs(status, nowMs);
+  if (ageMs > STALE_STATUS_MS)
+    return `the reconciler has not checked the cluster for ${ageText(ageMs)}`;
+  if (status.observedConfiguration === configuration) return undefined;
+  return 'the reconciler has not seen the current configuration';
+}
+
+/** @param kubectl the command prefix for hints, such as `kubectl -n db` */
+export function reconcilerFindings(
+  status: ReconcilerStatus | undefined,
+  { cluster, kubectl, nowMs }: { cluster: string; kubectl: string; nowMs: number },
+): Finding[] {
+  const deployment = `deployment/${cluster}-reconciler`;
+  const stale = staleness(status, nowMs);
+  if (stale !== undefined) {
+    const advice = `changes are not applied while it is down; check \`${kubectl} describe ${deployment}\` and \`${kubectl} logs ${deployment}\``;
+    return [{ severity: 'warning', what: stale, advice }];
+  }
+  return (status?.conditions ?? []).flatMap((condition): Finding | [] => {
+    const what = conditionLine(condition);
+    if (needsAttention(condition))
+      return { severity: 'warning', what, advice: 'fix that cause; the reconciler keeps trying' };
+    if (!isInProgress(condition)) return [];
+    return {
+      severity: 'note',
+      what,
+      advice: `follow it with \`${kubectl} logs -f ${deployment}\``,
+    };
+  });
+}
+
+/** Empty outside a member's pod, and if the status cannot be read, as under the Role of an older release. */
+export async function ownReconcilerFindings(): Promise<Finding[]> {
+  const { POD_NAMESPACE: namespace, POD_NAME: pod = '' } = process.env;
+  const cluster = /^(.+)-\d$/.exec(pod)?.[1];
+  if (namespace === undefined || cluster === undefined) return [];
+  try {
+    const api = KubernetesApi.fromPod(undefined, API_TIMEOUT_MS);
+    const place = { namespace, name: statusConfigMap(cluster) };
+    const found = await api.find(CONFIG_MAPS, place).finally(() => api.close());
+    const about = {
+      cluster,
+      kubectl: `kubectl -n ${namespace}`,
+      nowMs: api.serverMs ?? Date.now(),
+    };
+    return reconcilerFindings(parseReconcilerStatus(found?.data?.[STATUS_KEY]), about);
+  } catch {
+    return [];
+  }
+}

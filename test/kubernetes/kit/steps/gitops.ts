@@ -1,0 +1,71 @@
+// What an Application that is Synced and Healthy must mean.
+import assert from 'node:assert/strict';
+import { RELEASE, type Kit } from '../kit.ts';
+import type { Step } from '../step.ts';
+
+async function acceptedModes(kit: Kit): Promise<Set<string>> {
+  const modes = (await kit.pods()).map(async ({ status }) => {
+    const response = await fetch(`http://${status.podIP}:2381/probe/tls`);
+    return ((await response.json()) as { policy: { accept: string } }).policy.accept;
+  });
+  return new Set(await Promise.all(modes));
+}
+
+const revertedMode: Step = {
+  title: 'a TLS mode, and its revert',
+  group: 'gitops',
+  withoutFailures: true,
+  async run(kit) {
+    for (const mode of ['server', 'mutual'] as const) {
+      await kit.deploy({ tls: { mode } });
+      assert.deepEqual(await acceptedModes(kit), new Set([mode]));
+    }
+  },
+};
+
+const kustomizedImage = (tag: string): Step => ({
+  title: 'an image that Kustomize sets, under selfHeal',
+  group: 'gitops',
+  async run(kit) {
+    await kit.deploy({ image: { tag } });
+    for (const { metadata, spec } of await kit.pods()) {
+      assert.equal(spec.containers[0]?.image, `localhost/binnacle:${tag}`);
+      const selector = `--field-selector=reason=Started,involvedObject.name=${metadata.name}`;
+      const starts = await kit.kubectl.run('get', 'events', selector, '-o=name');
+      assert.equal(starts.split('\n').length, 2, `${metadata.name} restarted once`);
+    }
+  },
+});
+
+const replaced: Step = {
+  title: 'Replace=true with a bound backup volume',
+  group: 'gitops',
+  withoutFailures: true,
+  async run(kit) {
+    const before = await kit.incarnations();
+    await kit.deploy({ backup: { enabled: true } });
+    await kit.kubectl.run('create', 'job', 'backup', `--from=cronjob/${RELEASE}-backup`);
+    await kit.untilJobs();
+    await kit.installation.upgrade!(kit.config, ['-replace']);
+    assert.deepEqual(await kit.incarnations(), before);
+  },
+};
+
+const stopAndResume: Step = {
+  title: 'stopped, and resumed',
+  group: 'gitops',
+  stopsTheCluster: true,
+  async run(kit) {
+    await kit.configure({ stopped: true });
+    const members = `--selector=${kit.selector},app.kubernetes.io/component=member`;
+    await kit.kubectl.run('wait', '--for=delete', 'pods', members, '--timeout=90s');
+    await kit.configure({ stopped: false });
+  },
+};
+
+export const gitOps = (tag: string): Step[] => [
+  revertedMode,
+  kustomizedImage(tag),
+  replaced,
+  stopAndResume,
+];
