@@ -95,6 +95,12 @@ tls:
   # Seconds to wait for kubelets to deliver an updated Secret to clients before members depend on
   # it. Clients get another 30 seconds to load it.
   clientGraceSeconds: 90
+  # In a rotation, keep trusting the old CA until no client has used it for this many minutes. With
+  # 0, it is retired after the grace period, and its clients are disconnected.
+  oldCaIdleMinutes: 0
+  # Members trust only the intermediate CA that signs their certificates, and not the other CAs
+  # under its root.
+  pinIssuer: false
   # Certificate renewal.
   renewal:
     # Cron schedule (UTC) of the reconcile Job, which checks for a new CA at cert-manager's issuer,
@@ -109,10 +115,14 @@ tls:
   certManager:
     # Name of an existing issuer. Empty creates an Issuer with a self-signed CA.
     issuerName: ""
-    # Kind of the issuer. One of Issuer, ClusterIssuer.
+    # Kind of the issuer: Issuer, ClusterIssuer, or that of an external issuer, such as
+    # AWSPCAIssuer.
     issuerKind: Issuer
     # API group of the issuer.
     issuerGroup: cert-manager.io
+    # Key type of the certificates: P-256, or RSA with 2048 bits, which Vault's default role
+    # requires. One of ECDSA, RSA.
+    keyAlgorithm: ECDSA
   # Settings for issuer: provided.
   provided:
     # Secret with tls.crt, tls.key and ca.crt for the client port.

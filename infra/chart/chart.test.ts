@@ -287,6 +287,10 @@ describe.concurrent('notes', () => {
     { disruptionBudget: { maxUnavailable: 0 } },
     { image: { tag: 'latest' } },
     {
+      tls: { certManager: { issuerName: 'company' }, provided: { serverSecret: 'mine' } },
+      backup: { retention: { count: 3 } },
+    },
+    {
       tls: {
         issuer: 'cert-manager',
         certManager: { issuerName: 'all', issuerKind: 'ClusterIssuer' },

@@ -12,6 +12,9 @@ const partition = (value: number) => ({
   rollingUpdate: { partition: value },
 });
 
+const gatesIn = (objects: readonly KubernetesObject[]) =>
+  ofKind(objects, 'Deployment').filter(({ metadata }) => metadata.name.includes('-rollout'));
+
 describe.concurrent('an upgrade', () => {
   it.for([
     ['Apply', 0, undefined],

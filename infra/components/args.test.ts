@@ -20,7 +20,7 @@ test('arguments that determine which resources exist are plain values', () => {
   const plain = text.match(/(?<=^ {2})\w+(?=\?: (?!Input<|\w+Args;).*;$)/gm)!;
   expect(new Set(plain)).toEqual(
     new Set([
-'stopped',
+      'stopped',
       ...[
         'name',
         'clients',

@@ -219,6 +219,16 @@ export interface TlsArgs {
    * on it. Clients get another 30 seconds to load it. Default: 90.
    */
   clientGraceSeconds?: Input<number>;
+  /**
+   * In a rotation, keep trusting the old CA until no client has used it for this many minutes.
+   * With 0, it is retired after the grace period, and its clients are disconnected. Default: 0.
+   */
+  oldCaIdleMinutes?: Input<number>;
+  /**
+   * Members trust only the intermediate CA that signs their certificates, and not the other CAs
+   * under its root. Default: false.
+   */
+  pinIssuer?: Input<boolean>;
   /** Certificate renewal. */
   renewal?: RenewalArgs;
   /**
@@ -273,15 +283,26 @@ export interface RenewalArgs {
 export interface CertManagerArgs {
   /** Name of an existing issuer. Empty creates an Issuer with a self-signed CA. */
   issuerName?: string;
-  /** Kind of the issuer. Default: Issuer. */
-  issuerKind?: IssuerKind;
+  /**
+   * Kind of the issuer: Issuer, ClusterIssuer, or that of an external issuer, such as
+   * AWSPCAIssuer. Default: Issuer.
+   */
+  issuerKind?: string;
   /** API group of the issuer. Default: cert-manager.io. */
   issuerGroup?: string;
+  /**
+   * Key type of the certificates: P-256, or RSA with 2048 bits, which Vault's default role
+   * requires. Default: ECDSA.
+   */
+  keyAlgorithm?: Input<KeyAlgorithm>;
 }
 
-/** Kind of the issuer. */
-export const IssuerKind = { issuer: 'Issuer', clusterIssuer: 'ClusterIssuer' } as const;
-export type IssuerKind = (typeof IssuerKind)[keyof typeof IssuerKind];
+/**
+ * Key type of the certificates: P-256, or RSA with 2048 bits, which Vault's default role
+ * requires.
+ */
+export const KeyAlgorithm = { ecdsa: 'ECDSA', rsa: 'RSA' } as const;
+export type KeyAlgorithm = (typeof KeyAlgorithm)[keyof typeof KeyAlgorithm];
 
 /** Settings for issuer: provided. */
 export interface ProvidedArgs {
@@ -1166,3 +1187,7 @@ export interface ServiceAccountArgs {
    */
   backupAnnotations?: Input<{ [key: string]: Input<string> }>;
 }
+
+/** The kinds of cert-manager's own issuers. */
+export const IssuerKind = { issuer: 'Issuer', clusterIssuer: 'ClusterIssuer' } as const;
+export type IssuerKind = (typeof IssuerKind)[keyof typeof IssuerKind];

@@ -7,7 +7,7 @@ import { memberAccess } from '../objects/access.ts';
 import { disruptionBudget } from '../objects/disruption.ts';
 import type { Kit } from '../objects/index.ts';
 import { imageCheckJob } from '../objects/jobs.ts';
-import { hasBootstrap, kitConfigMap } from '../objects/kit-json.ts';
+import { certificateRevisionOf, hasBootstrap, kitConfigMap } from '../objects/kit-json.ts';
 import { imageOf, namesOf, releaseOf } from '../objects/names.ts';
 import { egressPolicy, hasEgressPolicies, networkPolicy } from '../objects/network-policy.ts';
 import { bootstrappedStatefulSet } from '../objects/recovery.ts';
@@ -70,6 +70,11 @@ export class BinnacleCluster extends pulumi.ComponentResource {
   readonly clientSecretName: pulumi.Output<string>;
   /** The Secret of each declared client, in its namespace. Resolves once the Secrets exist. */
   readonly clientSecretNames: pulumi.Output<{ [client: string]: string }>;
+  /**
+   * Changes with each setting that replaces the clients' certificates, once they are issued. As a pod
+   * annotation, it restarts an application that reads them only at startup.
+   */
+  readonly certificateRevision: pulumi.Output<string>;
 
   constructor(
     name: string,
@@ -128,7 +133,9 @@ export class BinnacleCluster extends pulumi.ComponentResource {
     this.clientSecretName =
       config.tls.mode === 'plain' ? pulumi.output('') : reconciler.clientSecretName;
     this.clientSecretNames = reconciler.clientSecretNames;
+    this.certificateRevision = this.clientSecretNames.apply(() => kit.apply(certificateRevisionOf));
     this.registerOutputs({
+      certificateRevision: this.certificateRevision,
       endpoint: this.endpoint,
       memberEndpoints: this.memberEndpoints,
       namespace: this.namespace,

@@ -41,7 +41,11 @@ export function program(): Record<string, pulumi.Output<unknown>> {
     spec: {
       selector: { matchLabels: { app: 'web' } },
       template: {
-        metadata: { labels: { app: 'web' } },
+        metadata: {
+          labels: { app: 'web' },
+          // Restarts the pods after a rotation, for a library that reads its certificate only once.
+          annotations: { 'example.com/certificates': cluster.certificateRevision },
+        },
         spec: {
           containers: [
             {

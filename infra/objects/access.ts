@@ -77,6 +77,7 @@ function reconcileRules(kit: Kit): PolicyRule[] {
     rule('', 'persistentvolumeclaims', ['create']),
     rule('', 'secrets', ['create']),
     rule('', 'secrets', ['get', 'watch', 'update'], [...builtInCa, serverTls, peerTls, clientTls]),
+    rule('', 'secrets', ['get', 'watch', 'update'], [`${ca}-copy`]),
     ...issuerRules(kit),
     ...clientRules(kit),
     rule('', 'configmaps', ['create']),

@@ -225,6 +225,16 @@ function maintenance(params: AlertParams): Alert[] {
         'The {{ $labels.certificate }} certificate of {{ $labels.pod }} expires in {{ $value | humanizeDuration }}.',
     },
     {
+      alert: 'BinnacleClientCertificateOutdated',
+      needs: 'tls',
+      runbook: 'client-certificate-outdated',
+      severity: 'warning',
+      for: '1h',
+      expr: `min by (user, address, reason) (binnacle_certificate_outdated_client_expiry_timestamp_seconds${selector(params)})`,
+      summary:
+        'The client {{ $labels.user }} at {{ $labels.address }} has not loaded its new certificate ({{ $labels.reason }}).',
+    },
+    {
       alert: 'BinnacleBackupNotVerified',
       needs: 'backup',
       runbook: 'backup-not-verified',

@@ -109,6 +109,7 @@ function certificate(
   rotationPolicy: 'Always' | 'Never',
   spec: Omit<CertificateSpec, 'secretTemplate' | 'privateKey'>,
 ): Manifest<'Certificate'> {
+  const algorithm = spec.isCA ? 'ECDSA' : kit.config.tls.certManager.keyAlgorithm;
   return {
     apiVersion: API_VERSION,
     kind: 'Certificate',
@@ -116,7 +117,7 @@ function certificate(
     spec: {
       ...spec,
       secretTemplate: runTimeMetadata(kit.config.name),
-      privateKey: { algorithm: 'ECDSA', size: 256, rotationPolicy },
+      privateKey: { algorithm, size: algorithm === 'RSA' ? 2048 : 256, rotationPolicy },
     },
   };
 }

@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import type { KitBackup, KitBootstrap, KitFile, KitTls } from '../../node/src/kubernetes/index.ts';
 import type { ClusterConfig } from '../../node/src/cluster-config/index.ts';
 import { hasClients, kitClientsOf } from '../../node/src/cluster-config/clients.ts';
+import { configurationId } from '../../node/src/kubernetes/reconciler-status.ts';
 import { metadataOf, namesOf } from './names.ts';
 import { withoutEmpty } from '../../node/src/kubernetes/without-empty.ts';
 import type { Manifest } from './manifest.ts';
@@ -43,6 +44,14 @@ function storageOf(storage: ClusterConfig['storage']): KitFile['storage'] {
 export const hasProvidedSecrets = ({ issuer, provided }: ClusterConfig['tls']): boolean =>
   issuer === 'provided' && !Object.values(provided).includes('');
 
+export function certificateRevisionOf({ config: { tls } }: Kit): string {
+  const { mode, issuer, caGeneration, certificateGeneration, certificateLifetimeDays } = tls;
+  const source = [issuer, tls.certManager.issuerName, tls.provided.clientSecret];
+  return configurationId(
+    [mode, source, caGeneration, certificateGeneration, certificateLifetimeDays].join(),
+  );
+}
+
 function tlsOf(kit: Kit): KitTls {
   const { tls } = kit.config;
   const { serverTls, peerTls, clientTls } = namesOf(kit);
@@ -55,6 +64,8 @@ function tlsOf(kit: Kit): KitTls {
     caLifetimeDays: tls.caLifetimeDays,
     certificateLifetimeDays: tls.certificateLifetimeDays,
     clientGraceSeconds: tls.clientGraceSeconds,
+    ...(tls.oldCaIdleMinutes > 0 && { oldCaIdleMinutes: tls.oldCaIdleMinutes }),
+    ...(tls.pinIssuer && { pinIssuer: true }),
     extraSans: tls.extraSans,
     serverSecret: serverTls,
     peerSecret: peerTls,

@@ -56,7 +56,7 @@ export type CertificateSpec = Plain<{
   duration: string;
   renewBefore: string;
   issuerRef: { name: string; kind: string; group: string };
-  privateKey: { algorithm: 'ECDSA'; size: number; rotationPolicy: 'Always' | 'Never' };
+  privateKey: { algorithm: 'ECDSA' | 'RSA'; size: number; rotationPolicy: 'Always' | 'Never' };
 }>;
 export type IssuerSpec = Plain<{ selfSigned: Strings } | { ca: { secretName: string } }>;
 export type Relabeling = Plain<

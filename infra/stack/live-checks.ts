@@ -6,6 +6,7 @@ import * as pulumi from '@pulumi/pulumi';
 import { architectureIn } from '../../images/architecture.ts';
 import type { ClusterArgs } from '../components/args.ts';
 import { clientEntries } from '../../node/src/cluster-config/clients.ts';
+import { restartWarnings } from '../../node/src/cluster-config/tls.ts';
 import type { StackSettings } from './keys.ts';
 import { kubeconfigFiles } from './kubeconfig.ts';
 
@@ -26,6 +27,13 @@ export function checkClientNamespaces(settings: StackSettings): void {
         `binnacle:clients.${name}.namespace: the namespace ${namespace} does not exist; create it first`,
       );
   }
+}
+
+export function warnOfRestarts(settings: StackSettings): void {
+  const { name, tls } = settings.config;
+  const where = [`configmap/${name}-config`, `--namespace=${settings.namespace}`];
+  const kitJson = get(settings, ...where, '-o=jsonpath={.data.kit\\.json}')?.join(' ') ?? '';
+  for (const text of restartWarnings(kitJson, tls)) void pulumi.log.warn(text);
 }
 
 /**

@@ -11,8 +11,13 @@ import {
 import { rejection } from '../components/stop.ts';
 import { repositoryOf } from '../objects/names.ts';
 import { buildArgsOf, loadsIntoKind, pullPolicyOnKind, type StackSettings } from './keys.ts';
-import { checkClientNamespaces, detectedPlatform, platformOfNodes } from './live-checks.ts';
-import { progressReporter } from './progress.ts';
+import {
+  checkClientNamespaces,
+  detectedPlatform,
+  platformOfNodes,
+  warnOfRestarts,
+} from './live-checks.ts';
+import { progressReporter, reportNotices } from './progress.ts';
 import { sameSettings } from './same-settings.ts';
 import { readSettings } from './settings.ts';
 
@@ -25,6 +30,7 @@ const OUTPUTS = [
   'serviceName',
   'clientSecretName',
   'clientSecretNames',
+  'certificateRevision',
 ] as const;
 
 const NO_IMAGE = `This stack neither builds the image nor names its registry, so the update fails unless the nodes already have it.
@@ -40,6 +46,7 @@ async function declareStack(): Promise<Record<string, unknown>> {
   const settings = readSettings();
   const settingsId = await sameSettings(settings);
   checkClientNamespaces(settings);
+  warnOfRestarts(settings);
   const reportProgress = await progressReporter(settings);
   const { commit = 'unknown', ...built } = builtImage(settings);
   const connection = {
@@ -62,6 +69,7 @@ async function declareStack(): Promise<Record<string, unknown>> {
     { provider, transformations: [adoptRetained(adopting)] },
   );
   reportProgress(cluster);
+  cluster.certificateRevision.apply(() => reportNotices(settings, cluster));
   return {
     ...Object.fromEntries(OUTPUTS.map((name) => [name, cluster[name]])),
     commit,

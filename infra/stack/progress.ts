@@ -3,6 +3,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import * as pulumi from '@pulumi/pulumi';
 import {
+  conditionLine,
+  noticeLines,
   podProblemLines,
   podProblems,
   type PodProblem,
@@ -61,6 +63,20 @@ export async function progressReporter({
   }
   // Diagnostics must not fail the update.
   return (resource) => void report(resource).catch(() => undefined);
+}
+
+/** Lists what a rotation leaves for later, or for people to do. Never rejects. */
+export async function reportNotices(
+  { context, namespace, config }: StackSettings,
+  resource: pulumi.Resource,
+): Promise<void> {
+  if (!isNodeProject()) return;
+  const kubectl = new Kubectl(context, namespace);
+  const state = await gatherReconcilerState(kubectl, config.name).catch(() => undefined);
+  const found = state?.status?.conditions.find(({ type }) => type === 'Certificates');
+  if (found === undefined || state?.stale !== undefined) return;
+  const open = ['Deferred', 'Degraded'].includes(found.reason) ? [conditionLine(found)] : [];
+  for (const line of [...open, ...noticeLines(found)]) await pulumi.log.warn(line, resource);
 }
 
 const isFatalTo = (job: Workload, problem: PodProblem) =>

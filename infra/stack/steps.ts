@@ -1,6 +1,11 @@
 // Describes what an update is doing and what it waits for, from the cluster's workloads and the reconciler's status.
 import type { ReconcilerState } from '../../node/src/kubectl/reconciler-state.ts';
-import { conditionLine, type PodProblem, type Workload } from '../../node/src/kubernetes/index.ts';
+import {
+  conditionLine,
+  noticeLines,
+  type PodProblem,
+  type Workload,
+} from '../../node/src/kubernetes/index.ts';
 
 const labelOf = ({ metadata }: Workload, key: string) => metadata.labels?.[key];
 const componentOf = (workload: Workload) => labelOf(workload, 'app.kubernetes.io/component');
@@ -25,7 +30,7 @@ export function currentStep(jobs: readonly Workload[], state: ReconcilerState | 
   if (state?.stale !== undefined) return `waiting: ${state.stale}`;
   return (state?.status?.conditions ?? [])
     .filter(({ reason }) => reason !== 'UpToDate' && reason !== 'Deferred')
-    .map(conditionLine)
+    .flatMap((one) => [conditionLine(one), ...noticeLines(one)])
     .join(' · ');
 }
 

@@ -58,11 +58,18 @@ export class Patroni implements Subject {
     mkdirSync(this.#directory);
   }
 
-  /** @param installation a directory with a virtual environment */
-  async start(installation: string, endpoints: Readonly<Record<Place, readonly string[]>>) {
+  /**
+   * @param installation a directory with a virtual environment
+   * @param access further settings of the section etcd3
+   */
+  async start(
+    installation: string,
+    endpoints: Readonly<Record<Place, readonly string[]>>,
+    access = {},
+  ) {
     for (const place of PLACES) {
       const file = this.#file(place, 'yaml');
-      writeFileSync(file, JSON.stringify(await this.#config(place, endpoints[place])));
+      writeFileSync(file, JSON.stringify(await this.#config(place, endpoints[place], access)));
       const args = [...AS_NOBODY, join(installation, 'venv/bin/patroni'), file];
       this.#processes.push(new Background('unshare', args, { logFile: this.#file(place, 'log') }));
     }
@@ -102,7 +109,7 @@ export class Patroni implements Subject {
     await Promise.all(this.#processes.map((one) => one.stop('SIGKILL')));
   }
 
-  async #config(place: Place, urls: readonly string[]): Promise<object> {
+  async #config(place: Place, urls: readonly string[], access: object): Promise<object> {
     const [api, postgres] = (await freePorts(2)).map((port) => `127.0.0.1:${port}`);
     const user = { username: 'postgres' };
     return {
@@ -110,7 +117,11 @@ export class Patroni implements Subject {
       name: 'primary',
       restapi: { listen: api, connect_address: api },
       // Without use_proxies, Patroni discovers the other members.
-      etcd3: { hosts: urls.map((url) => new URL(url).host), use_proxies: urls.length === 1 },
+      etcd3: {
+        hosts: urls.map((url) => new URL(url).host),
+        use_proxies: urls.length === 1,
+        ...access,
+      },
       bootstrap: { dcs: dynamicConfig(this.#maxConnections), initdb: ['no-sync', 'no-locale'] },
       postgresql: {
         listen: postgres,

@@ -26,7 +26,7 @@ const MODULES: Record<string, readonly string[]> = {
   pki: ['base', 'platform'],
   config: ['base', 'platform'],
   kubeadm: ['base', 'platform', 'config'],
-  tls: ['base', 'platform', 'rpc', 'peer', 'config', 'pki'],
+  tls: ['base', 'wire', 'platform', 'rpc', 'peer', 'config', 'pki'],
   diagnostics: ['base', 'wire', 'apply', 'api', 'rpc', 'peer', 'platform', 'config'],
   policy: [...DATA, 'api', 'rpc', 'peer', 'platform', 'config', 'diagnostics'],
   integrity: [...DATA, 'raft', 'peer', 'config', 'diagnostics'],
@@ -160,7 +160,7 @@ const DIRECTORIES: Record<string, readonly string[]> = {
   'test/kubernetes': [
     'test/conformance',
     'test/chaos',
-    ...['test/integration', 'pki', 'reconcile'],
+    ...['test/integration', 'test/clients', 'pki', 'reconcile'],
     'infra',
     'cluster-config',
     'images',

@@ -20,9 +20,11 @@ secretTemplate:
     app.kubernetes.io/managed-by: binnacle
   annotations:
     {{- include "binnacle.outlivesRelease" . | nindent 4 }}
+{{- /* The CA keeps its key, and so its key type. */}}
+{{- $algorithm := eq (last .) "Never" | ternary "ECDSA" (first .).Values.tls.certManager.keyAlgorithm }}
 privateKey:
-  algorithm: ECDSA
-  size: 256
+  algorithm: {{ $algorithm }}
+  size: {{ eq $algorithm "RSA" | ternary 2048 256 }}
   rotationPolicy: {{ last . }}
 {{- end }}
 

@@ -59,6 +59,7 @@
 {{- if eq .Values.tls.issuer "self" }}{{ $secrets = prepend $secrets (printf "%s-ca" $name) }}{{ end }}
 {{ include "binnacle.rule" (list "" "secrets" "create") }}
 {{ include "binnacle.rule" (concat (list "" "secrets" "get watch update") $secrets) }}
+{{ include "binnacle.rule" (list "" "secrets" "get watch update" (printf "%s-ca-copy" $name)) }}
 {{- include "binnacle.issuerRules" . }}
 {{- $clients := include "binnacle.clients" . | fromJsonArray }}
 {{- $read := list }}

@@ -61,6 +61,8 @@
 {{- $found = append $found (printf "clients.%s.namespace: the namespace %s does not exist, so the client gets no Secret; create it and upgrade again, or set enabled: false" .name .namespace) }}
 {{- end }}
 {{- end }}
+{{- $found = concat $found (include "binnacle.noEffectWarnings" . | fromJsonArray) }}
+{{- with include "binnacle.restartWarning" . }}{{ $found = append $found . }}{{ end }}
 {{- if and .Values.disruptionBudget.enabled (eq (int .Values.disruptionBudget.maxUnavailable) 0) }}
 {{- $found = append $found "disruptionBudget.maxUnavailable: 0 blocks draining any node that runs a member" }}
 {{- end }}
@@ -78,4 +80,43 @@
 {{- $found = append $found (printf "image.tag: is still 0.1.0, but the chart is for version %s; unless that is intended, add --set image.tag=" .Chart.AppVersion) }}
 {{- end }}
 {{- toJson $found }}
+{{- end }}
+
+{{- /* Mirrors noEffectWarnings in node/src/cluster-config/no-effect.ts. */}}
+{{- define "binnacle.noEffectWarnings" -}}
+{{- $found := list }}
+{{- $defaults := .Files.Get "files/defaults.json" | fromJson }}
+{{- range $rule := .Files.Get "files/no-effect.json" | fromJsonArray }}
+{{- $applies := true }}
+{{- range $key, $values := $rule.when }}
+{{- $applies = and $applies (has (include "binnacle.listedValue" (list $.Values $key) | fromJsonArray | first) $values) }}
+{{- end }}
+{{- range $rule.keys }}
+{{- if and $applies (ne (include "binnacle.listedValue" (list $.Values .)) (include "binnacle.listedValue" (list $defaults .))) }}
+{{- $found = append $found (printf "%s: has no effect %s" . $rule.text) }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- toJson $found }}
+{{- end }}
+
+{{- /* The value at a dotted path, as a JSON list of one. (list VALUES PATH) */}}
+{{- define "binnacle.listedValue" -}}
+{{- $value := first . }}
+{{- range splitList "." (last .) }}{{ $value = index $value . }}{{ end }}
+{{- list $value | toJson }}
+{{- end }}
+
+{{- /* Mirrors restartWarnings in node/src/cluster-config/tls.ts. */}}
+{{- define "binnacle.restartWarning" -}}
+{{- $map := lookup "v1" "ConfigMap" .Release.Namespace (printf "%s-config" (include "binnacle.fullname" .)) | default dict }}
+{{- $sources := list }}
+{{- range list (dig "data" "kit.json" "{}" $map | fromJson) (include "binnacle.kit" . | fromJson) }}
+{{- if ne (dig "tls" "mode" "plain" .) "plain" }}
+{{- $sources = append $sources (printf "%s/%s" (dig "tls" "certManager" "issuerName" "" .) (dig "tls" "provided" "serverSecret" "" .)) }}
+{{- end }}
+{{- end }}
+{{- if and (eq (len (uniq $sources)) 2) (ne (first $sources) "/") -}}
+tls.issuer: if this changes the CA, applications that read ca.crt only at startup, such as kube-apiserver and other users of etcd's Go client, must restart during step 1 of the rotation, which lasts tls.clientGraceSeconds
+{{- end }}
 {{- end }}

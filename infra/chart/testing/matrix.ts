@@ -155,6 +155,8 @@ const SINGLE: readonly Input[] = [
       caLifetimeDays: 100,
       certificateLifetimeDays: 10,
       clientGraceSeconds: 5,
+      oldCaIdleMinutes: 30,
+      pinIssuer: true,
     },
     monitoring: { serviceMonitor: { enabled: true } },
   },
@@ -173,7 +175,8 @@ const SINGLE: readonly Input[] = [
       issuer: 'cert-manager',
       certManager: {
         issuerName: 'corporate',
-        issuerKind: 'ClusterIssuer',
+        issuerKind: 'AWSPCAClusterIssuer',
+        keyAlgorithm: 'RSA',
         issuerGroup: 'ca.example.com',
       },
     },

@@ -15,3 +15,5 @@ config:
     quota: 512MiB
   binnacle:backup:
     enabled: true
+  binnacle:tls:
+    oldCaIdleMinutes: 60

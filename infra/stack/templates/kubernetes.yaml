@@ -3,3 +3,5 @@
 config:
   binnacle:backup:
     enabled: true
+  binnacle:tls:
+    oldCaIdleMinutes: 60

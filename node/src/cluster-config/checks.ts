@@ -4,6 +4,7 @@ import { backupProblems, diskWarnings } from './backup-checks.ts';
 import { clientProblems, clientWarnings } from './client-checks.ts';
 import { portClash } from './local.ts';
 import { service as serviceShape } from './network.ts';
+import { noEffectWarnings } from './no-effect.ts';
 import { autoMemory, quantityValue, quotaBytes } from './quantity.ts';
 import { memberResources, quotaSteps } from './sizing.ts';
 import { retentionProblem } from './store.ts';
@@ -275,7 +276,7 @@ export function warningsOf(config: ClusterConfig): string[] {
     found.push(
       `tls.certManager.issuerKind: anyone who can request a certificate from this ${issuerKind}, in any namespace, can request CN=root and gets full access; use an Issuer with a CA of its own`,
     );
-  found.push(...clientWarnings(config));
+  found.push(...clientWarnings(config), ...noEffectWarnings(config));
   if (disruptionBudget.enabled && disruptionBudget.maxUnavailable === 0)
     found.push('disruptionBudget.maxUnavailable: 0 blocks draining any node that runs a member');
   for (const [index, { name }] of config.extraEnv.entries())

@@ -4,6 +4,7 @@ import { schedule } from './cron.ts';
 import {
   choice,
   domain,
+  flag,
   lifetimeDays,
   objectName,
   section,
@@ -26,14 +27,22 @@ const certManager = section({
     .meta(structural)
     .default('')
     .describe('Name of an existing issuer. Empty creates an Issuer with a self-signed CA.'),
-  issuerKind: choice('IssuerKind', ['Issuer', 'ClusterIssuer'])
+  issuerKind: text('a kind, such as ClusterIssuer')
+    .regex(/^[A-Z][A-Za-z0-9]*$/, { error: 'must be a kind, such as ClusterIssuer' })
     .meta(structural)
     .default('Issuer')
-    .describe('Kind of the issuer.'),
+    .describe(
+      'Kind of the issuer: Issuer, ClusterIssuer, or that of an external issuer, such as AWSPCAIssuer.',
+    ),
   issuerGroup: text('an API group, such as cert-manager.io')
     .meta(structural)
     .default('cert-manager.io')
     .describe('API group of the issuer.'),
+  keyAlgorithm: choice('KeyAlgorithm', ['ECDSA', 'RSA'])
+    .default('ECDSA')
+    .describe(
+      "Key type of the certificates: P-256, or RSA with 2048 bits, which Vault's default role requires.",
+    ),
 });
 
 const secretName = (of: string) =>
@@ -97,6 +106,16 @@ export const tls = section({
     .describe(
       'Seconds to wait for kubelets to deliver an updated Secret to clients before members depend on it. Clients get another 30 seconds to load it.',
     ),
+  oldCaIdleMinutes: wholeNumber('a number of minutes', 0, 525_600)
+    .default(0)
+    .describe(
+      'In a rotation, keep trusting the old CA until no client has used it for this many minutes. With 0, it is retired after the grace period, and its clients are disconnected.',
+    ),
+  pinIssuer: flag()
+    .default(false)
+    .describe(
+      'Members trust only the intermediate CA that signs their certificates, and not the other CAs under its root.',
+    ),
   renewal: renewal.prefault({}).describe('Certificate renewal.'),
   extraSans: z
     .array(subjectName, { error: 'must be a list, such as [etcd.example.com, 10.0.0.5]' })
@@ -123,3 +142,23 @@ type Tls = z.output<typeof tls>;
 /** Whether the kit creates the CA, itself or through cert-manager. */
 export const managesCa = ({ issuer, certManager }: Tls): boolean =>
   issuer === 'self' || (issuer === 'cert-manager' && certManager.issuerName === '');
+
+/** For a change from a CA whose key the kit does not have. @param kitJson as deployed, or '' */
+export function restartWarnings(kitJson: string, next: Tls): string[] {
+  let before: Tls;
+  try {
+    const deployed = z.object({ tls: z.object(tls.shape) });
+    before = deployed.parse(JSON.parse(kitJson)).tls;
+  } catch {
+    return [];
+  }
+  const sourceOf = (one: Tls) =>
+    one.issuer === 'provided'
+      ? one.provided.serverSecret
+      : one.issuer === 'cert-manager' && one.certManager.issuerName;
+  const isSame = before.issuer === next.issuer && sourceOf(before) === sourceOf(next);
+  if (isSame || managesCa(before) || [before.mode, next.mode].includes('plain')) return [];
+  return [
+    "tls.issuer: if this changes the CA, applications that read ca.crt only at startup, such as kube-apiserver and other users of etcd's Go client, must restart during step 1 of the rotation, which lasts tls.clientGraceSeconds",
+  ];
+}

@@ -12,7 +12,14 @@ import { readTextFileSync } from '../platform/user-files.ts';
  */
 export type TlsAccept = (typeof ACCEPTED)[number];
 
-export interface TlsPolicy {
+export interface OldCas {
+  /** Fingerprints of CAs that are about to be retired. Their clients are asked to reconnect, and are reported. */
+  readonly oldCas?: readonly string[];
+  /** Only report them, because a client that has not reloaded ca.crt could not reconnect. */
+  readonly keepsConnections?: boolean;
+}
+
+export interface TlsPolicy extends OldCas {
   readonly accept: TlsAccept;
   /** The scheme of the members' own peer and client URLs. */
   readonly advertise: 'http' | 'https';
@@ -56,7 +63,7 @@ export function parseTlsPolicy(text: string): TlsPolicy {
       `the TLS policy accepts ${JSON.stringify(accept)} and advertises ${advertise}, so no client could connect to the advertised URLs. Switch to "both" first`,
     );
   }
-  const { retiredCas, reinstatements } = fields;
+  const { retiredCas, reinstatements, oldCas, keepsConnections } = fields;
   return {
     accept,
     advertise,
@@ -64,6 +71,8 @@ export function parseTlsPolicy(text: string): TlsPolicy {
       retiredCas: retiredCas.filter((one) => typeof one === 'string'),
     }),
     ...(typeof reinstatements === 'number' && { reinstatements }),
+    ...(Array.isArray(oldCas) && { oldCas: oldCas.filter((one) => typeof one === 'string') }),
+    ...(keepsConnections === true && { keepsConnections }),
   };
 }
 

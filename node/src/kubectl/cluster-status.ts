@@ -1,5 +1,7 @@
 // Collects the status of a cluster on Kubernetes from its objects and members.
 import { X509Certificate } from 'node:crypto';
+import { firstToExpire, pathOf } from '../platform/x509/path.ts';
+import { PEM_CERTIFICATE } from '../platform/x509/trust.ts';
 import { z } from 'zod';
 import { CLIENT_STATE_FILE, parseClientState } from '../kubernetes/client-state.ts';
 import { memberSlices, zonesOf } from '../kubernetes/failure-domains.ts';
@@ -136,7 +138,8 @@ async function readData(
 
 function notAfter(pem: string | undefined): Date | undefined {
   try {
-    return pem === undefined ? undefined : new Date(new X509Certificate(pem).validTo);
+    const chain = (pem?.match(PEM_CERTIFICATE) ?? []).map((one) => new X509Certificate(one));
+    return firstToExpire(pathOf(chain, []))?.validToDate;
   } catch {
     return undefined;
   }

@@ -2,6 +2,7 @@
 import { sizeText } from '../base/humanize.ts';
 import {
   conditionLine,
+  noticeLines,
   isInProgress,
   needsAttention,
   placementRisks,
@@ -119,6 +120,9 @@ function reconcilerLines({ status, stale }: NonNullable<StatusModel['reconciler'
       `            ${conditionLine(one)}`,
       needsAttention(one) ? 'red' : 'yellow',
     ]),
+    ...(status?.conditions ?? [])
+      .flatMap(noticeLines)
+      .map((line): Line => [`            ${line}`, 'yellow']),
   ];
 }
 

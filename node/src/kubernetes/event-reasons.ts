@@ -141,6 +141,10 @@ export const RECONCILE_EVENTS = {
     'Users, roles or limits of declared clients had been changed by hand or by a restore, and were set back.',
     'To keep such a change, make it in `clients`. See [Declare clients](../tasks/declare-clients.md).',
   ),
+  ClientsDisconnected: warning(
+    'A CA was retired while the named clients still used its certificates.',
+    'Restart them with the current Secret. To wait for them next time, set [`tls.oldCaIdleMinutes`](../tasks/certificates.md#wait-for-clients).',
+  ),
   ClientSecretWritten: normal("A declared client's Secret was written. The message says why."),
   ReconcileFailed: warning(
     'The reconciler could not bring certificates, the TLS mode, clients or volumes to the configured state.',

@@ -75,6 +75,10 @@ export interface KitTls extends KitSecrets {
    * How long a rotation waits for clients to load a Secret. Defaults to the reconciler's flag.
    */
   readonly clientGraceSeconds?: number;
+  /** An old CA stays trusted until no client has used it for this long. */
+  readonly oldCaIdleMinutes?: number;
+  /** Members trust the CA that signed their certificate, and none above it. */
+  readonly pinIssuer?: boolean;
 }
 
 export interface KitBackup {

@@ -39,6 +39,8 @@ const tls: z.ZodType<KitTls> = z.object({
     .object({ kind: z.enum(['ConfigMap', 'Secret']), name: nonEmpty, key: nonEmpty })
     .exactOptional(),
   clientGraceSeconds: integerFrom(0).exactOptional(),
+  oldCaIdleMinutes: integerFrom(0).exactOptional(),
+  pinIssuer: z.boolean().exactOptional(),
 });
 
 const storage: z.ZodType<KitStorage> = z.object({

@@ -30,7 +30,14 @@ export type ConditionReason =
   /** Needs attention. The reconciler keeps trying. */
   | 'Failed';
 
-export interface StatusCondition {
+/** Things for people to do, which the reconciler cannot. */
+export interface Notices {
+  /** A line for each client whose certificate is from an old CA, or expires soon. */
+  readonly outdatedClients?: readonly string[] | undefined;
+  readonly notices?: readonly string[] | undefined;
+}
+
+export interface StatusCondition extends Notices {
   readonly type: ConditionType;
   readonly status: 'True' | 'False' | 'Unknown';
   readonly reason: ConditionReason;
@@ -65,6 +72,11 @@ export const statusAgeMs = ({ lastProbeTime }: ReconcilerStatus, nowMs: number):
 /** Messages quote registries and webhooks, and are printed to terminals. */
 export const conditionLine = ({ type, message }: StatusCondition): string =>
   `${type.toLowerCase()}: ${message}`.replace(/[\p{Cc}\s]+/gu, ' ');
+
+export const noticeLines = (condition: StatusCondition): string[] =>
+  [condition.notices ?? [], condition.outdatedClients ?? []]
+    .flat()
+    .map((message) => conditionLine({ ...condition, message }));
 
 /** Returns undefined if the text is missing or invalid. A later version may add types and reasons. */
 export function parseReconcilerStatus(text: string | undefined): ReconcilerStatus | undefined {

@@ -81,6 +81,10 @@ export class Channel {
     for (const stream of this.inbound) stream.maintain();
   }
 
+  renewStreams(): void {
+    for (const stream of this.inbound) stream.renew();
+  }
+
   /** Takes the socket of a stream that the peer dialed, after the response head was sent. */
   attach(kind: StreamKind, socket: Socket, hasRouter: boolean): void {
     const stream: OutboundStream = new OutboundStream(this.address, kind, socket, (unsent) => {

@@ -70,5 +70,9 @@ function connectSecurely(base: net.TcpNetConnectOpts, peerTls: DialTls | undefin
     servername: serverNameOf(options.servername ?? base.host ?? ''),
   });
   if (options.secureContext !== undefined) verifyServerLikeGo(socket, options.secureContext);
+  socket.once('secureConnect', () => {
+    const leaf = peerTls?.onVerified && socket.getPeerX509Certificate();
+    if (leaf !== undefined) peerTls?.onVerified?.(socket, leaf);
+  });
   return socket;
 }

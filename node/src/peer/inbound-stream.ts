@@ -28,6 +28,8 @@ export class InboundStream {
   private readonly connections = new Set<StreamConnection>();
   private established: { connection: StreamConnection; url: string } | undefined;
   private dialing: StreamConnection | undefined;
+  /** The connections that were dialed with certificates that have since been reloaded. */
+  private readonly outdated = new WeakSet<StreamConnection>();
   private dialedMs = -Infinity;
   private timer: Timer | undefined;
   /**
@@ -58,6 +60,13 @@ export class InboundStream {
     // Leave a URL that is no longer valid, or that is only the fallback to the other scheme.
     const wanted = urls.filter((one, i) => i === 0 || advertised.includes(one));
     if (!wanted.includes(url)) this.dial(wanted.includes(best) ? best : (wanted[0] ?? best));
+    else if (this.outdated.has(this.established!.connection)) this.dial(url);
+  }
+
+  /** Replaces the connection, so that both sides present their current certificates. */
+  renew(): void {
+    for (const connection of this.connections) this.outdated.add(connection);
+    this.maintain();
   }
 
   /**

@@ -253,7 +253,8 @@ function handshake(
       } else if (!socket.destroyed) {
         done = true;
         tlsRejection?.forget();
-        accept(socket);
+        if (certificate !== undefined) peerTls.onVerified?.(socket, certificate);
+        if (!socket.destroyed) accept(socket);
       }
     });
   });

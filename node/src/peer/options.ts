@@ -72,6 +72,8 @@ export interface PeerTls {
    * unchanged.
    */
   dialUrls?(urls: readonly string[]): readonly string[];
+  /** Called for each connection, dialed or accepted, whose certificate is valid. It may destroy the socket. */
+  onVerified?(socket: tls.TLSSocket, leaf: X509Certificate): void;
   /** Resolves peer host names. Default: DNS. */
   readonly lookup?: LookupFunction;
   /** Require a valid client certificate from peers. Default: true. */
@@ -114,7 +116,7 @@ export type SnapshotOutcome = 'started' | 'success' | 'failure';
 /** What an outgoing connection needs. */
 export type DialTls = Pick<
   PeerTls,
-  'clientOptions' | 'lookup' | 'allowedCommonName' | 'allowedHostname'
+  'clientOptions' | 'onVerified' | 'lookup' | 'allowedCommonName' | 'allowedHostname'
 >;
 
 export type PeerRoute = (request: IncomingMessage, response: ServerResponse) => void;

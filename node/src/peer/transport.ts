@@ -98,6 +98,11 @@ export class PeerTransport implements DirectTransport {
     for (const listener of this.listeners) listener.applyTlsMode(graceMs, this.context.clock);
   }
 
+  /** Call after the certificates change. No message is lost. */
+  renewStreams(): void {
+    for (const channel of this.channels.values()) channel.renewStreams();
+  }
+
   /** When the peer became reachable, on the monotonic clock; 0 if it is unreachable or unknown. */
   activeSince(id: MemberId): number {
     return this.channels.get(id)?.activeSinceMs ?? 0;

@@ -1,7 +1,7 @@
 // Keys, serial numbers, key identifiers and signatures for the certificates that Binnacle issues.
 import { createPrivateKey, randomBytes, webcrypto } from 'node:crypto';
 import '../platform/x509/reflect-metadata.ts';
-import type { Extension, X509CertificateGenerator } from '@peculiar/x509';
+import type { Extension, PublicKey, X509CertificateGenerator } from '@peculiar/x509';
 
 /** Loaded on first use, to keep it out of the startup time. */
 export type X509 = typeof import('@peculiar/x509');
@@ -47,13 +47,16 @@ export async function keyPem(x509: X509, key: webcrypto.CryptoKey): Promise<stri
 /** Returns the signed certificate as PEM. */
 export async function sign(
   x509: X509,
-  params: Pick<CreateParams, 'subject' | 'issuer' | 'notBefore' | 'notAfter' | 'extensions'>,
-  publicKey: webcrypto.CryptoKey,
+  params: Pick<
+    CreateParams,
+    'serialNumber' | 'subject' | 'issuer' | 'notBefore' | 'notAfter' | 'extensions'
+  >,
+  publicKey: webcrypto.CryptoKey | PublicKey,
   signingKey: webcrypto.CryptoKey,
 ): Promise<string> {
   const all = {
-    ...params,
     serialNumber: positiveSerial(),
+    ...params,
     signingAlgorithm: KEY_ALGORITHM,
     publicKey,
     signingKey,

@@ -11,11 +11,20 @@ import {
   type ObjectMeta,
   type Secret,
 } from '../kubernetes/index.ts';
-import { createAuthority, issueLeaf, readAuthority, type Pair } from '../pki/index.ts';
+import {
+  bundleOf,
+  createAuthority,
+  issueLeaf,
+  issueLink,
+  readAuthority,
+  type Pair,
+} from '../pki/index.ts';
 import { assert, present } from '../base/index.ts';
 import { CA_ORGANIZATION, writeAuthority, type AuthorityState } from './authority-state.ts';
+import { withLinks } from './certificates.ts';
 import {
   authoritySecret,
+  caCopySecret,
   podName,
   recordConfigMap,
   secretNames,
@@ -24,6 +33,7 @@ import {
 } from './names.ts';
 import {
   GENERATION,
+  LINKS_KEY,
   REINSTATE,
   SERIAL,
   WRITTEN_AT,
@@ -46,7 +56,7 @@ type Texts = Readonly<Record<string, string>>;
 
 /** @throws KubernetesError (Conflict, AlreadyExists) if another run wrote first */
 export async function act(context: ActionContext, action: Action): Promise<void> {
-  const { authority, policy, trust } = context.snapshot.observed;
+  const { authority, caCopy, policy, trust } = context.snapshot.observed;
   if ('trust' in action)
     return savePolicy(context, present(policy, 'trust is stored with the policy'), action.trust);
   switch (action.kind) {
@@ -55,15 +65,21 @@ export async function act(context: ActionContext, action: Action): Promise<void>
       return saveAuthority(context, { number: 1, generation: action.generation, current });
     }
     case 'create-next-authority': {
-      const { current, number, generation } = action;
+      const { current, number, generation, isAutomatic } = action;
       const next = { pair: await newAuthority(context, number + 1), generation };
       const before = authority?.generation ?? generation;
-      return saveAuthority(context, { number, generation: before, current, next });
+      return saveAuthority(context, { number, generation: before, current, next, isAutomatic });
     }
     case 'switch-authority': {
-      const { number, next } = present(authority, 'the plan requires the CA Secret');
+      const { number, next, isAutomatic } = present(authority, 'the plan requires the CA Secret');
       const { pair, generation } = present(next, 'the next CA exists');
-      return saveAuthority(context, { number: number + 1, generation, current: pair });
+      return saveAuthority(context, { number: number + 1, generation, current: pair, isAutomatic });
+    }
+    case 'copy-ca':
+      return saveCaCopy(context, action.pair, caCopy?.links ?? '');
+    case 'link-ca': {
+      const link = await issueLink(await readAuthority(action.signer), action.ca, context.now);
+      return saveCaCopy(context, action.signer, link + bundleOf(action.earlier));
     }
     case 'request-reissue':
       return requestReissue(context.api, context.snapshot.secrets.get(action.secret));
@@ -74,10 +90,10 @@ export async function act(context: ActionContext, action: Action): Promise<void>
         context.snapshot.observed.leaves[action.role]?.generation ?? 1,
       );
       const pair = await pairOf(context, action.role, action.leaf);
-      return saveLeaf(context, action.role, pair, action.bundle, { [GENERATION]: `${generation}` });
+      return saveLeaf(context, { ...action, pair }, { [GENERATION]: `${generation}` });
     }
     case 'write-bundle':
-      return saveLeaf(context, action.role, action.pair, action.bundle);
+      return saveLeaf(context, action);
     case 'set-policy':
       if (action.from === undefined) await holdForRestore(context);
       return savePolicy(context, action.policy, trust);
@@ -103,25 +119,35 @@ function newAuthority({ kit, now }: ActionContext, number: number): Promise<Pair
   return createAuthority(`CN=${kit.name} CA ${number}, ${CA_ORGANIZATION}`, { lifetimeDays, now });
 }
 
-async function saveAuthority(context: ActionContext, state: AuthorityState): Promise<void> {
+const saveAuthority = (context: ActionContext, state: AuthorityState): Promise<void> =>
+  saveSecret(context, authoritySecret(context.kit), writeAuthority(state));
+
+function saveCaCopy(context: ActionContext, ca: Pair, links: string): Promise<void> {
+  const texts = { 'tls.crt': ca.certificate, 'tls.key': ca.key, [LINKS_KEY]: links };
+  return saveSecret(context, caCopySecret(context.kit), texts);
+}
+
+async function saveSecret(context: ActionContext, name: string, texts: Texts): Promise<void> {
   const { api, kit, snapshot } = context;
-  const data = base64(writeAuthority(state));
-  const before = snapshot.secrets.get(authoritySecret(kit));
+  const data = base64(texts);
+  const before = snapshot.secrets.get(name);
   if (before !== undefined)
     return void (await api.replace(SECRETS, { ...before, metadata: adopted(before, kit), data }));
-  const metadata = metadataOf(kit, authoritySecret(kit), {});
+  const metadata = metadataOf(kit, name, {});
   await api.create(SECRETS, { metadata, type: 'Opaque', data });
 }
 
 async function saveLeaf(
   context: ActionContext,
-  role: Role,
-  pair: Pair,
-  bundle: string,
+  { role, pair, links, bundle }: Omit<Extract<Action, { kind: 'write-bundle' }>, 'kind'>,
   marks: Texts = {},
 ): Promise<void> {
   const { api, kit, snapshot, now } = context;
-  const texts = { 'tls.crt': pair.certificate, 'tls.key': pair.key, 'ca.crt': bundle };
+  const texts = {
+    'tls.crt': withLinks(pair.certificate, links),
+    'tls.key': pair.key,
+    'ca.crt': bundle,
+  };
   const { serial } = snapshot.observed.trust;
   const annotations = { ...marks, [SERIAL]: `${serial}`, [WRITTEN_AT]: now.toISOString() };
   const before = snapshot.secrets.get(secretNames(kit)[role]);

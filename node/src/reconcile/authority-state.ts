@@ -14,6 +14,8 @@ export interface AuthorityState {
    * The issuing CA. If its key is lost (''), nothing can be issued until the next CA replaces it.
    */
   readonly current: Pair;
+  /** Whether the newest CA was created only because of its predecessor's age. */
+  readonly isAutomatic?: boolean | undefined;
   /** Set from the start of a rotation until every member and client trusts it. */
   readonly next?: { readonly pair: Pair; readonly generation: number };
 }
@@ -29,6 +31,7 @@ export function parseAuthority(data: SecretData): AuthorityState | undefined {
   return {
     number: counts.number,
     generation: counts.generation,
+    isAutomatic: counts.isAutomatic,
     current: { certificate, key: data['tls.key'] ?? '' },
     ...(isCertificate(next.certificate) &&
       next.key !== '' && { next: { pair: next, generation: counts.nextGeneration } }),
@@ -36,8 +39,13 @@ export function parseAuthority(data: SecretData): AuthorityState | undefined {
 }
 
 export function writeAuthority(state: AuthorityState): SecretData {
-  const { number, generation, current, next } = state;
-  const counts = { number, generation, nextGeneration: next?.generation ?? generation };
+  const { number, generation, current, next, isAutomatic } = state;
+  const counts = {
+    number,
+    generation,
+    nextGeneration: next?.generation ?? generation,
+    ...(isAutomatic && { isAutomatic }),
+  };
   return {
     'tls.crt': current.certificate,
     'tls.key': current.key,
@@ -48,15 +56,21 @@ export function writeAuthority(state: AuthorityState): SecretData {
 
 /** Each count that is unreadable gets its default. */
 const count = z.int().positive().optional().catch(undefined);
-const storedCounts = z.object({ number: count, generation: count, nextGeneration: count });
+const storedCounts = z.object({
+  number: count,
+  generation: count,
+  nextGeneration: count,
+  isAutomatic: z.boolean().optional().catch(undefined),
+});
 
 function parseCounts(text: string) {
   const {
     number = 1,
     generation = 1,
     nextGeneration = generation,
+    isAutomatic,
   } = jsonRecordIn(storedCounts, text) ?? {};
-  return { number, generation, nextGeneration };
+  return { number, generation, nextGeneration, isAutomatic };
 }
 
 function isCertificate(pem: string): boolean {

@@ -1,10 +1,13 @@
 // The task for certificates and the TLS policy: observe, plan, check the gate, and act.
 import type { KitFile } from '../kubernetes/index.ts';
 import { act } from './act.ts';
-import { shortfalls } from './gates.ts';
-import { leafCertificate, leafFingerprint } from './certificates.ts';
+import { probeIntervalMs, validityOf } from './certificate-report.ts';
+import { ClientGrace, graceMs, type GraceDeps } from './client-grace.ts';
+import { shortfalls, type Reports } from './gates.ts';
+import { leafFingerprint } from './certificates.ts';
 import { ROLES, probeSecret } from './names.ts';
 import { observe, type Snapshot } from './objects.ts';
+import { awaitClients, cutOffText, outdatedLines } from './old-clients.ts';
 import { plan } from './plan.ts';
 import { queryAll, refresh } from './pods.ts';
 import type { Action, PlanInput, Step } from './step.ts';
@@ -16,7 +19,6 @@ import {
   acted,
   failed,
   progressing,
-  upToDate,
   waitingText,
   type Outcome,
   type StepInput,
@@ -25,24 +27,11 @@ import {
   type TaskOptions,
 } from './task.ts';
 
-const LOADING_MS = 30_000;
-
-export interface CertificateDeps extends Omit<TaskDeps, 'queryPod'> {
-  /** Brings the Secrets of declared clients up to date with the cluster's own. */
-  readonly syncClientSecrets?: () => Promise<ClientProgress>;
-}
-
-export interface ClientProgress {
-  /** One line for each client whose certificate cert-manager has yet to replace. */
-  readonly awaited: readonly string[];
-  /** When a client's Secret was last written, or 0. */
-  readonly writtenMs: number;
-}
+type CertificateDeps = Omit<TaskDeps, 'queryPod'> & GraceDeps;
 
 /** Repeated, because a kubelet may sync before its cache has the new Secret. */
 const REFRESH_EVERY_MS = 5000;
-/** Caps the extra wait for clock skew, so that a restart does not repeat a long grace period. */
-const MAX_SKEW_WAIT_MS = 5 * 60_000;
+const NOTICE_MS = 24 * 3_600_000;
 /**
  * On a first installation, stop waiting for members after this long without failing, because image
  * pulls can be slow.
@@ -53,6 +42,7 @@ const INVALID_WAIT_MS = 20_000;
 
 const STAGE_BEFORE: Partial<Record<Action['kind'], string>> = {
   'activate-ca': 'CA rotation 1/3, ',
+  'announce-old-ca': 'CA rotation 2/3, ',
   'end-rotation': 'CA rotation 2/3, ',
 };
 
@@ -84,15 +74,16 @@ export class CertificateTask implements Task {
   private isInstalling = false;
   private hasRotated = false;
   private refreshedMs = 0;
-  /** The write times annotated on the Secrets and the policy, and when this task first saw them. */
-  private seen = { writes: '', sinceMs: 0 };
-  /** The writes that the Secrets of declared clients are known to include. */
-  private passedOn: { writes: string; writtenMs: number } | undefined;
+  private nextProbeMs = Infinity;
+  private readonly grace: ClientGrace;
+  /** What the last rotation left for people to do. */
+  private leftOver = { notices: new Array<string>(), untilMs: 0 };
 
   constructor(world: CertificateDeps, options: TaskOptions) {
     this.world = world;
     this.options = options;
     this.timer = new WaitTimer(world.now);
+    this.grace = new ClientGrace(world);
   }
 
   async describeNextStep(kit: KitFile, reissue: readonly string[]): Promise<string> {
@@ -102,12 +93,32 @@ export class CertificateTask implements Task {
   }
 
   async step({ kit, isNew, reissue }: StepInput): Promise<Outcome> {
-    if (isNew) {
-      this.timer.reset();
-      this.probe = 'due';
-    }
+    const { api, query, now } = this.world;
+    if (isNew) this.timer.reset();
+    if (isNew || now().getTime() > this.nextProbeMs) this.probe = 'due';
     const { snapshot, step } = await this.planStep(kit, reissue);
-    const { action, gate } = step;
+    const reports: Reports = step.gate
+      ? await queryAll(api, kit, snapshot.observed.replicas, query)
+      : new Map();
+    const outcome = await this.take(kit, snapshot, step, reports);
+    const earlier = now().getTime() < this.leftOver.untilMs ? this.leftOver.notices : [];
+    const notices = step.notice === undefined ? earlier : [step.notice];
+    const outdatedClients = outcome.reason === 'Progressing' ? [] : outdatedLines(reports);
+    return {
+      ...outcome,
+      ...(notices.length > 0 && { notices }),
+      ...(outdatedClients.length > 0 && { outdatedClients }),
+    };
+  }
+
+  private async take(
+    kit: KitFile,
+    snapshot: Snapshot,
+    step: Step,
+    reports: Reports,
+  ): Promise<Outcome> {
+    const { action, gate, clients } = step;
+    const { replicas } = snapshot.observed;
     if (action.kind === 'fail') {
       const limitMs = Math.min(INVALID_WAIT_MS, this.options.gateTimeoutMs);
       return (this.timer.elapsedMs('invalid') > limitMs ? failed : progressing)(action.message);
@@ -115,8 +126,13 @@ export class CertificateTask implements Task {
     // Members change their URLs through Raft.
     if (action.kind === 'set-policy' && gate && snapshot.statefulSet?.spec?.replicas === 0)
       return STOPPED;
-    const obstacle = await this.obstacleTo(kit, snapshot, step);
+    const obstacle = await this.obstacleTo(kit, replicas, step, reports);
     if (obstacle !== undefined) return this.wait(kit, obstacle, action);
+    const waiting =
+      clients && awaitClients(clients, reports, replicas, this.timer.elapsedMs('clients'));
+    if (waiting?.reason === 'Deferred') this.hasChanged = false;
+    if (waiting !== undefined) return waiting;
+    if (action.kind === 'end-rotation') await this.noteLeftOver(step, reports);
     this.timer.reset();
     return action.kind === 'done'
       ? this.finish(kit, snapshot)
@@ -125,7 +141,8 @@ export class CertificateTask implements Task {
 
   private async planStep(kit: KitFile, retired: readonly string[]) {
     const snapshot = await observe(this.world.api, kit, this.world.now());
-    this.noteWrites(snapshot);
+    // Another process may have made the change.
+    if (this.grace.noteWrites(snapshot.observed)) this.hasChanged = true;
     if (snapshot.observed.policy === undefined) this.isInstalling = !snapshot.observed.hasRecord;
     const step = plan({
       kit,
@@ -139,26 +156,25 @@ export class CertificateTask implements Task {
     return { snapshot, step };
   }
 
-  private noteWrites({ observed: { leaves, policyWrittenAt } }: Snapshot): void {
-    const times = [policyWrittenAt, ...ROLES.map((role) => leaves[role]?.writtenAt)];
-    const writes = times.map((time) => time?.toISOString()).join();
-    if (writes === this.seen.writes) return;
-    // Another run may have made the change.
-    this.hasChanged ||= this.seen.writes !== '';
-    this.seen = { writes, sinceMs: this.world.now().getTime() };
+  private async noteLeftOver({ notice }: Step, reports: Reports): Promise<void> {
+    const message = cutOffText(reports);
+    const notices = [notice ?? [], message ?? []].flat();
+    this.leftOver = { notices, untilMs: this.world.now().getTime() + NOTICE_MS };
+    if (message !== undefined)
+      await this.world.emitEvent({ reason: 'ClientsDisconnected', message });
   }
 
   private async obstacleTo(
     kit: KitFile,
-    snapshot: Snapshot,
+    replicas: number,
     { gate, notBefore, action }: Step,
+    reports: Reports,
   ): Promise<Obstacle | undefined> {
     if (action.kind === 'wait') return unissued([action.message]);
-    const awaited = notBefore === undefined ? [] : await this.passOnToClients(kit, action);
+    const leavesCa = action.kind === 'announce-old-ca' || action.kind === 'end-rotation';
+    const awaited = notBefore === undefined ? [] : await this.grace.passOn(kit, leavesCa);
     if (awaited.length > 0) return unissued(awaited);
     if (gate !== undefined) {
-      const { replicas } = snapshot.observed;
-      const reports = await queryAll(this.world.api, kit, replicas, this.world.query);
       const missing = shortfalls(gate, kit, replicas, reports);
       if (missing.length > 0) {
         const lines = missing.map(({ pod, reason: has }) => `${pod} ${has}`);
@@ -166,27 +182,9 @@ export class CertificateTask implements Task {
         return { title: gate.title, lines, pods, hasKnownEnd: false };
       }
     }
-    if (notBefore === undefined) return undefined;
-    // Another job with a slow clock may have written them.
-    const seenMs = this.seen.sinceMs + Math.min(graceMs(kit, this.options), MAX_SKEW_WAIT_MS);
-    const clientsMs = (this.passedOn?.writtenMs ?? 0) + graceMs(kit, this.options);
-    const leftMs = Math.max(notBefore.getTime(), seenMs, clientsMs) - this.world.now().getTime();
-    if (leftMs <= 0) return undefined;
+    if (!notBefore || this.grace.isOver(notBefore, graceMs(kit, this.options))) return undefined;
     const title = 'clients have had time to load the Secrets';
     return { title, lines: [], pods: [], hasKnownEnd: true };
-  }
-
-  /**
-   * The grace period starts only when the declared clients' Secrets have been written too.
-   * @returns the clients that still depend on a CA that the action removes
-   */
-  private async passOnToClients({ clients }: KitFile, action: Action): Promise<readonly string[]> {
-    if (clients === undefined || this.passedOn?.writes === this.seen.writes) return [];
-    const { awaited = [], writtenMs = 0 } = (await this.world.syncClientSecrets?.()) ?? {};
-    if (awaited.length > 0 && action.kind === 'end-rotation') return awaited;
-    this.passedOn = { writes: this.seen.writes, writtenMs };
-    this.seen.sinceMs = this.world.now().getTime();
-    return [];
   }
 
   private async wait(kit: KitFile, obstacle: Obstacle, { kind }: Action): Promise<Outcome> {
@@ -208,22 +206,21 @@ export class CertificateTask implements Task {
   private async perform(kit: KitFile, snapshot: Snapshot, action: Action): Promise<Outcome> {
     const { api, now, emitEvent } = this.world;
     await act({ api, kit, snapshot, now: now() }, action);
-    if (action.kind === 'request-reissue' && action.secret === probeSecret(kit))
+    if (action.kind === 'request-reissue' && action.secret === probeSecret(kit)) {
       this.probe = 'requested';
-    else this.hasChanged = true;
+      this.nextProbeMs = now().getTime() + probeIntervalMs(snapshot.observed, now());
+    } else if (action.kind !== 'copy-ca') this.hasChanged = true;
     if (action.kind === 'end-rotation') this.hasRotated = true;
     const event = eventOf(action, kit);
     if (event !== undefined) await emitEvent(event);
     return acted(textOf(action, kit));
   }
 
-  private async finish({ tls }: KitFile, { observed }: Snapshot): Promise<Outcome> {
+  private async finish(kit: KitFile, { observed }: Snapshot): Promise<Outcome> {
     if (this.hasRotated) await this.world.emitEvent(ROTATION_DONE);
     this.hasRotated = this.hasChanged = this.isInstalling = false;
     this.probe = undefined;
-    if (tls.mode === 'plain') return upToDate('TLS is off');
-    const ends = ROLES.map((role) => Number(leafCertificate(observed.leaves[role])?.validToDate));
-    return upToDate(`${tls.mode} TLS, valid until ${new Date(Math.min(...ends)).toISOString()}`);
+    return validityOf(kit, observed, this.world.now());
   }
 }
 
@@ -236,16 +233,4 @@ export function leavesToRetire({ tls }: KitFile, { observed }: Snapshot): string
       `no certificate was rotated: tls.issuer is ${tls.issuer}. Put new certificates in its Secrets; members load them automatically`,
     );
   return ROLES.map((role) => leafFingerprint(observed.leaves[role]));
-}
-
-/**
- * How long to wait for clients: first for kubelets to deliver the Secret, then for applications to
- * load it.
- */
-export function graceMs(
-  { tls: { clientGraceSeconds } }: KitFile,
-  { clientGraceMs }: Pick<TaskOptions, 'clientGraceMs'>,
-): number {
-  const deliveryMs = clientGraceSeconds === undefined ? clientGraceMs : clientGraceSeconds * 1000;
-  return deliveryMs === 0 ? 0 : deliveryMs + LOADING_MS;
 }

@@ -1,6 +1,7 @@
 // Reads and compares certificates. A CA is its name and key, so a renewed copy is the same CA.
 import type { X509Certificate } from 'node:crypto';
 import { caIdOf, certificatesOf, fingerprintOf, type Pair } from '../pki/index.ts';
+import { isLink } from '../platform/x509/path.ts';
 import type { Role } from './names.ts';
 
 /** A TLS Secret. */
@@ -8,6 +9,8 @@ export interface StoredLeaf {
   readonly pair: Pair;
   /** ca.crt: the trusted CAs. */
   readonly bundle: string;
+  /** The end of tls.crt, which `pair` does not include. See links.ts. */
+  readonly links?: string;
   /** When the reconciler last wrote it. */
   readonly writtenAt?: Date;
   /** The highest tls.certificateGeneration that it was issued for. Defaults to 1. */
@@ -46,6 +49,16 @@ const parse = cached((pem: string): readonly X509Certificate[] => {
 
 /** The certificates in a PEM text, or none if it is invalid. */
 export const readableCertificates = (pem: string | undefined) => parse(pem ?? '');
+
+export const withLinks = (certificate: string, links: string): string =>
+  links === '' ? certificate : `${certificate}\n${links}`;
+
+/** The inverse of `withLinks`. */
+export function splitLinks(text: string): [certificate: string, links: string] {
+  const first = readableCertificates(text).find(isLink);
+  const at = first === undefined ? -1 : text.indexOf(`\n${first.toString().trim()}`);
+  return at < 0 ? [text, ''] : [text.slice(0, at), text.slice(at + 1)];
+}
 
 export const leafCertificate = (leaf: StoredLeaf | undefined): X509Certificate | undefined =>
   readableCertificates(leaf?.pair.certificate)[0];

@@ -2,15 +2,15 @@
 import { createPrivateKey, type X509Certificate } from 'node:crypto';
 import { messageOf } from '../base/index.ts';
 import { missingNames, missingUsages, type Pair, type WantedLeaf } from '../pki/index.ts';
+import { pathOf } from '../platform/x509/path.ts';
 import {
   cached,
   caName,
+  hasCa,
   newestCopies,
   readableCertificates,
   type StoredLeaf,
 } from './certificates.ts';
-
-const MAX_CHAIN_LENGTH = 8;
 
 /** The curve of a key that matches the first certificate, '' for another type, or why it does not match. */
 const inspectKey = cached((certificate: string, key: string): { curve: string } | string => {
@@ -60,7 +60,7 @@ export function problemOf(
   return (
     keyProblem(leaf.pair) ??
     timeProblem(certificate, now) ??
-    chainProblem(leaf.pair, trusted, now) ??
+    chainProblem(leaf, trusted, now) ??
     fitProblem(certificate, wanted)
   );
 }
@@ -79,35 +79,33 @@ export function anchorsOf(
   { certificate }: Pair,
   trusted: readonly X509Certificate[],
 ): X509Certificate[] {
-  const chain = readableCertificates(certificate);
-  const anchors: X509Certificate[] = [];
-  let at = chain[0];
-  for (let depth = 0; at !== undefined && depth < MAX_CHAIN_LENGTH; depth++) {
-    const below: X509Certificate = at;
-    const issued = (one: X509Certificate) => below.checkIssued(one) && below.verify(one.publicKey);
-    const anchor = trusted.find((one) => !anchors.includes(one) && issued(one));
-    if (anchor !== undefined) anchors.push(anchor);
-    if (anchor?.checkIssued(anchor) === true) break;
-    at = anchor ?? chain.find((one) => one !== below && one.ca && issued(one));
-  }
-  return anchors;
+  return pathOf(readableCertificates(certificate), trusted)
+    .slice(1)
+    .filter((one) => trusted.includes(one));
+}
+
+/** Includes an old copy of a trusted intermediate CA, which a client that trusts only the root relies on. */
+export function neededFor(leaf: StoredLeaf | undefined): X509Certificate[] {
+  const presented = readableCertificates(leaf?.pair.certificate);
+  const path = pathOf(presented, readableCertificates(leaf?.bundle));
+  return [...path, ...presented.filter((one) => hasCa(path.slice(1, -1), one))];
 }
 
 export const chainsTo = (pair: Pair, trusted: readonly X509Certificate[]): boolean =>
   anchorsOf(pair, trusted).length > 0;
 
 function chainProblem(
-  pair: Pair,
+  leaf: StoredLeaf,
   trusted: readonly X509Certificate[],
   now: Date,
 ): string | undefined {
-  const anchors = anchorsOf(pair, newestCopies(trusted, now));
+  const anchors = anchorsOf(leaf.pair, newestCopies(trusted, now));
   if (anchors.length === 0)
     return (
       'has a certificate that was not issued by a CA in its ca.crt; add the issuing CA to ca.crt or tls.trustBundle, and append any ' +
       'intermediate certificates to tls.crt'
     );
-  const expired = anchors.find(({ validToDate }) => validToDate < now);
+  const expired = neededFor(leaf).find(({ validToDate }) => validToDate < now);
   return (
     expired &&
     `has a certificate whose CA ${caName(expired)} expired at ${expired.validToDate.toISOString()}; renew the CA`

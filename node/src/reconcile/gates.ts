@@ -1,7 +1,9 @@
 // Conditions that every member must meet before the next step, checked against each pod's
 // /probe/tls.
+import { z } from 'zod';
 import { SPARE_ORDINAL, type KitFile } from '../kubernetes/index.ts';
 import { samePolicy } from '../config/tls-policy.ts';
+import type { ClientCertificates } from '../wire/client-certificates.ts';
 import { ordinalOf, podName } from './names.ts';
 import { parsePolicy, policyText, type Policy } from './policy.ts';
 
@@ -18,6 +20,8 @@ export interface MemberReport {
   readonly advertise: readonly string[];
   readonly server: LoadedCertificates | undefined;
   readonly peer: LoadedCertificates | undefined;
+  /** Undefined before 0.6. */
+  readonly clients?: ClientCertificates | undefined;
   /** The peer URLs of all members, as known to this one. */
   readonly knownPeerUrls: readonly string[];
   /** The URLs that other members' open streams used to reach this one. */
@@ -35,6 +39,7 @@ export interface Gate {
   /** The fingerprints of exactly the CAs that each port must trust. */
   readonly trusts?: Readonly<Record<Port, readonly string[]>>;
   readonly leaves?: Readonly<Record<Port, string>>;
+  readonly oldCas?: readonly string[] | undefined;
   /**
    * Ignores members that are down or have no certificates. While a Secret has none to start with,
    * they could never meet the gate.
@@ -86,6 +91,8 @@ function shortfall(
     const url = wrongUrl(kit, replicas, report, gate.policy);
     if (url !== undefined) return url;
   }
+  if (gate.oldCas?.some((ca) => report.clients?.oldCas.includes(ca) === false))
+    return 'has not asked its clients to reconnect yet';
   for (const role of ['server', 'peer'] as const) {
     const problem = certificateShortfall(gate, role, report[role]);
     if (problem !== undefined) return problem;
@@ -129,6 +136,20 @@ function certificateShortfall(
 
 const short = (fingerprint: string): string => fingerprint.slice(0, 8);
 
+const clientCertificates = z.object({
+  oldCas: z.array(z.string()),
+  oldCaIdleMs: z.number(),
+  outdated: z.array(
+    z.object({
+      user: z.string(),
+      address: z.string(),
+      reason: z.enum(['old-ca', 'expiring']),
+      notAfter: z.string(),
+      connections: z.number(),
+    }),
+  ),
+});
+
 /** Parses a /probe/tls response. @throws Error if it is invalid */
 export function parseReport(body: string): MemberReport {
   const json = fields(JSON.parse(body));
@@ -140,6 +161,7 @@ export function parseReport(body: string): MemberReport {
     advertise: [...texts(advertise['peer']), ...texts(advertise['client'])],
     server: loadedFrom(json['server']),
     peer: loadedFrom(json['peer']),
+    clients: clientCertificates.safeParse(json['clients']).data,
     knownPeerUrls: Object.values(known).flatMap(texts),
     dialedUrls: texts(Object.values(dialed)),
   };

@@ -1,6 +1,7 @@
 // Log lines and Events for the reconciler's actions.
 import type { EventReason, EventText, KitFile } from '../kubernetes/index.ts';
-import { secretNames } from './names.ts';
+import { caName } from './certificates.ts';
+import { caCopySecret, secretNames } from './names.ts';
 import { policyText } from './policy.ts';
 import type { Action } from './step.ts';
 
@@ -12,6 +13,14 @@ export function textOf(action: Action, kit: KitFile): string {
       return `create the next CA in Secret ${kit.name}-ca (${action.reason})`;
     case 'switch-authority':
       return `sign with the next CA in Secret ${kit.name}-ca`;
+    case 'copy-ca':
+      return action.pair.key === ''
+        ? `remove the old CA's key from Secret ${caCopySecret(kit)}`
+        : `copy the CA to Secret ${caCopySecret(kit)}, to sign its successor`;
+    case 'link-ca':
+      return `sign CA ${caName(action.ca)} with the old CA, for clients that do not reload ca.crt`;
+    case 'announce-old-ca':
+      return `CA rotation 2/3, find the clients that still use CA ${action.cas}`;
     case 'request-reissue':
       return `have cert-manager reissue Secret ${action.secret} (${action.reason})`;
     case 'record-ca':

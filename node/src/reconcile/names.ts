@@ -25,6 +25,7 @@ export const sourceNames = ({ name, tls }: KitFile): Record<Role, string> =>
 export const probeSecret = ({ name }: KitFile): string => `${name}-probe-issued`;
 
 export const authoritySecret = ({ name }: KitFile): string => `${name}-ca`;
+export const caCopySecret = ({ name }: KitFile): string => `${name}-ca-copy`;
 export const policyConfigMap = ({ name }: KitFile): string => `${name}-tls`;
 export const policyCopyConfigMap = ({ name }: KitFile): string => `${name}-tls-copy`;
 export const recordConfigMap = ({ name }: KitFile): string => `${name}-cluster`;

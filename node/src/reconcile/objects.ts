@@ -17,10 +17,11 @@ import {
 import { parseKitFile } from '../kubernetes/kit-reader.ts';
 import { mergeRetirements } from '../config/tls-policy.ts';
 import { parseAuthority } from './authority-state.ts';
-import type { StoredLeaf } from './certificates.ts';
+import { splitLinks, type StoredLeaf } from './certificates.ts';
 import {
   authoritySecret,
   byRole,
+  caCopySecret,
   kitConfigMap,
   policyConfigMap,
   policyCopyConfigMap,
@@ -31,7 +32,7 @@ import {
 } from './names.ts';
 import { mergePolicies, parsePolicy, targetPolicy, writePolicy, type Policy } from './policy.ts';
 import type { Observed } from './step.ts';
-import { TRUST_KEY, parseTrust, trustFrom, writeTrust, type Trust } from './trust.ts';
+import { TRUST_KEY, oldCasOf, parseTrust, trustFrom, writeTrust, type Trust } from './trust.ts';
 
 export type Api = Pick<KubernetesApi, 'find' | 'create' | 'replace' | 'patch' | 'delete'>;
 
@@ -42,6 +43,7 @@ export const GENERATION = 'binnacle.dev/certificate-generation';
 export const SERIAL = 'binnacle.dev/trust-serial';
 /** The operator sets it on the policy's ConfigMap, and the reconciler removes it. */
 export const REINSTATE = 'binnacle.dev/reinstate-ca';
+export const LINKS_KEY = 'links.crt';
 const POLICY_KEY = 'policy.json';
 const KIT_KEY = 'kit.json';
 
@@ -82,6 +84,8 @@ export async function observe(api: Api, kit: KitFile, now: Date): Promise<Snapsh
     Promise.all(
       names.map(async (name) => secrets.set(name, await api.find(SECRETS, { namespace, name }))),
     );
+  // Before the others, so that a plan from older objects cannot overwrite it.
+  await read([caCopySecret(kit)]).catch(unlessForbidden);
   const [record, statefulSet] = await Promise.all([
     api.find(CONFIG_MAPS, { namespace, name: recordConfigMap(kit) }),
     api.find(STATEFUL_SETS, { namespace, name: kit.name }),
@@ -119,6 +123,7 @@ export async function observe(api: Api, kit: KitFile, now: Date): Promise<Snapsh
       replicas: statefulSet?.metadata.deletionTimestamp ? 0 : (statefulSet?.spec?.replicas ?? 0),
       leaves,
       authority: authority && parseAuthority(textsOf(authority)),
+      caCopy: secrets.has(caCopySecret(kit)) ? caCopyIn(secrets.get(caCopySecret(kit))) : undefined,
       sources: byRole((role) => leafIn(sourceNames(kit)[role])),
       probe: leafIn(probeSecret(kit)),
       trustBundle,
@@ -129,8 +134,19 @@ export async function observe(api: Api, kit: KitFile, now: Date): Promise<Snapsh
   };
 }
 
+function caCopyIn(secret: Secret | undefined): Observed['caCopy'] {
+  const texts = secret === undefined ? {} : textsOf(secret);
+  const { 'tls.crt': certificate = '', 'tls.key': key = '', [LINKS_KEY]: links = '' } = texts;
+  return { pair: { certificate, key }, links };
+}
+
+/** For an object that the Role of an older chart does not include. */
+function unlessForbidden(error: unknown): void {
+  if (!isKubernetesError(error, 'Forbidden')) throw error;
+}
+
 export const policyData = (policy: Policy, trust: Trust): Record<string, string> => ({
-  [POLICY_KEY]: writePolicy(policy, trust),
+  [POLICY_KEY]: writePolicy(policy, trust, oldCasOf(trust)),
   ...((trust.serial > 0 || trust.signers.length > 0) && { [TRUST_KEY]: writeTrust(trust) }),
 });
 
@@ -158,10 +174,7 @@ export async function readPolicyMaps(api: Api, kit: KitFile): Promise<Snapshot['
   const read = async (name: string) =>
     maps.set(name, await api.find(CONFIG_MAPS, { namespace: kit.namespace, name }));
   await read(policyConfigMap(kit));
-  await read(policyCopyConfigMap(kit)).catch((error: unknown) => {
-    // A chart before 0.4 neither mounts the copy nor grants access to it.
-    if (!isKubernetesError(error, 'Forbidden')) throw error;
-  });
+  await read(policyCopyConfigMap(kit)).catch(unlessForbidden);
   return maps;
 }
 
@@ -182,8 +195,10 @@ export function storedLeaf(secret: Secret | undefined): StoredLeaf | undefined {
   const [generation, serial] = [Number(annotations[GENERATION]), Number(annotations[SERIAL])];
   const issuer = annotations['cert-manager.io/issuer-name'];
   const kind = annotations['cert-manager.io/issuer-kind'] || 'Issuer';
+  const [certificate, links] = splitLinks(texts['tls.crt'] ?? '');
   return {
-    pair: { certificate: texts['tls.crt'] ?? '', key: texts['tls.key'] ?? '' },
+    pair: { certificate, key: texts['tls.key'] ?? '' },
+    ...(links !== '' && { links }),
     bundle: texts['ca.crt'] ?? '',
     ...(at !== undefined && { writtenAt: at }),
     ...(Number.isSafeInteger(generation) && { generation }),

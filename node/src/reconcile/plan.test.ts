@@ -23,6 +23,7 @@ it('installs in the order in which members may start', async () => {
     'write-leaf peer',
     'write-leaf client',
     'set-policy',
+    'copy-ca',
   ]);
   expect(policyOf()).toBe('{"accept":"mutual","advertise":"https"}\n');
   const secret = planner.api.peek(SECRETS, 'binnacle-server-tls');
@@ -78,10 +79,12 @@ it('migrates trust to a new CA when the old key is lost', async () => {
   expect(kinds(await planner.untilDone(testKit()))).toEqual([
     'create-next-authority',
     'begin-rotation',
+    'link-ca',
     ...ROLES.map((role) => `write-bundle ${role}`),
     'activate-ca',
     'switch-authority',
-    ...ROLES.map((role) => `write-leaf ${role}`),
+    ...['write-leaf server', 'copy-ca', 'write-leaf peer', 'write-leaf client'],
+    'announce-old-ca',
     'end-rotation',
     ...ROLES.map((role) => `write-bundle ${role}`),
     'set-policy',
@@ -115,8 +118,11 @@ it('migrates trust from a CA with another key type, as cert-manager may have lef
   expect(actions.filter((kind) => !kind.includes(' '))).toEqual([
     'create-next-authority',
     'begin-rotation',
+    'link-ca',
     'activate-ca',
     'switch-authority',
+    'copy-ca',
+    'announce-old-ca',
     'end-rotation',
     'set-policy',
   ]);
@@ -147,6 +153,7 @@ it('an untrusted CA only replaces certificates that are already unusable', async
   expect(widening).toEqual([
     'create-next-authority',
     'begin-rotation',
+    'link-ca',
     'write-bundle server',
     'write-bundle peer',
     'write-leaf client',
@@ -184,13 +191,13 @@ it('counts the clients’ grace period from the write', async () => {
   const kit = testKit({ caGeneration: 2 });
   await planner.untilDone(testKit());
   planner.bootstrap();
-  for (let i = 0; i < 5; i++) {
+  for (let i = 0; i < 12; i++) {
     const [{ action }, snapshot] = await planner.look(kit);
     await act({ api: planner.api, kit, snapshot, now: new Date(planner.nowMs) }, action);
     planner.nowMs += 1000;
   }
   const [step] = await planner.look(kit);
-  expect(step.action.kind).toBe('activate-ca');
+  expect(step.action.kind).toBe('announce-old-ca');
   expect(step.notBefore).toEqual(new Date(planner.nowMs - 1000 + GRACE_MS));
   expect(step.gate?.trusts?.peer.length).toBe(2);
 });

@@ -5,9 +5,11 @@ import type { Gate } from './gates.ts';
 import { builtInOffer } from './issuers/built-in.ts';
 import { certManagerOffer, planProbe } from './issuers/cert-manager.ts';
 import { mountedProblems, providedOffer } from './issuers/supplied.ts';
+import { planCaCopy } from './links.ts';
 import { ROLES } from './names.ts';
 import { nextPolicy, policyText, targetPolicy, type Policy } from './policy.ts';
-import { loadedGate, planRotation } from './rotation.ts';
+import { loadedGate } from './rotation-state.ts';
+import { planRotation } from './rotation.ts';
 import type { Observed, PlanInput, Step } from './step.ts';
 
 const OFFERS = { self: builtInOffer, 'cert-manager': certManagerOffer, provided: providedOffer };
@@ -19,11 +21,11 @@ export function plan(input: PlanInput): Step {
   if (policy === undefined) return planFirstPolicy(input, target);
   if (!observed.isPolicySaved) return { action: { kind: 'set-policy', from: policy, policy } };
   const isInUse = policy.accept !== 'plain';
-  if (isInUse || target.accept !== 'plain') {
-    const step = planCertificates(input, isInUse);
-    // Members need not load unused certificates, but all of them must have stopped using TLS first.
-    if (step !== undefined) return isInUse ? step : gated(step, policyGate(observed, policy));
-  }
+  const step = isInUse || target.accept !== 'plain' ? planCertificates(input, isInUse) : undefined;
+  // Clients can take months, so everything else comes first.
+  const isDeferred = (step?.clients?.idleMs ?? 0) > 0;
+  // Members need not load unused certificates, but all of them must have stopped using TLS first.
+  if (step && !isDeferred) return isInUse ? step : gated(step, policyGate(observed, policy));
   const next = nextPolicy(policy, target);
   const gate = policyGate(observed, policy);
   if (next !== undefined) {
@@ -32,7 +34,9 @@ export function plan(input: PlanInput): Step {
   }
   const probe = isInUse ? planProbe(input) : undefined;
   if (probe !== undefined) return { action: probe };
-  return { gate: { ...gate, onlyServing: !changed }, action: { kind: 'done' } };
+  const last = { ...gate, onlyServing: !changed };
+  if (step === undefined) return { gate: last, action: { kind: 'done' } };
+  return { ...step, gate: { ...last, oldCas: step.gate?.oldCas } };
 }
 
 /** Returns undefined if the certificates need no action. */
@@ -48,7 +52,7 @@ function planCertificates(input: PlanInput, isInUse: boolean): Step | undefined 
     return fail(
       `tls.trustBundle: ${trustBundle.kind} ${trustBundle.name} does not exist, or has no valid certificates in ${trustBundle.key}; create it in namespace ${input.kit.namespace}`,
     );
-  const offer = OFFERS[issuer](input);
+  const offer = (input.observed.policy && planCaCopy(input)) ?? OFFERS[issuer](input);
   return 'kind' in offer ? { action: offer } : planRotation(input, offer, isInUse);
 }
 

@@ -5,6 +5,7 @@ import {
   parseTlsPolicy,
   samePolicy,
   strictestFirst,
+  type OldCas,
   type Retirements,
   type TlsPolicy,
 } from '../config/tls-policy.ts';
@@ -56,12 +57,13 @@ export function parsePolicy(text: string): Policy | undefined {
 export function writePolicy(
   { accept, advertise }: Policy,
   { retiredCas = [], reinstatements = 0 }: Partial<Retirements> = {},
+  old: OldCas = {},
 ): string {
   const retirements = {
     ...(retiredCas.length > 0 && { retiredCas }),
     ...(reinstatements > 0 && { reinstatements }),
   };
-  return `${JSON.stringify({ accept, advertise, ...retirements })}\n`;
+  return `${JSON.stringify({ accept, advertise, ...retirements, ...old })}\n`;
 }
 
 function usesOnlyTls({ accept }: Policy): boolean {

@@ -60,6 +60,7 @@ it('installs before there are members, and reports what it did', async () => {
     'issue Secret binnacle-peer-tls (new)',
     'issue Secret binnacle-client-tls (new)',
     'set the policy in ConfigMap binnacle-tls: accept mutual, advertise https',
+    'copy the CA to Secret binnacle-ca-copy, to sign its successor',
     VALID,
     'done',
   ]);
@@ -233,7 +234,7 @@ it('carries the grace period over from one Job to the next', async () => {
   await runForADay();
   cluster.api.put(CONFIG_MAPS, { metadata: { namespace: 'c', name: 'binnacle-cluster' } });
   cluster.configure(testKit({ caGeneration: 2 }));
-  for (let days = 0; days < 2; days++) await expect(runForADay()).rejects.toThrow('replaced');
+  await expect(runForADay()).rejects.toThrow('replaced');
   await runForADay();
 });
 

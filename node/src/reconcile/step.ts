@@ -1,4 +1,5 @@
 // The planner's input and output types.
+import type { X509Certificate } from 'node:crypto';
 import type { KitFile } from '../kubernetes/index.ts';
 import type { Pair } from '../pki/index.ts';
 import type { AuthorityState } from './authority-state.ts';
@@ -30,6 +31,8 @@ export interface Observed {
   readonly leaves: Leaves;
   /** The Secret <name>-ca, unless the CA is the user's. */
   readonly authority: AuthorityState | undefined;
+  /** The Secret <name>-ca-copy, which may be empty. Undefined if the Role is older than that Secret. */
+  readonly caCopy: { readonly pair: Pair; readonly links: string } | undefined;
   /** What cert-manager or the user supply. */
   readonly sources: Leaves;
   readonly probe: StoredLeaf | undefined;
@@ -63,14 +66,29 @@ export type Action =
       readonly current: Pair;
       readonly number: number;
       readonly generation: number;
+      readonly isAutomatic: boolean;
       readonly reason: string;
     }
   | { readonly kind: 'switch-authority' }
+  | { readonly kind: 'copy-ca'; readonly pair: Pair }
+  | {
+      readonly kind: 'link-ca';
+      readonly signer: Pair;
+      readonly ca: X509Certificate;
+      /** The links to keep. */
+      readonly earlier: readonly X509Certificate[];
+    }
   /** Deletes a Secret of cert-manager, which then issues it again with a new key. */
   | { readonly kind: 'request-reissue'; readonly secret: string; readonly reason: string }
   /** `cas` names the CAs that the step is about. */
   | {
-      readonly kind: 'record-ca' | 'begin-rotation' | 'activate-ca' | 'end-rotation' | 'reinstate';
+      readonly kind:
+        | 'record-ca'
+        | 'begin-rotation'
+        | 'activate-ca'
+        | 'announce-old-ca'
+        | 'end-rotation'
+        | 'reinstate';
       readonly trust: Trust;
       readonly cas: string;
     }
@@ -79,12 +97,14 @@ export type Action =
       readonly role: Role;
       readonly reason: string;
       readonly leaf: NewLeaf;
+      readonly links: string;
       readonly bundle: string;
     }
   | {
       readonly kind: 'write-bundle';
       readonly role: Role;
       readonly pair: Pair;
+      readonly links: string;
       readonly bundle: string;
     }
   | { readonly kind: 'set-policy'; readonly from: Policy | undefined; readonly policy: Policy }
@@ -94,10 +114,21 @@ export type Action =
   | { readonly kind: 'fail'; readonly message: string }
   | { readonly kind: 'done' };
 
+export interface ClientWait {
+  /** How long no client must have used the old CAs. With 0, they only get time to reconnect. */
+  readonly idleMs: number;
+  /** When the old CAs expire. */
+  readonly until: Date;
+}
+
 export interface Step {
   /** Must be met before the action. Undefined if the members need not be queried. */
   readonly gate?: Gate;
   /** The earliest time for the action. Clients cannot be queried, so they get a grace period. */
   readonly notBefore?: Date;
+  /** Applies once the gate is met. */
+  readonly clients?: ClientWait;
+  /** What people must do because of this step. */
+  readonly notice?: string | undefined;
   readonly action: Action;
 }

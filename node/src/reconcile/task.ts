@@ -1,6 +1,12 @@
 // A task brings one part of the cluster to its configuration, one step at a time. It never waits: it
 // reports what it is waiting for, and is called again.
-import type { ConditionReason, EventText, KitFile, KubernetesApi } from '../kubernetes/index.ts';
+import type {
+  ConditionReason,
+  EventText,
+  KitFile,
+  KubernetesApi,
+  Notices,
+} from '../kubernetes/index.ts';
 import type { QueryMember } from './pods.ts';
 import type { QueryPod } from './volumes/observe.ts';
 
@@ -32,7 +38,7 @@ export interface StepInput {
   readonly reissue: readonly string[];
 }
 
-export interface Outcome {
+export interface Outcome extends Notices {
   readonly reason: ConditionReason;
   readonly message: string;
   /** The step changed something, so the next one is due at once. */

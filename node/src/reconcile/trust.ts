@@ -2,7 +2,7 @@
 // stored with the TLS policy, so that no issuer and no old copy of a Secret can change it.
 import { createHash, type X509Certificate } from 'node:crypto';
 import { z } from 'zod';
-import { mergeRetirements, type Retirements } from '../config/tls-policy.ts';
+import { mergeRetirements, type OldCas, type Retirements } from '../config/tls-policy.ts';
 import { bundleOf, fingerprintOf } from '../pki/index.ts';
 import { jsonRecordIn } from '../platform/json-record.ts';
 import { hasCa, idOf, newestCopies, readableCertificates, type Leaves } from './certificates.ts';
@@ -25,6 +25,8 @@ export interface Signer {
   /** tls.issuer and tls.caGeneration when the CA was first seen. */
   readonly issuer: string;
   readonly generation: number;
+  /** For an old CA whose grace period is over: what members do about its clients. */
+  readonly clients?: 'reconnect' | 'report' | undefined;
 }
 
 export interface Trust extends Retirements {
@@ -42,6 +44,15 @@ export const signerOf = ({ signers }: Stored, ca: X509Certificate, role?: Role) 
 /** Whether certificates that chain to these CAs may be presented. */
 export const areActive = (trust: Trust, cas: readonly X509Certificate[], role: Role): boolean =>
   cas.length > 0 && cas.every((ca) => signerOf(trust, ca, role)?.stage === 'active');
+
+export function oldCasOf({ signers }: Stored): OldCas {
+  const old = signers.filter(({ clients }) => clients !== undefined);
+  if (old.length === 0) return {};
+  return {
+    oldCas: [...new Set(old.map(({ ca }) => fingerprintOf(ca)))],
+    ...(old.some(({ clients }) => clients === 'report') && { keepsConnections: true }),
+  };
+}
 
 const keyIdOf = ({ publicKey }: X509Certificate): string =>
   createHash('sha256')
@@ -71,6 +82,7 @@ const storedSigner = z.object({
   stage: z.enum(STAGES),
   issuer: z.string(),
   generation: z.int(),
+  clients: z.enum(['reconnect', 'report']).optional(),
 });
 type StoredSigner = z.infer<typeof storedSigner>;
 const storedTrust = z.object({ serial: z.int(), signers: z.array(storedSigner) });
@@ -86,8 +98,8 @@ export function parseTrust(text: string | undefined): Stored | undefined {
 }
 
 export function writeTrust({ serial, signers }: Stored): string {
-  const stored = signers.map(({ role, stage, issuer, generation, ca }): StoredSigner => {
-    return { role, stage, issuer, generation, ca: bundleOf([ca]) };
+  const stored = signers.map(({ role, stage, issuer, generation, clients, ca }): StoredSigner => {
+    return { role, stage, issuer, generation, clients, ca: bundleOf([ca]) };
   });
   return JSON.stringify({ serial, signers: stored });
 }
@@ -126,7 +138,14 @@ export function trustFrom(sources: TrustSources): { trust: Trust; leaves: Leaves
     const leaf = leaves[role];
     if (leaf === undefined) continue;
     const trusted = readableCertificates(leaf.bundle);
-    const anchors = anchorsOf(leaf.pair, trusted);
+    // With tls.pinIssuer, clients keep the root that members must not trust.
+    const isShared = (ca: X509Certificate) =>
+      role !== 'client' || hasCa(readableCertificates((leaves.server ?? leaf).bundle), ca);
+    const anchors = anchorsOf(leaf.pair, trusted).filter(
+      (ca, depth) => depth === 0 || isShared(ca),
+    );
+    // A root above a recorded CA may be leaving this Secret.
+    if (isCurrent && anchors[0] && signerOf({ serial, signers }, anchors[0], role)) continue;
     // Without a record, any other CA may belong to a rotation that is under way.
     for (const ca of isCurrent ? anchors : trusted)
       if (signerOf({ serial, signers }, ca, role) === undefined)

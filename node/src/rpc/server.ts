@@ -82,6 +82,7 @@ export class RpcServer {
   private readonly listeners = new Set<NetServer>();
   private readonly sockets = new Map<Socket, AcceptedSocket>();
   private readonly connections = new Set<Connection>();
+  private readonly firstHeads = new WeakMap<object, Stream['head']>();
   private closing = false;
   private noConnections: (() => void) | undefined;
   private sentBytesBefore = 0;
@@ -267,13 +268,20 @@ export class RpcServer {
     });
   }
 
-  /** Sends GOAWAY to the connections from these addresses. Running calls continue. */
-  drain(remoteAddresses: ReadonlySet<string>): void {
+  /**
+   * Asks the connections from these addresses to reconnect. Running calls continue.
+   * @param header selects the HTTP/2 connections whose first request had it
+   */
+  drain(remoteAddresses: ReadonlySet<string>, header?: string): void {
+    const isSelected = (one: Connection) =>
+      header === undefined || this.firstHeads.get(one)?.fields.some(({ name }) => name === header);
     for (const one of this.connections)
-      if (remoteAddresses.has(one.peer.remoteAddress)) one.drain();
+      if (remoteAddresses.has(one.peer.remoteAddress) && isSelected(one)) one.drain();
+    if (header === undefined) this.http1.drain(remoteAddresses);
   }
 
   private request(stream: Stream): void {
+    if (stream.id === 1) this.firstHeads.set(stream.connection, stream.head);
     this.options.onRequestFields?.(stream.head.fields);
     const isGrpc = stream.head.contentType?.startsWith('application/grpc') === true;
     if (isGrpc || this.http === undefined) this.dispatcher.dispatch(stream);

@@ -27,6 +27,8 @@ export interface TlsOptions {
   readonly allowedCommonNames?: readonly string[];
   /** --client-cert-allowed-hostname: when not empty, the certificate must be valid for one of these hosts. */
   readonly allowedHostnames?: readonly string[];
+  /** Called for each client whose certificate was accepted. It may destroy the socket. */
+  readonly onVerified?: (socket: TLSSocket, leaf: X509Certificate, remoteAddress: string) => void;
 }
 
 export const HANDSHAKE_TIMEOUT_MS = 10_000;
@@ -109,7 +111,8 @@ export class TlsFront {
       settled();
       if (socket.destroyed) return;
       const handle = (socket as TLSSocket & { _handle?: VerifyingHandle })._handle;
-      const refusal = refusalOf(socket, handle, secureContext, options);
+      const shown = certificateOf(socket, handle, options);
+      const refusal = refusalOf(socket, handle, shown, secureContext, options);
       if (refusal !== undefined) {
         socket.on('error', () => socket.destroy());
         logRejected(refusal.message);
@@ -119,7 +122,8 @@ export class TlsFront {
       tlsRejection?.forget();
       const isVerified =
         options.clientCertificate !== 'none' && handle?.hasPeerCertificate?.() === true;
-      ready({ socket, isVerified });
+      if (shown !== undefined) options.onVerified?.(socket, shown, remoteAddress);
+      if (!socket.destroyed) ready({ socket, isVerified });
     });
   }
 
@@ -134,10 +138,22 @@ interface Refusal {
   readonly code?: string | undefined;
 }
 
+/** Only the first call on a connection returns the whole chain. It is slow, so it is made only when needed. */
+function certificateOf(
+  socket: TLSSocket,
+  handle: VerifyingHandle | undefined,
+  { clientCertificate, revocationOf, onVerified }: TlsOptions,
+): X509Certificate | undefined {
+  const isNeeded =
+    clientCertificate !== 'none' && (revocationOf ?? onVerified ?? handle?.verifyError?.());
+  return isNeeded ? socket.getPeerX509Certificate() : undefined;
+}
+
 /** Returns the reason to reject the client, if any. */
 function refusalOf(
   socket: TLSSocket,
   handle: VerifyingHandle | undefined,
+  shown: X509Certificate | undefined,
   secureContext: SecureContext,
   options: TlsOptions,
 ): Refusal | undefined {
@@ -148,9 +164,6 @@ function refusalOf(
   const isShown = handle.hasPeerCertificate();
   if (!isShown && options.clientCertificate === 'optional') return undefined;
   const error = handle.verifyError();
-  // Only the first call on a connection returns the whole chain, and it is slow, so call it only
-  // when needed.
-  const shown = error || options.revocationOf ? socket.getPeerX509Certificate() : undefined;
   if (error && !isTrustedClient(shown, secureContext))
     return { message: `tls: ${messageOf(error)}`, code: error.code };
   if (!isShown) return { message: "tls: client didn't provide a certificate" };

@@ -254,10 +254,13 @@ function watchTlsPolicy(
     transport.applyTlsMode(TLS_POLICY_GRACE_MS);
     ownUrls.check();
   });
+  const unfollowPeer = live.peer.onChange(() => transport.renewStreams());
+  live.clients.reconnect = (addresses, onlyOwn) => ports.askToReconnect(addresses, onlyOwn);
   return {
     check: () => ownUrls.check(),
     stop() {
       unfollow();
+      unfollowPeer();
       ownUrls.stop();
     },
   };

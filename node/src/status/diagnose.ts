@@ -3,6 +3,7 @@ import { formatId, sizeText } from '../base/index.ts';
 import { placementRisks } from '../kubernetes/index.ts';
 import { archiveFindings } from './archive.ts';
 import { backupFindings } from './backups.ts';
+import { certificateFindings } from './certificates.ts';
 import { clockFindings } from './clocks.ts';
 import { dataCheckFindings } from './data-check.ts';
 import { handshakeFindings } from './handshakes.ts';
@@ -16,7 +17,6 @@ import { bestView } from './views.ts';
 import type { Finding } from './finding.ts';
 import type { Severity } from './states.ts';
 
-const DAY_MS = 24 * 3600 * 1000;
 const QUOTA_WARNING = 0.8;
 /** The amount of unused space that justifies defragmentation. */
 const FRAGMENTED_BYTES = 100 * 2 ** 20;
@@ -48,7 +48,7 @@ export function diagnose(seen: Observation): Finding[] {
       ),
     ),
     ...responded.flatMap((one) => member(one, nameOf(one, seen.members))),
-    ...seen.endpoints.flatMap((one) => certificate(one, seen.nowMs)),
+    ...certificateFindings(seen),
     ...clockFindings(seen),
     ...backupFindings(seen),
     ...archiveFindings(seen),
@@ -182,23 +182,4 @@ function member(one: EndpointObservation, name: string): Finding[] {
   if (tookMs > SLOW_MS)
     warn(`it took ${Math.round(tookMs)} ms to respond`, 'check its load, disk and network');
   return findings;
-}
-
-function certificate(one: EndpointObservation, nowMs: number): Finding[] {
-  const { certificate: shown, endpoint } = one;
-  if (shown === undefined) return [];
-  const leftDays = Math.floor((shown.notAfterMs - nowMs) / DAY_MS);
-  const lifetimeMs = shown.notAfterMs - shown.notBeforeMs;
-  // Certificates are renewed in the last third of their validity, so reaching the last sixth means
-  // that renewal failed.
-  if (shown.notAfterMs - nowMs > lifetimeMs / 6) return [];
-  const isOver = shown.notAfterMs <= nowMs;
-  return [
-    {
-      severity: isOver || leftDays < 7 ? 'critical' : 'warning',
-      what: `${endpoint}: the certificate (${shown.subject}) ${isOver ? 'has expired' : `expires in ${leftDays} days`}`,
-      advice:
-        'renewal has failed: check the log of the last job (`kubectl get jobs`), or replace the certificate (with kubeadm: `kubeadm certs renew all`); members reload it automatically',
-    },
-  ];
 }

@@ -44,12 +44,19 @@ export interface EndpointObservation {
   /** No key exists after a compaction, so healthy members can have different hashes. */
   readonly isHashAmbiguous?: boolean;
   readonly certificate: CertificateObservation | undefined;
+  readonly certificates?: ReportedCertificates;
 }
 
 export interface BrokenLink {
   readonly from: string;
   readonly to: string;
   readonly dropsLargePackets: boolean;
+}
+
+/** From the metrics. */
+export interface ReportedCertificates {
+  readonly chains: readonly { readonly name: string; readonly notAfterMs: number }[];
+  readonly outdatedClients: readonly string[];
 }
 
 export interface CertificateObservation {

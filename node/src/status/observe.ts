@@ -16,6 +16,8 @@ import {
 import { serverNameOf } from '../platform/x509/trust.ts';
 import { observeBackup, observeNode } from './backups.ts';
 import { readMetrics, readStates } from '../client/member-pages.ts';
+import { firstToExpire, pathOf, presentedWith } from '../platform/x509/path.ts';
+import { certificatesIn } from './certificates.ts';
 import { statusFromMetrics } from './poll.ts';
 import { brokenLinksIn } from './links.ts';
 import { memberNodes } from './member-nodes.ts';
@@ -158,6 +160,7 @@ async function observeEndpoint(
     ...handshake,
     progress: statusFromMetrics(metrics),
     binnacleVersion: binnacleVersionIn(metrics),
+    certificates: certificatesIn(metrics),
     audit: auditFailureIn(metrics),
     brokenLinks: brokenLinksIn(metrics),
     disk: diskProblemIn(metrics),
@@ -249,8 +252,8 @@ async function alarmsOf(cluster: Connection, endpoints: readonly EndpointObserva
 }
 
 /**
- * Fetches the server certificate without verifying it, which the client does separately. Returns
- * undefined without TLS.
+ * The first certificate of the server's chain to expire, or undefined without TLS. The client verifies
+ * the chain separately.
  */
 function certificateOf(endpoint: string): Promise<CertificateObservation | undefined> {
   if (!endpoint.startsWith('https://')) return Promise.resolve(undefined);
@@ -265,7 +268,7 @@ function certificateOf(endpoint: string): Promise<CertificateObservation | undef
       rejectUnauthorized: false,
     };
     const socket = connect(options, () => {
-      const certificate = socket.getPeerX509Certificate();
+      const certificate = firstToExpire(pathOf(presentedWith(socket.getPeerX509Certificate()), []));
       socket.destroy();
       resolve(
         certificate && {

@@ -8,6 +8,7 @@ import {
   conditionLine,
   isInProgress,
   needsAttention,
+  noticeLines,
   parseReconcilerStatus,
   statusAgeMs,
   statusConfigMap,
@@ -45,7 +46,12 @@ export function reconcilerFindings(
     const advice = `changes are not applied while it is down; check \`${kubectl} describe ${deployment}\` and \`${kubectl} logs ${deployment}\``;
     return [{ severity: 'warning', what: stale, advice }];
   }
-  return (status?.conditions ?? []).flatMap((condition): Finding | [] => {
+  const conditions = status?.conditions ?? [];
+  // The members themselves report the outdated clients.
+  const notices = conditions
+    .flatMap((one) => noticeLines({ ...one, outdatedClients: [] }))
+    .map((what): Finding => ({ severity: 'note', what, advice: 'nothing, if that is done' }));
+  const open = conditions.flatMap((condition): Finding | [] => {
     const what = conditionLine(condition);
     if (needsAttention(condition))
       return { severity: 'warning', what, advice: 'fix that cause; the reconciler keeps trying' };
@@ -56,6 +62,7 @@ export function reconcilerFindings(
       advice: `follow it with \`${kubectl} logs -f ${deployment}\``,
     };
   });
+  return [...open, ...notices];
 }
 
 /** Empty outside a member's pod, and if the status cannot be read, as under the Role of an older release. */

@@ -143,6 +143,7 @@ function liveAcceptance({ clientTls }: ServerConfig, live: LiveTls): Acceptance 
       secureContext: () => files.secureContext(),
       clientCertificate: clientCertificate[accept],
       allowedHostnames: clientTls.allowedHostnames,
+      onVerified: (socket, leaf, address) => live.connections.server.add(socket, leaf, address),
     },
   };
 }
@@ -203,6 +204,14 @@ function livePeerTls({ peerTls, kubernetes }: ServerConfig, live: LiveTls): Peer
         live.peer.current,
         'an active TLS policy has its certificates loaded',
       ).secureContext(),
+    onVerified(socket, leaf) {
+      live.connections.peer.add(socket, leaf, `${socket.remoteAddress}:${socket.remotePort}`);
+      // An HTTP agent emits this between two requests, when closing the connection fails none.
+      const stop = live.peer.onChange(() =>
+        socket.prependOnceListener('free', () => socket.destroy()),
+      );
+      socket.once('close', stop);
+    },
     requestClientCertificate: true,
     skipClientSanVerification: kubernetes !== undefined || peerTls.skipClientSanVerification,
     allowedCommonName:

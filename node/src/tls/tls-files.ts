@@ -93,6 +93,10 @@ export class TlsFiles {
     };
   }
 
+  trustedCas(): X509Certificate[] {
+    return trustedCasOf(this.options, this.contents);
+  }
+
   /** Describes the certificates that new connections use. */
   summary(): TlsSummary {
     return summaryOf(this.options, this.contents);

@@ -6,6 +6,7 @@ import { messageOf } from '../base/index.ts';
 import { fingerprintOf } from '../pki/pem.ts';
 import { revocationCheck, type RevocationCheck } from './revocation.ts';
 import type { TlsSettings } from '../config/tls-settings.ts';
+import { endMs, pathOf } from '../platform/x509/path.ts';
 import { createTlsContext, machineCas, PEM_CERTIFICATE } from '../platform/x509/trust.ts';
 
 /**
@@ -38,7 +39,7 @@ export interface TlsContexts {
 export interface TlsSummary {
   readonly leaf: string;
   readonly trust: readonly string[];
-  /** The leaf's expiry, in ISO 8601. */
+  /** The earliest expiry of the leaf and the CAs above it, in ISO 8601. */
   readonly notAfter: string;
 }
 
@@ -118,11 +119,12 @@ function contextOf(certFile: string, options: SecureContextOptions): SecureConte
 
 /** @throws Error if `contents` was not validated by `contextsFrom` */
 export function summaryOf(paths: TlsPaths, contents: TlsContents): TlsSummary {
-  const [leaf] = parseCertificates(paths.certFile, contentOf(contents, paths.certFile));
+  const presented = parseCertificates(paths.certFile, contentOf(contents, paths.certFile));
+  const trusted = trustedCasOf(paths, contents);
   return {
-    leaf: leaf === undefined ? '' : fingerprintOf(leaf),
-    trust: trustedCasOf(paths, contents).map(fingerprintOf),
-    notAfter: leaf === undefined ? '' : new Date(leaf.validTo).toISOString(),
+    leaf: fingerprintOf(presented[0]!),
+    trust: trusted.map(fingerprintOf),
+    notAfter: new Date(Math.min(...pathOf(presented, trusted).map(endMs))).toISOString(),
   };
 }
 

@@ -22,6 +22,8 @@ import {
 import type { TlsSettings } from '../config/tls-settings.ts';
 import { caIdOf, fingerprintOf } from '../pki/pem.ts';
 import { realClock, readTextFile } from '../platform/index.ts';
+import { TlsConnections } from './connections.ts';
+import { OutdatedClients } from './outdated-clients.ts';
 import { TlsDirectory } from './tls-directory.ts';
 
 /** A change is loaded once two consecutive polls read the same content. */
@@ -42,6 +44,8 @@ export class LiveTls {
   readonly server: TlsDirectory;
   /** Certificates for peers. */
   readonly peer: TlsDirectory;
+  readonly connections: Readonly<Record<'server' | 'peer', TlsConnections>>;
+  readonly clients: OutdatedClients;
   private readonly directory: string;
   private readonly path: string;
   private retirements = mergeRetirements([]);
@@ -68,12 +72,21 @@ export class LiveTls {
     this.path = join(directory, POLICY_FILE);
     this.madeBy = options.madeBy ?? `the program that populates ${directory}`;
     this.logger = logger;
+    const connections = () => new TlsConnections(this.clock, logger);
+    this.connections = { server: connections(), peer: connections() };
+    this.clients = new OutdatedClients(this.connections.server, this.clock);
     this.load();
     const sides = { settings, pollIntervalMs, check: this.checkTrust, allowsTrustAlone: true };
     this.server = new TlsDirectory(join(directory, 'server'), sides, logger);
     this.peer = new TlsDirectory(join(directory, 'peer'), sides, logger);
-    for (const side of [this.server, this.peer]) side.onChange(() => this.enforce());
-    this.enforce();
+    for (const side of ['server', 'peer'] as const) {
+      const apply = (): void => {
+        this.connections[side].trust(this[side].current?.trustedCas() ?? []);
+        this.enforce();
+      };
+      this[side].onChange(apply);
+      apply();
+    }
     this.timer = this.pollLater();
   }
 
@@ -154,6 +167,7 @@ export class LiveTls {
   }
 
   private async poll(): Promise<void> {
+    this.clients.askIfDue();
     const read = (name: string) =>
       readTextFile(join(this.directory, name), 'policy').catch(messageOf);
     const text = (await Promise.all([POLICY_FILE, POLICY_COPY_FILE].map(read))).join();
@@ -175,6 +189,7 @@ export class LiveTls {
     try {
       const copies = this.readPolicies();
       const [{ accept, advertise }] = copies;
+      this.clients.announce(copies[0]);
       if (this.policy === undefined || copies.every((copy) => samePolicy(copy, copies[0])))
         this.wanted = { accept, advertise };
       else

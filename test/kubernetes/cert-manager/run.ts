@@ -2,10 +2,11 @@
  * Tests certificate rotation with cert-manager's real controllers, a real API server, the chart, and
  * members and jobs as processes. Run build.sh first.
  *
- *   run.ts [stand-in] [own-ca] [users-ca] [old-copies] [trust-bundle] [upgrades]
+ *   run.ts [stand-in] [own-ca] [users-ca] [old-copies] [trust-bundle] [intermediate] [kube-apiserver] [libraries] [upgrades]
  *
  * KUBERNETES_CACHE names the directory whose bin/ has kube-apiserver, kube-controller-manager and kubectl, unless they are on PATH.
  */
+import { installDrivers } from '../../clients/drivers.ts';
 import { removeScratchDirectories, scratchDirectory } from '../../support/paths.ts';
 import { killChildren } from '../../support/process.ts';
 import { Report } from '../../support/report.ts';
@@ -13,6 +14,8 @@ import { exitWithoutApiServer } from '../../support/api-server.ts';
 import { lastRelease } from '../last-release.ts';
 import { ControlPlane, isolate, resolveNames } from './control-plane.ts';
 import { NAMESPACE, ORDINALS, addressOf, hostOf } from './pods.ts';
+import { intermediate } from './intermediate.ts';
+import { kubeApiServer, libraries } from './real-applications.ts';
 import { oldCopies, ownCa, trustBundle, upgrades, usersCa, type Step } from './scenarios.ts';
 import { compareStandIn } from './stand-in.ts';
 
@@ -22,6 +25,9 @@ const PARTS: Record<string, (plane: ControlPlane, step: Step) => Promise<void>> 
   'users-ca': usersCa,
   'old-copies': oldCopies,
   'trust-bundle': trustBundle,
+  intermediate,
+  'kube-apiserver': kubeApiServer,
+  libraries,
   upgrades: (plane, step) => upgrades(plane, step, lastRelease()),
 };
 
@@ -31,6 +37,7 @@ if (unknown !== undefined) throw new Error(`${unknown} is not one of ${Object.ke
 exitWithoutApiServer();
 // The network namespace has no access to a package registry.
 if (names.includes('upgrades')) lastRelease();
+if (names.includes('libraries')) await installDrivers();
 isolate();
 const hosts = ORDINALS.map(
   (each) => `${addressOf(each)} ${hostOf(each)} binnacle.${NAMESPACE}.svc`,

@@ -6,7 +6,7 @@ import type { Report } from '../../support/report.ts';
 import { STACK, succeed, type Checkout } from './checkout.ts';
 import { Clients } from './clients.ts';
 import type { Writer } from '../../support/writer.ts';
-import { installationIn, SETTINGS } from './installation.ts';
+import { addTestSettings, installationIn } from './installation.ts';
 import { startLoad } from './service-load.ts';
 
 /** A restore continues this far after the backup's revision. */
@@ -175,7 +175,7 @@ export async function runLastKitSteps(
 }
 
 export async function deploy(checkout: Checkout): Promise<void> {
-  checkout.replace(STACK, 'config:\n', SETTINGS);
+  addTestSettings(checkout, STACK);
   assert.match(await checkout.kit('up', '--yes', '--engine=kubectl'), /a new cluster of 3 members/);
   const nodes = (await members()).map(({ spec }) => spec.nodeName ?? '');
   assert.deepEqual(nodes.sort(), ['binnacle-worker', 'binnacle-worker2', 'binnacle-worker3']);

@@ -63,7 +63,8 @@ const UNDER_LOAD: Record<string, (checkout: Checkout, shop: Application) => Prom
     const before = shop.entry('ca.crt');
     const command = 'pulumi config set --path tls.caGeneration';
     const output = await fromReadme(command, '--yes --skip-preview', withoutDocker());
-    assert.match(output, /CA rotation 1\/3, waiting until clients have had time/);
+    assert.match(output, /CA rotation 2\/3, waiting until clients have had time/);
+    assert.match(output, /warning: .*the old one stays trusted until no client has used it/);
     await shop.verify();
     assert.notEqual(shop.entry('ca.crt'), before);
     await shop.stopWriting();

@@ -4,7 +4,7 @@ import { copyFileSync, mkdirSync, readFileSync, rmSync, symlinkSync } from 'node
 import { join } from 'node:path';
 import { repositoryDirectory, scratchDirectory } from '../../support/paths.ts';
 import { Checkout, STACK, succeed } from '../kind/checkout.ts';
-import { SETTINGS } from '../kind/installation.ts';
+import { addTestSettings } from '../kind/installation.ts';
 import { assertRejected, assertVoters, binnacle, kubectl, pulumi, UP } from './cli.ts';
 import { withoutDocker } from './other-user.ts';
 import { KIND_CLUSTER } from './registry.ts';
@@ -13,7 +13,7 @@ import { KIND_CLUSTER } from './registry.ts';
 const REPLACED_BY_DESIGN = /-(job-[\w-]+|deployment-(rollout|clients))$/;
 
 export function configure(checkout: Checkout, more = ''): void {
-  checkout.replace(STACK, 'config:\n', SETTINGS + more);
+  addTestSettings(checkout, STACK, more);
   for (const key of ['context: kind-', 'kindCluster: '])
     checkout.replace(STACK, `${key}binnacle`, `${key}${KIND_CLUSTER}`);
 }

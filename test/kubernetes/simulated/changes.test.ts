@@ -26,8 +26,15 @@ import { Crash } from '../../../node/src/reconcile/testing/memory-api.ts';
 import { randomFrom } from '../../../node/src/reconcile/testing/random.ts';
 import { isAllowed } from '../../../node/src/reconcile/testing/rbac.ts';
 import { retryConflict } from '../../../node/src/reconcile/testing/run-task.ts';
-import { MISSING_CLASS, type Settings } from '../../../node/src/reconcile/testing/simulated-stateful-set.ts';
-import { BROKEN_IMAGE, SILENT_IMAGE, SimulatedVolumes } from '../../../node/src/reconcile/testing/simulated-volumes.ts';
+import {
+  MISSING_CLASS,
+  type Settings,
+} from '../../../node/src/reconcile/testing/simulated-stateful-set.ts';
+import {
+  BROKEN_IMAGE,
+  SILENT_IMAGE,
+  SimulatedVolumes,
+} from '../../../node/src/reconcile/testing/simulated-volumes.ts';
 import { DISCARD_OLD_DATA } from '../../../node/src/reconcile/volumes/old-data.ts';
 import { VolumeTask } from '../../../node/src/reconcile/volumes/task.ts';
 

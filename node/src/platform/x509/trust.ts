@@ -4,6 +4,7 @@ import { X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
 import tls from 'node:tls';
 import { hasValidChain } from './chain.ts';
+import { presentedWith } from './path.ts';
 
 export const PEM_CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
 
@@ -38,9 +39,7 @@ export function isTrustedClient(
   leaf: X509Certificate | undefined,
   context: tls.SecureContext,
 ): boolean {
-  const presented: X509Certificate[] = [];
-  for (let one = leaf; one !== undefined; one = one.issuerCertificate) presented.push(one);
-  return hasValidChain(presented, anchorsOf.get(context)?.() ?? [], 'client', Date.now());
+  return hasValidChain(presentedWith(leaf), anchorsOf.get(context)?.() ?? [], 'client', Date.now());
 }
 
 /**

@@ -18,7 +18,7 @@ import { commonNameOf, type StoredLeaf } from '../certificates.ts';
 import { kitConfigMap, recordConfigMap } from '../names.ts';
 import { isPlaceholder, newestKit, observe, readPolicyMaps, type ClientApi } from '../objects.ts';
 import type { Policy } from '../policy.ts';
-import { graceMs } from '../certificate-task.ts';
+import { graceMs } from '../client-grace.ts';
 import type { TaskDeps, TaskOptions } from '../task.ts';
 import { accountOf, assignUsers, passwordOf, withReport, type Problem } from './accounts.ts';
 import { declarationOf } from './cert-manager.ts';

@@ -6,6 +6,7 @@ import {
   conditionLine,
   isInProgress,
   isKubernetesError,
+  noticeLines,
   statusAgeMs,
   type ConditionType,
   type ReconcilerStatus,
@@ -105,7 +106,7 @@ function follower({ api, now, print }: ReconcilerDeps, options: RunOptions): () 
         `the reconciler holds the Lease, but its status is stale; check the log of Deployment ${options.mounted.name}-reconciler`,
       );
     if (status === undefined) return;
-    const lines = status.conditions.map(conditionLine);
+    const lines = status.conditions.flatMap((one) => [conditionLine(one), ...noticeLines(one)]);
     for (const line of lines) if (!shown.includes(line)) print(line);
     shown = lines;
     if (status.observedRequest >= serial) options.onStatus(status);

@@ -48,12 +48,12 @@ export class StatusBoard {
       lastProbeTime: new Date(oldestMs - (oldestMs % 60_000)).toISOString(),
       conditions: CONDITION_TYPES.map((type, index): StatusCondition => {
         const result = results[index];
-        const { reason, message } =
+        const { reason, message, notices, outdatedClients } =
           result?.configuration === current.configuration ? result.outcome : PENDING;
         const status = reason === 'UpToDate' ? 'True' : reason === 'Pending' ? 'Unknown' : 'False';
         const same = previous?.conditions.find((one) => one.type === type && one.status === status);
         const lastTransitionTime = same?.lastTransitionTime ?? now.toISOString();
-        return { type, status, reason, message, lastTransitionTime };
+        return { type, status, reason, message, lastTransitionTime, notices, outdatedClients };
       }),
     };
   }

@@ -31,7 +31,7 @@ export class TaskRunner {
   private readonly graceMs: number;
   private readonly errors: WaitTimer;
   private changesInARow = 0;
-  private shown = '';
+  private shown: string[] = [];
   private reportedMs = -Infinity;
 
   constructor(type: ConditionType, deps: Deps, { gateTimeoutMs }: TaskOptions) {
@@ -63,9 +63,11 @@ export class TaskRunner {
 
   private async report(outcome: Outcome): Promise<void> {
     const { now, print, emitEvent } = this.deps;
-    const { message } = outcome;
-    if (message !== this.shown) print(printable(`${this.type.toLowerCase()}: ${message}`));
-    this.shown = message;
+    const { message, notices = [], outdatedClients = [] } = outcome;
+    const lines = [message, ...notices, ...outdatedClients];
+    for (const line of lines)
+      if (!this.shown.includes(line)) print(printable(`${this.type.toLowerCase()}: ${line}`));
+    this.shown = lines;
     const nowMs = now().getTime();
     // The backup job reports its own failures.
     if (!needsAttention(outcome) || this.type === 'Backups') this.reportedMs = -Infinity;

@@ -9,6 +9,8 @@ import type { Action, PlanInput } from '../step.ts';
 import { areActive, isRetired, signerOf } from '../trust.ts';
 import { reasonToReissue, type Offer } from './offer.ts';
 
+const AGED = 'the CA is in the last third of its lifetime';
+
 const casOf = (pair: Pair | undefined) => readableCertificates(pair?.certificate).slice(0, 1);
 
 /** Returns an action if the CA Secret must change first. */
@@ -55,6 +57,7 @@ function createNext({ kit, observed }: PlanInput, current: Pair, reason: string)
     current,
     number: Math.max(authority?.number ?? 1, ...numbers),
     generation: Math.max(kit.tls.caGeneration, authority?.generation ?? 1),
+    isAutomatic: reason === AGED,
     reason,
   };
 }
@@ -73,5 +76,5 @@ function reasonToRotate(
     return 'the certificates in use were issued by a CA that is not in the CA Secret';
   if (kit.tls.caGeneration > generation)
     return `tls.caGeneration changed from ${generation} to ${kit.tls.caGeneration}`;
-  return isDue(ca, now) ? 'the CA is in the last third of its lifetime' : undefined;
+  return isDue(ca, now) ? AGED : undefined;
 }

@@ -3,6 +3,7 @@
 // a rollback therefore changes nothing.
 import type { X509Certificate } from 'node:crypto';
 import type { KitFile } from '../../kubernetes/index.ts';
+import { endMs } from '../../platform/x509/path.ts';
 import { CA_ORGANIZATION } from '../authority-state.ts';
 import {
   hasCa,
@@ -11,7 +12,7 @@ import {
   readableCertificates,
   type StoredLeaf,
 } from '../certificates.ts';
-import { chainsTo, keyMatches, problemOf } from '../checks.ts';
+import { chainsTo, keyMatches, neededFor, problemOf } from '../checks.ts';
 import { ROLES, authoritySecret, byRole, probeSecret, sourceNames } from '../names.ts';
 import type { Action, Observed, PlanInput } from '../step.ts';
 import { isRetired, isUsedKey, signerOf } from '../trust.ts';
@@ -36,7 +37,7 @@ export const hasOwnCa = ({ tls }: KitFile): boolean => tls.certManager?.issuerNa
 /** Returns an action if cert-manager must issue something first. */
 export function certManagerOffer(input: PlanInput): Offer | Action {
   const { kit, observed, now, probe } = input;
-  const obstacle = (hasOwnCa(kit) ? planOwnCa(input) : undefined) ?? planSources(input);
+  const obstacle = (hasOwnCa(kit) ? planOwnCa(input) : planRenewedCa(input)) ?? planSources(input);
   if (obstacle !== undefined) return obstacle;
   const cas = nextCas(kit, observed, now);
   // The operator may have given the issuer another CA since.
@@ -71,7 +72,7 @@ export function planProbe({ kit, observed, now, probe }: PlanInput): Action | un
 export function nextCas(kit: KitFile, observed: Observed, now: Date): readonly X509Certificate[] {
   if (hasOwnCa(kit)) return readableCertificates(observed.authority?.current.certificate);
   const newest = newestIssued(kit, observed);
-  return newest === undefined ? [] : casOf(newest, observed, now);
+  return newest === undefined ? [] : casOf(kit, newest, observed, now);
 }
 
 export const issuedAtMs = (leaf: StoredLeaf | undefined): number =>
@@ -81,6 +82,22 @@ export function newestIssued(kit: KitFile, { probe, sources }: Observed): Stored
   return [probe, ...ROLES.map((role) => sources[role])]
     .filter((leaf) => leaf !== undefined && issuerProblem(kit, leaf) === undefined)
     .toSorted((a, b) => issuedAtMs(b) - issuedAtMs(a))[0];
+}
+
+/** cert-manager's certificates outlive their CA, and keep the copy of it that they were issued with. */
+function planRenewedCa(input: PlanInput): Action | undefined {
+  const { kit, observed, now } = input;
+  const chainEndMs = (leaf: StoredLeaf | undefined): number => {
+    const cas = neededFor(leaf && withTrustBundle(leaf, observed)).slice(1);
+    return cas.length === 0 ? NaN : Math.min(...cas.map(endMs));
+  };
+  const newestMs = chainEndMs(newestIssued(kit, observed));
+  const endsBefore = (atMs: number) =>
+    ROLES.find((role) => chainEndMs(observed.sources[role]) < atMs);
+  const role = endsBefore(newestMs);
+  if (role !== undefined)
+    return reissue(sourceNames(kit)[role], 'the issuer has a newer CA certificate');
+  return endsBefore(now.getTime()) && planProbe(input);
 }
 
 function planSources(input: PlanInput): Action | undefined {

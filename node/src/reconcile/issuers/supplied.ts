@@ -1,11 +1,13 @@
 // Certificates that arrive in Secrets, from cert-manager or from the user.
+import type { X509Certificate } from 'node:crypto';
 import { podHosts, type KitFile } from '../../kubernetes/index.ts';
 import type { WantedLeaf } from '../../pki/index.ts';
 import { present } from '../../base/index.ts';
 import { newestCopies, readableCertificates, type StoredLeaf } from '../certificates.ts';
-import { anchorsOf, problemOf } from '../checks.ts';
+import { anchorsOf, chainsTo, problemOf } from '../checks.ts';
 import { ROLES, byRole, secretNames, sourceNames, wantedLeaves, type Role } from '../names.ts';
 import type { Action, Observed, PlanInput } from '../step.ts';
+import { signerOf } from '../trust.ts';
 import { reasonToReissue, type Offer } from './offer.ts';
 
 export function providedOffer(input: PlanInput): Offer | Action {
@@ -20,9 +22,20 @@ export const withTrustBundle = (leaf: StoredLeaf, { trustBundle }: Observed): St
   bundle: `${leaf.bundle}\n${trustBundle}`,
 });
 
-export function casOf(leaf: StoredLeaf, observed: Observed, now: Date) {
-  const trusted = readableCertificates(withTrustBundle(leaf, observed).bundle);
-  return anchorsOf(leaf.pair, newestCopies(trusted, now));
+/** The CAs that members must trust for a certificate, nearest first. */
+export function casOf({ tls }: KitFile, leaf: StoredLeaf, observed: Observed, now: Date) {
+  const presented = readableCertificates(leaf.pair.certificate).slice(1);
+  const anchorsAmong = (cas: readonly X509Certificate[]) =>
+    anchorsOf(leaf.pair, newestCopies(cas, now));
+  const own = readableCertificates(leaf.bundle);
+  // Otherwise the bundle would make peers trust the root above the issuer's own CA.
+  const trusted = chainsTo(leaf.pair, own)
+    ? own
+    : readableCertificates(withTrustBundle(leaf, observed).bundle);
+  if (tls.pinIssuer) return anchorsAmong([...presented, ...trusted]).slice(0, 1);
+  // An intermediate that was pinned is not retired while it is in use.
+  const pinned = presented.filter((ca) => signerOf(observed.trust, ca)?.stage === 'active');
+  return anchorsAmong([...pinned, ...trusted]);
 }
 
 /** Describes all invalid Secrets of the issuer, or returns ''. */
@@ -55,14 +68,16 @@ export function suppliedOffer(input: PlanInput): Offer {
   const { kit, observed, now } = input;
   return byRole((role) => {
     const source = present(observed.sources[role], 'the sources were validated');
-    const cas = casOf(source, observed, now);
+    const cas = casOf(kit, source, observed, now);
     const { pair } = source;
     const held = observed.leaves[role]?.pair;
     const isSame = held?.certificate === pair.certificate && held.key === pair.key;
     const reason = reasonToReissue(input, role) ?? `copied from Secret ${sourceNames(kit)[role]}`;
     return {
       cas,
-      alsoTrusted: readableCertificates(source.bundle),
+      // Some client libraries accept only a root as a trust anchor.
+      alsoTrusted:
+        kit.tls.pinIssuer && role !== 'client' ? [] : readableCertificates(source.bundle),
       renewal: isSame ? undefined : { reason, leaf: { pair }, cas },
     };
   });

@@ -10,18 +10,14 @@ import {
   type KitFile,
   type Secret,
 } from '../../kubernetes/index.ts';
-import {
-  createAuthority,
-  issueLeaf,
-  readAuthority,
-  renewAuthority,
-  type Pair,
-} from '../../pki/index.ts';
+import { createAuthority, readAuthority, renewAuthority, type Pair } from '../../pki/index.ts';
+import { pathOf } from '../../platform/x509/path.ts';
 import { base64 } from '../act.ts';
-import { commonNameOf, leafCertificate } from '../certificates.ts';
+import { commonNameOf, leafCertificate, readableCertificates } from '../certificates.ts';
 import { keyMatches } from '../checks.ts';
 import { ROLES, authoritySecret, probeSecret, sourceNames, wantedLeaves } from '../names.ts';
 import { storedLeaf } from '../objects.ts';
+import { signWithChain } from './company-pki.ts';
 import type { MemoryApi } from './memory-api.ts';
 
 export interface CertificateSpec {
@@ -117,7 +113,9 @@ export class CertManager {
       usages: ['server', 'client'] as const,
       lifetimeDays: daysOf(spec),
     };
-    return { ...(await issueLeaf(await readAuthority(ca), wanted, now)), ca: ca.certificate };
+    const held = storedLeaf(this.api.peek(SECRETS, spec.issuerRef.name))!;
+    const top = pathOf(readableCertificates(ca.certificate), readableCertificates(held.bundle));
+    return { ...(await signWithChain(ca, wanted, now)), ca: String(top.at(-1)) };
   }
 
   private pairIn(secret: string): Pair | undefined {

@@ -1,9 +1,10 @@
 // The settings of each issuer, and a CA that belongs to the user.
 import { SECRETS, type KitFile, type KitTls } from '../../kubernetes/index.ts';
-import { createAuthority, issueLeaf, readAuthority, type Pair } from '../../pki/index.ts';
+import { createAuthority, type Pair } from '../../pki/index.ts';
 import { base64 } from '../act.ts';
 import { ROLES, wantedLeaves } from '../names.ts';
 import { storedLeaf } from '../objects.ts';
+import { createIntermediate, signWithChain } from './company-pki.ts';
 import type { MemoryApi } from './memory-api.ts';
 import type { Side } from './trust.ts';
 
@@ -38,6 +39,8 @@ interface Cluster {
 
 /** Signs the provided Secrets, and is the CA of the Issuer `company`. */
 export class OutsideCa {
+  /** If set, each renewal creates an intermediate CA with this lifetime. */
+  intermediateDays: number | undefined;
   private readonly cluster: Cluster;
   private first: Pair | undefined;
   private current: Pair | undefined;
@@ -62,17 +65,13 @@ export class OutsideCa {
 
   async renew(): Promise<void> {
     const { api, kit, now } = this.cluster;
-    const ca = this.current!;
+    const [root, lifetimeDays] = [this.current!, this.intermediateDays];
+    const ca = lifetimeDays ? await createIntermediate(root, { lifetimeDays, now }) : root;
     const extraSans = ['a.example.com', '10.0.0.5'];
     const wanted = wantedLeaves({ ...kit, tls: { ...kit.tls, extraSans } });
-    putLeaf(api, 'company', ca, ca.certificate);
+    putLeaf(api, 'company', ca, root.certificate);
     for (const role of ROLES)
-      putLeaf(
-        api,
-        `my-${role}`,
-        await issueLeaf(await readAuthority(ca), wanted[role], now),
-        ca.certificate,
-      );
+      putLeaf(api, `my-${role}`, await signWithChain(ca, wanted[role], now), root.certificate);
   }
 
   /** The CA that the configured issuer would sign with next, as a bundle. */

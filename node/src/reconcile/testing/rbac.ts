@@ -4,6 +4,7 @@ import type { KitFile } from '../../kubernetes/index.ts';
 import {
   authoritySecret,
   backupClaimName,
+  caCopySecret,
   claimName,
   kitConfigMap,
   podName,
@@ -53,6 +54,7 @@ export function rbacRulesOf(kit: KitFile, gate = `${kit.name}-rollout`): Rule[] 
       ['get', 'watch', 'update'],
       [...(isOwn ? [authoritySecret(kit)] : []), ...leaves],
     ),
+    core('secrets', ['get', 'watch', 'update'], [caCopySecret(kit)]),
     core('secrets', ['create']),
     ...(isOwn ? [] : [core('secrets', ['get', 'watch', ...reissues], issuerSecrets(kit))]),
     core(

@@ -150,6 +150,7 @@ export class SimulatedCluster {
         trust: readableCertificates(side.bundle).map(fingerprintOf),
       };
     const { name } = this.kit;
+    const stored = this.api.peek(CONFIG_MAPS, `${name}-tls`)?.data?.['policy.json'];
     const knownPeerUrls = [...member.known].map(([i, scheme]) => `${scheme}://${name}-${i}.x:2380`);
     return Promise.resolve({
       policy: member.policy,
@@ -158,6 +159,11 @@ export class SimulatedCluster {
       peer: loaded(member.peer),
       knownPeerUrls: member.policy === undefined ? [] : knownPeerUrls,
       dialedUrls: [],
+      clients: {
+        oldCas: parsePolicy(stored ?? '')?.oldCas ?? [],
+        oldCaIdleMs: Infinity,
+        outdated: [],
+      },
     });
   }
 

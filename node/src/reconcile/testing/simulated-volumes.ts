@@ -192,8 +192,11 @@ export class SimulatedVolumes extends SimulatedStatefulSet {
     if (isRemovable && !this.runs(ordinal)) this.remove(ordinal);
     if (this.down.has(ordinal)) {
       if (!this.hasFaults || this.random() < 0.05) this.down.delete(ordinal);
-    } else if (this.hasFaults && this.random() < 0.01) this.down.add(ordinal);
-    else if (this.hasFaults && this.random() < 0.01) this.deletePod(ordinal);
+      return;
+    }
+    const happens = () => this.hasFaults && this.random() < 0.01;
+    if (happens()) return void this.down.add(ordinal);
+    if (happens()) this.deletePod(ordinal);
   }
 
   private check(): void {

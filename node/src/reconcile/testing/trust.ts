@@ -22,9 +22,12 @@ const verdicts = new Map<X509Certificate, Map<X509Certificate, boolean>>();
 
 /** Whether `bundle` validates the certificate at that time. */
 export function isTrusted(pem: string, bundle: string, now: Date): boolean {
-  const [leaf] = certificates(pem);
-  if (leaf === undefined || !isValidAt(leaf, now)) return false;
-  return certificates(bundle).some((ca) => isValidAt(ca, now) && hasIssued(ca, leaf));
+  const chain = certificates(pem);
+  for (const [index, one] of chain.entries()) {
+    if (!isValidAt(one, now) || (index > 0 && !hasIssued(one, chain[index - 1]!))) return false;
+    if (certificates(bundle).some((ca) => isValidAt(ca, now) && hasIssued(ca, one))) return true;
+  }
+  return false;
 }
 
 function hasIssued(ca: X509Certificate, leaf: X509Certificate): boolean {

@@ -9,7 +9,13 @@ import {
   needsMove,
   runsMember,
 } from '../../kubernetes/index.ts';
-import { HANDOVER, STANDS_IN_FOR, isAsConfigured, isCreatedByReconciler, isUnused } from './claims.ts';
+import {
+  HANDOVER,
+  STANDS_IN_FOR,
+  isAsConfigured,
+  isCreatedByReconciler,
+  isUnused,
+} from './claims.ts';
 import { obstaclesAmong, viewsOf } from './health.ts';
 import type { ClusterState, Slot } from './observe.ts';
 import { oldDataMarks, protectOldData } from './old-data.ts';
@@ -24,7 +30,9 @@ export function planUpkeep(state: ClusterState): VolumeStep | undefined {
     ),
     annotate(spare, oldDataMarks(spare, state)),
     reviveSpare(state),
-    ...members.map((slot) => handOver(slot, state) ?? replaceEmpty(slot, state) ?? replaceOutsider(slot, state)),
+    ...members.map(
+      (slot) => handOver(slot, state) ?? replaceEmpty(slot, state) ?? replaceOutsider(slot, state),
+    ),
     planTemplates(state),
   ].filter((step) => step !== undefined);
   return steps.find(({ kind }) => kind !== 'wait') ?? steps[0];
@@ -112,7 +120,8 @@ function replaceEmpty(slot: Slot, state: ClusterState): VolumeStep | undefined {
  */
 function replaceOutsider(slot: Slot, state: ClusterState): VolumeStep | undefined {
   const { claim, pod, ordinal } = slot;
-  if (!claim || !pod?.spec?.nodeName || runsMember(pod) || !isMisplaced(slot, state)) return undefined;
+  if (!claim || !pod?.spec?.nodeName || runsMember(pod) || !isMisplaced(slot, state))
+    return undefined;
   const all = [...state.members, state.spare];
   const known = new Set(viewsOf(all).flatMap(({ voters, learners }) => [...voters, ...learners]));
   const joined = all.filter((one) => known.has(one.ordinal));

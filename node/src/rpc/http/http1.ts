@@ -47,6 +47,8 @@ export class Http1Front {
   private readonly options: Http1Options;
   private readonly upgraded = new WeakSet<object>();
   private readonly clients = new WeakMap<object, Http1Connection>();
+  /** The sockets that stay open after a response, with their remote addresses. */
+  private readonly keptAlive = new Map<Socket, string>();
 
   constructor(options: Http1Options) {
     this.options = options;
@@ -73,6 +75,7 @@ export class Http1Front {
       upgrade?.take(this.headOf(request), { request, socket, head, hold });
     });
     this.server.on('request', (request, response) => {
+      if (!this.keptAlive.has(request.socket)) response.shouldKeepAlive = false;
       if (handler === undefined) {
         response.writeHead(404).end('404 page not found\n');
         return;
@@ -105,12 +108,20 @@ export class Http1Front {
     socket.once('close', () => hold.close());
     const client: Http1Connection = { peer, hold, exchanges: new Set() };
     this.clients.set(socket, client);
+    this.keptAlive.set(socket, peer.remoteAddress);
+    socket.once('close', () => this.keptAlive.delete(socket));
     this.server.emit('connection', socket);
     socket.resume();
     return () =>
       this.upgraded.has(socket)
         ? 'busy'
         : activityOf(socket.bytesWritten > 0, client.exchanges.size);
+  }
+
+  /** The next response to each of these addresses closes its connection. */
+  drain(remoteAddresses: ReadonlySet<string>): void {
+    for (const [socket, address] of this.keptAlive)
+      if (remoteAddresses.has(address)) this.keptAlive.delete(socket);
   }
 
   close(): void {

@@ -24,8 +24,9 @@ test('certificates from flags and from --tls-dir are exported while they exist',
   expect(await shown({ ...NONE, client })).toEqual(['server 1700000000']);
   const side = (current: TlsFiles | undefined) => ({ current });
   const peer = until('2023-11-14T22:13:21.000Z');
-  const live = { server: side(client), peer: side(peer) } as LiveTls; // as above
+  const clients = { report: () => ({ outdated: [] }) } as unknown;
+  const live = { clients, server: side(client), peer: side(peer) } as LiveTls; // as above
   expect(await shown({ ...NONE, live })).toEqual(['server 1700000000', 'peer 1700000001']);
-  const empty = { server: side(undefined), peer: side(undefined) } as LiveTls; // as above
+  const empty = { clients, server: side(undefined), peer: side(undefined) } as LiveTls; // as above
   expect(await shown({ ...NONE, live: empty })).toEqual([]);
 });

@@ -8,7 +8,7 @@ export function registerCertificateMetrics(registry: Registry, certificates: Cer
   registerGaugeVec(
     registry,
     'binnacle_certificate_expiry_timestamp_seconds',
-    'Unix time at which the certificate presented to clients (server) or to peers (peer) expires.',
+    'Unix time at which the certificate presented to clients (server) or to peers (peer) expires, or a CA above it if that is earlier.',
     ['certificate'],
     () => {
       const { live, client, peer } = certificates;
@@ -19,5 +19,16 @@ export function registerCertificateMetrics(registry: Registry, certificates: Cer
           : [[{ certificate }, Date.parse(files.summary().notAfter) / 1000] as const],
       );
     },
+  );
+  registerGaugeVec(
+    registry,
+    'binnacle_certificate_outdated_client_expiry_timestamp_seconds',
+    'Unix time at which the certificate of a client expires, for up to 100 clients whose certificate is from a CA that is being replaced (old-ca) or has missed its renewal (expiring). Requires --tls-dir.',
+    ['user', 'address', 'reason'],
+    () =>
+      (certificates.live?.clients.report().outdated ?? []).map(
+        ({ user, address, reason, notAfter }) =>
+          [{ user, address, reason }, Date.parse(notAfter) / 1000] as const,
+      ),
   );
 }

@@ -24,6 +24,7 @@ import { ETCD_VERSION, clientAddresses, isSecure, type ServerConfig } from '../.
 import type { LeaseForwarder } from '../peer-api/lease-forwarder.ts';
 import { debugVars } from './debug-vars.ts';
 import type { Failover } from './failover.ts';
+import { OWN_CLIENT_HEADER, knownClientOf } from './known-clients.ts';
 import type { Member } from '../member/member.ts';
 import { registerConnectionMetrics } from '../metrics/connection-metrics.ts';
 import type { Metrics } from '../metrics/metrics.ts';
@@ -131,6 +132,15 @@ export class ClientPorts {
         ...(await bindTargetOf(url)),
         ...metricsSecurity(config, certificates, url),
       });
+  }
+
+  /** @param onlyOwn selects the connections of Binnacle's client */
+  askToReconnect(remoteAddresses: ReadonlySet<string>, onlyOwn: boolean): void {
+    this.server.drain(remoteAddresses, onlyOwn ? OWN_CLIENT_HEADER : undefined);
+    this.deps.failover.reopenStreams(
+      (call) =>
+        remoteAddresses.has(call.remoteAddress) && (!onlyOwn || knownClientOf(call) === 'binnacle'),
+    );
   }
 
   /** Call when the TLS policy changes. */

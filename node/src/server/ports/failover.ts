@@ -77,6 +77,12 @@ export class Failover {
     return () => this.streams.delete(call);
   };
 
+  /** Ends the selected streams if their clients reopen them. */
+  reopenStreams(isSelected: (call: CallContext) => boolean): void {
+    for (const [call, end] of this.streams)
+      if (isSelected(call) && comesBack(call)) end(notConnected());
+  }
+
   private admit(
     method: Registration,
     call: CallContext,

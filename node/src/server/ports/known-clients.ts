@@ -4,6 +4,8 @@ import type { CallContext } from '../../base/index.ts';
 
 export type KnownClient = 'go' | 'binnacle';
 
+export const OWN_CLIENT_HEADER = 'binnacle-reopens';
+
 /**
  * etcd's Go client sets client-api-version in the same interceptors that retry its calls, so a plain
  * grpc-go client lacks it. The user agent excludes libraries that only copy the header. The JSON
@@ -11,7 +13,7 @@ export type KnownClient = 'go' | 'binnacle';
  */
 export function knownClientOf(call: CallContext): KnownClient | undefined {
   if (call.isJson === true) return undefined;
-  if (call.header('binnacle-reopens') !== undefined) return 'binnacle';
+  if (call.header(OWN_CLIENT_HEADER) !== undefined) return 'binnacle';
   if (call.header('client-api-version') === undefined) return undefined;
   return call.header('user-agent')?.includes('grpc-go/') === true ? 'go' : undefined;
 }

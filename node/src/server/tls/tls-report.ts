@@ -4,6 +4,7 @@ import { formatId } from '../../base/index.ts';
 import type { PeerTransport } from '../../peer/index.ts';
 import type { TlsPolicy } from '../../config/tls-policy.ts';
 import type { TlsSummary } from '../../tls/tls-material.ts';
+import type { ClientCertificates } from '../../wire/client-certificates.ts';
 import type { Member } from '../member/member.ts';
 import type { LiveTls } from '../../tls/index.ts';
 
@@ -17,6 +18,7 @@ export interface TlsReport {
   /** The client-facing and peer certificates. */
   readonly server: TlsSummary | null;
   readonly peer: TlsSummary | null;
+  readonly clients: ClientCertificates | null;
   /** The peer URLs that this member has for every member, including itself, by member ID. */
   readonly knownAdvertise: { readonly peer: Readonly<Record<string, readonly string[]>> };
   /** The URL currently dialed for each peer's streams, by member ID. Null while disconnected. */
@@ -37,6 +39,7 @@ export function tlsReport(
     advertise: { peer: own?.peerUrls ?? [], client: own?.clientUrls ?? [] },
     server: live?.server.current?.summary() ?? null,
     peer: live?.peer.current?.summary() ?? null,
+    clients: live?.clients.report() ?? null,
     knownAdvertise: {
       peer: Object.fromEntries(members.map((one) => [formatId(one.id), one.peerUrls])),
     },

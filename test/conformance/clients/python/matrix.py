@@ -69,7 +69,11 @@ async def python_etcd3(place, urls):
     import etcd3
 
     host, port, options = grpc_target(urls)
-    client = etcd3.client(host, port, timeout=TIMEOUT, grpc_options=list(options.items()))
+    tls = {}
+    if directory := os.environ.get("TLS_DIR"):
+        host, port = urls[0].removeprefix("https://").split(":")
+        tls = dict(ca_cert=f"{directory}/ca.crt", cert_cert=f"{directory}/tls.crt", cert_key=f"{directory}/tls.key")
+    client = etcd3.client(host, port, timeout=TIMEOUT, grpc_options=list(options.items()), **tls)
     lease = await in_thread(client.lease, TTL)
 
     def watch(deliver):

@@ -66,7 +66,10 @@ export async function untilApplied(kit: Kit): Promise<void> {
   const nodes = await kit.kubectl.run('get', 'nodes', `--selector=${selector.join()}`, '-o=name');
   for (const { spec } of pods) {
     assert.equal(spec.containers[0]?.image, `localhost/binnacle:${image?.tag}`);
-    assert.ok(nodes.split('\n').includes(`node/${spec.nodeName}`), `${spec.nodeName} is in another pool`);
+    assert.ok(
+      nodes.split('\n').includes(`node/${spec.nodeName}`),
+      `${spec.nodeName} is in another pool`,
+    );
   }
 }
 

@@ -6,6 +6,7 @@ import io.etcd.jetcd.Watch;
 import io.etcd.jetcd.lease.LeaseKeepAliveResponse;
 import io.etcd.jetcd.options.PutOption;
 import io.etcd.jetcd.support.Observers;
+import java.io.File;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -19,7 +20,14 @@ public final class Matrix {
   }
 
   private static void drive(String place, String[] urls) throws Exception {
-    Client client = Client.builder().endpoints(urls).build();
+    var builder = Client.builder().endpoints(urls);
+    String tls = System.getenv("TLS_DIR");
+    if (tls != null) {
+      builder.authority("localhost").sslContext(ssl -> ssl
+          .trustManager(new File(tls, "ca.crt"))
+          .keyManager(new File(tls, "tls.crt"), new File(tls, "tls.key")));
+    }
+    Client client = builder.build();
     long lease = client.getLeaseClient().grant(millis("TTL_SECONDS") / 1000).get().getID();
     client.getLeaseClient().keepAlive(lease, Observers.<LeaseKeepAliveResponse>builder()
         .onCompleted(() -> report(place + " lease lost"))

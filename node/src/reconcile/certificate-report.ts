@@ -1,0 +1,40 @@
+// What the Certificates condition says when no step is left.
+import type { X509Certificate } from 'node:crypto';
+import type { KitFile } from '../kubernetes/index.ts';
+import { endMs, expiresSoon, firstToExpire } from '../platform/x509/path.ts';
+import { caName } from './certificates.ts';
+import { neededFor } from './checks.ts';
+import { ROLES } from './names.ts';
+import type { Observed } from './step.ts';
+import { degraded, upToDate, type Outcome } from './task.ts';
+
+const MINUTE_MS = 60_000;
+const DAY_MS = 86_400_000;
+
+const firstOf = ({ leaves }: Observed): X509Certificate | undefined =>
+  firstToExpire(ROLES.flatMap((role) => neededFor(leaves[role])));
+
+export function validityOf({ tls }: KitFile, observed: Observed, now: Date): Outcome {
+  const first = firstOf(observed);
+  if (tls.mode === 'plain' || first === undefined) return upToDate('TLS is off');
+  const end = first.validToDate.toISOString();
+  return expiresSoon(first, now.getTime())
+    ? degraded(`the certificate ${caName(first)} expires at ${end}; renew it at the issuer`)
+    : upToDate(`${tls.mode} TLS, valid until ${end}`);
+}
+
+/** Some issuers charge for each certificate, so they are asked more than daily only as an expiry comes close. */
+export function probeIntervalMs(observed: Observed, now: Date): number {
+  const first = firstOf(observed);
+  const leftMs = first === undefined ? Infinity : endMs(first) - now.getTime();
+  return Math.min(DAY_MS, Math.max(5 * MINUTE_MS, leftMs / 8));
+}
+
+const READ_ONCE =
+  "applications that read ca.crt only at startup, such as kube-apiserver and other users of etcd's Go client,";
+
+/** For a new CA that the old one cannot sign. */
+export const restartNotice = (switchAt: Date | undefined): string =>
+  switchAt === undefined
+    ? `the old CA has not signed the new one, so ${READ_ONCE} cannot reconnect if they started before this rotation; restart them now`
+    : `the old CA cannot sign the new one, so ${READ_ONCE} must restart before ${switchAt.toISOString()}`;

@@ -1,0 +1,71 @@
+// The connections of an old CA are asked to reconnect, reported, and closed when it is retired.
+import { X509Certificate } from 'node:crypto';
+import { once } from 'node:events';
+import { connect } from 'node:tls';
+import { expect, onTestFinished, test } from 'vitest';
+import { Client } from '../../../node/src/client/index.ts';
+import { Authority, type PemPair } from '../../../node/src/platform/testing/certificates.ts';
+import { eventually } from '../../../node/src/platform/testing/waiting.ts';
+import { Writer } from '../../support/writer.ts';
+import { LiveCluster, PEER_NAME, writeUser } from './live-cluster.ts';
+
+const MUTUAL = { accept: 'mutual', advertise: 'https' } as const;
+const UPGRADE = `GET /v3/watch HTTP/1.1\r\nHost: localhost\r\nConnection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\nSec-WebSocket-Key: ${btoa('0123456789abcdef')}\r\n\r\n`;
+
+test('a client with new files sees no failure, and the others are named and then disconnected', async () => {
+  const [old, next] = [await Authority.create('old'), await Authority.create('next')];
+  const [oldPair, nextPair] = [await old.issueServer(PEER_NAME), await next.issueServer(PEER_NAME)];
+  const both = old.pem + next.pem;
+  const sides = (pair: PemPair, trust: string) => ({
+    server: { pair, trust },
+    peer: { pair, trust },
+  });
+  const cluster = await LiveCluster.start(2, { policy: MUTUAL, ...sides(oldPair, both) });
+  onTestFinished(() => cluster.stop());
+  await cluster.untilFollowed(MUTUAL);
+  const member = cluster.member(0);
+  const tls = await writeUser(cluster.directory, old, both);
+  using client = new Client({ endpoints: cluster.endpoints('https'), tls });
+  await eventually('a write', () => client.put('first', ''));
+  const writer = new Writer(client, { concurrency: 2 });
+  const open = async (url: string, { certificate: cert, key }: PemPair, request: string) => {
+    const socket = connect({
+      host: '127.0.0.1',
+      port: Number(new URL(url).port),
+      cert,
+      key,
+      ca: both,
+    });
+    socket.on('error', () => socket.destroy()).write(request);
+    expect(String(await once(socket, 'data'))).toMatch(/^HTTP\/1.1 (101|200)/);
+    return socket;
+  };
+  const webSocket = await open(member.clientUrl, await old.issueClient('stale'), UPGRADE);
+  const current = await open(member.clientUrl, await next.issueClient('current'), UPGRADE);
+
+  await writeUser(cluster.directory, next, both);
+  const oldCas = [new X509Certificate(old.pem).fingerprint256.replaceAll(':', '').toLowerCase()];
+  const before = (await cluster.report(member)).peer.leaf;
+  for (const { directory } of cluster.members)
+    directory.update({ policy: JSON.stringify({ ...MUTUAL, oldCas }), ...sides(nextPair, both) });
+  await cluster.untilAll('the new certificates', ({ peer }) => peer.leaf !== before);
+  await eventually('only the stale client to be named', async () => {
+    const metrics = await (await fetch(`${member.probeUrl}/metrics`)).text();
+    return (
+      metrics.match(/user=.*reason="old-ca"/g)?.join() ===
+      'user="stale",address="127.0.0.1",reason="old-ca"'
+    );
+  });
+  const peer = await open(
+    member.peerUrl,
+    oldPair,
+    'GET /version HTTP/1.1\r\nHost: localhost\r\n\r\n',
+  );
+  expect(webSocket.closed).toBe(false);
+
+  for (const { directory } of cluster.members) directory.update(sides(nextPair, next.pem));
+  await eventually('the old connections to end', () => webSocket.closed && peer.closed, 30_000);
+  await writer.untilWritten(20);
+  await writer.stop();
+  expect([writer.failures, current.closed]).toEqual([[], false]);
+});
