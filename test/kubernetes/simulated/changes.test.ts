@@ -4,7 +4,9 @@
 import { expect, test } from 'vitest';
 import {
   PERSISTENT_VOLUME_CLAIMS as CLAIMS,
+  PODS,
   SPARE_ORDINAL,
+  STATEFUL_SETS,
   isFrozen,
   isOutdated,
   isReady,
@@ -82,7 +84,7 @@ class Installation {
   readonly lines: string[] = [];
   settings: Settings;
   nowMs = START_MS;
-  private tasks: Task[] = [];
+  tasks: Task[] = [];
   private isNew = true;
   private readonly downSinceMs = new Map<number, number>();
 
@@ -279,6 +281,23 @@ test.each([0, SPARE_ORDINAL])(
     await it.converge();
   },
 );
+
+test('the rollout task leaves the StatefulSet alone while a volume is handed over', async () => {
+  const it = await install(3);
+  const { api, set } = it.cluster;
+  const annotations = { ...set.metadata.annotations, 'binnacle.dev/rollout-gate': 'gate' };
+  api.put(STATEFUL_SETS, { ...set, metadata: { ...set.metadata, annotations } });
+  api.remove(PODS, 'binnacle-2');
+  const writes = async () => {
+    const before = it.cluster.set.metadata.resourceVersion;
+    for (let steps = 0; steps < 5; steps++, it.nowMs += 10_000)
+      await it.tasks.at(-1)!.step({ kit: it.cluster.kit, isNew: false, reissue: [] });
+    return it.cluster.set.metadata.resourceVersion !== before;
+  };
+  expect(await writes()).toBe(true);
+  await api.delete(CLAIMS, { namespace: 'c', name: 'data-binnacle-2' });
+  expect(await writes()).toBe(false);
+});
 
 test('a lower generation, or another class alone, replaces no volume', async () => {
   const it = await install(3);

@@ -41,7 +41,7 @@ function assess(state: ClusterState): Outcome {
     );
   if (wanted > 0 && state.awaitsRestore) return deferred('waiting until a backup is restored');
   const causes = obstaclesAmong(members, state).map(({ text }) => text);
-  const working = `${wanted - causes.length} of ${wanted} voting`;
+  const working = `${wanted - causes.length} of ${wanted} healthy`;
   if (causes.length > 0) return progressing(`${working}: ${causes.join('; ')}`);
   if (surplusMembers(members) > 0 || (set.status?.replicas ?? 0) > wanted)
     return progressing(waitingText('the surplus members have stopped', []));

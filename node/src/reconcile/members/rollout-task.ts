@@ -95,7 +95,8 @@ export class RolloutTask implements Task {
   private async updateGate(kit: KitFile, set: StatefulSet, pods: Pods, isRolling: boolean) {
     const { api, now } = this.deps;
     const missing = pods.indexOf(undefined);
-    const isStarved = this.missing.elapsedMs(`${missing}`) > MISSING_POD_MS && missing >= 0;
+    const missingMs = this.missing.elapsedMs(`${missing}`);
+    const isStarved = missingMs > MISSING_POD_MS && missing >= 0;
     const isOpen = isStarved || (pods.length === 0 && isRolledOut(set));
     const name = gateOf(set);
     if (name === undefined || (!isOpen && (!isRolling || missing >= 0))) return;
@@ -105,7 +106,10 @@ export class RolloutTask implements Task {
       // The Role is that of an older chart, or still names the previous gate.
       if (!isKubernetesError(error, 'Forbidden')) throw error;
     }
-    if (!isStarved || now().getTime() - this.wokenMs < MISSING_POD_MS) return;
+    // Each write can fail a conditional one of the volume task, so they back off.
+    if (!isStarved || now().getTime() - this.wokenMs < missingMs / 2) return;
+    const members = await withClaims(api, kit, pods);
+    if (members[missing]?.claim?.metadata.deletionTimestamp !== undefined) return;
     this.wokenMs = now().getTime();
     await wakeController(api, kit, now());
   }
