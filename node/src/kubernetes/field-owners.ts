@@ -2,8 +2,8 @@
 // with a conflict if the manifest differs. Neither members nor kubectl users intend to block the
 // next deployment, so their ownership entries are removed.
 import type { KubernetesApi, ObjectName } from './api.ts';
-import { STATEFUL_SETS } from './resources.ts';
-import type { StatefulSet } from './types.ts';
+import { STATEFUL_SETS, type Resource } from './resources.ts';
+import type { KubernetesObject } from './types.ts';
 
 /**
  * `binnacle` is the user agent of members and jobs. `kubectl scale` and autoscalers are identified
@@ -17,23 +17,24 @@ const ATTEMPTS = 4;
 export async function releaseFieldOwnership(
   api: Pick<KubernetesApi, 'find' | 'patch'>,
   name: ObjectName,
-  set: StatefulSet,
+  object: KubernetesObject,
+  of: Resource<KubernetesObject> = STATEFUL_SETS,
 ): Promise<void> {
-  let latest: StatefulSet | undefined = set;
+  let latest: KubernetesObject | undefined = object;
   for (let attempt = 0; attempt < ATTEMPTS && latest !== undefined; attempt++) {
     const operations = operationsFor(latest);
     if (operations === undefined) return;
     try {
-      await api.patch(STATEFUL_SETS, name, 'json', operations);
+      await api.patch(of, name, 'json', operations);
       return;
     } catch {
-      latest = await api.find(STATEFUL_SETS, name).catch(() => undefined);
+      latest = await api.find(of, name).catch(() => undefined);
     }
   }
 }
 
 /** A JSON patch, or undefined if there is nothing to remove. */
-function operationsFor({ metadata }: StatefulSet): object[] | undefined {
+function operationsFor({ metadata }: KubernetesObject): object[] | undefined {
   const fields = metadata.managedFields ?? [];
   const rest = fields.filter(
     ({ manager = '', operation, subresource }) =>

@@ -2,6 +2,7 @@
 // a high partition to be rolled out, so the release includes one Deployment per pod template that
 // never becomes ready. Scaling it to zero makes it count as ready.
 import type { KubernetesApi, ObjectName } from './api.ts';
+import { releaseFieldOwnership } from './field-owners.ts';
 import { DEPLOYMENTS } from './resources.ts';
 import { ROLLOUT_GATE } from './rollout-fields.ts';
 import { userPartition } from './rollout-strategy.ts';
@@ -35,7 +36,11 @@ export async function setGate(
   const found = await api.find(DEPLOYMENTS, gate);
   if (found === undefined) return false;
   const replicas = state === 'open' ? 0 : 1;
-  if (found.spec?.replicas !== replicas)
-    await api.patch(DEPLOYMENTS, gate, 'merge', { spec: { replicas } });
+  const gated =
+    found.spec?.replicas === replicas
+      ? found
+      : await api.patch(DEPLOYMENTS, gate, 'merge', { spec: { replicas } });
+  // The next upgrade scales a closed gate to zero, which server-side apply must not see as a conflict.
+  if (state === 'closed') await releaseFieldOwnership(api, gate, gated, DEPLOYMENTS);
   return true;
 }

@@ -95,6 +95,9 @@ export class RolloutTask implements Task {
   private async updateGate(kit: KitFile, set: StatefulSet, pods: Pods, isRolling: boolean) {
     const { api, now } = this.deps;
     const missing = pods.indexOf(undefined);
+    const claim = missing < 0 ? undefined : (await withClaims(api, kit, pods))[missing]?.claim;
+    // That pod waits for its new volume.
+    if (claim?.metadata.deletionTimestamp !== undefined) this.missing.reset();
     const missingMs = this.missing.elapsedMs(`${missing}`);
     const isStarved = missingMs > MISSING_POD_MS && missing >= 0;
     const isOpen = isStarved || (pods.length === 0 && isRolledOut(set));
@@ -108,8 +111,6 @@ export class RolloutTask implements Task {
     }
     // Each write can fail a conditional one of the volume task, so they back off.
     if (!isStarved || now().getTime() - this.wokenMs < missingMs / 2) return;
-    const members = await withClaims(api, kit, pods);
-    if (members[missing]?.claim?.metadata.deletionTimestamp !== undefined) return;
     this.wokenMs = now().getTime();
     await wakeController(api, kit, now());
   }
