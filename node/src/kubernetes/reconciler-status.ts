@@ -5,7 +5,7 @@ import { createHash } from 'node:crypto';
 export const STATUS_KEY = 'status.json';
 export const statusConfigMap = (cluster: string): string => `${cluster}-status`;
 
-/** Every condition is checked each minute. */
+/** Every condition is checked at least every three minutes. */
 export const STALE_STATUS_MS = 5 * 60_000;
 
 export const CONDITION_TYPES = [

@@ -10,9 +10,18 @@ export const LINK_SERIAL_PREFIX = '6C696E6B';
 export const isLink = ({ serialNumber }: X509Certificate): boolean =>
   serialNumber.startsWith(LINK_SERIAL_PREFIX);
 
-export const hasSigned = (ca: X509Certificate, certificate: X509Certificate): boolean =>
-  (certificate.issuer === ca.subject || certificate.checkIssued(ca)) &&
-  certificate.verify(ca.publicKey);
+const verdicts = new WeakMap<X509Certificate, WeakMap<X509Certificate, boolean>>();
+
+/** Remembers its result, because the reconciler checks the same chains at every step. */
+export function hasSigned(ca: X509Certificate, certificate: X509Certificate): boolean {
+  const known = verdicts.get(certificate) ?? new WeakMap<X509Certificate, boolean>();
+  const verdict =
+    known.get(ca) ??
+    ((certificate.issuer === ca.subject || certificate.checkIssued(ca)) &&
+      certificate.verify(ca.publicKey));
+  verdicts.set(certificate, known.set(ca, verdict));
+  return verdict;
+}
 
 /** What a peer sent. @param leaf from the socket's first `getPeerX509Certificate` call */
 export function presentedWith(leaf: X509Certificate | undefined): X509Certificate[] {

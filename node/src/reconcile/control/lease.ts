@@ -27,10 +27,10 @@ export class ReconcilerLease {
   }
 
   /** Takes or renews the Lease. @returns false if another process has it */
-  async acquire(): Promise<boolean> {
+  async acquire(known?: Lease): Promise<boolean> {
     const { api, kit, identity } = this;
     const name = `${kit.name}-reconciler`;
-    const found = await api.find(LEASES, { namespace: kit.namespace, name });
+    const found = known ?? (await api.find(LEASES, { namespace: kit.namespace, name }));
     // The API server's clock is the only one that all candidates share.
     const nowMs = api.serverMs ?? realClock.wallMs();
     const { holderIdentity = '', renewTime = '', leaseDurationSeconds = 0 } = found?.spec ?? {};
@@ -39,7 +39,8 @@ export class ReconcilerLease {
     const spec = {
       holderIdentity: identity,
       leaseDurationSeconds: DURATION_SECONDS,
-      renewTime: new Date(nowMs).toISOString().replace('Z', '000Z'),
+      // Without a read, the server's time can be that of the last renewal.
+      renewTime: new Date(known ? nowMs + RENEW_MS : nowMs).toISOString().replace('Z', '000Z'),
     };
     try {
       this.held = found
@@ -69,6 +70,11 @@ export class ReconcilerLease {
 
   private async renewUntil(signal: AbortSignal): Promise<void> {
     do await sleepUnlessAborted(RENEW_MS, signal);
-    while (!signal.aborted && (await this.acquire().catch(() => false)));
+    while (!signal.aborted && (await this.renew().catch(() => false)));
+  }
+
+  /** Reads the Lease only if it has changed. */
+  private async renew(): Promise<boolean> {
+    return (await this.acquire(this.held).catch(() => false)) || this.acquire();
   }
 }

@@ -44,7 +44,7 @@ export class StatusBoard {
       reconciler: this.identity,
       observedConfiguration: current.configuration,
       observedRequest: isCurrent ? current.request : 0,
-      // Rounded down, so that an idle cluster's status is written once a minute.
+      // Rounded down, so that one round of checks causes one write.
       lastProbeTime: new Date(oldestMs - (oldestMs % 60_000)).toISOString(),
       conditions: CONDITION_TYPES.map((type, index): StatusCondition => {
         const result = results[index];

@@ -15,7 +15,8 @@ import type { Wakeup } from './wakeup.ts';
 const POLL_MS = 1_000;
 const SLOW_POLL_MS = 10_000;
 /** Covers what no watch reports, such as a certificate that becomes due. */
-const RESYNC_MS = 60_000;
+const RESYNC_MS = 3 * 60_000;
+const DEFERRED_POLL_MS = 30_000;
 /** A deployment updates the Role and the configuration one at a time. */
 const ERROR_GRACE_MS = 30_000;
 /** Events expire after an hour, so a lasting problem is reported again. */
@@ -81,6 +82,8 @@ export class TaskRunner {
 export async function untilDue(task: Task, outcome: Outcome, wakeup: Wakeup): Promise<void> {
   if (outcome.reason === 'Progressing') return void (await wakeup.wait(POLL_MS));
   if (needsAttention(outcome)) return void (await wakeup.wait(SLOW_POLL_MS));
-  for (let waitedMs = 0; waitedMs < RESYNC_MS; waitedMs += SLOW_POLL_MS)
+  const isOpen = outcome.reason === 'Deferred' || outcome.outdatedClients !== undefined;
+  const limitMs = isOpen ? DEFERRED_POLL_MS : RESYNC_MS;
+  for (let waitedMs = 0; waitedMs < limitMs; waitedMs += SLOW_POLL_MS)
     if ((await wakeup.wait(SLOW_POLL_MS)) || (await task.hasDrifted?.())) return;
 }
