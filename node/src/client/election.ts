@@ -2,7 +2,7 @@
 import type { Bytes } from './keys.ts';
 import type { CallOptions } from './options.ts';
 import type { KeyValue } from './results.ts';
-import { track, waitForTurn, type QueueEntry } from './wait-queues.ts';
+import { track, type QueueEntry } from './wait-queues.ts';
 import type { Session } from './session.ts';
 import { compare, op } from './txn.ts';
 
@@ -25,7 +25,7 @@ export interface Leadership {
   readonly signal: AbortSignal;
   /** Updates the leader's value without a new election. @throws NotLeaderError */
   proclaim(value: Bytes, options?: CallOptions): Promise<void>;
-  /** Gives up leadership to the next candidate. */
+  /** Gives up leadership to the next candidate. It retries like `HeldLock.release`. */
   resign(options?: CallOptions): Promise<void>;
 }
 
@@ -41,18 +41,13 @@ export class Election {
   }
 
   /**
-   * Joins the election with a value and waits until this session is the leader.
-   * @throws the signal's reason if `signal` is aborted, which withdraws the candidacy, or
-   * LeaseLostError if the session ends
+   * Joins the election with a value and waits until this call is the leader. Another campaign of the
+   * same session waits until this one resigns. A call that fails withdraws its candidacy.
+   * @throws the signal's reason if `signal` is aborted, StatusError with the status DeadlineExceeded
+   * after `timeoutMs`, or LeaseLostError if the session ends
    */
   async campaign(value: Bytes, options: CallOptions = {}): Promise<Leadership> {
-    const { client, queues } = this.#session;
-    const entry = await queues.contend(this.#prefix, value, options, async (queued, signal) => {
-      if (!queued.isNew) await this.#leadership(queued).proclaim(value, options);
-      await waitForTurn(client, this.#prefix, queued, signal);
-      return true;
-    });
-    return this.#leadership(entry);
+    return this.#leadership(await this.#session.queues.acquire(this.#prefix, value, options));
   }
 
   /** Returns the current leader's key and proclaimed value, or undefined if there is no leader. */
@@ -76,7 +71,7 @@ export class Election {
   }
 
   #leadership(entry: QueueEntry): Leadership {
-    const { client, lease, queues, signal } = this.#session;
+    const { client, lease, signal } = this.#session;
     const { key, createRevision } = entry;
     const isMine = compare.createRevision(key, '=', createRevision);
     return {
@@ -88,10 +83,7 @@ export class Election {
         const result = await client.txn().if(isMine).thenDo(put).commit(options);
         if (!result.succeeded) throw new NotLeaderError();
       },
-      async resign(options) {
-        queues.released(entry);
-        await client.txn().if(isMine).thenDo(op.delete(key)).commit(options);
-      },
+      resign: entry.leave,
     };
   }
 }

@@ -1,8 +1,8 @@
-// Mutual exclusion between sessions, compatible with etcd's client and its Lock service.
+// Mutual exclusion between tasks and sessions, compatible with etcd's client and its Lock service.
 import type { CallOptions } from './options.ts';
-import { waitForTurn, type QueueEntry } from './wait-queues.ts';
+import type { QueueEntry } from './wait-queues.ts';
 import type { Session } from './session.ts';
-import { compare, op } from './txn.ts';
+import { compare } from './txn.ts';
 import type { Compare } from '../wire/gen/rpc.ts';
 
 /** A lock held by a session. */
@@ -17,13 +17,17 @@ export interface HeldLock extends AsyncDisposable {
   readonly signal: AbortSignal;
   /** Returns a transaction condition that holds only while the lock is held. */
   isHeld(): Compare;
-  /** Releases the lock to the next waiter. */
+  /**
+   * Releases the lock to the next waiter, retrying after connection errors. If the call times out
+   * (by default after 10 seconds) or is canceled, the retries continue until the session ends.
+   */
   release(options?: CallOptions): Promise<void>;
 }
 
-const isFirst = (entry: QueueEntry): boolean => entry.firstRevision === entry.createRevision;
-
-/** A named lock. Waiters acquire it in the order in which they requested it. */
+/**
+ * A named lock. Sessions acquire it in the order in which they requested it, and the tasks of one
+ * session take turns. It is not reentrant.
+ */
 export class Mutex {
   readonly #session: Session;
   readonly #prefix: string;
@@ -35,43 +39,28 @@ export class Mutex {
   }
 
   /**
-   * Waits until the lock is acquired.
-   * @throws the signal's reason if `signal` is aborted, or LeaseLostError if the session ends
+   * Waits until the lock is acquired, without a limit unless `timeoutMs` is passed here.
+   * @throws the signal's reason if `signal` is aborted, StatusError with the status DeadlineExceeded
+   * after `timeoutMs`, or LeaseLostError if the session ends
    */
   async lock(options: CallOptions = {}): Promise<HeldLock> {
-    const { client, queues } = this.#session;
-    const entry = await queues.contend(this.#prefix, '', options, async (queued, signal) => {
-      if (isFirst(queued)) return true;
-      await waitForTurn(client, this.#prefix, queued, signal);
-      // Nothing is ahead of a deleted key either.
-      const own = await client.get(queued.key, { signal });
-      if (own?.createRevision !== queued.createRevision) throw new Error('the session has ended');
-      return true;
-    });
-    return this.#held(entry);
+    return this.#held(await this.#session.queues.acquire(this.#prefix, '', options));
   }
 
   /** Acquires the lock if it is free. Otherwise returns undefined immediately. */
   async tryLock(options: CallOptions = {}): Promise<HeldLock | undefined> {
-    const entry = await this.#session.queues.contend(this.#prefix, '', options, isFirst);
-    return entry.isKept ? this.#held(entry) : undefined;
+    const entry = await this.#session.queues.tryAcquire(this.#prefix, options);
+    return entry && this.#held(entry);
   }
 
-  #held(entry: QueueEntry): HeldLock {
-    const { client, queues, signal } = this.#session;
-    const { key, createRevision } = entry;
-    const isHeld = () => compare.createRevision(key, '=', createRevision);
-    const release = async (options?: CallOptions): Promise<void> => {
-      queues.released(entry);
-      await client.txn().if(isHeld()).thenDo(op.delete(key)).commit(options);
-    };
+  #held({ key, createRevision, leave }: QueueEntry): HeldLock {
     return {
       key,
       revision: createRevision,
-      signal,
-      isHeld,
-      release,
-      [Symbol.asyncDispose]: () => release(),
+      signal: this.#session.signal,
+      isHeld: () => compare.createRevision(key, '=', createRevision),
+      release: leave,
+      [Symbol.asyncDispose]: () => leave(),
     };
   }
 }

@@ -72,10 +72,9 @@ describe.each<[string, (options?: CallOptions) => Promise<unknown>]>([
     await expect.poll(() => [store.revision, store.keys]).toEqual([3, []]);
   });
 
-  test('that fails does not release what the session already holds', async () => {
+  test('neither shares nor releases what the session already holds', async () => {
     await take();
-    fates = [executedOnly];
-    await expect(take()).rejects.toThrow('request timed out');
+    expect(await take({ timeoutMs: 20 }).catch(() => undefined)).toBeUndefined();
     await client.get('what was sent before this is through');
     expect(store.keys).toEqual([ownKey()]);
   });
@@ -86,6 +85,32 @@ describe.each<[string, (options?: CallOptions) => Promise<unknown>]>([
     expect(await take()).toMatchObject({ key: ownKey(), revision: store.revision });
     await client.get('what was sent before this is through');
     expect(store.keys).toEqual([ownKey()]);
+  });
+});
+
+describe.each<[string, (options?: CallOptions) => Promise<(options?: CallOptions) => Promise<void>>]>([
+  ['a lock', async (options) => (await new Mutex(session, 'q').lock(options)).release],
+  ['leadership', async (options) => (await new Election(session, 'q').campaign('', options)).resign],
+])('%s', (_name, take) => {
+  test('is released although attempts fail and the caller stops waiting', async () => {
+    const release = await take();
+    fates = [neverExecuted, neverExecuted, neverExecuted];
+    await expect(release({ timeoutMs: 10 })).rejects.toThrow('deadline exceeded');
+    await expect.poll(() => store.keys).toEqual([]);
+  });
+
+  test('that is released twice stays with the next task', async () => {
+    const release = await take();
+    await Promise.all([take(), release()]);
+    await release();
+    await expect(take({ timeoutMs: 20 })).rejects.toThrow('deadline exceeded');
+    expect(store.keys).toEqual([ownKey()]);
+  });
+
+  test('is awaited only until the timeout', async () => {
+    store.put('q/other');
+    await expect(take({ timeoutMs: 200 })).rejects.toMatchObject({ status: GrpcStatus.DeadlineExceeded });
+    await expect.poll(() => store.keys).toEqual(['q/other']);
   });
 });
 
@@ -101,7 +126,7 @@ describe('a put that a member holds until it has a leader', () => {
   test('leaves nothing in the queue if it is applied after the key was cleared', async () => {
     const queues = new WaitQueues(client, session.lease, [100, 200]);
     fates = [keptBack];
-    await expect(queues.take('q/', '', {})).rejects.toThrow('request timed out');
+    await expect(queues.acquire('q/', '', {})).rejects.toThrow('request timed out');
     await expect.poll(() => transactions()).toBe(2);
     store.txn(kept);
     expect(store.keys).toEqual([ownKey()]);
@@ -111,8 +136,8 @@ describe('a put that a member holds until it has a leader', () => {
   test('does not remove an entry that the session has created since', async () => {
     const queues = new WaitQueues(client, session.lease, [50, 100]);
     fates = [keptBack];
-    await expect(queues.take('q/', '', {})).rejects.toThrow('request timed out');
-    queues.keep(await queues.take('q/', '', {}));
+    await expect(queues.acquire('q/', '', {})).rejects.toThrow('request timed out');
+    await queues.acquire('q/', '', {});
     store.txn(kept);
     const before = transactions();
     await new Promise((resolve) => setTimeout(resolve, 200));

@@ -1,13 +1,16 @@
 // The wait queues of locks and elections. Each session has one key per queue, and keys are served
 // in order of creation.
-import { assert } from '../base/assert.ts';
+import { GrpcStatus, StatusError } from '../base/errors.ts';
+import { onAbort } from './abort.ts';
 import type { Client } from './client.ts';
 import { WatchCompactedError } from './errors.ts';
+import type { Bytes } from './keys.ts';
 import type { Lease } from './lease.ts';
-import type { CallOptions } from './options.ts';
+import { LocalTurns } from './local-turns.ts';
+import { DEFAULT_TIMEOUT_MS, type CallOptions } from './options.ts';
 import type { RangeOptions } from './requests.ts';
 import type { KeyValue } from './results.ts';
-import { backoffMs, mayReopen, pause } from './retry.ts';
+import { backoffMs, mayReopen, pause, unlessAborted } from './retry.ts';
 import { compare, op } from './txn.ts';
 
 /**
@@ -16,36 +19,29 @@ import { compare, op } from './txn.ts';
  * at most 50.
  */
 const PUTS_HELD_MS: readonly number[] = [8_000, 106_000];
+/** A call that gives up waits this long for its key to be deleted. The deletion then continues. */
+const GIVE_UP_MS = 1_000;
+const MAX_TIMER_MS = 2 ** 31 - 1;
 
 /** A session's entry in a queue: its key, and the revision that determines its position. */
 export interface QueueEntry {
   readonly key: string;
   readonly createRevision: number;
-  /** False if the session was already queued, in which case the key keeps its earlier value. */
-  readonly isNew: boolean;
-  /** The createRevision of the head of the queue. */
-  readonly firstRevision: number;
-}
-
-/** Tracks how a session is using one of its keys. */
-interface Claim {
-  /** Number of calls that have called `take`, but not yet `keep` or `giveUp`. */
-  calls: number;
-  /** The key's createRevision while it holds a lock or leadership, otherwise 0. */
-  heldRevision: number;
+  /** Whether the queue was empty. */
+  readonly isFirst: boolean;
+  /** Deletes the key. If the call times out or is canceled, that continues in the background. */
+  readonly leave: (options?: CallOptions) => Promise<void>;
 }
 
 /**
- * One session's queue entries. Every successful `take` is followed by `keep` or `giveUp`. If the
- * response to `take` is lost, the key may still exist under a live lease. It must be deleted, or
- * all later waiters would block on a holder that does not exist.
+ * One session's queue entries. A key that nobody uses must be deleted, or all later waiters would
+ * block for as long as the session lives. An entry never adopts an existing key, and every deletion
+ * names a createRevision, so a delayed or repeated one cannot remove a later entry.
  */
 export class WaitQueues {
   readonly #client: Client;
   readonly #lease: Lease;
-  readonly #claims = new Map<string, Claim>();
-  /** Unwanted keys that may exist. Each occurrence has a unique token. */
-  readonly #leftovers = new Map<string, symbol>();
+  readonly #turns = new LocalTurns();
   /** Keys that a delayed put may still create, with a token for the latest put. */
   readonly #latePuts = new Map<string, symbol>();
   readonly #putsHeldMs: readonly number[];
@@ -57,176 +53,148 @@ export class WaitQueues {
     this.#putsHeldMs = putsHeldMs;
   }
 
-  /**
-   * Queues the session and lets `decide` wait for its turn. The entry is kept only if `decide`
-   * returns true. Its signal is aborted when the call is canceled or the session ends.
-   */
-  async contend(
-    prefix: string,
-    value: string | Uint8Array,
-    options: CallOptions,
-    decide: (entry: QueueEntry, signal: AbortSignal) => Promise<boolean> | boolean,
-  ): Promise<QueueEntry & { readonly isKept: boolean }> {
-    const entry = await this.take(prefix, value, options);
-    const { signal } = this.#lease;
-    let isKept = false;
-    try {
-      isKept = await decide(
-        entry,
-        options.signal ? AbortSignal.any([signal, options.signal]) : signal,
-      );
-    } finally {
-      if (isKept) this.keep(entry);
-      else await this.giveUp(entry);
-    }
-    return { ...entry, isKept };
+  /** Joins the queue under `prefix`, and waits until the entry is its head. */
+  acquire(prefix: string, value: Bytes, options: CallOptions): Promise<QueueEntry> {
+    return within(options, this.#lease.signal, async (signal) => {
+      const entry = await this.#join(prefix, value, { ...options, signal });
+      if (entry.isFirst) return entry;
+      try {
+        await waitForTurn(this.#client, prefix, entry, signal);
+        // Nothing is ahead of a deleted key either.
+        const own = await this.#client.get(entry.key, { signal });
+        if (own?.createRevision !== entry.createRevision) throw new Error('the session has ended');
+        return entry;
+      } catch (error) {
+        await giveUp(entry);
+        throw error;
+      }
+    });
   }
 
-  /** Appends the session to the queue under `prefix`, unless it is already queued. */
-  async take(
+  /** Joins the queue only if it is empty. */
+  async tryAcquire(prefix: string, options: CallOptions): Promise<QueueEntry | undefined> {
+    if (this.#turns.isTaken(this.#keyOf(prefix))) return undefined;
+    const entry = await within(options, this.#lease.signal, (signal) =>
+      this.#join(prefix, '', { ...options, signal }),
+    );
+    if (entry.isFirst) return entry;
+    await giveUp(entry);
+    return undefined;
+  }
+
+  #keyOf(prefix: string): string {
+    return `${prefix}${this.#lease.id.toString(16)}`;
+  }
+
+  async #join(
     prefix: string,
-    value: string | Uint8Array,
-    options: CallOptions,
+    value: Bytes,
+    options: CallOptions & { readonly signal: AbortSignal },
   ): Promise<QueueEntry> {
-    const key = `${prefix}${this.#lease.id.toString(16)}`;
-    const claim = this.#claims.get(key) ?? { calls: 0, heldRevision: 0 };
-    claim.calls++;
-    this.#claims.set(key, claim);
+    const key = this.#keyOf(prefix);
+    const passTurn = await this.#turns.take(key, options.signal);
     try {
-      const leftover = this.#leftovers.get(key);
-      if (leftover !== undefined) await this.#clear(key, 0, leftover, options);
-      return await this.#enter(prefix, key, value, options);
+      const { createRevision, isFirst } = await this.#create(prefix, value, options);
+      const leave = ({ timeoutMs = DEFAULT_TIMEOUT_MS, signal, ...route }: CallOptions = {}) => {
+        const deleted = this.#persist(() => this.#delete(key, createRevision, route));
+        const wait = (ended: AbortSignal) => unlessAborted(deleted, ended);
+        return within({ timeoutMs }, signal, wait).finally(passTurn);
+      };
+      return { key, createRevision, isFirst, leave };
     } catch (error) {
-      void this.giveUp({ key, createRevision: 0 });
+      passTurn();
       // If the session has ended, its keys are deleted with its lease.
       void this.#clearLatePut(key).catch(() => undefined);
       throw error;
     }
   }
 
-  /** The session has reached the head of the queue, and keeps its entry until `released`. */
-  keep({ key, createRevision }: QueueEntry): void {
-    const claim = this.#claimOf(key);
-    claim.calls--;
-    claim.heldRevision = createRevision;
-  }
-
-  /** Called when the session deletes the key that it held. */
-  released({ key, createRevision }: QueueEntry): void {
-    const claim = this.#claims.get(key);
-    if (claim?.heldRevision !== createRevision) return;
-    claim.heldRevision = 0;
-    if (claim.calls === 0) this.#claims.delete(key);
-  }
-
-  /**
-   * Leaves the queue, unless another call on this session still needs the entry.
-   * @param entry createRevision is 0 if unknown
-   * @returns after the first attempt to delete the key; retries continue until one succeeds or the
-   * session ends
-   */
-  async giveUp({ key, createRevision }: Pick<QueueEntry, 'key' | 'createRevision'>): Promise<void> {
-    const claim = this.#claimOf(key);
-    claim.calls--;
-    if (claim.calls > 0 || claim.heldRevision > 0) return;
-    this.#claims.delete(key);
-    const leftover = Symbol(key);
-    this.#leftovers.set(key, leftover);
-    if (await this.#tryToClear(key, createRevision, leftover, {})) return;
-    // If the session has ended, its keys are deleted with its lease.
-    void this.#clearInTheEnd(key, leftover).catch(() => undefined);
-  }
-
-  async #enter(
-    prefix: string,
-    key: string,
-    value: string | Uint8Array,
-    options: CallOptions,
-  ): Promise<QueueEntry> {
+  async #create(prefix: string, value: Bytes, options: CallOptions) {
+    const key = this.#keyOf(prefix);
     const first = op.get(prefix, { prefix: true, sort: { by: 'create' }, limit: 1 });
-    const transaction = this.#client
-      .txn()
-      .if(compare.missing(key))
-      .thenDo(op.put(key, value, { lease: this.#lease.id }), first)
-      .elseDo(op.get(key), first);
-    const result = await transaction.commit(options);
-    const [own, queue] = result.results;
-    const createRevision =
-      'kvs' in own ? (own.kvs[0]?.createRevision ?? 0) : result.header.revision;
-    const firstRevision = queue.kvs[0]?.createRevision ?? createRevision;
-    return { key, createRevision, isNew: result.succeeded, firstRevision };
+    for (;;) {
+      const result = await this.#client
+        .txn()
+        .if(compare.missing(key))
+        .thenDo(op.put(key, value, { lease: this.#lease.id }), first)
+        .elseDo(op.get(key))
+        .commit(options);
+      const createRevision = result.header.revision;
+      if (result.succeeded)
+        return { createRevision, isFirst: result.results[1].kvs[0]?.createRevision === createRevision };
+      await this.#delete(key, result.results[0].kvs[0]?.createRevision ?? 0, options);
+    }
   }
 
-  /** Deletes the key if a delayed put recreates it, unless the session needs it by then. */
+  /** Deletes the key that a failed put may have created, now and whenever it may be applied late. */
   async #clearLatePut(key: string): Promise<void> {
     const put = Symbol(key);
     this.#latePuts.set(key, put);
     const failedMs = performance.now();
-    for (const heldMs of this.#putsHeldMs) {
-      await pause(failedMs + heldMs - performance.now(), this.#lease.signal);
+    for (const heldMs of [0, ...this.#putsHeldMs]) {
+      await pause(Math.max(0, failedMs + heldMs - performance.now()), this.#lease.signal);
+      await this.#persist(async () => {
+        // A task that has the turn may own the key, and deletes it otherwise.
+        for (let found = 0; this.#latePuts.get(key) === put && !this.#turns.isTaken(key); ) {
+          found = await this.#delete(key, found, {});
+          if (found === 0) return;
+        }
+      });
       if (this.#latePuts.get(key) !== put) return;
-      if (this.#claims.has(key)) continue;
-      const leftover = Symbol(key);
-      this.#leftovers.set(key, leftover);
-      await this.#clearInTheEnd(key, leftover);
     }
     this.#latePuts.delete(key);
   }
 
-  async #clearInTheEnd(key: string, leftover: symbol): Promise<void> {
-    const { signal } = this.#lease;
-    for (let attempt = 1; ; attempt++) {
-      await pause(backoffMs(attempt), signal);
-      if (await this.#tryToClear(key, 0, leftover, { signal })) return;
-    }
-  }
-
-  /** @returns false if the deletion should be retried */
-  async #tryToClear(
-    key: string,
-    createRevision: number,
-    leftover: symbol,
-    options: CallOptions,
-  ): Promise<boolean> {
-    try {
-      await this.#clear(key, createRevision, leftover, options);
-      return true;
-    } catch (error) {
-      if (mayReopen(error, this.#client.endpoints.length)) return false;
-      if (this.#leftovers.get(key) === leftover) this.#leftovers.delete(key);
-      return true;
+  /** Repeats `attempt` until it succeeds, fails permanently, or the session ends. */
+  async #persist(attempt: () => Promise<unknown>): Promise<void> {
+    for (let attempts = 1; ; attempts++) {
+      try {
+        return void (await attempt());
+      } catch (error) {
+        if (!mayReopen(error, this.#client.endpoints.length)) throw error;
+      }
+      await pause(backoffMs(attempts), this.#lease.signal);
     }
   }
 
   /**
-   * Deletes a leftover key if it exists. The deletion is conditional on createRevision, so a
-   * delayed one cannot remove a newer key.
+   * This goes through the Raft log even if there is nothing to delete, so it is ordered after any put
+   * that the leader has received.
+   * @returns the key's createRevision if it has another one, or else 0
    */
-  async #clear(
-    key: string,
-    createRevision: number,
-    leftover: symbol,
-    options: CallOptions,
-  ): Promise<void> {
-    let known = createRevision;
-    while (this.#leftovers.get(key) === leftover) {
-      // This goes through the Raft log even if there is nothing to delete, so it is ordered after
-      // any put that the leader has received.
-      const result = await this.#client
-        .txn()
-        .if(compare.createRevision(key, '=', known))
-        .thenDo(op.delete(key))
-        .elseDo(op.get(key))
-        .commit(options);
-      if (!result.succeeded) known = result.results[0].kvs[0]?.createRevision ?? 0;
-      else if (this.#leftovers.get(key) === leftover) this.#leftovers.delete(key);
-    }
+  async #delete(key: string, createRevision: number, options: CallOptions): Promise<number> {
+    const result = await this.#client
+      .txn()
+      .if(compare.createRevision(key, '=', createRevision))
+      .thenDo(op.delete(key))
+      .elseDo(op.get(key))
+      .commit(options);
+    return result.succeeded ? 0 : (result.results[0].kvs[0]?.createRevision ?? 0);
   }
+}
 
-  #claimOf(key: string): Claim {
-    const claim = this.#claims.get(key);
-    assert(claim !== undefined, 'the entry was taken');
-    return claim;
+const giveUp = (entry: QueueEntry): Promise<void> =>
+  entry.leave({ timeoutMs: GIVE_UP_MS }).catch(() => undefined);
+
+/** Runs `work` with a signal that is aborted at the timeout, or along with either other signal. */
+async function within<T>(
+  { timeoutMs = Infinity, signal }: CallOptions,
+  other: AbortSignal | undefined,
+  work: (signal: AbortSignal) => Promise<T>,
+): Promise<T> {
+  const ended = new AbortController();
+  const expire = (): void =>
+    ended.abort(new StatusError(GrpcStatus.DeadlineExceeded, 'context deadline exceeded'));
+  const timer = timeoutMs > MAX_TIMER_MS ? undefined : setTimeout(expire, timeoutMs);
+  const subscriptions = [signal, other].map((source) => {
+    if (source?.aborted === true) ended.abort(source.reason);
+    return onAbort(source, () => ended.abort(source?.reason));
+  });
+  try {
+    return await work(ended.signal);
+  } finally {
+    clearTimeout(timer);
+    for (const unsubscribe of subscriptions) unsubscribe();
   }
 }
 
@@ -271,7 +239,7 @@ export async function* track(
  * Resolves when an entry has no predecessor. Tracking the front instead would make every waiter
  * read the queue at each release.
  */
-export async function waitForTurn(
+async function waitForTurn(
   client: Client,
   prefix: string,
   { createRevision }: QueueEntry,

@@ -1,0 +1,68 @@
+// Tasks that share sessions contend for a lock or an election, while their connections are cut and
+// their calls time out at random.
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
+import { Client, Election, Mutex, type CallOptions, type Session } from '../../../node/src/client/index.ts';
+import { sleep } from '../../../node/src/platform/testing/waiting.ts';
+import fc from 'fast-check';
+import { startCluster, type TestCluster } from '../../support/cluster.ts';
+import { startCuttingProxy } from '../../support/cutting-proxy.ts';
+
+interface Held {
+  readonly revision: number;
+  release(options: CallOptions): Promise<void>;
+}
+
+const [SESSIONS, TASKS, ROUNDS] = [3, 4, 4];
+const FAULT = fc.record({
+  direction: fc.constantFrom('up', 'down'),
+  afterBytes: fc.integer({ min: 1, max: 1500 }),
+  timeoutMs: fc.constantFrom(2, 50, Infinity, Infinity),
+});
+
+let cluster: TestCluster;
+beforeAll(async () => void (cluster = await startCluster()));
+afterAll(() => cluster.stop());
+
+test.each<[string, (session: Session, options: CallOptions) => Promise<Held>]>([
+  ['lock', (session, options) => new Mutex(session, 'lock').lock(options)],
+  [
+    'election',
+    async (session, options) => {
+      const leadership = await new Election(session, 'election').campaign('me', options);
+      return { revision: leadership.revision, release: (more) => leadership.resign(more) };
+    },
+  ],
+])('one task at a time holds the %s, and every task gets it', async (name, take) => {
+  using witness = new Client({ endpoints: cluster.endpoints });
+  const proxy = await startCuttingProxy(Number(new URL(cluster.member(0).clientUrl).port));
+  onTestFinished(() => proxy.close());
+  const faults = fc.sample(FAULT, 150);
+  const injectFault = (): CallOptions => {
+    const fault = faults.pop();
+    if (fault !== undefined) proxy.cutAfter(fault.direction, fault.afterBytes);
+    return { timeoutMs: fault?.timeoutMs ?? Infinity };
+  };
+  const tokens: number[] = [];
+  const work = async (session: Session): Promise<void> => {
+    for (let round = 0; round < ROUNDS; ) {
+      const held = await take(session, injectFault()).catch(() => sleep(10));
+      if (held === undefined) continue;
+      expect(held.revision).toBeGreaterThan(tokens.at(-1) ?? 0);
+      tokens.push(held.revision);
+      const { kvs } = await witness.range(`${name}/`, { prefix: true, sort: { by: 'create' } });
+      expect([kvs[0]?.createRevision, tokens.at(-1)]).toEqual([held.revision, held.revision]);
+      await held.release(injectFault()).catch(() => {});
+      round++;
+    }
+  };
+  const sessions = await Promise.all(
+    Array.from({ length: SESSIONS }, () => {
+      const client = new Client({ endpoints: [`http://127.0.0.1:${proxy.port}`] });
+      onTestFinished(() => client.close());
+      return client.session({ ttl: 600 });
+    }),
+  );
+  await Promise.all(sessions.flatMap((session) => Array<Session>(TASKS).fill(session)).map(work));
+  expect(proxy.cuts).toBeGreaterThan(0);
+  await expect.poll(() => witness.count(`${name}/`, { prefix: true }), { timeout: 20_000 }).toBe(0);
+});
