@@ -18,7 +18,7 @@ export interface AuthDependencies {
      */
     hash(password: string, caller: CallContext): Promise<string>;
     /** @throws EtcdError RequestTooManyRequests */
-    matches(password: string, hash: Uint8Array, caller: CallContext): Promise<boolean>;
+    matches(password: string, hash: Uint8Array, caller: CallContext, user: string): Promise<boolean>;
   };
   readonly random: Random;
   readonly logger: Logger;
@@ -58,7 +58,7 @@ async function verifyPassword(
   call: CallContext,
 ): Promise<Uint8Array> {
   const { hash } = access.auth.passwordOf(name);
-  if (await passwords.matches(password, hash, call)) return hash;
+  if (await passwords.matches(password, hash, call, name)) return hash;
   logger.warn('rejected a login', { user: name });
   throw new EtcdError('AuthFailed');
 }

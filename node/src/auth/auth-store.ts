@@ -97,6 +97,11 @@ export class AuthStore {
     return { hash: password, authRevision: this.revision };
   }
 
+  /** Undefined if the user does not exist. */
+  hashOf(name: string): Uint8Array | undefined {
+    return this.records.users.get(name)?.password;
+  }
+
   private loginRecord(name: string): User {
     const user = this.records.users.get(name);
     if (this.isEnabled && user !== undefined) return user;

@@ -1,4 +1,5 @@
-import { afterAll, expect, test } from 'vitest';
+import { Worker } from 'node:worker_threads';
+import { afterAll, expect, test, vi } from 'vitest';
 import { Passwords } from './passwords.ts';
 
 const passwords = new Passwords(4);
@@ -11,6 +12,24 @@ test('a password matches only its own hash', async () => {
   expect(hash.toString()).toMatch(/^\$2a\$04\$/);
   expect(await passwords.matches('secret', hash, STAYING)).toBe(true);
   expect(await passwords.matches('Secret', hash, STAYING)).toBe(false);
+});
+
+test('only a repeated, correct and unchanged password skips bcrypt', async () => {
+  const hashOf = async (text: string) => Buffer.from(await passwords.hash(text, STAYING), 'base64');
+  const [old, changed] = [await hashOf('old'), await hashOf('new')];
+  using bcrypt = vi.spyOn(Worker.prototype, 'postMessage');
+  const logIn = async (password: string, hash: Buffer) => {
+    bcrypt.mockClear();
+    const logins = [1, 2, 3].map(() => passwords.matches(password, hash, STAYING, 'ann'));
+    return [...new Set(await Promise.all(logins)), bcrypt.mock.calls.length];
+  };
+  expect(await logIn('old', old)).toEqual([true, 1]);
+  expect(await logIn('wrong', old)).toEqual([false, 3]);
+  expect(await logIn('old', changed)).toEqual([false, 3]);
+  passwords.forgetChanged(() => old);
+  expect(await logIn('old', old)).toEqual([true, 0]);
+  passwords.forgetChanged(() => undefined);
+  expect(await logIn('old', old)).toEqual([true, 1]);
 });
 
 test('verifies a hash that etcd created', async () => {

@@ -1,8 +1,10 @@
 // bcrypt password hashing, as in etcd. It is slow by design, so it runs in worker threads.
+import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto';
 import { availableParallelism } from 'node:os';
 import { Worker } from 'node:worker_threads';
 import { EtcdError, GrpcStatus, StatusError } from '../../base/errors.ts';
 import { FairQueue, type QueuedCaller as Caller } from '../../base/fair-queue.ts';
+import { EMPTY_BYTES } from '../../base/text.ts';
 import { leaveRemovedDirectory } from '../process/invocation.ts';
 
 /** Each increment doubles the work. */
@@ -37,6 +39,9 @@ export class Passwords {
   private readonly workers = new Set<Worker>();
   private idle: Worker[] = [];
   private isClosed = false;
+  /** By user: the stored hash, and a keyed hash of the password that last matched it. */
+  private readonly verified = new Map<string, { hash: Buffer; digest: Buffer }>();
+  private readonly digestKey = randomBytes(32);
 
   /** @param cost the cost for new hashes; as in etcd, an invalid value means 10 */
   constructor(cost: number, threads = 1) {
@@ -51,36 +56,43 @@ export class Passwords {
   readonly hash = async (password: string, caller: Caller): Promise<string> => {
     if (Buffer.byteLength(password) > MAX_PASSWORD_BYTES)
       throw new StatusError(GrpcStatus.Unknown, 'bcrypt: password length exceeds 72 bytes');
-    const hash = await this.submit(password, { cost: this.cost }, caller);
+    const hash = await this.queue.run(caller, () => this.compute(password, { cost: this.cost }));
     return Buffer.from(String(hash)).toString('base64');
   };
 
-  readonly matches = async (
-    password: string,
-    hash: Uint8Array,
-    caller: Caller,
-  ): Promise<boolean> => {
-    const work = { hash: Buffer.from(hash).toString() };
-    return (await this.submit(beginningOf(password), work, caller)) === true;
+  /**
+   * A user's password is remembered once it has matched. It still waits in the queue: if it did not,
+   * a client could test guesses at no cost, by canceling each one that is not accepted at once.
+   */
+  readonly matches = (whole: string, stored: Uint8Array, caller: Caller, user = ''): Promise<boolean> => {
+    const [password, hash] = [beginningOf(whole), Buffer.from(stored)];
+    return this.queue.run(caller, async () => {
+      const digest = createHmac('sha256', this.digestKey).update(hash).update(password).digest();
+      const known = this.verified.get(user);
+      if (known?.hash.equals(hash) && timingSafeEqual(known.digest, digest)) return true;
+      if ((await this.compute(password, { hash: hash.toString() })) !== true) return false;
+      this.verified.set(user, { hash, digest });
+      return true;
+    });
   };
+
+  /** Forgets the passwords of users that were deleted or have another one. */
+  forgetChanged(hashOf: (user: string) => Uint8Array | undefined): void {
+    for (const [user, { hash }] of this.verified)
+      if (!hash.equals(hashOf(user) ?? EMPTY_BYTES)) this.verified.delete(user);
+  }
 
   async close(): Promise<void> {
     this.isClosed = true;
     await Promise.all([...this.workers].map((worker) => worker.terminate()));
   }
 
-  private submit(
-    password: string,
-    work: PasswordRequest['work'],
-    caller: Caller,
-  ): Promise<string | boolean> {
-    return this.queue.run(caller, async () => {
-      if (this.isClosed) throw new EtcdError('Stopped');
-      const worker = this.idle.pop() ?? this.newWorker();
-      const result = await resultOf(worker, { password, work });
-      this.idle.push(worker);
-      return result;
-    });
+  private async compute(password: string, work: PasswordRequest['work']): Promise<string | boolean> {
+    if (this.isClosed) throw new EtcdError('Stopped');
+    const worker = this.idle.pop() ?? this.newWorker();
+    const result = await resultOf(worker, { password, work });
+    this.idle.push(worker);
+    return result;
   }
 
   private newWorker(): Worker {

@@ -69,6 +69,7 @@ export class ClientPorts {
   private readonly metricsPage: MetricsPage;
   private readonly passwords: Passwords;
   private readonly limits: ClientLimits;
+  private isListening = false;
   private closedToClients: Promise<void> | undefined;
 
   constructor(deps: ClientPortsDeps) {
@@ -96,6 +97,8 @@ export class ClientPorts {
       deps.failover.reconnect = (addresses) => this.server.drain(addresses);
     deps.usage.held = () => this.server.holds();
     this.passwords = new Passwords(deps.config.bcryptCost, passwordThreads());
+    const { auth } = deps.member.access;
+    auth.onChange(() => this.passwords.forgetChanged((user) => auth.hashOf(user)));
     this.limits = new ClientLimits(deps.member, deps.config.enforceLimits);
     registerLimitMetrics(deps.metrics.registry, this.limits);
     const member = deps.tracing?.member(deps.member) ?? deps.member;
@@ -122,6 +125,7 @@ export class ClientPorts {
         : 'serving client traffic insecurely; this is strongly discouraged!';
       this.deps.logger.info(text, { traffic: 'grpc+http', address: new URL(url).host });
     }
+    this.isListening = true;
   }
 
   /** Opens --listen-metrics-urls early, so that probes work during startup. */
@@ -204,7 +208,10 @@ export class ClientPorts {
       return;
     }
     const response = await this.endpoints(request.method, path, queryOf(search));
-    if (response !== undefined) responder.respond(response.status, response.headers, response.body);
+    // The metrics port opens first, and the checks can pass before the client port is open.
+    if (response?.status === 200 && !this.isListening && path === '/readyz')
+      responder.respond(503, response.headers, 'the client port is not open yet\n');
+    else if (response !== undefined) responder.respond(response.status, response.headers, response.body);
     else
       responder.respond(
         404,
