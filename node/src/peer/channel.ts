@@ -3,7 +3,9 @@ import type { Socket } from 'node:net';
 import { formatId, type MemberId } from '../base/index.ts';
 import { MessageType, type Message } from '../wire/gen/raft.ts';
 import { checkClock } from './clock-check.ts';
+import { hostResponds } from './connect.ts';
 import type { TransportContext } from './context.ts';
+import { destinationOf } from './destination.ts';
 import { InboundStream } from './inbound-stream.ts';
 import { PROBE_INTERVAL_MS } from './limits.ts';
 import { OutboundStream } from './outbound-stream.ts';
@@ -75,6 +77,12 @@ export class Channel {
     if (!this.isMember)
       this.inbound = STREAM_KINDS.map((kind) => new InboundStream(this.address, kind, changed));
     this.redial();
+  }
+
+  hostResponds(): Promise<boolean> {
+    const { tls, dialTimeoutMs } = this.context;
+    const url = URL.parse(this.dialedUrl ?? this.address.best);
+    return url ? hostResponds(destinationOf(url), tls, dialTimeoutMs) : Promise.resolve(false);
   }
 
   redial(): void {

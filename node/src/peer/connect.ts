@@ -1,6 +1,7 @@
 // Dials other members, using the current certificates.
 import net from 'node:net';
 import tls from 'node:tls';
+import { codeOf } from '../base/index.ts';
 import { connectionBudget } from '../platform/connections/connection-budget.ts';
 import { resolver } from '../platform/dns/resolver.ts';
 import { checkServerName } from '../platform/x509/names.ts';
@@ -58,6 +59,19 @@ export function connectTo(
     socket.removeListener('timeout', onTimeout);
   });
   return socket;
+}
+
+/** The kernel accepts or refuses a connection without the process. Nothing is sent on it. */
+export function hostResponds(
+  destination: Destination,
+  peerTls: DialTls | undefined,
+  timeoutMs: number,
+): Promise<boolean> {
+  const socket = connectTo({ ...destination, isSecure: false }, peerTls, timeoutMs).unref();
+  return new Promise<boolean>((resolve) => {
+    socket.once('connect', () => resolve(true));
+    socket.on('error', (error) => resolve(codeOf(error) === 'ECONNREFUSED'));
+  }).finally(() => socket.destroy());
 }
 
 function connectSecurely(base: net.TcpNetConnectOpts, peerTls: DialTls | undefined): tls.TLSSocket {

@@ -19,6 +19,8 @@ const CLOSED = new Set(['ECONNRESET', 'EPIPE', 'unexpected EOF']);
  * follows immediately, and the others at the usual interval.
  */
 const CLOSED_DIALS = 4;
+/** More than a keepalive, and less than a full TCP segment. */
+const PART_BYTES = 1000;
 
 export class InboundStream {
   private readonly peer: PeerAddress;
@@ -127,6 +129,7 @@ export class InboundStream {
       messages = messages.filter(context.admits);
     }
     if (messages.length > 0) context.handlers.process(messages, id, 'stream');
+    else if (payload.length >= PART_BYTES) context.handlers.processPart?.(id);
     return isViewed;
   }
 

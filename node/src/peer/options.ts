@@ -19,6 +19,8 @@ export interface PeerHandlers {
    * fields are views into buffers that are never reused.
    */
   process(messages: readonly Message[], from: MemberId, lane: Lane): void;
+  /** Bytes of a large message have arrived on a stream, and more must follow. */
+  processPart?(from: MemberId): void;
   /** True if the member has been permanently removed from the cluster. */
   isIdRemoved(id: MemberId): boolean;
   /**

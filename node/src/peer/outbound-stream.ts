@@ -4,6 +4,7 @@ import type { Socket } from 'node:net';
 import { assert } from '../base/assert.ts';
 import { freeBytes } from '../base/bytes.ts';
 import { empty } from '../base/lists.ts';
+import { flushedBytesOf } from '../platform/connections/write-progress.ts';
 import type { Message } from '../wire/gen/raft.ts';
 import { Writer } from '../wire/index.ts';
 import { MessageEncoder, type StreamEncoder } from './codec/message.ts';
@@ -27,7 +28,6 @@ export class OutboundStream {
   private readonly encoder: StreamEncoder;
   private readonly queue: Message[] = [];
   private writes = 0;
-  private writtenBytes = 0;
   /** The bytes that the socket had sent at the last check, and when that number last increased. */
   private flushedBytes = 0;
   private progressMs: number;
@@ -69,7 +69,7 @@ export class OutboundStream {
     const { socket, encoder } = this;
     const { context, id } = this.peer;
     const nowMs = context.clock.monotonicMs();
-    const flushedBytes = this.writtenBytes - socket.writableLength;
+    const flushedBytes = flushedBytesOf(socket);
     if (socket.writableLength === 0 || flushedBytes > this.flushedBytes) this.progressMs = nowMs;
     this.flushedBytes = flushedBytes;
     if (nowMs - this.progressMs >= context.writeTimeoutMs) {
@@ -111,7 +111,6 @@ export class OutboundStream {
 
   private write(chunk: Buffer): void {
     this.writes++;
-    this.writtenBytes += chunk.length;
     this.peer.context.metrics.sentBytes?.(this.peer.id, chunk.length - CHUNK_FRAMING_BYTES);
     if (chunk.length >= LONG_BYTES) this.socket.write(chunk, () => freeBytes(chunk));
     else this.socket.write(chunk);

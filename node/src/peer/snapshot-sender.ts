@@ -2,6 +2,7 @@
 //   POST /raft/snapshot   | 8 bytes: length | raftpb.Message (MsgSnap) | the database file |
 import type { ClientRequest } from 'node:http';
 import { freeBytes } from '../base/bytes.ts';
+import { flushedBytesOf } from '../platform/connections/write-progress.ts';
 import { readBody, responseTo } from '../platform/http.ts';
 import { RAFT_ROUTES } from '../wire/peer-routes.ts';
 import { encodeMessageFrame } from './codec/message.ts';
@@ -17,7 +18,8 @@ import { observeSend } from './snapshot-events.ts';
 
 export class SnapshotSender {
   private readonly peer: PeerAddress;
-  private readonly requests = new Set<ClientRequest>();
+  /** For each transfer, how much had been sent at the last check, and when that last increased. */
+  private readonly requests = new Map<ClientRequest, { bytes: number; sinceMs: number }>();
 
   constructor(peer: PeerAddress) {
     this.peer = peer;
@@ -35,14 +37,29 @@ export class SnapshotSender {
   }
 
   cancel(reason: string): void {
-    for (const request of this.requests) request.destroy(new Error(reason));
+    for (const request of this.requests.keys()) request.destroy(new Error(reason));
+  }
+
+  /**
+   * Call periodically while the link seems broken. A transfer can cause that itself by filling the
+   * link, so one that advances continues.
+   */
+  cancelIfStalled(): void {
+    const { clock, linkTimeoutMs } = this.peer.context;
+    const nowMs = clock.monotonicMs();
+    for (const [request, last] of this.requests) {
+      const bytes = request.socket?.connecting === false ? flushedBytesOf(request.socket) : 0;
+      if (bytes > last.bytes) this.requests.set(request, { bytes, sinceMs: nowMs });
+      else if (nowMs - last.sinceMs >= linkTimeoutMs)
+        request.destroy(new Error('the link to the peer is broken'));
+    }
   }
 
   private async post(url: string, snapshot: OutgoingSnapshot): Promise<PeerResponse> {
     const { context, id } = this.peer;
     const headers = { ...context.headersFor(id), 'Content-Type': 'application/octet-stream' };
     const request = openRequest('POST', url, RAFT_ROUTES.snapshot.path, headers, context.agent);
-    this.requests.add(request);
+    this.requests.set(request, { bytes: 0, sinceMs: -Infinity });
     const responded = responseTo(request);
     responded.catch(() => {}); // awaited below, after the body is written
     try {

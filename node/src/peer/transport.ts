@@ -66,8 +66,12 @@ export class PeerTransport implements DirectTransport {
     return isSent === true;
   }
 
-  cancelSnapshots(id: MemberId): void {
-    this.channels.get(id)?.snapshots.cancel('the link to the peer is broken');
+  cancelStalledSnapshots(id: MemberId): void {
+    this.channels.get(id)?.snapshots.cancelIfStalled();
+  }
+
+  async hostResponds(id: MemberId): Promise<boolean> {
+    return (await this.channels.get(id)?.hostResponds()) === true;
   }
 
   /** Makes it possible to respond to a member whose addition has not been applied locally. */

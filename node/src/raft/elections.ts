@@ -86,6 +86,8 @@ export class Elections {
     const { role, state } = this;
     this.follower.tick();
     if (role.kind === 'leader') return this.tickLeader(role);
+    const { isArriving, delayTicks } = state.linkTo(this.leader);
+    if (isArriving) return;
     this.leaderlessTicks++;
     if (role.kind === 'candidate') {
       // The election timeout starts only once the candidate's own vote is durable.
@@ -94,7 +96,7 @@ export class Elections {
       if (role.hasWon) return this.tally();
     }
     const isAlone = state.isSoleVoter && state.log.applied === state.log.committed;
-    if (--this.remainingTicks > 0 && !(isAlone && this.leader === NO_MEMBER)) return;
+    if (--this.remainingTicks + delayTicks > 0 && !(isAlone && this.leader === NO_MEMBER)) return;
     this.follower.leader = NO_MEMBER;
     this.campaign(state.options.preVote ? 'pre-vote' : 'vote');
   }
@@ -212,7 +214,7 @@ export class Elections {
     leader.tick();
     // The limit is longer than the followers' timeout, so that a short pause of the followers does
     // not end the term.
-    if (leader.silentTicks > 1.5 * options.electionTicks) return this.resign('no quorum responds');
+    if (leader.overdueTicks > 1.5 * options.electionTicks) return this.resign('no quorum responds');
     if (leader.isEstablished) this.stalledTerms = 0;
     // Heartbeats still arrive when disks hang or large packets are dropped, so followers would not
     // time out. The leader must detect that nothing is being stored.

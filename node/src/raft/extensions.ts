@@ -54,6 +54,14 @@ export const ProbeRequest = {
   },
 };
 
+/** In a heartbeat response: an append is arriving, so the follower advances although it is quiet. */
+export const AppendArriving = {
+  isSetIn: ({ rejectHint }: Message): boolean => rejectHint === 1,
+  set(response: Message): void {
+    response.rejectHint = 1;
+  },
+};
+
 /** Identifies a batch of forwarded proposals. A follower starts a new session in each term. */
 export interface BatchId {
   readonly session: bigint;
@@ -81,5 +89,19 @@ export const AcceptedBatch = {
   set(heartbeat: Message, { session, number }: BatchId): void {
     heartbeat.vote = session;
     heartbeat.index = number;
+  },
+};
+
+/**
+ * How often a session has transmitted a batch. In a proposal or a heartbeat response, it is the
+ * follower's count. In a heartbeat, it is the last count that has reached the leader. Versions
+ * before 0.6 send none.
+ */
+export const Transmissions = {
+  of: ({ vote, logTerm }: Message): { session: bigint; count: number } | undefined =>
+    logTerm > 0 ? { session: vote, count: logTerm - 1 } : undefined,
+  set(message: Message, session: bigint, count: number): void {
+    message.vote = session;
+    message.logTerm = count + 1;
   },
 };

@@ -3,6 +3,7 @@
 import { assert, type MemberId } from '../base/index.ts';
 import { MessageType, Snapshot, type Entry, type Message } from '../wire/gen/raft.ts';
 import {
+  AppendArriving,
   ExtendedLeader,
   NoWatchers,
   PreviousChecksum,
@@ -15,6 +16,8 @@ import type { State } from './state.ts';
 
 /** Flow control: an append in flight occupies one slot of the window for every SLOT_BYTES. */
 const SLOT_BYTES = 64 * 1024;
+/** While searching, an append may be rejected or repeated, so it carries no more than this. */
+const SEARCH_BYTES = 4 * 1024;
 
 type Phase =
   /** The peer's position is unknown, so appends are sent one at a time until it accepts one. */
@@ -40,7 +43,9 @@ export interface PeerProgress {
   readonly received: number;
   /** The ticks since its last response. */
   readonly silentTicks: number;
-  /** The ticks for which it has lagged without acknowledging a new entry. */
+  /** The part of `silentTicks` that a full link does not explain. */
+  readonly overdueTicks: number;
+  /** The ticks for which it has lagged without acknowledging or receiving a new entry. */
   readonly stalledTicks: number;
   readonly isReceivingSnapshot: boolean;
 }
@@ -51,7 +56,6 @@ export class Feed implements PeerProgress {
   match = 0;
   received = 0;
   silentTicks = 0;
-  stalledTicks = 0;
   /** The index of the entry that precedes the next append. */
   sent: number;
   sentCommit = 0;
@@ -64,6 +68,11 @@ export class Feed implements PeerProgress {
   /** The commit index that a client of the peer is waiting for. */
   awaitedCommit = 0;
   private hasWatchers = true;
+  /** A peer that accepts an empty probe may have no space for entries, so one append goes first. */
+  private isOnTrial = false;
+  private unheardTicks = 0;
+  private laggingTicks = 0;
+  private isAppendArriving = false;
   private readonly state: State;
   /** The term of `sent`, for when that entry is not in memory. */
   private sentTerm: number | undefined = undefined;
@@ -78,6 +87,19 @@ export class Feed implements PeerProgress {
 
   get isReceivingSnapshot(): boolean {
     return this.phase.kind === 'snapshot';
+  }
+
+  get overdueTicks(): number {
+    return Math.max(0, this.unheardTicks - this.state.linkTo(this.id).delayTicks);
+  }
+
+  get stalledTicks(): number {
+    return Math.max(0, this.laggingTicks - this.state.linkTo(this.id).delayTicks);
+  }
+
+  /** Whether a large message is on its way to or from the peer. */
+  get isInTransit(): boolean {
+    return (this.isAppendArriving && this.overdueTicks <= 2) || this.state.linkTo(this.id).isArriving;
   }
 
   /** Whether there are entries or a commit index to send, and the window has space for them. */
@@ -96,14 +118,21 @@ export class Feed implements PeerProgress {
 
   private get isWindowFull(): boolean {
     const { phase, state } = this;
-    return phase.kind === 'streaming' && phase.window.length >= state.limits.windowSlots;
+    const slots = this.isOnTrial ? 1 : state.limits.windowSlots;
+    return phase.kind === 'streaming' && phase.window.length >= slots;
   }
 
   tick(): void {
     this.silentTicks++;
-    if (this.match < this.state.log.lastIndex) this.stalledTicks++;
+    if (!this.state.linkTo(this.id).isArriving) this.unheardTicks++;
+    if (this.match < this.state.log.lastIndex && !this.isInTransit) this.laggingTicks++;
     this.isHeartbeatDue = true;
     if (this.probe === 'sent') this.probe = 'idle';
+  }
+
+  /** Call for each message that the peer has sent in this term. */
+  onHeard(): void {
+    this.silentTicks = this.unheardTicks = 0;
   }
 
   onAcknowledged(response: Message): void {
@@ -112,7 +141,7 @@ export class Feed implements PeerProgress {
     this.hasWatchers = !NoWatchers.isSetIn(response);
     if (index > this.match) {
       this.match = index;
-      this.stalledTicks = 0;
+      this.laggingTicks = 0;
     }
     this.onReceived(index);
   }
@@ -139,6 +168,8 @@ export class Feed implements PeerProgress {
   /** Appends or their responses may have been lost, so a peer that lags is probed. */
   onHeartbeatResponse(response: Message): void {
     const { lastIndex } = this.state.log;
+    if (this.proposals.findsLoss(response)) this.isHeartbeatDue = true;
+    this.isAppendArriving = AppendArriving.isSetIn(response);
     const receipt = Receipt.of(response);
     if (receipt !== undefined && receipt <= lastIndex) this.onReceived(receipt);
     const isUpToDate = this.phase.kind === 'streaming' && this.match === lastIndex;
@@ -156,7 +187,7 @@ export class Feed implements PeerProgress {
   onSnapshotEnded(isDelivered: boolean): void {
     const { phase } = this;
     if (phase.kind !== 'snapshot') return;
-    if (isDelivered) this.stalledTicks = 0;
+    if (isDelivered) this.laggingTicks = 0;
     this.searchAt(isDelivered ? phase.index : this.sent);
     this.probe = 'idle';
   }
@@ -183,7 +214,9 @@ export class Feed implements PeerProgress {
       if (entries === 'reading') return;
       if (this.probe === 'due') this.probe = 'sent';
       if (entries === undefined) return this.sendSnapshot();
-      this.sendAppend(entries);
+      const isWithheld = this.phase.kind === 'searching' && isLarge(entries);
+      this.isOnTrial ||= isWithheld;
+      this.sendAppend(isWithheld ? [] : entries);
     }
   }
 
@@ -201,7 +234,10 @@ export class Feed implements PeerProgress {
     const { phase } = this;
     this.received = Math.max(this.received, index);
     if (phase.kind === 'streaming') {
-      while (phase.window.length > 0 && phase.window[0]! <= index) phase.window.shift();
+      while (phase.window.length > 0 && phase.window[0]! <= index) {
+ phase.window.shift();
+ this.isOnTrial = false;
+}
     } else {
       const awaited =
         phase.kind === 'snapshot' ? Math.min(phase.index, this.state.log.base.index) : this.sent;
@@ -278,3 +314,6 @@ export class Feed implements PeerProgress {
     this.state.send(MessageType.MsgSnap, this.id).snapshot = Snapshot.create({ metadata });
   }
 }
+
+const isLarge = (entries: readonly Entry[]): boolean =>
+  entries.reduce((bytes, { data }) => bytes + data.length, 0) > SEARCH_BYTES;

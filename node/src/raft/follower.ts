@@ -2,7 +2,7 @@
 // only those that are durable.
 import { NO_MEMBER, assert, type MemberId } from '../base/index.ts';
 import { MessageType, type Entry, type Message } from '../wire/gen/raft.ts';
-import { ExtendedLeader, NoWatchers, ProbeRequest, Receipt } from './extensions.ts';
+import { AppendArriving, ExtendedLeader, NoWatchers, ProbeRequest, Receipt } from './extensions.ts';
 import { ProposalSender } from './forwarding.ts';
 import { RejectionHint } from './protocol.ts';
 import type { State } from './state.ts';
@@ -134,6 +134,9 @@ export class Follower {
     this.flush();
     const response = this.respondToHeartbeat();
     response.context = message.context;
+    this.proposals.countIn(response);
+    if (this.state.linkTo(this.leader).isArriving && !this.state.isDiskStalled)
+      AppendArriving.set(response);
     if (this.leaderAcceptsFenced && message.commit > log.committed) ProbeRequest.set(response);
   }
 

@@ -1,18 +1,25 @@
 // Fenced proposals. A follower numbers its batches and marks them with the term. Only the leader of
 // that term accepts them, in order and once each. The follower can therefore repeat a batch within
 // the term, and knows that it was lost if the log reaches a later term without it.
+//
+// A batch is repeated only if a heartbeat response that was sent after it has reached the leader
+// without it. On a full link, a timeout would add copies to the queue that delays the original.
 import type { MemberId } from '../base/index.ts';
 import { MessageType, type Entry, type Message } from '../wire/gen/raft.ts';
-import { AcceptedBatch, ProposedBatch, type BatchId } from './extensions.ts';
+import { AcceptedBatch, ProposedBatch, Transmissions, type BatchId } from './extensions.ts';
 import type { State } from './state.ts';
 
-/** Long enough for a heartbeat to confirm a batch. The interval doubles with each resend. */
+/** The least time between two transmissions. The interval doubles with each one. */
 const RESEND_TICKS = 2;
+/** About 3 Mbit/s. */
+const SLOW_BYTES_PER_TICK = 32 * 1024;
 
 interface Batch extends BatchId {
   readonly entries: Entry[];
   ageTicks: number;
   dueTicks: number;
+  /** The number of its last transmission. */
+  transmission: number;
 }
 
 /** The follower's side. */
@@ -21,11 +28,12 @@ export class ProposalSender {
   private last: BatchId | undefined = undefined;
   /** Oldest first. */
   private readonly unconfirmed: Batch[] = [];
+  private transmissions = 0;
 
   send(state: State, leader: MemberId, entries: Entry[]): void {
     const { session, number } = this.last ?? newSession(state);
-    const batch = { session, number: number + 1, entries, ageTicks: 0, dueTicks: RESEND_TICKS };
-    this.last = { session, number: batch.number };
+    this.last = { session, number: number + 1 };
+    const batch = { session, number: number + 1, entries, ageTicks: 0, dueTicks: RESEND_TICKS, transmission: 0 };
     this.unconfirmed.push(batch);
     this.transmit(state, leader, batch);
   }
@@ -39,10 +47,16 @@ export class ProposalSender {
       this.dropWhile(({ number }) => number <= accepted.number);
     const oldest = unconfirmed[0];
     if (oldest === undefined || oldest.ageTicks < oldest.dueTicks) return;
+    if (!isLost(oldest, state, heartbeat)) return;
     for (const batch of unconfirmed) {
       batch.dueTicks = Math.max(RESEND_TICKS, 2 * batch.ageTicks);
       this.transmit(state, heartbeat.from, batch);
     }
+  }
+
+  countIn(response: Message): void {
+    const oldest = this.unconfirmed[0];
+    if (oldest !== undefined) Transmissions.set(response, oldest.session, this.transmissions);
   }
 
   /**
@@ -63,7 +77,19 @@ export class ProposalSender {
     const message = state.send(MessageType.MsgProp, leader);
     message.entries = batch.entries;
     ProposedBatch.set(message, batch, (this.unconfirmed[0] ?? batch).number);
+    batch.transmission = ++this.transmissions;
+    Transmissions.set(message, batch.session, batch.transmission);
   }
+}
+
+/** @param batch one that the heartbeat does not confirm */
+function isLost(batch: Batch, state: State, heartbeat: Message): boolean {
+  const arrived = Transmissions.of(heartbeat);
+  if (arrived !== undefined)
+    return arrived.session === batch.session && arrived.count >= batch.transmission;
+  // An older leader gives no evidence, so allow for the time that a slow link would need.
+  const bytes = batch.entries.reduce((sum, { data }) => sum + data.length, 0);
+  return batch.ageTicks >= bytes / SLOW_BYTES_PER_TICK && !state.linkTo(heartbeat.from).isArriving;
 }
 
 function newSession({ options: { random } }: State): BatchId {
@@ -74,21 +100,33 @@ function newSession({ options: { random } }: State): BatchId {
 export class ProposalReceiver {
   /** Earlier sessions are kept, because their messages may still arrive. */
   private readonly lastAccepted = new Map<bigint, number>();
-  /** The session of the last proposal. */
-  private session: bigint | undefined = undefined;
+  /** The session that was last heard from, or 0, and its count of transmissions. */
+  private session = 0n;
+  private transmissions = 0;
 
   accepts(proposal: Message): boolean {
     const { session, number, oldest } = ProposedBatch.of(proposal);
     this.session = session;
+    this.transmissions = Transmissions.of(proposal)?.count ?? 0;
     if (number !== Math.max(this.countOf(session) + 1, oldest)) return false;
     this.lastAccepted.set(session, number);
     return true;
   }
 
+  /** Returns true if the response shows that a proposal has not arrived. */
+  findsLoss(response: Message): boolean {
+    const sent = Transmissions.of(response);
+    if (sent === undefined) return false;
+    if (sent.session === this.session && sent.count <= this.transmissions) return false;
+    this.session = sent.session;
+    this.transmissions = sent.count;
+    return true;
+  }
+
   confirmIn(heartbeat: Message): void {
     const { session } = this;
-    if (session !== undefined)
-      AcceptedBatch.set(heartbeat, { session, number: this.countOf(session) });
+    AcceptedBatch.set(heartbeat, { session, number: this.countOf(session) });
+    Transmissions.set(heartbeat, session, this.transmissions);
   }
 
   /** Batches are numbered from 1. */

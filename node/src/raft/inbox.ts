@@ -116,6 +116,9 @@ export class Inbox {
 
   private passesFence(message: Message): boolean {
     if (message.term !== this.state.term) return false;
-    return this.elections.leading?.feedTo(message.from)?.proposals.accepts(message) === true;
+    const feed = this.elections.leading?.feedTo(message.from);
+    // Its responses may be queued after many proposals.
+    feed?.onHeard();
+    return feed?.proposals.accepts(message) === true;
   }
 }

@@ -75,6 +75,11 @@ export class Leader {
     return Math.abs(this.reachedByQuorum(0, (feed) => -feed.silentTicks));
   }
 
+  /** The part of `silentTicks` that full links do not explain. */
+  get overdueTicks(): number {
+    return Math.abs(this.reachedByQuorum(0, (feed) => -feed.overdueTicks));
+  }
+
   /**
    * The ticks since a quorum last stored a new entry, or for which the leader's own disk has
    * blocked appends.
@@ -127,7 +132,7 @@ export class Leader {
   onResponse(message: Message): void {
     const feed = this.feedTo(message.from);
     if (feed === undefined) return;
-    feed.silentTicks = 0;
+    feed.onHeard();
     if (message.type === MessageType.MsgHeartbeatResp) {
       const round = numberIn(message.context);
       if (round <= this.round) feed.confirmedRound = Math.max(feed.confirmedRound, round);

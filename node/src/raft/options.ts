@@ -27,6 +27,14 @@ export const DEFAULT_LIMITS: Limits = {
   backlogBytes: 64 * 1024 * 1024,
 };
 
+/** What the transport knows about the link to a peer. It only postpones timeouts. */
+export interface LinkState {
+  /** A large message from the peer is arriving, and others may be queued after it. */
+  readonly isArriving: boolean;
+  /** How much longer than usual a message may take. */
+  readonly delayTicks: number;
+}
+
 /** None of these may call back into the replica. */
 export interface ReplicaHost {
   /** Reads that began before `Replica.read(context)` are linearizable once `index` is applied. */
@@ -42,6 +50,7 @@ export interface ReplicaHost {
    */
   readLogFiles(to: MemberId, index: number): readonly Entry[] | 'reading' | undefined;
   hasWatchers(): boolean;
+  linkTo?(id: MemberId): LinkState | undefined;
 }
 
 export interface DiskCheckOptions {

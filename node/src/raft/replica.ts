@@ -104,6 +104,12 @@ export class Replica {
     return this.state.uncommittedTicks;
   }
 
+  /** Whether a large message is on its way from the leader or, on the leader, to or from a peer. */
+  get isInTransit(): boolean {
+    const feeds = this.elections.leading?.feeds;
+    return feeds?.some((feed) => feed.isInTransit) ?? this.state.linkTo(this.leader).isArriving;
+  }
+
   /** For the stale-disk check of a starting peer. */
   reportOn(peer: MemberId): PeerReport {
     return reportOn(peer, this.state, this.elections.leading);
@@ -189,7 +195,7 @@ export class Replica {
   }
 
   tick(): void {
-    this.state.tick();
+    this.state.tick(this.isInTransit);
     this.check.tick(this.leader !== NO_MEMBER);
     if (this.check.isCollecting) return this.concludeDiskCheck();
     this.elections.tick();

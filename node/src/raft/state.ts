@@ -3,7 +3,7 @@ import { NO_MEMBER, assert, type MemberId } from '../base/index.ts';
 import type { Entry, HardState, Message, Snapshot } from '../wire/gen/raft.ts';
 import { Gate } from './gate.ts';
 import type { Log } from './log.ts';
-import { DEFAULT_LIMITS, type Limits, type ReplicaOptions } from './options.ts';
+import { DEFAULT_LIMITS, type Limits, type LinkState, type ReplicaOptions } from './options.ts';
 import { newMessage } from './protocol.ts';
 
 /**
@@ -15,6 +15,8 @@ export interface DiskWrite {
   readonly entries: readonly Entry[];
   readonly hardState: HardState;
 }
+
+const IDLE_LINK: LinkState = { isArriving: false, delayTicks: 0 };
 
 export class State {
   readonly options: ReplicaOptions;
@@ -93,6 +95,10 @@ export class State {
     return { term: this.term, vote: this.vote, commit };
   }
 
+  linkTo(id: MemberId): LinkState {
+    return this.options.host.linkTo?.(id) ?? IDLE_LINK;
+  }
+
   enterTerm(term: number): void {
     assert(term > this.term, 'terms only increase');
     this.term = term;
@@ -112,11 +118,12 @@ export class State {
     return message;
   }
 
-  tick(): void {
+  /** @param isInTransit entries are crossing a slow link, which is progress too */
+  tick(isInTransit: boolean): void {
     if (this.writing !== undefined) this.writeTicks++;
     const { committed, lastIndex } = this.log;
     const isWaiting = committed < lastIndex && committed === this.committedAtTick;
-    this.uncommittedTicks = isWaiting ? this.uncommittedTicks + 1 : 0;
+    this.uncommittedTicks = isWaiting ? this.uncommittedTicks + Number(!isInTransit) : 0;
     this.committedAtTick = committed;
   }
 

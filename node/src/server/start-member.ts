@@ -430,6 +430,7 @@ function connectPeers(deps: TransportDeps): Pick<Components, 'transport' | 'rout
     writeTimeoutMs: config.raftWriteTimeoutMs,
     handlers: {
       process: (messages, from, lane) => router.receive(messages, from, lane),
+      processPart: (from) => router.receivePart(from),
       peerDown: (id) => router.peerDown(id),
       isIdRemoved: (id) => boot.membership.isRemoved(id),
       reportUnreachable: (id) => member.reportUnreachable(id),

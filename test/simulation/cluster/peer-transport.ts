@@ -17,6 +17,8 @@ import type { Directory, Endpoint } from './directory.ts';
 /** How often connection state is polled. */
 const LOOK_MS = 100;
 const SNAPSHOT_CHUNK_TIMEOUT_MS = 5_000;
+/** The CPU time to decrypt, store and apply what a member receives. */
+const CPU_MS_PER_BYTE = 20 / 1e6;
 
 type OutgoingSnapshot = Parameters<MemberTransport['sendSnapshot']>[0];
 
@@ -31,6 +33,7 @@ export interface TransportParts {
   readonly linkTimeoutMs: number;
   saveDatabase(index: number, database: AsyncIterable<Uint8Array>): Promise<unknown>;
   received(message: Message, from: MemberId, lane: Lane): void;
+  receivedPart(from: MemberId): void;
   peerDown(id: MemberId): void;
   selfRemoved(): void;
   /** True while snapshot transfers should be interrupted. */
@@ -75,6 +78,13 @@ export class SimTransport implements DirectTransport {
       }
     }
     this.post(peer, message, lane);
+  }
+
+  /** A machine without a process has lost power. */
+  async hostResponds(id: MemberId): Promise<boolean> {
+    const { network, host, directory } = this.parts;
+    const to = this.peers.get(id)?.host ?? '';
+    return directory.endpoint(to) !== undefined && !network.isCut(host, to) && !network.isCut(to, host);
   }
 
   lacksRouter(): boolean {
@@ -133,6 +143,7 @@ export class SimTransport implements DirectTransport {
     const message = decode(Message, bytes);
     if (this.admits(host, message, member.config.advertisePeerUrls))
       this.parts.received(message, member.localId, lane);
+    this.parts.clock.compute(bytes.length * CPU_MS_PER_BYTE);
   }
 
   /** Receives a snapshot and its database. Resolves once it is saved and passed to raft. */
@@ -202,22 +213,23 @@ export class SimTransport implements DirectTransport {
   }
 
   private post(peer: Peer, message: Message, lane: Lane): void {
-    const { network, host, directory } = this.parts;
+    const { network, host, directory, member } = this.parts;
     const to = peer.host;
     if (to === undefined) return;
     const bytes = encode(Message, message);
-    const deliver = (): void => {
+    const deliver = (isLast: boolean): void => {
       const receiver = directory.endpoint(to);
-      if (receiver === undefined) return;
-      receiver.clock.enter(() => receiver.transport?.receive(this.parts, bytes, lane));
+      receiver?.clock.enter(() => {
+        if (isLast) receiver.transport?.receive(this.parts, bytes, lane);
+        else if (lane === 'stream') receiver.transport?.parts.receivedPart(member.localId);
+      });
     };
     // A proposal without a term would be appended twice. etcd's streams send it at most once.
     const { type, term } = message.type === PacketType.Envelope ? message.responses[0]! : message;
-    network.send(
-      host,
-      to,
-      deliver,
-      (type === MessageType.MsgProp && term === 0) || type === PacketType.Request,
+    const isOnce = (type === MessageType.MsgProp && term === 0) || type === PacketType.Request;
+    const connection = `${to} ${message.type === MessageType.MsgApp ? 'appends' : lane}`;
+    network.enqueue(host, connection, bytes.length, (isLast) =>
+      network.send(host, to, () => deliver(isLast), isOnce),
     );
   }
 
@@ -226,7 +238,7 @@ export class SimTransport implements DirectTransport {
     message: Message,
     database: AsyncIterable<Uint8Array>,
   ): Promise<boolean> {
-    const { host, directory, clusterId } = this.parts;
+    const { host, directory, clusterId, network } = this.parts;
     const to = peer.host;
     if (to === undefined) return false;
     const receiver = directory.endpoint(to);
@@ -234,6 +246,7 @@ export class SimTransport implements DirectTransport {
     for await (const piece of database) {
       pieces.push(concatBytes([piece]));
       if (this.parts.interruptsSnapshots()) return false;
+      await new Promise<void>((sent) => network.enqueue(host, `${to} snapshot`, piece.length, (isLast) => isLast && sent()));
       await this.roundTrip(to, receiver, () => true);
     }
     return this.roundTrip(to, receiver, (transport) =>

@@ -217,6 +217,7 @@ export class SimProcess implements Endpoint {
       linkTimeoutMs: member.config.raftReadTimeoutMs,
       saveDatabase: (index, database) => member.snapshots.receive(index, database),
       received: (message, from, lane) => router.receive([message], from, lane),
+      receivedPart: (from) => router.receivePart(from),
       peerDown: (id) => router.peerDown(id),
       selfRemoved: () => this.finish('stop', 'told that it was removed from the cluster'),
     });

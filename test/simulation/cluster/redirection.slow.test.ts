@@ -221,3 +221,13 @@ test('half a second without peers does not disturb clients', async () => {
     expect(await within(2_030, open)).toBe('waiting');
   }
 });
+
+test.each([0, 1])('member %i keeps its clients while all others are paused', async (position) => {
+  const { story, hosts, within } = await started(3);
+  const host = hosts[position]!;
+  const open = watch(host, GO_WITH_LEADER);
+  for (const other of hosts) if (other !== host) other.pauseFor(2_000);
+  await story.forMs(1_000);
+  expect(await within(4_000, put(host, 1, GO))).toBe('ok');
+  expect(await within(1, open)).toBe('waiting');
+});

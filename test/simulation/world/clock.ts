@@ -7,6 +7,10 @@ import type { Scheduler } from './scheduler.ts';
 const EPOCH_MS = 1_767_225_600_000;
 /** An event-loop iteration takes some time, so that a yield loop cannot stop simulated time. */
 const TURN_MS = 0.005;
+/** Linux enforces a container's CPU limit in periods of this length. */
+const QUOTA_PERIOD_MS = 100;
+/** The CPU time of a callback in a process with a limit. */
+const CALLBACK_MS = 0.1;
 
 /** A machine's oscillator and wall clock, which outlive its processes. */
 export class MachineClock {
@@ -41,6 +45,10 @@ export class ProcessClock implements Clock {
   private readonly scheduler: Scheduler;
   private readonly onError: (error: unknown) => void;
   pausedUntilMs = 0;
+  /** The CPU limit. The process pauses whenever it has used up its quota for a period. */
+  millicores = Infinity;
+  private period = 0;
+  private usedMs = 0;
   private ended = false;
 
   /** @param onError receives exceptions from the process's callbacks */
@@ -83,6 +91,18 @@ export class ProcessClock implements Clock {
     } catch (error) {
       this.onError(error);
     }
+    this.compute(CALLBACK_MS);
+  }
+
+  /** Uses CPU time, which is free without a limit. */
+  compute(cpuMs: number): void {
+    if (this.millicores === Infinity) return;
+    const quotaMs = (this.millicores / 1000) * QUOTA_PERIOD_MS;
+    const period = Math.floor(this.scheduler.nowMs / QUOTA_PERIOD_MS);
+    this.usedMs = Math.max(0, this.usedMs - (period - this.period) * quotaMs) + cpuMs;
+    this.period = period;
+    const resumesMs = (period + Math.floor(this.usedMs / quotaMs)) * QUOTA_PERIOD_MS;
+    this.pausedUntilMs = Math.max(this.pausedUntilMs, resumesMs);
   }
 
   yieldNow(): Promise<void> {

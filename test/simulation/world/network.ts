@@ -1,8 +1,9 @@
 // The simulated network. It delays, loses, duplicates and reorders messages, and each direction of
-// a link can be cut.
+// a link can be cut. A machine's bandwidth can be limited.
 import type { NetworkRates } from '../scenario.ts';
 import type { SimRandom } from './random.ts';
 import type { Scheduler } from './scheduler.ts';
+import { Uplink, type Bandwidth } from './uplink.ts';
 
 /** Linux's shortest retransmission timeout. It doubles with each attempt. */
 const RETRANSMIT_MS = 200;
@@ -28,6 +29,7 @@ interface Link {
 export class Network {
   messages = 0;
   private readonly links = new Map<string, Link>();
+  private readonly uplinks = new Map<string, Uplink>();
   private readonly scheduler: Scheduler;
   private readonly random: SimRandom;
   private readonly rates: () => NetworkRates;
@@ -36,6 +38,17 @@ export class Network {
     this.scheduler = scheduler;
     this.random = random;
     this.rates = rates;
+  }
+
+  limit(host: string, bandwidth: Bandwidth): void {
+    this.uplinks.set(host, new Uplink(this.scheduler, bandwidth));
+  }
+
+  /** Passes a message through the host's queue, if it has one. `onSegment` must then send it. */
+  enqueue(host: string, connection: string, bytes: number, onSegment: (isLast: boolean) => void): void {
+    const uplink = this.uplinks.get(host);
+    if (uplink === undefined) onSegment(true);
+    else uplink.send(connection, bytes, onSegment);
   }
 
   /** Sends a datagram, which may be lost, duplicated (unless `atMostOnce`) or reordered. */

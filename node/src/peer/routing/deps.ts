@@ -10,7 +10,9 @@ export interface DirectTransport {
   transmit(message: Message, lane: Lane): void;
   flush(): void;
   sendSnapshot(snapshot: OutgoingSnapshot): Promise<boolean>;
-  cancelSnapshots?(id: MemberId): void;
+  cancelStalledSnapshots?(id: MemberId): void;
+  /** Never rejects. */
+  hostResponds(id: MemberId): Promise<boolean>;
   addRemote(id: MemberId, urls: readonly string[]): void;
   addPeer(id: MemberId, urls: readonly string[]): void;
   updatePeer(id: MemberId, urls: readonly string[]): void;

@@ -194,7 +194,7 @@ export class LinkMap {
     }
   }
 
-  private sendTo({ id }: Neighbor, packet: Message, lane: Lane): void {
+  sendTo({ id }: Neighbor, packet: Message, lane: Lane): void {
     if (!this.direct.lacksRouter(id))
       this.direct.transmit({ ...packet, from: this.member.localId, to: id }, lane);
   }

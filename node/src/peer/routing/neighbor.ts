@@ -1,6 +1,7 @@
 // What a router knows about one other member. Time is counted in the router's ticks, so a pause of
 // this process is never mistaken for the silence of a peer.
 import type { MemberId } from '../../base/index.ts';
+import { Congestion } from './congestion.ts';
 import {
   Condition,
   isSmallOnly,
@@ -19,8 +20,8 @@ export const STREAM_COST = 2;
 const POST_COST = 3;
 const RECOVERY_COST = 8;
 /**
- * How long a lane can receive nothing before it is down. A watched lane is one on which a message
- * is expected at every heartbeat.
+ * How long a lane can receive nothing before it is down, in addition to the link's delay. A watched
+ * lane is one on which a message is expected at every heartbeat.
  */
 const WATCHED_HEARTBEATS = 1.5;
 const UNWATCHED_ELECTIONS = 3;
@@ -48,7 +49,7 @@ class Pulse {
     return wasDown;
   }
 
-  advance(stepMs: number, isWatched: boolean, timing: Timing): void {
+  advance(stepMs: number, isWatched: boolean, timing: Timing, delayMs: number): void {
     this.silentMs = this.hasArrived ? 0 : this.silentMs + stepMs;
     // A peer needs time to learn that it is being watched.
     if (!isWatched) this.overdueMs = -timing.heartbeatIntervalMs;
@@ -56,8 +57,8 @@ class Pulse {
     this.hasArrived = false;
     this.recoveryMs = Math.max(0, this.recoveryMs - stepMs);
     this.isUp &&=
-      this.overdueMs < WATCHED_HEARTBEATS * timing.heartbeatIntervalMs &&
-      this.silentMs < UNWATCHED_ELECTIONS * timing.electionTimeoutMs;
+      this.overdueMs - delayMs < WATCHED_HEARTBEATS * timing.heartbeatIntervalMs &&
+      this.silentMs - delayMs < UNWATCHED_ELECTIONS * timing.electionTimeoutMs;
   }
 
   penalize(stepMs: number, { electionTimeoutMs }: Timing): void {
@@ -80,6 +81,7 @@ export class Neighbor {
   /** Its reports, as forwarded by others. */
   readonly relay = new Pulse();
   readonly size = new SizeCheck();
+  readonly congestion = new Congestion();
   /** Its latest report. Undefined if it has sent none, as etcd never does. */
   report: LinkReport | undefined = undefined;
   /** How the neighbor receives from this member. Undefined if it receives nothing. */
@@ -167,9 +169,11 @@ export class Neighbor {
 
   advance(stepMs: number, isWatched: boolean): void {
     const { stream, post, relay, timing } = this;
+    const { delayTicks } = this.congestion;
+    const delayMs = delayTicks * this.ownTiming.heartbeatIntervalMs;
     // A link is at fault only while both of its ends are running.
     const isJudged = this.isAlive && this.isMember && !this.has(Condition.Joining);
-    if (isJudged && (stream.isUp || post.isUp)) this.size.advance(stepMs);
+    if (isJudged && (stream.isUp || post.isUp)) this.size.advance(stepMs, delayTicks);
     if (isJudged && (!stream.isUp || this.dropsLargePackets)) this.degradedMs += stepMs;
     if (isJudged && !stream.isUp) {
       stream.penalize(stepMs, timing);
@@ -182,9 +186,9 @@ export class Neighbor {
     // been rolled back to a version without a router, so its last report expires.
     if (this.detour !== undefined) this.reportAgeMs += stepMs;
     if (this.reportAgeMs > UNWATCHED_ELECTIONS * timing.electionTimeoutMs) this.report = undefined;
-    stream.advance(stepMs, isWatched, timing);
-    post.advance(stepMs, true, timing);
-    relay.advance(stepMs, true, timing);
+    stream.advance(stepMs, isWatched, timing, delayMs);
+    post.advance(stepMs, true, timing, delayMs);
+    relay.advance(stepMs, true, timing, delayMs);
   }
 
   /**

@@ -10,6 +10,8 @@ export const PacketType = {
   Response: 67,
   Notice: 68,
   Probe: 69,
+  Ping: 70,
+  Pong: 71,
 } as const;
 
 export const isPacket = (message: Message): boolean => message.type >= PacketType.Envelope;

@@ -34,6 +34,7 @@ interface PendingCall {
 
 interface CallHooks {
   send(packet: Message): void;
+  delayTicksTo(id: MemberId): number;
   serve(request: RoutedRequest, from: MemberId): Promise<RoutedResponse>;
 }
 
@@ -83,7 +84,7 @@ export class RoutedCalls {
       if (this.member.world.clock.monotonicMs() >= call.options.deadlineMs) {
         this.pending.delete(id);
         call.reject(new Error('request timed out'));
-      } else if (++call.beats >= call.resendBeats) {
+      } else if (++call.beats >= call.resendBeats + this.hooks.delayTicksTo(call.packet.to)) {
         call.resendBeats = Math.min(2 * call.resendBeats, MAX_RESEND_HEARTBEATS);
         this.resend(call);
       }

@@ -3,12 +3,16 @@
 import { atNextPeriod, type MemberId, type Timer } from '../../base/index.ts';
 import { MessageType, type Message } from '../../wire/gen/raft.ts';
 import type { OutgoingSnapshot } from '../options.ts';
+import type { Congestion } from './congestion.ts';
 import type { DirectTransport, RoutedMember, RouterDeps } from './deps.ts';
 import { LinkMap, type BrokenLink } from './link-map.ts';
 import { Neighbor } from './neighbor.ts';
 import { Condition, envelope, isPacket, PacketType, routeIn, type Lane } from './packets.ts';
 import { RoutedCalls } from './routed-calls.ts';
 import { RoutedSnapshots } from './routed-snapshots.ts';
+
+/** Sending this much in one heartbeat interval can fill a slow link. */
+const BUSY_BYTES = 8 * 1024;
 
 export class Router {
   readonly calls: RoutedCalls;
@@ -22,6 +26,11 @@ export class Router {
   private readonly snapshots: RoutedSnapshots;
   private timer: Timer | undefined;
   private stopped = false;
+  /** The bytes of entries that were sent in this heartbeat interval. */
+  private sentBytes = 0;
+  private runningSnapshots = 0;
+  /** How late a tick of this interval was. */
+  private lateMs = 0;
 
   constructor(deps: RouterDeps) {
     this.member = deps.member;
@@ -29,6 +38,7 @@ export class Router {
     this.map = new LinkMap(deps, (id) => this.pathChanged(id));
     this.calls = new RoutedCalls(deps.member, {
       send: (packet) => this.send([packet]),
+      delayTicksTo: (id) => this.linkTo(id)?.delayTicks ?? 0,
       serve: (request, from) => this.snapshots.serve(request, from) ?? deps.serve(request),
     });
     this.snapshots = new RoutedSnapshots(deps, this.calls);
@@ -44,6 +54,7 @@ export class Router {
   send(messages: readonly Message[]): void {
     for (const message of messages) {
       const to = this.map.neighbors.get(message.to);
+      for (const { data } of message.entries) this.sentBytes += data.length;
       if (to?.detour !== undefined) {
         this.forward(envelope(message, to.detour), to.detour[1]);
         continue;
@@ -65,21 +76,40 @@ export class Router {
     const type = messages[0]?.type ?? MessageType.MsgApp;
     const isApart = type === MessageType.MsgApp || (lane !== 'stream' && type >= PacketType.Notice);
     if (!isApart && pulse?.arrived() === true) this.map.update();
+    if (messages.some(mayBeLarge)) sender?.congestion.onEndOfMessage();
     if (!messages.some(isPacket)) {
       if (sender !== undefined) sender.arrivesByDetour = false;
       return this.member.receive(messages);
     }
     for (const message of messages) {
       if (!isPacket(message)) this.member.receive([message]);
-      else if (sender !== undefined && !this.stopped) this.receivePacket(message, from);
+      else if (sender !== undefined && !this.stopped) this.receivePacket(message, sender);
     }
+  }
+
+  /** A read from a stream has ended within a message. Heartbeats may be queued after it. */
+  receivePart(from: MemberId): void {
+    const sender = this.map.neighbors.get(from);
+    sender?.congestion.onPartOfMessage();
+    sender?.size.confirm();
+    if (sender?.stream.arrived() === true) this.map.update();
   }
 
   sendSnapshot(snapshot: OutgoingSnapshot): Promise<boolean> {
     const to = this.map.neighbors.get(snapshot.message.to);
-    return to !== undefined && this.isBlocked(to)
-      ? this.snapshots.send(snapshot)
-      : this.direct.sendSnapshot(snapshot);
+    const isRouted = to !== undefined && this.isBlocked(to);
+    const sent = isRouted ? this.snapshots.send(snapshot) : this.direct.sendSnapshot(snapshot);
+    this.runningSnapshots++;
+    return sent.finally(() => this.runningSnapshots--);
+  }
+
+  linkTo(id: MemberId): Congestion | undefined {
+    return this.map.neighbors.get(id)?.congestion;
+  }
+
+  /** Whether the peer's host accepts or refuses a connection, even if its process is paused. */
+  hostResponds(id: MemberId): Promise<boolean> {
+    return this.direct.hostResponds(id);
   }
 
   addRemote(id: MemberId, urls: readonly string[]): void {
@@ -159,9 +189,14 @@ export class Router {
     return neighbor;
   }
 
-  private receivePacket(packet: Message, from: MemberId): void {
+  private receivePacket(packet: Message, sender: Neighbor): void {
+    const from = sender.id;
     if (packet.type === PacketType.Notice || packet.type === PacketType.Probe)
-      return this.map.neighbors.get(from)?.size.receive(packet);
+      return sender.size.receive(packet);
+    if (packet.type === PacketType.Ping || packet.type === PacketType.Pong) {
+      const pong = sender.congestion.receive(packet, this.member.world.clock.monotonicMs());
+      return pong && this.map.sendTo(sender, pong, 'stream');
+    }
     if (packet.type >= PacketType.Request) return this.calls.receive(packet, from);
     const { localId, membership } = this.member;
     const route = routeIn(packet);
@@ -216,7 +251,7 @@ export class Router {
   private schedule(isHalfway: boolean): void {
     if (this.stopped) return;
     const { clock } = this.member.world;
-    const { heartbeatIntervalMs } = this.member.config;
+    const { heartbeatIntervalMs, electionTimeoutMs } = this.member.config;
     const toHalfway = !isHalfway && this.map.isSuspicious;
     const stepMs = isHalfway || toHalfway ? heartbeatIntervalMs / 2 : heartbeatIntervalMs;
     const startMs = clock.monotonicMs();
@@ -224,6 +259,8 @@ export class Router {
       const elapsedMs = clock.monotonicMs() - startMs;
       // After a late tick, the next scheduled tick can follow almost immediately.
       const countedMs = elapsedMs < 0.75 * stepMs ? elapsedMs : stepMs;
+      // The next delay may well be longer than this one.
+      this.lateMs = Math.max(this.lateMs, Math.min(2 * (elapsedMs - stepMs), electionTimeoutMs));
       this.map.advance(countedMs, elapsedMs > stepMs + heartbeatIntervalMs / 2);
       if (!toHalfway) this.beat();
       this.schedule(toHalfway);
@@ -236,8 +273,26 @@ export class Router {
   private beat(): void {
     this.map.beat();
     this.calls.beat();
+    this.measureLinks();
     for (const one of this.map.neighbors.values())
-      if (this.isBlocked(one)) this.direct.cancelSnapshots?.(one.id);
+      if (this.isBlocked(one)) this.direct.cancelStalledSnapshots?.(one.id);
     for (const listener of this.onBeat) listener();
   }
+
+  /** All links of a member can share one queue, so load on any of them puts all in doubt. */
+  private measureLinks(): void {
+    const { config, world } = this.member;
+    let isBusy = this.sentBytes >= BUSY_BYTES || this.runningSnapshots > 0;
+    for (const { congestion } of this.map.neighbors.values()) isBusy ||= congestion.isArriving;
+    for (const one of this.map.neighbors.values()) {
+      const isInDoubt = isBusy || one.hasMissedHeartbeat || Boolean(one.size.missingMs);
+      const ping = one.congestion.beat(config, world.clock.monotonicMs(), this.lateMs, isInDoubt);
+      if (ping !== undefined) this.map.sendTo(one, ping, 'stream');
+    }
+    this.sentBytes = 0;
+    this.lateMs = 0;
+  }
 }
+
+const mayBeLarge = ({ type, entries }: Message): boolean =>
+  entries.length > 0 && (type === MessageType.MsgApp || type === MessageType.MsgProp);

@@ -38,9 +38,17 @@ export class SizeCheck {
     } else if (index > this.received) this.missingMs ??= 0;
   }
 
-  /** Call only while small packets arrive. */
-  advance(stepMs: number): void {
-    if (this.missingMs !== undefined) this.missingMs += stepMs;
+  /** Part of a large message has arrived, which proves as much as a probe. */
+  confirm(): void {
+    this.missingMs = undefined;
+  }
+
+  /**
+   * Call only while small packets arrive. A probe may need a new connection and a TLS handshake, so
+   * any delay slows it down many times over.
+   */
+  advance(stepMs: number, delayTicks: number): void {
+    if (this.missingMs !== undefined) this.missingMs += stepMs / (1 + delayTicks ** 2 / 4);
   }
 
   /**

@@ -17,13 +17,18 @@ export class DiskMonitor {
   lastSlowMs = 0;
   private readonly clock: Clock;
   private readonly logger: Logger;
+  private readonly tickMs: number;
+  /** `waitingMs` as of `countedAtMs`. */
+  private countedMs = 0;
+  private countedAtMs = 0;
   private scoreMs = 0;
   private wasSlow = false;
   private isSyncing = false;
   private startedMs = 0;
   private hasLoggedStall = false;
 
-  constructor(clock: Clock, logger: Logger) {
+  constructor(clock: Clock, logger: Logger, tickMs: number) {
+    this.tickMs = tickMs;
     this.clock = clock;
     this.logger = logger;
   }
@@ -32,9 +37,13 @@ export class DiskMonitor {
     return this.wasSlow && (this.isSyncing || this.sinceStartMs < FORGET_AFTER_MS);
   }
 
-  /** The age of the sync in progress, or 0. */
+  /**
+   * The age of the sync in progress, or 0. A process that is paused or short of CPU cannot see a sync
+   * end, so the time by which a tick is late does not count.
+   */
   get waitingMs(): number {
-    return this.isSyncing ? this.sinceStartMs : 0;
+    if (!this.isSyncing) return 0;
+    return this.countedMs + Math.min(this.clock.monotonicMs() - this.countedAtMs, 1.5 * this.tickMs);
   }
 
   get isStalled(): boolean {
@@ -47,7 +56,8 @@ export class DiskMonitor {
       this.wasSlow = false;
     }
     this.isSyncing = true;
-    this.startedMs = this.clock.monotonicMs();
+    this.startedMs = this.countedAtMs = this.clock.monotonicMs();
+    this.countedMs = 0;
   }
 
   syncFinished(): void {
@@ -61,8 +71,10 @@ export class DiskMonitor {
     else if (this.scoreMs > 0) this.countFast();
   }
 
-  /** Call periodically: a sync that never finishes cannot report itself. */
-  checkForStall(): void {
+  /** Call at each tick: a sync that never finishes cannot report itself. */
+  tick(): void {
+    this.countedMs = this.waitingMs;
+    this.countedAtMs = this.clock.monotonicMs();
     if (this.hasLoggedStall || !this.isStalled) return;
     this.hasLoggedStall = true;
     this.logger.error('disk is stalled; this member is not ready until the Raft log is synced', {

@@ -135,11 +135,12 @@ export class Member implements MemberApi {
       onProposal: (message) => this.proposer.onForwarded(message),
       readLogFiles: (to, index) => this.catchUp.entriesFrom(to, index),
       hasWatchers: () => this.hub.streamCount > 0,
+      linkTo: (id) => this.progress.linkTo(id),
     });
     this.replica = replica;
     const ids = new RequestIds(boot.localId, clock.wallMs());
     this.waiters = new Waiters(clock, this.requestTimeoutMs, () => this.timeoutError());
-    this.disk = new DiskMonitor(clock, logger);
+    this.disk = new DiskMonitor(clock, logger, config.heartbeatIntervalMs);
     this.peers = new Peers(deps);
     this.loop = new RaftLoop(deps, this);
     const { driver, ticker, leaseClock } = this.loop;

@@ -121,7 +121,7 @@ export class RaftLoop {
     if (replica.isLeader) this.warnIfLate(sinceLastMs);
     this.leaseClock.tick();
     replica.tick();
-    disk.checkForStall();
+    disk.tick();
     slowLeader.tick();
     proposer.tick();
     reads.tick();

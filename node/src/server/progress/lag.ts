@@ -53,12 +53,14 @@ export class Lag {
   }
 
   /** Returns true if the replica has a request to send. */
-  tick(): boolean {
+  tick(delayTicks = 0): boolean {
     const { replica, electionTicks } = this;
     const hasMoved = replica.log.committed !== this.ownCommit;
     this.ownCommit = replica.log.committed;
+    // One large entry can occupy a slow link for seconds.
+    if (replica.isInTransit && !hasMoved) return false;
     this.stuckTicks = this.lacksCommits && !hasMoved ? this.stuckTicks + 1 : 0;
-    if (this.stuckTicks >= STUCK_ELECTIONS * electionTicks) this.target = this.clusterCommit;
+    if (this.stuckTicks - delayTicks >= STUCK_ELECTIONS * electionTicks) this.target = this.clusterCommit;
     const follows =
       replica.leader === this.leader && this.leader !== NO_MEMBER && !replica.isLeader;
     this.leader = replica.leader;

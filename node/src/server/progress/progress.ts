@@ -7,10 +7,9 @@ import type { Router } from '../../peer/index.ts';
 import type { Replica } from '../../raft/index.ts';
 import type { MemberProgress } from '../../wire/member-states.ts';
 import { STALL_MS, type DiskMonitor } from '../member/disk-monitor.ts';
+import { Isolation } from './isolation.ts';
 import { Lag } from './lag.ts';
 
-/** With the router's own delay, this is longer than a pause of half an election timeout. */
-const CUT_OFF_ELECTIONS = 0.5;
 /** Entries that stay uncommitted for this long mean an outage, and not a slow sync. */
 const NO_COMMIT_ELECTIONS = 3;
 /** A peer that has acknowledged nothing for this long is a reason to check the link to it. */
@@ -31,6 +30,8 @@ export type Links = Pick<
   | 'activeSince'
   | 'canSend'
   | 'hasRouter'
+  | 'hostResponds'
+  | 'linkTo'
   | 'brokenLinks'
   | 'isReportedStalled'
   | 'dropsLargePacketsTo'
@@ -62,7 +63,9 @@ export class Progress {
   private readonly electionTicks: number;
   private readonly lag: Lag;
   private links: Links | undefined;
-  private cutOffTicks = 0;
+  private readonly isolation: Isolation;
+  /** The age of the database commit in progress, without the time in which no tick ran. */
+  private commitWaitMs = 0;
   private leaderlessTicks = 0;
   private cannotForward = false;
 
@@ -71,12 +74,17 @@ export class Progress {
     this.deps = deps;
     this.electionTicks = Math.floor(electionTimeoutMs / heartbeatIntervalMs);
     this.lag = new Lag(deps.replica, this.electionTicks, deps.nextId);
+    this.isolation = new Isolation(deps.membership, this.electionTicks);
   }
 
   /** Until this is called, every peer counts as unreachable. */
   follow(links: Links): void {
     this.links = links;
-    links.onBeat.add(() => this.update());
+    links.onBeat.add(() => this.update(links));
+  }
+
+  linkTo(id: MemberId): ReturnType<Links['linkTo']> {
+    return this.links?.linkTo(id);
   }
 
   onReadIndex(index: number): void {
@@ -89,7 +97,7 @@ export class Progress {
   get diskStalledMs(): number {
     const { disk, commitAgeMs, config } = this.deps;
     // A commit of the database takes two syncs and can be large, so it gets more time.
-    const waitingMs = Math.max(disk.waitingMs, commitAgeMs() - STALL_MS);
+    const waitingMs = Math.max(disk.waitingMs, Math.min(commitAgeMs(), this.commitWaitMs) - STALL_MS);
     return waitingMs < config.electionTimeoutMs ? 0 : waitingMs;
   }
 
@@ -105,9 +113,8 @@ export class Progress {
 
   /** Why clients should use another member. Without a quorum of others, none would serve them. */
   get redirectReason(): string | undefined {
-    return this.obstacle !== undefined && this.deps.membership.voters().length >= 3
-      ? this.obstacle
-      : undefined;
+    if (this.obstacle === undefined || this.isolation.isClusterDown) return undefined;
+    return this.deps.membership.voters().length >= 3 ? this.obstacle : undefined;
   }
 
   /** A fault of this member alone. The loss of a quorum is none, or no member would stay ready. */
@@ -146,7 +153,7 @@ export class Progress {
     if (id === membership.localId) return this.diskStalledMs > 0 || this.ownFault !== undefined;
     const peer = replica.progressOf(id);
     return (
-      peer !== undefined && Math.max(peer.stalledTicks, peer.silentTicks) >= this.electionTicks
+      peer !== undefined && Math.max(peer.stalledTicks, peer.overdueTicks) >= this.electionTicks
     );
   }
 
@@ -177,16 +184,6 @@ export class Progress {
     return uncommittedTicks >= NO_COMMIT_ELECTIONS * this.electionTicks && !this.lag.lacksCommits;
   }
 
-  private get isCutOff(): boolean {
-    const { replica, membership } = this.deps;
-    if (this.links?.canSend(replica.leader)) return false;
-    const voters = membership.voters();
-    const reachable = voters.filter(
-      ({ id }) => id === membership.localId || this.links?.canSend(id),
-    );
-    return reachable.length < quorumOf(voters.length);
-  }
-
   private get isForwardingBlocked(): boolean {
     const { replica, writeAgeMs, config } = this.deps;
     // A leader without a router gets no probes, and etcd keeps a stream that a large write blocks.
@@ -196,10 +193,11 @@ export class Progress {
     return hasHung && this.links.dropsLargePacketsTo(replica.leader);
   }
 
-  private update(): void {
-    const { replica, wake, logger } = this.deps;
+  private update(links: Links): void {
+    const { replica, wake, logger, commitAgeMs, config } = this.deps;
+    this.commitWaitMs = Math.min(commitAgeMs(), this.commitWaitMs + config.heartbeatIntervalMs);
     const wasBehind = this.lag.isBehind;
-    if (this.lag.tick()) wake();
+    if (this.lag.tick(links.linkTo(replica.leader)?.delayTicks ?? 0)) wake();
     if (this.lag.isBehind && !wasBehind)
       logger.warn(
         `${OBSTACLES.behind}; unless it is receiving a snapshot, check the MTU of its links`,
@@ -207,7 +205,7 @@ export class Progress {
           'commit-index': replica.log.committed,
         },
       );
-    this.cutOffTicks = this.isCutOff ? this.cutOffTicks + 1 : 0;
+    this.isolation.tick(links, replica.leader);
     this.leaderlessTicks = replica.leader === NO_MEMBER ? this.leaderlessTicks + 1 : 0;
     this.cannotForward = this.isForwardingBlocked;
     this.obstacle = this.findObstacle();
@@ -216,7 +214,7 @@ export class Progress {
 
   private findObstacle(): string | undefined {
     if (this.isBacklogFull) return OBSTACLES.disk;
-    if (this.cutOffTicks > CUT_OFF_ELECTIONS * this.electionTicks) return OBSTACLES.cutOff;
+    if (this.isolation.isCutOff) return OBSTACLES.cutOff;
     if (this.lag.isBehind) return OBSTACLES.behind;
     return this.cannotForward ? OBSTACLES.forwarding : undefined;
   }
