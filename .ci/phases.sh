@@ -200,6 +200,7 @@ phase_bench() {
   npm run --silent bench -- --short
   step npm run --silent bench:steps
   step npm run --silent test:elections
+  step npm run --silent bench:pressure
   step test/large/run.sh 1 1
 }
 

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { CASES } from './cases.ts';
-import { classify, format, parse, worseCells, type Table } from './outcomes.ts';
+import { classify, format, parse, verdictOf, type Outcome, worseCells, type Table } from './outcomes.ts';
 
 test.each([
   [['ok', 'ok'], true, 'ok'],
@@ -51,4 +51,19 @@ test('the recording has every fault, and is written as it is read', () => {
   const faults = new Set([...parse(text).keys()].map((cell) => cell.split(' ')[0]));
   expect(faults).toEqual(new Set(CASES.map(({ name }) => name)));
   expect(text).toContain(format(parse(text)));
+});
+
+test.each<[Outcome[], string]>([
+  [['ok'], 'pass'],
+  [['lost'], 'fail'],
+  [['rejected', 'ok', 'lost'], 'fail'],
+  [['rejected', 'ok'], 'repeat'],
+  [['rejected', 'ok', 'rejected'], 'fail'],
+  [['rejected', 'ok', 'ok'], 'pass'],
+  [['failed', 'ok'], 'pass'],
+  [['failed', 'failed'], 'repeat'],
+  [['failed', 'failed', 'failed'], 'fail'],
+])('runs with %j, where etcd has no error: %s', (outcomes, verdict) => {
+  const runs = outcomes.map((outcome) => new Map(outcome === 'ok' ? [] : [['cell', outcome]]));
+  expect(verdictOf(runs)).toBe(verdict);
 });

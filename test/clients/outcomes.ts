@@ -25,7 +25,6 @@ const MIN_REJECTIONS = 3;
 
 const rank = (outcome: Outcome): number => OUTCOMES.indexOf(outcome);
 const worst = (a: Outcome, b: Outcome): Outcome => (rank(a) > rank(b) ? a : b);
-export const best = (a: Outcome, b = a): Outcome => (rank(a) < rank(b) ? a : b);
 
 /** @param reports the lines of one client about one aspect, such as `failed 12 why` */
 export function classify(reports: readonly string[], hasRecovered: boolean): Outcome {
@@ -77,6 +76,23 @@ export function worseCells(ours: Table, etcd: Table, down: readonly Place[]): st
   return [...ours].flatMap(([cell, outcome]) =>
     rank(outcome) > rank(allowedIn(etcd, cell, down)) ? cell : [],
   );
+}
+
+export const RUNS = 3;
+/**
+ * How many runs must show a worse outcome. Chance decides which call is in flight when a fault
+ * starts, but it never excuses a loss.
+ */
+const RUNS_TO_FAIL: Record<Outcome, number> = { ok: Infinity, failed: RUNS, rejected: 2, lost: 1 };
+
+/** @param runs the cells of each run so far that were worse than with etcd */
+export function verdictOf(runs: readonly Table[]): 'pass' | 'repeat' | 'fail' {
+  const missingRuns = runs
+    .flatMap((run) => [...run])
+    .map(([cell, outcome]) => RUNS_TO_FAIL[outcome] - runs.filter((run) => run.has(cell)).length);
+  const fewest = Math.min(...missingRuns);
+  if (fewest <= 0) return 'fail';
+  return fewest <= RUNS - runs.length ? 'repeat' : 'pass';
 }
 
 /** One line for each fault and client, with a column for each place. */

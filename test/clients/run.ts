@@ -19,12 +19,11 @@ import { run } from '../support/process.ts';
 import { Report } from '../support/report.ts';
 import { CASES, type Case } from './cases.ts';
 import { installDrivers } from './drivers.ts';
-import { allowedIn, best, format, merge, parse, worseCells, type Table } from './outcomes.ts';
+import { allowedIn, format, merge, parse, RUNS, verdictOf, worseCells, type Table } from './outcomes.ts';
 import { noPatroni } from './patroni.ts';
 import { Site, type Round } from './site.ts';
 
 const RECORDING = join(import.meta.dirname, 'etcd.txt');
-const RUNS = 3;
 
 const { values } = parseArgs({
   options: {
@@ -44,22 +43,18 @@ async function withSite(binary: string, use: (site: Site) => Promise<void>): Pro
   await use(site).finally(() => site.stop());
 }
 
-/**
- * Which call is in flight when a fault starts is chance, and so is a pause of the machine. A difference
- * between the servers shows in every run, so this returns each cell's best outcome that is still worse.
- */
-async function findWorse(site: Site, one: Case): Promise<Round> {
-  let worse: Table | undefined;
-  for (let runs = 1; ; runs++) {
-    const { outcomes, failures } = await site.run(
-      one,
-      (cell) => allowedIn(etcd, cell, one.down) !== 'lost',
-    );
+/** @throws Error if a client fares worse than it did with etcd */
+async function check(site: Site, one: Case): Promise<void> {
+  const runs: Table[] = [];
+  for (;;) {
+    const round = await site.run(one, (cell) => allowedIn(etcd, cell, one.down) !== 'lost');
+    const { outcomes } = round;
     console.log(format(outcomes));
-    const cells = worseCells(outcomes, etcd, one.down).filter((cell) => worse?.has(cell) ?? true);
-    worse = new Map(cells.map((cell) => [cell, best(outcomes.get(cell)!, worse?.get(cell))]));
-    if (worse.size === 0 || runs === RUNS) return { outcomes: worse, failures };
-    console.log(`repeating ${one.name}:\n${describe(one, { outcomes: worse, failures })}`);
+    runs.push(new Map(worseCells(outcomes, etcd, one.down).map((cell) => [cell, outcomes.get(cell)!])));
+    const verdict = verdictOf(runs);
+    if (verdict === 'pass') return;
+    if (verdict === 'fail') throw new Error(`worse than with etcd, in run ${runs.length}:\n${describe(one, round)}`);
+    console.log(`repeating ${one.name}:\n${describe(one, round)}`);
   }
 }
 
@@ -78,25 +73,8 @@ async function runEtcd(site: Site, one: Case): Promise<Table> {
 }
 
 async function compare(): Promise<void> {
-  const suspects = new Map<Case, Round>();
   await withSite(serverBinary, async (site) => {
-    for (const one of cases) {
-      const beganMs = Date.now();
-      const round = await findWorse(site, one);
-      if (round.outcomes.size > 0) suspects.set(one, round);
-      else report.pass(`${one.name} (${Date.now() - beganMs} ms)`);
-    }
-  });
-  if (suspects.size === 0) return;
-  // The recording comes from another machine, so etcd has the last word on this one.
-  await withSite(oracle('etcd'), async (site) => {
-    for (const [one, round] of suspects)
-      await report.test(one.name, async () => {
-        merge(etcd, await runEtcd(site, one));
-        const worse = describe(one, round);
-        if (worse !== '') throw new Error(`worse than with etcd, ${RUNS} times:\n${worse}`);
-        console.log(`etcd fares worse than recorded: run with --record --only ${one.name}`);
-      });
+    for (const one of cases) await report.test(one.name, () => check(site, one));
   });
 }
 

@@ -10,7 +10,7 @@ import {
 } from '../base/index.ts';
 import { WatchResponse, type ResponseHeader } from '../wire/gen/rpc.ts';
 import { Writer, bigVarintSize, encode, varintSize } from '../wire/index.ts';
-import { pieceAt, type SharedEvent, type Watcher } from '../watch/index.ts';
+import { pieceAt, wantsPrevious, type SharedEvent, type Watcher } from '../watch/index.ts';
 import { headerOf, type MemberApi } from './member-api.ts';
 
 /** `fragment: true`, field 7 of WatchResponse. */
@@ -127,11 +127,7 @@ export class ResponseBlock extends MessageBlock {
   }
 }
 
-function wantsPrevious(watcher: Watcher): boolean {
-  return watcher.options.prevKv;
-}
-
-function eventBytes(events: readonly SharedEvent[], prevKv: boolean): number {
+export function eventBytes(events: readonly SharedEvent[], prevKv: boolean): number {
   let bytes = 0;
   for (let at = 0; at < events.length;) {
     const piece = pieceAt(events, at);

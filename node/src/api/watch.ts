@@ -41,6 +41,7 @@ import {
   HeaderField,
   ResponseBlock,
   controlResponse,
+  eventBytes,
   eventParts,
   fragmentParts,
 } from './watch-encoding.ts';
@@ -94,6 +95,8 @@ class WatchSession implements WatchSink {
   private readonly stream: WatchStream;
   private progressTimer: Timer | undefined = undefined;
   private closed = false;
+  /** Where the call is in the queue for memory. */
+  private turn: 'none' | 'needed' | 'given' = 'none';
   /** The user that watchers were last authorized for. A call's credentials never change. */
   private user = '';
   private readonly unsubscribe: () => void;
@@ -140,6 +143,13 @@ class WatchSession implements WatchSink {
     this.stream.close();
   }
 
+  admits(watcher: Watcher, events: readonly SharedEvent[], copies: number): boolean {
+    const bytes = copies * eventBytes(events, watcher.options.prevKv);
+    const isAdmitted = this.call.backpressure?.admits(bytes, this.turn === 'given') !== false;
+    this.turn = isAdmitted ? 'none' : 'needed';
+    return isAdmitted;
+  }
+
   sendEvents(watcher: Watcher, revision: number, events: readonly SharedEvent[]): boolean {
     const field = this.encoding.header.of(this.member, revision);
     if (!watcher.options.fragment) {
@@ -177,7 +187,10 @@ class WatchSession implements WatchSink {
   }
 
   drained(): Promise<void> {
-    return this.responses.drained();
+    const { call } = this;
+    if (this.turn !== 'needed' || call.backpressure === undefined) return this.responses.drained();
+    this.turn = 'given';
+    return call.backpressure.wait(call);
   }
 
   /** Returns whether the stream can accept more responses. */

@@ -16,6 +16,19 @@ export interface AppliedProposal {
   readonly changes?: KeyChanges;
 }
 
+/** Tells a handler when its client may be sent another large response. */
+export interface Backpressure {
+  /**
+   * Whether a response can be built now. Pass Infinity if its size is unknown.
+   * @param hasWaited `wait` has just resolved, so the caller need not queue again
+   */
+  admits(bytes: number, hasWaited: boolean): boolean;
+  /** Resolves when it is the call's turn to check `admits` again, or the call is canceled. */
+  wait(call: Pick<CallContext, 'onCancel'>): Promise<void>;
+  /** Counts a response that has been built until it reaches the transport. */
+  built(bytes: number): void;
+}
+
 /** State shared by unary and streaming calls. */
 export interface CallContext {
   /** `/etcdserverpb.KV/Put` */
@@ -43,6 +56,8 @@ export interface CallContext {
   readonly isJson?: boolean;
   /** The client that this call's costs are attributed to, if usage is tracked. */
   readonly client?: ClientCosts | undefined;
+  /** Undefined for a call without a connection. */
+  readonly backpressure?: Backpressure | undefined;
   /** The request, or its encoded proposal, while the call is in progress. Used for logging. */
   pendingRequest?: unknown;
   /** Called when a proposal made by this call has been applied, whether or not it succeeded. */

@@ -29,7 +29,7 @@ export function resourceShares(memory?: MemoryLimits): ResourceShares {
   return {
     requestBytes: least(160 * MIB, Math.max(32 * MIB, least(spareBytes / 4, heapBytes / 3))),
     watcherBytes: least(300 * MIB, heapBytes / 5),
-    connections: least(heapBytes / (72 * KIB)),
+    connections: least(heapBytes / (48 * KIB)),
     longCalls: least(heapBytes / (32 * KIB)),
     snapshotDownloads: least(64, totalBytes / (16 * MIB)),
     simpleTokens: least(1_000_000, heapBytes / (4 * KIB)),

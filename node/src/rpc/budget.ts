@@ -1,253 +1,161 @@
-// Limits the memory that clients can tie up: unread request bodies, queued responses, header blocks
-// and open streams. Each byte is charged to its connection and to the process. When the process is
-// at its limit, a connection that holds little gets memory by evicting those that hold the most and
-// have been stalled longest, while one that already holds a lot is rejected. Well-behaved clients
-// are therefore served no matter how many others stop reading. A client that holds more than half of
-// the budget is evicted first, however it has spread that over connections.
-import { assert } from '../base/assert.ts';
+// Limits the memory that clients can tie up. Large responses and requests wait for their turn in a
+// pool (memory/pool.ts). Only what cannot wait is rejected, at higher limits. See
+// docs/design/requests.md#backpressure.
+import type { Socket } from 'node:net';
 import { withoutPort, type CallContext } from '../base/call.ts';
+import type { Logger } from '../base/logger.ts';
 import type { Clock } from '../base/world.ts';
+import { Claim, type Claimant } from './memory/claim.ts';
+import { Pool } from './memory/pool.ts';
 
-/**
- * A connection that turned over all its memory within this time is busy, not stalled. Also caps the
- * stall time used for ranking.
- */
-const BUSY_MS = 2000;
-/** A connection that holds less than this fraction of the largest one is never evicted. */
-const SPARED_PART = 1 / 8;
-/** How far unavoidable allocations may exceed the process limit before connections are evicted. */
+/** The sizes of the pools, as parts of the budget. */
+const RESPONSES_PART = 0.4;
+const UPLOADS_PART = 1 / 6;
+/** How far connections that hold little, and minor clients, may exceed the budget. */
 const SLACK_PART = 1 / 8;
-/**
- * Below this fraction of its limit, a connection may queue a response of any size, so that large
- * lists can follow each other.
- */
-const LITTLE_PART = 3 / 4;
-/**
- * A connection that holds less than this gets its response even when the process is at its limit.
- */
-const LITTLE_BYTES = 1024 * 1024;
-/** How long one oversized response is exempt from the process limit. */
-const OVERSIZED_MS = 30_000;
+const LITTLE_BYTES = 16 * 1024;
+/** Calls wait once two oversized responses are unsent, and a few more may be built by then. */
+const MAX_OVERSIZED = 4;
 
 type Peer = Pick<CallContext, 'client' | 'remoteAddress'>;
 
+/** `overflow` is for a client that exceeds a limit on a protocol that cannot reject one request. */
+export type EvictionReason = 'not_reading' | 'not_sending' | 'overflow';
+
 export class ProcessBudget {
   readonly limitBytes: number;
-  readonly hardLimitBytes: number;
-  heldBytes = 0;
-  private readonly clock: Clock;
-  private readonly holds = new Set<MemoryAccount>();
+  readonly responses: Pool;
+  readonly uploads: Pool;
+  readonly requests: Pool;
+  readonly logger: Logger | undefined;
+  readonly evictions: Record<EvictionReason, number> = { not_reading: 0, not_sending: 0, overflow: 0 };
 
-  constructor(limitBytes: number, clock: Clock) {
+  constructor(limitBytes: number, clock: Clock, logger?: Logger) {
     this.limitBytes = limitBytes;
-    this.hardLimitBytes = limitBytes * (1 + SLACK_PART);
-    this.clock = clock;
+    this.logger = logger;
+    this.responses = new Pool('responses', limitBytes * RESPONSES_PART, clock);
+    this.uploads = new Pool('uploads', limitBytes * UPLOADS_PART, clock);
+    this.requests = new Pool('requests', limitBytes, clock);
   }
 
-  /** Starts accounting for a connection. `evict` must close it. */
-  open(connectionLimitBytes: number, evict: () => void, peer?: Peer): MemoryAccount {
-    const limitBytes = Math.min(connectionLimitBytes, this.limitBytes);
-    const hold = new MemoryAccount(this, limitBytes, evict, peer);
-    this.holds.add(hold);
-    return hold;
+  get heldBytes(): number {
+    return this.requests.heldBytes + this.responses.heldBytes;
   }
 
-  forget(hold: MemoryAccount): void {
-    this.holds.delete(hold);
+  /** Starts accounting for a connection. */
+  open(connectionLimitBytes: number, socket: Socket, peer?: Peer): MemoryAccount {
+    return new MemoryAccount(this, Math.min(connectionLimitBytes, this.limitBytes), socket, peer);
   }
-
-  nowMs(): number {
-    return this.clock.monotonicMs();
-  }
-
-  /** Tries to free `bytes` by evicting other connections. */
-  reclaim(bytes: number, requester: MemoryAccount): boolean {
-    return this.evictUntil(this.limitBytes - bytes, requester, 2 * (requester.heldBytes + bytes));
-  }
-
-  /**
-   * Evicts other connections until usage is under the hard limit, after an allocation that could
-   * not be rejected.
-   */
-  shed(requester: MemoryAccount): void {
-    this.evictUntil(this.hardLimitBytes, requester, 0);
-  }
-
-  /**
-   * Evicts until usage is at most `target`. Candidates are stalled connections, and busy ones that
-   * hold at least `bigBytes`.
-   */
-  private evictUntil(target: number, requester: MemoryAccount, bigBytes: number): boolean {
-    while (this.heldBytes > target) {
-      const biggest = biggestOf(this.holds);
-      if (this.heldBytes - biggest.heldBytes <= target && this.isOversized(biggest)) return true;
-      const victim = this.victimFor(requester, bigBytes);
-      if (victim === undefined) return false;
-      victim.evict();
-      victim.close();
-    }
-    return true;
-  }
-
-  private victimFor(requester: MemoryAccount, bigBytes: number): MemoryAccount | undefined {
-    const dominant = this.ofDominantClient();
-    if (dominant === undefined) return this.worst(this.holds, requester, bigBytes);
-    // For another client, even its small and busy connections are evicted.
-    return this.worst(dominant, requester, dominant.includes(requester) ? bigBytes : 0);
-  }
-
-  /** The connections of the client that holds more than half of the limit, if there is one. */
-  private ofDominantClient(): MemoryAccount[] | undefined {
-    const sums = new Map<unknown, number>();
-    for (const { client, heldBytes, limitBytes } of this.holds) {
-      const sum = (sums.get(client) ?? 0) + Math.min(heldBytes, limitBytes);
-      if (sum > this.limitBytes / 2) return [...this.holds].filter((one) => one.client === client);
-      sums.set(client, sum);
-    }
-    return undefined;
-  }
-
-  /**
-   * A single response may exceed the connection and process limits without blocking other clients.
-   */
-  private isOversized(hold: MemoryAccount): boolean {
-    return hold.heldBytes > hold.limitBytes && this.nowMs() - hold.turnedOverMs < OVERSIZED_MS;
-  }
-
-  private worst(
-    holds: Iterable<MemoryAccount>,
-    requester: MemoryAccount,
-    bigBytes: number,
-  ): MemoryAccount | undefined {
-    const leastBytes = biggestOf(holds).heldBytes * SPARED_PART;
-    const now = this.nowMs();
-    let worst: MemoryAccount | undefined;
-    let worstScore = 0;
-    for (const hold of holds) {
-      const stuckMs = Math.min(now - hold.turnedOverMs, BUSY_MS);
-      if (hold.heldBytes < leastBytes || (hold === requester && bigBytes === 0)) continue;
-      if (stuckMs < BUSY_MS && (hold === requester || hold.heldBytes < bigBytes)) continue;
-      const score = hold.heldBytes * (stuckMs + 1);
-      if (score <= worstScore) continue;
-      worst = hold;
-      worstScore = score;
-    }
-    return worst === requester ? undefined : worst;
-  }
-}
-
-function biggestOf(holds: Iterable<MemoryAccount>): MemoryAccount {
-  let biggest: MemoryAccount | undefined;
-  for (const hold of holds) {
-    if (biggest === undefined || hold.heldBytes > biggest.heldBytes) biggest = hold;
-  }
-  assert(biggest !== undefined, 'at least one connection is open');
-  return biggest;
 }
 
 /** The memory charged to one connection. */
-export class MemoryAccount {
-  heldBytes = 0;
-  /** When the connection had last released at least as much as it still held. */
-  turnedOverMs: number;
-  readonly evict: () => void;
-  readonly limitBytes: number;
+export class MemoryAccount implements Claimant {
+  readonly socket: Socket;
+  readonly responses: Claim;
+  /** Set by a transport that is not notified of every write that completes. */
+  recount = ignore;
+  /** Set by a transport that must end its calls before the account closes. */
+  onEvicted = ignore;
+  private readonly requests: Claim;
+  private readonly limitBytes: number;
   private readonly budget: ProcessBudget;
   private readonly peer: Peer | undefined;
+  private uploadClaim: Claim | undefined = undefined;
   private host: string | undefined = undefined;
-  private releasedBytes = 0;
-  /** The part of `heldBytes` that belongs to oversized responses. */
-  private longBytes = 0;
   private closed = false;
 
-  constructor(budget: ProcessBudget, limitBytes: number, evict: () => void, peer?: Peer) {
+  constructor(budget: ProcessBudget, limitBytes: number, socket: Socket, peer?: Peer) {
     this.budget = budget;
     this.peer = peer;
     this.limitBytes = limitBytes;
-    this.evict = evict;
-    this.turnedOverMs = budget.nowMs();
+    this.socket = socket;
+    this.responses = new Claim(budget.responses, limitBytes / 2, this);
+    this.requests = new Claim(budget.requests, limitBytes, this);
   }
 
-  /** Compared by identity. It changes when a call identifies the user. */
+  /** It changes when a call identifies the user. */
   get client(): unknown {
     const { peer } = this;
     if (peer === undefined) return this;
     return peer.client ?? (this.host ??= withoutPort(peer.remoteAddress));
   }
 
-  /** Charges `bytes`, or returns false if the connection or the process is at its limit. */
+  get heldBytes(): number {
+    return this.requests.bytes + this.responses.bytes;
+  }
+
+  get uploads(): Claim {
+    const { uploads } = this.budget;
+    this.uploadClaim ??= new Claim(uploads, uploads.limitBytes / 2, this);
+    if (this.closed) this.uploadClaim.close();
+    return this.uploadClaim;
+  }
+
+  get isHeldBack(): boolean {
+    return this.responses.isWaiting || this.uploadClaim?.isWaiting === true;
+  }
+
+  /** Whether streams should queue as little as possible. */
+  get isUnderPressure(): boolean {
+    return this.responses.isFull || this.budget.responses.isFull;
+  }
+
+  /** Charges part of a request, or returns false if the connection or the process is at its limit. */
   tryAdd(bytes: number): boolean {
-    if (this.closed || this.otherBytes + bytes > this.limitBytes) return false;
-    const budget = this.budget;
-    if (budget.heldBytes + bytes > budget.limitBytes && !budget.reclaim(bytes, this)) return false;
-    this.count(bytes);
+    const ownBytes = this.requests.bytes + bytes;
+    if (this.closed || ownBytes > this.limitBytes) return false;
+    const { requests, responses, limitBytes } = this.budget;
+    const allBytes = requests.heldBytes + Math.min(responses.usedBytes, responses.limitBytes) + bytes;
+    if (allBytes > limitBytes) {
+      requests.stalls.hasRejected = true;
+      const isSpared = ownBytes <= LITTLE_BYTES || requests.stalls.isMinor(this.requests);
+      if (!isSpared || allBytes > limitBytes * (1 + SLACK_PART)) return false;
+    }
+    this.requests.add(bytes);
     return true;
   }
 
+  release(bytes: number): void {
+    this.requests.release(bytes);
+  }
+
   /**
-   * Charges a response. An oversized one is accepted too, unless the connection already holds a
-   * lot.
+   * Charges a response to `responses`. Only one that could not wait for its turn, such as the result
+   * of a write, can find the connection or the process at its limit.
    */
   tryAddResponse(bytes: number): boolean {
-    const isLong = this.isLong(bytes);
-    if (!isLong && this.tryAdd(bytes)) return true;
-    const mayHoldBytes = isLong ? this.limitBytes * LITTLE_PART : LITTLE_BYTES;
-    if (this.closed || this.heldBytes > mayHoldBytes) return false;
-    if (isLong) this.longBytes += bytes;
-    this.add(bytes);
+    const { responses, limitBytes, budget } = this;
+    if (this.closed || responses.ordinaryBytes >= limitBytes) return false;
+    const { heldBytes, oversizedBytes, oversizedCount } = budget.responses;
+    if (bytes > LITTLE_BYTES && heldBytes - oversizedBytes >= budget.limitBytes) return false;
+    if (bytes > limitBytes / 2 && oversizedCount >= MAX_OVERSIZED) return false;
+    responses.add(bytes);
     return true;
   }
 
-  /**
-   * Whether a response would exceed the connection's limit. Its bytes then do not count against
-   * other allocations.
-   */
-  isLong(bytes: number): boolean {
-    return this.otherBytes + bytes > this.limitBytes;
-  }
-
-  private get otherBytes(): number {
-    return this.heldBytes - this.longBytes;
-  }
-
-  /** Charges bytes that are already allocated, evicting other connections if necessary. */
-  add(bytes: number): void {
+  /** Closes the connection because of a stalled claim or, without one, because it is over a limit. */
+  evict(claim?: Claim): void {
     if (this.closed) return;
-    this.count(bytes);
-    if (this.budget.heldBytes > this.budget.hardLimitBytes) this.budget.shed(this);
-  }
-
-  private count(bytes: number): void {
-    if (this.heldBytes === 0) this.turnedOverMs = this.budget.nowMs();
-    this.heldBytes += bytes;
-    this.budget.heldBytes += bytes;
-  }
-
-  /** @param ofLong the bytes belong to an oversized response */
-  release(bytes: number, ofLong = false): void {
-    if (this.closed) return;
-    this.heldBytes -= bytes;
-    if (ofLong) this.longBytes = Math.max(0, this.longBytes - bytes);
-    this.budget.heldBytes -= bytes;
-    this.releasedBytes += bytes;
-    if (this.releasedBytes < this.heldBytes) return;
-    this.releasedBytes = 0;
-    this.turnedOverMs = this.budget.nowMs();
-  }
-
-  /** Whether producers should pause for this connection. */
-  get isUnderPressure(): boolean {
-    return (
-      this.otherBytes > this.limitBytes / 2 || this.budget.heldBytes > this.budget.limitBytes * 0.75
-    );
+    const stall = claim === this.responses ? 'not_reading' : 'not_sending';
+    const reason = claim === undefined ? 'overflow' : stall;
+    this.budget.evictions[reason]++;
+    this.budget.logger?.warn('closed a client connection that held too much memory', {
+      'remote-addr': this.peer?.remoteAddress,
+      'held-bytes': this.heldBytes,
+      reason,
+    });
+    this.socket.destroy();
+    this.onEvicted();
+    this.close();
   }
 
   /** Releases everything the connection held. */
   close(): void {
-    if (this.closed) return;
     this.closed = true;
-    this.budget.heldBytes -= this.heldBytes;
-    this.heldBytes = 0;
-    this.budget.forget(this);
+    this.requests.close();
+    this.responses.close();
+    this.uploadClaim?.close();
   }
 }
+
+function ignore(): void {}

@@ -307,25 +307,6 @@ test.each<[string, HttpHandler, number]>([
   client.close();
 });
 
-test('at the process limit, the largest stalled connection is evicted', async () => {
-  await start({ connectionHeldBytes: 4 * MIB, heldBytes: 6 * MIB });
-  const stuck: RawClient[] = [];
-  for (let i = 0; i < 3; i++) {
-    const client = await RawClient.open(fixture.port, [[4, 0]]);
-    stuck.push(client);
-    for (let j = 0; j < 3 - i; j++)
-      client.send(headersFrame(2 * j + 1, to('Big')), messageFrame(2 * j + 1, message));
-  }
-  await expect.poll(() => fixture.server.heldBytes).toBeGreaterThan(5 * MIB);
-  await new Promise((resolve) => setTimeout(resolve, 2200));
-  const honest = await RawClient.open(fixture.port, [[4, 0x7fff_ffff]]);
-  honest.send(frame(FrameType.WindowUpdate, 0, 0, uint32(0x7000_0000)));
-  honest.send(headersFrame(1, to('Big')), messageFrame(1, message));
-  expect((await honest.status(1))?.['grpc-status']).toBe('0');
-  await expect.poll(() => stuck.map((client) => client.closed)).toEqual([true, false, false]);
-  for (const client of [honest, ...stuck]) client.close();
-});
-
 test('gzip requests are inflated up to the limit', async () => {
   await start({ maxRequestBytes: MIB });
   const client = await RawClient.open(fixture.port);

@@ -77,7 +77,7 @@ export class RpcServer {
   private readonly http1: Http1Front;
   private readonly admission: Admission;
   private readonly connectionOptions: ConnectionOptions;
-  private readonly budget: ProcessBudget;
+  readonly budget: ProcessBudget;
   private readonly connectionHeldBytes: number;
   private readonly listeners = new Set<NetServer>();
   private readonly sockets = new Map<Socket, AcceptedSocket>();
@@ -93,7 +93,7 @@ export class RpcServer {
     this.logger = options.logger;
     const { heldBytes, connectionHeldBytes } = memoryBudgetOf(options);
     this.connectionHeldBytes = connectionHeldBytes;
-    this.budget = new ProcessBudget(heldBytes, options.clock);
+    this.budget = new ProcessBudget(heldBytes, options.clock, options.logger);
     const environment: CallEnvironment = {
       clock: options.clock,
       logger: options.logger,

@@ -225,7 +225,7 @@ export class CatchUp {
     watcher.batch = undefined;
     if (watcher.state !== 'behind') return;
     const { stream } = watcher;
-    if (batch !== undefined && stream.blocked) {
+    if (batch !== undefined && !stream.admits(watcher, batch)) {
       this.park(watcher);
       return;
     }

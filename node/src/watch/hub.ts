@@ -20,6 +20,7 @@ import type { WatchableStore } from './store.ts';
 import { WatchStream } from './stream.ts';
 import {
   heldBytesOf,
+  wantsPrevious,
   type WatchOptions,
   type WatchSink,
   type Watcher,
@@ -217,19 +218,19 @@ export class WatchHub implements WatcherGroups {
     batch: readonly SharedEvent[],
     event: SharedEvent,
   ): void {
-    const most = Math.max(1, Math.floor(MAX_BLOCK_BYTES / event.size));
+    const most = Math.floor(MAX_BLOCK_BYTES / event.responseBytes(watchers.some(wantsPrevious)));
     let next = 0;
     while (next < watchers.length) {
       const watcher = present(watchers[next], 'next < watchers.length');
       const { stream } = watcher;
       // A send can close this stream or others.
       if (watcher.state !== 'synced') return;
-      if (stream.blocked || stream.recovering || next === watchers.length - 1) {
+      const end = Math.min(next + most, watchers.length);
+      if (stream.recovering || end - next <= 1 || !stream.admits(watcher, batch, end - next)) {
         this.deliver(watcher, revision, batch);
         next++;
         continue;
       }
-      const end = Math.min(next + most, watchers.length);
       const together = next === 0 && end === watchers.length ? watchers : watchers.slice(next, end);
       for (let i = next; i < end; i++) {
         const each = present(watchers[i], 'end <= watchers.length');
@@ -312,7 +313,7 @@ export class WatchHub implements WatcherGroups {
   private deliver(watcher: Watcher, revision: number, batch: readonly SharedEvent[]): void {
     assert(watcher.minRevision <= revision, 'a watcher receives each revision once');
     const { stream } = watcher;
-    if (!stream.blocked && !stream.recovering) {
+    if (!stream.recovering && stream.admits(watcher, batch)) {
       watcher.minRevision = watcher.resumeRevision = revision + 1;
       watcher.quiet = false;
       watcher.events += batch.length;

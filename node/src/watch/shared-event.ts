@@ -43,6 +43,11 @@ export class SharedEvent {
     return RESPONSE_BYTES + this.kv.key.length + this.kv.value.length;
   }
 
+  /** Like `size`, but with prev_kv if requested, which can be far larger than the event. */
+  responseBytes(prevKv: boolean): number {
+    return prevKv ? RESPONSE_BYTES + this.encoded(true).length : this.size;
+  }
+
   /**
    * Encodes the event as a WatchResponse `events` field. With `prevKv`, it includes the previous
    * value unless that is compacted or damaged. The result is cached and shared.

@@ -3,6 +3,7 @@ import { assert } from '../base/assert.ts';
 import { EtcdError } from '../base/errors.ts';
 import type { WatchId } from '../base/ids.ts';
 import { holderOf, type Holder } from '../base/shared-budget.ts';
+import type { SharedEvent } from './shared-event.ts';
 import { Watcher, type WatcherStream, type WatchOptions, type WatchSink } from './watcher.ts';
 
 /**
@@ -138,6 +139,12 @@ export class WatchStream implements WatcherStream {
     this.closed = true;
     for (const watcher of this.watchers.values()) this.hub.leave(watcher);
     this.hub.forget(this);
+  }
+
+  /** Whether the events can be sent now. If not, the stream is blocked. */
+  admits(watcher: Watcher, events: readonly SharedEvent[], copies = 1): boolean {
+    if (!this.blocked) this.block(this.sink.admits?.(watcher, events, copies) !== false);
+    return !this.blocked;
   }
 
   /** Takes the result of a send, and blocks the stream until the sink drains if it is full. */

@@ -45,6 +45,7 @@ export interface WatcherStream {
   behindCount: number;
   heldBytes: number;
   readonly holder: Holder;
+  admits(watcher: Watcher, events: readonly SharedEvent[], copies?: number): boolean;
   block(isWritable: boolean): void;
   settle(): void;
   endCompacted(watcher: Watcher, compactRevision: number): void;
@@ -92,6 +93,8 @@ export class Watcher {
   }
 }
 
+export const wantsPrevious = (watcher: Watcher): boolean => watcher.options.prevKv;
+
 const WATCHER_BYTES = 600;
 
 /**
@@ -110,6 +113,11 @@ export interface WatchSink {
   readonly client?: ClientCosts | undefined;
   /** The call that the watchers belong to, if any. */
   readonly call?: CallContext;
+  /**
+   * Whether there is memory to send these events to `copies` watchers like this one. If not,
+   * `drained` waits for it.
+   */
+  admits?(watcher: Watcher, events: readonly SharedEvent[], copies: number): boolean;
   /**
    * Sends the watcher's events for one or more complete revisions. It has then seen everything up
    * to `revision`.

@@ -14,6 +14,7 @@ import (
 // target is where a load goes.
 type target struct {
 	urls *string
+	user string
 	tls  transport.TLSInfo
 }
 
@@ -22,6 +23,7 @@ func targetFlags(flags *flag.FlagSet) *target {
 	flags.StringVar(&to.tls.TrustedCAFile, "cacert", "", "authority of the servers")
 	flags.StringVar(&to.tls.CertFile, "cert", "", "the client's certificate")
 	flags.StringVar(&to.tls.KeyFile, "key", "", "the key of that")
+	flags.StringVar(&to.user, "user", "", "NAME:PASSWORD")
 	return to
 }
 
@@ -43,6 +45,7 @@ func (to *target) dialTo(endpoints []string, options ...grpc.DialOption) (*clien
 	config := clientv3.Config{
 		Endpoints: endpoints, DialTimeout: 10 * time.Second, DialOptions: options, Logger: zap.NewNop(),
 	}
+	config.Username, config.Password, _ = strings.Cut(to.user, ":")
 	if to.tls.TrustedCAFile != "" {
 		var err error
 		if config.TLS, err = to.tls.ClientConfig(); err != nil {

@@ -1,7 +1,7 @@
 // Compares ranges built from stored bytes with ranges built from decoded messages.
 import fc from 'fast-check';
 import { beforeEach, expect, test } from 'vitest';
-import { concatBytes, utf8FromText, type Clock } from '../../base/index.ts';
+import { utf8FromText, type Clock } from '../../base/index.ts';
 import { executeRange, executeReadOnlyTxn } from '../../apply/index.ts';
 import type { KeyValue } from '../../wire/gen/kv.ts';
 import {
@@ -16,7 +16,7 @@ import {
   TxnRequest,
   TxnResponse,
 } from '../../wire/gen/rpc.ts';
-import { decode, encode, type EncodedMessage } from '../../wire/index.ts';
+import { decode, encode } from '../../wire/index.ts';
 import { kvService } from '../kv.ts';
 import { headerOf, type MemberApi } from '../member-api.ts';
 import { FakeCall, callUnary, statusOf } from '../testing/fake-call.ts';
@@ -275,30 +275,3 @@ test('a large range stops when its call is canceled', async () => {
   meanwhile = async () => {};
   expect((await range(all())).kvs).toHaveLength(6000);
 });
-
-test('lists wait while many bytes are unsent, but small ranges do not', async () => {
-  const value = 'x'.repeat(500_000);
-  for (let i = 0; i < 20; i++) await fake.put(keyOf(i), value);
-  const list = kvService(withPauses()).find(({ path }) => path.endsWith('/Range'))!;
-  const responses: EncodedMessage[] = [];
-  const ask = async (request: RangeRequest, call = new FakeCall()): Promise<void> => {
-    // Range handlers return encoded messages.
-    responses.push((await (list.handler as UnaryHandler)(request, call)) as EncodedMessage);
-  };
-  const calls = Array.from({ length: 6 }, () => new FakeCall());
-  const asked = calls.map((call) => ask(all({ serializable: true }), call).catch(statusOf));
-  await fake.clock.advance(0);
-  // Four exceed 32 MiB.
-  expect(responses).toHaveLength(4);
-  await ask(all({ limit: 16, serializable: true }));
-  expect(responses).toHaveLength(5);
-  calls[4]!.cancel();
-  expect(await asked[4]).toMatch(/^Canceled/);
-  responses[0]!.release?.();
-  responses[4]!.release?.();
-  await Promise.all(asked);
-  expect(responses).toHaveLength(6);
-  expect(decode(RangeResponse, concatBytes(responses[5]!.parts)).kvs).toHaveLength(20);
-});
-
-type UnaryHandler = (request: RangeRequest, call: FakeCall) => Promise<unknown>;

@@ -1,6 +1,5 @@
 // Schedules range reads. Small ranges are read immediately, and large ones in steps so that other
-// requests are served in between. Unsent responses delay new ones (response-throttle.ts), unless
-// those have very few keys.
+// requests are served in between. Unsent responses delay new ones (pacing.ts).
 import { sizeOfRange } from '../../apply/index.ts';
 import {
   EtcdError,
@@ -15,19 +14,16 @@ import { FEW_KEYS, VERY_FEW_KEYS } from '../../storage/index.ts';
 import type { RangeRequest } from '../../wire/gen/rpc.ts';
 import type { EncodedMessage } from '../../wire/index.ts';
 import { headerOf, type MemberApi } from '../member-api.ts';
-import { ResponseThrottle } from './response-throttle.ts';
+import { countBuilt, mayBuild, nextTurn, paced } from './pacing.ts';
 import { PIECE_BYTES } from './response-builder.ts';
 import { isPlain, keysToRead, readRange } from './read.ts';
 
-/** Responses up to this size are never throttled. */
-const SHORT_BYTES = 8 * 1024;
 /** After compaction has interrupted a read this many times, it runs without yielding. */
 const ATTEMPTS = 2;
 
 export class Ranges {
   private readonly member: MemberApi;
   private readonly memory: MemoryPool;
-  private readonly throttle: ResponseThrottle;
   /**
    * Only one large response is built at a time, which bounds the memory of unfinished responses.
    */
@@ -36,7 +32,6 @@ export class Ranges {
   constructor(member: MemberApi) {
     this.member = member;
     this.memory = new MemoryPool(member.world.clock, PIECE_BYTES);
-    this.throttle = new ResponseThrottle(member.world.clock);
   }
 
   /**
@@ -44,43 +39,42 @@ export class Ranges {
    * @throws EtcdError Compacted, FutureRev, Canceled
    */
   respond(request: RangeRequest, call: CallContext): HandlerResult<EncodedMessage> {
-    const { throttle } = this;
     const keys = keysToRead(this.member.store, request);
     if (keys > FEW_KEYS) return this.respondLarge(request, call);
     // Locks and elections request the first of many keys, and must not wait behind lists.
     const isList = keys > VERY_FEW_KEYS && isPlain(request) && !request.keysOnly;
-    if (isList && !throttle.isOpen) return throttle.enqueue(call, () => this.readNow(request));
-    if (!isList && throttle.isBursting && !this.isShort(request))
-      return throttle.afterBurst().then(() => this.readNow(request));
-    return this.readNow(request);
+    return paced(call, !isList, () => runToCompletion(this.read(request)), sizeOf);
   }
 
   /** Builds a large response in steps, with fair queuing between clients. */
-  inSteps(
-    call: CallContext,
-    begin: (memory: MemoryPool) => Steps<EncodedMessage>,
-  ): Promise<EncodedMessage> {
-    const { memory, throttle } = this;
-    return this.oneByOne.run(call, async () => {
-      if (!throttle.isOpen) await throttle.enqueue(call, () => {});
-      for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
-        try {
-          return throttle.track(await this.withPauses(begin(memory), call));
-        } catch (error) {
-          if (!(error instanceof EtcdError && error.code === 'Compacted')) throw error;
-        }
+  async inSteps(call: CallContext, begin: (memory: MemoryPool) => Steps<EncodedMessage>): Promise<EncodedMessage> {
+    // A call waits outside the queue, or a client that does not read would block it.
+    for (let hasWaited = false; ; hasWaited = true) {
+      const response = await this.oneByOne.run(call, async () => {
+        if (!mayBuild(call, hasWaited)) return undefined;
+        const built = await this.build(call, begin);
+        countBuilt(call, built.sizeBytes);
+        return built;
+      });
+      if (response !== undefined) return response;
+      await nextTurn(call);
+    }
+  }
+
+  private async build(call: CallContext, begin: (memory: MemoryPool) => Steps<EncodedMessage>): Promise<EncodedMessage> {
+    for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
+      try {
+        return await this.withPauses(begin(this.memory), call);
+      } catch (error) {
+        if (!(error instanceof EtcdError && error.code === 'Compacted')) throw error;
       }
-      return throttle.track(runToCompletion(begin(memory)));
-    });
+    }
+    return runToCompletion(begin(this.memory));
   }
 
   private respondLarge(request: RangeRequest, call: CallContext): Promise<EncodedMessage> {
     this.member.admitResult(sizeOfRange(this.member.store, request, false));
     return this.inSteps(call, () => this.read(request));
-  }
-
-  private readNow(request: RangeRequest): EncodedMessage {
-    return this.throttle.track(runToCompletion(this.read(request)));
   }
 
   private read(request: RangeRequest): Steps<EncodedMessage> {
@@ -96,13 +90,6 @@ export class Ranges {
     }
     return step.value;
   }
-
-  private isShort({ key, rangeEnd, revision, countOnly, keysOnly }: RangeRequest): boolean {
-    if (countOnly || keysOnly) return true;
-    if (rangeEnd.length > 0) return false;
-    const { store } = this.member;
-    return (
-      (store.encodedAt(key, revision > 0 ? revision : store.revision)?.length ?? 0) <= SHORT_BYTES
-    );
-  }
 }
+
+const sizeOf = ({ sizeBytes }: EncodedMessage): number => sizeBytes;

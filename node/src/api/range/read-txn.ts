@@ -19,6 +19,7 @@ import {
   varintSize,
 } from '../../wire/index.ts';
 import { headerOf, type MemberApi } from '../member-api.ts';
+import { paced } from './pacing.ts';
 import type { Ranges } from './ranges.ts';
 import { keysToRead, readRange } from './read.ts';
 
@@ -37,9 +38,12 @@ export function serveReadTxn(
   member.admitResult(sizeOfTxn(member.store, request, false));
   if (isLong(member, request))
     return ranges.inSteps(call, (memory) => readInSteps(member, request, memory));
-  const response = executeReadOnlyTxn(member.store, member.leases, request);
-  response.header = headerOf(member);
-  return response;
+  const read = (): TxnResponse => {
+    const response = executeReadOnlyTxn(member.store, member.leases, request);
+    response.header = headerOf(member);
+    return response;
+  };
+  return paced(call, true, read, (response) => TxnResponse.sizeOf(response));
 }
 
 function isLong(member: MemberApi, request: TxnRequest): boolean {

@@ -24,6 +24,7 @@ import {
   type EncodedMessage,
 } from '../../wire/index.ts';
 import { headerOf, type MemberApi } from '../member-api.ts';
+import { mayBuild, nextTurn } from './pacing.ts';
 import { RangeResponseBuilder } from './response-builder.ts';
 import { readPlain } from './read.ts';
 
@@ -46,6 +47,7 @@ export async function streamRange(
   call: CallContext,
   responses: Responses,
 ): Promise<void> {
+  for (let hasWaited = false; !mayBuild(call, hasWaited); hasWaited = true) await nextTurn(call);
   const { store } = member;
   if (request.countOnly || request.sortTarget !== SortTarget.KEY) {
     // Other sort orders need the whole range at once.
@@ -58,7 +60,11 @@ export async function streamRange(
   const pages = readPages(store, request.revision > 0 ? request : { ...request, revision }, chunks);
   let step = pages.next();
   for (; step.done !== true; step = pages.next()) {
-    if (chunks.isBlocked) await chunks.drained();
+    if (chunks.isBlocked) {
+ await chunks.drained();
+ // It had its turn at the start, and its revision may be compacted if it queues again.
+ while (!mayBuild(call, true)) await nextTurn(call);
+}
     if (call.canceled) return;
   }
   const count = step.value;

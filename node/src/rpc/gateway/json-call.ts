@@ -3,6 +3,7 @@
 import { messageOf } from '../../base/index.ts';
 import {
   deliverResult,
+  type Backpressure,
   type ResponseSink,
   type CallContext,
   type ResponseStream,
@@ -30,7 +31,9 @@ import { clientDisconnected, type HttpHead } from '../http/exchange.ts';
  * take seconds.
  */
 const LONG_BYTES = 256 * 1024;
-/** One conversion at a time. A waiting response stays in memory that is already accounted for. */
+/** JSON has base64 and field names, so it takes up to this many times the space of protobuf. */
+const JSON_FACTOR = 2;
+/** One conversion at a time. */
 const largeResponses = new FairQueue(1);
 
 /** Receives a call's responses as JSON. Nothing follows `fail` or `end`. */
@@ -132,6 +135,10 @@ export class JsonCall implements CallContext, ResponseSink, ResponseStream<unkno
     return this.head.remoteAddress;
   }
 
+  get backpressure(): Backpressure | undefined {
+    return this.head.responses;
+  }
+
   get certificateCommonName(): string | undefined {
     return this.head.certificateCommonName;
   }
@@ -212,8 +219,11 @@ export class JsonCall implements CallContext, ResponseSink, ResponseStream<unkno
   }
 
   private async respondInSteps(response: unknown): Promise<void> {
+    const { responses } = this.head;
+    const bytes = JSON_FACTOR * this.entry.method.response.sizeOf(response);
+    const converted = responses?.prepare(bytes);
     try {
-      const json = await largeResponses.run(this, () => this.longJson(response));
+      const json = await largeResponses.run(this, () => this.longJson(response)).finally(converted);
       if (!this.ended) this.output.send(json);
       this.end();
     } catch (error) {

@@ -55,13 +55,12 @@ export class SocketOutput implements JsonOutput {
   private write(text: string): boolean {
     const { socket, hold } = this;
     const { length } = text;
-    const isLong = hold.isLong(length);
     if (!hold.tryAddResponse(length)) {
-      socket.terminate();
+      hold.evict();
       return false;
     }
     socket.send(text, () => {
-      hold.release(length, isLong);
+      hold.responses.release(length);
       if (this.hasCapacity) this.wake();
     });
     return socket.bufferedAmount < QUEUE_BYTES;
@@ -88,7 +87,7 @@ export function messagesOf(
   const ends: number[] = [];
   raw.prependListener('data', (chunk: Buffer) => {
     receivedBytes += chunk.length;
-    if (!hold.tryAdd(chunk.length)) socket.terminate();
+    if (!hold.tryAdd(chunk.length)) hold.evict();
   });
   socket.on('message', () => ends.push(receivedBytes));
   // Release control frames immediately, because one may arrive every second for months.
@@ -135,6 +134,7 @@ export function withToken(head: HttpHead): HttpHead {
     certificateCommonName,
     isSecure,
     httpVersion,
+    responses: head.responses,
     headers: { ...head.headers, authorization: `Bearer ${token}` },
   };
 }

@@ -10,6 +10,7 @@ import { releaseUnsent } from '../../wire/encoded.ts';
 import { localAddressOf } from '../addresses.ts';
 import { MAX_FRAME_BYTES } from '../h2/protocol.ts';
 import type { Stream, StreamSink } from '../h2/stream.ts';
+import { Upload } from '../memory/upload.ts';
 import { CancelCallbacks } from './cancel-callbacks.ts';
 import { WRITE_TIMEOUT_DELAY_MS, mayWrite } from './deadline.ts';
 import { reportUnexpected, type CallEnvironment, type MethodEntry } from './environment.ts';
@@ -62,6 +63,7 @@ export class GrpcCall
   /** The handler has been called. */
   private started = false;
   private settled = false;
+  private upload: Upload | undefined = undefined;
   private deadline: Timer | undefined = undefined;
   private readonly cancelCallbacks = new CancelCallbacks();
 
@@ -111,14 +113,6 @@ export class GrpcCall
     return () => {};
   }
 
-  hold(bytes: number): void {
-    if (this.settled) return;
-    const { hold } = this.stream.connection;
-    this.heldBytes += bytes;
-    if (bytes > 0) hold.add(bytes);
-    else hold.release(-bytes);
-  }
-
   // StreamSink
 
   data(bytes: Uint8Array, start: number, end: number): boolean {
@@ -144,7 +138,13 @@ export class GrpcCall
   private openForMessage(): void {
     const missing = this.reader.missingBytes;
     if (missing === 0 || this.requests?.isEmpty === false) return;
-    this.stream.connection.expect(this.stream, missing);
+    const { stream } = this;
+    const { connection } = stream;
+    if (missing <= stream.receiveWindow) return;
+    // Messages of streams are small, and are taken one at a time.
+    if (this.requests === undefined)
+      this.upload ??= new Upload(connection.hold.uploads, missing, () => this.openForMessage());
+    if (this.upload?.isGranted !== false) connection.expect(stream, missing);
   }
 
   private requestsEnd(requests: RequestQueue<unknown>): void {
@@ -232,6 +232,7 @@ export class GrpcCall
       return;
     }
     this.request = message;
+    this.upload?.arrived();
     // For a non-streaming request, grpc-go reads one message and ignores the rest.
     this.reader.drop();
   }
@@ -264,7 +265,9 @@ export class GrpcCall
    * The handler consumed a message of `size` bytes: releases `heldBytes` and reopens the window.
    */
   private taken(size: number, heldBytes: number): void {
-    this.hold(-heldBytes - WAITING_MESSAGE_BYTES);
+    if (this.settled) return;
+    this.heldBytes -= heldBytes + WAITING_MESSAGE_BYTES;
+    this.stream.connection.hold.release(heldBytes + WAITING_MESSAGE_BYTES);
     this.stream.connection.consumed(this.stream, size + PREFIX_BYTES);
     this.openForMessage();
   }
@@ -442,6 +445,7 @@ export class GrpcCall
     this.ended = true;
     this.deadline?.cancel();
     this.deadline = undefined;
+    this.upload?.end();
     this.reader.drop();
     this.request = undefined;
     this.requests?.cancel(this.canceled);

@@ -1,7 +1,7 @@
 // The sending side of a call: encodes messages, charges them to the connection's budget and queues
 // them on the stream. It is a base class instead of a separate object to save an allocation per
 // call.
-import { MessageBlock, writeMessagePrefix, type ResponseStream } from '../../base/call.ts';
+import { MessageBlock, writeMessagePrefix, type Backpressure, type ResponseStream } from '../../base/call.ts';
 import type { ClientCosts } from '../../base/client-costs.ts';
 import { GrpcStatus } from '../../base/errors.ts';
 import { EncodedMessage } from '../../wire/encoded.ts';
@@ -40,6 +40,10 @@ export abstract class Responses implements ResponseStream<unknown> {
 
   /** Ends the call because its response exceeds the memory budget. */
   protected abstract failOverBudget(): void;
+
+  get backpressure(): Backpressure {
+    return this.stream.connection.hold.responses;
+  }
 
   end(status: GrpcStatus = GrpcStatus.OK, message = ''): void {
     this.finish(status, message);
@@ -81,13 +85,11 @@ export abstract class Responses implements ResponseStream<unknown> {
   /** Sends a pre-encoded message without copying it, then releases its memory. */
   private sendKept({ parts, sizeBytes, release }: EncodedMessage): boolean {
     const hasCapacity = this.sendParts(parts, sizeBytes);
-    if (release === undefined) return hasCapacity;
     const { stream } = this;
-    if (this.ended) release();
-    else {
-      const { hold } = stream.connection;
-      stream.lent = new LentMemory(hold, stream.queuedBytes, stream.isLong, release);
-    }
+    const { responses } = stream.connection.hold;
+    if (this.ended) release?.();
+    else if (release === undefined) for (const part of parts) responses.refer(part, 1);
+    else stream.lent = new LentMemory(responses, stream.queuedBytes, release);
     return hasCapacity;
   }
 
@@ -107,14 +109,8 @@ export abstract class Responses implements ResponseStream<unknown> {
 
   /** Charges a response before it is allocated, or ends the call. */
   private admit(size: number): boolean {
-    const { stream } = this;
-    if (!stream.admits(size)) {
-      this.failOverBudget();
-      return false;
-    }
-    if (!this.ended) return true;
-    // Evicting other connections also ended this call.
-    stream.connection.hold.release(size, stream.isLong);
+    if (this.stream.connection.hold.tryAddResponse(size)) return true;
+    this.failOverBudget();
     return false;
   }
 
@@ -133,9 +129,9 @@ export abstract class Responses implements ResponseStream<unknown> {
     const { stream } = this;
     const { hold, sender } = stream.connection;
     this.observeSent(size, count);
-    hold.release(size);
+    hold.responses.release(size);
     sender.placed(stream, size);
-    return !hold.isUnderPressure;
+    return true;
   }
 
   /** `size` includes the prefixes of all `count` messages. */

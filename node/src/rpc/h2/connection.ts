@@ -80,7 +80,8 @@ export class Connection implements PausedConnection {
     this.socket = socket;
     this.peer = peer;
     this.options = options;
-    this.hold = options.budget.open(options.connectionHeldBytes, () => this.evicted(), peer);
+    this.hold = options.budget.open(options.connectionHeldBytes, socket, peer);
+    this.hold.onEvicted = () => this.gone();
     this.share = this.join();
     this.receiver = new Receiver(this);
     this.sender = new Sender(
@@ -251,16 +252,6 @@ export class Connection implements PausedConnection {
     this.sender.end();
     // The last response may still be in flight. Any socket activity restarts this timeout.
     this.socket.setTimeout(SILENCE_MS, () => this.socket.destroy());
-  }
-
-  private evicted(): void {
-    this.options.logger.warn('closed a client connection that held too much memory', {
-      'remote-addr': this.peer.remoteAddress,
-      'held-bytes': this.hold.heldBytes,
-      streams: this.streams.size,
-    });
-    this.socket.destroy();
-    this.gone();
   }
 
   private gone(): void {

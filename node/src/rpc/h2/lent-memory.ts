@@ -1,20 +1,17 @@
 // Charges a response stored in pooled memory to its connection's budget. All pieces are released
 // together, once the socket has written them.
-import type { MemoryAccount } from '../budget.ts';
+import type { Claim } from '../memory/claim.ts';
 
 export class LentMemory {
-  private readonly hold: MemoryAccount;
+  private readonly hold: Claim;
   private readonly wholeBytes: number;
-  /** The response exceeds the connection's limit (see budget.ts). */
-  private readonly isLong: boolean;
   private readonly release: () => void;
   private countedBytes: number;
 
   /** @param wholeBytes the size of the response, which is fully queued and already charged */
-  constructor(hold: MemoryAccount, wholeBytes: number, isLong: boolean, release: () => void) {
+  constructor(hold: Claim, wholeBytes: number, release: () => void) {
     this.hold = hold;
     this.wholeBytes = wholeBytes;
-    this.isLong = isLong;
     this.release = release;
     this.countedBytes = wholeBytes;
   }
@@ -25,7 +22,7 @@ export class LentMemory {
    */
   sentDownTo(queuedBytes: number): void {
     const counted = Math.max(queuedBytes, Math.ceil(this.wholeBytes / 2));
-    this.hold.release(this.countedBytes - counted, this.isLong);
+    this.hold.release(this.countedBytes - counted);
     this.countedBytes = counted;
   }
 
@@ -36,8 +33,7 @@ export class LentMemory {
 
   /** Call once the socket no longer references the memory. */
   readonly giveBack = (): void => {
-    // Release the budget first, because the next response may be built synchronously.
-    this.hold.release(this.countedBytes, this.isLong);
+    this.hold.release(this.countedBytes);
     this.release();
   };
 }

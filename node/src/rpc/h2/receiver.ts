@@ -191,7 +191,7 @@ export class Receiver implements FrameSink {
       this.connection.options.maxHeaderListBytes,
     );
     this.headerBlock.add(bytes, fragment.start, fragment.end);
-    this.connection.hold.add(fragment.end - fragment.start);
+    this.holdHeaders(fragment.end - fragment.start);
   }
 
   private continuation({ flags, streamId, bytes, start, end }: Frame): void {
@@ -200,11 +200,19 @@ export class Receiver implements FrameSink {
       throw new ConnectionError(ErrorCode.ProtocolError, 'unexpected CONTINUATION');
     }
     block.add(bytes, start, end);
-    this.connection.hold.add(end - start);
+    this.holdHeaders(end - start);
     if ((flags & Flag.EndHeaders) === 0) return;
     this.headerBlock = undefined;
     this.connection.hold.release(block.bytes);
     this.headerBlockEnds(streamId, block.endStream, block.join(), 0, block.bytes);
+  }
+
+  /** A header block cannot be skipped, because it changes the decoder's table. */
+  private holdHeaders(bytes: number): void {
+    const { hold } = this.connection;
+    if (hold.tryAdd(bytes)) return;
+    hold.evict();
+    throw new ConnectionError(ErrorCode.EnhanceYourCalm, 'no memory for headers');
   }
 
   private headerBlockEnds(

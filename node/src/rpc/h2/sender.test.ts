@@ -24,10 +24,10 @@ class WrittenSocket extends Duplex {
 function setUp() {
   const clock = new FakeClock();
   const socket = new WrittenSocket();
-  const hold = new ProcessBudget(1 << 20, clock).open(1 << 20, () => {});
   const nothing = (): void => {};
   // Sender uses only Duplex members.
   const wire = socket as unknown as Socket;
+  const hold = new ProcessBudget(1 << 20, clock).open(1 << 20, wire);
   const sender = new Sender(wire, hold, new FlushQueue(clock), nothing, nothing);
   return { clock, socket, sender };
 }

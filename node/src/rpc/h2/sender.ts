@@ -22,6 +22,8 @@ import { newStreamMap, type Stream } from './stream.ts';
 
 /** DATA is framed only while the socket's backlog is below this. */
 const BACKLOG_BYTES = 256 * 1024;
+/** The same while memory is short. TLS copies the backlog, and there may be thousands of sockets. */
+const SHORT_BACKLOG_BYTES = 16 * 1024;
 
 /** Up to this many parts, shift() is used instead of splice(). */
 const FEW_PARTS = 8;
@@ -66,6 +68,7 @@ export class Sender implements DelayedFrameSender {
   private readonly peer: Pick<PeerInfo, 'client'> | undefined;
   private scheduled = false;
   private heldInSocket = 0;
+  private isAwaitingWrite = false;
   private sendable: Stream[] = [];
   /** Streams waiting for the connection window. Allocated on first use. */
   private blocked: IdMap<number, Stream> | undefined = undefined;
@@ -89,6 +92,7 @@ export class Sender implements DelayedFrameSender {
     this.closeStream = closeStream;
     this.onResponseSent = onResponseSent;
     this.delayed = new DelayedFrames(this, queue.delayTimer);
+    hold.recount = () => this.account();
     socket.on('drain', () => this.schedule());
     socket.on('close', () => this.output.closed());
   }
@@ -96,6 +100,11 @@ export class Sender implements DelayedFrameSender {
   /** Framed bytes not yet accepted by the kernel. */
   get backlogBytes(): number {
     return this.output.bytes + this.socket.writableLength;
+  }
+
+  private get hasSpace(): boolean {
+    const { backlogBytes } = this;
+    return backlogBytes < SHORT_BACKLOG_BYTES || (backlogBytes < BACKLOG_BYTES && !this.hold.isUnderPressure);
   }
 
   push(part: Uint8Array): void {
@@ -130,7 +139,7 @@ export class Sender implements DelayedFrameSender {
       stream.queuedBytes === 0 &&
       !this.hasSendable &&
       !this.owesTableUpdate &&
-      this.backlogBytes < BACKLOG_BYTES
+      this.hasSpace
     );
   }
 
@@ -165,7 +174,7 @@ export class Sender implements DelayedFrameSender {
       stream.queuedBytes === 0 &&
       !this.hasSendable &&
       !this.ended &&
-      this.backlogBytes < BACKLOG_BYTES
+      this.hasSpace
     );
   }
 
@@ -195,24 +204,22 @@ export class Sender implements DelayedFrameSender {
    * written.
    */
   discard(stream: Stream): void {
-    const { lent, queue, queuedBytes, firstOffset, isLong } = stream;
+    const { lent, queue, queuedBytes, firstOffset } = stream;
     if (queuedBytes === 0) return;
     this.blocked?.delete(stream.id);
     const begunBytes = firstOffset > 0 ? (queue[0] as Uint8Array).length : 0; // queuedBytes is positive
     const otherBytes = heldFor(stream) - begunBytes;
+    const { responses } = this.hold;
+    for (const part of queue) responses.refer(part, -1);
     empty(queue);
     stream.queuedBytes = 0;
     stream.firstOffset = 0;
     stream.lent = undefined;
     if (lent === undefined) {
-      this.hold.release(otherBytes, isLong);
-      if (begunBytes > 0) this.releaseWhenWritten(begunBytes, isLong);
+      responses.release(otherBytes);
+      if (begunBytes > 0) this.output.afterWrite(() => responses.release(begunBytes));
     } else if (lent.isUntouched(queuedBytes)) lent.giveBack();
     else this.output.afterWrite(lent.giveBack);
-  }
-
-  private releaseWhenWritten(bytes: number, isLong: boolean): void {
-    this.output.afterWrite(() => this.hold.release(bytes, isLong));
   }
 
   /** Call when the stream has new output or its window has opened. */
@@ -257,6 +264,7 @@ export class Sender implements DelayedFrameSender {
     this.scheduled = false;
     if (this.hasSendable) this.pump();
     if (this.lingering.length > 0) this.endLingering();
+    if (this.backlogBytes >= SHORT_BACKLOG_BYTES) this.awaitWrite();
     this.write();
     this.account();
     client?.work.end(beganMs);
@@ -280,10 +288,21 @@ export class Sender implements DelayedFrameSender {
     this.output.write();
   }
 
+  /** A socket emits 'drain' only after a much larger backlog. */
+  private awaitWrite(): void {
+    if (this.isAwaitingWrite || this.socket.destroyed) return;
+    this.isAwaitingWrite = true;
+    this.output.afterWrite(() => {
+      this.isAwaitingWrite = false;
+      this.account();
+      if (!this.socket.writableNeedDrain) this.resume();
+    });
+  }
+
   private account(): void {
     const now = this.socket.writableLength;
-    if (now > this.heldInSocket) this.hold.add(now - this.heldInSocket);
-    else if (now < this.heldInSocket) this.hold.release(this.heldInSocket - now);
+    if (now > this.heldInSocket) this.hold.responses.add(now - this.heldInSocket);
+    else if (now < this.heldInSocket) this.hold.responses.release(this.heldInSocket - now);
     this.heldInSocket = now;
   }
 
@@ -291,7 +310,7 @@ export class Sender implements DelayedFrameSender {
    * Frames queued bodies round-robin, one frame per stream, while the windows and the socket allow.
    */
   private pump(): void {
-    while (this.backlogBytes < BACKLOG_BYTES) {
+    while (this.hasSpace) {
       this.unblock();
       if (this.sendable.length === 0) return;
       const round = this.sendable;
@@ -304,7 +323,7 @@ export class Sender implements DelayedFrameSender {
           (this.blocked ??= newStreamMap()).set(stream.id, stream);
           continue;
         }
-        if (this.backlogBytes < BACKLOG_BYTES) this.sendFrame(stream);
+        if (this.hasSpace) this.sendFrame(stream);
         if (isSendable(stream) && !stream.listed) {
           stream.listed = true;
           this.sendable.push(stream);
@@ -342,7 +361,6 @@ export class Sender implements DelayedFrameSender {
       const bareEnd = last && stream.ending !== undefined && stream.ending.length === 0;
       this.push(dataFrameHeader(stream.id, capacity, bareEnd));
       this.takeParts(stream, capacity);
-      if (last) stream.isLong = false;
       if (bareEnd) {
         this.finish(stream);
         return;
@@ -361,6 +379,8 @@ export class Sender implements DelayedFrameSender {
   private takeParts(stream: Stream, bytes: number): void {
     const { lent } = stream;
     const heldBefore = heldFor(stream);
+    // Small responses say nothing about the streams that hold the memory.
+    if (heldBefore >= MAX_FRAME_BYTES) this.hold.responses.movedBytes += bytes;
     stream.queuedBytes -= bytes;
     let sent = 0;
     for (let left = bytes; left > 0;) {
@@ -369,7 +389,7 @@ export class Sender implements DelayedFrameSender {
     }
     dropFirst(stream.queue, sent);
     if (lent === undefined) {
-      this.hold.release(heldBefore - heldFor(stream), stream.isLong);
+      this.hold.responses.release(heldBefore - heldFor(stream));
       return;
     }
     lent.sentDownTo(stream.queuedBytes);
@@ -385,6 +405,7 @@ export class Sender implements DelayedFrameSender {
     if (left <= capacity) {
       this.push(stream.firstOffset === 0 ? part : part.subarray(stream.firstOffset));
       stream.firstOffset = 0;
+      if (stream.lent === undefined) this.hold.responses.refer(part, -1);
       return left;
     }
     this.push(part.subarray(stream.firstOffset, stream.firstOffset + capacity));

@@ -48,8 +48,6 @@ export class Stream {
   readonly queue: Uint8Array[] = [];
   firstOffset = 0;
   queuedBytes = 0;
-  /** The queued response exceeds the connection's limit (see budget.ts). */
-  isLong = false;
   /** Set if the queued response is in pooled memory. */
   lent: LentMemory | undefined = undefined;
   /**
@@ -72,14 +70,5 @@ export class Stream {
     this.head = head;
     this.receiveWindow = receiveWindow;
     this.sendWindow = sendWindow;
-  }
-
-  /** Charges a response before it is queued. Returns false if it exceeds the budget. */
-  admits(bytes: number): boolean {
-    const { hold } = this.connection;
-    const isLong = hold.isLong(bytes);
-    if (!hold.tryAddResponse(bytes)) return false;
-    if (isLong) this.isLong = true;
-    return true;
   }
 }

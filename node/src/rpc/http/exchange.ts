@@ -3,6 +3,7 @@
 import { concatBytes } from '../../base/bytes.ts';
 import { GrpcStatus, StatusError } from '../../base/errors.ts';
 import type { MemoryAccount } from '../budget.ts';
+import type { Claim } from '../memory/claim.ts';
 
 /** A request without its body. */
 export interface HttpHead {
@@ -16,6 +17,8 @@ export interface HttpHead {
   /** The request used TLS. */
   readonly isSecure: boolean;
   readonly httpVersion: '1.1' | '2';
+  /** The connection's unsent responses. */
+  readonly responses?: Claim | undefined;
 }
 
 export interface HttpRequest extends HttpHead {

@@ -2,6 +2,8 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { MemoryAccount } from '../budget.ts';
 import type { PeerInfo } from '../h2/connection.ts';
+import type { Claim } from '../memory/claim.ts';
+import { Upload } from '../memory/upload.ts';
 import {
   clientDisconnected,
   holdMore,
@@ -15,6 +17,10 @@ import {
  * response.
  */
 export const EXCHANGE_BYTES = 2048;
+/** A longer body waits for its turn before it is read. */
+const UPLOAD_BYTES = 64 * 1024;
+/** The announced length is not validated yet. */
+const MAX_UPLOAD_BYTES = 2 * 1024 * 1024;
 
 /** Per-connection state. */
 export interface Http1Connection {
@@ -55,6 +61,10 @@ export class Head1 implements HttpHead {
     return this.client.peer.isSecure;
   }
 
+  get responses(): Claim {
+    return this.client.hold.responses;
+  }
+
   get headers(): Readonly<Record<string, string | undefined>> {
     const headers: Record<string, string | undefined> = {};
     for (const [name, value] of Object.entries(this.incoming.headers)) {
@@ -68,10 +78,10 @@ export class Exchange1 extends Head1 implements HttpRequest, HttpResponder {
   private readonly response: ServerResponse;
   private body: AsyncIterator<Buffer> | undefined = undefined;
   private isReading = false;
-  /** Retained request bytes plus unsent response bytes. */
+  /** Retained request bytes. */
   private heldBytes = EXCHANGE_BYTES;
-  /** Part of the response exceeds the connection's limit (see budget.ts). */
-  private isLong = false;
+  private unsentBytes = 0;
+  private upload: Upload | undefined = undefined;
 
   constructor(incoming: IncomingMessage, response: ServerResponse, client: Http1Connection) {
     super(incoming, client);
@@ -80,7 +90,9 @@ export class Exchange1 extends Head1 implements HttpRequest, HttpResponder {
     client.exchanges.add(this);
     response.once('close', () => {
       client.exchanges.delete(this);
-      this.release(this.heldBytes);
+      client.hold.release(this.heldBytes);
+      this.sent(this.unsentBytes);
+      this.upload?.end();
     });
   }
 
@@ -90,11 +102,13 @@ export class Exchange1 extends Head1 implements HttpRequest, HttpResponder {
   }
 
   async read(): Promise<Uint8Array | undefined> {
+    if (this.body === undefined) await this.waitToUpload();
     // With no encoding set, the iterator yields Buffers.
     this.body ??= this.incoming.iterator({ destroyOnReturn: false }) as AsyncIterator<Buffer>;
     this.isReading = true;
     try {
       const { done, value } = await this.body.next();
+      if (this.incoming.complete) this.upload?.arrived();
       return done === true ? undefined : value;
     } catch {
       throw clientDisconnected();
@@ -109,22 +123,29 @@ export class Exchange1 extends Head1 implements HttpRequest, HttpResponder {
     this.heldBytes += bytes;
   }
 
-  private release(bytes: number): void {
-    this.client.hold.release(bytes, this.isLong);
-    this.heldBytes -= bytes;
+  private waitToUpload(): Promise<void> | undefined {
+    const bytes = Math.min(Number(this.incoming.headers['content-length'] ?? 0), MAX_UPLOAD_BYTES);
+    if (bytes <= UPLOAD_BYTES || this.response.closed) return undefined;
+    return new Promise((resolve) => {
+      this.upload = new Upload(this.client.hold.uploads, bytes, resolve);
+      if (this.upload.isGranted) resolve();
+    });
   }
 
-  /** Charges part of the response. Disconnects a client that has stopped reading. */
+  /** A write can complete after the response has closed and released everything. */
+  private sent(bytes: number): void {
+    const releasedBytes = Math.min(bytes, this.unsentBytes);
+    this.responses.release(releasedBytes);
+    this.unsentBytes -= releasedBytes;
+  }
+
+  /** Charges part of the response, or disconnects the client. */
   private admits(bytes: number): boolean {
     const { hold } = this.client;
-    const isLong = hold.isLong(bytes);
-    if (!hold.tryAddResponse(bytes)) {
-      this.incoming.socket.destroy();
-      return false;
-    }
-    if (isLong) this.isLong = true;
-    this.heldBytes += bytes;
-    return true;
+    const isAdmitted = hold.tryAddResponse(bytes);
+    if (isAdmitted) this.unsentBytes += bytes;
+    else hold.evict();
+    return isAdmitted;
   }
 
   respond(
@@ -142,7 +163,7 @@ export class Exchange1 extends Head1 implements HttpRequest, HttpResponder {
     // The rest of an abandoned body will not be read, so the connection cannot be reused.
     if (this.body !== undefined && !incoming.complete) response.setHeader('connection', 'close');
     response.writeHead(status, { ...headers, 'content-length': length });
-    response.end(body);
+    response.end(compact(body));
   }
 
   start(status: number, headers: Readonly<Record<string, string>>): void {
@@ -155,7 +176,7 @@ export class Exchange1 extends Head1 implements HttpRequest, HttpResponder {
   write(part: string | Uint8Array): boolean {
     const length = Buffer.byteLength(part);
     if (!this.admits(length)) return false;
-    return this.response.write(part, () => this.release(length));
+    return this.response.write(compact(part), () => this.sent(length));
   }
 
   drained(): Promise<void> {
@@ -184,3 +205,7 @@ export class Exchange1 extends Head1 implements HttpRequest, HttpResponder {
     });
   }
 }
+
+/** A socket would keep a long string on the heap, in addition to its encoded copy. */
+const compact = (part: string | Uint8Array): string | Uint8Array =>
+  typeof part === 'string' && part.length > 16 * 1024 ? Buffer.from(part) : part;

@@ -82,7 +82,7 @@ export class Http1Front {
       }
       const client = this.clientOf(request.socket);
       if (!client.hold.tryAdd(EXCHANGE_BYTES)) {
-        request.socket.destroy();
+        client.hold.evict();
         return;
       }
       const exchange = new Exchange1(request, response, client);
@@ -104,7 +104,7 @@ export class Http1Front {
    */
   accept(socket: Socket, peer: PeerInfo): () => Activity {
     const { budget, connectionHeldBytes } = this.options;
-    const hold = budget.open(connectionHeldBytes, () => socket.destroy(), peer);
+    const hold = budget.open(connectionHeldBytes, socket, peer);
     socket.once('close', () => hold.close());
     const client: Http1Connection = { peer, hold, exchanges: new Set() };
     this.clients.set(socket, client);

@@ -4,6 +4,7 @@ import type { Logger } from '../../base/logger.ts';
 import { type HeaderPair, encodeHeaders } from '../hpack/encoder.ts';
 import { ErrorCode } from '../h2/protocol.ts';
 import type { Stream, StreamSink } from '../h2/stream.ts';
+import type { Claim } from '../memory/claim.ts';
 import {
   clientDisconnected,
   holdMore,
@@ -60,6 +61,10 @@ class Exchange2 implements HttpRequest, HttpResponder, StreamSink {
 
   get isSecure(): boolean {
     return this.stream.connection.peer.isSecure;
+  }
+
+  get responses(): Claim {
+    return this.stream.connection.hold.responses;
   }
 
   get headers(): Readonly<Record<string, string | undefined>> {
@@ -179,13 +184,8 @@ class Exchange2 implements HttpRequest, HttpResponder, StreamSink {
   private admits(bytes: number): boolean {
     const { stream } = this;
     const { connection } = stream;
-    if (!stream.admits(bytes)) {
-      connection.reset(stream, ErrorCode.EnhanceYourCalm);
-      return false;
-    }
-    if (!this.gone) return true;
-    // Evicting other connections also ended this stream.
-    connection.hold.release(bytes, stream.isLong);
+    if (connection.hold.tryAddResponse(bytes)) return true;
+    connection.reset(stream, ErrorCode.EnhanceYourCalm);
     return false;
   }
 

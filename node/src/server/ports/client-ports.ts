@@ -92,7 +92,7 @@ export class ClientPorts {
       (request, responder) => this.serveProbe(request, responder),
       { port: 'metrics' },
     );
-    registerConnectionMetrics(deps.metrics.registry);
+    registerConnectionMetrics(deps.metrics.registry, [this.server, this.metricsServer]);
     if (deps.config.kubernetes !== undefined)
       deps.failover.reconnect = (addresses) => this.server.drain(addresses);
     deps.usage.held = () => this.server.holds();
