@@ -2,7 +2,15 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { CASES } from './cases.ts';
-import { classify, format, parse, verdictOf, type Outcome, worseCells, type Table } from './outcomes.ts';
+import {
+  classify,
+  format,
+  parse,
+  verdictOf,
+  type Outcome,
+  worseCells,
+  type Table,
+} from './outcomes.ts';
 
 test.each([
   [['ok', 'ok'], true, 'ok'],

@@ -19,7 +19,16 @@ import { run } from '../support/process.ts';
 import { Report } from '../support/report.ts';
 import { CASES, type Case } from './cases.ts';
 import { installDrivers } from './drivers.ts';
-import { allowedIn, format, merge, parse, RUNS, verdictOf, worseCells, type Table } from './outcomes.ts';
+import {
+  allowedIn,
+  format,
+  merge,
+  parse,
+  RUNS,
+  verdictOf,
+  worseCells,
+  type Table,
+} from './outcomes.ts';
 import { noPatroni } from './patroni.ts';
 import { Site, type Round } from './site.ts';
 
@@ -50,10 +59,13 @@ async function check(site: Site, one: Case): Promise<void> {
     const round = await site.run(one, (cell) => allowedIn(etcd, cell, one.down) !== 'lost');
     const { outcomes } = round;
     console.log(format(outcomes));
-    runs.push(new Map(worseCells(outcomes, etcd, one.down).map((cell) => [cell, outcomes.get(cell)!])));
+    runs.push(
+      new Map(worseCells(outcomes, etcd, one.down).map((cell) => [cell, outcomes.get(cell)!])),
+    );
     const verdict = verdictOf(runs);
     if (verdict === 'pass') return;
-    if (verdict === 'fail') throw new Error(`worse than with etcd, in run ${runs.length}:\n${describe(one, round)}`);
+    if (verdict === 'fail')
+      throw new Error(`worse than with etcd, in run ${runs.length}:\n${describe(one, round)}`);
     console.log(`repeating ${one.name}:\n${describe(one, round)}`);
   }
 }

@@ -18,7 +18,12 @@ export interface AuthDependencies {
      */
     hash(password: string, caller: CallContext): Promise<string>;
     /** @throws EtcdError RequestTooManyRequests */
-    matches(password: string, hash: Uint8Array, caller: CallContext, user: string): Promise<boolean>;
+    matches(
+      password: string,
+      hash: Uint8Array,
+      caller: CallContext,
+      user: string,
+    ): Promise<boolean>;
   };
   readonly random: Random;
   readonly logger: Logger;

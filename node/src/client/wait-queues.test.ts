@@ -88,9 +88,14 @@ describe.each<[string, (options?: CallOptions) => Promise<unknown>]>([
   });
 });
 
-describe.each<[string, (options?: CallOptions) => Promise<(options?: CallOptions) => Promise<void>>]>([
+describe.each<
+  [string, (options?: CallOptions) => Promise<(options?: CallOptions) => Promise<void>>]
+>([
   ['a lock', async (options) => (await new Mutex(session, 'q').lock(options)).release],
-  ['leadership', async (options) => (await new Election(session, 'q').campaign('', options)).resign],
+  [
+    'leadership',
+    async (options) => (await new Election(session, 'q').campaign('', options)).resign,
+  ],
 ])('%s', (_name, take) => {
   test('is released although attempts fail and the caller stops waiting', async () => {
     const release = await take();
@@ -109,7 +114,9 @@ describe.each<[string, (options?: CallOptions) => Promise<(options?: CallOptions
 
   test('is awaited only until the timeout', async () => {
     store.put('q/other');
-    await expect(take({ timeoutMs: 200 })).rejects.toMatchObject({ status: GrpcStatus.DeadlineExceeded });
+    await expect(take({ timeoutMs: 200 })).rejects.toMatchObject({
+      status: GrpcStatus.DeadlineExceeded,
+    });
     await expect.poll(() => store.keys).toEqual(['q/other']);
   });
 });

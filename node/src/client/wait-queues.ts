@@ -121,7 +121,10 @@ export class WaitQueues {
         .commit(options);
       const createRevision = result.header.revision;
       if (result.succeeded)
-        return { createRevision, isFirst: result.results[1].kvs[0]?.createRevision === createRevision };
+        return {
+          createRevision,
+          isFirst: result.results[1].kvs[0]?.createRevision === createRevision,
+        };
       await this.#delete(key, result.results[0].kvs[0]?.createRevision ?? 0, options);
     }
   }
@@ -135,7 +138,7 @@ export class WaitQueues {
       await pause(Math.max(0, failedMs + heldMs - performance.now()), this.#lease.signal);
       await this.#persist(async () => {
         // A task that has the turn may own the key, and deletes it otherwise.
-        for (let found = 0; this.#latePuts.get(key) === put && !this.#turns.isTaken(key); ) {
+        for (let found = 0; this.#latePuts.get(key) === put && !this.#turns.isTaken(key);) {
           found = await this.#delete(key, found, {});
           if (found === 0) return;
         }

@@ -99,7 +99,9 @@ export class Feed implements PeerProgress {
 
   /** Whether a large message is on its way to or from the peer. */
   get isInTransit(): boolean {
-    return (this.isAppendArriving && this.overdueTicks <= 2) || this.state.linkTo(this.id).isArriving;
+    return (
+      (this.isAppendArriving && this.overdueTicks <= 2) || this.state.linkTo(this.id).isArriving
+    );
   }
 
   /** Whether there are entries or a commit index to send, and the window has space for them. */
@@ -235,9 +237,9 @@ export class Feed implements PeerProgress {
     this.received = Math.max(this.received, index);
     if (phase.kind === 'streaming') {
       while (phase.window.length > 0 && phase.window[0]! <= index) {
- phase.window.shift();
- this.isOnTrial = false;
-}
+        phase.window.shift();
+        this.isOnTrial = false;
+      }
     } else {
       const awaited =
         phase.kind === 'snapshot' ? Math.min(phase.index, this.state.log.base.index) : this.sent;

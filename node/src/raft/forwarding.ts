@@ -33,7 +33,14 @@ export class ProposalSender {
   send(state: State, leader: MemberId, entries: Entry[]): void {
     const { session, number } = this.last ?? newSession(state);
     this.last = { session, number: number + 1 };
-    const batch = { session, number: number + 1, entries, ageTicks: 0, dueTicks: RESEND_TICKS, transmission: 0 };
+    const batch = {
+      session,
+      number: number + 1,
+      entries,
+      ageTicks: 0,
+      dueTicks: RESEND_TICKS,
+      transmission: 0,
+    };
     this.unconfirmed.push(batch);
     this.transmit(state, leader, batch);
   }

@@ -28,7 +28,11 @@ export class ProcessBudget {
   readonly uploads: Pool;
   readonly requests: Pool;
   readonly logger: Logger | undefined;
-  readonly evictions: Record<EvictionReason, number> = { not_reading: 0, not_sending: 0, overflow: 0 };
+  readonly evictions: Record<EvictionReason, number> = {
+    not_reading: 0,
+    not_sending: 0,
+    overflow: 0,
+  };
 
   constructor(limitBytes: number, clock: Clock, logger?: Logger) {
     this.limitBytes = limitBytes;
@@ -105,7 +109,8 @@ export class MemoryAccount implements Claimant {
     const ownBytes = this.requests.bytes + bytes;
     if (this.closed || ownBytes > this.limitBytes) return false;
     const { requests, responses, limitBytes } = this.budget;
-    const allBytes = requests.heldBytes + Math.min(responses.usedBytes, responses.limitBytes) + bytes;
+    const allBytes =
+      requests.heldBytes + Math.min(responses.usedBytes, responses.limitBytes) + bytes;
     if (allBytes > limitBytes) {
       requests.stalls.hasRejected = true;
       const isSpared = ownBytes <= LITTLE_BYTES || requests.stalls.isMinor(this.requests);

@@ -15,7 +15,11 @@ export interface Load {
 }
 
 const link = (megabits: number, roundTripMs: number) => ({ megabits, roundTripMs });
-const writes = (writers: number, writesEach: number, valueBytes: number) => ({ writers, writesEach, valueBytes });
+const writes = (writers: number, writesEach: number, valueBytes: number) => ({
+  writers,
+  writesEach,
+  valueBytes,
+});
 const reads = (watchers: number, listers: number) => ({ watchers, listers });
 
 export const LOADS: readonly Load[] = [
@@ -26,7 +30,25 @@ export const LOADS: readonly Load[] = [
   { name: 'listers', ...link(100, 2), ...writes(20, 50, 2_000), ...reads(0, 200) },
   { name: 'watchers', ...link(1000, 0), ...writes(1, 2, 500_000), ...reads(600, 0) },
   { name: 'writers', ...link(1000, 0), ...writes(100, 1, 1_000_000), ...reads(0, 0) },
-  { name: 'cpu-small', ...link(1000, 0), millicores: 100, ...writes(30, 20, 256), ...reads(30, 30) },
-  { name: 'cpu-large', ...link(100, 20), millicores: 100, ...writes(4, 5, 500_000), ...reads(6, 6) },
-  { name: 'cpu-many', ...link(100, 20), millicores: 250, ...writes(100, 3, 2_000), ...reads(150, 150) },
+  {
+    name: 'cpu-small',
+    ...link(1000, 0),
+    millicores: 100,
+    ...writes(30, 20, 256),
+    ...reads(30, 30),
+  },
+  {
+    name: 'cpu-large',
+    ...link(100, 20),
+    millicores: 100,
+    ...writes(4, 5, 500_000),
+    ...reads(6, 6),
+  },
+  {
+    name: 'cpu-many',
+    ...link(100, 20),
+    millicores: 250,
+    ...writes(100, 3, 2_000),
+    ...reads(150, 150),
+  },
 ];

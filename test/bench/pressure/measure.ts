@@ -62,7 +62,10 @@ export async function measure(binary: string, load: Load): Promise<Outcome> {
   const RESULT = /^\{.*\}\n/m;
   const output = await clients.until((text) => RESULT.test(text), LONG_TIMEOUT_MS);
   // The format of load/main.go.
-  const { seconds, extra: failures = {} } = JSON.parse(RESULT.exec(output)![0]) as { seconds: number; extra?: Record<string, number> };
+  const { seconds, extra: failures = {} } = JSON.parse(RESULT.exec(output)![0]) as {
+    seconds: number;
+    extra?: Record<string, number>;
+  };
   for (const [name, pattern] of Object.entries(REACTIONS)) {
     const count = [...logs().matchAll(pattern)].length - [...before.matchAll(pattern)].length;
     if (count > 0) failures[name] = count;
@@ -74,10 +77,20 @@ export async function measure(binary: string, load: Load): Promise<Outcome> {
 function useCubic(network: BadNetwork, index: number): void {
   const subnet = network.address(index).replace(/\d+$/, '0/24');
   const [program = '', ...args] = network.enter(index);
-  execFileSync(program, [...args, ...`ip route replace ${subnet} dev eth0 congctl cubic`.split(' ')]);
+  execFileSync(program, [
+    ...args,
+    ...`ip route replace ${subnet} dev eth0 congctl cubic`.split(' '),
+  ]);
 }
 
 function flagsOf({ writers, writesEach, valueBytes, watchers, listers }: Load): string[] {
-  const flags = { user: USER, writers, writes: writesEach, 'value-bytes': valueBytes, watchers, listers };
+  const flags = {
+    user: USER,
+    writers,
+    writes: writesEach,
+    'value-bytes': valueBytes,
+    watchers,
+    listers,
+  };
   return Object.entries(flags).map(([name, value]) => `--${name}=${value}`);
 }

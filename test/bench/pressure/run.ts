@@ -12,10 +12,22 @@ import { binaryOf, buildGenerators } from '../lib/generator.ts';
 import { LOADS, type Load } from './loads.ts';
 import { measure, type Outcome } from './measure.ts';
 
-const HEADINGS = ['Link', 'CPU', 'Writers', 'Value', 'Watchers', 'Listers', 'Binnacle’s failures', 'etcd’s failures', 'Time ÷ etcd’s'];
+const HEADINGS = [
+  'Link',
+  'CPU',
+  'Writers',
+  'Value',
+  'Watchers',
+  'Listers',
+  'Binnacle’s failures',
+  'etcd’s failures',
+  'Time ÷ etcd’s',
+];
 
 const failuresOf = ({ failures }: Outcome): string =>
-  Object.entries(failures).map(([name, count]) => `${name}: ${count}`).join(', ') || 'none';
+  Object.entries(failures)
+    .map(([name, count]) => `${name}: ${count}`)
+    .join(', ') || 'none';
 
 const rowOf = (load: Load, ours: Outcome, etcd: Outcome): (string | number)[] => [
   `${load.megabits} Mbit/s, ${load.roundTripMs} ms`,

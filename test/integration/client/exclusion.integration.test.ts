@@ -1,7 +1,13 @@
 // Tasks that share sessions contend for a lock or an election, while their connections are cut and
 // their calls time out at random.
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import { Client, Election, Mutex, type CallOptions, type Session } from '../../../node/src/client/index.ts';
+import {
+  Client,
+  Election,
+  Mutex,
+  type CallOptions,
+  type Session,
+} from '../../../node/src/client/index.ts';
 import { sleep } from '../../../node/src/platform/testing/waiting.ts';
 import fc from 'fast-check';
 import { startCluster, type TestCluster } from '../../support/cluster.ts';
@@ -44,7 +50,7 @@ test.each<[string, (session: Session, options: CallOptions) => Promise<Held>]>([
   };
   const tokens: number[] = [];
   const work = async (session: Session): Promise<void> => {
-    for (let round = 0; round < ROUNDS; ) {
+    for (let round = 0; round < ROUNDS;) {
       const held = await take(session, injectFault()).catch(() => sleep(10));
       if (held === undefined) continue;
       expect(held.revision).toBeGreaterThan(tokens.at(-1) ?? 0);

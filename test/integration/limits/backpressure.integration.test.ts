@@ -46,7 +46,11 @@ function newSession(): ClientHttp2Session {
   return session;
 }
 
-function call<T>(method: { path: string; request: Codec<T> }, fields: Partial<T>, session = newSession()): ClientHttp2Stream {
+function call<T>(
+  method: { path: string; request: Codec<T> },
+  fields: Partial<T>,
+  session = newSession(),
+): ClientHttp2Stream {
   return session
     .request({ ':method': 'POST', ':path': method.path, 'content-type': 'application/grpc' })
     .on('error', () => {})
@@ -74,7 +78,10 @@ test.each<[string, (session?: ClientHttp2Session) => ClientHttp2Stream]>([
   ['pages', (session) => call(range, { ...LIST, limit: 1000 }, session)],
   ['large values', (session) => call(range, LARGE, session)],
   ['streamed lists', (session) => call(rangeStream, LIST, session)],
-  ['transactions', (session) => call(txn, { success: [rpc.RequestOp.create({ requestRange: LARGE })] }, session)],
+  [
+    'transactions',
+    (session) => call(txn, { success: [rpc.RequestOp.create({ requestRange: LARGE })] }, session),
+  ],
 ])('%s arrive, on many connections and on a shared one', async (_name, start) => {
   const shared = newSession();
   await times(CLIENTS, (i) => read(start(i % 2 === 0 ? shared : undefined), MB));
@@ -88,7 +95,8 @@ test('lists arrive as JSON', async () => {
 test('every watcher receives every large event', async () => {
   const createRequest = rpc.WatchCreateRequest.create({ key: Buffer.from('w'), prevKv: true });
   const watches = await times(CLIENTS * 2, async (i) => {
-    if (i % 4 === 0) return post('/v3/watch', { create_request: { key: btoa('w'), prev_kv: true } });
+    if (i % 4 === 0)
+      return post('/v3/watch', { create_request: { key: btoa('w'), prev_kv: true } });
     const stream = call(rpc.WatchService.watch, { createRequest });
     await once(stream, 'response');
     return stream;
@@ -101,7 +109,10 @@ test('large writes all succeed', async () => {
   const value = Buffer.alloc(MB);
   const json = { key: btoa('up'), value: value.toString('base64') };
   await times(CLIENTS, async (i) =>
-    read(i % 4 === 0 ? await post('/v3/kv/put', json) : call(put, { key: Buffer.from('up'), value }), 1),
+    read(
+      i % 4 === 0 ? await post('/v3/kv/put', json) : call(put, { key: Buffer.from('up'), value }),
+      1,
+    ),
   );
 });
 

@@ -84,7 +84,9 @@ export class SimTransport implements DirectTransport {
   async hostResponds(id: MemberId): Promise<boolean> {
     const { network, host, directory } = this.parts;
     const to = this.peers.get(id)?.host ?? '';
-    return directory.endpoint(to) !== undefined && !network.isCut(host, to) && !network.isCut(to, host);
+    return (
+      directory.endpoint(to) !== undefined && !network.isCut(host, to) && !network.isCut(to, host)
+    );
   }
 
   lacksRouter(): boolean {
@@ -246,7 +248,9 @@ export class SimTransport implements DirectTransport {
     for await (const piece of database) {
       pieces.push(concatBytes([piece]));
       if (this.parts.interruptsSnapshots()) return false;
-      await new Promise<void>((sent) => network.enqueue(host, `${to} snapshot`, piece.length, (isLast) => isLast && sent()));
+      await new Promise<void>((sent) =>
+        network.enqueue(host, `${to} snapshot`, piece.length, (isLast) => isLast && sent()),
+      );
       await this.roundTrip(to, receiver, () => true);
     }
     return this.roundTrip(to, receiver, (transport) =>

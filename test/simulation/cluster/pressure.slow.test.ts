@@ -73,9 +73,12 @@ test.each<Load>([
   { ...LAN, megabitsPerSecond: 3, queueMs: 1000, valueBytes: 300_000, writers: [1, 2] },
   { ...LAN, megabitsPerSecond: 3, queueMs: 100, valueBytes: 1_100_000, writers: [0] },
   { ...LAN, millicores: 100, valueBytes: 500_000, writers: [0, 1, 2] },
-])('writes of $valueBytes bytes succeed at $megabitsPerSecond Mbit/s and $millicores millicores', async (load) => {
-  expect(await run(load)).toEqual({ reactions: [], errors: [] });
-});
+])(
+  'writes of $valueBytes bytes succeed at $megabitsPerSecond Mbit/s and $millicores millicores',
+  async (load) => {
+    expect(await run(load)).toEqual({ reactions: [], errors: [] });
+  },
+);
 
 test('no load is taken for a fault, even one that times out', async () => {
   const loads = fc.record<Load>({
@@ -87,7 +90,10 @@ test('no load is taken for a fault, even one that times out', async () => {
     writers: fc.array(fc.nat(2), { minLength: 1, maxLength: 6 }),
   });
   const holds = async (load: Load) => void expect((await run(load)).reactions).toEqual([]);
-  await fc.assert(fc.asyncProperty(loads, holds), { numRuns: Number(process.env['RUNS70'] ?? 15), endOnFailure: true });
+  await fc.assert(fc.asyncProperty(loads, holds), {
+    numRuns: Number(process.env['RUNS70'] ?? 15),
+    endOnFailure: true,
+  });
 });
 
 test('a member that was paused during a sync does not blame its disk', async () => {

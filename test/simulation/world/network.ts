@@ -45,7 +45,12 @@ export class Network {
   }
 
   /** Passes a message through the host's queue, if it has one. `onSegment` must then send it. */
-  enqueue(host: string, connection: string, bytes: number, onSegment: (isLast: boolean) => void): void {
+  enqueue(
+    host: string,
+    connection: string,
+    bytes: number,
+    onSegment: (isLast: boolean) => void,
+  ): void {
     const uplink = this.uplinks.get(host);
     if (uplink === undefined) onSegment(true);
     else uplink.send(connection, bytes, onSegment);

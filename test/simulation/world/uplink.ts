@@ -35,7 +35,11 @@ export class Uplink {
 
   /** Calls `onSegment` as each part of the message leaves the machine. */
   send(name: string, bytes: number, onSegment: Transfer['onSegment']): void {
-    const connection = this.connections.get(name) ?? { transfers: [], queuedBytes: 0, windowBytes: SEGMENT_BYTES };
+    const connection = this.connections.get(name) ?? {
+      transfers: [],
+      queuedBytes: 0,
+      windowBytes: SEGMENT_BYTES,
+    };
     this.connections.set(name, connection);
     connection.transfers.push({ leftBytes: bytes, onSegment });
     this.fill(connection);
@@ -49,12 +53,16 @@ export class Uplink {
       const isLast = (transfer.leftBytes -= bytes) === 0;
       if (isLast) connection.transfers.shift();
       connection.queuedBytes += bytes;
-      this.busyUntilMs = Math.max(this.busyUntilMs, scheduler.nowMs) + bytes / (125 * bandwidth.megabitsPerSecond);
+      this.busyUntilMs =
+        Math.max(this.busyUntilMs, scheduler.nowMs) + bytes / (125 * bandwidth.megabitsPerSecond);
       scheduler.after(this.busyUntilMs - scheduler.nowMs, () => {
         connection.queuedBytes -= bytes;
         const isFull = this.busyUntilMs - scheduler.nowMs >= bandwidth.queueMs;
         const grows = !isFull && connection.transfers.length > 0;
-        connection.windowBytes = Math.max(SEGMENT_BYTES, connection.windowBytes + (grows ? bytes : -bytes / 2));
+        connection.windowBytes = Math.max(
+          SEGMENT_BYTES,
+          connection.windowBytes + (grows ? bytes : -bytes / 2),
+        );
         transfer.onSegment(isLast);
         this.fill(connection);
       });

@@ -41,7 +41,11 @@ export function paced<T>(
   return buildLater(call, build, sizeOf);
 }
 
-async function buildLater<T>(call: CallContext, build: () => T, sizeOf: (response: T) => number): Promise<T> {
+async function buildLater<T>(
+  call: CallContext,
+  build: () => T,
+  sizeOf: (response: T) => number,
+): Promise<T> {
   do await nextTurn(call);
   while (!mayBuild(call, true));
   const response = build();

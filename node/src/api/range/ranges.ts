@@ -47,7 +47,10 @@ export class Ranges {
   }
 
   /** Builds a large response in steps, with fair queuing between clients. */
-  async inSteps(call: CallContext, begin: (memory: MemoryPool) => Steps<EncodedMessage>): Promise<EncodedMessage> {
+  async inSteps(
+    call: CallContext,
+    begin: (memory: MemoryPool) => Steps<EncodedMessage>,
+  ): Promise<EncodedMessage> {
     // A call waits outside the queue, or a client that does not read would block it.
     for (let hasWaited = false; ; hasWaited = true) {
       const response = await this.oneByOne.run(call, async () => {
@@ -61,7 +64,10 @@ export class Ranges {
     }
   }
 
-  private async build(call: CallContext, begin: (memory: MemoryPool) => Steps<EncodedMessage>): Promise<EncodedMessage> {
+  private async build(
+    call: CallContext,
+    begin: (memory: MemoryPool) => Steps<EncodedMessage>,
+  ): Promise<EncodedMessage> {
     for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
       try {
         return await this.withPauses(begin(this.memory), call);

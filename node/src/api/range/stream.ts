@@ -61,10 +61,10 @@ export async function streamRange(
   let step = pages.next();
   for (; step.done !== true; step = pages.next()) {
     if (chunks.isBlocked) {
- await chunks.drained();
- // It had its turn at the start, and its revision may be compacted if it queues again.
- while (!mayBuild(call, true)) await nextTurn(call);
-}
+      await chunks.drained();
+      // It had its turn at the start, and its revision may be compacted if it queues again.
+      while (!mayBuild(call, true)) await nextTurn(call);
+    }
     if (call.canceled) return;
   }
   const count = step.value;

@@ -15,7 +15,9 @@ test.each(['TCP', 'TLS'])('progress shows within one write over %s', async (prot
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const to = { host: '127.0.0.1', port: (server.address() as net.AddressInfo).port }; // it listens on TCP
   const reader = isSecure ? tls.connect({ ...to, ca: authority.pem }) : net.connect(to);
-  const [writer] = (await once(server, isSecure ? 'secureConnection' : 'connection')) as [net.Socket];
+  const [writer] = (await once(server, isSecure ? 'secureConnection' : 'connection')) as [
+    net.Socket,
+  ];
   onTestFinished(() => {
     for (const socket of [writer, reader]) socket.destroy();
     server.close();

@@ -64,7 +64,12 @@ export class Passwords {
    * A user's password is remembered once it has matched. It still waits in the queue: if it did not,
    * a client could test guesses at no cost, by canceling each one that is not accepted at once.
    */
-  readonly matches = (whole: string, stored: Uint8Array, caller: Caller, user = ''): Promise<boolean> => {
+  readonly matches = (
+    whole: string,
+    stored: Uint8Array,
+    caller: Caller,
+    user = '',
+  ): Promise<boolean> => {
     const [password, hash] = [beginningOf(whole), Buffer.from(stored)];
     return this.queue.run(caller, async () => {
       const digest = createHmac('sha256', this.digestKey).update(hash).update(password).digest();
@@ -87,7 +92,10 @@ export class Passwords {
     await Promise.all([...this.workers].map((worker) => worker.terminate()));
   }
 
-  private async compute(password: string, work: PasswordRequest['work']): Promise<string | boolean> {
+  private async compute(
+    password: string,
+    work: PasswordRequest['work'],
+  ): Promise<string | boolean> {
     if (this.isClosed) throw new EtcdError('Stopped');
     const worker = this.idle.pop() ?? this.newWorker();
     const result = await resultOf(worker, { password, work });

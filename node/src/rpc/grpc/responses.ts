@@ -1,7 +1,12 @@
 // The sending side of a call: encodes messages, charges them to the connection's budget and queues
 // them on the stream. It is a base class instead of a separate object to save an allocation per
 // call.
-import { MessageBlock, writeMessagePrefix, type Backpressure, type ResponseStream } from '../../base/call.ts';
+import {
+  MessageBlock,
+  writeMessagePrefix,
+  type Backpressure,
+  type ResponseStream,
+} from '../../base/call.ts';
 import type { ClientCosts } from '../../base/client-costs.ts';
 import { GrpcStatus } from '../../base/errors.ts';
 import { EncodedMessage } from '../../wire/encoded.ts';

@@ -104,7 +104,10 @@ export class Sender implements DelayedFrameSender {
 
   private get hasSpace(): boolean {
     const { backlogBytes } = this;
-    return backlogBytes < SHORT_BACKLOG_BYTES || (backlogBytes < BACKLOG_BYTES && !this.hold.isUnderPressure);
+    return (
+      backlogBytes < SHORT_BACKLOG_BYTES ||
+      (backlogBytes < BACKLOG_BYTES && !this.hold.isUnderPressure)
+    );
   }
 
   push(part: Uint8Array): void {

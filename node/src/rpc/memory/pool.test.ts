@@ -16,7 +16,12 @@ function setUp() {
   const open = (host: string, unsentBytes = 0): MemoryAccount => {
     const destroy = () => evicted.push(host);
     // An account uses only these members.
-    const socket = { destroy, bytesRead: 0, bytesWritten: 0, writableLength: 0 } as unknown as Socket;
+    const socket = {
+      destroy,
+      bytesRead: 0,
+      bytesWritten: 0,
+      writableLength: 0,
+    } as unknown as Socket;
     const account = budget.open(40 * MB, socket, { remoteAddress: `${host}:1` });
     account.responses.add(unsentBytes);
     return account;
@@ -40,7 +45,10 @@ async function respond(account: MemoryAccount, bytes: number): Promise<void> {
 const times = <T>(count: number, make: () => T): T[] => Array.from({ length: count }, make);
 
 test('any responses are all sent, in bounded memory, to clients that read', async () => {
-  const calls = fc.array(fc.tuple(fc.nat(9), fc.constantFrom(500, 50_000, MB, 8 * MB, 30 * MB)), { minLength: 50, maxLength: 200 });
+  const calls = fc.array(fc.tuple(fc.nat(9), fc.constantFrom(500, 50_000, MB, 8 * MB, 30 * MB)), {
+    minLength: 50,
+    maxLength: 200,
+  });
   const holds = async (wanted: [number, number][]): Promise<void> => {
     const { clock, budget, evicted, open } = setUp();
     const accounts = times(10, () => open('a'));
@@ -116,7 +124,10 @@ test('one response of any size delays nothing, and a second only large ones', ()
   const admitted = (bytes: number) => accounts.map((one) => one.responses.admits(bytes, false));
   expect(admitted(MB)).toEqual([true, true]);
   open('a', 300 * MB);
-  expect([admitted(MB), admitted(9_000)]).toEqual([[false, false], [true, true]]);
+  expect([admitted(MB), admitted(9_000)]).toEqual([
+    [false, false],
+    [true, true],
+  ]);
 });
 
 test('uploads take turns, and those that never arrive make way', async () => {

@@ -47,7 +47,8 @@ export class Stalls {
     for (const claim of holders) this.observe(claim);
     this.dominant = this.dominantOf(holders);
     const isOverfull = pool.heldBytes - pool.oversizedBytes > pool.limitBytes;
-    if (this.hasRejected || isOverfull || (pool.isContended && pool.isFull)) this.evictStalled(holders);
+    if (this.hasRejected || isOverfull || (pool.isContended && pool.isFull))
+      this.evictStalled(holders);
     this.hasRejected = this.isRunning = false;
     pool.wakeSoon();
     if (pool.claimedBytes > pool.limitBytes / 2) this.start();

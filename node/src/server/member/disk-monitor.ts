@@ -43,7 +43,9 @@ export class DiskMonitor {
    */
   get waitingMs(): number {
     if (!this.isSyncing) return 0;
-    return this.countedMs + Math.min(this.clock.monotonicMs() - this.countedAtMs, 1.5 * this.tickMs);
+    return (
+      this.countedMs + Math.min(this.clock.monotonicMs() - this.countedAtMs, 1.5 * this.tickMs)
+    );
   }
 
   get isStalled(): boolean {

@@ -6,7 +6,7 @@ import type { RpcServer } from '../../rpc/index.ts';
 
 export function registerConnectionMetrics(registry: Registry, servers: readonly RpcServer[]): void {
   const sum = (valueOf: (budget: RpcServer['budget']) => number): number =>
- servers.reduce((total, { budget }) => total + valueOf(budget), 0);
+    servers.reduce((total, { budget }) => total + valueOf(budget), 0);
   registerGauge(
     registry,
     'binnacle_connections',
@@ -31,7 +31,11 @@ export function registerConnectionMetrics(registry: Registry, servers: readonly 
     'binnacle_memory_evictions_total',
     'Client connections that were closed because of the memory that they held, by reason: not_reading, not_sending or overflow.',
     ['reason'],
-    () => (['not_reading', 'not_sending', 'overflow'] as const).map((reason) => [{ reason }, sum(({ evictions }) => evictions[reason])]),
+    () =>
+      (['not_reading', 'not_sending', 'overflow'] as const).map((reason) => [
+        { reason },
+        sum(({ evictions }) => evictions[reason]),
+      ]),
   );
   registerGauge(
     registry,

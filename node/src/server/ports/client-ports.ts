@@ -211,7 +211,8 @@ export class ClientPorts {
     // The metrics port opens first, and the checks can pass before the client port is open.
     if (response?.status === 200 && !this.isListening && path === '/readyz')
       responder.respond(503, response.headers, 'the client port is not open yet\n');
-    else if (response !== undefined) responder.respond(response.status, response.headers, response.body);
+    else if (response !== undefined)
+      responder.respond(response.status, response.headers, response.body);
     else
       responder.respond(
         404,

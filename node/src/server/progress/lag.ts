@@ -60,7 +60,8 @@ export class Lag {
     // One large entry can occupy a slow link for seconds.
     if (replica.isInTransit && !hasMoved) return false;
     this.stuckTicks = this.lacksCommits && !hasMoved ? this.stuckTicks + 1 : 0;
-    if (this.stuckTicks - delayTicks >= STUCK_ELECTIONS * electionTicks) this.target = this.clusterCommit;
+    if (this.stuckTicks - delayTicks >= STUCK_ELECTIONS * electionTicks)
+      this.target = this.clusterCommit;
     const follows =
       replica.leader === this.leader && this.leader !== NO_MEMBER && !replica.isLeader;
     this.leader = replica.leader;

@@ -97,7 +97,10 @@ export class Progress {
   get diskStalledMs(): number {
     const { disk, commitAgeMs, config } = this.deps;
     // A commit of the database takes two syncs and can be large, so it gets more time.
-    const waitingMs = Math.max(disk.waitingMs, Math.min(commitAgeMs(), this.commitWaitMs) - STALL_MS);
+    const waitingMs = Math.max(
+      disk.waitingMs,
+      Math.min(commitAgeMs(), this.commitWaitMs) - STALL_MS,
+    );
     return waitingMs < config.electionTimeoutMs ? 0 : waitingMs;
   }
 
