@@ -10,7 +10,7 @@ export interface ResourceShares {
   /** Unread requests, unsent responses and headers. Most of it is outside the heap. */
   readonly requestBytes: number;
   readonly watcherBytes: number;
-  /** With TLS, each takes about 55 KB, of which 11 KB are on the heap. */
+  /** With TLS and a watch, each takes about 90 KB, mostly outside the heap. One without TLS counts half. */
   readonly connections: number;
   /** Streams, and calls that wait for a lock. Each takes about 7 KB of the heap. */
   readonly longCalls: number;
@@ -29,7 +29,7 @@ export function resourceShares(memory?: MemoryLimits): ResourceShares {
   return {
     requestBytes: least(160 * MIB, Math.max(32 * MIB, least(spareBytes / 4, heapBytes / 3))),
     watcherBytes: least(300 * MIB, heapBytes / 5),
-    connections: least(heapBytes / (48 * KIB)),
+    connections: least(heapBytes / (72 * KIB)),
     longCalls: least(heapBytes / (32 * KIB)),
     snapshotDownloads: least(64, totalBytes / (16 * MIB)),
     simpleTokens: least(1_000_000, heapBytes / (4 * KIB)),

@@ -65,6 +65,19 @@ test('a 50 MB database arrives intact, before its message, in bounded memory', a
   expect(b.logger.count('finished receiving a snapshot')).toBe(1);
 });
 
+test('a transfer that advances is not canceled when its link seems broken', async () => {
+  const [a] = await pair({
+    async saveDatabaseSnapshot(_from, stream) {
+      for await (const _piece of stream) members[0]?.transport.cancelStalledSnapshots(2n);
+    },
+  });
+  async function* database(): AsyncGenerator<Uint8Array> {
+    for (let i = 0; i < 100; i++) yield new Uint8Array(PIECE_BYTES);
+  }
+  const snapshot = { message: snapshotMessage(7), database: database(), sizeBytes: 100 * PIECE_BYTES };
+  expect(await a.transport.sendSnapshot(snapshot)).toBe(true);
+});
+
 test('a snapshot that cannot be saved is reported as failed and its message not processed', async () => {
   const processed: Message[] = [];
   const [a] = await pair({

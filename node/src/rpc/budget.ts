@@ -13,6 +13,8 @@ const RESPONSES_PART = 0.4;
 const UPLOADS_PART = 1 / 6;
 /** How far connections that hold little, and minor clients, may exceed the budget. */
 const SLACK_PART = 1 / 8;
+const MIN_WRITE_BYTES = 8 * 1024;
+const MAX_WRITE_BYTES = 320 * 1024;
 const LITTLE_BYTES = 16 * 1024;
 /** Calls wait once two oversized responses are unsent, and a few more may be built by then. */
 const MAX_OVERSIZED = 4;
@@ -44,6 +46,12 @@ export class ProcessBudget {
 
   get heldBytes(): number {
     return this.requests.heldBytes + this.responses.heldBytes;
+  }
+
+  /** The longest write to a TLS socket, so that their buffers together fit in half of the budget. */
+  get writeBytes(): number {
+    const shareBytes = Math.floor(this.limitBytes / 2 / this.responses.claims.size);
+    return Math.max(MIN_WRITE_BYTES, Math.min(MAX_WRITE_BYTES, shareBytes));
   }
 
   /** Starts accounting for a connection. */
@@ -130,9 +138,12 @@ export class MemoryAccount implements Claimant {
    */
   tryAddResponse(bytes: number): boolean {
     const { responses, limitBytes, budget } = this;
-    if (this.closed || responses.ordinaryBytes >= limitBytes) return false;
-    const { heldBytes, oversizedBytes, oversizedCount } = budget.responses;
-    if (bytes > LITTLE_BYTES && heldBytes - oversizedBytes >= budget.limitBytes) return false;
+    // A response that was just built is briefly counted twice.
+    const ownBytes = responses.ordinaryBytes - responses.preparedBytes;
+    if (this.closed || ownBytes >= limitBytes * (1 + SLACK_PART)) return false;
+    const { heldBytes, preparedBytes, oversizedBytes, oversizedCount } = budget.responses;
+    const allBytes = heldBytes - preparedBytes - oversizedBytes;
+    if (bytes > LITTLE_BYTES && allBytes >= budget.limitBytes) return false;
     if (bytes > limitBytes / 2 && oversizedCount >= MAX_OVERSIZED) return false;
     responses.add(bytes);
     return true;

@@ -26,6 +26,7 @@ import { HttpRouter } from './http/router.ts';
 import type { HttpHandler } from './http/exchange.ts';
 import { Http1Front } from './http/http1.ts';
 import { serveHttp2 } from './http/http2.ts';
+import { limitWrites } from './memory/short-writes.ts';
 import { type RpcServerOptions, grpcOverheadBytes, memoryBudgetOf } from './options.ts';
 import { withSlowCallLog } from './slow-calls.ts';
 import { sniff } from './sniff.ts';
@@ -237,6 +238,9 @@ export class RpcServer {
       socket.destroy();
       return;
     }
+    if (peer.isSecure) limitWrites(socket, this.budget);
+    else if (!socket.destroyed)
+ (this.options.connectionBudget ?? connectionBudget).markPlain(socket);
     sniff(socket, this.clock, PREFACE_TIMEOUT_MS, (protocol, rest) => {
       if (protocol === 'http/1.1') {
         if (entry.options.only === 'grpc') socket.destroy();

@@ -1,6 +1,7 @@
 // Healthy clients want several times the memory that a small member has for them. All are served.
 import { once } from 'node:events';
 import { connect, type ClientHttp2Session, type ClientHttp2Stream } from 'node:http2';
+import { connect as connectTcp } from 'node:net';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { Client } from '../../../node/src/client/index.ts';
 import { grpcMessage } from '../../../node/src/rpc/testing/raw-client.ts';
@@ -114,6 +115,18 @@ test('large writes all succeed', async () => {
       1,
     ),
   );
+});
+
+test('watches without TLS can exceed the limit for TLS, which is 1,365 here', async () => {
+  const body = '{"create_request":{"key":"aw=="}}';
+  const watch = (): Promise<unknown> => {
+    const socket = connectTcp(Number(new URL(url).port), '127.0.0.1');
+    onTestFinished(() => void socket.destroy());
+    socket.write(`POST /v3/watch HTTP/1.1\r\nHost: localhost\r\nContent-Length: ${body.length}\r\n\r\n${body}`);
+    return Promise.race([once(socket, 'data'), once(socket, 'close')]);
+  };
+  for (let round = 0; round < 17; round++) await times(100, watch);
+  expect(await metric('binnacle_connections_evicted_total')).toBe(0);
 });
 
 test('only clients that have stopped reading are disconnected, and they are counted', async () => {

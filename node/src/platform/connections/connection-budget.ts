@@ -31,7 +31,6 @@ interface Entry extends Candidate {
 }
 
 export class ConnectionBudget {
-  readonly limit: () => number;
   readonly evictions: Record<PortKind, number> = { client: 0, metrics: 0, peer: 0 };
   /** Oldest first. */
   private readonly ports: Record<PortKind, Set<Entry>> = {
@@ -39,11 +38,23 @@ export class ConnectionBudget {
     metrics: new Set(),
     peer: new Set(),
   };
+  private readonly limitWith: (plainCount: number) => number;
+  private plainCount = 0;
   private outgoing = 0;
   private warnedMs = -Infinity;
 
-  constructor(limit: () => number) {
-    this.limit = limit;
+  constructor(limitWith: (plainCount: number) => number) {
+    this.limitWith = limitWith;
+  }
+
+  limit(): number {
+    return this.limitWith(this.plainCount);
+  }
+
+  /** Call for an open connection that turns out not to use TLS, which is most of a connection's cost. */
+  markPlain(socket: Socket): void {
+    this.plainCount++;
+    socket.once('close', () => this.plainCount--);
   }
 
   get size(): number {
@@ -103,8 +114,8 @@ export class ConnectionBudget {
 let memoryLimit: number | undefined;
 
 /** The budget of this process. */
-export const connectionBudget = new ConnectionBudget(() => {
+export const connectionBudget = new ConnectionBudget((plainCount) => {
   const descriptors = descriptorLimit();
   memoryLimit ??= resourceShares(memoryLimits()).connections;
-  return Math.min(memoryLimit, Math.max(descriptors - RESERVED_DESCRIPTORS, descriptors / 2));
+  return Math.min(memoryLimit + Math.floor(plainCount / 2), Math.max(descriptors - RESERVED_DESCRIPTORS, descriptors / 2));
 });

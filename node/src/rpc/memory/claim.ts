@@ -30,8 +30,8 @@ export class Claim implements Backpressure {
   bytes = 0;
   /** The part of `bytes` in buffers that other claims may count too. */
   sharedBytes = 0;
-  /** The number of responses that are claimed but not ready to be sent. */
-  preparing = 0;
+  /** The part of `bytes` for responses that are not ready to be sent. */
+  preparedBytes = 0;
   waitingSinceMs = 0;
   /** For stalls.ts: the checks without progress, the progress since, and the socket's last count. */
   stillChecks = 0;
@@ -132,9 +132,11 @@ export class Claim implements Backpressure {
   /** Claims `bytes` for a response that the client cannot read yet, until the result is called. */
   prepare(bytes: number): () => void {
     this.add(bytes);
-    this.preparing++;
+    this.preparedBytes += bytes;
+ this.pool.preparedBytes += bytes;
     return () => {
-      this.preparing--;
+      this.preparedBytes -= bytes;
+ this.pool.preparedBytes -= bytes;
       this.release(bytes);
     };
   }

@@ -17,7 +17,7 @@ function setUp() {
     const destroy = () => evicted.push(host);
     // An account uses only these members.
     const socket = {
-      destroy,
+      destroy, isPaused: () => false,
       bytesRead: 0,
       bytesWritten: 0,
       writableLength: 0,
@@ -128,6 +128,12 @@ test('one response of any size delays nothing, and a second only large ones', ()
     [false, false],
     [true, true],
   ]);
+});
+
+test('a response that had its turn causes no rejection on its connection', () => {
+  const account = setUp().open('a', 19 * MB);
+  account.responses.built(20 * MB);
+  expect([20 * MB, 100].map((bytes) => account.tryAddResponse(bytes))).toEqual([true, true]);
 });
 
 test('uploads take turns, and those that never arrive make way', async () => {

@@ -33,6 +33,8 @@ export class Pool {
   /** The part of that in buffers that several responses can share, and the buffers' real size. */
   sharedBytes = 0;
   distinctBytes = 0;
+  /** The part of that for responses that are not ready to be sent. */
+  preparedBytes = 0;
   /** Calls are waiting for the pool, and not just for their own connection. */
   isContended = false;
   private readonly references = new Map<Uint8Array, number>();

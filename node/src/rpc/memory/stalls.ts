@@ -64,7 +64,8 @@ export class Stalls {
     claim.socketBytes = socketBytes;
     if (claim.movedBytes >= PROGRESS_BYTES || (this.pool.kind === 'requests' && isHeldBack))
       claim.movedBytes = claim.stillChecks = 0;
-    else if (claim.preparing === 0) claim.stillChecks++;
+    // The client cannot read what is not ready, or send while the server does not read.
+    else if (isResponses ? claim.preparedBytes === 0 : !socket.isPaused() || socket.writableLength > 0) claim.stillChecks++;
   }
 
   private dominantOf(holders: readonly Claim[]): unknown {
