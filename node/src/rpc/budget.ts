@@ -48,9 +48,9 @@ export class ProcessBudget {
     return this.requests.heldBytes + this.responses.heldBytes;
   }
 
-  /** The longest write to a TLS socket, so that their buffers together fit in half of the budget. */
+  /** The longest write to a TLS socket, so that their buffers together fit in a quarter of the budget. */
   get writeBytes(): number {
-    const shareBytes = Math.floor(this.limitBytes / 2 / this.responses.claims.size);
+    const shareBytes = Math.floor(this.limitBytes / 4 / this.responses.claims.size);
     return Math.max(MIN_WRITE_BYTES, Math.min(MAX_WRITE_BYTES, shareBytes));
   }
 

@@ -11,7 +11,7 @@ export const SLAB_BYTES = 128 * 1024;
 /** Fits a connection's typical output per iteration. */
 export const SMALL_SLAB_BYTES = 8 * 1024;
 /** Up to this size, concatenating the parts is cheaper than a vectored write. */
-const JOIN_BYTES = 32 * 1024;
+const JOIN_BYTES = 16 * 1024;
 /** Parts up to this size are copied into a slab. */
 const COPIED_BYTES = 1024;
 
