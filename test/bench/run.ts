@@ -22,6 +22,7 @@ import { openTurn } from './lib/stage.ts';
 import { asText, ownFigureCells, resultCells, type Row } from './lib/table.ts';
 import type { Workload } from './lib/workload.ts';
 import { RECOVERY_BENCHMARKS } from './recovery/all.ts';
+import { baselineBinary } from './regression/baseline.ts';
 import { checkRegressions } from './regression/check.ts';
 import { failureCells } from './report/failures.ts';
 import { publishedWorkloads } from './report/published.ts';
@@ -94,6 +95,20 @@ async function publishFailures(options: Options): Promise<void> {
   log('wrote test/bench/results and README.md');
 }
 
+async function compareFailures(options: Options, commit: string): Promise<void> {
+  const binary = await baselineBinary(commit);
+  const rows = await measure(chosen(failureWorkloads(), options), options, {
+    open: (stage, server) =>
+      openTurn(stage, server, {
+        scale: options.scale,
+        breaksIn: true,
+        ...(server === 'etcd' && { binary }),
+      }),
+  });
+  const cells = failureCells(rows).map((row) => row.map((cell) => cell.replace('etcd', commit)));
+  console.log(`\n${asText(cells)}`);
+}
+
 async function measureSelection(workloads: readonly Workload[], options: Options): Promise<void> {
   const rows = await measure(workloads, options);
   const points = workloads.map((workload) => ({
@@ -116,7 +131,8 @@ async function main(options: Options): Promise<void> {
   } else if (options.isReport) {
     writeResults(readResults());
   } else if (options.isFailuresOnly) {
-    await publishFailures(options);
+    const { against } = options;
+    await (against === undefined ? publishFailures(options) : compareFailures(options, against));
   } else if (options.isRecovery) {
     for (const benchmark of RECOVERY_BENCHMARKS)
       console.log(`\n${asText(await benchmark(options.scale))}`);

@@ -74,7 +74,11 @@ test('a transfer that advances is not canceled when its link seems broken', asyn
   async function* database(): AsyncGenerator<Uint8Array> {
     for (let i = 0; i < 100; i++) yield new Uint8Array(PIECE_BYTES);
   }
-  const snapshot = { message: snapshotMessage(7), database: database(), sizeBytes: 100 * PIECE_BYTES };
+  const snapshot = {
+    message: snapshotMessage(7),
+    database: database(),
+    sizeBytes: 100 * PIECE_BYTES,
+  };
   expect(await a.transport.sendSnapshot(snapshot)).toBe(true);
 });
 

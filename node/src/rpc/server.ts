@@ -240,7 +240,7 @@ export class RpcServer {
     }
     if (peer.isSecure) limitWrites(socket, this.budget);
     else if (!socket.destroyed)
- (this.options.connectionBudget ?? connectionBudget).markPlain(socket);
+      (this.options.connectionBudget ?? connectionBudget).markPlain(socket);
     sniff(socket, this.clock, PREFACE_TIMEOUT_MS, (protocol, rest) => {
       if (protocol === 'http/1.1') {
         if (entry.options.only === 'grpc') socket.destroy();

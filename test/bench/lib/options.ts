@@ -29,7 +29,8 @@ A selection from all workloads is only printed:
   --tls off,on       without TLS, with mutual TLS
   --clients 1,100    workloads with this many clients
   --short            the regression check: fails if CPU per request is higher than in a release
-  --against COMMIT   with --short: compare with this commit instead
+  --against COMMIT   with --short: compare with this commit instead. With --failures: print the
+                     table with this commit in place of etcd
 
 Other modes:
 
@@ -84,7 +85,8 @@ function optionsOf(args: readonly string[]) {
   if (main && isSelection) throw new Error('--main cannot be combined with a selection');
   if (values.failures && (main || short || resume || restart))
     throw new Error('--failures cannot be combined with --main, --short, --resume or --restart');
-  if (against !== undefined && !short) throw new Error('--against requires --short');
+  if (against !== undefined && !short && !values.failures)
+    throw new Error('--against requires --short or --failures');
   if (short && (values.rounds ?? minutes) !== undefined)
     throw new Error('--short chooses its own rounds: omit --rounds and --minutes');
   const defaultMinutes = isSelection ? Infinity : main ? MAIN_RUN_MINUTES : FULL_RUN_MINUTES;

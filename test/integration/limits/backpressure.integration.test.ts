@@ -122,7 +122,9 @@ test('watches without TLS can exceed the limit for TLS, which is 1,365 here', as
   const watch = (): Promise<unknown> => {
     const socket = connectTcp(Number(new URL(url).port), '127.0.0.1');
     onTestFinished(() => void socket.destroy());
-    socket.write(`POST /v3/watch HTTP/1.1\r\nHost: localhost\r\nContent-Length: ${body.length}\r\n\r\n${body}`);
+    socket.write(
+      `POST /v3/watch HTTP/1.1\r\nHost: localhost\r\nContent-Length: ${body.length}\r\n\r\n${body}`,
+    );
     return Promise.race([once(socket, 'data'), once(socket, 'close')]);
   };
   for (let round = 0; round < 17; round++) await times(100, watch);

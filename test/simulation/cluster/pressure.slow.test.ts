@@ -91,7 +91,7 @@ test('no load is taken for a fault, even one that times out', async () => {
   });
   const holds = async (load: Load) => void expect((await run(load)).reactions).toEqual([]);
   await fc.assert(fc.asyncProperty(loads, holds), {
-    numRuns: Number(process.env['RUNS70'] ?? 15),
+    numRuns: 15,
     endOnFailure: true,
   });
 });

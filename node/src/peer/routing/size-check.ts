@@ -48,7 +48,7 @@ export class SizeCheck {
    * any delay slows it down many times over.
    */
   advance(stepMs: number, delayTicks: number): void {
-    if (this.missingMs !== undefined) this.missingMs += stepMs / (1 + delayTicks ** 2 / 4);
+    if (this.missingMs !== undefined) this.missingMs += stepMs / (1 + delayTicks / 2);
   }
 
   /**

@@ -117,5 +117,8 @@ let memoryLimit: number | undefined;
 export const connectionBudget = new ConnectionBudget((plainCount) => {
   const descriptors = descriptorLimit();
   memoryLimit ??= resourceShares(memoryLimits()).connections;
-  return Math.min(memoryLimit + Math.floor(plainCount / 2), Math.max(descriptors - RESERVED_DESCRIPTORS, descriptors / 2));
+  return Math.min(
+    memoryLimit + Math.floor(plainCount / 2),
+    Math.max(descriptors - RESERVED_DESCRIPTORS, descriptors / 2),
+  );
 });

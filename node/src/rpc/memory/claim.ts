@@ -133,10 +133,10 @@ export class Claim implements Backpressure {
   prepare(bytes: number): () => void {
     this.add(bytes);
     this.preparedBytes += bytes;
- this.pool.preparedBytes += bytes;
+    this.pool.preparedBytes += bytes;
     return () => {
       this.preparedBytes -= bytes;
- this.pool.preparedBytes -= bytes;
+      this.pool.preparedBytes -= bytes;
       this.release(bytes);
     };
   }

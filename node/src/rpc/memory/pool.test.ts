@@ -17,7 +17,8 @@ function setUp() {
     const destroy = () => evicted.push(host);
     // An account uses only these members.
     const socket = {
-      destroy, isPaused: () => false,
+      destroy,
+      isPaused: () => false,
       bytesRead: 0,
       bytesWritten: 0,
       writableLength: 0,

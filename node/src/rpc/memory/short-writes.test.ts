@@ -5,7 +5,9 @@ import { expect, test } from 'vitest';
 import { limitWrites } from './short-writes.ts';
 
 test('any writes arrive in order, in pieces within the limit', async () => {
-  const parts = fc.array(fc.oneof(fc.string({ size: 'medium' }), fc.uint8Array({ size: 'medium' })));
+  const parts = fc.array(
+    fc.oneof(fc.string({ size: 'medium' }), fc.uint8Array({ size: 'medium' })),
+  );
   const holds = async (written: (string | Uint8Array)[], writeBytes: number): Promise<void> => {
     const pieces: Buffer[] = [];
     const take = (chunks: (string | Uint8Array)[], done: () => void): void => {
@@ -15,7 +17,11 @@ test('any writes arrive in order, in pieces within the limit', async () => {
     const socket = new Writable({
       decodeStrings: false,
       write: (chunk: string | Buffer, _encoding, done) => take([chunk], done),
-      writev: (chunks, done) => take(chunks.map(({ chunk }) => chunk as string | Buffer), done),
+      writev: (chunks, done) =>
+        take(
+          chunks.map(({ chunk }) => chunk as string | Buffer),
+          done,
+        ),
     });
     limitWrites(socket, { writeBytes });
     for (const part of written) socket.write(part);

@@ -65,7 +65,10 @@ export class Stalls {
     if (claim.movedBytes >= PROGRESS_BYTES || (this.pool.kind === 'requests' && isHeldBack))
       claim.movedBytes = claim.stillChecks = 0;
     // The client cannot read what is not ready, or send while the server does not read.
-    else if (isResponses ? claim.preparedBytes === 0 : !socket.isPaused() || socket.writableLength > 0) claim.stillChecks++;
+    else if (
+      isResponses ? claim.preparedBytes === 0 : !socket.isPaused() || socket.writableLength > 0
+    )
+      claim.stillChecks++;
   }
 
   private dominantOf(holders: readonly Claim[]): unknown {
