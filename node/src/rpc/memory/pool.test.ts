@@ -98,7 +98,7 @@ test('small responses and other clients overtake the client that fills the pool'
 
 test('a new call does not wait for each of many stalled clients in turn', async () => {
   const { open, pass } = setUp();
-  times(500, () => respond(open('a'), 2 * MB).catch(() => {}));
+  void times(500, () => respond(open('a'), 2 * MB).catch(() => {}));
   await pass(1);
   const late = open('a');
   void respond(late, MB);

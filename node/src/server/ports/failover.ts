@@ -65,7 +65,7 @@ export class Failover {
   /** Wraps a method. This must run before the check for a leader. */
   intercept(method: Registration): Registration {
     return interceptMethod(method, (call, request) =>
-      this.reason === undefined && this.moved.size === 0
+      this.member.progress.obstacle === undefined && this.moved.size === 0
         ? undefined
         : this.admit(method, call, request),
     );
@@ -93,7 +93,8 @@ export class Failover {
     const lacksLeader = this.lacksLeader(call);
     if (!comesBack(call)) {
       // As in etcd. Such a call waits through an election only on a member that has a quorum.
-      if (lacksLeader && !isStream && this.reason !== undefined) throw new EtcdError('NoLeader');
+      const { obstacle } = this.member.progress;
+      if (lacksLeader && !isStream && obstacle !== undefined) throw new EtcdError('NoLeader');
       return undefined;
     }
     // The Go client logs in whenever it opens a stream.
