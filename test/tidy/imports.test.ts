@@ -241,6 +241,7 @@ const ENTRIES = new Map([
   ['test/bench/audit.ts', 'docs/tasks/audit-logging.md'],
   ['test/bench/rpc/run.ts', 'docs/design/dependencies.md'],
   ['test/bench/micro/run.ts', 'npm run bench:micro'],
+  ['test/bench/pressure/run.ts', 'npm run bench:pressure'],
   ['test/bench/steps/run.ts', 'npm run bench:steps'],
   ['test/bench/usage/run.ts', 'npm run bench:usage'],
   ['test/bench/micro/child.ts', 'test/bench/micro/child-process.ts, by path'],
@@ -377,6 +378,7 @@ test('there are no import cycles', () => {
 const MUTUAL_TYPES = new Map([
   ['node/src/client/client.ts', 'Client.session() and Session.client are both public'],
   ['node/src/rpc/h2/connection.ts', 'a connection and its streams call each other for each frame'],
+  ['node/src/rpc/memory/pool.ts', 'a pool wakes its claims, and they update its totals'],
 ]);
 
 test('product code has no cycles of type imports either', () => {

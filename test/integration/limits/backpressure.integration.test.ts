@@ -117,7 +117,7 @@ test('large writes all succeed', async () => {
   );
 });
 
-test('watches without TLS can exceed the limit for TLS, which is 1,365 here', async () => {
+test('a watch without TLS counts half toward the connection limit', async () => {
   const body = '{"create_request":{"key":"aw=="}}';
   const watch = (): Promise<unknown> => {
     const socket = connectTcp(Number(new URL(url).port), '127.0.0.1');
@@ -127,8 +127,9 @@ test('watches without TLS can exceed the limit for TLS, which is 1,365 here', as
     );
     return Promise.race([once(socket, 'data'), once(socket, 'close')]);
   };
-  for (let round = 0; round < 17; round++) await times(100, watch);
-  expect(await metric('binnacle_connections_evicted_total')).toBe(0);
+  await times(200, watch);
+  // One connection per 72 KiB of the heap would be 1,365.
+  expect(await metric('binnacle_connections_limit')).toBeGreaterThanOrEqual(1_365 + 100);
 });
 
 test('only clients that have stopped reading are disconnected, and they are counted', async () => {

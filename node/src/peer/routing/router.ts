@@ -90,8 +90,9 @@ export class Router {
   /** A read from a stream has ended within a message. Heartbeats may be queued after it. */
   receivePart(from: MemberId): void {
     const sender = this.map.neighbors.get(from);
+    // A single part may have fit in a small packet.
+    if (sender?.congestion.isArriving === true) sender.size.confirm();
     sender?.congestion.onPartOfMessage();
-    sender?.size.confirm();
     if (sender?.stream.arrived() === true) this.map.update();
   }
 

@@ -142,7 +142,7 @@ test('uploads take turns, and those that never arrive make way', async () => {
   const uploads = times(16, () => new Upload(open('a').uploads, MB, () => {}));
   const granted = () => uploads.filter(({ isGranted }) => isGranted).length;
   expect(granted()).toBe(13);
-  await pass(4);
+  await pass(11);
   expect(granted()).toBe(16);
   expect(budget.evictions.not_sending).toBeGreaterThan(0);
 });

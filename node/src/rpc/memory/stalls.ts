@@ -88,7 +88,8 @@ export class Stalls {
     const moving = holders.filter(({ stillChecks }) => stillChecks * CHECK_MS < STALL_MS / 2);
     const extraMs = isRequests ? 0 : moving.length * MS_PER_COMPETITOR;
     const isStalled = ({ stillChecks, owner }: Claim): boolean => {
-      const limitMs = isRequests || owner.socket.writableLength > 0 ? SLOW_STALL_MS : STALL_MS;
+      const isWindowClosed = pool.kind === 'responses' && owner.socket.writableLength === 0;
+      const limitMs = isWindowClosed ? STALL_MS : SLOW_STALL_MS;
       return stillChecks * CHECK_MS >= Math.min(limitMs + extraMs, MAX_STALL_MS);
     };
     const stalled = holders
