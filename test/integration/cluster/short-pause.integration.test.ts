@@ -37,3 +37,12 @@ test('/readyz succeeds only once the client port is open', async () => {
   await expect.poll(status, { interval: 5 }).toBe(200);
   expect((await fetch(`${member.clientUrl}/version`)).status).toBe(200);
 });
+
+test('a member that waits for a quorum to start is unreachable for JSON clients', async () => {
+  const member = cluster.member(0);
+  await Promise.all(cluster.members.map((one) => one.kill()));
+  member.start();
+  await expect.poll(() => cluster.get(member, '/health')).toContain('the member is starting');
+  const renewal = fetch(`${member.clientUrl}/v3/lease/keepalive`, { method: 'POST', body: '{}' });
+  await expect(renewal).rejects.toThrow('fetch failed');
+});

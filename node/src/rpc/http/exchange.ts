@@ -49,6 +49,8 @@ export interface HttpResponder {
   write(part: string | Uint8Array): boolean;
   drained(): Promise<void>;
   end(): void;
+  /** Closes an HTTP/1.1 connection without a response. */
+  disconnect?(): void;
   /** Runs once if the client disconnects before the response is complete. */
   onClose(callback: () => void): void;
 }

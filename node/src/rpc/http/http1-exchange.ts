@@ -199,6 +199,10 @@ export class Exchange1 extends Head1 implements HttpRequest, HttpResponder {
     this.response.end();
   }
 
+  disconnect(): void {
+    this.incoming.socket.destroy();
+  }
+
   onClose(callback: () => void): void {
     this.response.once('close', () => {
       if (!this.response.writableFinished) callback();

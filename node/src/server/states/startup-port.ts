@@ -1,6 +1,6 @@
 // A member opens its client ports only when it can serve. If that takes long, this listens on them
-// meanwhile, so that `binnacle doctor` can ask why. It closes gRPC connections, so clients fail over
-// as they do from a closed port.
+// meanwhile, so that `binnacle doctor` can ask why. It closes the connections of gRPC and JSON calls,
+// so clients fail over as they do from a closed port.
 import { messageOf, type Clock, type Logger, type Timer } from '../../base/index.ts';
 import { STATES_PATH, type StateReport } from '../../wire/member-states.ts';
 import { RpcServer, type HttpResponder } from '../../rpc/index.ts';
@@ -79,6 +79,8 @@ export class StartupPort {
       httpAccess: { origins: config.cors, hostnames: config.hostWhitelist },
       async http1({ url }, responder) {
         if (url === STATES_PATH) respondWithStates(responder, await report());
+        // Patroni takes any error response for a lost lock, and demotes its primary.
+        else if (url.startsWith('/v3')) responder.disconnect?.();
         else responder.respond(503, { 'Content-Type': 'text/plain' }, 'the member is starting\n');
       },
     });
