@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { connect, type ClientHttp2Session, type ClientHttp2Stream } from 'node:http2';
 import { connect as connectTcp } from 'node:net';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import { Client } from '../../../node/src/client/index.ts';
+import { Client, op } from '../../../node/src/client/index.ts';
 import { grpcMessage } from '../../../node/src/rpc/testing/raw-client.ts';
 import * as rpc from '../../../node/src/wire/gen/rpc.ts';
 import { encode, type Codec } from '../../../node/src/wire/index.ts';
@@ -25,7 +25,10 @@ beforeAll(async () => {
   url = cluster.member(0).clientUrl;
   client = new Client({ endpoints: [url], timeoutMs: 60_000 });
   await client.put('large', Buffer.alloc(MB));
-  await times(1100, (i) => client.put(`list/${i}`, Buffer.alloc(1000)));
+  for (let from = 0; from < 1100; from += 100) {
+    const putOf = (_: unknown, i: number) => op.put(`list/${from + i}`, Buffer.alloc(1000));
+    await client.txn().thenDo(...Array.from({ length: 100 }, putOf)).commit();
+  }
 });
 afterAll(async () => {
   client.close();

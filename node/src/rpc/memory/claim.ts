@@ -126,7 +126,14 @@ export class Claim implements Backpressure {
 
   /** Hundreds of calls that share a read index build their responses before any is sent. */
   built(bytes: number): void {
-    this.pool.clock.soon(this.prepare(Math.min(bytes, this.shareBytes)));
+    const { pool } = this;
+    const release = this.prepare(Math.min(bytes, this.shareBytes));
+    pool.burstBytes += bytes;
+    pool.clock.soon(() => {
+      pool.burstBytes -= bytes;
+      release();
+      pool.wakeSoon();
+    });
   }
 
   /** Claims `bytes` for a response that the client cannot read yet, until the result is called. */

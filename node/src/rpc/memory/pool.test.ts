@@ -137,6 +137,16 @@ test('a response that had its turn causes no rejection on its connection', () =>
   expect([20 * MB, 100].map((bytes) => account.tryAddResponse(bytes))).toEqual([true, true]);
 });
 
+test('responses that become ready together are built a few at a time', async () => {
+  const { open, pass } = setUp();
+  const [first, second] = [open('a'), open('a')];
+  first.responses.built(9 * MB);
+  void respond(second, MB);
+  expect(second.heldBytes).toBe(0);
+  await pass(0.25);
+  expect(second.heldBytes).toBe(MB);
+});
+
 test('uploads take turns, and those that never arrive make way', async () => {
   const { budget, open, pass } = setUp();
   const uploads = times(16, () => new Upload(open('a').uploads, MB, () => {}));

@@ -9,6 +9,8 @@ const COMMON_PART = 3 / 4;
 const MARGIN_PART = 1 / 8;
 /** Calls that resume in one event-loop iteration. Each may take a millisecond. */
 const WAKE_COUNT = 16;
+/** Building more in one iteration would delay heartbeats. */
+const BURST_BYTES = 8 * 1024 * 1024;
 
 /**
  * - responses: built, but not accepted by the kernel yet.
@@ -35,6 +37,8 @@ export class Pool {
   distinctBytes = 0;
   /** The part of that for responses that are not ready to be sent. */
   preparedBytes = 0;
+  /** What has been built in this event-loop iteration. */
+  burstBytes = 0;
   /** Calls are waiting for the pool, and not just for their own connection. */
   isContended = false;
   private readonly references = new Map<Uint8Array, number>();
@@ -62,6 +66,7 @@ export class Pool {
 
   /** Calls resume in groups, so those that have waited get a margin. Otherwise few would fit. */
   hasSpaceFor(claim: Claim, hasWaited = false): boolean {
+    if (this.burstBytes >= BURST_BYTES) return false;
     if (!this.isFull) return true;
     const part = this.stalls.isMinor(claim) ? 1 : COMMON_PART;
     return this.usedBytes < this.limitBytes * (part + (hasWaited ? MARGIN_PART : 0));
