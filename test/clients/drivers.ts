@@ -22,7 +22,7 @@ export const SIGNAL_KEY = 'signal';
 export const HEALED = 'healed';
 
 /** Leases last longer than any fault, so that timing does not decide whether one expires. */
-const SETTINGS = { SIGNAL_KEY, TIMEOUT_SECONDS: '6', INTERVAL_SECONDS: '0.3', TTL_SECONDS: '45' };
+const SETTINGS = { SIGNAL_KEY, TIMEOUT_SECONDS: '6', INTERVAL_SECONDS: '0.3', TTL_SECONDS: '90' };
 
 /** Installs the libraries, and returns the command line for each. */
 export async function installDrivers(): Promise<Record<string, string[]>> {

@@ -62,7 +62,9 @@ for (const load of loads)
     rows.push(rowOf(load, ours, etcd));
     console.log(rows.at(-1)?.join(' | '));
     // etcd has no alarms, but an election shows that its members lost contact too.
-    const kinds = Object.keys(ours.failures).map((name) => name.replace('false alarms', 'elections'));
+    const kinds = Object.keys(ours.failures).map((name) =>
+      name.replace('false alarms', 'elections'),
+    );
     if (kinds.some((name) => !(name in etcd.failures)))
       throw new Error(`Binnacle's failures: ${failuresOf(ours)}. etcd's: ${failuresOf(etcd)}`);
   });

@@ -27,7 +27,10 @@ beforeAll(async () => {
   await client.put('large', Buffer.alloc(MB));
   for (let from = 0; from < 1100; from += 100) {
     const putOf = (_: unknown, i: number) => op.put(`list/${from + i}`, Buffer.alloc(1000));
-    await client.txn().thenDo(...Array.from({ length: 100 }, putOf)).commit();
+    await client
+      .txn()
+      .thenDo(...Array.from({ length: 100 }, putOf))
+      .commit();
   }
 });
 afterAll(async () => {
