@@ -62,6 +62,7 @@ function withHeaders(responder: HttpResponder, more: Record<string, string>): Ht
     write: (part) => responder.write(part),
     drained: () => responder.drained(),
     end: () => responder.end(),
+    disconnect: () => responder.disconnect?.(),
     onClose: (callback) => responder.onClose(callback),
   };
 }
