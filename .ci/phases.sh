@@ -5,7 +5,7 @@
 # during earlier phases, so it must not write to the checkout.
 
 DEFAULT_PHASES=(unit kind pulumi processes conformance clients robustness kubeadm compat simulation fuzz)
-SLOW_PHASES=(bench kubernetes certificates image package kit)
+SLOW_PHASES=(bench kubernetes certificates image package kit manual)
 # These are deterministic, so they can run at idle priority while other phases wait for their members.
 IDLE_PHASES=(simulation fuzz)
 
@@ -251,6 +251,16 @@ kit_test() {
 }
 
 phase_kit() { kit_test --install chart; }
+
+phase_manual() {
+  require_go
+  oracles etcd-last-release etcd-3.5 versitygw
+  npm run --silent test:manual -- --on local
+  require jq
+  require_root "adding routes to the cluster's pods"
+  if has_shared kubernetes; then install_kubernetes; else require_kind; fi
+  env -u KUBECONFIG npm run --silent test:manual -- --on kubernetes
+}
 
 # The ends of the peer range. The README's commands run with a recent SDK, so the default run adds only the oldest.
 pulumi_sdks() { if repeats; then echo 3.142.0 latest; else echo 3.142.0; fi; }

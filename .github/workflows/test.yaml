@@ -29,6 +29,7 @@ jobs:
           - pulumi
           - kubeadm
           - kit
+          - manual
           - kubernetes image
           - certificates
           - bench

@@ -4,7 +4,11 @@ import { existsSync } from 'node:fs';
 import { serviceOf } from '../../node/src/backup/destinations/urls.ts';
 import type { BackupLocation } from '../../node/src/recovery/bootstrap-from/source.ts';
 import { clusterSchema, type ClusterConfig } from '../../node/src/cluster-config/index.ts';
-import { keyFlags, ownLocation } from '../../node/src/local/backup-location.ts';
+import {
+  keyFlags,
+  ownLocation,
+  unusedBackupSettings,
+} from '../../node/src/local/backup-location.ts';
 import { CONFIG_NAME, parseLocalConfig } from '../../node/src/local/config-watch.ts';
 import { Paths, SERVER } from '../../node/src/local/paths.ts';
 import { Problem } from '../../node/src/command-line/problem.ts';
@@ -62,7 +66,10 @@ function backupLine({ task }: Arguments): string[] {
 }
 
 function backupsHere(): BackupLocation {
-  return ownLocation(new Paths('.'), configHere());
+  const [paths, config] = [new Paths('.'), configHere()];
+  for (const note of unusedBackupSettings(paths, config))
+    process.stderr.write(`Warning: ${note}.\n`);
+  return ownLocation(paths, config);
 }
 
 /** Validated as `binnacle up` does: the rules for pods do not apply. */

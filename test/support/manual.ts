@@ -1,45 +1,73 @@
-// Runs the command blocks of the backup and recovery pages in a terminal, as a reader would.
+// Reads the code blocks of the manual, and runs them in a terminal as a reader would.
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { globSync, readFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
 import { repositoryDirectory } from './paths.ts';
 
-export const MANUAL_PAGES = ['backup-and-restore.md', 'object-storage.md', 'disaster-recovery.md'];
 /** The time in the pages' examples. */
 export const EXAMPLE_TIME = '2026-12-26T06:48:49Z';
 
-const HEADING_OR_BLOCK = /^#+ (?<heading>.+)$|^```(?<language>\w*)\n(?<text>[^]*?)^```$/gm;
-const PROMPT = /Type (?:the cluster \w+ \()?(?<answer>[\w-]+)\)? to \w+: /g;
+const HEADING_OR_BLOCK =
+  /^#+ (?<heading>.+)$|^(?<indent> *)```(?<language>\w*)\n(?<text>[^]*?)^\k<indent>```$/gm;
+const SHELLS = ['sh', 'bash', 'shell', 'console'];
+const PROMPT =
+  /Type (?:the cluster \w+ \()?(?<answer>[\w-]+)\)? to \w+: |[Pp]assword of \w+(?: again for confirmation)?: /g;
 const TIMEOUT_MS = 600_000;
+/** The response to each prompt for a password. */
+export const PASSWORD = 'secret';
 
 export interface Block {
+  /** `page#anchor`, followed by `/2` for the second block of that language under the heading. */
+  readonly id: string;
   readonly heading: string;
-  readonly commands: string;
-  readonly needsKubernetes: boolean;
+  readonly text: string;
 }
 
-export const textOf = (page: string): string =>
-  readFileSync(join(repositoryDirectory, 'docs/tasks', page), 'utf8');
-
-export function manualBlocks(pages: readonly string[] = MANUAL_PAGES): Block[] {
+/** @param path relative to the repository @param wanted `sh` includes the commands of `console` blocks */
+export function blocksOf(path: string, wanted = 'sh'): Block[] {
+  const page = readFileSync(join(repositoryDirectory, path), 'utf8');
   const blocks: Block[] = [];
   let heading = '';
-  for (const page of pages) {
-    for (const { groups = {} } of textOf(page).matchAll(HEADING_OR_BLOCK)) {
-      heading = groups['heading'] ?? heading;
-      const { language, text = '' } = groups;
-      if (language !== 'sh' && language !== 'console') continue;
-      const commands = language === 'sh' ? text : (text.match(/(?<=^\$ ).*/gm) ?? []).join('\n');
-      blocks.push({
-        heading,
-        commands,
-        needsKubernetes: /\b(kubectl|helm|pulumi) /.test(commands),
-      });
-    }
+  for (const { groups = {} } of page.matchAll(HEADING_OR_BLOCK)) {
+    heading = groups['heading'] ?? heading;
+    const { language = '', indent, text: indented = '' } = groups;
+    if ((SHELLS.includes(language) ? 'sh' : language) !== wanted) continue;
+    const all = indented.replaceAll(new RegExp(`^${indent}`, 'gm'), '');
+    const text = language === 'console' ? (all.match(/(?<=^\$ ).*\n/gm) ?? []).join('') : all;
+    const anchor = heading
+      .toLowerCase()
+      .replaceAll(/[^\w -]/g, '')
+      .replaceAll(' ', '-');
+    const number = blocks.filter((block) => block.heading === heading).length + 1;
+    const id = `${basename(path, '.md')}#${anchor}${number > 1 ? `/${number}` : ''}`;
+    blocks.push({ id, heading, text });
   }
   return blocks;
+}
+
+/** The pages whose shell blocks must all be accounted for in test/manual. */
+export const RUN_PAGES = [
+  'README.md',
+  ...globSync(['docs/getting-started/*.md', 'docs/tasks/migrate-*.md'], {
+    cwd: repositoryDirectory,
+  }),
+  ...[
+    'backup-and-restore',
+    'object-storage',
+    'disaster-recovery',
+    'data-corruption',
+    'diverged-member',
+    'certificates',
+  ].map((name) => `docs/tasks/${name}.md`),
+];
+
+/** @throws Error if none of those pages has this block */
+export function commandsOf(id: string): string {
+  const block = RUN_PAGES.flatMap((path) => blocksOf(path)).find((one) => one.id === id);
+  if (block === undefined) throw new Error(`the manual has no shell block ${id}`);
+  return block.text;
 }
 
 /** Replaces the values that a reader would replace, such as addresses and times. */
@@ -68,7 +96,7 @@ export async function runInTerminal(
   child.stdout.setEncoding('utf8').on('data', (text: string) => {
     output += text.replaceAll('\r', '');
     for (const { groups } of [...output.matchAll(PROMPT)].slice(responded)) {
-      child.stdin.write(`${groups?.['answer']}\n`);
+      child.stdin.write(`${groups?.['answer'] ?? PASSWORD}\n`);
       responded++;
     }
   });

@@ -42,7 +42,7 @@ const MODULES: Record<string, readonly string[]> = {
   ],
   pod: [...SERVER, 'server', 'kubernetes'],
   client: ['base', 'wire', 'platform'],
-  connect: ['base', 'config', 'client', 'kubernetes'],
+  connect: ['base', 'platform', 'config', 'client', 'kubernetes'],
   testing: ['base', 'api', 'rpc', 'platform', 'server', 'client'],
   backup: [
     ...DATA,
@@ -170,6 +170,7 @@ const DIRECTORIES: Record<string, readonly string[]> = {
     'kubernetes',
     ...['platform', 'pod', 'tls'],
   ],
+  'test/manual': ['test/integration', 'test/kubernetes', 'images', 'base', 'client'],
   'test/package': [],
   'test/support': ['base', 'wire', 'platform', 'client', 'rpc', 'kubernetes', 'status'],
   'test/simulation': [
@@ -262,6 +263,7 @@ const ENTRIES = new Map([
   ['test/kubernetes/pulumi/run.ts', '.ci/run'],
   ['test/kubernetes/kubeadm/run.ts', '.ci/run'],
   ['test/kubernetes/cert-manager/run.ts', '.ci/run'],
+  ['test/manual/run.ts', 'npm run test:manual'],
   ['test/package/run.ts', 'npm run test:package'],
   ['images/npm/build.ts', 'images/npm/prepare.sh'],
   ['images/npm/as-installed.ts', 'npm run test:integration, npm run conformance'],

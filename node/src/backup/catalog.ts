@@ -1,20 +1,13 @@
 // Lists the backups at a destination and selects one of them.
-import { messageOf } from '../base/index.ts';
 import {
   objectsBetween,
   type Destination,
   type Listing,
   type StoredObject,
 } from './destinations/destination.ts';
-import { BackupError, isBackupError } from './errors.ts';
-import {
-  backupOf,
-  manifestObject,
-  manifestText,
-  parseManifest,
-  startedAtMs,
-  type Manifest,
-} from './manifest.ts';
+import { BackupError } from './errors.ts';
+import { backupOf, manifestObject, startedAtMs, type Manifest } from './manifest.ts';
+import { loadManifest } from './manifest-store.ts';
 import { backupsToChooseFrom, isOwnedBy, type Owner } from './owner.ts';
 import { isAhead } from './retention.ts';
 
@@ -32,7 +25,7 @@ export const isAccepted = (objects: readonly StoredObject[], name: string): bool
 export interface Catalog {
   /** Newest first. */
   readonly backups: readonly Manifest[];
-  /** Data without a manifest: an upload that was interrupted or is still in progress. */
+  /** Objects without a manifest: of an upload that was interrupted or is still in progress, or of a partly deleted backup. */
   readonly orphans: readonly StoredObject[];
   /** Why a backup's data cannot be what its manifest describes, by the backup's name. */
   readonly incomplete: ReadonlyMap<string, string>;
@@ -66,15 +59,21 @@ export async function catalogOf(
     const backup = backupOf(object.name);
     return backup === undefined ? [] : [{ object, ...backup }];
   });
-  const manifests = ours.filter(({ isManifest }) => isManifest).map(({ object }) => object.name);
-  const names = new Set(ours.filter(({ isManifest }) => isManifest).map(({ name }) => name));
+  const manifests = ours.filter(({ isManifest }) => isManifest).map(({ name }) => name);
+  const names = new Set(manifests);
+  const byBackup = Map.groupBy(ours, ({ name }) => name);
+  const load = (name: string) => {
+    const numbers = byBackup.get(name)?.flatMap(({ amendment }) => amendment ?? []);
+    return loadManifest(destination, { name, amendments: numbers?.sort((a, b) => a - b) });
+  };
   const backups: Manifest[] = [];
   const unreadable: { object: string; reason: string }[] = [];
   for (let at = 0; at < manifests.length; at += PARALLEL) {
     const slice = manifests.slice(at, at + PARALLEL);
-    const loaded = await Promise.all(slice.map((object) => loadManifest(destination, object)));
+    const loaded = await Promise.all(slice.map(load));
     for (const [i, read] of loaded.entries()) {
-      if (typeof read === 'string') unreadable.push({ object: slice[i] ?? '', reason: read });
+      if (typeof read === 'string')
+        unreadable.push({ object: manifestObject(slice[i] ?? ''), reason: read });
       else if (read?.replaces && (!names.has(read.replaces) || isAccepted(objects, read.replaces)))
         backups.push({ ...read, replaces: undefined });
       else if (read !== undefined) backups.push(read);
@@ -105,33 +104,6 @@ function incompleteAmong(
 /** Newest first. Backup names start with a timestamp. */
 function byAge(a: Manifest, b: Manifest): number {
   return a.name < b.name ? 1 : -1;
-}
-
-/**
- * Returns the manifest, the reason it is unusable, or undefined if it has been deleted since the
- * listing.
- */
-export async function loadManifest(
-  destination: Pick<Destination, 'get'>,
-  object: string,
-): Promise<Manifest | string | undefined> {
-  try {
-    const bytes = await destination.get(object);
-    return parseManifest(Buffer.from(bytes).toString('utf8'), object);
-  } catch (error) {
-    if (isBackupError(error, 'NotFound')) return undefined;
-    if (isBackupError(error, 'Damaged')) return messageOf(error);
-    throw error;
-  }
-}
-
-export async function updateManifest(
-  destination: Destination,
-  manifest: Manifest,
-): Promise<Manifest> {
-  const text = Buffer.from(manifestText(manifest));
-  await destination.put(manifestObject(manifest.name), text);
-  return manifest;
 }
 
 /**
@@ -221,7 +193,27 @@ export function skippedBackups(catalog: Catalog, choice: Choice, chosen: Manifes
       ({ failed, verified }) => failed !== null || (verified === null && !choice.allowUnverified),
     )
     .map(({ name, failed }) => `${name} ${failed ? 'failed verification' : 'is not verified'}`);
-  return [...withoutManifest, ...unusable].sort().reverse();
+  return [...new Set(withoutManifest), ...unusable].sort().reverse();
+}
+
+/** The same cluster has another name when it is reached in another way. An equal ID does not prove that, so it is only reported. */
+export function newerUnderOtherName(
+  { backups }: Catalog,
+  choice: Choice,
+  chosen: Manifest,
+): Manifest | undefined {
+  if (choice.name !== undefined) return undefined;
+  const later = backups.filter(({ savedAt }) => savedAt >= chosen.savedAt);
+  const ids = new Set([chosen.cluster.id]);
+  for (const { cluster, restore } of later.toReversed())
+    if (restore && ids.has(cluster.id)) ids.add(restore.clusterId);
+  return later.find(
+    (one) =>
+      ids.has(one.cluster.id) &&
+      !isOwnedBy(one, chosen.cluster) &&
+      one.failed === null &&
+      fits(one, choice),
+  );
 }
 
 function fits({ savedAt, content }: Manifest, { time, revision = Infinity }: Choice): boolean {

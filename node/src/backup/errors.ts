@@ -31,3 +31,21 @@ export class BackupError extends Error {
 export function isBackupError(error: unknown, code?: BackupErrorCode): error is BackupError {
   return error instanceof BackupError && (code === undefined || error.code === code);
 }
+
+/** The object exists, and a retention policy or a hold forbids replacing or deleting it. */
+export class ImmutableError extends BackupError {
+  constructor(what: string, where: string, details: string) {
+    super('Destination', `cannot ${what} ${where}: the object is immutable. Details: ${details}`);
+  }
+}
+
+/** Returns false if the request had no effect because its object is immutable. */
+export async function unlessImmutable(request: Promise<void>): Promise<boolean> {
+  try {
+    await request;
+    return true;
+  } catch (error) {
+    if (error instanceof ImmutableError) return false;
+    throw error;
+  }
+}

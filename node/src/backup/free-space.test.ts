@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
-import { loadCatalog, updateManifest } from './catalog.ts';
-import { freeSpace } from './free-space.ts';
+import { loadCatalog } from './catalog.ts';
+import { updateManifest } from './manifest-store.ts';
+import { planEviction } from './free-space.ts';
 import type { Manifest } from './manifest.ts';
 import { VERIFIED, manifestAt } from './testing/manifests.ts';
 import { MemoryDestination } from './testing/memory-destination.ts';
@@ -12,18 +13,31 @@ const TRUNCATED = { ...GOOD, storedBytes: 1 };
 type Stored = Partial<Manifest> & { readonly storedBytes?: number };
 
 /** Backups of 100 bytes, one per day from the first on. Returns the days that remain. */
-async function remaining(backups: readonly Stored[], databaseBytes: number, verifies = true) {
+async function remaining(
+  backups: readonly Stored[],
+  databaseBytes: number,
+  verifies = true,
+  restoring?: string,
+) {
   const destination = new MemoryDestination();
   for (const [i, { storedBytes = 100, ...more }] of backups.entries()) {
     const manifest = manifestAt(`2026-01-0${i + 1}T00:00:00Z`, more);
     await updateManifest(destination, { ...manifest, data: { ...manifest.data, bytes: 100 } });
     await destination.put(manifest.data.object, Buffer.alloc(storedBytes));
   }
-  const request = { owner: { name: 'shop' }, databaseBytes, freeBytes: 50, verifies };
-  await freeSpace(destination, request, new Date('2026-02-01'));
   const catalog = await loadCatalog(destination);
-  expect(catalog.orphans).toEqual([]);
-  return catalog.backups.map(({ savedAt }) => new Date(savedAt).getUTCDate()).reverse();
+  const shortage = {
+    owner: { name: 'shop' },
+    missingBytes: databaseBytes - 50,
+    verifies,
+    restoring,
+  };
+  const { deleted, unproven } = planEviction(catalog, shortage, new Date('2026-02-01'));
+  const dayOf = ({ savedAt }: Manifest) => new Date(savedAt).getUTCDate();
+  return catalog.backups
+    .filter((one) => !deleted.includes(one))
+    .map((one) => (one === unproven ? `${dayOf(one)} once verified` : dayOf(one)))
+    .reverse();
 }
 
 test('only as many of the oldest backups are deleted as the next one needs', async () => {
@@ -36,7 +50,7 @@ test('nothing is deleted if that would not make enough space', async () => {
 });
 
 test('a good backup always remains', async () => {
-  expect(await remaining([UNVERIFIED, UNVERIFIED], 100)).toEqual([1, 2]);
+  expect(await remaining([UNVERIFIED, UNVERIFIED], 100)).toEqual(['2 once verified']);
   expect(await remaining([UNVERIFIED, UNVERIFIED], 100, false)).toEqual([2]);
   expect(await remaining([GOOD, TRUNCATED], 100)).toEqual([1, 2]);
 });
@@ -51,4 +65,13 @@ test('the backups of another cluster, or of a replaced one, are kept', async () 
   expect(await remaining([other, GOOD, GOOD], 100)).toEqual([1, 3]);
   const successor = { ...GOOD, replaces: manifestAt('2026-01-01T00:00:00Z').name };
   expect(await remaining([GOOD, successor, successor], 100)).toEqual([1, 3]);
+});
+
+test('with space for two copies, the one that a restore or its undo needs remains', async () => {
+  const safety = { reason: 'before-restore' };
+  const first = manifestAt('2026-01-01T00:00:00Z').name;
+  expect(await remaining([GOOD, UNVERIFIED], 100)).toEqual([1]);
+  expect(await remaining([GOOD, safety], 100)).toEqual(['2 once verified']);
+  expect(await remaining([GOOD, GOOD], 100, true, first)).toEqual([1]);
+  expect(await remaining([GOOD, safety, safety], 100)).toEqual([1, 3]);
 });

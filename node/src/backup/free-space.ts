@@ -1,62 +1,53 @@
-// Keeps backups going on a volume that is too small for the retention policy, by deleting the oldest ones early.
-import { statfs } from 'node:fs/promises';
-import { loadCatalog } from './catalog.ts';
-import type { Destination } from './destinations/destination.ts';
-import { manifestObject, type Manifest } from './manifest.ts';
+// Chooses the backups to delete early from a volume that is too small for the retention policy. Space for two copies is enough.
+import type { Catalog } from './catalog.ts';
+import type { Manifest } from './manifest.ts';
 import { isOwnedBy, type Owner } from './owner.ts';
-import { expired } from './retention.ts';
+import { isAhead, newestOfCluster } from './retention.ts';
 
-/** For encryption, the manifest, and a database that grows before it is copied. */
-const MARGIN = 1.05;
-
-export async function freeBytesOf(directory: string): Promise<number> {
-  const { bavail, bsize } = await statfs(directory);
-  return bavail * bsize;
-}
-
-export interface SpaceRequest {
+export interface Shortage {
   readonly owner: Owner;
-  readonly databaseBytes: number;
-  readonly freeBytes: number;
+  readonly missingBytes: number;
   /** Whether backups are verified, so that only a verified one counts as a good copy. */
   readonly verifies: boolean;
+  /** The name of the backup that is being restored. */
+  readonly restoring?: string | undefined;
 }
 
-/**
- * Deletes nothing unless a good backup remains and the next one then fits.
- * @returns the deleted backups
- * @throws BackupError Destination
- */
-export async function freeSpace(
-  destination: Destination,
-  { owner, databaseBytes, freeBytes, verifies }: SpaceRequest,
+export interface Eviction {
+  readonly deleted: readonly Manifest[];
+  /** No good backup would remain, so this one must pass verification first. */
+  readonly unproven?: Manifest;
+}
+
+/** These may be the only copy of their state, although nobody has verified them. */
+const isUnique = ({ reason }: Manifest): boolean => ['before-restore', 'imported'].includes(reason);
+
+/** Deletes nothing unless a backup remains and the next one then fits. */
+export function planEviction(
+  { backups, incomplete }: Pick<Catalog, 'backups' | 'incomplete'>,
+  { owner, missingBytes, verifies, restoring }: Shortage,
   now = new Date(),
-): Promise<Manifest[]> {
-  let missingBytes = databaseBytes * MARGIN - freeBytes;
-  if (missingBytes <= 0) return [];
-  const { backups, incomplete } = await loadCatalog(destination);
-  const own = backups.filter((one) => one.archive === undefined && isOwnedBy(one, owner));
-  const candidates = expired(own, { count: 1, days: 0 }, now);
-  const isGood = ({ name, failed, verified }: Manifest): boolean =>
-    failed === null && !incomplete.has(name) && (verified !== null || !verifies);
-  const kept = own.find(isGood);
-  if (kept === undefined) return [];
-  // Otherwise a job that keeps failing would evict the good backups. A safety backup may be the only copy of its state.
-  const isSpare = (one: Manifest): boolean => !isGood(one) && one.reason !== 'before-restore';
-  const ordered = candidates
-    .filter((one) => one !== kept)
-    .reverse()
-    .sort((a, b) => Number(isSpare(b)) - Number(isSpare(a)));
+): Eviction {
+  const all = backups
+    .filter((one) => one.archive === undefined && isOwnedBy(one, owner) && !isAhead(one, now))
+    .sort((a, b) => b.savedAt.localeCompare(a.savedAt));
+  const { replaces } = newestOfCluster(all, now) ?? {};
+  const own = all.filter((one) => replaces === undefined || one.replaces === replaces);
+  const intact = own.filter(({ name, failed }) => failed === null && !incomplete.has(name));
+  const good = intact.filter(({ verified }) => verified !== null || !verifies);
+  const isValuable = (one: Manifest): boolean => good.includes(one) || isUnique(one);
+  const kept =
+    intact.find(({ name }) => name === restoring) ?? intact.find(isValuable) ?? intact[0];
+  if (kept === undefined) return { deleted: [] };
+  // Otherwise a job that keeps failing would evict the good backups.
+  const rank = (one: Manifest): number => Number(isValuable(one)) + Number(one === good[0]);
   const deleted: Manifest[] = [];
-  for (const backup of ordered) {
-    if (missingBytes <= 0) break;
+  let freedBytes = 0;
+  for (const backup of own.toReversed().sort((a, b) => rank(a) - rank(b))) {
+    if (backup === kept || backup.name === restoring || freedBytes >= missingBytes) continue;
     deleted.push(backup);
-    if (!incomplete.has(backup.name)) missingBytes -= backup.data.bytes;
+    if (!incomplete.has(backup.name)) freedBytes += backup.data.bytes;
   }
-  if (missingBytes > 0) return [];
-  for (const { name, data } of deleted) {
-    await destination.remove(manifestObject(name));
-    await destination.remove(data.object);
-  }
-  return deleted;
+  if (freedBytes < missingBytes || deleted.length === 0) return { deleted: [] };
+  return good.every((one) => deleted.includes(one)) ? { deleted, unproven: kept } : { deleted };
 }

@@ -2,13 +2,13 @@
 export { loadArchive, type ArchiveCatalog } from './archive/catalog.ts';
 export { concurrentHistories } from './archive/history.ts';
 export { withKeys, type Timeline } from './archive/timeline.ts';
-export { bootstrapMarker } from './bootstrap-markers.ts';
+export { bootstrapMarker, listMarkers } from './bootstrap-markers.ts';
 export { choose, loadCatalog, type Catalog, type Choice } from './catalog.ts';
 export type { Destination } from './destinations/destination.ts';
 export { openDestination } from './destinations/open-destination.ts';
 export { kitDestination } from './destinations/urls.ts';
 export { keyIdsOf, readKeyFile, type SealingKey } from './encryption.ts';
-export { BackupError, isBackupError } from './errors.ts';
+export { BackupError, isBackupError, unlessImmutable } from './errors.ts';
 export { startedAtMs, type Manifest } from './manifest.ts';
 export { isOwnedBy, ownerText, type Owner } from './owner.ts';
 export { coverageOf, keyUsage, type Coverage } from './archive/coverage.ts';
@@ -19,6 +19,7 @@ export {
   timeText,
   type ArchiveSource,
 } from './archive/ranges.ts';
+export { reserveSpace } from './volume.ts';
 export { prune } from './prune.ts';
 export { readSnapshot } from './read-backup.ts';
 export type { Retention } from './retention.ts';

@@ -17,6 +17,7 @@ const SUFFIX = '.json';
 const PLAIN_SUFFIX = '.snapshot';
 const SEALED_SUFFIX = '.snapshot.sealed';
 const NAME = /^\d{8}T\d{6}Z-[0-9a-f]{6}$/;
+const AMENDMENT = /^(.+)\.json\.([1-9]\d{0,14})$/;
 
 /**
  * A fingerprint of the store at one revision. HashKV also covers the history since the last
@@ -88,6 +89,12 @@ export interface Manifest {
   readonly renewedMarkers?: boolean | undefined;
   /** Set if it is a base backup of an archive's timeline. */
   readonly archive?: BaseLink;
+  /** A base backup that was taken because the archive had stopped being restorable. */
+  readonly isRepair?: boolean;
+  /** It was saved to a volume from which backups are deleted early when space runs out. */
+  readonly prunesWhenFull?: boolean;
+  /** The numbers of its amendments, in ascending order. They come from the listing, and are not stored. */
+  readonly amendments?: readonly number[] | undefined;
 }
 
 export function newBackupName(now: Date): string {
@@ -105,12 +112,28 @@ export function manifestObject(name: string): string {
   return `${name}${SUFFIX}`;
 }
 
+export const amendmentObject = (name: string, number: number): string =>
+  `${manifestObject(name)}.${number}`;
+
+/** In the order of deletion: an interruption then leaves only orphans, which are ignored. */
+export function objectsOf({ name, data, amendments = [] }: Manifest): string[] {
+  return [
+    manifestObject(name),
+    data.object,
+    ...amendments.map((one) => amendmentObject(name, one)),
+  ];
+}
+
 export function dataObject(name: string, sealed: boolean): string {
   return `${name}${sealed ? SEALED_SUFFIX : PLAIN_SUFFIX}`;
 }
 
 /** Returns the backup that an object belongs to, or undefined for an unrelated object. */
-export function backupOf(object: string): { name: string; isManifest: boolean } | undefined {
+export function backupOf(
+  object: string,
+): { name: string; isManifest: boolean; amendment?: number } | undefined {
+  const [, amended = '', number] = AMENDMENT.exec(object) ?? [];
+  if (NAME.test(amended)) return { name: amended, isManifest: false, amendment: Number(number) };
   for (const suffix of [SEALED_SUFFIX, PLAIN_SUFFIX, SUFFIX]) {
     if (!object.endsWith(suffix)) continue;
     const name = object.slice(0, -suffix.length);
@@ -120,7 +143,7 @@ export function backupOf(object: string): { name: string; isManifest: boolean } 
 }
 
 export function manifestText(manifest: Manifest): string {
-  return `${JSON.stringify(manifest, undefined, 2)}\n`;
+  return `${JSON.stringify({ ...manifest, amendments: undefined }, undefined, 2)}\n`;
 }
 
 const stored = { bytes: z.int(), sha256: z.string().regex(/^[0-9a-f]{64}$/, 'a SHA-256 checksum') };
@@ -153,7 +176,7 @@ export function parseManifest(text: string, object: string): Manifest {
   const manifest = JSON.parse(text) as Manifest; // just checked
   const { name, data } = manifest;
   // The data is stored next to its manifest. An edited name must not point to another object.
-  if (backupOf(data.object)?.name !== name || manifestObject(name) !== object)
+  if (backupOf(data.object)?.name !== name || backupOf(object)?.name !== name)
     throw damaged('belongs to another object');
   return manifest;
 }

@@ -1,7 +1,9 @@
 // `binnacle backup prune`: deletes expired backups and the remains of interrupted uploads.
 import { loadCatalog, type Catalog } from './catalog.ts';
 import type { Destination } from './destinations/destination.ts';
-import { manifestObject, type Manifest } from './manifest.ts';
+import { unlessImmutable } from './errors.ts';
+import type { Manifest } from './manifest.ts';
+import { removeBackup } from './manifest-store.ts';
 import { isOwnedBy, ownerText, type Owner } from './owner.ts';
 import { expired, type Retention } from './retention.ts';
 
@@ -10,6 +12,8 @@ const ORPHAN_AGE_MS = 60 * 60_000;
 
 export interface Pruned {
   readonly deleted: readonly Manifest[];
+  /** Number of expired backups that are still immutable. A later run deletes them. */
+  readonly locked: number;
   /** Number of orphaned data objects and interrupted uploads. */
   readonly leftovers: number;
   readonly kept: Catalog;
@@ -34,21 +38,21 @@ export async function prune(
     .filter(({ archive }) => archive === undefined)
     .filter((one) => owner === undefined || isOwnedBy(one, owner));
   // Retention applies per cluster, so that a busy cluster does not evict another's backups.
-  const deleted = [...Map.groupBy(concerned, ({ cluster }) => ownerText(cluster)).values()].flatMap(
+  const due = [...Map.groupBy(concerned, ({ cluster }) => ownerText(cluster)).values()].flatMap(
     (backups) => expired(backups, retention, now),
   );
-  const old = now.getTime() - ORPHAN_AGE_MS;
-  const orphans = catalog.orphans.filter(({ modifiedAtMs }) => modifiedAtMs < old);
-  let leftovers = orphans.length;
-  if (!dryRun) {
-    // Delete the manifest first: an interruption then leaves only orphaned data, which is ignored.
-    for (const { name, data } of deleted) {
-      await destination.remove(manifestObject(name));
-      await destination.remove(data.object);
-    }
-    for (const { name } of orphans) await destination.remove(name);
-    leftovers += await destination.sweep();
-  }
+  const deleted: Manifest[] = [];
+  for (const backup of due)
+    if (dryRun || (await removeBackup(destination, backup))) deleted.push(backup);
+  let leftovers = 0;
+  for (const name of abandonedIn(catalog, now.getTime()))
+    if (dryRun || (await unlessImmutable(destination.remove(name)))) leftovers++;
+  if (!dryRun) leftovers += await destination.sweep();
   const backups = catalog.backups.filter((backup) => !deleted.includes(backup));
-  return { deleted, leftovers, kept: { ...catalog, backups } };
+  return { deleted, locked: due.length - deleted.length, leftovers, kept: { ...catalog, backups } };
 }
+
+export const abandonedIn = ({ orphans }: Catalog, nowMs: number): string[] =>
+  orphans
+    .filter(({ modifiedAtMs }) => modifiedAtMs < nowMs - ORPHAN_AGE_MS)
+    .map(({ name }) => name);

@@ -3,14 +3,18 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '../base/index.ts';
 import { DigestedStream } from '../platform/index.ts';
+import type { SnapshotStream } from '../server/index.ts';
 import type { Destination } from './destinations/destination.ts';
 import { decryptionKey, open, type SealingKey } from './encryption.ts';
 import { BackupError, isBackupError } from './errors.ts';
 import type { Manifest } from './manifest.ts';
+import type { Receipt } from './receipt.ts';
 
 /** Consecutive failures without progress. The delay doubles after each one. */
 const MAX_FAILURES = 6;
 const FIRST_PAUSE_MS = 100;
+
+export type StoredSnapshot = Pick<Manifest, 'name' | 'data' | 'snapshot' | 'encryption'>;
 
 /**
  * Streams a backup's snapshot in etcd's format.
@@ -19,7 +23,7 @@ const FIRST_PAUSE_MS = 100;
  */
 export function readSnapshot(
   destination: Destination,
-  manifest: Manifest,
+  manifest: StoredSnapshot,
   key: SealingKey | undefined,
   firstPauseMs = FIRST_PAUSE_MS,
 ): DigestedStream {
@@ -46,6 +50,23 @@ export function readSnapshot(
   const plain =
     encryption === null ? stored : new DigestedStream(decrypted(encryption.keyId), check);
   return plain;
+}
+
+/** Like `readSnapshot`, for a backup that this process has saved with `receipt`. */
+export function readBack(
+  destination: Destination,
+  { data, encryption, name }: StoredSnapshot,
+  key: SealingKey | undefined,
+  receipt: Receipt,
+): SnapshotStream {
+  const stored = receipt.confirm(
+    data.object,
+    readResuming(destination, data.object, data.bytes, FIRST_PAUSE_MS),
+  );
+  const plain = encryption
+    ? receipt.confirm(name, open(stored, decryptionKey(key, encryption.keyId, name), name))
+    : stored;
+  return Object.assign(plain, { isConfirmed: true });
 }
 
 /** Streams an object, resuming at the same offset when the connection breaks. */

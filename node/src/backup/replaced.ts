@@ -7,7 +7,7 @@ import { loadArchive } from './archive/catalog.ts';
 import { isRestored } from '../client/archive-summary.ts';
 import { acceptanceOf, loadCatalog } from './catalog.ts';
 import type { Destination } from './destinations/destination.ts';
-import { isBackupError } from './errors.ts';
+import { isBackupError, unlessImmutable } from './errors.ts';
 import { isHashConclusive, type Manifest } from './manifest.ts';
 import { isOwnedBy, type Owner } from './owner.ts';
 import { isAhead } from './retention.ts';
@@ -64,5 +64,6 @@ export async function acceptNewCluster(destination: Destination, owner: Owner): 
       isOwnedBy(one, owner) && one.reason === 'unrelated' ? one.id : [],
     ),
   ];
-  for (const name of new Set(names)) await destination.put(acceptanceOf(name), Buffer.from('\n'));
+  for (const name of new Set(names))
+    await unlessImmutable(destination.put(acceptanceOf(name), Buffer.from('\n')));
 }

@@ -3,20 +3,20 @@
 import { messageOf } from '../base/index.ts';
 import type { ClusterAccess } from '../connect/access.ts';
 import { loadCatalog } from './catalog.ts';
+import { copyDelay } from './copy-backoff.ts';
 import type { Destination } from './destinations/destination.ts';
 import type { SealingKey } from './encryption.ts';
-import { freeBytesOf, freeSpace } from './free-space.ts';
+import { BackupError, isBackupError } from './errors.ts';
 import type { Manifest } from './manifest.ts';
 import { isOwnedBy } from './owner.ts';
 import { prune } from './prune.ts';
+import { Receipt } from './receipt.ts';
 import { acceptNewCluster } from './replaced.ts';
 import type { Retention } from './retention.ts';
 import { save } from './save.ts';
 import { statusAfter, type StatusSink } from './status.ts';
 import { verify } from './verify.ts';
-
-const VOLUME_FULL =
-  'the backup volume is too small for backup.retention, so the oldest backups are deleted early. Raise backup.destination.volume.size, or lower the retention';
+import { VOLUME_FULL, reserveSpace } from './volume.ts';
 
 export interface RunOptions {
   readonly access: ClusterAccess;
@@ -31,6 +31,8 @@ export interface RunOptions {
   readonly accepts?: boolean;
   /** Deletes backups before their retention ends if the next one would not fit. Only for a directory. */
   readonly prunesWhenFull?: boolean;
+  /** Copies the database even though the last copies were in vain. */
+  readonly isForced?: boolean;
   readonly status: StatusSink;
   readonly note: (line: string) => void;
 }
@@ -68,10 +70,11 @@ export async function run(options: RunOptions): Promise<RunReport> {
 }
 
 async function work(
-  { access, retention, note, verify: wanted, accepts, prunesWhenFull }: RunOptions,
+  options: RunOptions,
   destination: Destination,
   key: SealingKey | undefined,
 ): Promise<RunReport> {
+  const { access, retention, note, verify: wanted, accepts, prunesWhenFull = false } = options;
   /**
    * Credentials without delete permission are a common safeguard, so a failed prune does not fail
    * the backup.
@@ -89,28 +92,55 @@ async function work(
   };
   let shortage = '';
   const reserve = async (databaseBytes: number): Promise<void> => {
-    if (!prunesWhenFull) return;
-    const freeBytes = await freeBytesOf(destination.label);
-    const request = { owner: access, databaseBytes, freeBytes, verifies: wanted };
-    for (const { name } of await freeSpace(destination, request)) {
-      shortage = VOLUME_FULL;
-      note(`deleted ${name}: ${shortage}`);
-    }
+    const request = { owner: access, databaseBytes, verifies: wanted, prunesWhenFull, key, note };
+    if ((await reserveSpace(destination, request)).length > 0) shortage = VOLUME_FULL;
   };
   // Also prune before saving, so that lowering the retention frees up a full destination.
   await destination.prepare();
   await makeRoom();
-  let backup = await save(access, destination, { reason: 'scheduled', key, note, reserve });
+  if (!options.isForced) await requireUsefulCopy(options, destination, key);
+  const marks = prunesWhenFull ? { prunesWhenFull } : {};
+  const receipt = new Receipt();
+  let backup = await save(access, destination, {
+    reason: 'scheduled',
+    key,
+    note,
+    reserve,
+    marks,
+    receipt,
+  });
   note(`saved ${backup.name}: revision ${backup.content.revision}, ${backup.data.bytes} bytes`);
   if (wanted) {
-    backup = await verify(destination, backup, { key, source: access });
+    backup = await verify(destination, backup, { key, source: access, receipt });
     note(`verified ${backup.name} in ${backup.verified?.tookMs ?? 0} ms`);
   }
   if (accepts) await acceptNewCluster(destination, access);
   const warning = await makeRoom();
-  // A restore needs space for its safety backup.
-  await reserve(backup.data.bytes).catch((error: unknown) => note(messageOf(error)));
   return { backup, warning: warning || shortage };
+}
+
+/** After repeated failures, verifying the last copy shows whether their cause is gone. @throws BackupError Refused */
+async function requireUsefulCopy(
+  { access, verify: verifies, prunesWhenFull }: RunOptions,
+  destination: Destination,
+  key: SealingKey | undefined,
+): Promise<void> {
+  const catalog = await loadCatalog(destination).catch((error: unknown) => {
+    // Credentials that can only write can still save a backup.
+    if (!isBackupError(error, 'Destination')) throw error;
+  });
+  if (catalog === undefined) return;
+  // On such a volume, the next copy takes their space.
+  const orphans = prunesWhenFull ? [] : catalog.orphans;
+  const delay = copyDelay({ ...catalog, orphans }, access, 'scheduled', { verifies });
+  if (delay === undefined) return;
+  const refusal = `${delay}. To take one now, add --force`;
+  const last = catalog.backups.find((one) => one.reason === 'scheduled' && isOwnedBy(one, access));
+  if (!verifies || last?.verified !== null || last.failed !== null)
+    throw new BackupError('Refused', refusal);
+  await verify(destination, last, { key }).catch((error: unknown) => {
+    throw new BackupError('Refused', `${messageOf(error)}; ${refusal}`, { cause: error });
+  });
 }
 
 interface Outcome {

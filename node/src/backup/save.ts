@@ -1,5 +1,4 @@
 // `binnacle backup save`: streams a member's snapshot to a destination, then writes the manifest.
-import { createReadStream } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { formatId, messageOf } from '../base/index.ts';
 import type { Client } from '../client/index.ts';
@@ -7,9 +6,9 @@ import { openClient, type ClusterAccess } from '../connect/access.ts';
 import { BULK_CHANNEL } from '../client/options.ts';
 import { DigestedStream } from '../platform/index.ts';
 import { renewMarkers } from './bootstrap-markers.ts';
-import type { Destination } from './destinations/destination.ts';
+import { isStored, type Destination } from './destinations/destination.ts';
 import { seal, type SealingKey } from './encryption.ts';
-import { BackupError, isBackupError } from './errors.ts';
+import { BackupError, ImmutableError, isBackupError, unlessImmutable } from './errors.ts';
 import {
   dataObject,
   manifestObject,
@@ -17,8 +16,10 @@ import {
   newBackupName,
   type Manifest,
 } from './manifest.ts';
+import { readSnapshot, type StoredSnapshot } from './read-backup.ts';
+import type { Receipt } from './receipt.ts';
 import { replacedBackup } from './replaced.ts';
-import { pinnedSnapshot, type PinnedSnapshot } from './snapshot-stream.ts';
+import { pinnedSnapshot } from './snapshot-stream.ts';
 import {
   chooseMember,
   contentMark,
@@ -39,6 +40,7 @@ export interface SaveOptions {
   /** `manual`, `scheduled`, `archive`, `imported` or `before-restore`. */
   readonly reason: string;
   readonly restore?: Manifest['restore'];
+  readonly marks?: Pick<Manifest, 'isRepair' | 'prunesWhenFull'>;
   /** Encrypts the data before it leaves this process. */
   readonly key?: SealingKey | undefined;
   readonly note?: (line: string) => void;
@@ -46,6 +48,8 @@ export interface SaveOptions {
   readonly minAppliedIndex?: number;
   /** Only one of these members is used as the source. */
   readonly memberIds?: readonly string[];
+  /** Pass it to `verify` too. */
+  readonly receipt?: Receipt;
   /** Called before the copy starts. */
   readonly reserve?: (databaseBytes: number) => Promise<void>;
 }
@@ -88,8 +92,11 @@ async function saveFromAny(
       const other = chooseMember(members, new Set([...failed, member.id]));
       // Waiting for the only source is better than failing.
       const givesUp = async () => other?.isStalled === false && isStalled(member.endpoint, access);
-      const pin = () => unlessStalled(pinnedSnapshot(client, member), givesUp);
-      return await copy(pin, member, access, destination, { ...options, replaces });
+      const how = { ...options, now: new Date(), expectedBytes: member.status.dbSize };
+      const pinned = await unlessStalled(pinnedSnapshot(client, member), givesUp);
+      const stored = await upload(pinned.bytes, destination, how).finally(() => pinned.cancel());
+      const copied = { ...stored, content: pinned.content, newestRevision: pinned.newestRevision };
+      return await publish(copied, member, access, destination, { ...options, replaces });
     } catch (error) {
       // The destination has already done its own retries.
       if (isBackupError(error) || attempt === MAX_ATTEMPTS) throw asBackupError(error, member);
@@ -117,56 +124,76 @@ async function membersWith(
   }
 }
 
-/** Saves a snapshot file as a backup. It is unverified, so a restore uses it only by name. @throws BackupError */
+/** Saves a snapshot as a backup. It is unverified, so a restore uses it only by name. @throws BackupError */
 export async function importSnapshot(
-  path: string,
+  snapshot: AsyncIterable<Uint8Array>,
   access: ClusterAccess,
   destination: Destination,
   options: Omit<SaveOptions, 'reason'>,
 ): Promise<Manifest> {
   await destination.prepare();
-  const read = async function* (): AsyncGenerator<Uint8Array> {
-    yield* createReadStream(path);
-  };
-  return withTemporaryMember(read(), async ({ client, endpoint }) => {
+  const stored = await upload(snapshot, destination, { key: options.key, now: new Date() });
+  const copy = readSnapshot(destination, stored, options.key);
+  return withTemporaryMember(copy, async ({ client, endpoint }) => {
     const [member] = await surveyMembers(client);
     const content = await contentMark(client, endpoint);
-    const pin = async () => ({
-      content,
-      newestRevision: content.revision,
-      bytes: read(),
-      cancel() {},
-    });
-    return copy(pin, member!, access, destination, { ...options, reason: 'imported' });
+    if (!(await isStored(destination, stored.data.object)))
+      throw new BackupError(
+        'NotFound',
+        `${stored.data.object} was pruned during the import. Import it again`,
+      );
+    const found = { ...stored, content, newestRevision: content.revision };
+    return publish(found, member!, access, destination, { ...options, reason: 'imported' });
   });
 }
 
-async function copy(
-  pin: () => Promise<PinnedSnapshot>,
+async function upload(
+  snapshot: AsyncIterable<Uint8Array>,
+  destination: Destination,
+  {
+    key,
+    receipt,
+    now,
+    expectedBytes,
+  }: Pick<SaveOptions, 'key' | 'receipt'> & { now: Date; expectedBytes?: number },
+): Promise<StoredSnapshot & Pick<Manifest, 'savedAt'>> {
+  const name = newBackupName(now);
+  const object = dataObject(name, key !== undefined);
+  const plain = new DigestedStream(snapshot, () => {
+    if (!plain.endsWithOwnDigest) throw new Error('the snapshot does not match its checksum');
+  });
+  const stored =
+    key === undefined
+      ? plain
+      : new DigestedStream(seal(receipt?.record(name, plain) ?? plain, key, name));
+  await destination
+    .write(object, receipt?.record(object, stored) ?? stored, expectedBytes)
+    .catch(async (error: unknown) => {
+      // The name is new, so the object is from a last request whose response was lost.
+      const isRepeat = error instanceof ImmutableError && plain.endsWithOwnDigest;
+      if (!isRepeat || !(await isStored(destination, object))) throw error;
+    });
+  return {
+    name,
+    savedAt: now.toISOString(),
+    data: { object, bytes: stored.bytes, sha256: stored.sha256 },
+    snapshot: { bytes: plain.bytes, sha256: plain.sha256 },
+    encryption: key === undefined ? null : { kind: 'AES-256-GCM-chunked', keyId: key.id },
+  };
+}
+
+async function publish(
+  copied: StoredSnapshot & Pick<Manifest, 'savedAt' | 'content' | 'newestRevision'>,
   member: SourceMember,
   access: ClusterAccess,
   destination: Destination,
-  { key, reason, restore, note, replaces }: SaveOptions & { replaces?: string | undefined },
+  { reason, restore, marks, note, replaces }: SaveOptions & { replaces?: string | undefined },
 ): Promise<Manifest> {
-  const now = new Date();
-  const name = newBackupName(now);
-  const object = dataObject(name, key !== undefined);
-  const pinned = await pin();
-  const plain = new DigestedStream(pinned.bytes, () => {
-    if (!plain.endsWithOwnDigest) throw new Error('the snapshot does not match its checksum');
-  });
-  const stored = key === undefined ? plain : new DigestedStream(seal(plain, key, name));
-  try {
-    await destination.write(object, stored, member.status.dbSize);
-  } finally {
-    pinned.cancel();
-  }
-  const failure = await renewMarkers(destination);
+  const failure = await renewMarkers(destination, copied.name);
   if (failure !== undefined) note?.(`cannot renew the bootstrap markers: ${failure.message}`);
   const manifest: Manifest = {
     format: 1,
-    name,
-    savedAt: now.toISOString(),
+    ...copied,
     cluster: {
       name: access.name,
       namespace: access.namespace,
@@ -174,19 +201,17 @@ async function copy(
     },
     member: { id: formatId(member.id), name: member.name, role: member.role },
     reason,
+    ...marks,
     ...(restore && { restore }),
     ...(replaces && { replaces }),
-    content: pinned.content,
-    newestRevision: pinned.newestRevision,
-    data: { object, bytes: stored.bytes, sha256: stored.sha256 },
-    snapshot: { bytes: plain.bytes, sha256: plain.sha256 },
-    encryption: key === undefined ? null : { kind: 'AES-256-GCM-chunked', keyId: key.id },
     storageVersion: member.status.storageVersion,
     verified: null,
     failed: null,
     renewedMarkers: failure === undefined,
   };
-  await destination.put(manifestObject(name), Buffer.from(manifestText(manifest)));
+  await unlessImmutable(
+    destination.put(manifestObject(manifest.name), Buffer.from(manifestText(manifest))),
+  );
   return manifest;
 }
 

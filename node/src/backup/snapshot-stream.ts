@@ -1,7 +1,7 @@
 // Streams a member's snapshot together with a fingerprint of its content.
 //
 // A snapshot is consistent, but the API does not report its revision. So this requests the member's
-// hash, starts the snapshot, waits for the first bytes, and requests the hash again. If no compaction
+// hash, starts the snapshot, waits for the first bytes, and reads one key. If no compaction
 // happened in between, the snapshot has exactly that content at that revision. It may also contain
 // later writes, up to the member's revision at the second request.
 import { isEtcdError, type Client } from '../client/index.ts';
@@ -49,9 +49,14 @@ async function tryToPin(
       skipHashCheck: true,
     });
     const first = await stream.next();
-    const after = await contentMark(client, endpoint);
-    const isSame = after.compactRevision === content.compactRevision;
-    if (first.done === true || !isSame) {
+    // The oldest readable revision stays readable until the next compaction.
+    const revision = Math.max(content.compactRevision, 1);
+    const { header: after } = await client.range('binnacle/verify', {
+      revision,
+      serializable: true,
+      endpoint,
+    });
+    if (first.done === true) {
       abort.abort();
       await stream.return().catch(() => {});
       return undefined;

@@ -1,6 +1,6 @@
 // Compares a backup's stored data with its checksums, which is much cheaper than verifying it in a temporary member.
 import { messageOf } from '../base/index.ts';
-import { updateManifest } from './catalog.ts';
+import { updateManifest } from './manifest-store.ts';
 import { isBackupError } from './errors.ts';
 import type { Manifest } from './manifest.ts';
 import type { ArchiveSource } from './archive/ranges.ts';

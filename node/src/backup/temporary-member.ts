@@ -18,6 +18,7 @@ import {
   placeSnapshot,
   plannedCluster,
   writeRestoredMember,
+  type SnapshotStream,
 } from '../server/index.ts';
 import { Backend } from '../storage/index.ts';
 import { BackupError } from './errors.ts';
@@ -44,7 +45,7 @@ export interface TemporaryMember {
  * @throws BackupError Damaged if the snapshot is not a valid database, or whatever `work` throws
  */
 export async function withTemporaryMember<T>(
-  snapshot: AsyncIterable<Uint8Array>,
+  snapshot: SnapshotStream,
   work: (member: TemporaryMember) => Promise<T>,
 ): Promise<T> {
   return withTemporaryDirectory('binnacle-verify-', async (directory) => {
@@ -93,11 +94,7 @@ interface Ports {
   readonly peerUrl: string;
 }
 
-async function restore(
-  snapshot: AsyncIterable<Uint8Array>,
-  dataDir: string,
-  peerUrl: string,
-): Promise<void> {
+async function restore(snapshot: SnapshotStream, dataDir: string, peerUrl: string): Promise<void> {
   const world = realWorld();
   const logger = createLogger({ level: 'warn', outputs: ['stderr'], format: 'console' });
   const paths = dataPaths({ dataDir, walDir: '' });

@@ -3,12 +3,13 @@
 import { formatId, messageOf } from '../base/index.ts';
 import { isEtcdError } from '../client/index.ts';
 import { openClient, type ClusterAccess } from '../connect/access.ts';
-import { updateManifest } from './catalog.ts';
+import { updateManifest } from './manifest-store.ts';
 import type { Destination } from './destinations/destination.ts';
 import type { SealingKey } from './encryption.ts';
 import { BackupError, isBackupError } from './errors.ts';
 import { isHashConclusive, type ContentMark, type Manifest, type Verified } from './manifest.ts';
-import { readSnapshot } from './read-backup.ts';
+import { readBack, readSnapshot } from './read-backup.ts';
+import type { Receipt } from './receipt.ts';
 import { contentMark, stalledLast, surveyMembers, withProgress } from './source.ts';
 import { withTemporaryMember, type TemporaryMember } from './temporary-member.ts';
 
@@ -19,6 +20,8 @@ export interface VerifyOptions {
    * too.
    */
   readonly source?: ClusterAccess | undefined;
+  /** From `save`, if this process has saved the backup. */
+  readonly receipt?: Receipt;
   /** Aborted when this process is told to stop. The same signal may stop the temporary member. */
   readonly signal?: AbortSignal | undefined;
 }
@@ -31,11 +34,13 @@ export interface VerifyOptions {
 export async function verify(
   destination: Destination,
   manifest: Manifest,
-  { key, source, signal }: VerifyOptions = {},
+  { key, source, receipt, signal }: VerifyOptions = {},
 ): Promise<Manifest> {
   const startedMs = performance.now();
   try {
-    const snapshot = readSnapshot(destination, manifest, key);
+    const snapshot = receipt?.has(manifest.data.object)
+      ? readBack(destination, manifest, key, receipt)
+      : readSnapshot(destination, manifest, key);
     const { held, comparedWithSource } = await withTemporaryMember(snapshot, async (member) => {
       const held = await compare(member, manifest);
       const compared = source !== undefined && (await compareWithSource(source, manifest, held));
@@ -90,6 +95,8 @@ async function compare(
     same = { ...same, compactRevision: held.compactRevision, hash: content.hash };
   for (const field of ['compactRevision', 'hash', 'keys'] as const) {
     if (same[field] === content[field]) continue;
+    // A compaction up to revision 1 removes nothing, so the copy does not notice it.
+    if (field === 'compactRevision' && Math.max(same[field], content[field]) <= 1) continue;
     if (field === 'hash' && !isHashConclusive(content)) continue;
     throw new BackupError(
       'Damaged',
@@ -127,6 +134,10 @@ async function compareWithSource(
       .sort(stalledLast)
       .find(({ status }) => formatId(status.header.clusterId) === manifest.cluster.id);
     if (member === undefined) return false;
+    // This member's hash of this revision is in the manifest, and has just been compared.
+    const isKnown =
+      formatId(member.id) === manifest.member.id && held.revision === manifest.content.revision;
+    if (isKnown && held.hash === manifest.content.hash) return true;
     const revision = held.revision === held.compactRevision ? 0 : held.revision;
     const there = await contentMark(client, member.endpoint, revision);
     if (there.revision !== held.revision || there.compactRevision !== held.compactRevision)

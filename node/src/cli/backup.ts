@@ -1,8 +1,7 @@
 // `binnacle backup`: verified backups of a running cluster in a directory or a bucket.
-import { createWriteStream } from 'node:fs';
+import { createReadStream, createWriteStream, statSync } from 'node:fs';
 import { once } from 'node:events';
 import {
-  kitDestination,
   kubernetesStatus,
   loadArchive,
   loadCatalog,
@@ -12,6 +11,7 @@ import {
   isOwnedBy,
   prune,
   readSnapshot,
+  reserveSpace,
   run,
   save,
   startedAtMs,
@@ -41,6 +41,7 @@ import {
   keyOf,
   kitFile,
   ownerOf,
+  prunesWhenFull,
   retentionOf,
 } from './backup/settings.ts';
 import { checkZone } from './backup/time.ts';
@@ -58,6 +59,7 @@ const RUN_FLAGS = [
   KEY_FILE,
   ...RETENTION_FLAGS,
   boolFlag('skip-verify', 'Do not verify the backup by restoring it into a temporary member.'),
+  boolFlag('force', 'Copy the database even if the last copies failed a short time ago.'),
   textFlag(
     'status-file',
     'backup-status.json',
@@ -77,7 +79,16 @@ const COMMANDS: readonly Command[] = [
     ],
     flags: [
       KEY_FILE,
-      textFlag('snapshot-file', '', 'Import this snapshot file instead, to restore it by name.'),
+      textFlag(
+        'snapshot-file',
+        '',
+        'Import this snapshot file instead, to restore it by name. Use - for standard input.',
+      ),
+      intFlag(
+        'snapshot-bytes',
+        '0',
+        'Size of the snapshot on standard input, to free space for it on a full backup volume.',
+      ),
     ],
     run: (args, flags) => runSave(destinationArgument(args), flags),
   },
@@ -203,12 +214,31 @@ async function runSave(given: string, flags: Flags): Promise<void> {
   const key = await keyOf(flags, kit);
   await withDestination(given, kit, async (destination) => {
     const file = flags.text('snapshot-file');
+    const reserve = async (databaseBytes: number): Promise<void> => {
+      const volume = {
+        prunesWhenFull: prunesWhenFull(destination.label, kit),
+        verifies: kit?.backup?.verify !== false,
+      };
+      await reserveSpace(destination, {
+        ...volume,
+        owner: kit ?? access,
+        databaseBytes,
+        key,
+        note,
+      });
+    };
+    if (file !== '')
+      await reserve(file === '-' ? flags.number('snapshot-bytes') : statSync(file).size);
     const saved =
       file === ''
-        ? await save(access, destination, { reason: 'manual', key, note })
-        : await importSnapshot(file, access, destination, { key, note });
+        ? await save(access, destination, { reason: 'manual', key, note, reserve })
+        : await importSnapshot(contentOf(file), access, destination, { key, note });
     printBackups(flags, [saved]);
   });
+}
+
+async function* contentOf(file: string): AsyncGenerator<Uint8Array> {
+  yield* file === '-' ? process.stdin : createReadStream(file);
 }
 
 async function runSchedule(given: string, flags: Flags, accepts = false): Promise<void> {
@@ -228,7 +258,8 @@ async function runSchedule(given: string, flags: Flags, accepts = false): Promis
       retention: retentionOf(flags, kit),
       verify: !flags.bool('skip-verify') && kit?.backup?.verify !== false,
       accepts,
-      prunesWhenFull: kit?.backup?.pruneWhenFull === true && url === kitDestination(kit.backup),
+      prunesWhenFull: prunesWhenFull(url, kit),
+      isForced: flags.bool('force'),
       status,
       note,
     });
@@ -294,6 +325,8 @@ async function runPrune(given: string, flags: Flags): Promise<void> {
     process.stdout.write(
       `${verb} ${pruned.deleted.length} backups and ${pruned.leftovers} incomplete uploads; ${length} backups are kept\n`,
     );
+    if (pruned.locked > 0)
+      note(`${pruned.locked} expired backups are kept until their locks expire`);
   });
 }
 

@@ -2,6 +2,8 @@
 // into a single-member cluster.
 import { createInterface } from 'node:readline/promises';
 import { formatId, sizeText } from '../base/index.ts';
+import { keepOnlyMember } from '../connect/local-cluster.ts';
+import { commandLineFor } from '../platform/index.ts';
 import { KubernetesApi } from '../kubernetes/index.ts';
 import {
   planAdoption,
@@ -76,7 +78,9 @@ async function recover(dataDirs: readonly string[], flags: Flags): Promise<void>
   process.stdout.write(planText(plan, moves));
   if (!(await isConfirmed(plan, flags.text('yes')))) return refused();
   await recoverDisks(utility, plan);
-  process.stdout.write(nextText(plan));
+  process.stdout.write(
+    (await keepOnlyMember(plan.survivor.dataDir)) ? localNextText() : nextText(plan),
+  );
 }
 
 /**
@@ -188,6 +192,9 @@ async function isConfirmed({ survivor }: RecoveryPlan, given: string): Promise<b
   terminal.close();
   return typed.trim() === wanted;
 }
+
+const localNextText = (): string =>
+  `\nDone. Start the cluster with \`${commandLineFor('up')}\`, which adds the other members again. Then take a backup.\n`;
 
 function nextText({ survivor }: RecoveryPlan): string {
   return [

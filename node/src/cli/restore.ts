@@ -140,7 +140,9 @@ async function runRestore(args: readonly string[], flags: Flags): Promise<void> 
       target,
       isPlanOnly: flags.bool('plan'),
     };
-    printOutcome(await restore(request, terminalOperator(flags, wanted.time !== undefined)));
+    const formerName = target.kind === 'new-cluster' ? undefined : target.access.formerName;
+    const operator = terminalOperator(flags, wanted.time !== undefined, formerName);
+    printOutcome(await restore(request, operator));
   } finally {
     destination.close();
   }

@@ -47,11 +47,13 @@ const RESTART_LOOP_SECONDS = 60;
 
 export async function runServer(argv: readonly string[]): Promise<void> {
   const ignored: string[] = [];
+  const replaced: string[] = [];
   const former: Parameters<OnFormerFlag>[] = [];
   const config = readConfig({
     argv,
     environment: process.env,
     onIgnoredKey: (key) => ignored.push(key),
+    onIgnoredFlag: (flag) => replaced.push(flag),
     onFormerFlag: (...found) => former.push(found),
   });
   if (config === undefined) return;
@@ -60,6 +62,11 @@ export async function runServer(argv: readonly string[]): Promise<void> {
     logger.warn('ignored unknown or obsolete keys in the configuration file', {
       keys: ignored,
     });
+  if (replaced.length > 0)
+    logger.warn(
+      'ignoring etcd flags and variables because --config-file is set; move them into the file',
+      { flags: replaced },
+    );
   for (const [flag, successor] of former) {
     if (successor === undefined)
       logger.warn('ignoring a flag of an earlier etcd version', { flag });

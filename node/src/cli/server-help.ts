@@ -9,7 +9,7 @@ export const SERVER = {
     "Start a Binnacle member. The server accepts etcd's flags.\n\n" +
     'Each flag can also be set through an environment variable, for example --data-dir as ETCD_DATA_DIR. ' +
     'The command line takes precedence over the environment. ' +
-    'If --config-file is set, the file replaces both.',
+    'If --config-file is set, the file replaces both, except for the flags that etcd does not have.',
   examples: [
     '# Start a single-member cluster on localhost\nbinnacle --data-dir /var/lib/binnacle',
     [

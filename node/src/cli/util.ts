@@ -15,6 +15,7 @@ import { REBUILD } from './util/rebuild.ts';
 import { restoreSnapshot, type RestoreOptions } from '../recovery/offline/restore-snapshot.ts';
 import { SALVAGE } from './util/salvage.ts';
 import { snapshotStatus } from './util/snapshot-status.ts';
+import { TRANSFER } from './util/transfer.ts';
 import { walLines } from './util/wal-dump.ts';
 import { pathsOf, requireFile, tool } from '../recovery/offline/world.ts';
 import { whileLocked } from '../server/index.ts';
@@ -38,6 +39,7 @@ const COMMANDS: readonly Command[] = [
   },
   SALVAGE,
   REBUILD,
+  ...TRANSFER,
   {
     name: 'snapshot status',
     parameters: '<filename>',

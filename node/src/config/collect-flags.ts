@@ -4,6 +4,7 @@ import { flagsFromFile } from './config-file.ts';
 import { FLAG_SPECS, environmentName } from './flag-specs.ts';
 import { ConfigError, type FlagValues } from './flag-values.ts';
 import { FORMER_FLAGS, withSuccessors, type OnFormerFlag } from './former-flags.ts';
+import { OWN_FLAGS } from './own-flags.ts';
 
 const FORMS = [
   ...FLAG_SPECS.map((spec) => ({
@@ -20,32 +21,34 @@ export interface FlagSource {
   readonly environment: Readonly<Record<string, string | undefined>>;
   /** Called for each unrecognized key in the configuration file. */
   readonly onIgnoredKey?: (key: string) => void;
+  /** Called for each flag or variable that the configuration file replaces. */
+  readonly onIgnoredFlag?: (spelling: string) => void;
   readonly onFormerFlag?: OnFormerFlag;
 }
 
-/** The command line overrides the environment. A configuration file replaces both. */
+/** The command line overrides the environment. For etcd's flags, a configuration file replaces both. */
 export function collectFlags(source: FlagSource): FlagValues {
   return withSuccessors(givenFlags(source), source.onFormerFlag);
 }
 
 function givenFlags(source: FlagSource): FlagValues {
   const fromArgv = flagsFromArgv(source.argv);
-  const configFile = fromArgv.get('config-file') ?? source.environment['ETCD_CONFIG_FILE'];
-  if (configFile !== undefined && configFile !== '') {
-    const values = flagsFromFile(configFile, source.onIgnoredKey);
-    for (const name of ['version', 'help']) {
-      const value = fromArgv.get(name);
-      if (value !== undefined) values.set(name, value);
-    }
-    return values;
-  }
   const values = new Map<string, string>();
   for (const { name } of FORMS) {
     const value = source.environment[environmentName(name)];
     if (value !== undefined && value !== '' && name !== 'version') values.set(name, value);
   }
   for (const [name, value] of fromArgv) values.set(name, value);
-  return values;
+  const configFile = values.get('config-file') ?? '';
+  if (configFile === '') return values;
+  const fromFile = flagsFromFile(configFile, source.onIgnoredKey);
+  for (const [name, value] of values) {
+    const isRequest = ['version', 'help'].includes(name) && fromArgv.has(name);
+    if (OWN_FLAGS.has(name) || isRequest) fromFile.set(name, value);
+    else if (name !== 'config-file')
+      source.onIgnoredFlag?.(fromArgv.has(name) ? `--${name}` : environmentName(name));
+  }
+  return fromFile;
 }
 
 /**

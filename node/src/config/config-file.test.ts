@@ -174,3 +174,21 @@ test('a key that is ignored because of no-break spaces is reported with the caus
   const { ignored } = read('client-transport-security:\n\u00a0\u00a0cert-file: a.crt\n');
   expect(ignored).toEqual([expect.stringMatching(/cert-file, which has a no-break space/)]);
 });
+
+test("Binnacle's own flags and variables override the file, and etcd's are reported", () => {
+  const path = join(directory, 'migrated.yml');
+  writeFileSync(path, 'name: file\nforbid-bootstrap: false\n');
+  const ignored: string[] = [];
+  const values = collectFlags({
+    argv: [`--config-file=${path}`, '--forbid-bootstrap', '--name=argv'],
+    environment: { ETCD_KEEP_CLUSTER_VERSION: 'true', ETCD_DATA_DIR: '/data' },
+    onIgnoredFlag: (flag) => ignored.push(flag),
+  });
+  expect(Object.fromEntries(values)).toMatchObject({
+    name: 'file',
+    'forbid-bootstrap': 'true',
+    'keep-cluster-version': 'true',
+  });
+  expect(values.has('data-dir')).toBe(false);
+  expect(ignored).toEqual(['ETCD_DATA_DIR', '--name']);
+});

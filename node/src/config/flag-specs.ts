@@ -366,7 +366,7 @@ export const FLAG_SPECS: readonly FlagSpec[] = [
       'config-file',
       'string',
       '',
-      'Path to a YAML configuration file. If set, other flags and environment variables are ignored.',
+      "Path to a YAML configuration file. If set, etcd's other flags and variables are ignored and logged. Those that only Binnacle has override the file.",
     ],
     [
       'version',

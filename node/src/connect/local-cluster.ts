@@ -1,9 +1,10 @@
 // Reads the connection settings of a local cluster (`npm start`) from its state file; see
 // node/src/local/state.ts.
-import { readFile } from 'node:fs/promises';
+import { readFile, realpath } from 'node:fs/promises';
 import { isIPv6 } from 'node:net';
-import { join } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import { codeOf, messageOf } from '../base/index.ts';
+import { writeAtomically } from '../platform/atomic-file.ts';
 import { readLogin } from '../kubernetes/login-secret.ts';
 import type { ClusterAccess } from './access.ts';
 
@@ -54,6 +55,24 @@ export async function localCluster(directory: string): Promise<ClusterAccess | u
     tls: isSecure ? { client: tls, peer: tls } : undefined,
     dataDirs: new Map(state.members.map(({ name }) => [name, join(root, 'members', name)])),
   };
+}
+
+/**
+ * Records that a recovery has removed all other members, so that the next start replaces them instead of waiting for them.
+ * @returns false if the data directory is not that of a local cluster
+ */
+export async function keepOnlyMember(dataDir: string): Promise<boolean> {
+  const paths = [resolve(dataDir), await realpath(dataDir)];
+  const [, root, name] =
+    paths.map((path) => /^(.*\/\.binnacle)\/members\/([^/]+)$/.exec(path)).find(Boolean) ?? [];
+  if (root === undefined || (await localCluster(dirname(root))) === undefined) return false;
+  const file = join(root, 'state.json');
+  const state = parse(await readFile(file, 'utf8'), file);
+  const survivor = state.members.find((member) => member.name === name);
+  if (survivor === undefined) return false;
+  const members = [{ ...survivor, phase: 'member' }];
+  writeAtomically(file, `${JSON.stringify({ ...state, members }, undefined, 2)}\n`, 0o600);
+  return true;
 }
 
 function parse(text: string, file: string): LocalState {

@@ -5,7 +5,7 @@ import { boolFlag, textFlag, type FlagSpec, type Flags } from '../command-line/f
 import { KEY_FLAGS, TIMELINE, givenFlags } from './backup-commands.ts';
 
 /** Flags of commands that make changes. */
-const CONFIRM_FLAGS: readonly FlagSpec[] = [
+export const CONFIRM_FLAGS: readonly FlagSpec[] = [
   boolFlag('plan', 'Print the plan and exit without making changes.'),
   { ...boolFlag('yes', 'Skip the confirmation prompt.'), short: 'y' },
 ];

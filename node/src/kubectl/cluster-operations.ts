@@ -85,9 +85,13 @@ export async function runTask(
 }
 
 /** @returns the exit code */
-export async function makeBackupOf(target: Target, screen: Screen): Promise<number> {
+export async function makeBackupOf(
+  target: Target,
+  screen: Screen,
+  flags: readonly string[] = [],
+): Promise<number> {
   screen.line('Taking a backup and verifying it by restoring it into a temporary member.');
-  await runTask(target, { title: 'backup', args: ['backup', 'run'] }, screen);
+  await runTask(target, { title: 'backup', args: ['backup', 'run', ...flags] }, screen);
   screen.line(`\nTo preview a restore: ${target.commandLine('restore --plan')}`);
   return 0;
 }

@@ -2,14 +2,19 @@
 // reconciler's permissions.
 import { exactly } from '../command-line/commands.ts';
 import { UsageError } from '../command-line/errors.ts';
-import { textFlag, type FlagSpec, type Flags } from '../command-line/flags.ts';
+import { boolFlag, textFlag, type FlagSpec, type Flags } from '../command-line/flags.ts';
 import { LEAF_ONLY, RESTORE_FLAGS, restoreArguments } from './change-flags.ts';
 import { backupCommandsOf, givenFlags } from './backup-commands.ts';
 import { makeBackupOf, restoreOf, runTask, type Target } from './cluster-operations.ts';
+import { salvageCommand } from './salvage.ts';
 import type { Screen } from './screen.ts';
 import type { Command } from '../command-line/program.ts';
 import type { Task } from './task.ts';
 
+const FORCE = boolFlag(
+  'force',
+  'Copy the database even if the last copies failed a short time ago.',
+);
 const SOURCE_NAME = textFlag('source-name', 'imported', 'Name of the source in `backup list`.');
 const SOURCE_FLAGS: readonly FlagSpec[] = [
   textFlag('cacert', '', "Path in the backup pod to the source's CA certificate."),
@@ -31,8 +36,9 @@ export function jobCommands(find: () => Promise<Target>, screen: Screen): Comman
       name: 'backup',
       summary: 'Take a verified backup now',
       examples: ['kubectl binnacle backup -n db'],
-      run: async () => {
-        process.exitCode = await makeBackupOf(await find(), screen);
+      flags: [FORCE],
+      run: async (_, flags) => {
+        process.exitCode = await makeBackupOf(await find(), screen, givenFlags(flags, [FORCE]));
       },
     },
     ...backupCommandsOf('kubectl binnacle').map(({ taskOf, ...command }) => ({
@@ -63,6 +69,7 @@ export function jobCommands(find: () => Promise<Target>, screen: Screen): Comman
         process.exitCode = await restoreOf(await find(), restore, screen);
       },
     },
+    salvageCommand(find, screen),
     {
       name: 'rotate',
       summary: 'Reissue the server, peer and client certificates with new keys',

@@ -23,7 +23,16 @@ const JOB_NAME_LABEL = 'batch.kubernetes.io/job-name';
 
 export interface PodTemplate {
   readonly metadata?: { readonly labels?: Record<string, string> };
-  readonly spec: { readonly containers: readonly { readonly env?: readonly object[] }[] };
+  readonly spec: {
+    readonly containers: readonly {
+      readonly env?: readonly object[];
+      readonly volumeMounts?: readonly { readonly name: string }[];
+    }[];
+    readonly volumes?: readonly {
+      readonly name: string;
+      readonly persistentVolumeClaim?: object;
+    }[];
+  };
 }
 
 export interface CronJob {
@@ -62,24 +71,36 @@ export async function runJob(
   { cronJob, prefix, args, isReadOnly = false }: JobRequest,
   { onProblem, onLog }: JobListener,
 ): Promise<JobOutcome> {
-  const found = await kubectl.get<CronJob>('cronjob', cronJob);
-  if (found === undefined) {
-    const fix = cronJob.endsWith('-backup') ? 'set backup.enabled=true and deploy' : 'deploy again';
-    throw new Problem(`CronJob ${cronJob} not found in namespace ${kubectl.namespace}: ${fix}.`);
-  }
-  const name = `${prefix}-${uniqueSuffix(new Date())}`;
-  await kubectl.run(['create', '-f', '-'], JSON.stringify(jobOf(found, args, name)));
-  const obstacle = await waitForStart(kubectl, name, onProblem);
-  if (obstacle !== undefined) {
-    // Otherwise a restore could start unattended when the problem resolves.
-    await kubectl.run(['delete', 'job', name, '--cascade=foreground', '--wait=false']);
-    throw new Problem(`Job ${name} was deleted before its pod started: ${obstacle}.`);
-  }
+  const job = jobOf(await podTemplateOf(kubectl, cronJob), args, prefix);
+  const name = await startJob(kubectl, job, onProblem);
   const follower = followLog(kubectl, name, onLog);
   const succeeded = await waitForEnd(kubectl, name).finally(() => follower.stop());
   const log = follower.complete(await logOf(kubectl, name));
   if (isReadOnly) await kubectl.try(['delete', 'job', name, '--wait=false']);
   return { name, succeeded, log };
+}
+
+/** @throws Problem if the CronJob does not exist */
+export async function podTemplateOf(kubectl: Kubectl, cronJob: string): Promise<PodTemplate> {
+  const found = await kubectl.get<CronJob>('cronjob', cronJob);
+  if (found !== undefined) return found.spec.jobTemplate.spec.template;
+  const fix = cronJob.endsWith('-backup') ? 'set backup.enabled=true and deploy' : 'deploy again';
+  throw new Problem(`CronJob ${cronJob} not found in namespace ${kubectl.namespace}: ${fix}.`);
+}
+
+/** Returns the Job's name once its pod has started. @throws Problem if it does not start */
+export async function startJob(
+  kubectl: Kubectl,
+  job: NewJob,
+  onProblem: JobListener['onProblem'],
+): Promise<string> {
+  const { name } = job.metadata;
+  await kubectl.run(['create', '-f', '-'], JSON.stringify(job));
+  const obstacle = await waitForStart(kubectl, name, onProblem);
+  if (obstacle === undefined) return name;
+  // Otherwise a restore could start unattended when the problem resolves.
+  await kubectl.run(['delete', 'job', name, '--cascade=foreground', '--wait=false']);
+  throw new Problem(`Job ${name} was deleted before its pod started: ${obstacle}.`);
 }
 
 /** `1121-0805-3fa9` */
@@ -88,8 +109,10 @@ function uniqueSuffix(now: Date): string {
   return `${time}-${randomBytes(2).toString('hex')}`;
 }
 
-function jobOf({ spec }: CronJob, args: readonly string[], name: string): object {
-  const { template } = spec.jobTemplate.spec;
+export type NewJob = ReturnType<typeof jobOf>;
+
+export function jobOf(template: PodTemplate, args: readonly string[], prefix: string) {
+  const name = `${prefix}-${uniqueSuffix(new Date())}`;
   const [container, ...others] = template.spec.containers;
   // Kubernetes expands $(VARIABLE) in arguments and unescapes $$ to $.
   const literal = args.map((one) => one.replaceAll('$', () => '$$'));

@@ -18,6 +18,23 @@ export function ownLocation(paths: Paths, config: ClusterConfig): BackupLocation
   });
 }
 
+/** The backup settings that `ownLocation` does not follow. */
+export function unusedBackupSettings(paths: Paths, config: ClusterConfig): string[] {
+  const { destination, encryption } = config.backup;
+  const used = ownLocation(paths, config);
+  const { url } = locationOf(paths, destination, { cluster: config.name, encryption });
+  const notes: string[] = [];
+  if (url !== used.url)
+    notes.push(
+      `using ${used.url} instead of backup.destination (${url}), because a local cluster uses a bucket only with backup.continuous. To use it once, pass its URL to \`binnacle backup run\` or \`binnacle restore --from\``,
+    );
+  if (encryption.secret !== '' && used.keyFile === '')
+    notes.push(
+      'backups are not encrypted, because a local cluster cannot read backup.encryption.secret. Set backup.encryption.keyFile',
+    );
+  return notes;
+}
+
 /** Of bootstrap.from. */
 export function sourceLocation(paths: Paths, config: ClusterConfig): BackupLocation {
   const { destination, cluster, encryption } = config.bootstrap.from;

@@ -147,10 +147,16 @@ export function replaceLost(paths: Paths, state: ClusterState): string[] {
   const lost = voters.filter((member) => !fs.existsSync(paths.dataDir(member.name)));
   if (lost.length * 2 >= voters.length && lost.length > 0) {
     const directories = lost.map((member) => paths.dataDir(member.name)).join(', ');
+    const remaining = voters
+      .filter((member) => !lost.includes(member))
+      .map(({ name }) => ` '${paths.dataDir(name)}'`)
+      .join('');
     throw new Problem(
       `${paths.root} is incomplete: ${directories} ${lost.length === 1 ? 'is' : 'are'} missing, and the cluster has no quorum without ` +
         `that data. Restore it, or rename the directory to abandon the cluster and start an empty one:\n` +
-        `  mv '${paths.root}' '${paths.root}.old'`,
+        `  mv '${paths.root}' '${paths.root}.old'` +
+        (remaining &&
+          `\nIf that data is permanently lost, you can also continue from the rest:\n  binnacle recover${remaining}`),
     );
   }
   for (const member of lost) member.phase = 'leaving';

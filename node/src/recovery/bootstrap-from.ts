@@ -4,10 +4,12 @@ import {
   bootstrapMarker,
   isBackupError,
   isOwnedBy,
+  listMarkers,
   loadCatalog,
   openDestination,
   ownerText,
   startedAtMs,
+  unlessImmutable,
   type Destination,
   type Owner,
 } from '../backup/index.ts';
@@ -35,7 +37,8 @@ export async function claimBootstrap(
   const destination = await openDestination(ownUrl);
   try {
     await destination.prepare();
-    const appliedAt = await readMarker(destination, marker);
+    const [stored = marker, ...copies] = (await listMarkers(destination)).get(marker) ?? [];
+    const appliedAt = await readMarker(destination, stored);
     const { backups, unreadable } = await loadCatalog(destination);
     const newest = backups.find((backup) => isOwnedBy(backup, owner) && backup.failed === null);
     // A backup whose manifest is unreadable may be the cluster's own. The restore then reports it.
@@ -44,11 +47,11 @@ export async function claimBootstrap(
       ...unreadable.map(({ object }) => startedAtMs(object)),
     ];
     if (appliedAt !== undefined && savedMs.some((ms) => ms > Date.parse(appliedAt)))
-      return `bootstrap.from was already applied at ${appliedAt}, and the cluster has been backed up since: restoring its own latest state instead. To apply bootstrap.from again, delete ${marker} at ${destination.label}`;
+      return `bootstrap.from was already applied at ${appliedAt}, and the cluster has been backed up since: restoring its own latest state instead. To apply bootstrap.from again, delete ${copies.length > 0 ? `${marker}*` : stored} at ${destination.label}`;
     if (appliedAt === undefined && isClone && newest && newest.renewedMarkers !== true)
       return `the cluster has a backup of its own (${newest.name}), and the marker that shows whether bootstrap.from was applied before may have expired: restoring its own latest state instead. To apply bootstrap.from, take a backup of the restored cluster, and bootstrap it again`;
     const content = { appliedAt: now.toISOString(), cluster: ownerText(owner), selection };
-    await destination.put(marker, Buffer.from(`${JSON.stringify(content)}\n`));
+    await unlessImmutable(destination.put(marker, Buffer.from(`${JSON.stringify(content)}\n`)));
     return undefined;
   } finally {
     destination.close();

@@ -1,6 +1,13 @@
 // A restore, from top to bottom: list the destination, select a point, and write that point to one of three targets. Each target
 // shows its plan before it changes anything. docs/design/backup.md describes the steps.
-import { isOwnedBy, loadArchive, type ArchiveCatalog, type Owner } from '../backup/index.ts';
+import {
+  isOwnedBy,
+  loadArchive,
+  ownerText,
+  type ArchiveCatalog,
+  type Owner,
+} from '../backup/index.ts';
+import { newerUnderOtherName } from '../backup/catalog.ts';
 import { restoreOverCluster } from './in-place/over-cluster.ts';
 import { restoreNewCluster } from './new-cluster/new-cluster.ts';
 import { findRestorePoint, scopeOf, type RestorePoint } from './point-in-time/restore-point.ts';
@@ -17,16 +24,26 @@ export async function restore(request: RestoreRequest, operator: Operator): Prom
   const selected = { source, catalog, point, isPlanOnly, operator };
   if (target.kind === 'new-cluster') return restoreNewCluster(selected, target);
   if (target.kind === 'prefix')
-    return restorePrefix(selected, target, { ...choice, owner: choice.owner ?? request.owner });
+    return restorePrefix(selected, target, {
+      ...choice,
+      owner: choice.owner ?? defaultOwner(request, catalog),
+    });
   return restoreOverCluster(selected, target);
 }
 
-function selectPoint(request: RestoreRequest, catalog: ArchiveCatalog): Promise<RestorePoint> {
+async function selectPoint(
+  request: RestoreRequest,
+  catalog: ArchiveCatalog,
+): Promise<RestorePoint> {
   const { source, choice, target } = request;
   if (target.kind === 'in-place' && target.isUndo)
     return findUndoPoint(source, catalog, target.access);
   const owner = choice.owner ?? defaultOwner(request, catalog);
-  return findRestorePoint(source, catalog, { ...choice, owner });
+  const point = await findRestorePoint(source, catalog, { ...choice, owner });
+  const other = newerUnderOtherName(catalog, choice, point.backup);
+  if (other === undefined || other.content.revision <= point.revision) return point;
+  const warning = `the newer backup ${other.name} has this cluster's ID, but was saved under the name ${ownerText(other.cluster)}, and is not used. Select it with --name`;
+  return { ...point, warnings: [...point.warnings, warning] };
 }
 
 /** A new cluster that has no backups of its own is a clone of the only cluster at the destination. */
@@ -34,7 +51,10 @@ function defaultOwner(
   { owner, target }: RestoreRequest,
   { backups }: ArchiveCatalog,
 ): Owner | undefined {
+  const hasBackups = (one: Owner): boolean => backups.some((backup) => isOwnedBy(backup, one));
+  const name = target.kind === 'new-cluster' ? undefined : target.access.formerName;
+  if (owner && name && !hasBackups(owner) && hasBackups({ name })) return { name };
   const isEmpty = target.kind === 'in-place' && target.requiresEmpty;
-  const isClone = isEmpty && owner && !backups.some((backup) => isOwnedBy(backup, owner));
+  const isClone = isEmpty && owner && !hasBackups(owner);
   return isClone ? undefined : owner;
 }

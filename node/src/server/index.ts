@@ -41,7 +41,7 @@ export { PeerCalls } from './peer-api/peer-calls.ts';
 export type { PeerRequester } from '../peer/index.ts';
 export { dataPaths, type DataPaths } from '../config/index.ts';
 export { assertMovable } from './restore/movable.ts';
-export { SnapshotError, placeSnapshot } from './restore/place-snapshot.ts';
+export { SnapshotError, placeSnapshot, type SnapshotStream } from './restore/place-snapshot.ts';
 export {
   commitStaged,
   dropStaged,

@@ -5,7 +5,7 @@ import type { StoppedPeer } from '../wire/member-states.ts';
 import { nameOf, titleOf } from './names.ts';
 import type { EndpointObservation, Observation } from './observation.ts';
 import { isReachable } from './rejections.ts';
-import { quorumServes } from './views.ts';
+import { quorumServes, votersOf } from './views.ts';
 import { stateFinding, type Finding } from './finding.ts';
 import { STATES } from './states.ts';
 
@@ -13,6 +13,7 @@ import { STATES } from './states.ts';
 const MEMORY_FULL = 0.98;
 const MEMORY_WARNING = 0.8;
 const QUOTA_FULL = 0.8;
+const WAITING_FOR_PEERS = ['waiting-for-quorum', 'stale-disk-check', 'stale-disk'];
 /** As in etcd. */
 export const MAX_UNAPPLIED_ENTRIES = 5_000;
 
@@ -40,7 +41,9 @@ function endpointFindings(one: EndpointObservation, seen: Observation): Finding[
   const { status = one.progress, report, audit, disk, rejections } = one;
   const name = nameOf(one, seen.members);
   const reported = report?.states ?? [];
-  const findings = reported.map(({ code, detail }) => stateFinding(name, code, detail));
+  const findings = reported.map(({ code, detail }) =>
+    withPeersKnown(stateFinding(name, code, detail), seen),
+  );
   const add = (...state: [Parameters<typeof stateFinding>[1], string?]): void =>
     void findings.push(stateFinding(name, ...state));
   const warn = (what: string, advice: string): void =>
@@ -66,6 +69,20 @@ function endpointFindings(one: EndpointObservation, seen: Observation): Finding[
       'see docs/alerts/memory-near-limit.md',
     );
   return findings;
+}
+
+/** A member cannot tell whether its peers are down or it is cut off, but doctor may see them. */
+function withPeersKnown(finding: Finding, seen: Observation): Finding {
+  if (!WAITING_FOR_PEERS.includes(finding.state ?? '')) return finding;
+  const voters = votersOf(seen);
+  const allRun = voters.length > 1 && voters.every(({ state }) => state !== 'unreachable');
+  const hasItsQuorum = finding.state === 'waiting-for-quorum' && quorumServes(seen);
+  if (!allRun && !hasItsQuorum) return finding;
+  const fact = hasItsQuorum ? 'the other members have a quorum' : 'the other members are running';
+  return {
+    ...finding,
+    advice: `${fact}, so ${STATES['no-leader'].advice}, and that the peer port is open`,
+  };
 }
 
 function learnerFinding(learner: Member): Finding {

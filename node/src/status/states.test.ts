@@ -127,3 +127,14 @@ test.each([
   );
   expect(diagnose(seen({ endpoints })).map(({ what }) => what)).toEqual(expected);
 });
+
+test.each(['waiting-for-quorum', 'stale-disk-check', 'stale-disk'] as const)(
+  '%s advises starting only members that are down',
+  (code) => {
+    const adviceIn = (observed: Observation) =>
+      diagnose(observed).find(({ state }) => state === code)?.advice;
+    expect(adviceIn(starting(code))).toMatch(/^the other members .*check the network/);
+    const endpoints = [silent(1), silent(2), { ...silent(3), report: reporting(code) }];
+    expect(adviceIn(seen({ endpoints, hasQuorum: false }))).toMatch(/^start /);
+  },
+);

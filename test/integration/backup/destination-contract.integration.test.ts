@@ -8,9 +8,11 @@ import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { openDestination, type Destination } from '../../../node/src/backup/index.ts';
+import { ImmutableError } from '../../../node/src/backup/errors.ts';
 import { startCuttingProxy } from '../../support/cutting-proxy.ts';
 import { startForwardProxy } from './forward-proxy.ts';
 import { startStub } from './http-stub.ts';
+import { startRetentionProxy } from './retention-proxy.ts';
 import { AZURE, GCS, S3, STORE_ENVIRONMENT, available, sasToken, type Store } from './stores.ts';
 
 const MIB = 1 << 20;
@@ -127,6 +129,26 @@ describe.for(available(DIRECTORY, S3, AZURE, GCS))('$name', (store) => {
   });
 
   if (store === DIRECTORY) return;
+
+  test('under a retention policy, an object is written once, and removed when its lock has expired', async () => {
+    using policy = await startRetentionProxy(store, port);
+    const destination = await open('immutable', policy.port);
+    await destination.put('small', Buffer.from('first'));
+    await destination.write('large', Readable.from([LARGE]));
+    await expect(destination.write('small', Readable.from([LARGE]))).rejects.toThrow(
+      ImmutableError,
+    );
+    for (const name of ['small', 'large']) {
+      await expect(destination.put(name, Buffer.from('second'))).rejects.toThrow(ImmutableError);
+      await expect(destination.remove(name)).rejects.toThrow(ImmutableError);
+    }
+    expect(await text(destination.get('small'))).toBe('first');
+    policy.isDenied = () => true;
+    await expect(destination.put('new', Buffer.from(''))).rejects.not.toThrow(ImmutableError);
+    policy.isLocked = () => false;
+    await destination.remove('large');
+    expect(await namesIn(destination)).toEqual(['small']);
+  });
 
   test('transfers survive a broken connection', async () => {
     const proxy = await startCuttingProxy(port);

@@ -1,10 +1,10 @@
 // Renders the chart with the Helm commands of the backup and recovery pages, which needs no cluster.
-import { existsSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
 import { parseAllDocuments } from 'yaml';
-import { MANUAL_PAGES, manualBlocks, textOf } from '../../support/manual.ts';
+import { commandsOf } from '../../support/manual.ts';
 import { oracle, repositoryDirectory } from '../../support/paths.ts';
 import { runInShell } from '../../support/shell.ts';
 
@@ -21,14 +21,10 @@ const cwd = mkdtempSync(join(tmpdir(), 'binnacle-manual-'));
 symlinkSync(join(repositoryDirectory, 'helm'), join(cwd, 'helm'));
 afterAll(() => rmSync(cwd, { recursive: true }));
 
-async function render(heading: string, continuous: boolean): Promise<Rendered[]> {
+async function render(anchor: string, continuous: boolean): Promise<Rendered[]> {
   const backup = { enabled: true, continuous, destination: { kind: 's3', s3: { bucket: 'ours' } } };
   writeFileSync(join(cwd, 'values.yaml'), JSON.stringify({ backup }));
-  const { commands = '' } =
-    manualBlocks().find(
-      (block) => block.heading === heading && block.commands.startsWith('helm'),
-    ) ?? {};
-  const offline = commands
+  const offline = commandsOf(`disaster-recovery#${anchor}/2`)
     .replace(/^helm (upgrade --)?install/, '"$HELM" template')
     .replaceAll(/^kubectl .*/gm, '');
   const env = { ...process.env, HELM: oracle('helm'), KUBECONFIG: '/dev/null' };
@@ -44,7 +40,7 @@ function settingsIn(objects: readonly Rendered[]): unknown {
 
 describe.skipIf(!hasHelm).for([true, false])('archiving: %s', (isArchiving) => {
   test('a lost cluster restores from its own destination, with the workloads that the pages name', async () => {
-    const objects = await render('Restore after all volumes are lost', isArchiving);
+    const objects = await render('restore-after-all-volumes-are-lost', isArchiving);
     const destination = { bucket: 'ours', prefix: 'default/binnacle/' };
     expect(settingsIn(objects)).toMatchObject({
       backup: { destination },
@@ -52,7 +48,9 @@ describe.skipIf(!hasHelm).for([true, false])('archiving: %s', (isArchiving) => {
     });
 
     const rendered = objects.map(({ kind, metadata }) => `${kind.toLowerCase()}/${metadata.name}`);
-    const pages = MANUAL_PAGES.map(textOf).join('');
+    const pages = ['backup-and-restore', 'object-storage', 'disaster-recovery']
+      .map((name) => readFileSync(join(repositoryDirectory, `docs/tasks/${name}.md`), 'utf8'))
+      .join('');
     const named = new Set(pages.match(/\b(deployment|cronjob)\/[\w-]+/g));
     expect([...named].filter((name) => !rendered.includes(name))).toEqual(
       isArchiving ? [] : ['deployment/binnacle-archive'],
@@ -60,7 +58,7 @@ describe.skipIf(!hasHelm).for([true, false])('archiving: %s', (isArchiving) => {
   });
 
   test('a clone reads from its source, and writes elsewhere', async () => {
-    expect(settingsIn(await render('Clone a cluster', isArchiving))).toMatchObject({
+    expect(settingsIn(await render('clone-a-cluster', isArchiving))).toMatchObject({
       backup: { destination: { prefix: 'staging/binnacle/' } },
       bootstrap: { cluster: 'prod/binnacle', destination: { prefix: 'prod/binnacle/' } },
     });

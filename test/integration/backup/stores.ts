@@ -2,8 +2,9 @@
 import { spawn } from 'node:child_process';
 import { createHmac } from 'node:crypto';
 import { once } from 'node:events';
-import { mkdirSync } from 'node:fs';
+import { mkdirSync, mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
+import { S3 as S3Api } from '@aws-sdk/client-s3';
 import { freePorts } from '../../../node/src/platform/testing/ports.ts';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 import { oracle } from '../../support/oracle.ts';
@@ -46,6 +47,34 @@ export const S3: Store = {
   urlOf: (port, prefix, bucket = BUCKET) =>
     `s3://${bucket}/${prefix}?endpoint=http://127.0.0.1:${port}&region=us-east-1`,
 };
+
+/** versitygw's own Object Lock. With versions it behaves as Amazon's, and without them it rejects changes. */
+export const lockedS3 = (hasVersions: boolean): Store => ({
+  ...S3,
+  name: `S3 Object Lock ${hasVersions ? 'with' : 'without'} versions`,
+  urlOf: (port, prefix, bucket = 'locked') => S3.urlOf(port, prefix, bucket),
+  async start(directory) {
+    const server = await startVersitygw(mkdtempSync(join(directory, 'locked-')), { hasVersions });
+    const client = new S3Api({
+      endpoint: `http://127.0.0.1:${server.port}`,
+      region: 'us-east-1',
+      credentials: {
+        accessKeyId: CREDENTIALS.AWS_ACCESS_KEY_ID,
+        secretAccessKey: CREDENTIALS.AWS_SECRET_ACCESS_KEY,
+      },
+    });
+    await client.createBucket({ Bucket: 'locked', ObjectLockEnabledForBucket: true });
+    await client.putObjectLockConfiguration({
+      Bucket: 'locked',
+      ObjectLockConfiguration: {
+        ObjectLockEnabled: 'Enabled',
+        Rule: { DefaultRetention: { Mode: 'COMPLIANCE', Days: 1 } },
+      },
+    });
+    client.destroy();
+    return server;
+  },
+});
 
 export const AZURE: Store = {
   name: 'Azure Blob Storage',

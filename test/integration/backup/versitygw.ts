@@ -1,7 +1,7 @@
 // A real S3 server backed by a directory: versitygw, built by test/conformance/build-oracles.sh.
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { closeSync, mkdirSync, openSync } from 'node:fs';
+import { closeSync, mkdirSync, mkdtempSync, openSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { freePorts } from '../../../node/src/platform/testing/ports.ts';
@@ -30,16 +30,33 @@ export interface S3Server {
 /** Starts the server with one empty bucket. */
 export async function startVersitygw(
   directory: string,
-  { region = 'us-east-1', tls }: { region?: string; tls?: CertificateFiles } = {},
+  {
+    region = 'us-east-1',
+    tls,
+    hasVersions = false,
+  }: { region?: string; tls?: CertificateFiles; hasVersions?: boolean } = {},
 ): Promise<S3Server> {
   const root = join(directory, 's3');
   mkdirSync(join(root, BUCKET), { recursive: true });
   const [port = 0] = await freePorts(1);
   const log = openSync(join(directory, 'versitygw.log'), 'a');
   const tlsFlags = tls ? ['--cert', tls.serverCertFile, '--key', tls.serverKeyFile] : [];
+  const versionFlags = hasVersions
+    ? ['--versioning-dir', mkdtempSync(join(directory, 'versions-'))]
+    : [];
   const child = spawn(
     versitygw ?? 'versitygw',
-    ['--port', `127.0.0.1:${port}`, '--region', region, ...tlsFlags, '--quiet', 'posix', root],
+    [
+      '--port',
+      `127.0.0.1:${port}`,
+      '--region',
+      region,
+      ...tlsFlags,
+      '--quiet',
+      'posix',
+      ...versionFlags,
+      root,
+    ],
     {
       stdio: ['ignore', log, log],
       env: {

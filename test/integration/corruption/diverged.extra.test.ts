@@ -4,14 +4,10 @@ import { cp, readFile, rename, rm, truncate, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { Client } from '../../../node/src/client/index.ts';
-import { manualBlocks, withValues } from '../../support/manual.ts';
-import { freePorts } from '../../../node/src/platform/testing/ports.ts';
 import { ETCD, MixedCluster, NOT_BUILT } from '../migration/mixed-cluster.ts';
-import type { TestCluster } from '../../support/cluster.ts';
 import { databaseHas } from '../../support/damage.ts';
 import { doctorFinding } from '../../support/doctor.ts';
 import type { TestMember } from '../../support/member.ts';
-import { Running, runInShell, shellFor } from '../../support/shell.ts';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 
 const SHORT_LOG = ['--snapshot-count=10', '--snapshot-catchup-entries=2'];
@@ -33,27 +29,6 @@ async function commitDatabase(member: TestMember): Promise<void> {
 }
 
 const logOf = (member: TestMember): Promise<string> => readFile(member.logFile, 'utf8');
-
-/** Follows docs/tasks/diverged-member.md, and returns the differences that it prints. */
-async function findLostWrites(cluster: TestCluster, diverged: TestMember): Promise<string> {
-  const [clientPort, peerPort] = await freePorts(2);
-  const values = {
-    '/var/lib/m1': diverged.dataDir,
-    ':32379': `:${clientPort}`,
-    ':32380': `:${peerPort}`,
-  };
-  const blocks = manualBlocks(['diverged-member.md']);
-  expect(blocks).toHaveLength(2);
-  const [start = '', compare = ''] = blocks.map(({ commands }) => withValues(commands, values));
-  const shell = shellFor(cluster, { ETCDCTL_ENDPOINTS: cluster.member(1).clientUrl });
-  await using copy = new Running(start, shell);
-  using client = new Client({ endpoints: [`http://127.0.0.1:${clientPort}`] });
-  await eventually('the copy', async () => copy.hasExited || (await client.get('balance')));
-  expect(copy.hasExited, copy.log).toBe(false);
-  const { stdout, stderr } = await runInShell(compare, shell);
-  expect(stderr).toBe('');
-  return stdout;
-}
 
 test.for([
   ['binnacle', 'a snapshot, after a compaction'],
@@ -95,7 +70,7 @@ test.for([
     expect(await doctorFinding(cluster, 'diverged')).toMatch(/^m1 has stopped .* another history/);
   expect(databaseHas(holder.dataDir, 'REPLACEMENT')).toBe(false);
   expect(String((await balanceOn(absent)).value)).toBe('REPLACEMENT');
-  expect(await findLostWrites(cluster, holder)).toMatch(/^< ACKNOWLEDGED$[^]*^> REPLACEMENT$/m);
+  expect(databaseHas(holder.dataDir, 'ACKNOWLEDGED')).toBe(true);
 });
 
 test('a member whose log has lost its end waits for the other holder of its writes', async () => {

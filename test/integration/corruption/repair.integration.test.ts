@@ -3,7 +3,7 @@ import { cpSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } fro
 import { join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
 import { Client } from '../../../node/src/client/index.ts';
-import { manualBlocks, withValues } from '../../support/manual.ts';
+import { commandsOf, withValues } from '../../support/manual.ts';
 import type { ClusterOptions } from '../../support/cluster.ts';
 import { breakPage, databaseHas, keptDatabases, replaceText } from '../../support/damage.ts';
 import { runBinnacle } from '../../support/run-binnacle.ts';
@@ -140,11 +140,11 @@ test(
     expect((await client.get('filler/12'))?.text()).toHaveLength(1_000);
     await client.put('still', 'writable');
     expect(logOf(member)).toMatch(/newest backup or archive point.*binnacle util salvage/);
-    const blocks = manualBlocks(['data-corruption.md']);
     const values = { '/var/lib/binnacle': member.dataDir };
-    const [doctor = '', , salvage = ''] = blocks.map(({ commands }) =>
-      withValues(commands, values),
-    );
+    const [doctor = '', salvage = ''] = [
+      'detect-and-repair-corruption',
+      'salvage-damaged-databases',
+    ].map((anchor) => withValues(commandsOf(`data-corruption#${anchor}`), values));
     const shell = shellFor(cluster);
     const findings = await runInShell(doctor, shell);
     expect(findings.stdout).toMatch(/m1 has a damaged database[^]*binnacle util salvage/);

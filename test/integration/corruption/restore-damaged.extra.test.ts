@@ -4,10 +4,16 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { Client } from '../../../node/src/client/index.ts';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
-import { manualBlocks, withValues } from '../../support/manual.ts';
+import { commandsOf, withValues } from '../../support/manual.ts';
 import { replaceText } from '../../support/damage.ts';
 import { runInShell, shellFor } from '../../support/shell.ts';
 import { DamagedCluster, GOOD, TIMEOUT, damageStopped } from './damaged-cluster.ts';
+
+const BLOCKS = [
+  'restore-over-a-damaged-member',
+  'salvage-damaged-databases',
+  'salvage-damaged-databases/2',
+];
 
 test(
   'a damaged member serves watches, and is restored from a backup and from a salvage',
@@ -31,12 +37,11 @@ test(
       expect(stdout, stderr).toMatch(/^succeeded$/m);
       return stdout;
     };
-    const [, restore = '', salvage = '', save = ''] = manualBlocks(['data-corruption.md']).map(
-      ({ commands }) =>
-        withValues(commands, {
-          '/var/lib/binnacle': member.dataDir,
-          '--in-place': '--in-place --yes=binnacle',
-        }).trim(),
+    const [restore = '', salvage = '', save = ''] = BLOCKS.map((anchor) =>
+      withValues(commandsOf(`data-corruption#${anchor}`), {
+        '/var/lib/binnacle': member.dataDir,
+        '--in-place': '--in-place --yes=binnacle',
+      }).trim(),
     );
 
     // The hash that this compaction keeps differs from a fresh one, which must not fail the backup.

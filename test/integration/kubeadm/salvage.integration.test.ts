@@ -2,7 +2,7 @@
 import { mkdirSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { manualBlocks, withValues } from '../../support/manual.ts';
+import { commandsOf, withValues } from '../../support/manual.ts';
 import { runInShell, shellFor } from '../../support/shell.ts';
 import { protectedNodes } from './protected-nodes.ts';
 
@@ -16,9 +16,7 @@ test('salvaged data replaces the data directory, with the writes since the last 
   mkdirSync(join(manifests, '.stopped'));
   renameSync(join(manifests, 'etcd.yaml'), join(manifests, '.stopped/etcd.yaml'));
 
-  const { commands } = manualBlocks(['data-corruption.md']).find((block) =>
-    block.commands.includes('/var/lib/etcd'),
-  )!;
+  const commands = commandsOf('data-corruption#salvage-on-a-kubeadm-node');
   const paths = { '/var/lib/binnacle-backup': node.directory, '/var/lib/etcd': dataDir };
   const variables = { BINNACLE_KUBERNETES_DIR: node.directory, ETCDCTL_ENDPOINTS: undefined };
   const script = `${withValues(commands, paths)}\necho finished`;

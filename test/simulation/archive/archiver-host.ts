@@ -3,7 +3,7 @@ import { formatId, hexFromBytes, present } from '../../../node/src/base/index.ts
 import { Archiver } from '../../../node/src/backup/archive/archiver.ts';
 import type { ArchiveSettings } from '../../../node/src/backup/archive/context.ts';
 import { ClusterSource, type MemberLink } from '../../../node/src/backup/archive/source.ts';
-import { updateManifest } from '../../../node/src/backup/catalog.ts';
+import { updateManifest } from '../../../node/src/backup/manifest-store.ts';
 import { BackupError, type Destination, type Manifest } from '../../../node/src/backup/index.ts';
 import { dataObject } from '../../../node/src/backup/manifest.ts';
 import { manifestAt, sha256Of } from '../../../node/src/backup/testing/manifests.ts';

@@ -254,6 +254,29 @@ story(
   },
 );
 
+story(
+  'under a retention policy that outlasts the window, pruning follows the locks without an error',
+  async () => {
+    const s = await Story.archived({ baseEntries: 40, mergeCount: 10, windowMs: MINUTE_MS });
+    const { store } = s.archiving.bucket;
+    store.lockMs = 3 * MINUTE_MS;
+    await s.put(150, { pauseMs: 2_000 });
+    await s.wait(5_000);
+    const [timeline] = await s.timelines();
+    const { from, to } = present(timeline?.ranges[0], 'there is a range');
+    expect(timeline?.holes).toEqual([]);
+    expect(to.timeMs - from.timeMs).toBeGreaterThan(2 * MINUTE_MS);
+    const logged = [...store.objects].filter(([name]) => /^log-|snapshot$/.test(name));
+    expect(
+      logged.filter(([, { modifiedAtMs }]) => modifiedAtMs < to.timeMs - 4 * MINUTE_MS),
+    ).toEqual([]);
+    expect(s.archiving.notes.filter((line) => /failed|cannot/.test(line))).toEqual([]);
+    // The check deletes segments.
+    store.lockMs = undefined;
+    await s.expectRestorable();
+  },
+);
+
 story('an emptied destination is noticed and filled again', async () => {
   const s = await Story.archived();
   s.archiving.bucket.store.objects.clear();

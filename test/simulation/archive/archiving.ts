@@ -28,6 +28,7 @@ export class SimArchiving {
   readonly bucket: SimBucket;
   readonly hosts: readonly ArchiverHost[];
   readonly check: ArchiveCheck;
+  readonly notes: string[] = [];
   private readonly options: ArchivingOptions;
   private isCalm = false;
 
@@ -55,7 +56,10 @@ export class SimArchiving {
         random: random.fork(name),
         bucket: this.bucket,
         settings: { baseIntervalMs: 24 * HOUR_MS, holdMs: HOUR_MS, windowMs: 0, ...plan },
-        note: (line) => trace.add(scheduler.nowMs, name, 'log', line),
+        note: (line) => {
+          this.notes.push(line);
+          trace.add(scheduler.nowMs, name, 'log', line);
+        },
         onReport: (request) => void this.check.reported(request),
       });
     });

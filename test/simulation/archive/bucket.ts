@@ -10,7 +10,7 @@ const UPLOAD_FAULTS = ['lost', 'responseLost', 'duplicated', 'late', 'hangs', 't
 
 export class SimBucket {
   /** The stored objects, without faults or delays. */
-  readonly store = new MemoryDestination();
+  readonly store = new MemoryDestination(() => this.wallMs());
   /** One in so many requests fails; 0: none. */
   faultOneIn = 0;
   isDown = false;
@@ -62,6 +62,7 @@ export class SimBucket {
 
   private async put(name: string, content: Uint8Array): Promise<void> {
     await this.arrive();
+    if (this.store.lockMs !== undefined) return this.store.put(name, content);
     const land = (bytes = content): void =>
       void this.store.objects.set(name, { bytes: Buffer.from(bytes), modifiedAtMs: this.wallMs() });
     // A manifest is rewritten, so a late copy of it would be a fault of the destination that nothing can make up for.

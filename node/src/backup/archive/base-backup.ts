@@ -1,6 +1,7 @@
 // Takes a base backup, and proves that it belongs to a timeline.
 import { pause } from '../../base/index.ts';
-import { updateManifest } from '../catalog.ts';
+import { updateManifest } from '../manifest-store.ts';
+import { isStored } from '../destinations/destination.ts';
 import { BackupError, isBackupError } from '../errors.ts';
 import type { Manifest } from '../manifest.ts';
 import { pointIn, type ArchiveContext } from './context.ts';
@@ -11,7 +12,6 @@ import type { TimelineRecord } from './base-link.ts';
 import { listSegments } from './segment-listing.ts';
 import { readSegment, writeSegment } from './segment.ts';
 import { chainOf, type BaseBackup } from './timeline.ts';
-import { objectsOf } from './window.ts';
 
 export interface BaseTarget {
   readonly record: TimelineRecord;
@@ -21,34 +21,70 @@ export interface BaseTarget {
   readonly wake: () => void;
 }
 
-/** A failure leaves no backup behind, if deleting is permitted. @throws BackupError */
-export async function saveBase(context: ArchiveContext, target: BaseTarget): Promise<BaseBackup> {
-  const { source, destination } = context;
-  const { record, stream } = target;
-  const start = stream.tail;
-  const memberIds = await source.membersWith([start]);
-  if (memberIds.length === 0) throw new BackupError('Source', 'no member has the archived log');
-  const saved = await context.save(memberIds);
-  try {
-    const copied = stream.tail;
-    const end = await archiveBeyond(context, target, saved);
+/** A backup that is stored, but not yet part of the timeline. */
+interface Copy {
+  readonly saved: Manifest;
+  /** The end of the archived log before and after the copy. */
+  readonly start: Point;
+  readonly copied: Point;
+  end?: Point;
+}
+
+export class BaseSaver {
+  private readonly context: ArchiveContext;
+  private readonly target: BaseTarget;
+  private copy: Copy | undefined;
+
+  constructor(context: ArchiveContext, target: BaseTarget) {
+    this.context = context;
+    this.target = target;
+  }
+
+  /**
+   * After a failure, the next call continues with the same copy. One that is given up stays as an ordinary backup.
+   * @throws BackupError
+   */
+  async save(isRepair: boolean): Promise<BaseBackup> {
+    const { context, target } = this;
+    const { source, destination } = context;
+    const { record, stream } = target;
+    if (this.copy && !(await isStored(destination, this.copy.saved.data.object)))
+      this.copy = undefined;
+    const copy = (this.copy ??= await this.takeCopy(isRepair));
+    const { saved, start, copied } = copy;
+    if (copy.end === undefined) {
+      const end = await archiveBeyond(context, target);
+      if (!(await source.membersWith([end, stream.tail])).includes(saved.member.id)) {
+        this.copy = undefined;
+        throw new BackupError(
+          'Source',
+          `member ${saved.member.name} did not confirm the archived log`,
+        );
+      }
+      copy.end = end;
+    }
     if (copied.index > start.index) await renewSegments(context, record.id, start, copied);
     await writeRecord(destination, record);
-    const base = { ...saved, archive: { timeline: record.id, start, end, record } };
-    await updateManifest(destination, base);
+    const archive = { timeline: record.id, start, end: copy.end, record };
+    const base = await updateManifest(destination, { ...saved, archive });
+    this.copy = undefined;
     return base;
-  } catch (error) {
-    // What cannot be deleted stays as an ordinary backup.
-    for (const object of objectsOf(saved)) await destination.remove(object).catch(() => {});
-    throw error;
+  }
+
+  private async takeCopy(isRepair: boolean): Promise<Copy> {
+    const { stream } = this.target;
+    const start = stream.tail;
+    const memberIds = await this.context.source.membersWith([start]);
+    if (memberIds.length === 0) throw new BackupError('Source', 'no member has the archived log');
+    const saved = await this.context.save(memberIds, isRepair);
+    return { saved, start, copied: stream.tail };
   }
 }
 
-/** Returns an archived point after the backup, which the member that it was copied from has too. */
+/** Returns an archived point after the backup. */
 async function archiveBeyond(
   { source, settings, clock }: ArchiveContext,
   target: BaseTarget,
-  { member }: Manifest,
 ): Promise<Point> {
   const { stream } = target;
   const end = pointIn(await source.report({ holdMs: settings.holdMs, wantsTimestamp: true }));
@@ -58,8 +94,7 @@ async function archiveBeyond(
     if (target.isStale) throw new BackupError('Source', 'the timeline ended meanwhile');
     await pause(clock, Math.min(settings.intervalMs, 100));
   }
-  if ((await source.membersWith([end, stream.tail])).includes(member.id)) return end;
-  throw new BackupError('Source', `member ${member.name} did not confirm the archived log`);
+  return end;
 }
 
 /** Uploads the segments from the time of the copy again, so that a lifecycle rule cannot expire them before the backup. */

@@ -38,7 +38,7 @@ export interface ArchiveContext {
   /** Called for each upload, so that a rotated key takes effect. */
   readonly key: () => Promise<SealingKey | undefined>;
   /** Saves an ordinary backup of one of these members. */
-  readonly save: (memberIds: readonly string[]) => Promise<Manifest>;
+  readonly save: (memberIds: readonly string[], isRepair: boolean) => Promise<Manifest>;
   /** Undefined: base backups are not verified. @throws BackupError Damaged */
   readonly verify: ((backup: Manifest) => Promise<unknown>) | undefined;
   readonly note: (line: string) => void;

@@ -2,7 +2,7 @@
 import { IDLE_TIMESTAMP_MS, timestampOf } from '../../apply/index.ts';
 import type { Clock } from '../../base/index.ts';
 import type { Entry } from '../../wire/gen/raft.ts';
-import { BackupError } from '../errors.ts';
+import { BackupError, unlessImmutable } from '../errors.ts';
 import type { ArchiveContext } from './context.ts';
 import { pauseObject, segmentObject, type Pause, type Point } from './names.ts';
 import { Intervals } from './pauses.ts';
@@ -97,7 +97,9 @@ export class LogStream {
     const { destination, clock } = this.context;
     const key = await this.context.key();
     for (const pause of this.pausesIn(entries))
-      await withTimeout(clock, UPLOAD_TIMEOUT_MS, destination.put(pauseObject(pause), PAUSE_TEXT));
+      await unlessImmutable(
+        withTimeout(clock, UPLOAD_TIMEOUT_MS, destination.put(pauseObject(pause), PAUSE_TEXT)),
+      );
     const segment = describeEntries(this.timeline, entries, key);
     const blocks = compressEntries(entries);
     const bytes = blocks.reduce((sum, { length }) => sum + length, 0);

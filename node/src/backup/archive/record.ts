@@ -5,7 +5,7 @@ import { messageOf } from '../../base/index.ts';
 import { isRestored } from '../../client/archive-summary.ts';
 import { parseJsonRecord } from '../../platform/json-record.ts';
 import type { Destination } from '../destinations/destination.ts';
-import { BackupError } from '../errors.ts';
+import { BackupError, unlessImmutable } from '../errors.ts';
 import type { Manifest } from '../manifest.ts';
 import { ownerText } from '../owner.ts';
 import type { BaseLink, TimelineRecord } from './base-link.ts';
@@ -28,7 +28,7 @@ export function recordOf(timeline: TimelineRecord): TimelineRecord {
 
 export async function writeRecord(destination: Destination, record: TimelineRecord): Promise<void> {
   const text = `${JSON.stringify(record, undefined, 2)}\n`;
-  await destination.put(timelineObject(record.id), Buffer.from(text));
+  await unlessImmutable(destination.put(timelineObject(record.id), Buffer.from(text)));
 }
 
 /** @throws BackupError Damaged, NotFound, Destination */

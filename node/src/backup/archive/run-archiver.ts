@@ -6,6 +6,10 @@ import { openClient, type ClusterAccess } from '../../connect/access.ts';
 import type { Destination } from '../destinations/destination.ts';
 import type { SealingKey } from '../encryption.ts';
 import { serviceOf } from '../destinations/urls.ts';
+import { loadCatalog } from '../catalog.ts';
+import { copyDelay } from '../copy-backoff.ts';
+import { BackupError } from '../errors.ts';
+import { Receipt } from '../receipt.ts';
 import { save } from '../save.ts';
 import { stalledLast, surveyMembers, withProgress, type SourceMember } from '../source.ts';
 import { recordVerified, type StatusSink } from '../status.ts';
@@ -48,12 +52,13 @@ export function runArchiver(options: ArchiverOptions): Promise<void> {
 
 /** @throws BackupError */
 export function takeBaseBackup(options: ArchiverOptions): Promise<BaseBackup> {
-  return withArchiver(options, (archiver) => archiver.takeBase());
+  return withArchiver(options, (archiver) => archiver.takeBase(), true);
 }
 
 async function withArchiver<T>(
   options: ArchiverOptions,
   work: (archiver: Archiver) => Promise<T>,
+  isOnDemand = false,
 ): Promise<T> {
   const { destination, note, signal } = options;
   const { clock, random } = realWorld();
@@ -67,6 +72,7 @@ async function withArchiver<T>(
     );
   };
   record();
+  let receipt = new Receipt();
   const archiver = new Archiver({
     settings: {
       ...options.settings,
@@ -79,14 +85,29 @@ async function withArchiver<T>(
     source: new ClusterSource(() => connection.discover()),
     destination,
     key,
-    save: async (memberIds) =>
-      save(connection.access, destination, {
+    async save(memberIds, isRepair) {
+      const { access } = connection;
+      const delay = isOnDemand
+        ? undefined
+        : copyDelay(await loadCatalog(destination), access, 'archive');
+      if (delay !== undefined)
+        throw new BackupError(
+          'Refused',
+          `${delay}. To take one now, run 'binnacle archive --base-backup'`,
+        );
+      const marks = isRepair && !isOnDemand ? { isRepair } : {};
+      receipt = new Receipt();
+      return save(access, destination, {
         reason: 'archive',
         key: await key(),
         memberIds,
-      }),
+        marks,
+        receipt,
+      });
+    },
     verify: options.verifies
-      ? async (backup) => verify(destination, backup, { key: await key(), signal }).finally(record)
+      ? async (backup) =>
+          verify(destination, backup, { key: await key(), receipt, signal }).finally(record)
       : undefined,
     note,
   });

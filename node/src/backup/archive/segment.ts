@@ -12,7 +12,7 @@ import { decode, Writer } from '../../wire/index.ts';
 import { Entry } from '../../wire/gen/raft.ts';
 import type { Destination } from '../destinations/destination.ts';
 import { decryptionKey, open, seal, type SealingKey } from '../encryption.ts';
-import { BackupError, isBackupError } from '../errors.ts';
+import { BackupError, isBackupError, unlessImmutable } from '../errors.ts';
 import { damageMarker, segmentObject, type Point, type SegmentInfo } from './names.ts';
 
 const MAGIC = Buffer.from('BNLOG001');
@@ -81,7 +81,7 @@ export function decompressBlock(block: Uint8Array, object: string): Entry[] {
   }
 }
 
-/** Uploads a segment. @throws BackupError Destination */
+/** Uploads a segment. @throws BackupError Destination, Damaged */
 export async function writeSegment(
   destination: Destination,
   segment: SegmentInfo,
@@ -92,7 +92,9 @@ export async function writeSegment(
   const body = Buffer.concat([MAGIC, ...blocks.flatMap((block) => [lengthOf(block), block])]);
   const plain = Buffer.concat([body, checksum(object, body)]);
   const stored = key === undefined ? plain : await collect(seal(once(plain), key, object));
-  await destination.put(object, stored);
+  // An earlier attempt or another archiver has stored the same entries, unless that object is damaged.
+  if (!(await unlessImmutable(destination.put(object, stored))))
+    await readSegment(destination, segment, key);
 }
 
 /** Downloads a segment and returns its compressed blocks. @throws BackupError Damaged, Key, NotFound, Destination */
@@ -135,10 +137,10 @@ export class DamagedSegment extends BackupError {
 }
 
 /** Makes the damage visible in a listing, so that nothing reports the segment as restorable. @throws BackupError Destination */
-export function markDamaged(destination: Destination, object: string): Promise<void> {
+export async function markDamaged(destination: Destination, object: string): Promise<void> {
   const text =
     'This segment failed its checksum. Delete this marker after replacing the segment.\n';
-  return destination.put(damageMarker(object), Buffer.from(text));
+  await unlessImmutable(destination.put(damageMarker(object), Buffer.from(text)));
 }
 
 /** Splits a sequence of length-prefixed items. */

@@ -1,11 +1,11 @@
 // Writes one timeline: the log, and in the background its base backups, checks, merges and retention.
 import { messageOf, sizeText } from '../../base/index.ts';
 import { REPLACED } from '../../client/archive-summary.ts';
-import { acceptanceOf, loadManifest } from '../catalog.ts';
-import { isBackupError } from '../errors.ts';
-import { manifestObject } from '../manifest.ts';
+import { acceptanceOf } from '../catalog.ts';
+import { isBackupError, unlessImmutable } from '../errors.ts';
+import { loadManifest } from '../manifest-store.ts';
 import { ownTimelines, tailOf } from './attach.ts';
-import { saveBase } from './base-backup.ts';
+import { BaseSaver } from './base-backup.ts';
 import { loadArchive } from './catalog.ts';
 import { ArchiveCheck } from './check.ts';
 import { timeText, type ArchiveContext } from './context.ts';
@@ -38,6 +38,7 @@ export class TimelineWriter {
   private readonly jobs: Readonly<
     Record<'base' | 'check' | 'merge' | 'delete' | 'prune' | 'origin', Job>
   >;
+  private readonly saver: BaseSaver;
   private readonly checker: ArchiveCheck;
   /** The newest base backup from which the log is complete. */
   private base: BaseBackup | undefined;
@@ -62,6 +63,7 @@ export class TimelineWriter {
     this.wake = wake;
     this.originDueMs = ['unrelated', 'gap'].includes(timeline.reason) ? -Infinity : Infinity;
     this.base = baseFor(timeline, tail.index);
+    this.saver = new BaseSaver(context, this);
     this.checker = new ArchiveCheck(context, this.record);
     this.unmerged = segments.slice(segments.findLastIndex(({ isMerged }) => isMerged) + 1);
     this.stream = new LogStream(context, id, tail, (segment) => {
@@ -119,7 +121,8 @@ export class TimelineWriter {
   /** @throws BackupError */
   async takeBase(): Promise<BaseBackup> {
     const { context } = this;
-    const base = await saveBase(context, this);
+    const wasBroken = this.problem !== '' || this.record.reason === 'gap';
+    const base = await this.saver.save(this.base === undefined && wasBroken);
     const previous = this.base;
     this.base = base;
     this.wake();
@@ -179,7 +182,7 @@ export class TimelineWriter {
   }
 
   private async probe(base: BaseBackup): Promise<void> {
-    const manifest = await loadManifest(this.context.destination, manifestObject(base.name));
+    const manifest = await loadManifest(this.context.destination, base);
     this.uploadsSinceProbe = 0;
     if (typeof manifest !== 'object' || manifest.failed !== null) this.checkDueMs = -Infinity;
   }
@@ -203,12 +206,12 @@ export class TimelineWriter {
   private async deleteObsolete(): Promise<void> {
     const { destination, clock } = this.context;
     const nowMs = clock.monotonicMs();
-    // After a failure, pruning deletes the rest.
+    // After a failure or a lock, pruning deletes the rest.
     const due = this.obsolete.splice(
       0,
       this.obsolete.findLastIndex(({ dueMs }) => dueMs <= nowMs) + 1,
     );
-    for (const { object } of due) await destination.remove(object);
+    for (const { object } of due) if (!(await unlessImmutable(destination.remove(object)))) return;
   }
 
   private async prune(): Promise<void> {

@@ -1,5 +1,5 @@
 // What the recovery window no longer needs.
-import { manifestObject, type Manifest } from '../manifest.ts';
+import type { Manifest } from '../manifest.ts';
 import { compareTimelines, concurrentHistories, isEmpty, replacedTimeline } from './history.ts';
 import { pauseObject, timelineObject } from './names.ts';
 import { isUnlisted, type Timeline } from './timeline.ts';
@@ -20,7 +20,7 @@ export interface WindowInput {
 /** What to delete of one timeline. */
 export interface Expiry {
   readonly timeline: string;
-  readonly backups: readonly string[];
+  readonly backups: readonly Manifest[];
   /** Segments that end at or before this index. */
   readonly untilIndex: number;
   readonly others: readonly string[];
@@ -62,7 +62,7 @@ export function expiriesOf(input: WindowInput): Expiry[] {
       ...pauses.filter(({ index }) => index <= untilIndex).map(pauseObject),
       ...(isExpired ? [timelineObject(id)] : []),
     ];
-    return [{ timeline: id, backups: expired.flatMap(objectsOf), untilIndex, others }];
+    return [{ timeline: id, backups: expired, untilIndex, others }];
   });
 }
 
@@ -72,8 +72,4 @@ function firstNeededIndex({ bases }: Timeline, cutoffMs: number): number {
     ({ archive, savedAt }) => Math.max(archive.end.timeMs, Date.parse(savedAt)) > cutoffMs,
   );
   return (inside < 0 ? bases : bases.slice(0, inside)).at(-1)?.archive.start.index ?? 0;
-}
-
-export function objectsOf({ name, data }: Manifest): string[] {
-  return [manifestObject(name), data.object];
 }

@@ -158,6 +158,7 @@ function failureOf(error: unknown): Failure {
     code,
     message: words.filter(Boolean).join(' '),
     isMissing: code === 'BlobNotFound',
+    isImmutable: ['BlobImmutableDueToPolicy', 'BlobImmutableDueToLegalHold'].includes(code),
     hint: HINTS[code],
   };
 }

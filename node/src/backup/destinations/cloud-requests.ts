@@ -3,7 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '../../base/index.ts';
 import type { ProxySetting } from '../../platform/proxy-settings.ts';
-import { BackupError, isBackupError } from '../errors.ts';
+import { BackupError, ImmutableError, isBackupError } from '../errors.ts';
 import { IdentityError, oneLine, type CloudClient, type CloudService } from './cloud-service.ts';
 import { networkHint, proxyHint } from './network-hints.ts';
 import { prepareProxy } from './sdk-proxy.ts';
@@ -101,7 +101,8 @@ export class CloudRequests {
     const { where } = service;
     if (error instanceof IdentityError)
       return new BackupError('Destination', `cannot ${what} ${where}: ${error.message}`);
-    const { status, code, message, isMissing, hint } = service.failureOf(error);
+    const { status, code, message, isMissing, isImmutable, hint } = service.failureOf(error);
+    if (isImmutable) return new ImmutableError(what, where, oneLine(message));
     // In any other request, the same status can only mean the bucket.
     if (isMissing && what === 'read')
       return new BackupError('NotFound', `the object does not exist in ${where}`);
@@ -125,9 +126,9 @@ export class CloudRequests {
 
   /** A credentials file may have been replaced. Returns whether the next attempt has a new client. */
   private reloads(used: Promise<CloudClient>, error: unknown): boolean {
-    const isRejected =
-      error instanceof IdentityError || [401, 403].includes(this.service.failureOf(error).status);
-    if (!isRejected) return false;
+    const { status, isImmutable } = this.service.failureOf(error);
+    const isRejected = error instanceof IdentityError || [401, 403].includes(status);
+    if (!isRejected || isImmutable) return false;
     if (used !== this.client) return true;
     if (performance.now() - this.connectedAtMs < RELOAD_INTERVAL_MS) return false;
     this.client = undefined;

@@ -51,6 +51,8 @@ export interface Failure {
   readonly message: string;
   /** The object does not exist, as opposed to its bucket. */
   readonly isMissing: boolean;
+  /** The object exists, and may not be changed in this way. */
+  readonly isImmutable?: boolean;
   readonly hint: string | undefined;
 }
 

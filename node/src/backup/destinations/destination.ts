@@ -30,7 +30,7 @@ export async function* objectsBetween(
   }
 }
 
-/** All methods reject with a BackupError. */
+/** All methods reject with a BackupError. It is an ImmutableError if an object may not be replaced or removed. */
 export interface Destination {
   /** Shown in messages, so it contains no credentials. */
   readonly label: string;
@@ -57,4 +57,10 @@ export interface Destination {
   /** Deletes incomplete uploads that are old enough to be abandoned, and returns their number. */
   sweep(): Promise<number>;
   close(): void;
+}
+
+/** For the data of a backup, whose name no other name resembles. */
+export async function isStored(destination: Destination, name: string): Promise<boolean> {
+  const [first] = await destination.openListing()(name.slice(0, -1), 1);
+  return first?.name === name;
 }

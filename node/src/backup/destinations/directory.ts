@@ -11,7 +11,7 @@ import { RealFile } from '../../platform/real-file.ts';
 import { isArchiveObject } from '../archive/names.ts';
 import { mountProblem } from '../../kubeadm/mount.ts';
 import { nodeBackup } from '../../kubeadm/backup-settings.ts';
-import type { Destination, Listing } from './destination.ts';
+import type { Destination, Listing, StoredObject } from './destination.ts';
 import { directoryListing } from './directory-listing.ts';
 import { BackupError } from '../errors.ts';
 import { backupOf } from '../manifest.ts';
@@ -83,20 +83,24 @@ export class DirectoryDestination implements Destination {
     return this.attempt('remove from', () => rm(join(this.directory, name), { force: true }), name);
   }
 
-  sweep(): Promise<number> {
+  async sweep(): Promise<number> {
+    const limitMs = Date.now() - ABANDONED_AGE_MS;
+    const old = (await this.partialUploads()).filter(({ modifiedAtMs }) => modifiedAtMs <= limitMs);
+    for (const { name } of old) await this.remove(name);
+    return old.length;
+  }
+
+  partialUploads(): Promise<StoredObject[]> {
     return this.attempt('read', async () => {
-      const limit = Date.now() - ABANDONED_AGE_MS;
-      let removed = 0;
+      const parts: StoredObject[] = [];
       for await (const { name } of await opendir(this.directory, { bufferSize: 4096 })) {
         if (!isPartialUpload(name)) continue;
-        const path = join(this.directory, name);
         // The upload may have finished since the directory was read.
-        const found = await stat(path).catch(undefinedIfMissing);
-        if (found === undefined || found.mtimeMs > limit) continue;
-        await rm(path, { force: true });
-        removed++;
+        const found = await stat(join(this.directory, name)).catch(undefinedIfMissing);
+        if (found !== undefined)
+          parts.push({ name, bytes: found.size, modifiedAtMs: found.mtimeMs });
       }
-      return removed;
+      return parts;
     });
   }
 

@@ -139,6 +139,7 @@ class GcsClient implements CloudClient {
 interface GoogleError {
   /** The HTTP status, or the operating system's code. */
   readonly code?: number | string;
+  readonly errors?: readonly { readonly reason?: string }[];
   readonly response?: { readonly status?: number; readonly data?: unknown };
 }
 
@@ -158,16 +159,23 @@ function identityError(error: unknown): IdentityError {
   );
 }
 
+/** The reason can also be a plain `forbidden`, and then only the message differs from a missing permission. */
+const IMMUTABLE =
+  /retentionPolicyNotMet|objectUnderActiveHold|cannot be deleted(,| or) overwritten/i;
+
 function failureOf(error: unknown): Failure {
-  const { code = '', response } = error as GoogleError; // all fields are optional
+  const { code = '', response, errors } = error as GoogleError; // all fields are optional
   const status = typeof code === 'number' ? code : (response?.status ?? 0);
-  const message = messageOf(error);
+  // When an upload cannot start, the SDK reports only the status.
+  const body = response?.data as { error?: { message?: string } } | undefined;
+  const message = body?.error?.message ?? messageOf(error);
   const lacksBucket = status === 404 && /bucket does not exist/i.test(message);
   return {
     status,
     code: String(code),
     message: status === 0 ? message : `${message} (HTTP ${status})`,
     isMissing: status === 404 && !lacksBucket,
+    isImmutable: status === 403 && IMMUTABLE.test(`${errors?.[0]?.reason} ${message}`),
     hint: HINTS[status],
   };
 }
@@ -175,5 +183,6 @@ function failureOf(error: unknown): Failure {
 const HINTS: Readonly<Record<number, string>> = {
   403: 'access denied: the identity needs the role roles/storage.objectUser on the bucket',
   404: 'the bucket does not exist. Create it first; Binnacle does not create buckets',
+  412: 'with Workload Identity Federation, enable uniform bucket-level access on the bucket',
   429: 'the bucket is throttling requests',
 };

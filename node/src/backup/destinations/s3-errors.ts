@@ -1,6 +1,6 @@
 // Turns S3 errors into actionable messages.
 import { withoutAdvice } from '../../base/index.ts';
-import { BackupError } from '../errors.ts';
+import { BackupError, ImmutableError } from '../errors.ts';
 import type { ProxySetting } from '../../platform/proxy-settings.ts';
 import { IdentityError } from './cloud-service.ts';
 import { networkHint, proxyHint } from './network-hints.ts';
@@ -9,6 +9,10 @@ import type { S3Location } from './s3-url.ts';
 const MIB = 1 << 20;
 const TOO_LARGE =
   'the request is too large for the S3 server or a proxy in front of it: lower partSizeMiB, or raise the size limit';
+
+/** Amazon adds a version or a delete marker instead. These come from buckets without versions: versitygw's, Cloudflare's and Google's. */
+const IMMUTABLE =
+  /protected by object lock|^(ObjectLockedByBucketPolicy|RetentionPolicyNotMet|ObjectUnderActiveHold) /i;
 
 export interface S3Failure {
   readonly name?: string;
@@ -48,6 +52,8 @@ export function explainS3(
   if (isMissing(error)) {
     return new BackupError('NotFound', `the object does not exist in ${where}`, cause);
   }
+  if (IMMUTABLE.test(`${name} ${failure.message}`))
+    return new ImmutableError(what, where, wordsOf(failure, error));
   if (name === 'InvalidRange') {
     return new BackupError(
       'Damaged',

@@ -9,7 +9,7 @@ import { segmentObject, type Point } from '../archive/names.ts';
 import { compressEntries, describeEntries, pointOf, writeSegment } from '../archive/segment.ts';
 import { writeRecord } from '../archive/record.ts';
 import type { TimelineRecord } from '../archive/base-link.ts';
-import { updateManifest } from '../catalog.ts';
+import { updateManifest } from '../manifest-store.ts';
 import type { Destination } from '../destinations/destination.ts';
 import type { SealingKey } from '../encryption.ts';
 import type { Manifest } from '../manifest.ts';

@@ -1,6 +1,6 @@
 // An in-memory destination that can simulate interrupted reads.
 import type { Destination, Listing } from '../destinations/destination.ts';
-import { BackupError } from '../errors.ts';
+import { BackupError, ImmutableError } from '../errors.ts';
 
 export class MemoryDestination implements Destination {
   readonly label = 'memory';
@@ -8,6 +8,8 @@ export class MemoryDestination implements Destination {
   /** Each read consumes one entry and fails after that many bytes. */
   readonly breaks: number[] = [];
   reads = 0;
+  /** A retention policy: no object can be replaced, and only older ones can be removed. */
+  lockMs: number | undefined;
   private readonly wallMs: () => number;
 
   constructor(wallMs: () => number = Date.now) {
@@ -37,6 +39,8 @@ export class MemoryDestination implements Destination {
   }
 
   put(name: string, content: Uint8Array): Promise<void> {
+    if (this.lockMs !== undefined && this.objects.has(name))
+      return Promise.reject(new ImmutableError('write', this.label, name));
     this.objects.set(name, { bytes: Buffer.from(content), modifiedAtMs: this.wallMs() });
     return Promise.resolve();
   }
@@ -59,6 +63,9 @@ export class MemoryDestination implements Destination {
   }
 
   remove(name: string): Promise<void> {
+    const ageMs = this.wallMs() - (this.objects.get(name)?.modifiedAtMs ?? -Infinity);
+    if (ageMs < (this.lockMs ?? -Infinity))
+      return Promise.reject(new ImmutableError('delete from', this.label, name));
     this.objects.delete(name);
     return Promise.resolve();
   }

@@ -93,13 +93,25 @@ async function clusterOf(flags: Flags, kit: KitFile | undefined): Promise<Cluste
   const endpoints = flags.list('endpoints');
   const node = kit === undefined ? nodeCluster(flags) : undefined;
   if (node !== undefined) return node;
-  if (endpoints.length > 0) return givenCluster(flags, endpoints);
+  if (endpoints.length > 0) return withLocalName(givenCluster(flags, endpoints), flags);
   if (kit !== undefined) return kitCluster(kit);
   const local = await localCluster(workingDirectory());
   if (local !== undefined) return local;
   throw new UsageError(
     'no cluster specified: set --endpoints, or run this command in the directory of a local cluster',
   );
+}
+
+/** A local cluster keeps its name in a shell with the variables of `binnacle env`, also in another directory. */
+async function withLocalName(given: ClusterAccess, flags: Flags): Promise<ClusterAccess> {
+  if (flags.text('cluster-name') !== '') return given;
+  const [, ofCa] = /^(.*\/)\.binnacle\/pki\/ca\.crt$/.exec(flags.text('cacert')) ?? [];
+  const local = await localCluster(ofCa ?? workingDirectory()).catch(() => undefined);
+  const address = (url: string): string => url.replace(/^\w+:\/\//, '');
+  // Some, because the cluster may have been scaled since.
+  if (!local?.endpoints.some((url) => given.endpoints.map(address).includes(address(url))))
+    return given;
+  return { ...given, name: local.name, formerName: given.name };
 }
 
 function givenCluster(flags: Flags, endpoints: readonly string[]): ClusterAccess {
@@ -128,6 +140,9 @@ export function destinationOf(given: string, kit: KitFile | undefined): string {
   if (ofNode !== undefined) return ofNode;
   throw new UsageError(`no backup destination specified: use a directory, ${URL_FORMS}`);
 }
+
+export const prunesWhenFull = (url: string, kit: KitFile | undefined): boolean =>
+  kit?.backup?.pruneWhenFull === true && url === kitDestination(kit.backup);
 
 /** @throws BackupError Key */
 export async function keyOf(

@@ -12,7 +12,7 @@ import { lostPlanText, newClusterPlanText, planText } from './plan-text.ts';
 import { countText, pointName, rowsText, selectionFlags, stateRows } from './point-text.ts';
 import { prefixPlanText } from './prefix-text.ts';
 
-export function terminalOperator(flags: Flags, hasTime: boolean): Operator {
+export function terminalOperator(flags: Flags, hasTime: boolean, formerName?: string): Operator {
   return {
     onCatalog({ timelines }) {
       if (hasTime) checkZone(flags, 'time', timelines.length > 0);
@@ -28,7 +28,8 @@ export function terminalOperator(flags: Flags, hasTime: boolean): Operator {
       const isResult = plan.kind !== 'new-cluster' || plan.hasArchive || flags.bool('plan');
       (isResult ? process.stdout : process.stderr).write(text);
     },
-    confirm: (cluster) => isConfirmed(cluster, flags.text('yes')),
+    confirm: (cluster) =>
+      isConfirmed(cluster, flags.text('yes') === formerName ? cluster : flags.text('yes')),
     note,
     onKeysWritten: counter('restored keys'),
   };

@@ -7,6 +7,8 @@ export const DIGEST_BYTES = 32;
 /** It can be read once. The results are valid after that. */
 export class DigestedStream implements AsyncIterable<Uint8Array> {
   bytes = 0;
+  /** Wrapping the stream for this would hide it from `of`. */
+  onProgress: ((bytes: number) => void) | undefined;
   private readonly content: AsyncIterable<Uint8Array>;
   private readonly atEnd: (() => void) | undefined;
   private readonly hash = createHash('sha256');
@@ -27,6 +29,7 @@ export class DigestedStream implements AsyncIterable<Uint8Array> {
   async *[Symbol.asyncIterator](): AsyncGenerator<Uint8Array, void, undefined> {
     for await (const piece of this.content) {
       this.add(piece);
+      this.onProgress?.(this.bytes);
       yield piece;
     }
     this.atEnd?.();

@@ -79,7 +79,7 @@ test('a backup renews the marker, so that it expires no earlier than the backup'
   const marker = join(own, readdirSync(own)[0] ?? '');
   const content = readFileSync(marker);
   utimesSync(marker, 1, 1);
-  expect(await renewMarkers(await openDestination(own))).toBeUndefined();
+  expect(await renewMarkers(await openDestination(own), '20260101T000000Z-000000')).toBeUndefined();
   expect(statSync(marker).mtimeMs).toBeGreaterThan(1_000);
   expect(readFileSync(marker)).toEqual(content);
 });

@@ -15,11 +15,14 @@ import type { InPlaceTarget, Outcome, Plan, Restore } from '../request.ts';
 import { LostClusterRestore, bumpAfterLoss, type LostCluster } from './lost-cluster.ts';
 import { planRestore, type RestorePlan } from './plan.ts';
 import { RestoreRecord } from './record.ts';
+import type { SafetySpace } from './safety-backup.ts';
+import { planSafetySpace } from './safety-space.ts';
 import { restoreInPlace } from './stage-and-commit.ts';
 
 interface Cluster extends InPlaceTarget {
   readonly record: RestoreRecord | undefined;
   readonly current: CurrentAccess | undefined;
+  readonly space: SafetySpace;
   /** Set when all volumes are empty. */
   readonly empty: { readonly rescue: LostClusterRestore; readonly lost: LostCluster } | undefined;
 }
@@ -48,9 +51,21 @@ export async function restoreOverCluster(
       );
     }
     // Reading the data can take minutes, so fail first if the cluster is unreachable.
-    if (lost === undefined) await assertReachable(access);
+    const databaseBytes = lost === undefined ? await databaseBytesOf(access) : 0;
+    const space = await planSafetySpace(
+      restore,
+      target,
+      target.takesSafetyBackup ? databaseBytes : 0,
+    );
+    const warned = { ...point, warnings: [...point.warnings, ...space.warnings] };
     const current = lost === undefined ? await currentAccessOf(access) : undefined;
-    const cluster = { ...target, record, current, empty: rescue && lost && { rescue, lost } };
+    const cluster = {
+      ...target,
+      record,
+      current,
+      space,
+      empty: rescue && lost && { rescue, lost },
+    };
     const editAccess = accessEditor({
       current,
       hasClients: kit?.clients !== undefined,
@@ -60,7 +75,7 @@ export async function restoreOverCluster(
       certificateUser: certificateUserOf(target),
     });
     return await withSnapshotFile(source, point, editAccess, (built) =>
-      planAndRestore(restore, cluster, built),
+      planAndRestore({ ...restore, point: warned }, cluster, built),
     );
   } finally {
     api?.close();
@@ -86,6 +101,7 @@ async function planAndRestore(
     key: source.key,
     snapshot,
     checkCurrent: () => requireNoRevocation(access, cluster.current),
+    space: cluster.space,
     isSafe: empty === undefined && cluster.takesSafetyBackup,
     record: record && ((restored) => record.write(restored, point.backup.name)),
     note: (line) => operator.note(line),
@@ -124,9 +140,10 @@ async function propose(
   };
 }
 
-async function assertReachable(access: ClusterAccess): Promise<void> {
+async function databaseBytesOf(access: ClusterAccess): Promise<number> {
   const client = openClient(access);
-  await surveyMembers(client).finally(() => client.close());
+  const members = await surveyMembers(client).finally(() => client.close());
+  return Math.max(...members.map(({ status }) => status.dbSize));
 }
 
 function certificateUserOf({ access: { tls, login }, kit }: InPlaceTarget): string | undefined {

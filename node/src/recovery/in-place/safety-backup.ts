@@ -16,10 +16,18 @@ const LONGEST_SAVE_MS = 10 * 60_000;
 /** If some members cannot hold writes, each backup may be out of date by the time it completes. */
 const MAX_ATTEMPTS = 3;
 
+export interface SafetySpace {
+  /** For the plan. */
+  readonly warnings: readonly string[];
+  readonly marks: { readonly prunesWhenFull?: boolean };
+  readonly reserve: () => Promise<unknown>;
+}
+
 export interface SafetyOptions {
   readonly access: ClusterAccess;
   readonly destination: Destination;
   readonly key: SealingKey | undefined;
+  readonly space?: SafetySpace;
   readonly note: (line: string) => void;
 }
 
@@ -34,6 +42,7 @@ export async function saveForSafety(
 ): Promise<HeldWrites> {
   const { access, destination, key, note } = options;
   await destination.prepare();
+  await options.space?.reserve();
   const held = await HeldWrites.begin(plan, access);
   note(
     held.unheld.length === 0
@@ -46,6 +55,7 @@ export async function saveForSafety(
         save(access, destination, {
           reason: SAFETY_REASON,
           restore: { clusterId: restoredClusterId, isUndo: plan.backup.reason === SAFETY_REASON },
+          marks: options.space?.marks ?? {},
           key,
           note,
           minAppliedIndex: held.appliedIndex,

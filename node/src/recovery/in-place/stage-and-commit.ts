@@ -13,7 +13,7 @@ import type { HeldWrites } from './held-writes.ts';
 import { slowReadMs, type Staged, type Survey } from '../peer-port.ts';
 import type { SnapshotFile } from '../point-in-time/restored-state.ts';
 import type { Participant, RestorePlan } from './plan.ts';
-import { saveForSafety } from './safety-backup.ts';
+import { saveForSafety, type SafetySpace } from './safety-backup.ts';
 import { surveyMembers } from '../../backup/source.ts';
 
 const COMMIT_TIMEOUT_MS = 30_000;
@@ -40,6 +40,7 @@ export interface InPlaceOptions {
   readonly checkCurrent?: () => Promise<void>;
   /** Holds writes and takes a safety backup first. Without it, concurrent writes are lost. */
   readonly isSafe?: boolean;
+  readonly space?: SafetySpace;
   /** How long to retry the commit on an unreachable member. Default: 30 s. */
   readonly commitTimeoutMs?: number;
   /** How long to wait for the cluster to serve again. Default: 60 s. */

@@ -27,15 +27,10 @@ export async function downloadDatabase(
   path: string,
 ): Promise<void> {
   note?.(`downloading ${backup.name} (${sizeText(backup.data.bytes)})`);
-  async function* content(): AsyncGenerator<Uint8Array> {
-    let bytes = 0;
-    for await (const chunk of readSnapshot(destination, backup, key)) {
-      onDownload?.((bytes += chunk.length), backup.snapshot.bytes);
-      yield chunk;
-    }
-  }
+  const content = readSnapshot(destination, backup, key);
+  content.onProgress = (bytes) => onDownload?.(bytes, backup.snapshot.bytes);
   try {
-    await placeSnapshot(realWorld(), content(), path);
+    await placeSnapshot(realWorld(), content, path);
   } catch (error) {
     if (error instanceof SnapshotError) throw new BackupError('Damaged', messageOf(error));
     throw explained(error, path);

@@ -6,7 +6,7 @@ import { encode } from '../../wire/index.ts';
 import { ConfChange, Entry, EntryType } from '../../wire/gen/raft.ts';
 import { AlarmAction, AlarmType, CompactionRequest } from '../../wire/gen/rpc.ts';
 import { loadArchive } from '../../backup/archive/catalog.ts';
-import { updateManifest } from '../../backup/catalog.ts';
+import { updateManifest } from '../../backup/manifest-store.ts';
 import {
   ArchivedCluster,
   at,

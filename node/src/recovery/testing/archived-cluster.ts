@@ -14,7 +14,7 @@ import { DeleteRangeRequest, PutRequest } from '../../wire/gen/rpc.ts';
 import { loadArchive } from '../../backup/archive/catalog.ts';
 import type { Point } from '../../backup/archive/names.ts';
 import type { TimelineRecord } from '../../backup/archive/base-link.ts';
-import { updateManifest } from '../../backup/catalog.ts';
+import { updateManifest } from '../../backup/manifest-store.ts';
 import type { SealingKey } from '../../backup/encryption.ts';
 import { dataObject, type Manifest } from '../../backup/manifest.ts';
 import { findRestorePoint, scopeOf, type PointChoice } from '../point-in-time/restore-point.ts';

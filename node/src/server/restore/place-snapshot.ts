@@ -11,6 +11,11 @@ export class SnapshotError extends Error {
   }
 }
 
+export interface SnapshotStream extends AsyncIterable<Uint8Array> {
+  /** The stream fails unless it equals a snapshot whose SHA-256 this process has checked. */
+  readonly isConfirmed?: boolean;
+}
+
 /**
  * Streams a snapshot in etcd's format (the database followed by its SHA-256) to `path`, and checks
  * every page. The file contents are durable on return, but the caller must sync the directory.
@@ -19,25 +24,25 @@ export class SnapshotError extends Error {
  */
 export async function placeSnapshot(
   world: World,
-  content: AsyncIterable<Uint8Array>,
+  content: SnapshotStream,
   path: string,
   sha256?: string,
 ): Promise<{ databaseBytes: number }> {
-  const snapshot = DigestedStream.of(content);
+  const snapshot = content.isConfirmed ? undefined : DigestedStream.of(content);
   const file = await world.disk.open(path, 'create');
   let databaseBytes: number;
   try {
     await file.truncate(0);
-    databaseBytes = Math.max(0, (await writeStream(file, snapshot)) - DIGEST_BYTES);
+    databaseBytes = Math.max(0, (await writeStream(file, snapshot ?? content)) - DIGEST_BYTES);
     await file.truncate(databaseBytes);
     await file.datasync();
   } finally {
     await file.close();
   }
-  if (sha256 !== undefined && snapshot.sha256 !== sha256) {
+  if (sha256 !== undefined && snapshot?.sha256 !== sha256) {
     throw new SnapshotError('the snapshot does not match its SHA-256');
   }
-  if (!snapshot.endsWithOwnDigest) {
+  if (snapshot?.endsWithOwnDigest === false) {
     throw new SnapshotError('the database does not match the SHA-256 at the end of the snapshot');
   }
   const problems = await checkFile(world, path);

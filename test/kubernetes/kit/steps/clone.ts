@@ -12,7 +12,6 @@ import { PodLogs } from '../pod-logs.ts';
 import type { S3Server } from '../s3.ts';
 import type { Step } from '../step.ts';
 import { plugin } from './backup.ts';
-import { followManual } from './manual.ts';
 import {
   RESTORE_TIMEOUT_MS,
   archiveConfig,
@@ -50,7 +49,6 @@ export const clone = (s3: S3Server): Step => ({
       await untilArchived(copy);
       assert.notEqual((await copy.client.archive.status())?.timeline, timeline);
 
-      await followManual(copy);
       await withControlPlane(copy, (kubectl) => restoreNamespace(copy, kubectl));
 
       await untilArchived(source);

@@ -91,7 +91,7 @@ async function expectRefusal(copy: Kit, origin: string): Promise<void> {
 async function adopt(original: Kit, copy: Kit, writes: number): Promise<void> {
   const clusterId = await original.clusterId();
   const values = { 'binnacle-0': copy.podName(0), staging: copy.namespace };
-  await followSection(copy, 'Adopt copied volumes', values);
+  await followSection(copy, 'disaster-recovery#adopt-copied-volumes', values);
   await copy.untilJobs();
   await copy.access.start();
   await copy.settled(copy.members);

@@ -50,7 +50,9 @@ const lostVolume: Step = {
     const claim = `data-${kit.podName(0)}`;
     const lost = await volumeOf(kit, claim);
     const memberId = await memberIdOf(kit, kit.podName(0));
-    await followSection(kit, 'Replace a member', { 'binnacle-1': kit.podName(0) });
+    await followSection(kit, 'disaster-recovery#replace-a-member', {
+      'binnacle-1': kit.podName(0),
+    });
     await eventually(
       `another volume for ${claim}`,
       async () => {

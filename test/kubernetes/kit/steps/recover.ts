@@ -22,7 +22,10 @@ const recover: Step = {
       doctor.stdout,
       /CRITICAL {2}quorum is lost: 1 of [23] voting members are reachable/,
     );
-    assert.match(await followSection(kit, 'Recover from quorum loss'), /Recovery requested/);
+    assert.match(
+      await followSection(kit, 'disaster-recovery#recover-from-quorum-loss'),
+      /Recovery requested/,
+    );
     await kit.settled(kit.members);
   },
 };

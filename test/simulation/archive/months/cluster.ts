@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { buffer } from 'node:stream/consumers';
 import type { MemberLink } from '../../../../node/src/backup/archive/source.ts';
-import { updateManifest } from '../../../../node/src/backup/catalog.ts';
+import { updateManifest } from '../../../../node/src/backup/manifest-store.ts';
 import { seal } from '../../../../node/src/backup/encryption.ts';
 import type { Destination, Manifest, SealingKey } from '../../../../node/src/backup/index.ts';
 import { dataObject } from '../../../../node/src/backup/manifest.ts';

@@ -1,0 +1,13 @@
+import { expect, test } from 'vitest';
+import { AZURE, GCS, available } from './stores.ts';
+import { TIMEOUT_MS, backUpAndRestore, writeOnceSite } from './write-once.ts';
+
+test.for(available(AZURE, GCS))(
+  'backups, the archive and a restore work in immutable $name',
+  { timeout: TIMEOUT_MS },
+  async (store) => {
+    const site = await writeOnceSite(store);
+    await backUpAndRestore(site);
+    expect(site.copies()).toBe(4);
+  },
+);

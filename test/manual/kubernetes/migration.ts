@@ -1,0 +1,94 @@
+// Migrations from etcd 3.6 on Kubernetes. Bitnami's chart and images need a registry, so etcd-chart stands in for them.
+import assert from 'node:assert/strict';
+import type { KubernetesCluster } from '../../kubernetes/kit/cluster.ts';
+import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { chooseTool, save } from '../../../images/tool.ts';
+import { PASSWORD } from '../../support/manual.ts';
+import { oracle } from '../../support/paths.ts';
+import { backupNameIn, type Reader, type Scenario } from '../reader.ts';
+import { Namespace, TAG, until } from './site.ts';
+
+const STEP = 'migrate-from-bitnamis-etcd-chart';
+
+async function loadEtcd(reader: Reader, site: KubernetesCluster): Promise<void> {
+  mkdirSync(reader.path('image'));
+  copyFileSync(oracle('etcd-last-release'), reader.path('image/etcd'));
+  writeFileSync(reader.path('image/Dockerfile'), 'FROM scratch\nCOPY etcd /etcd\n');
+  const [tool, image] = [chooseTool(undefined), `localhost/etcd:${TAG}`];
+  await reader.type(`${tool} build --tag ${image} image`);
+  save(tool, image, reader.path('etcd.tar'));
+  await site.load(reader.path('etcd.tar'));
+}
+
+async function installEtcd(reader: Reader, db: Namespace): Promise<void> {
+  await reader.type(`helm install my-etcd '${join(import.meta.dirname, 'etcd-chart')}' --wait`);
+  reader.env['ETCDCTL_ENDPOINTS'] =
+    `http://${await db.field('pod/my-etcd-0', '.status.podIP')}:2379`;
+}
+
+export const snapshotImport: Scenario<KubernetesCluster> = {
+  title: 'import a snapshot of etcd',
+  programs: ['etcd-last-release', 'etcdctl'],
+  blocks: { 'migrate-from-etcd': ['import-a-snapshot-on-kubernetes'] },
+  async run(reader, site) {
+    const db = await Namespace.enter(reader, 'import');
+    await loadEtcd(reader, site);
+    await installEtcd(reader, db);
+    await reader.type('etcdctl put /from-etcd value');
+    await Namespace.install(reader, { members: 1, backup: { enabled: true } });
+    reader.values['old-etcd'] = 'my-etcd-headless';
+    const [first = '', ...rest] = reader.take('import-a-snapshot-on-kubernetes').split('\n');
+    const name = backupNameIn(await reader.type(first));
+    await reader.type(rest.join('\n').replace('NAME', name));
+    await db.untilKeys(['/from-etcd']);
+  },
+};
+
+export const bitnami: Scenario<KubernetesCluster> = {
+  title: "reuse the volumes of Bitnami's chart, and migrate back",
+  programs: ['etcd-last-release', 'etcdctl'],
+  blocks: {
+    'migrate-from-bitnami': [
+      STEP,
+      ...[2, 3, 5, 6, 7].map((number) => `${STEP}/${number}`),
+      'migrate-back',
+      'migrate-back/2',
+    ],
+  },
+  async run(reader, site) {
+    const db = await Namespace.enter(reader, 'bitnami');
+    db.release = 'my-etcd';
+    reader.values['CHART'] = 'helm/binnacle';
+    await loadEtcd(reader, site);
+    await installEtcd(reader, db);
+    await reader.type('etcdctl put /from-etcd value; etcdctl user add root; etcdctl auth enable');
+    reader.env['ETCDCTL_USER'] = `root:${PASSWORD}`;
+    for (const number of ['', '/2', '/3', '/5']) await reader.follow(STEP + number);
+    assert.match(await reader.follow('migrate-back'), /3\.6, reversible/);
+    assert.match(await reader.follow(`${STEP}/6`), /3\.7, finalized/);
+    await db.binnacle('ctl', 'put', '/from-binnacle', 'value');
+    const untilMode = (mode: string) =>
+      until(`tls.mode ${mode}`, async () =>
+        assert.match(
+          await db.field('configmap/my-etcd-tls', '.data.policy\\.json'),
+          new RegExp(`"accept": ?"${mode}"`),
+        ),
+      );
+    await reader.follow(`${STEP}/7`);
+    await untilMode('mutual');
+    await db.untilKeys(['/from-binnacle', '/from-etcd']);
+
+    const [enable = '', status = '', ...rest] = reader.take('migrate-back/2').split('\n');
+    await reader.type(enable);
+    await until('storage version 3.6', async () =>
+      assert.equal((await reader.type(status)).match(/3\.7\.\d+ . +3\.6\.0/g)?.length, 3),
+    );
+    await reader.type(rest.join('\n'));
+    await reader.type(reader.take(`${STEP}/7`).replace('mutual', 'plain'));
+    await untilMode('plain');
+    await reader.follow(`${STEP}/3`);
+    await installEtcd(reader, db);
+    assert.match(await reader.type('etcdctl get / --prefix'), /from-binnacle[^]*from-etcd/);
+  },
+};

@@ -1,0 +1,47 @@
+// What the scenarios leave out, and why.
+
+const PULUMI = "needs Pulumi's engine, Docker and a registry";
+
+/** By reason: whole blocks. */
+export const NOT_RUN: Readonly<Record<string, readonly string[]>> = {
+  [`${PULUMI}; the pulumi phase runs the README's commands for kind, scaling and the CA`]: [
+    'README#deploy-scale-and-rotate-certificates',
+    'README#deploy-scale-and-rotate-certificates/3',
+    'README#deploy-scale-and-rotate-certificates/4',
+  ],
+  [`${PULUMI}; a scenario runs the Helm alternative`]: [
+    'README#deploy-scale-and-rotate-certificates/2',
+    'kubernetes#install-with-pulumi',
+    'certificates#rotate-the-ca',
+    'disaster-recovery#restore-after-all-volumes-are-lost',
+    'disaster-recovery#clone-a-cluster',
+    'migrate-from-bitnami#migrate-from-bitnamis-etcd-chart/4',
+  ],
+  'runs the tests themselves': ['README#quick-start/3'],
+  'creates a kind cluster of its own; the kind phase tests these commands': [
+    'kubernetes#try-it-on-kind',
+  ],
+  'needs packed archives, a Git host and a registry; the package phase tests the installations': [
+    'README#install',
+    'install#install-binnacle',
+    'install#install-with-pnpm-or-yarn',
+    'install#install-only-the-client',
+  ],
+  "needs cert-manager's controllers; the certificates phase tests the change of issuer": [
+    'certificates#use-cert-manager-or-your-own-certificates',
+  ],
+  "needs APISIX's chart and a chart registry; infra/chart/parents.serial.test.ts renders the subchart":
+    ['migrate-from-bitnami#replace-bitnamis-etcd-as-a-subchart'],
+  "needs copies of the nodes' volumes; test/kubernetes/kit/steps/copy.ts runs the block": [
+    'disaster-recovery#adopt-copied-volumes',
+  ],
+  'needs a control plane node; test/integration/kubeadm/salvage.integration.test.ts runs the block':
+    ['data-corruption#salvage-on-a-kubeadm-node'],
+};
+
+/** Single lines of the other blocks, by how they start. */
+export const NOT_RUN_LINES: readonly (readonly [start: string, reason: string])[] = [
+  ['pulumi ', `${PULUMI}; the next line does the same with Helm`],
+  ['npm ci', 'would replace the packages of the running tests'],
+  ['npm run image', 'needs a registry; the runner builds the image and loads it into the nodes'],
+];

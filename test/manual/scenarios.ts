@@ -1,0 +1,36 @@
+// Every scenario, by the cluster that it needs.
+import { admission } from './kubernetes/admission.ts';
+import { certificates, installation } from './kubernetes/certificates.ts';
+import { bitnami, snapshotImport } from './kubernetes/migration.ts';
+import { lostVolumes, mistakes } from './kubernetes/recovery.ts';
+import { salvage } from './kubernetes/salvage.ts';
+import { corruption, diverged } from './local/damage.ts';
+import { backupNames, localCluster, quickStart } from './local/getting-started.ts';
+import { migration } from './local/migration.ts';
+import { recovery, replacedCluster } from './local/recovery.ts';
+
+/** These also run with the integration tests. */
+export const SAMPLE = [recovery(true), recovery(false)];
+
+export const LOCAL = [
+  ...SAMPLE,
+  quickStart,
+  localCluster,
+  backupNames,
+  replacedCluster,
+  corruption,
+  diverged,
+  migration('3.6'),
+  migration('3.5'),
+];
+
+export const KUBERNETES = [
+  salvage,
+  admission,
+  installation,
+  mistakes,
+  lostVolumes,
+  certificates,
+  snapshotImport,
+  bitnami,
+];
