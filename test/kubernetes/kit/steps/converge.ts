@@ -82,7 +82,7 @@ export function convergence(
     image: { tag: tags.next },
     members: 4,
     placement: { nodeSelector: { [POOL]: 'new' } },
-    storage: { class: 'fast', size: '6Gi', generation: 2 },
+    storage: { class: 'fast', size: '10Gi', generation: 2 },
   };
   const step = (title: string, run: Step['run']): Step => ({
     title,
@@ -105,7 +105,7 @@ export function convergence(
     step('the same commit again', async (kit) => {
       await kit.deploy(commit);
       await untilApplied(kit);
-      await assertVolumes(kit, 'fast', '6Gi');
+      await assertVolumes(kit, 'fast', '10Gi');
     }),
     step('back to the last release', async (kit) => {
       const before = await kit.incarnations();
