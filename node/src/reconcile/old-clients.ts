@@ -6,7 +6,7 @@ import type { ClientWait } from './step.ts';
 import { STOPPED, deferred, progressing, type Outcome } from './task.ts';
 
 /** How long clients get to follow a request to reconnect. */
-const RECONNECT_MS = 5_000;
+const RECONNECT_MS = 10_000;
 const MAX_NAMED = 20;
 
 const membersOf = (reports: Reports) =>

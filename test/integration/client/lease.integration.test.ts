@@ -54,7 +54,7 @@ describe('a lease', () => {
       await eventually('a renewal', () => renewals >= 1);
       await cluster.member(0).restart();
       await eventually('a life beyond the TTL', () => performance.now() > grantedMs + 5_500);
-      expect(renewals).toBeGreaterThanOrEqual(2);
+      await eventually('a second renewal', () => renewals >= 2);
       expect((await client.get('held'))?.lease).toBe(lease.id);
       const lost = new Promise<LeaseLostError>((resolve) => lease.once('lost', resolve));
       await client.leases.revoke(lease.id);
@@ -111,9 +111,16 @@ describe('a lock', () => {
     await new Mutex(first, 'busy').lock();
     const reason = new Error('too long');
     const abort = new AbortController();
-    setTimeout(() => abort.abort(reason), 100);
-    await expect(new Mutex(second, 'busy').lock({ signal: abort.signal })).rejects.toBe(reason);
-    expect(await client.count('busy/', { prefix: true })).toBe(1);
+    const queued = (count: number) =>
+      eventually(
+        `${count} keys`,
+        async () => (await client.count('busy/', { prefix: true })) === count,
+      );
+    const waiting = new Mutex(second, 'busy').lock({ signal: abort.signal });
+    await queued(2);
+    abort.abort(reason);
+    await expect(waiting).rejects.toBe(reason);
+    await queued(1);
     await Promise.all([first.close(), second.close()]);
   });
 });

@@ -41,6 +41,8 @@ import { PROBE_ROUTES } from '../../wire/probe-routes.ts';
  * shutdown.
  */
 const GRACE_MS = 500;
+/** A stream that another member has just ended can arrive on a connection that is being drained. */
+const REOPEN_AGAIN_MS = [1_500, 4_000];
 
 export interface ClientPortsDeps {
   readonly config: ServerConfig;
@@ -141,10 +143,15 @@ export class ClientPorts {
   /** @param onlyOwn selects the connections of Binnacle's client */
   askToReconnect(remoteAddresses: ReadonlySet<string>, onlyOwn: boolean): void {
     this.server.drain(remoteAddresses, onlyOwn ? OWN_CLIENT_HEADER : undefined);
-    this.deps.failover.reopenStreams(
-      (call) =>
-        remoteAddresses.has(call.remoteAddress) && (!onlyOwn || knownClientOf(call) === 'binnacle'),
-    );
+    const { failover, member } = this.deps;
+    const reopen = () =>
+      failover.reopenStreams(
+        (call) =>
+          remoteAddresses.has(call.remoteAddress) &&
+          (!onlyOwn || knownClientOf(call) === 'binnacle'),
+      );
+    reopen();
+    for (const delayMs of REOPEN_AGAIN_MS) member.world.clock.after(delayMs, reopen);
   }
 
   /** Call when the TLS policy changes. */
