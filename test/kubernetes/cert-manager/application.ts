@@ -40,7 +40,9 @@ export function attempt(side: Side, ordinal = 0): Promise<string> {
 function attemptAsPeer(side: Side, ordinal: number): Promise<string> {
   return new Promise((resolve) => {
     const url = `https://${hostOf(ordinal)}:2380/version`;
-    request(url, { ...optionsOf(side), agent: false }, (response) => {
+    // Like a member, it accepts an intermediate CA as a trust anchor.
+    const options = { ...optionsOf(side), allowPartialTrustChain: true, agent: false };
+    request(url, options, (response) => {
       response.resume();
       resolve('');
     })
