@@ -92,7 +92,10 @@ export async function libraries(plane: ControlPlane, step: Step): Promise<void> 
   const tls = { caFile: `${root}/ca.crt`, certFile: `${root}/tls.crt`, keyFile: `${root}/tls.key` };
   using store = new Client({ endpoints: ENDPOINTS, tls });
   const subjects = await startSubjects(release, names, store);
-  for (const one of subjects) await eventually(one.name, () => one.isReady(), WAIT_MS);
+  for (const one of subjects) {
+    const isReady = () => store.put(SIGNAL_KEY, 'first').then(() => one.isReady());
+    await eventually(one.name, isReady, WAIT_MS);
+  }
   await step('the rotation waits, and names them', async () => {
     const log = await release.upgrade(values(60));
     for (const { name } of subjects) assert.match(log, new RegExp(`client "${name}" at .* old CA`));
