@@ -4,7 +4,7 @@ import { createHmac } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
-import { S3 as S3Api } from '@aws-sdk/client-s3';
+import { createLockedBucket } from '../../../node/src/backup/testing/locked-bucket.ts';
 import { freePorts } from '../../../node/src/platform/testing/ports.ts';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 import { oracle } from '../../support/oracle.ts';
@@ -55,23 +55,10 @@ export const lockedS3 = (hasVersions: boolean): Store => ({
   urlOf: (port, prefix, bucket = 'locked') => S3.urlOf(port, prefix, bucket),
   async start(directory) {
     const server = await startVersitygw(mkdtempSync(join(directory, 'locked-')), { hasVersions });
-    const client = new S3Api({
-      endpoint: `http://127.0.0.1:${server.port}`,
-      region: 'us-east-1',
-      credentials: {
-        accessKeyId: CREDENTIALS.AWS_ACCESS_KEY_ID,
-        secretAccessKey: CREDENTIALS.AWS_SECRET_ACCESS_KEY,
-      },
+    await createLockedBucket(`http://127.0.0.1:${server.port}`, 'locked', {
+      accessKeyId: CREDENTIALS.AWS_ACCESS_KEY_ID,
+      secretAccessKey: CREDENTIALS.AWS_SECRET_ACCESS_KEY,
     });
-    await client.createBucket({ Bucket: 'locked', ObjectLockEnabledForBucket: true });
-    await client.putObjectLockConfiguration({
-      Bucket: 'locked',
-      ObjectLockConfiguration: {
-        ObjectLockEnabled: 'Enabled',
-        Rule: { DefaultRetention: { Mode: 'COMPLIANCE', Days: 1 } },
-      },
-    });
-    client.destroy();
     return server;
   },
 });
