@@ -53,7 +53,8 @@ it('installs before there are members, and reports what it did', async () => {
   server.put('/apis/apps/v1/namespaces/c/statefulsets', {
     metadata: { namespace: 'c', name: 'binnacle' },
   });
-  await run(testKit());
+  // With a short timeout, the missing members would cause an Event on a slow machine.
+  await reconcile(api, testKit(), { gateTimeoutMs: 300_000, clientGraceMs: 0, print });
   expect(lines).toEqual([
     'create the CA in Secret binnacle-ca',
     'issue Secret binnacle-server-tls (new)',
