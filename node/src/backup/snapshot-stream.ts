@@ -1,7 +1,7 @@
 // Streams a member's snapshot together with a fingerprint of its content.
 //
 // A snapshot is consistent, but the API does not report its revision. So this requests the member's
-// hash, starts the snapshot, waits for the first bytes, and reads one key. If no compaction
+// hash, starts the snapshot, waits for the first bytes, and counts the keys. If no compaction
 // happened in between, the snapshot has exactly that content at that revision. It may also contain
 // later writes, up to the member's revision at the second request.
 import { isEtcdError, type Client } from '../client/index.ts';
@@ -49,9 +49,12 @@ async function tryToPin(
       skipHashCheck: true,
     });
     const first = await stream.next();
-    // The oldest readable revision stays readable until the next compaction.
+    // The oldest readable revision stays readable until the next compaction. Counting all keys is
+    // exempt from rate limits.
     const revision = Math.max(content.compactRevision, 1);
-    const { header: after } = await client.range('binnacle/verify', {
+    const { header: after } = await client.range('', {
+      prefix: true,
+      countOnly: true,
       revision,
       serializable: true,
       endpoint,
