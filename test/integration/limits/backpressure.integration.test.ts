@@ -67,7 +67,8 @@ function call<T>(
 async function post(path: string, body: object): Promise<AsyncIterable<Uint8Array>> {
   const response = await fetch(url + path, { method: 'POST', body: JSON.stringify(body) });
   expect(response.status).toBe(200);
-  return response.body!;
+  // Locks the body, which fetch would otherwise cancel when the Response is garbage collected.
+  return response.body!.values();
 }
 
 /** Rejects if the response ends before it has this size. */
