@@ -1,4 +1,5 @@
 // Creates the build context, with identical names, modes and contents on every machine.
+import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import {
   chmodSync,
@@ -64,7 +65,10 @@ export function writeContext(
   for (const [path, text] of Object.entries(files))
     write(join(directory, path), text, path.endsWith(PROGRAM) ? 0o755 : 0o644);
   mkdirSync(join(application, 'usr/local/bin'), { recursive: true });
-  symlinkSync(`../../${PROGRAM}`, join(application, 'usr/local/bin/binnacle'));
+  const link = join(application, 'usr/local/bin/binnacle');
+  symlinkSync(`../../${PROGRAM}`, link);
+  // Only on macOS does the umask apply to a link.
+  if (process.platform === 'darwin') execFileSync('/bin/chmod', ['-h', '755', link]);
   const sbom = sbomTemplate({ version, nodeVersion: nodes.amd64.version, nodeHashes, packages });
   write(join(directory, 'sbom.json'), sbom);
   write(

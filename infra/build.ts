@@ -26,7 +26,7 @@ const COMMON: BuildOptions = {
 export async function compile(directory: string): Promise<void> {
   await build({
     ...COMMON,
-    entryPoints: { program: at('index.ts') },
+    entryPoints: { program: at('index.ts'), 'image-program': at('image/program.ts') },
     format: 'esm',
     outdir: directory,
     outExtension: { '.js': '.mjs' },

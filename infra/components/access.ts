@@ -3,21 +3,23 @@ import k8s from '@pulumi/kubernetes';
 import type * as pulumi from '@pulumi/pulumi';
 import type { Access } from '../objects/access.ts';
 import type { Kit } from '../objects/index.ts';
-import type { Settings } from './settings.ts';
+import { DISPOSABLE } from './provider-options.ts';
+import type { Settings } from './settings/index.ts';
 
 export function declareAccess(
   name: string,
   job: 'reconcile' | 'backup',
-  { from }: Settings,
+  { from, sources }: Settings,
   access: (kit: Kit) => Access,
   parent: pulumi.Resource,
 ): pulumi.Resource[] {
   const account = from((kit) => access(kit).account);
   const role = from((kit) => access(kit).role);
   const binding = from((kit) => access(kit).binding);
+  const opts = { parent, dependsOn: sources, ...DISPOSABLE };
   return [
-    new k8s.core.v1.ServiceAccount(`${name}-service-account-${job}`, account, { parent }),
-    new k8s.rbac.v1.Role(`${name}-role-${job}`, role, { parent }),
-    new k8s.rbac.v1.RoleBinding(`${name}-role-binding-${job}`, binding, { parent }),
+    new k8s.core.v1.ServiceAccount(`${name}-service-account-${job}`, account, opts),
+    new k8s.rbac.v1.Role(`${name}-role-${job}`, role, opts),
+    new k8s.rbac.v1.RoleBinding(`${name}-role-binding-${job}`, binding, opts),
   ];
 }

@@ -10,8 +10,15 @@ import { archiveDeployment, bootstrapDeployment } from '../objects/recovery.ts';
 import { declareAccess } from './access.ts';
 import type { ClusterArgs } from './args.ts';
 import { warnOfClass } from './existing.ts';
-import { DELETE_FIRST, JOB_TIMEOUT, RETRY_FAILED, SKIP_AWAIT } from './provider-options.ts';
-import { settingsOf, type Settings } from './settings.ts';
+import {
+  DELETE_FIRST,
+  DISPOSABLE,
+  JOB_TIMEOUT,
+  RETRY_FAILED,
+  SKIP_AWAIT,
+  TEMPORARY,
+} from './provider-options.ts';
+import { settingsOf, type Settings } from './settings/index.ts';
 
 /** Arguments for the Backup component. */
 export interface ClusterBackupArgs {
@@ -34,11 +41,10 @@ export class Backup extends pulumi.ComponentResource {
   constructor(name: string, args: ClusterBackupArgs, opts?: pulumi.ComponentResourceOptions) {
     const settings = settingsOf(args.cluster, args.namespace);
     super('binnacle:index:Backup', name, {}, opts);
-    const { config, kit } = settings;
+    const { config, derive } = settings;
     if (config.backup.enabled || hasBootstrap(config)) declareBackups(name, settings, this);
-    const names = kit.apply(namesOf);
-    this.cronJobName = names.backup;
-    this.statusConfigMapName = names.backupStatus;
+    this.cronJobName = derive((kit) => namesOf(kit).backup);
+    this.statusConfigMapName = derive((kit) => namesOf(kit).backupStatus);
     this.registerOutputs({
       cronJobName: this.cronJobName,
       statusConfigMapName: this.statusConfigMapName,
@@ -47,7 +53,7 @@ export class Backup extends pulumi.ComponentResource {
 }
 
 function declareBackups(name: string, settings: Settings, parent: pulumi.Resource): void {
-  const { config, kit, from } = settings;
+  const { config, derive, from } = settings;
   const isBootstrapped = hasBootstrap(config);
   const needed = declareAccess(
     name,
@@ -61,7 +67,7 @@ function declareBackups(name: string, settings: Settings, parent: pulumi.Resourc
       new k8s.networking.v1.NetworkPolicy(
         `${name}-network-policy-backup`,
         from(destinationPolicy),
-        { parent },
+        { parent, ...DISPOSABLE },
       ),
     );
 
@@ -75,7 +81,7 @@ function declareBackups(name: string, settings: Settings, parent: pulumi.Resourc
     warnOfClass(
       claim,
       'backup.destination.volume.class',
-      kit.config.backup.destination.volume.class,
+      derive((kit) => kit.config.backup.destination.volume.class),
       claim.spec,
     );
     needed.push(claim);
@@ -84,10 +90,11 @@ function declareBackups(name: string, settings: Settings, parent: pulumi.Resourc
       dependsOn: needed,
       ...JOB_TIMEOUT,
       ...DELETE_FIRST,
+      ...TEMPORARY,
     });
   }
 
-  const opts = { parent, dependsOn: needed };
+  const opts = { parent, dependsOn: needed, ...DISPOSABLE };
   if (config.backup.enabled)
     new k8s.batch.v1.CronJob(`${name}-cron-job-backup`, from(backupCronJob), opts);
   // These pods wait for the members, and the bootstrap Deployment scales itself to zero.

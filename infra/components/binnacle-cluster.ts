@@ -4,30 +4,27 @@ import * as pulumi from '@pulumi/pulumi';
 import { CLIENT_PORT, podHosts, serviceHost } from '../../node/src/kubernetes/addresses.ts';
 import { warningsOf } from '../../node/src/cluster-config/index.ts';
 import { memberAccess } from '../objects/access.ts';
-import { disruptionBudget } from '../objects/disruption.ts';
 import type { Kit } from '../objects/index.ts';
 import { imageCheckJob } from '../objects/jobs.ts';
 import { certificateRevisionOf, hasBootstrap, kitConfigMap } from '../objects/kit-json.ts';
 import { imageOf, namesOf, releaseOf } from '../objects/names.ts';
-import { egressPolicy, hasEgressPolicies, networkPolicy } from '../objects/network-policy.ts';
-import { bootstrappedStatefulSet } from '../objects/recovery.ts';
-import { rolloutGate } from '../objects/rollout-gate.ts';
-import { clientService, headlessService, memberService } from '../objects/services.ts';
-import { statefulSet } from '../objects/stateful-set.ts';
 import type { ClusterArgs } from './args.ts';
 import { Backup } from './backup.ts';
 import { BinnacleImage } from './binnacle-image.ts';
-import {
-  RECORDED_FIELDS,
-  sameCluster,
-  sameVolumes,
-  warnOfClass,
-  withStorageLabel,
-} from './existing.ts';
+import { RECORDED_FIELDS, sameCluster, withStorageLabel } from './existing.ts';
+import { after } from './known-value.ts';
+import { leftoverHooks, ownedBy } from './leftovers.ts';
+import { declareMembers } from './members.ts';
 import { Monitoring } from './monitoring.ts';
-import { DELETE_FIRST, JOB_TIMEOUT, RETRY_FAILED, SKIP_AWAIT } from './provider-options.ts';
+import {
+  DELETE_FIRST,
+  DISPOSABLE,
+  JOB_TIMEOUT,
+  RETRY_FAILED,
+  TEMPORARY,
+} from './provider-options.ts';
 import { Reconciler } from './reconciler.ts';
-import { settingsOf, type Settings } from './settings.ts';
+import { settingsOf, type Settings } from './settings/index.ts';
 import { validAndUnique } from './unique-name.ts';
 
 /**
@@ -51,9 +48,9 @@ export interface BinnacleClusterArgs extends ClusterArgs {
  * backups can all be changed without downtime.
  */
 export class BinnacleCluster extends pulumi.ComponentResource {
-  /** In-cluster URL of the client Service. */
+  /** In-cluster URL of the client Service. Resolves once the members are ready. */
   readonly endpoint: pulumi.Output<string>;
-  /** Member URLs, for client-side load balancing. */
+  /** Member URLs, for client-side load balancing. Resolves once the members are ready. */
   readonly memberEndpoints: pulumi.Output<string[]>;
   /** Namespace of the cluster. */
   readonly namespace: pulumi.Output<string>;
@@ -75,6 +72,8 @@ export class BinnacleCluster extends pulumi.ComponentResource {
    * annotation, it restarts an application that reads them only at startup.
    */
   readonly certificateRevision: pulumi.Output<string>;
+  /** The Job that applies the current configuration. Resolves once the Job has completed. */
+  readonly jobName: pulumi.Output<string>;
 
   constructor(
     name: string,
@@ -84,57 +83,52 @@ export class BinnacleCluster extends pulumi.ComponentResource {
     const { namespace = 'default', verifyImage = true, ...cluster } = withPlainImage(args);
     const settings = settingsOf(cluster, namespace);
     super('binnacle:index:BinnacleCluster', name, {}, opts);
-    const { config, kit, from } = settings;
-    kit.apply((known) => warningsOf(known.config).map((text) => void pulumi.log.warn(text, this)));
+    const { config, derive, from } = settings;
+    derive((kit) => warningsOf(kit.config)).apply((texts) => {
+      for (const text of texts) void pulumi.log.warn(text, this);
+    });
 
-    // The account records how the cluster was first deployed, and the Job runs the image. Nothing
-    // else changes until both checks have passed.
-    const account: k8s.core.v1.ServiceAccount = new k8s.core.v1.ServiceAccount(
-      `${name}-service-account`,
-      from((known) => withStorageLabel(memberAccess(known, false).account, settings)),
-      {
-        parent: this,
-        dependsOn: validAndUnique(this, settings, () => account),
-        ignoreChanges: RECORDED_FIELDS,
-      },
-    );
-    const checks: pulumi.Input<pulumi.Resource>[] = [sameCluster(account, settings)];
-    if (verifyImage) {
-      const options = { parent: this, dependsOn: [...checks], ...JOB_TIMEOUT, ...DELETE_FIRST };
-      checks.push(
-        new k8s.batch.v1.Job(`${name}-job-image`, from(imageCheckJob, RETRY_FAILED), options),
-      );
-    }
-    const checked = { parent: this, dependsOn: checks };
-
-    const configMap = new k8s.core.v1.ConfigMap(
-      `${name}-config-map-config`,
-      from(kitConfigMap),
-      checked,
-    );
-    declareMembers(name, settings, checked, configMap);
+    const checked = declareChecks(name, settings, this, verifyImage);
+    const configMap = new k8s.core.v1.ConfigMap(`${name}-config-map-config`, from(kitConfigMap), {
+      ...checked,
+      ...DISPOSABLE,
+    });
+    const service = declareMembers(name, settings, checked, configMap);
 
     // The members and the reconciler must not depend on each other: members wait for
     // certificates, and the job waits for any existing members.
     const part = { namespace, cluster };
-    const configured = { parent: this, dependsOn: [configMap] };
+    const configured = { ...checked, dependsOn: [configMap] };
     const reconciler = new Reconciler(name, part, configured);
     if (config.backup.enabled || hasBootstrap(config)) new Backup(name, part, configured);
     const { serviceMonitor, scrapedOtherwise } = config.monitoring;
-    if (serviceMonitor.enabled || scrapedOtherwise) new Monitoring(name, part, checked);
+    if (serviceMonitor.enabled || scrapedOtherwise)
+      new Monitoring(name, part, { ...checked, protect: false });
 
-    const names = kit.apply(namesOf);
-    this.endpoint = kit.apply(endpointOf);
-    this.memberEndpoints = kit.apply(memberEndpointsOf);
-    this.namespace = kit.apply((known) => known.namespace);
-    this.image = kit.apply(imageOf);
-    this.statefulSetName = names.statefulSet;
-    this.serviceName = names.client;
-    this.clientSecretName =
-      config.tls.mode === 'plain' ? pulumi.output('') : reconciler.clientSecretName;
+    const whenReady = <T>(value: pulumi.OutputInstance<T>) =>
+      after(
+        [service],
+        service.urn.apply(() => value),
+      );
+    // Members wait for provided certificates, which a program may issue for these addresses.
+    const address = <T>(of: (kit: Kit) => T) =>
+      config.tls.issuer === 'provided' ? derive(of) : whenReady<T>(derive(of));
+    this.endpoint = address(endpointOf);
+    this.memberEndpoints = address(memberEndpointsOf);
+    this.namespace = settings.namespace;
+    this.image = derive(imageOf);
+    this.statefulSetName = derive((kit) => namesOf(kit).statefulSet);
+    this.serviceName = derive((kit) => namesOf(kit).client);
+    this.clientSecretName = derive((kit) => kit.config.tls.mode).apply((mode) =>
+      mode === 'plain' ? pulumi.output('') : whenReady(reconciler.clientSecretName),
+    );
     this.clientSecretNames = reconciler.clientSecretNames;
-    this.certificateRevision = this.clientSecretNames.apply(() => kit.apply(certificateRevisionOf));
+    this.certificateRevision = reconciler.serverSecretName.apply(() =>
+      derive(certificateRevisionOf),
+    );
+    this.jobName = reconciler.jobName;
     this.registerOutputs({
+      jobName: this.jobName,
       certificateRevision: this.certificateRevision,
       endpoint: this.endpoint,
       memberEndpoints: this.memberEndpoints,
@@ -148,93 +142,40 @@ export class BinnacleCluster extends pulumi.ComponentResource {
   }
 }
 
-/** The StatefulSet, after what its pods need and before what waits for them. */
-function declareMembers(
+/**
+ * The account records how the cluster was first deployed, and the Job runs the image.
+ * @returns the options for all other resources, which do not change until both checks have passed
+ */
+function declareChecks(
   name: string,
   settings: Settings,
-  opts: pulumi.CustomResourceOptions,
-  configMap: k8s.core.v1.ConfigMap,
-): void {
-  const { config, kit, from } = settings;
-  const access = (known: Kit) => memberAccess(known, hasBootstrap(config));
-  const needed: pulumi.Resource[] = [
-    configMap,
-    new k8s.rbac.v1.Role(
-      `${name}-role`,
-      from((known) => access(known).role),
-      opts,
-    ),
-    new k8s.rbac.v1.RoleBinding(
-      `${name}-role-binding`,
-      from((known) => access(known).binding),
-      opts,
-    ),
-    new k8s.core.v1.Service(`${name}-service-headless`, from(headlessService), opts),
-  ];
-  if (config.networkPolicy.enabled)
-    needed.push(
-      new k8s.networking.v1.NetworkPolicy(`${name}-network-policy`, from(networkPolicy), opts),
-    );
-  if (hasEgressPolicies(config))
-    needed.push(
-      new k8s.networking.v1.NetworkPolicy(
-        `${name}-network-policy-egress`,
-        from(egressPolicy),
-        opts,
-      ),
-    );
-  if (config.disruptionBudget.enabled)
-    needed.push(
-      new k8s.policy.v1.PodDisruptionBudget(
-        `${name}-pod-disruption-budget`,
-        from(disruptionBudget),
-        opts,
-      ),
-    );
-
-  const moving = config.storage.generation > 1 && MOVING;
-  const members = new k8s.apps.v1.StatefulSet(
-    `${name}-stateful-set`,
-    from(hasBootstrap(config) ? bootstrappedStatefulSet : statefulSet),
-    { ...opts, dependsOn: needed, ...MEMBERS, ...moving },
+  parent: pulumi.Resource,
+  verifyImage: boolean,
+): pulumi.CustomResourceOptions {
+  const hooks = leftoverHooks(() => account);
+  const isValid = pulumi.output(validAndUnique(parent, settings, () => account).then(() => true));
+  const account: k8s.core.v1.ServiceAccount = new k8s.core.v1.ServiceAccount(
+    `${name}-service-account`,
+    settings.from((kit) => withStorageLabel(memberAccess(kit, false).account, settings)),
+    {
+      parent,
+      dependsOn: isValid.apply(() => settings.sources),
+      ignoreChanges: RECORDED_FIELDS,
+      ...hooks,
+    },
   );
-  const claim = members.spec.apply((spec) => spec?.volumeClaimTemplates?.[0]?.spec);
-  // After a replacement the template is outdated, and only the job knows the volumes' class.
-  if (config.storage.generation === 1)
-    warnOfClass(members, 'storage.class', kit.config.storage.class, claim);
-
-  // Pulumi waits for a Service's endpoints, which exist only once members are ready.
-  const endpoints = config.stopped ? SKIP_AWAIT : {};
-  const running = { ...opts, dependsOn: [sameVolumes(members, settings)] };
-  new k8s.apps.v1.Deployment(`${name}-deployment-rollout`, from(rolloutGate, GATE_OPEN), {
-    ...running,
-    ...GATE,
-    ...moving,
+  const transformations = [ownedBy(account, hooks)];
+  const opts = { parent, transformations, dependsOn: [sameCluster(account, settings)] };
+  if (!verifyImage) return opts;
+  const args = settings.from(imageCheckJob, RETRY_FAILED);
+  const job = new k8s.batch.v1.Job(`${name}-job-image`, args, {
+    ...opts,
+    ...JOB_TIMEOUT,
+    ...DELETE_FIRST,
+    ...TEMPORARY,
   });
-  new k8s.core.v1.Service(`${name}-service`, from(clientService, endpoints), running);
-  for (let ordinal = 0; config.memberServices.enabled && ordinal < config.members; ordinal++) {
-    const service = from((known) => memberService(known, ordinal), endpoints);
-    new k8s.core.v1.Service(`${name}-service-${ordinal}`, service, running);
-  }
+  return { ...opts, dependsOn: [...opts.dependsOn, job] };
 }
-
-/** Members that move to other nodes are updated only as fast as the database is copied. */
-const MOVING = { customTimeouts: { create: '3h', update: '3h' } };
-
-const MEMBERS = {
-  // The field is immutable, so the provider would replace the StatefulSet and stop every member.
-  // The reconciler expands and replaces volumes instead.
-  ignoreChanges: ['spec.volumeClaimTemplates'],
-  // A rolling update waits for each member to catch up before the next.
-  customTimeouts: { create: '20m', update: '40m' },
-};
-
-/**
- * The provider can take a StatefulSet's status from before an update for its result. The leader scales
- * the gate to zero only when the rollout has finished.
- */
-const GATE_OPEN = { 'pulumi.com/waitFor': 'jsonpath={.spec.replicas}=0' };
-const GATE = { customTimeouts: { create: '40m', update: '40m' }, ...DELETE_FIRST };
 
 function withPlainImage(args: BinnacleClusterArgs): BinnacleClusterArgs {
   if (!(args.image instanceof BinnacleImage)) return args;

@@ -5,10 +5,19 @@ import { Problem } from '../../images/problem.ts';
 import { image as imageShape } from '../../node/src/cluster-config/pods.ts';
 import { BEGINS_WITH_REGISTRY, repositoryOf } from '../objects/names.ts';
 import { BuiltImage, LoadedImage } from './docker-cli.ts';
-import { dockerImage, dockerSdk, needsDockerProvider } from './docker-provider.ts';
-import { prepareBuild, type ImageBuild } from './image-context.ts';
+import {
+  dockerImage,
+  dockerSdk,
+  followingContext,
+  needsDockerProvider,
+} from './docker-provider.ts';
+import { currentCommit, prepareBuild, type ImageBuild } from './image-context.ts';
 import { knownValue } from './known-value.ts';
 import { rejection, stopDeployment } from './stop.ts';
+
+/** What builds the image. */
+export const ImageBuilder = { auto: 'auto', command: 'command', provider: 'provider' } as const;
+export type ImageBuilder = (typeof ImageBuilder)[keyof typeof ImageBuilder];
 
 /** Where the image goes and how it is built. Set `registry`, `repository` or `kindCluster`. */
 export interface BinnacleImageArgs {
@@ -28,8 +37,14 @@ export interface BinnacleImageArgs {
   tagPrefix?: string;
   /** The Debian image that provides the libraries. Default: the one pinned in the Dockerfile. */
   base?: string;
-  /** A build context of your own. Default: one that is written to .binnacle/images at each run. */
+  /** A build context of your own. Default: one that is written to .binnacle/images. */
   context?: string;
+  /**
+   * `provider` uses docker.Image from @pulumi/docker, which needs a daemon for every operation.
+   * `command` runs the docker command, only for a new image, and requires a Node.js project.
+   * Default: auto, which is the command unless it cannot be used or a Docker provider is configured.
+   */
+  builder?: ImageBuilder;
 }
 
 /** Binnacle's container image. Pass it to BinnacleCluster as `image`. */
@@ -42,13 +57,16 @@ export class BinnacleImage extends pulumi.ComponentResource {
   readonly digest: pulumi.Output<string>;
   /** `repository@digest`, or `repository:tag` for kind. Resolves once the nodes can use it. */
   readonly reference: pulumi.Output<string>;
-  /** The commit of Binnacle that the image was built from, or `unknown` if that was not a clone. */
+  /** A commit of Binnacle that has the image's sources, or `unknown`. */
   readonly commit: pulumi.Output<string>;
 
   constructor(name: string, args: BinnacleImageArgs, opts?: pulumi.ComponentResourceOptions) {
     super('binnacle:index:BinnacleImage', name, {}, opts);
-    const { kindCluster: cluster, username, password } = args;
-    const usesProvider = needsDockerProvider(this, cluster === undefined);
+    const { kindCluster: cluster, username, password, builder = 'auto' } = args;
+    const usesProvider =
+      builder === 'auto'
+        ? needsDockerProvider(this, cluster === undefined)
+        : builder === 'provider';
     const { tag, context, architecture, buildArgs } = checkedBuild(name, args, usesProvider);
 
     const repository =
@@ -61,7 +79,11 @@ export class BinnacleImage extends pulumi.ComponentResource {
         password !== undefined && { username, password: pulumi.secret(password) }),
     };
     const built = usesProvider
-      ? dockerImage(name, { ...build, ...push }, this)
+      ? dockerImage(
+          name,
+          { ...build, ...push },
+          { parent: this, ...(builder === 'provider' && followingContext(name, this)) },
+        )
       : new BuiltImage(
           name,
           { ...build, ...push },
@@ -79,7 +101,12 @@ export class BinnacleImage extends pulumi.ComponentResource {
     this.repository = previewedAs('binnacle', repository);
     this.tag = pulumi.output(tag);
     this.digest = previewedAs('', this.reference).apply((known) => known.split('@')[1] ?? '');
-    this.commit = built.commit;
+    this.commit =
+      built instanceof BuiltImage
+        ? built.commit
+        : pulumi.output(
+            builder === 'provider' && args.context === undefined ? currentCommit() : 'unknown',
+          );
     const { digest, reference, commit } = this;
     this.registerOutputs({ repository, tag, digest, reference, commit });
   }
@@ -92,6 +119,8 @@ function checkedBuild(name: string, args: BinnacleImageArgs, usesProvider: boole
       throw new Problem('set either kindCluster, or the registry or repository to push to');
     if ((args.username === undefined) !== (args.password === undefined))
       throw new Problem("set both username and password, or neither to use Docker's configuration");
+    if (!Object.hasOwn(ImageBuilder, args.builder ?? 'auto'))
+      throw new Problem('builder must be auto, command or provider');
     if (usesProvider) dockerSdk();
     // Relative, so that it is the same on every machine.
     const directory = join('.binnacle/images', encodeURIComponent(`${pulumi.getStack()}-${name}`));
@@ -115,7 +144,7 @@ function pushTarget(name: string, args: BinnacleImageArgs): pulumi.Output<string
   });
 }
 
-/** An unknown image would make whole objects unknown, so that a preview could not show their changes. */
+/** Lets a preview show a new image by its tag. */
 function previewedAs(placeholder: string, output: pulumi.Output<string>): pulumi.Output<string> {
   const known = pulumi.output(knownValue(output));
   return known.apply((value) =>

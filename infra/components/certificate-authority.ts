@@ -3,7 +3,7 @@
 import * as pulumi from '@pulumi/pulumi';
 import type { ClusterArgs } from './args.ts';
 import { declareReconciler } from './reconciler.ts';
-import { settingsOf } from './settings.ts';
+import { settingsOf } from './settings/index.ts';
 
 /** Arguments for the CertificateAuthority component. */
 export interface CertificateAuthorityArgs {

@@ -2,6 +2,7 @@
 import kubernetes from '@pulumi/kubernetes';
 import * as pulumi from '@pulumi/pulumi';
 import type { BinnacleCluster } from './binnacle-cluster.ts';
+import { knownValue } from './known-value.ts';
 
 /** PEM-encoded client credentials. */
 export interface ClientCredentials {
@@ -20,8 +21,10 @@ export function readClientCredentials(
   name: string,
   cluster: BinnacleCluster,
 ): pulumi.Output<ClientCredentials> {
+  // A preview must not read a Secret that the update will create or change.
+  const issued = knownValue(cluster.jobName).then((job) => job ?? pulumi.unknown);
   const id = pulumi
-    .all([cluster.namespace, cluster.clientSecretName])
+    .all([cluster.namespace, cluster.clientSecretName, issued])
     .apply(([namespace, secret]) => {
       if (secret === '') throw new Error('A cluster without TLS has no client Secret.');
       return `${namespace}/${secret}`;

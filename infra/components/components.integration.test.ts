@@ -226,7 +226,7 @@ describe('dependencies', () => {
     expect(new Set([await jobAt(1), await jobAt(2), await jobAt(3)]).size).toBe(3);
   });
 
-  it('on other outputs affect only the resources that use them', async () => {
+  it('on other outputs order the resources, but do not cascade', async () => {
     const captured = await capture(() => {
       const bucket = new kubernetesModule.default.core.v1.ConfigMap('bucket', {
         metadata: { name: 'bucket', namespace: 'x' },
@@ -248,16 +248,20 @@ describe('dependencies', () => {
           .some((urn) => urn.endsWith('::bucket')),
       )
       .map(({ name }) => name);
-    expect(dependents.toSorted()).toEqual([
-      ...[
-        'db-config-map-config',
-        'db-cron-job-backup',
-        'db-deployment-archive',
-        'db-deployment-bootstrap',
-        'db-job-reconcile',
-      ],
-    ]);
+    expect(dependents).toEqual([]);
+    expect(namesOf(named(captured, 'db-service-account'))).toEqual(['bucket']);
   });
+
+  it.each(['endpoint', 'memberEndpoints', 'clientSecretName'] as const)(
+    'make a user of %s wait for the members',
+    async (output) => {
+      const captured = await capture(() => {
+        const data = { value: pulumi.jsonStringify(new BinnacleCluster('db')[output]) };
+        new kubernetesModule.default.core.v1.ConfigMap('application', { data });
+      });
+      expect(namesOf(named(captured, 'application'))).toEqual(['db-service']);
+    },
+  );
 });
 
 describe('outputs as arguments', () => {

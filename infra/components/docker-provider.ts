@@ -1,4 +1,5 @@
-// Builds the image with Pulumi's Docker provider, for programs that configure it or cannot use dynamic resources.
+// Builds the image with Pulumi's Docker provider.
+import { spawnSync } from 'node:child_process';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import type docker from '@pulumi/docker';
@@ -6,12 +7,41 @@ import * as pulumi from '@pulumi/pulumi';
 import { Problem } from '../../images/problem.ts';
 import type { Args, Publication } from './docker-cli.ts';
 
-export function needsDockerProvider(component: pulumi.Resource, isPushed: boolean): boolean {
-  const isConfigured =
-    component.getProvider('docker:index:Image') !== undefined ||
-    Object.keys(pulumi.runtime.allConfig()).some((key) => key.startsWith('docker:'));
-  // Other programs usually have no @pulumi/pulumi in their directory, from which dynamic providers are started.
-  return isConfigured || (isPushed && !isNodeProject());
+const isConfigured = (component: pulumi.Resource): boolean =>
+  component.getProvider('docker:index:Image') !== undefined ||
+  Object.keys(pulumi.runtime.allConfig()).some((key) => key.startsWith('docker:'));
+
+/** Other programs usually have no @pulumi/pulumi in their directory, from which dynamic providers are started. */
+export const needsDockerProvider = (component: pulumi.Resource, isPushed: boolean): boolean =>
+  isConfigured(component) || (isPushed && !isNodeProject());
+
+/** From `docker context inspect`. */
+interface DockerContext {
+  readonly Name: string;
+  readonly Endpoints: { readonly docker: { readonly Host: string } };
+  readonly TLSMaterial?: { readonly docker?: readonly string[] };
+  readonly Storage: { readonly TLSPath: string };
+}
+
+/** A provider for the daemon that the docker command uses, because docker.Image ignores Docker contexts. */
+export function followingContext(
+  name: string,
+  parent: pulumi.Resource,
+): pulumi.CustomResourceOptions {
+  if (isConfigured(parent)) return {};
+  return { provider: new (dockerSdk().Provider)(`${name}-docker`, currentDaemon(), { parent }) };
+}
+
+function currentDaemon(): docker.ProviderArgs {
+  const { status, stdout } = spawnSync('docker', ['context', 'inspect'], { encoding: 'utf8' });
+  const [context] = status === 0 ? (JSON.parse(stdout) as DockerContext[]) : [];
+  // The provider finds these daemons itself. Without this `host`, the SDK would store DOCKER_HOST in the state.
+  if (context === undefined || context.Name === 'default' || process.env['DOCKER_HOST'])
+    return { host: pulumi.output(undefined) };
+  return {
+    host: context.Endpoints.docker.Host,
+    ...(context.TLSMaterial?.docker && { certPath: join(context.Storage.TLSPath, 'docker') }),
+  };
 }
 
 /** False for inline programs and other languages: only Pulumi's host of Node.js programs sets this variable. */
@@ -28,12 +58,12 @@ export function dockerSdk(): typeof docker {
   return load('@pulumi/docker') as typeof docker;
 }
 
-/** Has the arguments and outputs of BuiltImage. */
+/** Has the arguments and the `reference` of BuiltImage. */
 export function dockerImage(
   name: string,
   args: Args<Publication> & { context: string },
-  parent: pulumi.Resource,
-) {
+  opts: pulumi.CustomResourceOptions,
+): { readonly reference: pulumi.Output<string> } {
   const { image, context, platform, buildArgs, registry: server, username, password } = args;
   const { repoDigest } = new (dockerSdk().Image)(
     name,
@@ -43,9 +73,9 @@ export function dockerImage(
       ...(password !== undefined && { registry: { server, username, password } }),
       build: { context, dockerfile: join(context, 'Dockerfile'), args: buildArgs, platform },
     },
-    { parent },
+    opts,
   );
   const reference =
     server === undefined ? repoDigest.apply(() => pulumi.output(image)) : repoDigest;
-  return { reference, commit: pulumi.output('unknown') };
+  return { reference };
 }

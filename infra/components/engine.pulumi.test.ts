@@ -1,63 +1,20 @@
 // Updates without a preview, on Pulumi's real engine. One that is rejected exits, gives the reason
 // and changes nothing. The Kubernetes provider renders to files instead of a cluster.
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import kubernetes from '@pulumi/kubernetes';
 import * as pulumi from '@pulumi/pulumi';
-import { LocalWorkspace, PulumiCommand } from '@pulumi/pulumi/automation/index.js';
 import { afterAll, beforeEach, describe, expect, test } from 'vitest';
 import { STORAGE_LABEL } from './existing.ts';
-import { BinnacleCluster, type BinnacleClusterArgs } from './index.ts';
-import {
-  ENGINE_LOCATION,
-  engineEnvironment,
-  hasEngine,
-  HOW_TO_GET_ENGINE,
-} from './testing/engine.ts';
+import type { BinnacleClusterArgs } from './index.ts';
+import { hasEngine, HOW_TO_GET_ENGINE } from './testing/engine.ts';
+import { renderedStack, type Options } from './testing/rendered-stack.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'binnacle-engine-'));
 afterAll(() => rmSync(root, { recursive: true }));
 beforeEach(({ skip }) => skip(!hasEngine(), `not deployed: ${HOW_TO_GET_ENGINE}`));
 
-function application(cluster: BinnacleCluster) {
-  const labels = { app: 'web' };
-  const volumes = [{ name: 'tls', secret: { secretName: cluster.clientSecretName } }];
-  const template = { metadata: { labels }, spec: { containers: [{ name: 'web' }], volumes } };
-  return { metadata: { name: 'web' }, spec: { selector: { matchLabels: labels }, template } };
-}
-
-async function deployed(initial: BinnacleClusterArgs, opts?: pulumi.ComponentResourceOptions) {
-  const directory = mkdtempSync(join(root, 'stack-'));
-  const [state, objects] = [join(directory, 'state'), join(directory, 'objects')];
-  mkdirSync(state);
-  const stack = await LocalWorkspace.createStack(
-    { projectName: 'binnacle', stackName: 'test', program: () => Promise.resolve() },
-    { envVars: engineEnvironment(state), pulumiCommand: await PulumiCommand.get(ENGINE_LOCATION) },
-  );
-  const up = (args: BinnacleClusterArgs, options?: pulumi.ComponentResourceOptions) =>
-    stack.up({
-      program: () => {
-        const provider = new kubernetes.Provider('files', { renderYamlToDirectory: objects });
-        const cluster = new BinnacleCluster(
-          'db',
-          { namespace: 'shop', ...args },
-          { provider, ...options },
-        );
-        new kubernetes.apps.v1.Deployment('web', application(cluster), { provider });
-        return Promise.resolve();
-      },
-    });
-  const manifests = () => {
-    const directory = join(objects, '1-manifest');
-    const names = readdirSync(directory);
-    return Object.fromEntries(
-      names.map((name) => [name, readFileSync(join(directory, name), 'utf8')]),
-    );
-  };
-  await up(initial, opts);
-  return { up, manifests };
-}
+const deployed = (args: BinnacleClusterArgs, opts?: Options) => renderedStack(root, args, opts);
 
 /** A valid change that would restart the members. */
 const RESTART = { extraFlags: ['--heartbeat-interval=200'] };
@@ -120,5 +77,5 @@ test('recreating the reconcile Job leaves an application that uses the client Se
   const { up } = await deployed({});
   const { stdout } = await up(RESTART, { transformations: [deleteFirst] });
   expect(stdout).toMatch(/db-job-reconcile delet/);
-  expect(stdout).not.toMatch(/Deployment web delet/);
+  expect(stdout).not.toMatch(/Job web delet/);
 });

@@ -5,7 +5,7 @@ import * as pulumi from '@pulumi/pulumi';
 import { volumesProblem } from '../../node/src/cluster-config/store.ts';
 import type { Manifest } from '../objects/index.ts';
 import { knownValue } from './known-value.ts';
-import type { Settings } from './settings.ts';
+import type { Settings } from './settings/index.ts';
 import { stopDeployment } from './stop.ts';
 
 export const STORAGE_LABEL = 'binnacle.dev/storage';

@@ -1,19 +1,21 @@
 // The build context, tag and build arguments of the image, for BinnacleImage and the kubectl engine.
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { chmodSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { brotliDecompressSync } from 'node:zlib';
 import { architectureIn, ownArchitecture, type Architecture } from '../../images/architecture.ts';
 import { writeContext, type ImageContents } from '../../images/context.ts';
 import { Problem } from '../../images/problem.ts';
+import { SOURCES, unlessCurrent } from '../../images/incremental.mjs';
 import { revisionOf } from '../../images/source.ts';
 import { VERSION } from '../../node/src/cluster-config/version.ts';
 
 /** The clone or the installed package. This file and each bundle of it are two levels down. */
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const RUNNER = join(ROOT, 'images/npm/run.sh');
+const PACKED_CONTENTS = 'dist/lib/image.json.br';
 const isClone = (): boolean => existsSync(RUNNER);
 /** Not part of the hash: a commit that changes no source must not restart the members. */
 const COMMIT_FILE = '.commit';
@@ -45,16 +47,10 @@ export function prepareBuild(request: BuildRequest): ImageBuild {
   const { directory, context = directory, platform = '', base = '', tagPrefix = '' } = request;
   const architecture = architectureOf(platform);
   if (request.context === undefined) {
-    writeContext(currentContents(), {
-      root: ROOT,
-      directory,
-      architectures: [architecture],
-      version: VERSION,
-      ...(request.isPortable !== true && { buildArchitecture: ownArchitecture() }),
-    });
-    writeFileSync(join(directory, '.gitignore'), '*\n');
-    if (request.recordsCommit === true && isClone())
-      writeFileSync(join(directory, COMMIT_FILE), revisionOf(ROOT));
+    updateContext(request, architecture);
+    const commitFile = join(directory, COMMIT_FILE);
+    if (request.recordsCommit === true && isClone()) writeFileSync(commitFile, currentCommit());
+    else rmSync(commitFile, { force: true });
   }
   for (const name of ['Dockerfile', `node-${architecture}`])
     if (!existsSync(join(context, name)))
@@ -66,11 +62,29 @@ export function prepareBuild(request: BuildRequest): ImageBuild {
   return { context, architecture, buildArgs, tag: `${prefix}-${contentHash(context, buildArgs)}` };
 }
 
-/** A clone bundles its sources each time, in a process that can run TypeScript. */
+export const currentCommit = (): string => (isClone() ? revisionOf(ROOT) : 'unknown');
+
+function updateContext({ directory, isPortable }: BuildRequest, architecture: Architecture): void {
+  const options = {
+    root: ROOT,
+    directory,
+    architectures: [architecture],
+    version: VERSION,
+    ...(isPortable !== true && { buildArchitecture: ownArchitecture() }),
+  };
+  const sources = (isClone() ? SOURCES : [PACKED_CONTENTS]).map((path) => join(ROOT, path));
+  unlessCurrent({ sources, results: [directory], options, record: `${directory}.current` }, () => {
+    writeContext(currentContents(), options);
+    writeFileSync(join(directory, '.gitignore'), '*\n');
+    // Pulumi's Docker provider hashes each file's mode.
+    chmodSync(join(directory, '.gitignore'), 0o644);
+  });
+}
+
+/** A clone bundles its sources in a process that can run TypeScript. */
 function currentContents(): ImageContents {
   const parse = (json: Buffer) => JSON.parse(json.toString()) as ImageContents; // from images/contents.ts
-  if (!isClone())
-    return parse(brotliDecompressSync(readFileSync(join(ROOT, 'dist/lib/image.json.br'))));
+  if (!isClone()) return parse(brotliDecompressSync(readFileSync(join(ROOT, PACKED_CONTENTS))));
   const { status, stdout, stderr } = spawnSync(RUNNER, ['images/contents.ts'], {
     maxBuffer: Infinity,
   });

@@ -7,7 +7,7 @@ import type { Manifest } from '../objects/index.ts';
 import { withJobName } from '../objects/jobs.ts';
 import { jobHash } from '../objects/kit-json.ts';
 import { knownValue } from './known-value.ts';
-import type { ArgsOf, Mutable } from './settings.ts';
+import type { ArgsOf, Mutable } from './settings/index.ts';
 
 export const JOB_ANNOTATION = 'binnacle.dev/reconcile-job';
 

@@ -10,3 +10,20 @@ export async function knownValue<T>(output: pulumi.OutputInstance<T>): Promise<T
   await pulumi.isSecret(output.apply((value) => void (known = value)));
   return known;
 }
+
+/** Delays a value until the resources are up to date, without depending on them. A preview does not hide it. */
+export function after<T>(
+  resources: readonly pulumi.CustomResource[],
+  value: pulumi.OutputInstance<T>,
+): pulumi.Output<T> {
+  return value.apply(async (known) => {
+    const ids = await Promise.all(resources.map(({ id }) => knownValue(id)));
+    // With --continue-on-error, the ID of a failed resource is unknown.
+    const hasFailed = !pulumi.runtime.isDryRun() && ids.includes(undefined);
+    return hasFailed ? (pulumi.unknown as T) : known;
+  });
+}
+
+/** Hides a value in the preview that creates `resource`. */
+export const unlessNew = async <T>(resource: pulumi.CustomResource, value: T): Promise<T> =>
+  (await knownValue(resource.id)) === undefined ? (pulumi.unknown as T) : value;

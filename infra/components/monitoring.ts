@@ -4,7 +4,8 @@ import * as pulumi from '@pulumi/pulumi';
 import { alertsOf } from '../objects/alerts.ts';
 import { dashboardConfigMap, prometheusRule, serviceMonitor } from '../objects/monitoring.ts';
 import type { ClusterArgs } from './args.ts';
-import { settingsOf } from './settings.ts';
+import { DISPOSABLE } from './provider-options.ts';
+import { settingsOf } from './settings/index.ts';
 
 const apiVersion = 'monitoring.coreos.com/v1';
 
@@ -22,11 +23,11 @@ export class Monitoring extends pulumi.ComponentResource {
   readonly alerts: pulumi.Output<string[]>;
 
   constructor(name: string, args: ClusterMonitoringArgs, opts?: pulumi.ComponentResourceOptions) {
-    const { config, kit, from } = settingsOf(args.cluster, args.namespace);
+    const { config, derive, from, sources } = settingsOf(args.cluster, args.namespace);
     super('binnacle:index:Monitoring', name, {}, opts);
     const { monitoring } = config;
     const isScraped = monitoring.serviceMonitor.enabled || monitoring.scrapedOtherwise;
-    const child = { parent: this };
+    const child = { parent: this, dependsOn: sources, ...DISPOSABLE };
 
     if (monitoring.serviceMonitor.enabled)
       new k8s.apiextensions.CustomResource(
@@ -43,7 +44,7 @@ export class Monitoring extends pulumi.ComponentResource {
     if (isScraped && monitoring.dashboard.enabled)
       new k8s.core.v1.ConfigMap(`${name}-config-map-dashboard`, from(dashboardConfigMap), child);
 
-    this.alerts = kit.apply((known) => alertsOf(known).map(({ alert }) => alert));
+    this.alerts = derive((known) => alertsOf(known).map(({ alert }) => alert));
     this.registerOutputs({ alerts: this.alerts });
   }
 }

@@ -13,9 +13,9 @@ export async function stopWithoutHooks(error: Error): Promise<never> {
   return new Promise<never>(() => undefined);
 }
 
-/** False with a CLI before 3.182, which a newer SDK reports only by failing the resource that has the hook. */
-export const isAccepted = (hook: pulumi.ResourceHook): Promise<boolean> =>
-  Promise.resolve((hook as { __registered?: Promise<void> }).__registered).then(
-    () => true,
-    () => false,
-  );
+/** With an older CLI, a newer SDK would fail each resource that has a hook. */
+export const supportsHooks = (): boolean =>
+  'ResourceHook' in pulumi &&
+  pulumi.runtime.getEngine() !== undefined &&
+  (state as unknown as { getStore(): { supportsResourceHooks: boolean } }).getStore()
+    .supportsResourceHooks;

@@ -8,7 +8,13 @@ export const RETRY_FAILED = { 'pulumi.com/replaceUnready': 'true' };
 export const JOB_TIMEOUT = { customTimeouts: { create: '20m' } };
 
 /**
- * For an object with a hash in its name. A failed update would otherwise leave the previous one in
- * place, and reverting to it would fail with "already exists".
+ * For an object that keeps its name, or can return to an earlier one: creating it first would fail
+ * with "already exists". It must be explicit, because the `transforms` option turns the default into false.
  */
 export const DELETE_FIRST = { deleteBeforeReplace: true };
+
+/** For an object without data that ordinary updates replace or remove, also in a protected cluster. */
+export const DISPOSABLE = { ...DELETE_FIRST, protect: false };
+
+/** For a Job or a rollout gate, of which a cluster with `retainOnDelete` would otherwise keep one for each update. */
+export const TEMPORARY = { protect: false, retainOnDelete: false };

@@ -19,9 +19,15 @@ import { namesOf } from '../objects/names.ts';
 import { declareAccess } from './access.ts';
 import type { ClusterArgs } from './args.ts';
 import { countingJobs, withUniqueName } from './job-name.ts';
-import { knownValue } from './known-value.ts';
-import { DELETE_FIRST, JOB_TIMEOUT, RETRY_FAILED, SKIP_AWAIT } from './provider-options.ts';
-import { settingsOf, type Settings } from './settings.ts';
+import { after, unlessNew } from './known-value.ts';
+import {
+  DISPOSABLE,
+  JOB_TIMEOUT,
+  RETRY_FAILED,
+  SKIP_AWAIT,
+  TEMPORARY,
+} from './provider-options.ts';
+import { settingsOf, type Settings } from './settings/index.ts';
 
 /** Arguments for the Reconciler component. */
 export interface ReconcilerArgs {
@@ -61,18 +67,14 @@ export class Reconciler extends pulumi.ComponentResource {
 
 /** @returns the component's outputs */
 export function declareReconciler(name: string, settings: Settings, parent: pulumi.Resource) {
-  const { config, kit, from } = settings;
+  const { config, derive, from } = settings;
   const needed = declareAccess(name, 'reconcile', settings, reconcileAccess, parent);
   if (config.tls.issuer === 'cert-manager')
     needed.push(...declareCertificates(name, settings, parent));
-  for (const [client] of clientEntries(config)) {
-    const role = from((known) => clientAccess(known, client).role);
-    const binding = from((known) => clientAccess(known, client).binding);
-    needed.push(
-      new k8s.rbac.v1.Role(`${name}-role-client-${client}`, role, { parent }),
-      new k8s.rbac.v1.RoleBinding(`${name}-role-binding-client-${client}`, binding, { parent }),
-    );
-  }
+  const clients = clientEntries(config).map(([client]) =>
+    declareClient(name, client, settings, parent),
+  );
+  needed.push(...clients.flatMap(({ role, binding }) => [role, binding]));
   // The Job does the work if this pod cannot start, for example under a ResourceQuota.
   needed.push(
     new k8s.apps.v1.Deployment(
@@ -82,7 +84,7 @@ export function declareReconciler(name: string, settings: Settings, parent: pulu
         parent,
         dependsOn: [...needed],
         aliases: [{ name: `${name}-deployment-clients` }],
-        ...DELETE_FIRST,
+        ...DISPOSABLE,
       },
     ),
   );
@@ -92,25 +94,42 @@ export function declareReconciler(name: string, settings: Settings, parent: pulu
   const cronJob = new k8s.batch.v1.CronJob(
     `${name}-cron-job-reconcile`,
     countingJobs(from(reconcileCronJob), jobArgs),
-    opts,
+    { ...opts, ...DISPOSABLE },
   );
   const job = new k8s.batch.v1.Job(`${name}-job-reconcile`, withUniqueName(jobArgs, cronJob), {
     ...opts,
+    ...TEMPORARY,
     // Replacing the volumes copies the database twice for each member.
     ...(config.storage.generation > 1 ? { customTimeouts: { create: '3h' } } : JOB_TIMEOUT),
   });
 
   // The Secret names wait for the Job without depending on it. Otherwise, when the provider
   // recreates a failed Job, Pulumi would first delete every workload that mounts a Secret.
-  const jobId = pulumi.output(knownValue(job.id).then((id) => id ?? pulumi.unknown));
-  const done = pulumi.all([kit, jobId]).apply(([known]) => known);
+  // A preview hides the name of a Secret that does not exist yet, so that programs do not try to read it.
+  const secretName = (reader: pulumi.CustomResource, nameOf: (kit: Kit) => string) =>
+    after([job], derive(nameOf)).apply((known) => unlessNew(reader, known));
+  const ofClients = clients.map(
+    ({ client, role }, index) =>
+      [client, secretName(role, (kit) => kitClientsOf(kit.config)[index]!.secret.name)] as const,
+  );
   return {
-    clientSecretName: done.apply((known) => namesOf(known).clientTls),
-    clientSecretNames: done.apply((known) =>
-      Object.fromEntries(kitClientsOf(known.config).map((each) => [each.name, each.secret.name])),
+    clientSecretName: secretName(cronJob, (kit) => namesOf(kit).clientTls),
+    clientSecretNames: after([job], settings.namespace).apply(() =>
+      pulumi.output(Object.fromEntries(ofClients)),
     ),
-    serverSecretName: done.apply((known) => namesOf(known).serverTls),
+    serverSecretName: secretName(cronJob, (kit) => namesOf(kit).serverTls),
     jobName: pulumi.all([job.metadata, job.id]).apply(([metadata]) => metadata.name),
+  };
+}
+
+function declareClient(name: string, client: string, { from }: Settings, parent: pulumi.Resource) {
+  const role = from((kit) => clientAccess(kit, client).role);
+  const binding = from((kit) => clientAccess(kit, client).binding);
+  const opts = { parent, ...DISPOSABLE };
+  return {
+    client,
+    role: new k8s.rbac.v1.Role(`${name}-role-client-${client}`, role, opts),
+    binding: new k8s.rbac.v1.RoleBinding(`${name}-role-binding-client-${client}`, binding, opts),
   };
 }
 
@@ -123,7 +142,7 @@ function declareCertificates(
     new k8s.apiextensions.CustomResource(
       `${name}-${id}`,
       { apiVersion: 'cert-manager.io/v1', ...from(builder) },
-      { parent },
+      { parent, ...DISPOSABLE },
     );
   const ownCa = () => [
     declare('issuer-ca-selfsigned', selfSignedIssuer),

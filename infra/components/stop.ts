@@ -2,7 +2,7 @@
 // an inline program of the Automation API, Pulumi would hang, or delete the resources that are still waiting.
 import * as pulumi from '@pulumi/pulumi';
 import { knownValue } from './known-value.ts';
-import { isAccepted, stopWithoutHooks } from './old-sdk.ts';
+import { stopWithoutHooks, supportsHooks } from './old-sdk.ts';
 
 /** By resource monitor, because one process can run several deployments. */
 const stops = new WeakMap<object, Promise<never>>();
@@ -12,10 +12,7 @@ export function stopDeployment(reason: string): Promise<never> {
   const monitor = pulumi.runtime.getMonitor();
   if (monitor === undefined || pulumi.runtime.getEngine() === undefined) throw rejection(reason);
   if (!stops.has(monitor))
-    stops.set(
-      monitor,
-      'ResourceHook' in pulumi ? failHook(reason) : stopWithoutHooks(rejection(reason)),
-    );
+    stops.set(monitor, supportsHooks() ? failHook(reason) : stopWithoutHooks(rejection(reason)));
   return stops.get(monitor)!;
 }
 
@@ -25,7 +22,6 @@ async function failHook(reason: string): Promise<never> {
   const hook = new pulumi.ResourceHook('binnacle-checks', () => Promise.reject(error), {
     onDryRun: true,
   });
-  if (!(await isAccepted(hook))) return stopWithoutHooks(error);
   const options = { hooks: { beforeCreate: [hook] } };
   await knownValue(
     new pulumi.ComponentResource('binnacle:index:Checks', 'checks', {}, options).urn,

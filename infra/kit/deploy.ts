@@ -9,6 +9,7 @@ import { quotaSteps } from '../../node/src/cluster-config/sizing.ts';
 import { Problem } from '../../node/src/command-line/problem.ts';
 import { paint } from '../../node/src/command-line/paint.ts';
 import { kitFileOf } from '../objects/kit-json.ts';
+import { hasController } from '../objects/types.ts';
 import type { Arguments } from './arguments.ts';
 import { ENGINES, EXIT_MISSING, deploymentOf, kitOf, wantedFile } from './deployment.ts';
 import type { Deployment, Engine } from './engine.ts';
@@ -159,7 +160,7 @@ async function followTo({ kubectl, settings, print }: Deployment): Promise<void>
   // Look the Job up, because its name depends on the image that the engine built.
   const newest = jobs
     .map(({ metadata }) => metadata)
-    .filter((job) => job.name.startsWith(`${name}-reconcile-`) && !('ownerReferences' in job))
+    .filter((job) => job.name.startsWith(`${name}-reconcile-`) && !hasController(job))
     .sort((a, b) => (a.creationTimestamp < b.creationTimestamp ? 1 : -1))[0];
   const job = newest?.name ?? `${name}-reconcile`;
   await follow({

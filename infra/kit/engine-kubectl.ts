@@ -18,9 +18,10 @@ export const kubectlEngine: Engine = {
       : 'kubectl is not on PATH; see kubernetes.io/docs/tasks/tools to install it',
 
   async prepare(file, { command }) {
-    if (command !== 'down' && file.read().build.registry !== '')
+    const key = (['fromStack', 'registry'] as const).find((each) => file.read().build[each] !== '');
+    if (command !== 'down' && key !== undefined)
       throw new Problem(
-        `${file.path}: build.registry requires Pulumi. With kubectl, push the image with \`npm run image\`, and set image.registry instead.`,
+        `${file.path}: build.${key} requires Pulumi. With kubectl, push the image with \`npm run image\`, and set image.registry instead.`,
       );
   },
 

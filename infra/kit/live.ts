@@ -1,4 +1,5 @@
 // Compares the desired objects with those in the Kubernetes cluster.
+import { hasController } from '../objects/types.ts';
 import type { KitFile } from '../../node/src/kubernetes/index.ts';
 import { Problem } from '../../node/src/command-line/problem.ts';
 import type { JsonObject, KubernetesObject } from '../objects/index.ts';
@@ -80,7 +81,7 @@ export async function owned(kubectl: Kubectl, cluster: string): Promise<Kubernet
   // Objects with an owner are garbage-collected with it.
   return found.filter(
     ({ metadata }) =>
-      !('ownerReferences' in metadata) &&
+      !hasController(metadata) &&
       // A client's Role names its cluster's namespace, and another cluster may have the same labels.
       (metadata.name.split(':')[1] ?? kubectl.namespace) === kubectl.namespace,
   );

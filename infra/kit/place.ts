@@ -1,6 +1,6 @@
 // The Kubernetes cluster and namespace to deploy to. Either may have to be created first.
 import { Problem } from '../../node/src/command-line/problem.ts';
-import { contextProblem } from '../stack/kubeconfig.ts';
+import { contextProblem } from '../components/kubeconfig.ts';
 import type { Arguments } from './arguments.ts';
 import {
   HOW_TO_GET_KIND,

@@ -27,3 +27,9 @@ export interface Deployment {
 export interface Kit extends Deployment {
   readonly config: ClusterConfig;
 }
+
+/** Whether another object has created this one, as a CronJob does its Jobs. Pulumi's Jobs belong to a ServiceAccount. */
+export const hasController = (metadata: object): boolean =>
+  (metadata as { ownerReferences?: { kind?: string }[] }).ownerReferences?.some(
+    ({ kind }) => kind !== 'ServiceAccount',
+  ) === true;

@@ -98,8 +98,8 @@ function deployOn(machine: Machine, stack: string) {
     .map((name) => {
       const entry = fs.lstatSync(join(context, name));
       const content = entry.isFile() ? fs.readFileSync(join(context, name)) : '';
-      // The Dockerfile copies none of the dotfiles.
-      const mode = name.startsWith('.') || entry.isSymbolicLink() ? '' : entry.mode.toString(8);
+      // Only the docker command gets this file, and it ignores the mode.
+      const mode = name === '.commit' ? '' : entry.mode.toString(8);
       return `${name} ${mode} ${createHash('sha256').update(content).digest('hex')}`;
     });
   return { inputs, files };

@@ -5,6 +5,7 @@ import { architectureIn } from '../../images/architecture.ts';
 import type { ClusterArgs } from '../components/args.ts';
 import { checkKubernetesConfig, type ClusterConfig } from '../../node/src/cluster-config/index.ts';
 import {
+  choice,
   flag,
   objectName,
   section,
@@ -29,6 +30,9 @@ const stackShape = section({
   /** Identifies the settings file; see same-settings.ts. */
   settingsId: text('the ID of the settings').default(''),
   build: section({
+    /** Deploys the image of another stack instead of building one. Takes precedence over the keys below. */
+    fromStack: text('a stack, such as binnacle-image/v1').default(''),
+    builder: choice('ImageBuilder', ['auto', 'command', 'provider']).default('auto'),
     /** Builds the image and pushes it to this registry. Takes precedence over `enabled`. */
     registry: image.shape.registry.unwrap().default(''),
     /** Builds the image and loads it into a kind cluster. */

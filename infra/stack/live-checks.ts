@@ -8,7 +8,7 @@ import type { ClusterArgs } from '../components/args.ts';
 import { clientEntries } from '../../node/src/cluster-config/clients.ts';
 import { restartWarnings } from '../../node/src/cluster-config/tls.ts';
 import type { StackSettings } from './keys.ts';
-import { kubeconfigFiles } from './kubeconfig.ts';
+import { kubeconfigFiles } from '../components/kubeconfig.ts';
 
 /** The words that `kubectl get` prints, or undefined if it fails. */
 function get({ context }: StackSettings, ...args: string[]): string[] | undefined {

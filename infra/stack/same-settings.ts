@@ -2,8 +2,8 @@
 // remove members or deploy to another Kubernetes cluster.
 import { isDeepStrictEqual } from 'node:util';
 import * as pulumi from '@pulumi/pulumi';
-import { knownValue } from '../components/known-value.ts';
 import { checkStack, type StackSettings } from './keys.ts';
+import { outputsOf } from './outputs.ts';
 
 /** The ID of a stack that has no settings at all. */
 const NONE = 'none';
@@ -11,12 +11,7 @@ const NONE = 'none';
 /** @returns the value for the stack output `settingsId` @throws pulumi.RunError */
 export async function sameSettings(settings: StackSettings): Promise<string> {
   const stack = pulumi.getStack();
-  // Mocks have no organization.
-  const owner = pulumi.runtime.getEngine()
-    ? `${pulumi.getOrganization()}/${pulumi.getProject()}/`
-    : '';
-  const own = new pulumi.StackReference('previous', { name: `${owner}${stack}` });
-  const previous = (await knownValue(own.outputs)) ?? {};
+  const previous = await outputsOf(stack);
   const id = settings.settingsId || (isEmpty(settings) ? NONE : '');
   // Stacks from before 0.5.0, and those whose file was written by hand, have no ID.
   const deployed = String(previous['settingsId'] ?? '');
@@ -29,8 +24,8 @@ export async function sameSettings(settings: StackSettings): Promise<string> {
         : 'pulumi config rm settingsId';
   throw new pulumi.RunError(
     `The stack ${stack} was deployed with another Pulumi.${stack}.yaml, so this update would reset its settings. Nothing was changed.
-Copy that file from the clone that deployed it, or fetch the settings of the last update: pulumi config refresh --force
-To replace them with the settings here, run: ${accept}`,
+Copy that file from the clone that deployed it, or fetch the settings of the last successful update: npm run settings ${stack}
+To discard the deployed settings and use those here, run: ${accept}`,
   );
 }
 

@@ -14,6 +14,9 @@ import {
 import { VERSION } from '../../node/src/cluster-config/index.ts';
 import { deploy } from './program.ts';
 import { clusterShape } from '../../node/src/cluster-config/shape.ts';
+import { outputsOf } from './outputs.ts';
+
+vi.mock('./outputs.ts', { spy: true });
 
 const file = (name: string): string =>
   fs.readFileSync(new URL(`../${name}`, import.meta.url), 'utf8');
@@ -172,7 +175,8 @@ describe('a stack that is deployed', () => {
     };
     const registered: string[] = [];
     const onRegister = (names: readonly string[]) => registered.push(...names);
-    return run(text, { read: () => ({ outputs }), onRegister }).then(
+    vi.mocked(outputsOf).mockResolvedValueOnce(outputs);
+    return run(text, { onRegister }).then(
       (captured) => captured.outputs['settingsId'],
       (error: unknown) => (registered.includes('kubernetes') ? 'changed' : String(error)),
     );
@@ -185,7 +189,7 @@ describe('a stack that is deployed', () => {
     ['a new file, after 0.4.0', 'settingsId: b', undefined, 'pulumi config rm settingsId'],
     ['a file without the ID', 'members: 5', 'a', 'pulumi config set settingsId a'],
     ['no file', DEFAULTS, '', 'image.registry localhost'],
-    ['no file, after 0.4.0', DEFAULTS, undefined, 'pulumi config refresh'],
+    ['no file, after 0.4.0', DEFAULTS, undefined, 'npm run settings'],
   ])('rejects %s before it changes anything', async (_, text, deployed, advice) => {
     expect(await update(text, deployed)).toContain(advice);
   });
@@ -197,6 +201,24 @@ describe('a stack that is deployed', () => {
     ['its first settings', 'members: 5', 'none', ''],
   ])('accepts %s', async (_, text, deployed, recorded) => {
     expect(await update(text, deployed)).toBe(recorded);
+  });
+});
+
+describe('the image of another stack', () => {
+  const from = (outputs: Record<string, string>) => {
+    vi.mocked(outputsOf).mockResolvedValueOnce({}).mockResolvedValueOnce(outputs);
+    return run('build: {fromStack: binnacle-image/v1, registry: unused.example}');
+  };
+
+  it('is deployed by its digest, without a build', async () => {
+    const pushed = { image: `r.example:5000/team/store@sha256:${'1'.repeat(64)}`, commit: 'abc' };
+    const { resources, outputs } = await from(pushed);
+    expect(outputs).toMatchObject(pushed);
+    expect(resources.filter(({ type }) => type.includes('Image'))).toEqual([]);
+  });
+
+  it('must be in a registry', async () => {
+    await expect(from({ image: 'localhost/binnacle:1' })).rejects.toThrow('has no pushed image');
   });
 });
 
@@ -276,6 +298,18 @@ describe('the image for kind', () => {
     const order = resources.map(({ type }) => type);
     expect(order.indexOf(LOADED)).toBeGreaterThan(order.indexOf(BUILT));
     expect(order.indexOf('kubernetes:core/v1:ConfigMap')).toBeGreaterThan(order.indexOf(LOADED));
+  });
+
+  it('is built by docker.Image with build.builder, on the daemon of the Docker context', async () => {
+    vi.stubEnv('DOCKER_HOST', undefined);
+    const context = [{ Name: 'colima', Endpoints: { docker: { Host: 'unix:///colima.sock' } } }];
+    fs.writeFileSync(join(home, 'docker'), `#!/bin/sh\necho '${JSON.stringify(context)}'\n`, {
+      mode: 0o755,
+    });
+    const { resources } = await build(true, { builder: 'provider' });
+    const provider = find(resources, 'pulumi:providers:docker');
+    expect(provider.inputs).toEqual({ host: 'unix:///colima.sock' });
+    expect(find(resources, 'docker:index/image:Image').provider).toContain(provider.urn);
   });
 
   it('keeps the names of the released stack', async () => {

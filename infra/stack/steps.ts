@@ -6,6 +6,7 @@ import {
   type PodProblem,
   type Workload,
 } from '../../node/src/kubernetes/index.ts';
+import { hasController } from '../objects/types.ts';
 
 const labelOf = ({ metadata }: Workload, key: string) => metadata.labels?.[key];
 const componentOf = (workload: Workload) => labelOf(workload, 'app.kubernetes.io/component');
@@ -17,7 +18,7 @@ export const runningJobs = (workloads: readonly Workload[]): Workload[] =>
   workloads.filter(
     (each) =>
       each.kind === 'Job' &&
-      !('ownerReferences' in each.metadata) &&
+      !hasController(each.metadata) &&
       !holds(each, 'Complete') &&
       !holds(each, 'Failed'),
   );

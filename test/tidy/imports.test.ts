@@ -236,6 +236,8 @@ const ENTRIES = new Map([
   ['infra/index.ts', 'infra/build.ts, by path'],
   ['test/kubernetes/pulumi/stand-ins/docker-provider.ts', 'test/kubernetes/pulumi/cli.ts, by path'],
   ['test/kubernetes/pulumi/stand-ins/language-host.ts', 'test/kubernetes/pulumi/cli.ts, by path'],
+  ['infra/image/program.ts', 'infra/build.ts, by path'],
+  ['infra/stack/fetch-settings.ts', 'npm run settings, in infra'],
   ['infra/build.ts', 'npm run build:infra'],
   ['infra/generate.ts', 'npm run generate'],
   ['test/bench/run.ts', 'npm run bench'],

@@ -18,7 +18,9 @@ type Words = readonly string[];
 /** `kubectl binnacle`, which is not run. */
 const PLUGIN = programFor(() => Promise.reject(new Error('no cluster')));
 const KIT = kitProgram(() => Promise.resolve(0));
-const { scripts } = JSON.parse(textOf('package.json')) as { scripts: Record<string, string> };
+const scriptsOf = (path: string) =>
+  (JSON.parse(textOf(path)) as { scripts: Record<string, string> }).scripts;
+const scripts = { ...scriptsOf('infra/package.json'), ...scriptsOf('package.json') };
 const NPM_COMMANDS = [
   'version',
   'ci',
@@ -139,7 +141,7 @@ interface Schema {
   readonly properties?: Readonly<Record<string, Schema>>;
 }
 const VALUES = JSON.parse(textOf('helm/binnacle/values.schema.json')) as Schema;
-const OF_STACKS = ['namespace', 'context', 'build'];
+const OF_STACKS = ['namespace', 'context', 'build', 'registry'];
 
 /** Of `a=1,b.c=2`, as `--set` takes them. */
 function checkHelm(args: Words): void {

@@ -1,8 +1,9 @@
-# A local kind cluster. The image is built locally and loaded into its nodes.
+# A local kind cluster. The image is built with docker.Image and loaded into its nodes.
 config:
   binnacle:context: kind-binnacle
   binnacle:build:
     enabled: true
+    builder: provider
     kindCluster: binnacle
   binnacle:resources:
     requests:

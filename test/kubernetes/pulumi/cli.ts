@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { engineEnvironment, isBuiltFromSource } from '../../../infra/components/testing/engine.ts';
+import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 import { run, type RunOptions } from '../../support/process.ts';
 import { COMMAND_LIMIT_MS, succeed } from '../kind/checkout.ts';
 import { installationIn } from '../kind/installation.ts';
@@ -53,4 +54,21 @@ export async function assertRejected(
   assert.match(stdout + stderr, reason);
   assert.notEqual(code, 0);
   assert.equal(await kubectl.run(...objects), before);
+}
+
+export const ofMembers = (field: string) =>
+  kubectl.run('get', 'statefulset', 'binnacle', '-o', `jsonpath={${field}}`);
+
+/** Checks that only what the manual lists remains, and then deletes that too. */
+export async function destroy(options: RunOptions = {}): Promise<void> {
+  await succeed('pulumi', ['destroy', '--yes', '--skip-preview'], options);
+  const own = '--selector=app.kubernetes.io/instance=binnacle';
+  const kinds = 'all,serviceaccounts,roles,rolebindings,pdb,networkpolicies,leases';
+  const isGone = async () => {
+    assert.equal(await kubectl.run('get', kinds, own, '--all-namespaces', '-o=name'), '');
+    return true;
+  };
+  await eventually('the garbage collector', isGone, 180_000);
+  assert.match(await kubectl.run('get', 'pvc', '-o', 'name'), /data-binnacle-0/);
+  await kubectl.run('delete', 'pvc,configmap,secret', own);
 }

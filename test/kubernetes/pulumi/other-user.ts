@@ -2,6 +2,7 @@
 import { copyFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { scratchDirectory } from '../../support/paths.ts';
+import { succeed } from '../kind/checkout.ts';
 
 export const withoutDocker = (): Record<string, string> => ({
   DOCKER_HOST: `unix://${scratchDirectory('no-docker')}/docker.sock`,
@@ -21,4 +22,13 @@ export function otherUser(): Record<string, string> {
     TZ: 'Pacific/Chatham',
     LANG: 'sv_SE.UTF-8',
   };
+}
+
+/** Names the daemon only in a Docker context, as Colima and rootless Docker do. */
+export async function withDockerContext(): Promise<Record<string, string>> {
+  const host = process.env['DOCKER_HOST'] ?? 'unix:///var/run/docker.sock';
+  const env = { DOCKER_CONFIG: scratchDirectory('docker'), DOCKER_HOST: '' };
+  await succeed('docker', ['context', 'create', 'own', '--docker', `host=${host}`], { env });
+  await succeed('docker', ['context', 'use', 'own'], { env });
+  return env;
 }

@@ -4,7 +4,8 @@
  *
  *   run.ts [--keep] [--all | --only TEXT...]
  *
- * --all adds the slow steps and the upgrade from the last release. `--only upgrade` runs only the upgrade.
+ * --all adds the slow steps, updates that are killed at seeded points (`--only killed`, with KILL_SEED), and the upgrade from
+ * the last release (`--only upgrade`).
  */
 import { parseArgs } from 'node:util';
 import { removeScratchDirectories, scratchDirectory } from '../../support/paths.ts';

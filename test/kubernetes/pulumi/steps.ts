@@ -5,55 +5,56 @@ import { join } from 'node:path';
 import { ownArchitecture } from '../../../images/architecture.ts';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 import { scratchDirectory } from '../../support/paths.ts';
-import { Background, run } from '../../support/process.ts';
+import { Background } from '../../support/process.ts';
 import type { Report } from '../../support/report.ts';
 import { Application } from '../kind/application.ts';
-import { Checkout, COMMAND_LIMIT_MS, succeed } from '../kind/checkout.ts';
+import { type Checkout, COMMAND_LIMIT_MS, STACK, succeed } from '../kind/checkout.ts';
 import { startLoad } from '../kind/service-load.ts';
 import {
   assertRejected,
   assertVoters,
-  binnacle,
+  destroy,
   kubectl,
-  members,
+  ofMembers,
   pulumi,
   set,
   UP,
   usePulumi,
 } from './cli.ts';
-import { otherUser, withoutDocker } from './other-user.ts';
-import { KIND_CLUSTER, KIND_CONFIG, LOGIN, startRegistry } from './registry.ts';
+import { killUpdate, runKilledSteps } from './killed.ts';
+import { KIND_CLUSTER, KIND_CONFIG } from './registry.ts';
+import { rejectAdoption } from './strict-provider.ts';
+import { TEAM_STEPS } from './team.ts';
 import { configure, upgradeRelease } from './upgrade.ts';
 
 const CLIENT = `  binnacle:clients:
     shop: { namespace: shop, permissions: [{ prefix: /shop/, access: readwrite }] }\n`;
 
-const ofMembers = (field: string) =>
-  kubectl.run('get', 'statefulset', 'binnacle', '-o', `jsonpath={${field}}`);
-
 /** Runs the README's command that starts like this. */
-function fromReadme(start: string, flags = '', env = {}): Promise<string> {
+function fromReadme(start: string, flags = ''): Promise<string> {
   const lines = readFileSync('../README.md', 'utf8').split('\n');
   const line = lines.find((each) => each.startsWith(start));
   assert.ok(line !== undefined, `the README has no command ${start}`);
-  return succeed('sh', ['-c', `${line.replace(/ +#.*/, '')} ${flags}`], { env });
+  return succeed('sh', ['-c', `${line.replace(/ +#.*/, '')} ${flags}`]);
 }
 
-async function deploy(checkout: Checkout): Promise<void> {
-  await checkout.commit();
-  configure(checkout, CLIENT);
+async function deploy(): Promise<void> {
   await fromReadme('pulumi stack init kind');
   await assertRejected(['preview'], /the namespace shop does not exist/);
   await kubectl.run('create', 'namespace', 'shop');
-  await fromReadme('pulumi up', '--yes');
+  await killUpdate(async (update) => {
+    await update.until((output) => /binnacle-stateful-set creating/.test(output), COMMAND_LIMIT_MS);
+    await eventually('the first member', () => kubectl.get('pod', 'binnacle-0'), COMMAND_LIMIT_MS);
+  });
+  assert.match(await fromReadme('pulumi up', '--yes'), /docker:index:Image image/);
   await assertVoters(3);
 }
 
 const UNDER_LOAD: Record<string, (checkout: Checkout, shop: Application) => Promise<void>> = {
-  async 'scale to 5 without Docker, which also reverts a manual change'(_, shop) {
+  async 'scale to 5, which also reverts a manual change'(_, shop) {
     const budget = ['poddisruptionbudget', 'binnacle'];
     await kubectl.run('patch', ...budget, '--patch', '{"spec":{"maxUnavailable":2}}');
-    await fromReadme('pulumi config set members', '--yes --skip-preview', withoutDocker());
+    await fromReadme('pulumi config set members', '--yes --skip-preview');
     await assertVoters(5);
     assert.equal(await kubectl.run('get', ...budget, '-o', 'jsonpath={.spec.maxUnavailable}'), '1');
     await shop.verify();
@@ -62,7 +63,7 @@ const UNDER_LOAD: Record<string, (checkout: Checkout, shop: Application) => Prom
   async 'rotate the CA'(_, shop) {
     const before = shop.entry('ca.crt');
     const command = 'pulumi config set --path tls.caGeneration';
-    const output = await fromReadme(command, '--yes --skip-preview', withoutDocker());
+    const output = await fromReadme(command, '--yes --skip-preview');
     assert.match(output, /CA rotation 2\/3, waiting until clients have had time/);
     assert.match(output, /warning: .*the old one stays trusted until no client has used it/);
     await shop.verify();
@@ -103,48 +104,7 @@ const UNDER_LOAD: Record<string, (checkout: Checkout, shop: Application) => Prom
     await pulumi('config', 'rm', '--path', 'build.platform');
   },
 
-  async 'a source change is pushed and rolled out, once the registry allows it'(checkout) {
-    await using registry = await startRegistry();
-    const { username, password } = LOGIN;
-    checkout.replace('node/src/cli/version.ts', 'Binnacle Version:', 'Binnacle Changed:');
-    const commit = await checkout.commit();
-    await set('build.registry', registry.host);
-    await assertRejected(UP, new RegExp(`denied the push[^]*docker login ${registry.host}`));
-    const login = ['login', '--username', username, '--password-stdin', registry.host];
-    await succeed('docker', login, { input: password });
-    await assertRejected(UP, /ErrImagePull[^]*needs image.pullSecrets/);
-    await kubectl.run(
-      ...['create', 'secret', 'docker-registry', 'pull', `--docker-server=${registry.host}`],
-      ...[`--docker-username=${username}`, `--docker-password=${password}`],
-    );
-    await set('image.pullSecrets[0]', 'pull');
-    const output = await pulumi('up', '--yes').finally(() =>
-      run('docker', ['logout', registry.host]),
-    );
-    assert.doesNotMatch(output, /StatefulSet \S+ +\S*replac/);
-    assert.match(output, /rollout: \d of 3 members updated/);
-    const image = await ofMembers('..containers[0].image');
-    assert.match(image, /^localhost:\d+\/binnacle@sha256:/);
-    const outputs = JSON.parse(await pulumi('stack', 'output', '--json')) as Record<
-      string,
-      unknown
-    >;
-    assert.deepEqual([outputs['image'], outputs['commit']], [image, commit]);
-    for (const { metadata } of await members())
-      assert.match(await binnacle(metadata.name, '--version'), /Binnacle Changed:/);
-  },
-
-  async 'a second clone needs the settings, and then changes nothing'(checkout) {
-    const clone = await Checkout.ofCommit('HEAD', scratchDirectory('clone'), checkout.directory);
-    configure(clone); // the right Kubernetes cluster, but no clients and no registry
-    const options = { cwd: join(clone.directory, 'infra'), env: otherUser() };
-    await succeed('pulumi', ['stack', 'select', 'kind'], options);
-    await assertRejected(['up', '--yes'], /was deployed with another Pulumi.kind.yaml/, options);
-    await succeed('pulumi', ['config', 'refresh', '--force'], options);
-    const before = await resourceInputs();
-    await succeed('pulumi', [...UP, '--expect-no-changes'], options);
-    assert.deepEqual(await resourceInputs(), before);
-  },
+  ...TEAM_STEPS,
 };
 
 /** Only --all runs these. The comments name the closest default tests, which use no real cluster. */
@@ -153,17 +113,9 @@ const REPEATED = new Set([
   'the kit scales the same stack to 3, without a passphrase',
   // infra/components
   'an interrupted update is reverted',
-  'a source change is pushed and rolled out, once the registry allows it',
   // infra/stack
-  'a second clone needs the settings, and then changes nothing',
+  ...Object.keys(TEAM_STEPS),
 ]);
-
-async function resourceInputs(): Promise<Record<string, unknown>> {
-  const { deployment } = JSON.parse(await pulumi('stack', 'export', '--show-secrets')) as {
-    deployment: { resources: { urn: string; inputs: unknown }[] };
-  };
-  return Object.fromEntries(deployment.resources.map(({ urn, inputs }) => [urn, inputs]));
-}
 
 export async function runPulumiSteps(
   report: Report,
@@ -175,9 +127,14 @@ export async function runPulumiSteps(
   process.chdir(join(checkout.directory, 'infra'));
   const create = ['create', 'cluster', '--name', KIND_CLUSTER, '--config', '-'];
   await succeed('kind', create, { input: KIND_CONFIG });
-  const isUpgrade = only.includes('upgrade');
-  if (!isUpgrade) await runReadmeSteps(report, checkout, all, only);
-  if (isUpgrade || (all && report.failures.length === 0))
+  await rejectAdoption();
+  await checkout.commit();
+  configure(checkout);
+  const runs = (part: string) => (all || only.includes(part)) && report.failures.length === 0;
+  if (runs('killed')) await runKilledSteps(report);
+  if (only.length === 0 || only.some((text) => !['killed', 'upgrade'].includes(text)))
+    await runReadmeSteps(report, checkout, all, only);
+  if (runs('upgrade'))
     await report.test('a stack of the last release is upgraded in place', () =>
       upgradeRelease(checkout),
     );
@@ -189,7 +146,11 @@ async function runReadmeSteps(
   all: boolean,
   only: readonly string[],
 ): Promise<void> {
-  if (!(await report.test('pulumi up builds and deploys', () => deploy(checkout)))) return;
+  checkout.replace(STACK, 'config:\n', `config:\n${CLIENT}`);
+  if (
+    !(await report.test('pulumi up builds and deploys, after a first attempt was killed', deploy))
+  )
+    return;
   const load = await startLoad(kubectl, join(checkout.directory, '.binnacle/client'));
   const { writer } = load;
   const shop = new Application('shop', load.endpoint, join(checkout.directory, '.binnacle'));
@@ -209,15 +170,8 @@ async function runReadmeSteps(
     await shop.stop();
     await load[Symbol.asyncDispose]();
   }
-  await report.test('destroy needs no Docker, and keeps only the data', async () => {
-    await succeed('pulumi', ['destroy', '--yes', '--skip-preview'], { env: withoutDocker() });
-    assert.equal(await kubectl.run('get', 'statefulsets,cronjobs,deployments', '-o', 'name'), '');
-    assert.match(await kubectl.run('get', 'pvc', '-o', 'name'), /data-binnacle-0/);
-    await kubectl.run(
-      'delete',
-      'pvc,configmap,secret',
-      '-l',
-      'app.kubernetes.io/instance=binnacle',
-    );
+  await report.test('a renamed stack is destroyed, and keeps only the data', async () => {
+    await pulumi('stack', 'rename', 'renamed');
+    await destroy();
   });
 }

@@ -30,7 +30,7 @@ const structLike = (other: Struct, value: object): Struct =>
     value,
   );
 
-let host = process.env['DOCKER_HOST'] ?? 'unix:///var/run/docker.sock';
+let host = process.env['DOCKER_HOST'] || 'unix:///var/run/docker.sock';
 
 /** @throws Error with the daemon's words only */
 function docker(...args: string[]): string {

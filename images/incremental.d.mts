@@ -1,0 +1,14 @@
+/** What the image is built from, relative to the clone. */
+export const SOURCES: readonly string[];
+
+/** Calls `build`, unless the sources, the options and the results are as they were after the last call. */
+export function unlessCurrent(
+  step: {
+    readonly sources: readonly string[];
+    readonly results: readonly string[];
+    readonly options?: object;
+    /** A directory for the state of the last call. */
+    readonly record: string;
+  },
+  build: () => void,
+): void;

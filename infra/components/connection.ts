@@ -1,0 +1,41 @@
+// Runs kubectl against the Kubernetes cluster of a resource's provider.
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import * as pulumi from '@pulumi/pulumi';
+import { Kubectl } from '../../node/src/kubectl/kubectl.ts';
+import { knownValue } from './known-value.ts';
+import { kubeconfigFiles } from './kubeconfig.ts';
+
+/** Does nothing if kubectl cannot follow the provider's settings. */
+export async function withKubectl(
+  resource: pulumi.Resource,
+  namespace: string,
+  use: (kubectl: Kubectl) => Promise<void>,
+): Promise<void> {
+  const setting = (key: string) => providerSetting(resource, key);
+  if ((await setting('renderYamlToDirectory')) || (await setting('cluster'))) return;
+  const [context, kubeconfig] = [await setting('context'), await setting('kubeconfig')];
+  if (kubeconfig === '' || kubeconfig === process.env['KUBECONFIG']) {
+    const isInPod = process.env['KUBERNETES_SERVICE_HOST'] !== undefined;
+    if (isInPod || kubeconfigFiles(process.env).length > 0)
+      await use(new Kubectl(context, namespace));
+    return;
+  }
+  if (existsSync(kubeconfig)) return use(new Kubectl(context, namespace, kubeconfig));
+  const directory = mkdtempSync(join(tmpdir(), 'binnacle-kubeconfig-'));
+  try {
+    writeFileSync(join(directory, 'config'), kubeconfig);
+    await use(new Kubectl(context, namespace, join(directory, 'config')));
+  } finally {
+    rmSync(directory, { recursive: true });
+  }
+}
+
+async function providerSetting(resource: pulumi.Resource, key: string): Promise<string> {
+  const provider = resource.getProvider('kubernetes:core:ServiceAccount');
+  if (provider === undefined) return new pulumi.Config('kubernetes').get(key) ?? '';
+  // Every input of a resource is also an output, although the provider's class declares none.
+  const value: unknown = await knownValue(pulumi.output(Reflect.get(provider, key)));
+  return typeof value === 'object' ? JSON.stringify(value) : ((value as string | undefined) ?? '');
+}

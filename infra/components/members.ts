@@ -1,0 +1,117 @@
+// The members' StatefulSet, with what its pods need and what waits for them.
+import k8s from '@pulumi/kubernetes';
+import type * as pulumi from '@pulumi/pulumi';
+import { memberAccess } from '../objects/access.ts';
+import { disruptionBudget } from '../objects/disruption.ts';
+import type { Kit } from '../objects/index.ts';
+import { hasBootstrap } from '../objects/kit-json.ts';
+import { egressPolicy, hasEgressPolicies, networkPolicy } from '../objects/network-policy.ts';
+import { bootstrappedStatefulSet } from '../objects/recovery.ts';
+import { rolloutGate } from '../objects/rollout-gate.ts';
+import { clientService, headlessService, memberService } from '../objects/services.ts';
+import { statefulSet } from '../objects/stateful-set.ts';
+import { sameVolumes, warnOfClass } from './existing.ts';
+import { DELETE_FIRST, DISPOSABLE, SKIP_AWAIT, TEMPORARY } from './provider-options.ts';
+import type { Settings } from './settings/index.ts';
+
+/** @returns the client Service, which is created when the members are ready */
+export function declareMembers(
+  name: string,
+  settings: Settings,
+  checked: pulumi.CustomResourceOptions,
+  configMap: k8s.core.v1.ConfigMap,
+): k8s.core.v1.Service {
+  const { config, derive, from } = settings;
+  const opts = { ...checked, ...DELETE_FIRST };
+  const needed = [configMap, ...declarePrerequisites(name, settings, opts)];
+  const moving = config.storage.generation > 1 && MOVING;
+  const members = new k8s.apps.v1.StatefulSet(
+    `${name}-stateful-set`,
+    from(hasBootstrap(config) ? bootstrappedStatefulSet : statefulSet),
+    { ...opts, dependsOn: needed, ...MEMBERS, ...moving },
+  );
+  const claim = members.spec.apply((spec) => spec?.volumeClaimTemplates?.[0]?.spec);
+  // After a replacement the template is outdated, and only the job knows the volumes' class.
+  if (config.storage.generation === 1)
+    warnOfClass(
+      members,
+      'storage.class',
+      derive((kit) => kit.config.storage.class),
+      claim,
+    );
+
+  // Pulumi waits for a Service's endpoints, which exist only once members are ready.
+  const endpoints = config.stopped ? SKIP_AWAIT : {};
+  const running = { ...opts, dependsOn: [sameVolumes(members, settings)] };
+  new k8s.apps.v1.Deployment(`${name}-deployment-rollout`, from(rolloutGate, GATE_OPEN), {
+    ...running,
+    ...GATE,
+    ...moving,
+  });
+  for (let ordinal = 0; config.memberServices.enabled && ordinal < config.members; ordinal++) {
+    const service = from((known) => memberService(known, ordinal), endpoints);
+    new k8s.core.v1.Service(`${name}-service-${ordinal}`, service, { ...running, ...DISPOSABLE });
+  }
+  return new k8s.core.v1.Service(`${name}-service`, from(clientService, endpoints), running);
+}
+
+function declarePrerequisites(
+  name: string,
+  { config, from }: Settings,
+  opts: pulumi.CustomResourceOptions,
+): pulumi.Resource[] {
+  const optional = { ...opts, ...DISPOSABLE };
+  const access = (known: Kit) => memberAccess(known, hasBootstrap(config));
+  const needed: pulumi.Resource[] = [
+    new k8s.rbac.v1.Role(
+      `${name}-role`,
+      from((known) => access(known).role),
+      opts,
+    ),
+    new k8s.rbac.v1.RoleBinding(
+      `${name}-role-binding`,
+      from((known) => access(known).binding),
+      opts,
+    ),
+    new k8s.core.v1.Service(`${name}-service-headless`, from(headlessService), opts),
+  ];
+  if (config.networkPolicy.enabled)
+    needed.push(
+      new k8s.networking.v1.NetworkPolicy(`${name}-network-policy`, from(networkPolicy), optional),
+    );
+  if (hasEgressPolicies(config))
+    needed.push(
+      new k8s.networking.v1.NetworkPolicy(
+        `${name}-network-policy-egress`,
+        from(egressPolicy),
+        optional,
+      ),
+    );
+  if (config.disruptionBudget.enabled)
+    needed.push(
+      new k8s.policy.v1.PodDisruptionBudget(
+        `${name}-pod-disruption-budget`,
+        from(disruptionBudget),
+        optional,
+      ),
+    );
+  return needed;
+}
+
+/** Members that move to other nodes are updated only as fast as the database is copied. */
+const MOVING = { customTimeouts: { create: '3h', update: '3h' } };
+
+const MEMBERS = {
+  // The field is immutable, so the provider would replace the StatefulSet and stop every member.
+  // The reconciler expands and replaces volumes instead.
+  ignoreChanges: ['spec.volumeClaimTemplates'],
+  // A rolling update waits for each member to catch up before the next.
+  customTimeouts: { create: '20m', update: '40m' },
+};
+
+/**
+ * The provider can take a StatefulSet's status from before an update for its result. The leader scales
+ * the gate to zero only when the rollout has finished.
+ */
+const GATE_OPEN = { 'pulumi.com/waitFor': 'jsonpath={.spec.replicas}=0' };
+const GATE = { customTimeouts: { create: '40m', update: '40m' }, ...DELETE_FIRST, ...TEMPORARY };
