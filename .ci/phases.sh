@@ -5,7 +5,7 @@
 # during earlier phases, so it must not write to the checkout.
 
 DEFAULT_PHASES=(unit kind pulumi processes conformance clients robustness kubeadm compat simulation fuzz)
-SLOW_PHASES=(bench kubernetes certificates image package kit manual)
+SLOW_PHASES=(bench kubernetes certificates image package kit manual tutorial)
 # These are deterministic, so they can run at idle priority while other phases wait for their members.
 IDLE_PHASES=(simulation fuzz)
 
@@ -303,6 +303,10 @@ prepare_pulumi() {
       "@pulumi/pulumi@$version" "@pulumi/kubernetes@$kubernetes"
   done
 }
+
+prepare_tutorial() { prepare_pulumi; }
+
+phase_tutorial() { npm run --silent test:manual -- --on kind; }
 
 phase_pulumi() {
   local version

@@ -30,6 +30,7 @@ jobs:
           - kubeadm
           - kit
           - manual
+          - tutorial
           - kubernetes image
           - certificates
           - bench
@@ -50,9 +51,9 @@ jobs:
           go-version-file: test/conformance/go.mod
           cache-dependency-path: test/conformance/**/go.sum
       # The pulumi phase runs the README's commands, here with Pulumi's own plugins.
-      - if: matrix.phases == 'pulumi'
+      - if: matrix.phases == 'pulumi' || matrix.phases == 'tutorial'
         uses: pulumi/actions@v6
-      - if: matrix.phases == 'pulumi'
+      - if: matrix.phases == 'pulumi' || matrix.phases == 'tutorial'
         run: sudo apt-get update -qq
       - if: startsWith(matrix.phases, 'kubernetes') || matrix.phases == 'certificates'
         name: Install the control plane

@@ -4,9 +4,10 @@ import { RUN_PAGES, blocksOf } from '../support/manual.ts';
 import { NOT_RUN } from './not-run.ts';
 import { idsOf } from './reader.ts';
 import { KUBERNETES, LOCAL } from './scenarios.ts';
+import { tutorial } from './tutorial.ts';
 
 const blocks = RUN_PAGES.flatMap((path) => blocksOf(path)).map(({ id }) => id);
-const run = new Set([...LOCAL, ...KUBERNETES].flatMap(idsOf));
+const run = new Set([...LOCAL, ...KUBERNETES, tutorial].flatMap(idsOf));
 const listed = [...run, ...Object.values(NOT_RUN).flat()];
 
 test('each block is in a scenario or in not-run.ts', () => {

@@ -11,16 +11,12 @@ export const NOT_RUN: Readonly<Record<string, readonly string[]>> = {
   ],
   [`${PULUMI}; a scenario runs the Helm alternative`]: [
     'README#deploy-scale-and-rotate-certificates/2',
-    'kubernetes#install-with-pulumi',
     'certificates#rotate-the-ca',
     'disaster-recovery#restore-after-all-volumes-are-lost',
     'disaster-recovery#clone-a-cluster',
     'migrate-from-bitnami#migrate-from-bitnamis-etcd-chart/4',
   ],
   'runs the tests themselves': ['README#quick-start/3'],
-  'creates a kind cluster of its own; the kind phase tests these commands': [
-    'kubernetes#try-it-on-kind',
-  ],
   'needs packed archives, a Git host and a registry; the package phase tests the installations': [
     'README#install',
     'install#install-binnacle',
@@ -39,9 +35,9 @@ export const NOT_RUN: Readonly<Record<string, readonly string[]>> = {
     ['data-corruption#salvage-on-a-kubeadm-node'],
 };
 
-/** Single lines of the other blocks, by how they start. */
-export const NOT_RUN_LINES: readonly (readonly [start: string, reason: string])[] = [
-  ['pulumi ', `${PULUMI}; the next line does the same with Helm`],
-  ['npm ci', 'would replace the packages of the running tests'],
-  ['npm run image', 'needs a registry; the runner builds the image and loads it into the nodes'],
+/** Single lines of the other blocks, by a pattern. */
+export const NOT_RUN_LINES: readonly (readonly [line: RegExp, reason: string])[] = [
+  [/&& pulumi up$/, `${PULUMI}; the next line does the same with Helm`],
+  [/^npm ci/, 'would replace the packages of the running tests'],
+  [/^npm run image/, 'needs a registry; the runner builds the image and loads it into the nodes'],
 ];

@@ -71,9 +71,7 @@ export class Reader extends AsyncDisposableStack {
     assert.ok(id !== undefined && other === undefined, `the scenario must list ${anchor} once`);
     this.unread.delete(id);
     const lines = commandsOf(id).trimEnd().split('\n');
-    const runnable = lines.filter(
-      (line) => !NOT_RUN_LINES.some(([start]) => line.startsWith(start)),
-    );
+    const runnable = lines.filter((line) => !NOT_RUN_LINES.some(([pattern]) => pattern.test(line)));
     assert.notEqual(runnable.length, 0, `no line of ${id} can run`);
     return withValues(runnable.join('\n'), this.values);
   }

@@ -99,7 +99,7 @@ export async function testComponent(report: Report, project: Project): Promise<v
   const examples = [
     'README.md',
     'docs/getting-started/kubernetes.md',
-    'docs/tasks/deploy-with-pulumi.md',
+    'docs/tasks/pulumi-components.md',
   ].flatMap(examplesOf);
   await report.test(
     'the component compiles and runs in the programs that the pages print',

@@ -23,6 +23,8 @@ export interface Block {
   readonly id: string;
   readonly heading: string;
   readonly text: string;
+  /** The output that a `console` block shows. */
+  readonly shown: readonly string[];
 }
 
 /** @param path relative to the repository @param wanted `sh` includes the commands of `console` blocks */
@@ -42,7 +44,8 @@ export function blocksOf(path: string, wanted = 'sh'): Block[] {
       .replaceAll(' ', '-');
     const number = blocks.filter((block) => block.heading === heading).length + 1;
     const id = `${basename(path, '.md')}#${anchor}${number > 1 ? `/${number}` : ''}`;
-    blocks.push({ id, heading, text });
+    const shown = language === 'console' ? (all.match(/^(?!\$ ).+/gm) ?? []) : [];
+    blocks.push({ id, heading, text, shown });
   }
   return blocks;
 }

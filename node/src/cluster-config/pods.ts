@@ -146,7 +146,7 @@ export const podSecurityContext = section({
   fixedUser: flag()
     .default(true)
     .describe(
-      'Run pods as user and group 65532. Set to false if the platform assigns runAsUser, runAsGroup and fsGroup. Ignored on OpenShift, which does.',
+      'Run pods as user and group 65532. Set to false if the platform assigns runAsUser, runAsGroup and fsGroup. On OpenShift, the platform always assigns them.',
     ),
 });
 

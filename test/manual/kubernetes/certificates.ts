@@ -9,7 +9,7 @@ const ROLES = ['server', 'peer', 'client'];
 
 export const installation: Scenario<KubernetesCluster> = {
   title: 'install with Helm, and scale',
-  blocks: { kubernetes: ['install-with-helm', 'scale-rotate-and-expand'] },
+  blocks: { helm: ['install-with-helm', 'scale-rotate-and-expand'] },
   async run(reader) {
     const db = await Namespace.enter(reader, 'install');
     await reader.follow('install-with-helm');
