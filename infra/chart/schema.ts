@@ -18,7 +18,7 @@ export interface JsonSchema {
   readonly anyOf?: readonly JsonSchema[];
   readonly additionalProperties?: boolean | JsonSchema;
   readonly propertyNames?: { readonly pattern?: string };
-  /** Set by `choice` and `structural` in config/fields.ts. */
+  /** Set by `choice` and `structural` in cluster-config/fields.ts. */
   readonly choice?: { readonly name: string; readonly names: Readonly<Record<string, string>> };
   readonly isStructural?: boolean;
   /** Names the Pulumi type of a section whose key is not unique. */

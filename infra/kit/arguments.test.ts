@@ -1,5 +1,5 @@
 import { afterEach, expect, test, vi } from 'vitest';
-import { runProgram } from '../../node/src/command-line/commands.ts';
+import { runProgram } from '../../node/src/terminal/commands.ts';
 import { kitProgram, type Arguments } from './arguments.ts';
 import { kitCommand } from './next.ts';
 

@@ -1,10 +1,10 @@
 // Command-line parsing for `npm run kit`.
 import { basename, extname } from 'node:path';
-import { rejectFlags } from '../../node/src/command-line/arguments.ts';
-import { UsageError } from '../../node/src/command-line/errors.ts';
-import { textFlag, type FlagSpec, type Flags } from '../../node/src/command-line/flags.ts';
+import { rejectFlags } from '../../node/src/terminal/arguments.ts';
+import { UsageError } from '../../node/src/terminal/errors.ts';
+import { textFlag, type FlagSpec, type Flags } from '../../node/src/terminal/flags.ts';
 import { TIMELINE, backupCommandsOf } from '../../node/src/kubectl/backup-commands.ts';
-import type { Command, Program } from '../../node/src/command-line/program.ts';
+import type { Command, Program } from '../../node/src/terminal/program.ts';
 import type { Task } from '../../node/src/kubectl/task.ts';
 import {
   LEAF_ONLY,

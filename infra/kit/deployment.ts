@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { managesCa } from '../../node/src/cluster-config/tls.ts';
-import { Problem } from '../../node/src/command-line/problem.ts';
+import { Problem } from '../../node/src/terminal/problem.ts';
 import { kitObjects, type Kit } from '../objects/index.ts';
 import { createSettingsFiles } from '../stack/templates.ts';
 import type { Arguments } from './arguments.ts';

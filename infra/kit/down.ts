@@ -1,5 +1,5 @@
 // `down` on Kubernetes: preview the deletion, confirm and delete.
-import { paint } from '../../node/src/command-line/paint.ts';
+import { paint } from '../../node/src/terminal/paint.ts';
 import type { Arguments } from './arguments.ts';
 import { ENGINES, EXIT_MISSING, deploymentOf, wantedFile } from './deployment.ts';
 import { owned } from './live.ts';

@@ -1,6 +1,6 @@
 // Deploys the same objects as Pulumi, in the same order, with server-side apply. It keeps no state:
 // obsolete objects are found by their labels.
-import { Problem } from '../../node/src/command-line/problem.ts';
+import { Problem } from '../../node/src/terminal/problem.ts';
 import type { KubernetesObject } from '../objects/index.ts';
 import type { Engine } from './engine.ts';
 import { isInstalled, type Kubectl } from '../../node/src/kubectl/kubectl.ts';

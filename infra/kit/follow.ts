@@ -1,6 +1,6 @@
 // Waits for the cluster to reach the desired state, and prints progress.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Problem } from '../../node/src/command-line/problem.ts';
+import { Problem } from '../../node/src/terminal/problem.ts';
 import type { Deployment } from './engine.ts';
 import { findPodProblems, podProblemPrinter } from '../../node/src/kubectl/pod-watch.ts';
 import { gatherProgress, type Followed } from './progress.ts';

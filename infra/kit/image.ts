@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { Problem as BuildProblem } from '../../images/problem.ts';
 import { build, chooseTool, save } from '../../images/tool.ts';
 import { prepareBuild, type ImageBuild } from '../components/image-context.ts';
-import { Problem } from '../../node/src/command-line/problem.ts';
+import { Problem } from '../../node/src/terminal/problem.ts';
 import { buildArgsOf, pullPolicyOnKind } from '../stack/keys.ts';
 import { hasImage, loadArchive } from './kind.ts';
 import type { Place } from './place.ts';

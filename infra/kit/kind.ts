@@ -1,5 +1,5 @@
 // Manages the local kind cluster and its node containers.
-import { Problem } from '../../node/src/command-line/problem.ts';
+import { Problem } from '../../node/src/terminal/problem.ts';
 import { finish, isInstalled, runVisibly } from '../../node/src/kubectl/kubectl.ts';
 
 export const HOW_TO_GET_KIND =

@@ -1,7 +1,7 @@
 // Compares the desired objects with those in the Kubernetes cluster.
 import { hasController } from '../objects/types.ts';
 import type { KitFile } from '../../node/src/kubernetes/index.ts';
-import { Problem } from '../../node/src/command-line/problem.ts';
+import { Problem } from '../../node/src/terminal/problem.ts';
 import type { JsonObject, KubernetesObject } from '../objects/index.ts';
 import type { Kubectl } from '../../node/src/kubectl/kubectl.ts';
 import { KitFileError, parseKitFile } from '../../node/src/kubernetes/kit-reader.ts';

@@ -11,7 +11,7 @@ import {
 } from '../../node/src/local/backup-location.ts';
 import { CONFIG_NAME, parseLocalConfig } from '../../node/src/local/config-watch.ts';
 import { Paths, SERVER } from '../../node/src/local/paths.ts';
-import { Problem } from '../../node/src/command-line/problem.ts';
+import { Problem } from '../../node/src/terminal/problem.ts';
 import type { Arguments } from './arguments.ts';
 import { SettingsFile } from './settings.ts';
 import type { Screen } from '../../node/src/kubectl/screen.ts';

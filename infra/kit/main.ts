@@ -1,5 +1,5 @@
 // Entry point of `npm run kit`.
-import { runProgram } from '../../node/src/command-line/commands.ts';
+import { runProgram } from '../../node/src/terminal/commands.ts';
 import { kitProgram, type Arguments } from './arguments.ts';
 import { deploy } from './deploy.ts';
 import { settingsFile, withEngine } from './deployment.ts';

@@ -1,5 +1,5 @@
 // `status`, `backup` and `restore` for `npm run kit` on Kubernetes.
-import { Problem } from '../../node/src/command-line/problem.ts';
+import { Problem } from '../../node/src/terminal/problem.ts';
 import { kitObjects } from '../objects/index.ts';
 import { namesOf } from '../objects/names.ts';
 import type { Arguments } from './arguments.ts';

@@ -1,5 +1,5 @@
 // The Kubernetes cluster and namespace to deploy to. Either may have to be created first.
-import { Problem } from '../../node/src/command-line/problem.ts';
+import { Problem } from '../../node/src/terminal/problem.ts';
 import { contextProblem } from '../components/kubeconfig.ts';
 import type { Arguments } from './arguments.ts';
 import {

@@ -2,7 +2,7 @@
 // Kubernetes cannot apply.
 import type { ClusterConfig } from '../../node/src/cluster-config/index.ts';
 import { volumesProblem } from '../../node/src/cluster-config/store.ts';
-import { Problem } from '../../node/src/command-line/problem.ts';
+import { Problem } from '../../node/src/terminal/problem.ts';
 import type { Kubectl } from '../../node/src/kubectl/kubectl.ts';
 import type { PrintedSet } from '../../node/src/kubectl/objects.ts';
 

@@ -1,8 +1,8 @@
 // What Pulumi needs before it can change anything: a state backend, and the stack's passphrase.
 import { spawnSync } from 'node:child_process';
 import { createDecipheriv, pbkdf2Sync } from 'node:crypto';
-import { promptPassword } from '../../node/src/command-line/password.ts';
-import { Problem } from '../../node/src/command-line/problem.ts';
+import { promptPassword } from '../../node/src/terminal/password.ts';
+import { Problem } from '../../node/src/terminal/problem.ts';
 import type { SettingsFile } from './settings.ts';
 
 let whoami: { readonly status: number | null; readonly stdout: string } | undefined;

@@ -4,12 +4,12 @@ import { realpathSync, statSync } from 'node:fs';
 import { isScalar, LineCounter, parseDocument, type Document } from 'yaml';
 import { messageOf, withLineFeeds } from '../../node/src/base/index.ts';
 import { readTextFileSync } from '../../node/src/platform/user-files.ts';
-import { blamingSpaces } from '../../node/src/config/yaml-text.ts';
+import { blamingSpaces } from '../../node/src/server-flags/yaml-text.ts';
 import type { ClusterConfig } from '../../node/src/cluster-config/index.ts';
 import { positionOf } from '../../node/src/cluster-config/file.ts';
 import type { ConfigProblem } from '../../node/src/cluster-config/problems.ts';
 import { PRIVATE_MODE, writeAtomically } from '../../node/src/local/files.ts';
-import { Problem } from '../../node/src/command-line/problem.ts';
+import { Problem } from '../../node/src/terminal/problem.ts';
 import { checkStack, stackValue, type StackSettings } from '../stack/keys.ts';
 
 const PROJECT = 'binnacle:';

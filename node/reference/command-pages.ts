@@ -1,8 +1,8 @@
 // Generates the command and server flag references from the tables that also produce --help.
 import { commandsOf } from '../src/cli/about.ts';
-import type { Command, Program } from '../src/command-line/commands.ts';
-import type { FlagSpec } from '../src/command-line/flags.ts';
-import { environmentNote, typeOf, usageOf } from '../src/command-line/help.ts';
+import type { Command, Program } from '../src/terminal/commands.ts';
+import type { FlagSpec } from '../src/terminal/flags.ts';
+import { environmentNote, typeOf, usageOf } from '../src/terminal/help.ts';
 import { ENTRIES } from '../src/cli/programs.ts';
 import { SERVER } from '../src/cli/server-help.ts';
 

@@ -1,9 +1,9 @@
 // Every command of every program uses an argument or rejects it. The commands come from the programs' own tables.
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { ABOUT } from '../../node/src/cli/about.ts';
-import { maxArguments } from '../../node/src/command-line/arguments.ts';
-import { runProgram, type Program } from '../../node/src/command-line/commands.ts';
-import { parseLine } from '../../node/src/command-line/flags.ts';
+import { maxArguments } from '../../node/src/terminal/arguments.ts';
+import { runProgram, type Program } from '../../node/src/terminal/commands.ts';
+import { parseLine } from '../../node/src/terminal/flags.ts';
 import { ENTRIES } from '../../node/src/cli/programs.ts';
 import { dispatch } from '../../node/src/cli/dispatch.ts';
 import { kitProgram } from '../../infra/kit/arguments.ts';

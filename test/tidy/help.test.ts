@@ -2,10 +2,10 @@
 import { afterEach, describe, expect, test, vi } from 'vitest';
 import { commandGroups, referencePages } from '../../node/reference/command-pages.ts';
 import { runHelp } from '../../node/src/cli/about.ts';
-import { findCommand } from '../../node/src/command-line/commands.ts';
-import { commandHelp, wrap } from '../../node/src/command-line/help.ts';
+import { findCommand } from '../../node/src/terminal/commands.ts';
+import { commandHelp, wrap } from '../../node/src/terminal/help.ts';
 import { SERVER, serverHelp } from '../../node/src/cli/server-help.ts';
-import { FLAG_SPECS } from '../../node/src/config/flag-specs.ts';
+import { FLAG_SPECS } from '../../node/src/server-flags/flag-specs.ts';
 import { checkRunnable } from './runnable.ts';
 import { textOf } from './tree.ts';
 import { commandsIn } from './typed-commands.ts';

@@ -24,17 +24,17 @@ const MODULES: Record<string, readonly string[]> = {
   platform: ['base'],
   kubernetes: ['base', 'platform'],
   pki: ['base', 'platform'],
-  config: ['base', 'platform'],
-  kubeadm: ['base', 'platform', 'config'],
-  tls: ['base', 'wire', 'platform', 'rpc', 'peer', 'config', 'pki'],
-  diagnostics: ['base', 'wire', 'apply', 'api', 'rpc', 'peer', 'platform', 'config'],
-  policy: [...DATA, 'api', 'rpc', 'peer', 'platform', 'config', 'diagnostics'],
-  integrity: [...DATA, 'raft', 'peer', 'config', 'diagnostics'],
+  'server-flags': ['base', 'platform'],
+  kubeadm: ['base', 'platform', 'server-flags'],
+  tls: ['base', 'wire', 'platform', 'rpc', 'peer', 'server-flags', 'pki'],
+  diagnostics: ['base', 'wire', 'apply', 'api', 'rpc', 'peer', 'platform', 'server-flags'],
+  policy: [...DATA, 'api', 'rpc', 'peer', 'platform', 'server-flags', 'diagnostics'],
+  integrity: [...DATA, 'raft', 'peer', 'server-flags', 'diagnostics'],
   server: [
     ...SERVER,
     'kubernetes',
     'kubeadm',
-    'config',
+    'server-flags',
     'tls',
     'diagnostics',
     'policy',
@@ -42,12 +42,12 @@ const MODULES: Record<string, readonly string[]> = {
   ],
   pod: [...SERVER, 'server', 'kubernetes'],
   client: ['base', 'wire', 'platform'],
-  connect: ['base', 'platform', 'config', 'client', 'kubernetes'],
+  'cluster-access': ['base', 'platform', 'server-flags', 'client', 'kubernetes'],
   testing: ['base', 'api', 'rpc', 'platform', 'server', 'client'],
   backup: [
     ...DATA,
-    ...['config', 'pki', 'platform', 'client', 'connect', 'kubernetes', 'kubeadm'],
-    ...['server', 'testing'],
+    ...['server-flags', 'pki', 'platform', 'client', 'cluster-access', 'kubernetes', 'kubeadm'],
+    'server',
   ],
   recovery: [
     ...DATA,
@@ -55,25 +55,24 @@ const MODULES: Record<string, readonly string[]> = {
       'peer',
       'platform',
       'client',
-      'connect',
+      'cluster-access',
       'kubernetes',
       'server',
       'pod',
       'backup',
-      'testing',
     ],
   ],
-  reconcile: ['base', 'wire', 'peer', 'platform', 'config', 'pki', 'kubernetes', 'client'],
-  console: ['base', 'wire', 'platform', 'client', 'testing'],
-  'command-line': ['base', 'platform', 'config', 'client'],
+  reconcile: ['base', 'wire', 'peer', 'platform', 'server-flags', 'pki', 'kubernetes', 'client'],
+  console: ['base', 'wire', 'platform', 'client'],
+  'terminal': ['base', 'platform', 'server-flags', 'client'],
   status: ['base', 'wire', 'platform', 'client', 'kubernetes', 'kubeadm'],
-  'cluster-config': ['base', 'config', 'kubernetes'],
-  kubectl: ['base', 'wire', 'platform', 'kubernetes', 'status', 'command-line'],
+  'cluster-config': ['base', 'server-flags', 'kubernetes'],
+  kubectl: ['base', 'wire', 'platform', 'kubernetes', 'status', 'terminal'],
   local: [
     'base',
     'wire',
     'platform',
-    'config',
+    'server-flags',
     'pki',
     'kubernetes',
     'client',
@@ -81,18 +80,18 @@ const MODULES: Record<string, readonly string[]> = {
     'recovery',
     'reconcile',
     'status',
-    'command-line',
+    'terminal',
     'cluster-config',
   ],
   cli: [
     ...SERVER,
     ...[
-      'config',
+      'server-flags',
       'policy',
       'server',
       'pod',
       'client',
-      'connect',
+      'cluster-access',
       'kubernetes',
       'kubeadm',
       'pki',
@@ -100,7 +99,7 @@ const MODULES: Record<string, readonly string[]> = {
       'recovery',
       'reconcile',
       'console',
-      'command-line',
+      'terminal',
       'status',
       'cluster-config',
       'kubectl',
@@ -111,11 +110,11 @@ const MODULES: Record<string, readonly string[]> = {
 
 /** What each directory outside node/src may import, besides its own files. */
 const DIRECTORIES: Record<string, readonly string[]> = {
-  images: ['cli', 'command-line', 'config'],
+  images: ['cli', 'terminal', 'server-flags'],
   'images/npm': ['images', 'infra', 'cli'],
   infra: [
     ...['base', 'wire', 'platform', 'client', 'pki', 'kubernetes', 'backup', 'reconcile'],
-    ...['recovery', 'status', 'command-line', 'images', 'config', 'kubeadm'],
+    ...['recovery', 'status', 'terminal', 'images', 'server-flags', 'kubeadm'],
     ...['cluster-config', 'kubectl', 'local', 'node/reference'],
   ],
   'test/bench': [
@@ -149,13 +148,13 @@ const DIRECTORIES: Record<string, readonly string[]> = {
   'test/console': ['client', 'testing', 'console'],
   'test/fuzz': [
     ...['base', 'wire', 'storage', 'apply', 'api', 'rpc', 'peer', 'platform', 'server'],
-    ...['config', 'integrity', 'kubernetes', 'pod', 'backup', 'reconcile', 'cluster-config'],
+    ...['server-flags', 'integrity', 'kubernetes', 'pod', 'backup', 'reconcile', 'cluster-config'],
   ],
   'test/image': ['test/kubernetes', 'images'],
   'test/integration': [
     ...['client', 'base', 'wire', 'rpc', 'platform', 'kubernetes', 'backup'],
-    ...['command-line', 'status', 'connect'],
-    ...['cli', 'pki', 'reconcile', 'recovery', 'testing', 'config', 'server', 'apply', 'storage'],
+    ...['terminal', 'status', 'cluster-access'],
+    ...['cli', 'pki', 'reconcile', 'recovery', 'testing', 'server-flags', 'server', 'apply', 'storage'],
   ],
   'test/kubernetes': [
     'test/conformance',
@@ -175,7 +174,7 @@ const DIRECTORIES: Record<string, readonly string[]> = {
   'test/support': ['base', 'wire', 'platform', 'client', 'rpc', 'kubernetes', 'status'],
   'test/simulation': [
     ...SERVER,
-    'config',
+    'server-flags',
     'pod',
     'integrity',
     'server',
@@ -188,12 +187,12 @@ const DIRECTORIES: Record<string, readonly string[]> = {
     '.',
     'node/reference',
     'kubectl',
-    'command-line',
+    'terminal',
     'kubeadm',
     'backup',
     'base',
     'wire',
-    'config',
+    'server-flags',
     'server',
     'cli',
     'images',
@@ -202,7 +201,7 @@ const DIRECTORIES: Record<string, readonly string[]> = {
   'test/walk': ['client'],
   'test/transcripts': ['base', 'wire', 'storage'],
   'node/proto': ['console'],
-  'node/reference': ['cli', 'command-line', 'base', 'wire', 'policy', 'server', 'pod'],
+  'node/reference': ['cli', 'terminal', 'base', 'wire', 'policy', 'server', 'pod'],
   '.': [],
 };
 
@@ -339,6 +338,7 @@ test('imports go one way, in tests too', () => {
     return importsOf(path)
       .filter((target) => target.endsWith('.ts') && placeOf(target) !== place)
       .filter((target) => !allowed.includes(placeOf(target)))
+      .filter((target) => !(isTest(path) && placeOf(target) === 'testing'))
       .filter((target) => !(path.startsWith('test/') && TEST_HELPERS.test(target)))
       .map((target) => `${path} imports ${target}`);
   });

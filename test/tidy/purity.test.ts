@@ -45,7 +45,7 @@ const EXCEPTIONS: { path: string; may: readonly Impurity[]; because: string }[] 
     because: 'it is the process that a person starts',
   },
   {
-    path: 'node/src/command-line/',
+    path: 'node/src/terminal/',
     may: ['clock', 'timer', 'environment', 'output', 'exit'],
     because: 'it reads the flags of a process and writes its output',
   },

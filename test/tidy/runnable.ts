@@ -1,11 +1,11 @@
 // Checks that a documented command is valid: its program accepts the subcommand and flags, and its
 // files exist.
 import { ABOUT } from '../../node/src/cli/about.ts';
-import { findCommand, type Program } from '../../node/src/command-line/commands.ts';
-import { boolFlag, parseLine } from '../../node/src/command-line/flags.ts';
+import { findCommand, type Program } from '../../node/src/terminal/commands.ts';
+import { boolFlag, parseLine } from '../../node/src/terminal/flags.ts';
 import { ENTRIES } from '../../node/src/cli/programs.ts';
 import { parseCommandLine } from '../../node/src/base/index.ts';
-import { FLAG_SPECS } from '../../node/src/config/flag-specs.ts';
+import { FLAG_SPECS } from '../../node/src/server-flags/flag-specs.ts';
 import { IMAGE } from '../../images/options.ts';
 import { RELEASING } from '../../images/release/options.ts';
 import { kitProgram } from '../../infra/kit/arguments.ts';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { parse } from 'yaml';
 import { nodeBackup } from '../../node/src/kubeadm/backup-settings.ts';
-import { parseLine } from '../../node/src/command-line/flags.ts';
+import { parseLine } from '../../node/src/terminal/flags.ts';
 import { BACKUP_AGENT } from '../../node/src/cli/kubeadm/backup-agent.ts';
 import { manifestOf } from '../../node/src/cli/kubeadm/static-pods/generate.ts';
 

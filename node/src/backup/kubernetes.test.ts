@@ -6,7 +6,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import { KubernetesApi, type KitFile } from '../kubernetes/index.ts';
 import { parseKitFile } from '../kubernetes/kit-reader.ts';
 import { FakeApi } from '../kubernetes/testing/fake-api.ts';
-import { kitCluster } from '../connect/kit-cluster.ts';
+import { kitCluster } from '../cluster-access/kit-cluster.ts';
 import { kitDestination } from './destinations/urls.ts';
 import { kubernetesStatus, statusAfter } from './status.ts';
 import { VERIFIED, manifestAt } from './testing/manifests.ts';

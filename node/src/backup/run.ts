@@ -1,7 +1,7 @@
 // `binnacle backup run`, the command for scheduled backups: saves, verifies, prunes, and records
 // the outcome, including failures.
 import { messageOf } from '../base/index.ts';
-import type { ClusterAccess } from '../connect/access.ts';
+import type { ClusterAccess } from '../cluster-access/access.ts';
 import { loadCatalog } from './catalog.ts';
 import { copyDelay } from './copy-backoff.ts';
 import type { Destination } from './destinations/destination.ts';

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { formatId, messageOf } from '../base/index.ts';
 import type { Client } from '../client/index.ts';
-import { openClient, type ClusterAccess } from '../connect/access.ts';
+import { openClient, type ClusterAccess } from '../cluster-access/access.ts';
 import { BULK_CHANNEL } from '../client/options.ts';
 import { DigestedStream } from '../platform/index.ts';
 import { renewMarkers } from './bootstrap-markers.ts';

@@ -1,7 +1,7 @@
 // Selects the member to take a snapshot from, and fingerprints its content.
 import { formatId, messageOf } from '../base/index.ts';
 import type { Client, StatusResult } from '../client/index.ts';
-import type { ClusterAccess } from '../connect/access.ts';
+import type { ClusterAccess } from '../cluster-access/access.ts';
 import { BackupError } from './errors.ts';
 import type { ContentMark } from './manifest.ts';
 import { isStalled } from './stalled-source.ts';

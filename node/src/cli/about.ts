@@ -1,7 +1,7 @@
 // `binnacle help`, `binnacle version` and `binnacle completion`.
-import { exactly, runProgram, type Command, type Program } from '../command-line/commands.ts';
-import { UsageError } from '../command-line/errors.ts';
-import { exampleLines, section, wrap } from '../command-line/help.ts';
+import { exactly, runProgram, type Command, type Program } from '../terminal/commands.ts';
+import { UsageError } from '../terminal/errors.ts';
+import { exampleLines, section, wrap } from '../terminal/help.ts';
 import { hasEtcdName, startedAs } from '../platform/process/identity.ts';
 import { SHELLS, completionScript } from './completion/scripts.ts';
 import { completionTables } from './completion/tables.ts';

@@ -7,12 +7,12 @@ import {
   runArchiver,
   takeBaseBackup,
 } from '../backup/index.ts';
-import { openClient, type ClusterAccess } from '../connect/access.ts';
+import { openClient, type ClusterAccess } from '../cluster-access/access.ts';
 import { printable } from '../base/index.ts';
 import { Client } from '../client/index.ts';
 import { archiveSummary } from '../client/archive-summary.ts';
 import type { KitFile } from '../kubernetes/index.ts';
-import { durationMs } from '../config/duration.ts';
+import { durationMs } from '../server-flags/duration.ts';
 import { printBackups } from './backup/list.ts';
 import {
   CLUSTER_FLAGS,
@@ -23,11 +23,11 @@ import {
   keyOf,
   kitFile,
 } from './backup/settings.ts';
-import type { Program } from '../command-line/commands.ts';
-import { UsageError } from '../command-line/errors.ts';
-import { boolFlag, durationFlag, intFlag, type Flags } from '../command-line/flags.ts';
-import { loginOf } from '../command-line/login.ts';
-import { WRITE_OUT, formatOf, jsonText } from '../command-line/output.ts';
+import type { Program } from '../terminal/commands.ts';
+import { UsageError } from '../terminal/errors.ts';
+import { boolFlag, durationFlag, intFlag, type Flags } from '../terminal/flags.ts';
+import { loginOf } from '../terminal/login.ts';
+import { WRITE_OUT, formatOf, jsonText } from '../terminal/output.ts';
 import { podAccess } from './ctl/pod-access.ts';
 
 const DAY_MS = 24 * 3_600_000;

@@ -4,8 +4,8 @@ import { styleText } from 'node:util';
 import { printable } from '../base/index.ts';
 import type { AuditFinding, VerifiedSpan } from '../policy/audit/chain-check.ts';
 import { verifyLogs, type AuditVerdict } from '../policy/audit/verify.ts';
-import type { Program } from '../command-line/commands.ts';
-import { UsageError } from '../command-line/errors.ts';
+import type { Program } from '../terminal/commands.ts';
+import { UsageError } from '../terminal/errors.ts';
 
 const PATHS = '<file or directory>…';
 const TAKES =

@@ -22,7 +22,7 @@ import {
   type Manifest,
 } from '../backup/index.ts';
 import { exportLines } from '../client/export.ts';
-import { openClient } from '../connect/access.ts';
+import { openClient } from '../cluster-access/access.ts';
 import { nodeBackup } from '../kubeadm/backup-settings.ts';
 import { sizeText } from '../base/index.ts';
 import type { KitFile } from '../kubernetes/index.ts';
@@ -47,11 +47,11 @@ import {
 import { checkZone } from './backup/time.ts';
 import { concurrentBases, verifyArchive } from './backup/verify-archive.ts';
 import { watchedDestination } from './backup/watched-destination.ts';
-import { backupSelector, rejectFlags } from '../command-line/arguments.ts';
-import type { Command, Program } from '../command-line/commands.ts';
-import { boolFlag, intFlag, textFlag, type Flags } from '../command-line/flags.ts';
-import { WRITE_OUT } from '../command-line/output.ts';
-import { note } from '../command-line/progress.ts';
+import { backupSelector, rejectFlags } from '../terminal/arguments.ts';
+import type { Command, Program } from '../terminal/commands.ts';
+import { boolFlag, intFlag, textFlag, type Flags } from '../terminal/flags.ts';
+import { WRITE_OUT } from '../terminal/output.ts';
+import { note } from '../terminal/progress.ts';
 
 const DESTINATION = '[destination]';
 

@@ -14,8 +14,8 @@ import {
 import { kitFile } from './backup/settings.ts';
 import { runRestore } from '../recovery/bootstrap-from/run-restore.ts';
 import { bootstrapSource } from '../recovery/bootstrap-from/source.ts';
-import { exactly, type Program } from '../command-line/commands.ts';
-import { UsageError } from '../command-line/errors.ts';
+import { exactly, type Program } from '../terminal/commands.ts';
+import { UsageError } from '../terminal/errors.ts';
 
 const POLL_MS = 1_000;
 const LONGEST_RETRY_MS = 30_000;

@@ -1,6 +1,6 @@
 // `binnacle ctl`: etcdctl's commands, with the same names and output.
 import './ctl/grpc-trace.ts';
-import type { Program } from '../command-line/commands.ts';
+import type { Program } from '../terminal/commands.ts';
 import { localDefaults } from './local-cluster.ts';
 import { AUTH_COMMANDS } from './ctl/auth.ts';
 import { CHECK_COMMANDS } from './ctl/check.ts';

@@ -1,12 +1,12 @@
 // `binnacle doctor`: diagnoses a cluster and suggests fixes. It is read-only.
 import { printableLines } from '../base/index.ts';
-import { exactly } from '../command-line/commands.ts';
-import { boolFlag, textFlag, type FlagSpec, type Flags } from '../command-line/flags.ts';
+import { exactly } from '../terminal/commands.ts';
+import { boolFlag, textFlag, type FlagSpec, type Flags } from '../terminal/flags.ts';
 import { localDefaults } from './local-cluster.ts';
-import { formatOf } from '../command-line/output.ts';
+import { formatOf } from '../terminal/output.ts';
 import { ownMember } from './kubeadm/defaults.ts';
 import { GLOBAL_FLAGS, endpointsOf, tlsOf, withClient } from './ctl/session.ts';
-import { localCluster } from '../connect/local-cluster.ts';
+import { localCluster } from '../cluster-access/local-cluster.ts';
 import { readClientState } from '../kubernetes/client-state.ts';
 import { workingDirectory } from '../platform/process/invocation.ts';
 import { TLS_DIR_VARIABLE } from './ctl/pod-access.ts';
@@ -19,7 +19,7 @@ import { observe, type Connection } from '../status/observe.ts';
 import { podStartFinding } from './doctor/pod-start.ts';
 import { ownReconcilerFindings } from '../status/reconciler.ts';
 import { report } from '../status/report.ts';
-import type { Program } from '../command-line/program.ts';
+import type { Program } from '../terminal/program.ts';
 
 export const BACKUP_STATUS_FILE = textFlag(
   'backup-status-file',

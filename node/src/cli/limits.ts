@@ -16,12 +16,12 @@ import {
   type SubjectKind,
 } from '../policy/limits/limit.ts';
 import { compare, op, type Client, type KeyValue } from '../client/index.ts';
-import { exactly, type Program } from '../command-line/commands.ts';
-import { UsageError } from '../command-line/errors.ts';
-import { textFlag, type FlagSpec, type Flags } from '../command-line/flags.ts';
+import { exactly, type Program } from '../terminal/commands.ts';
+import { UsageError } from '../terminal/errors.ts';
+import { textFlag, type FlagSpec, type Flags } from '../terminal/flags.ts';
 import { localDefaults } from './local-cluster.ts';
-import { WRITE_OUT, formatOf } from '../command-line/output.ts';
-import { drawTable } from '../command-line/table.ts';
+import { WRITE_OUT, formatOf } from '../terminal/output.ts';
+import { drawTable } from '../terminal/table.ts';
 import { GLOBAL_FLAGS, withClient } from './ctl/session.ts';
 
 const FLAG_NAMES: Readonly<Record<LimitName, string>> = {

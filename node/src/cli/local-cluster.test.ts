@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import { parseLine, textFlag } from '../command-line/flags.ts';
+import { parseLine, textFlag } from '../terminal/flags.ts';
 import { localDefaults } from './local-cluster.ts';
 
 const SPECS = [

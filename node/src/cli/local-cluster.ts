@@ -1,9 +1,9 @@
 // In the directory of a local cluster, commands without --endpoints connect to that cluster.
 // Elsewhere, they connect to the member of a control plane node, if there is one.
-import { localCluster } from '../connect/local-cluster.ts';
+import { localCluster } from '../cluster-access/local-cluster.ts';
 import { workingDirectory } from '../platform/process/invocation.ts';
 import { nodeDefaults } from './kubeadm/defaults.ts';
-import type { Flags } from '../command-line/flags.ts';
+import type { Flags } from '../terminal/flags.ts';
 
 /**
  * Defaults for the endpoint, certificate and login flags. The cluster's credentials are presented only to

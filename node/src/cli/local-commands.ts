@@ -1,15 +1,15 @@
 // The commands that the image leaves out: `up`, `status`, `stop` and `env`, which manage the cluster
 // in the current directory, and `kubectl` and `static-pods`.
 import { messageOf, printableLines } from '../base/index.ts';
-import { rejectFlags } from '../command-line/arguments.ts';
-import { exactly, type Command, type Program } from '../command-line/commands.ts';
-import { boolFlag, textFlag, type Flags } from '../command-line/flags.ts';
+import { rejectFlags } from '../terminal/arguments.ts';
+import { exactly, type Command, type Program } from '../terminal/commands.ts';
+import { boolFlag, textFlag, type Flags } from '../terminal/flags.ts';
 import { ConfigFileError } from '../cluster-config/file.ts';
 import { STATIC_PODS } from './kubeadm/static-pods/command.ts';
 import { startDetached, supervise } from '../local/detach.ts';
 import { printEnvironment } from '../local/environment.ts';
 import { Paths } from '../local/paths.ts';
-import { Problem } from '../command-line/problem.ts';
+import { Problem } from '../terminal/problem.ts';
 import { runCluster } from '../local/run.ts';
 import { showStatus } from '../local/status.ts';
 import { stopCluster } from '../local/stop.ts';

@@ -1,6 +1,6 @@
 // The `binnacle` entry point. With only flags, it runs the server as `etcd` does. With a command,
 // it runs a program from programs.ts. Started by the name of one of etcd's tools, it is that tool.
-import { reportFailure } from '../command-line/errors.ts';
+import { reportFailure } from '../terminal/errors.ts';
 import { hasEtcdName, showAsProgram, startedAs } from '../platform/process/identity.ts';
 import { requireText, restoreArguments } from '../platform/process/invocation.ts';
 import { useBlockingOutput } from '../platform/process/output.ts';

@@ -2,11 +2,11 @@
 import { majorMinor } from '../apply/index.ts';
 import { formatId, printable } from '../base/index.ts';
 import type { MigrationResponse } from '../wire/gen/migration.ts';
-import { exactly, type Program } from '../command-line/commands.ts';
-import type { Flags } from '../command-line/flags.ts';
+import { exactly, type Program } from '../terminal/commands.ts';
+import type { Flags } from '../terminal/flags.ts';
 import { localDefaults } from './local-cluster.ts';
-import { formatOf, jsonText } from '../command-line/output.ts';
-import { drawTable } from '../command-line/table.ts';
+import { formatOf, jsonText } from '../terminal/output.ts';
+import { drawTable } from '../terminal/table.ts';
 import { GLOBAL_FLAGS, endpointsOf } from './ctl/session.ts';
 import { callMigration } from './migrate/call.ts';
 import { migrationState, migrationSummary } from './migrate/state.ts';

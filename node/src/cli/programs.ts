@@ -1,7 +1,7 @@
 // The top-level commands of `binnacle`. Each is loaded on demand, because a running member needs
 // none of them. Help and completion are generated from this table and the programs' own tables.
-import type { Program } from '../command-line/commands.ts';
-import { columns, section } from '../command-line/help.ts';
+import type { Program } from '../terminal/commands.ts';
+import { columns, section } from '../terminal/help.ts';
 
 export interface Entry {
   readonly name: string;

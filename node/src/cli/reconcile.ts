@@ -2,9 +2,9 @@
 import { KubernetesApi, isInProgress, type ReconcilerStatus } from '../kubernetes/index.ts';
 import { readKitFile } from '../kubernetes/kit-reader.ts';
 import { reconcile } from '../reconcile/index.ts';
-import { rejectFlags } from '../command-line/arguments.ts';
-import { exactly, type Program } from '../command-line/commands.ts';
-import { boolFlag, durationFlag, type Flags } from '../command-line/flags.ts';
+import { rejectFlags } from '../terminal/arguments.ts';
+import { exactly, type Program } from '../terminal/commands.ts';
+import { boolFlag, durationFlag, type Flags } from '../terminal/flags.ts';
 import { jobProbes } from './job-probes.ts';
 
 const SHUTDOWN_MS = 5_000;

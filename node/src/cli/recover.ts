@@ -2,7 +2,7 @@
 // into a single-member cluster.
 import { createInterface } from 'node:readline/promises';
 import { formatId, sizeText } from '../base/index.ts';
-import { keepOnlyMember } from '../connect/local-cluster.ts';
+import { keepOnlyMember } from '../cluster-access/local-cluster.ts';
 import { commandLineFor } from '../platform/index.ts';
 import { KubernetesApi } from '../kubernetes/index.ts';
 import {
@@ -20,10 +20,10 @@ import {
   type RecoveryPlan,
 } from '../recovery/index.ts';
 import type { DiskSurvey } from '../server/index.ts';
-import type { Program } from '../command-line/commands.ts';
-import { UsageError } from '../command-line/errors.ts';
-import { boolFlag, listFlag, textFlag, type FlagSpec, type Flags } from '../command-line/flags.ts';
-import { drawTable } from '../command-line/table.ts';
+import type { Program } from '../terminal/commands.ts';
+import { UsageError } from '../terminal/errors.ts';
+import { boolFlag, listFlag, textFlag, type FlagSpec, type Flags } from '../terminal/flags.ts';
+import { drawTable } from '../terminal/table.ts';
 import { podContext } from './recover/pod-context.ts';
 import { tool } from '../recovery/offline/world.ts';
 

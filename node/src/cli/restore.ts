@@ -19,9 +19,9 @@ import {
   ownerOf,
 } from './backup/settings.ts';
 import { watchedDestination } from './backup/watched-destination.ts';
-import { rejectFlags } from '../command-line/arguments.ts';
-import type { Program } from '../command-line/commands.ts';
-import { boolFlag, intFlag, textFlag, type FlagSpec, type Flags } from '../command-line/flags.ts';
+import { rejectFlags } from '../terminal/arguments.ts';
+import type { Program } from '../terminal/commands.ts';
+import { boolFlag, intFlag, textFlag, type FlagSpec, type Flags } from '../terminal/flags.ts';
 import { restoreDefaults } from './kubeadm/defaults.ts';
 import { POLICY_FLAGS, checkUndo, modeOf, targetOf } from './restore/target.ts';
 import { printOutcome, terminalOperator } from './restore/terminal.ts';

@@ -1,6 +1,6 @@
 // Help for the server's flags, which `binnacle --help` prints and the manual's reference repeats.
 import { FLAG_SPECS } from '../server/index.ts';
-import { exampleLines, section, wrap } from '../command-line/help.ts';
+import { exampleLines, section, wrap } from '../terminal/help.ts';
 import { commandSections } from './programs.ts';
 
 export const SERVER = {

@@ -1,8 +1,8 @@
 // `binnacle top`: shows storage and load by prefix and by client. It is read-only.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { printableLines } from '../base/index.ts';
-import { exactly, type Program } from '../command-line/commands.ts';
-import { UnsupportedError, UsageError } from '../command-line/errors.ts';
+import { exactly, type Program } from '../terminal/commands.ts';
+import { UnsupportedError, UsageError } from '../terminal/errors.ts';
 import {
   boolFlag,
   durationFlag,
@@ -10,7 +10,7 @@ import {
   textFlag,
   type FlagSpec,
   type Flags,
-} from '../command-line/flags.ts';
+} from '../terminal/flags.ts';
 import { localDefaults } from './local-cluster.ts';
 import { formatOf } from './ctl/format.ts';
 import { GLOBAL_FLAGS } from './ctl/session.ts';

@@ -1,5 +1,5 @@
 // Runs the commands of `binnacle util` under the names of etcd's tools.
-import { findCommand, renamed, runProgram } from '../command-line/commands.ts';
+import { findCommand, renamed, runProgram } from '../terminal/commands.ts';
 import { UTIL } from './util.ts';
 
 /** Prints any failure and sets the exit code. */

@@ -1,11 +1,11 @@
 // `binnacle util`: inspects and modifies the files of a stopped member, like etcdutl.
 import { sizeText } from '../base/index.ts';
 import { Backend } from '../storage/index.ts';
-import { exactly, type Command, type Program } from '../command-line/commands.ts';
-import { UsageError } from '../command-line/errors.ts';
-import { boolFlag, durationFlag, intFlag, textFlag, type Flags } from '../command-line/flags.ts';
-import { printRows, type Rows } from '../command-line/output.ts';
-import { withProgress } from '../command-line/progress.ts';
+import { exactly, type Command, type Program } from '../terminal/commands.ts';
+import { UsageError } from '../terminal/errors.ts';
+import { boolFlag, durationFlag, intFlag, textFlag, type Flags } from '../terminal/flags.ts';
+import { printRows, type Rows } from '../terminal/output.ts';
+import { withProgress } from '../terminal/progress.ts';
 import { WRITE_OUT_ALL, formatOf, printLines } from './ctl/format.ts';
 import { versionCommand } from './ctl/version.ts';
 import { nextText } from './util/after-restore.ts';

@@ -1,5 +1,5 @@
 // The output of `binnacle version` and `binnacle --version`.
-import { BINNACLE_VERSION, ETCD_VERSION } from '../config/version.ts';
+import { BINNACLE_VERSION, ETCD_VERSION } from '../server-flags/version.ts';
 
 /** The first line matches etcd's. */
 export function versionText(): string {

@@ -1,7 +1,7 @@
 // Audit log settings (docs/tasks/audit-logging.md).
 import { posix } from 'node:path';
 import { z } from 'zod';
-import { AUDIT_LEVELS, AUDIT_VERBS, DEFAULT_AUDIT_POLICY } from '../config/audit-policy.ts';
+import { AUDIT_LEVELS, AUDIT_VERBS, DEFAULT_AUDIT_POLICY } from '../server-flags/audit-policy.ts';
 import { choice, section, text, wholeNumber } from './fields.ts';
 
 export const STANDARD_OUTPUT = 'stdout';

@@ -2,7 +2,7 @@
 import { isMap, isScalar, LineCounter, parseDocument, type Document } from 'yaml';
 import type { z } from 'zod';
 import { messageOf, withLineFeeds } from '../base/index.ts';
-import { blamingSpaces } from '../config/yaml-text.ts';
+import { blamingSpaces } from '../server-flags/yaml-text.ts';
 import { checkConfig, type ClusterConfig } from './index.ts';
 import { problemsOf } from './problems.ts';
 

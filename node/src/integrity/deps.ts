@@ -1,7 +1,7 @@
 // What the checks need from the member that runs them.
 import type { ClusterMember, ConsistentIndex, Membership } from '../apply/index.ts';
 import type { ClusterId, Logger, MemberId, World } from '../base/index.ts';
-import type { DataPaths, ServerConfig } from '../config/index.ts';
+import type { DataPaths, ServerConfig } from '../server-flags/index.ts';
 import type { EntryId } from '../raft/index.ts';
 import type { Backend, MvccStore, SnapshotFiles } from '../storage/index.ts';
 import type { AlarmRequest } from '../wire/gen/rpc.ts';

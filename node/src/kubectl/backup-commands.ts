@@ -1,15 +1,15 @@
 // The commands that read a backup destination, which `kubectl binnacle` and `npm run kit` pass on to `binnacle backup`.
-import { backupSelector } from '../command-line/arguments.ts';
-import { UsageError } from '../command-line/errors.ts';
+import { backupSelector } from '../terminal/arguments.ts';
+import { UsageError } from '../terminal/errors.ts';
 import {
   boolFlag,
   repeatableFlag,
   textFlag,
   type FlagSpec,
   type Flags,
-} from '../command-line/flags.ts';
-import { WRITE_OUT } from '../command-line/output.ts';
-import type { Command } from '../command-line/program.ts';
+} from '../terminal/flags.ts';
+import { WRITE_OUT } from '../terminal/output.ts';
+import type { Command } from '../terminal/program.ts';
 import type { Task } from './task.ts';
 
 interface BackupCommand extends Omit<Command, 'run'> {

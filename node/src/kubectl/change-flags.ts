@@ -1,7 +1,7 @@
 // The flags of `restore` and `rotate`, which `kubectl binnacle` and `npm run kit` share.
-import { backupSelector } from '../command-line/arguments.ts';
-import { UsageError } from '../command-line/errors.ts';
-import { boolFlag, textFlag, type FlagSpec, type Flags } from '../command-line/flags.ts';
+import { backupSelector } from '../terminal/arguments.ts';
+import { UsageError } from '../terminal/errors.ts';
+import { boolFlag, textFlag, type FlagSpec, type Flags } from '../terminal/flags.ts';
 import { KEY_FLAGS, TIMELINE, givenFlags } from './backup-commands.ts';
 
 /** Flags of commands that make changes. */

@@ -2,7 +2,7 @@
 import { printableLines } from '../base/index.ts';
 import { podProblemLines } from '../kubernetes/index.ts';
 import { planIn } from '../kubernetes/plan-line.ts';
-import { Problem } from '../command-line/problem.ts';
+import { Problem } from '../terminal/problem.ts';
 import type { RestoreArguments } from './change-flags.ts';
 import { gatherStatus } from './cluster-status.ts';
 import { runJob } from './job.ts';

@@ -3,7 +3,7 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
-import { Problem } from '../command-line/problem.ts';
+import { Problem } from '../terminal/problem.ts';
 import type { Kubectl } from './kubectl.ts';
 import type { Screen } from './screen.ts';
 import { unusedPorts } from '../platform/unused-ports.ts';

@@ -1,6 +1,6 @@
 // Runs `binnacle` in a member pod, attached to the user's terminal.
 import { spawn } from 'node:child_process';
-import { Problem } from '../command-line/problem.ts';
+import { Problem } from '../terminal/problem.ts';
 import type { Target } from './cluster-operations.ts';
 import type { Kubectl } from './kubectl.ts';
 import { reachablePod } from './member-pod.ts';

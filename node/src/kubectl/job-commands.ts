@@ -1,14 +1,14 @@
 // The `kubectl binnacle` commands that run as Jobs, because they need the backup destination or the
 // reconciler's permissions.
-import { exactly } from '../command-line/commands.ts';
-import { UsageError } from '../command-line/errors.ts';
-import { boolFlag, textFlag, type FlagSpec, type Flags } from '../command-line/flags.ts';
+import { exactly } from '../terminal/commands.ts';
+import { UsageError } from '../terminal/errors.ts';
+import { boolFlag, textFlag, type FlagSpec, type Flags } from '../terminal/flags.ts';
 import { LEAF_ONLY, RESTORE_FLAGS, restoreArguments } from './change-flags.ts';
 import { backupCommandsOf, givenFlags } from './backup-commands.ts';
 import { makeBackupOf, restoreOf, runTask, type Target } from './cluster-operations.ts';
 import { salvageCommand } from './salvage.ts';
 import type { Screen } from './screen.ts';
-import type { Command } from '../command-line/program.ts';
+import type { Command } from '../terminal/program.ts';
 import type { Task } from './task.ts';
 
 const FORCE = boolFlag(

@@ -4,7 +4,7 @@ import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { PodProblem } from '../kubernetes/index.ts';
 import { PLAN_FORMAT_VARIABLE } from '../kubernetes/plan-line.ts';
-import { Problem } from '../command-line/problem.ts';
+import { Problem } from '../terminal/problem.ts';
 import { followLog } from './job-log.ts';
 import type { Kubectl } from './kubectl.ts';
 import { findPodProblems, podProblemPrinter } from './pod-watch.ts';

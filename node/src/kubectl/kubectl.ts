@@ -1,7 +1,7 @@
 // Runs kubectl against one context and namespace.
 import { spawn, spawnSync } from 'node:child_process';
 import { codeOf } from '../base/index.ts';
-import { Problem } from '../command-line/problem.ts';
+import { Problem } from '../terminal/problem.ts';
 
 export interface Finished {
   readonly code: number;

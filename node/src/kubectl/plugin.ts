@@ -1,10 +1,10 @@
 // `kubectl binnacle`: operates on the cluster in the current context and namespace. It needs no
 // local configuration.
 import { FlagError, parseCommandLine } from '../base/index.ts';
-import { runProgram } from '../command-line/commands.ts';
-import { UsageError, reportFailure } from '../command-line/errors.ts';
-import { boolFlag, intFlag, textFlag, type FlagSpec } from '../command-line/flags.ts';
-import { Problem } from '../command-line/problem.ts';
+import { runProgram } from '../terminal/commands.ts';
+import { UsageError, reportFailure } from '../terminal/errors.ts';
+import { boolFlag, intFlag, textFlag, type FlagSpec } from '../terminal/flags.ts';
+import { Problem } from '../terminal/problem.ts';
 import { showStatusOf, type Target } from './cluster-operations.ts';
 import { openConsole } from './console.ts';
 import { Kubectl, finish, isInstalled } from './kubectl.ts';
@@ -12,7 +12,7 @@ import { runDoctor } from './doctor.ts';
 import { execIn, memberPod } from './exec.ts';
 import { jobCommands } from './job-commands.ts';
 import { terminal } from './screen.ts';
-import type { Command, Program } from '../command-line/program.ts';
+import type { Command, Program } from '../terminal/program.ts';
 
 /** Accepted anywhere on the command line, as in kubectl. */
 const PLACE: readonly FlagSpec[] = [

@@ -3,9 +3,9 @@
 import { mkdir, readdir, stat } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { messageOf, sizeText } from '../base/index.ts';
-import { textFlag, type Flags } from '../command-line/flags.ts';
-import { Problem } from '../command-line/problem.ts';
-import type { Command } from '../command-line/program.ts';
+import { textFlag, type Flags } from '../terminal/flags.ts';
+import { Problem } from '../terminal/problem.ts';
+import type { Command } from '../terminal/program.ts';
 import { claimOfPod } from '../kubernetes/volume-marks.ts';
 import { CONFIRM_FLAGS } from './change-flags.ts';
 import type { Target } from './cluster-operations.ts';

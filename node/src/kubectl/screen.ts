@@ -1,7 +1,7 @@
 // Terminal output and prompts.
 import { createInterface } from 'node:readline/promises';
 import { printableLines } from '../base/index.ts';
-import { Problem } from '../command-line/problem.ts';
+import { Problem } from '../terminal/problem.ts';
 
 export interface Screen {
   readonly color: boolean;

@@ -7,7 +7,7 @@ import {
   needsAttention,
   placementRisks,
 } from '../kubernetes/index.ts';
-import { paint, type Paint } from '../command-line/paint.ts';
+import { paint, type Paint } from '../terminal/paint.ts';
 import { ageText } from '../base/index.ts';
 import { DAMAGED, type MemberRow, type StatusModel } from './status-model.ts';
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { DEFAULT_AUDIT_POLICY, type AuditPolicy } from '../config/audit-policy.ts';
+import { DEFAULT_AUDIT_POLICY, type AuditPolicy } from '../server-flags/audit-policy.ts';
 import { localAuditPolicy } from './audit-policy.ts';
 
 test('status polling is not recorded by default', () => {

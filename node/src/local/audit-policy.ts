@@ -1,5 +1,5 @@
 // The audit policy of a local cluster.
-import type { AuditPolicy } from '../config/audit-policy.ts';
+import type { AuditPolicy } from '../server-flags/audit-policy.ts';
 
 /**
  * The supervisor polls each member's status every second, so status requests are logged only if a

@@ -8,7 +8,7 @@ import { pasteLines } from './hints.ts';
 import { accessTo } from './member-flags.ts';
 import { plainLine, type Level, type NoticeSink } from './notices.ts';
 import { SERVER, type Paths } from './paths.ts';
-import { Problem } from '../command-line/problem.ts';
+import { Problem } from '../terminal/problem.ts';
 import { runCluster } from './run.ts';
 import { readState } from './state.ts';
 

@@ -2,12 +2,12 @@
 // cluster.
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Flags } from '../command-line/flags.ts';
+import type { Flags } from '../terminal/flags.ts';
 import { commandLineFor } from '../platform/index.ts';
 import { readIfThere } from './files.ts';
 import { accessTo, type ClientConnection } from './member-flags.ts';
 import type { Paths } from './paths.ts';
-import { Problem } from '../command-line/problem.ts';
+import { Problem } from '../terminal/problem.ts';
 import { readState } from './state.ts';
 
 type Shell = 'posix' | 'fish';

@@ -17,7 +17,7 @@ import {
 import type { ClusterConfig } from '../cluster-config/index.ts';
 import { PRIVATE_MODE, PUBLIC_MODE, readIfThere, writeAtomically } from './files.ts';
 import type { Paths } from './paths.ts';
-import { Problem } from '../command-line/problem.ts';
+import { Problem } from '../terminal/problem.ts';
 
 /** With authentication enabled, the common name is the user name. */
 const CLIENT_NAME = 'root';

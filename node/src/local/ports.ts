@@ -2,7 +2,7 @@
 // cluster.yaml.
 import { createServer } from 'node:net';
 import { PORT_STEP } from '../cluster-config/index.ts';
-import { Problem } from '../command-line/problem.ts';
+import { Problem } from '../terminal/problem.ts';
 import { ordinalOf, type ClusterState, type MemberState } from './state.ts';
 
 /** @throws Problem listing each unavailable port, the member that needs it, and the fix */

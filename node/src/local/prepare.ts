@@ -13,7 +13,7 @@ import type { Notices } from './notices.ts';
 import type { Paths } from './paths.ts';
 import { ensureCertificates } from './pki.ts';
 import { checkPorts } from './ports.ts';
-import { Problem } from '../command-line/problem.ts';
+import { Problem } from '../terminal/problem.ts';
 import { stopProcesses, readRun, removeRun, runningMembers } from './run-file.ts';
 import { newState, readState, replaceLost, writeState, type ClusterState } from './state.ts';
 

@@ -2,7 +2,7 @@
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { messageOf } from '../base/index.ts';
-import { dataPaths } from '../config/index.ts';
+import { dataPaths } from '../server-flags/index.ts';
 import { readClientState } from '../kubernetes/index.ts';
 import { runRestore } from '../recovery/bootstrap-from/run-restore.ts';
 import type { ClusterConfig } from '../cluster-config/index.ts';
@@ -13,7 +13,7 @@ import { accessTo, peerUrl } from './member-flags.ts';
 import { childEnvironment } from './member-process.ts';
 import type { Notices } from './notices.ts';
 import { SERVER, type Paths } from './paths.ts';
-import { Problem } from '../command-line/problem.ts';
+import { Problem } from '../terminal/problem.ts';
 import { writeState, type ClusterState } from './state.ts';
 
 const hasEntries = (directory: string): boolean =>

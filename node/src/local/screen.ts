@@ -3,7 +3,7 @@
 import type { WriteStream } from 'node:tty';
 import { stripVTControlCharacters } from 'node:util';
 import type { Level, NoticeSink } from './notices.ts';
-import { paint, type Paint } from '../command-line/paint.ts';
+import { paint, type Paint } from '../terminal/paint.ts';
 
 const MARKS: Readonly<Record<Level, readonly [mark: string, paint: Paint]>> = {
   done: ['✓', 'green'],

@@ -6,7 +6,7 @@ import { messageOf } from '../base/index.ts';
 import { PORT_STEP, type ClusterConfig } from '../cluster-config/index.ts';
 import { PRIVATE_MODE, readIfThere, writeAtomically } from './files.ts';
 import type { Paths } from './paths.ts';
-import { Problem } from '../command-line/problem.ts';
+import { Problem } from '../terminal/problem.ts';
 
 const memberSchema = z.strictObject({
   name: z.string(),

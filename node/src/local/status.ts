@@ -11,7 +11,7 @@ import { shellLines } from './hints.ts';
 import { accessTo } from './member-flags.ts';
 import { Observer, type MemberView } from './observer.ts';
 import type { Paths } from './paths.ts';
-import { Problem } from '../command-line/problem.ts';
+import { Problem } from '../terminal/problem.ts';
 import { readRun, runningMembers, runningSupervisor } from './run-file.ts';
 import { readState, type ClusterState } from './state.ts';
 import { renderTable } from './table.ts';

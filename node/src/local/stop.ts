@@ -1,7 +1,7 @@
 // `npm stop`: stops the supervisor, or the members that a killed supervisor left running.
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Paths } from './paths.ts';
-import { Problem } from '../command-line/problem.ts';
+import { Problem } from '../terminal/problem.ts';
 import {
   stopProcesses,
   isAlive,

@@ -2,7 +2,7 @@
 import { sizeText } from '../base/humanize.ts';
 import { formatId, printable, ageText } from '../base/index.ts';
 import type { MemberView, Role } from './observer.ts';
-import { paint, type Paint } from '../command-line/paint.ts';
+import { paint, type Paint } from '../terminal/paint.ts';
 
 export interface TableModel {
   readonly cluster: string;

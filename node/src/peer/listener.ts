@@ -39,12 +39,12 @@ export class PeerListener {
   /** Includes the port that was actually bound. */
   readonly url: string;
   private readonly server: Server;
-  private readonly gate: Gate;
+  private readonly filter: ConnectionFilter;
 
-  private constructor(url: string, server: Server, gate: Gate) {
+  private constructor(url: string, server: Server, filter: ConnectionFilter) {
     this.url = url;
     this.server = server;
-    this.gate = gate;
+    this.filter = filter;
   }
 
   /**
@@ -72,7 +72,7 @@ export class PeerListener {
     }
     const server = createServer(route);
     const accepts = (): Accepts => peerTls?.accepts?.() ?? (isSecure ? 'tls' : 'plain');
-    const gate = new Gate(
+    const filter = new ConnectionFilter(
       server,
       accepts,
       socketPath === undefined ? context : withoutSanCheck(context),
@@ -86,12 +86,12 @@ export class PeerListener {
     if (typeof address === 'object' && address !== null) parsed.port = String(address.port);
     const bound = parsed.href.replace(/\/$/, '');
     context.logger.info('listening for peers', { address: bound });
-    return new PeerListener(bound, server, gate);
+    return new PeerListener(bound, server, filter);
   }
 
   /** If only TLS is accepted now, closes the plaintext connections that remain after `graceMs`. */
   applyTlsMode(graceMs: number, clock: Clock): void {
-    this.gate.applyTlsMode(graceMs, clock);
+    this.filter.applyTlsMode(graceMs, clock);
   }
 
   /**
@@ -102,7 +102,7 @@ export class PeerListener {
     const closed = new Promise<void>((resolve) => this.server.close(() => resolve()));
     this.server.closeIdleConnections();
     const timer = clock.after(graceMs, () => {
-      this.gate.closeAll();
+      this.filter.closeAll();
     });
     await closed;
     timer.cancel();
@@ -131,7 +131,7 @@ function createServer(route: PeerRoute): Server {
 }
 
 /** Intercepts new connections and passes them to the HTTP server once they are accepted. */
-class Gate {
+class ConnectionFilter {
   /** The value is true for TLS connections. */
   private readonly sockets = new Map<net.Socket, boolean>();
   /** By the socket that the HTTP server reads, which wraps the raw one for TLS. */

@@ -1,7 +1,7 @@
 // What usage statistics and the audit log need from a member. `server` implements it.
 import type { Logger, World } from '../base/index.ts';
 import type { MemberApi } from '../api/index.ts';
-import type { ServerConfig } from '../config/index.ts';
+import type { ServerConfig } from '../server-flags/index.ts';
 import type { MvccStore } from '../storage/index.ts';
 import type { WatchHub } from '../watch/index.ts';
 import type { ConfChange } from '../wire/gen/raft.ts';

@@ -17,7 +17,7 @@ export interface Conflict {
   readonly ours: EntryId;
 }
 
-export class Gate {
+export class HistoryGate {
   /** A committed entry that the leader must resend for comparison. */
   private recheckIndex: number | undefined = undefined;
   private readonly log: Log;

@@ -6,7 +6,7 @@ import type { Entry, Message, Snapshot } from '../wire/gen/raft.ts';
 import { DiskCheck } from './disk-check.ts';
 import { Elections } from './elections.ts';
 import type { PeerProgress } from './feed.ts';
-import type { Gate } from './gate.ts';
+import type { HistoryGate } from './gate.ts';
 import { Inbox } from './inbox.ts';
 import type { Log } from './log.ts';
 import type { Members, ReplicaOptions } from './options.ts';
@@ -39,7 +39,7 @@ export type DiskCheckStatus = Readonly<
 
 export class Replica {
   readonly log: Log;
-  readonly gate: Gate;
+  readonly gate: HistoryGate;
   private readonly state: State;
   private readonly check: DiskCheck;
   private readonly elections: Elections;

@@ -1,7 +1,7 @@
 // The state that all roles share (term, vote, members and log), and how much of it is durable.
 import { NO_MEMBER, assert, type MemberId } from '../base/index.ts';
 import type { Entry, HardState, Message, Snapshot } from '../wire/gen/raft.ts';
-import { Gate } from './gate.ts';
+import { HistoryGate } from './gate.ts';
 import type { Log } from './log.ts';
 import { DEFAULT_LIMITS, type Limits, type LinkState, type ReplicaOptions } from './options.ts';
 import { newMessage } from './protocol.ts';
@@ -23,7 +23,7 @@ export class State {
   readonly limits: Limits;
   readonly id: MemberId;
   readonly log: Log;
-  readonly gate: Gate;
+  readonly gate: HistoryGate;
   term: number;
   vote: MemberId;
   voters: ReadonlySet<MemberId>;
@@ -45,7 +45,7 @@ export class State {
     this.limits = { ...DEFAULT_LIMITS, ...options.limits };
     this.id = options.id;
     this.log = options.log;
-    this.gate = new Gate(options.log, options.stored);
+    this.gate = new HistoryGate(options.log, options.stored);
     this.term = options.hardState.term;
     this.vote = options.hardState.vote;
     this.onDisk = options.hardState;

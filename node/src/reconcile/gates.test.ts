@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { parseReport, shortfalls, type Gate, type MemberReport } from './gates.ts';
+import { parseReport, shortfalls, type MemberConditions, type MemberReport } from './gates.ts';
 import { testKit } from './testing/kit.ts';
 
 const BODY = JSON.stringify({
@@ -12,9 +12,9 @@ const BODY = JSON.stringify({
   dialed: { peer: { '2': 'https://binnacle-1.h.c.svc:2380', '3': null } },
 });
 const REPORT = parseReport(BODY);
-const GATE: Gate = { title: 'all', policy: { accept: 'both', advertise: 'https' } };
+const GATE: MemberConditions = { title: 'all', policy: { accept: 'both', advertise: 'https' } };
 
-function against(gate: Gate, change: Partial<MemberReport> = {}): string | undefined {
+function against(gate: MemberConditions, change: Partial<MemberReport> = {}): string | undefined {
   const reports = new Map([['binnacle-0', { ...REPORT, ...change }]]);
   return shortfalls(gate, testKit(), 1, reports)[0]?.reason;
 }

@@ -2,7 +2,7 @@
 // /probe/tls.
 import { z } from 'zod';
 import { SPARE_ORDINAL, type KitFile } from '../kubernetes/index.ts';
-import { samePolicy } from '../config/tls-policy.ts';
+import { samePolicy } from '../server-flags/tls-policy.ts';
 import type { ClientCertificates } from '../wire/client-certificates.ts';
 import { ordinalOf, podName } from './names.ts';
 import { parsePolicy, policyText, type Policy } from './policy.ts';
@@ -32,7 +32,7 @@ export interface MemberReport {
 export type Reports = ReadonlyMap<string, MemberReport | string>;
 
 /** All specified conditions must hold. */
-export interface Gate {
+export interface MemberConditions {
   /** Completes "waiting until …", for example `every member trusts both CAs`. */
   readonly title: string;
   readonly policy?: Policy;
@@ -58,7 +58,7 @@ export interface Shortfall {
 
 /** The pods that do not meet the gate yet, each with the reason. */
 export function shortfalls(
-  gate: Gate,
+  gate: MemberConditions,
   kit: KitFile,
   replicas: number,
   reports: Reports,
@@ -79,7 +79,7 @@ export function shortfalls(
 }
 
 function shortfall(
-  gate: Gate,
+  gate: MemberConditions,
   kit: KitFile,
   replicas: number,
   report: MemberReport,
@@ -118,7 +118,7 @@ function wrongUrl(
 }
 
 function certificateShortfall(
-  { trusts, leaves }: Gate,
+  { trusts, leaves }: MemberConditions,
   role: Port,
   loaded: LoadedCertificates | undefined,
 ): string | undefined {

@@ -15,7 +15,7 @@ import {
   type StatefulSet,
 } from '../kubernetes/index.ts';
 import { parseKitFile } from '../kubernetes/kit-reader.ts';
-import { mergeRetirements } from '../config/tls-policy.ts';
+import { mergeRetirements } from '../server-flags/tls-policy.ts';
 import { parseAuthority } from './authority-state.ts';
 import { splitLinks, type StoredLeaf } from './certificates.ts';
 import {

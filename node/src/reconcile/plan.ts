@@ -1,7 +1,7 @@
 // Plans the next step toward the desired state. It depends only on the observed objects and the
 // time, so a new job can resume wherever the last one stopped.
 import { readableCertificates } from './certificates.ts';
-import type { Gate } from './gates.ts';
+import type { MemberConditions } from './gates.ts';
 import { builtInOffer } from './issuers/built-in.ts';
 import { certManagerOffer, planProbe } from './issuers/cert-manager.ts';
 import { mountedProblems, providedOffer } from './issuers/supplied.ts';
@@ -76,12 +76,12 @@ function planFirstPolicy(input: PlanInput, target: Policy): Step {
   return { action: { kind: 'set-policy', from: undefined, policy } };
 }
 
-function gated(step: Step, gate: Gate): Step {
+function gated(step: Step, gate: MemberConditions): Step {
   return step.gate === undefined ? { ...step, gate } : step;
 }
 
 /** Requires the members to have loaded everything that was written. */
-function policyGate(observed: Observed, policy: Policy): Gate {
+function policyGate(observed: Observed, policy: Policy): MemberConditions {
   const title = `every member has applied "${policyText(policy)}"`;
   if (policy.accept === 'plain') return { title, policy };
   return { ...loadedGate(observed, `${title} with the newest certificates`), policy };

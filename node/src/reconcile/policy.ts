@@ -8,7 +8,7 @@ import {
   type OldCas,
   type Retirements,
   type TlsPolicy,
-} from '../config/tls-policy.ts';
+} from '../server-flags/tls-policy.ts';
 
 export type Policy = TlsPolicy;
 

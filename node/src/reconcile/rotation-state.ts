@@ -2,7 +2,7 @@
 import type { X509Certificate } from 'node:crypto';
 import { fingerprintOf } from '../pki/index.ts';
 import { caName, leafCertificate, leafFingerprint, readableCertificates } from './certificates.ts';
-import type { Gate } from './gates.ts';
+import type { MemberConditions } from './gates.ts';
 import type { Offer } from './issuers/offer.ts';
 import { ROLES, type Role } from './names.ts';
 import type { Action, Observed, PlanInput } from './step.ts';
@@ -39,7 +39,7 @@ export function recorded(
 export const namesOf = (cas: readonly X509Certificate[]): string =>
   [...new Set(cas.map(caName))].join(' and ');
 
-export function trustGate({ leaves }: Observed): Gate {
+export function trustGate({ leaves }: Observed): MemberConditions {
   const trustOf = (role: Role) => readableCertificates(leaves[role]?.bundle).map(fingerprintOf);
   return {
     title: 'every member trusts the old CA and the new one',
@@ -49,7 +49,7 @@ export function trustGate({ leaves }: Observed): Gate {
 }
 
 /** Requires the members to have loaded the current Secrets. */
-export function loadedGate(observed: Observed, title: string): Gate {
+export function loadedGate(observed: Observed, title: string): MemberConditions {
   const { server, peer } = observed.leaves;
   const leaves = { server: leafFingerprint(server), peer: leafFingerprint(peer) };
   return { ...trustGate(observed), title, leaves };

@@ -4,7 +4,7 @@ import type { KitFile } from '../kubernetes/index.ts';
 import type { Pair } from '../pki/index.ts';
 import type { AuthorityState } from './authority-state.ts';
 import type { Leaves, StoredLeaf } from './certificates.ts';
-import type { Gate } from './gates.ts';
+import type { MemberConditions } from './gates.ts';
 import type { Role } from './names.ts';
 import type { Policy } from './policy.ts';
 import type { Trust } from './trust.ts';
@@ -123,7 +123,7 @@ export interface ClientWait {
 
 export interface Step {
   /** Must be met before the action. Undefined if the members need not be queried. */
-  readonly gate?: Gate;
+  readonly gate?: MemberConditions;
   /** The earliest time for the action. Clients cannot be queried, so they get a grace period. */
   readonly notBefore?: Date;
   /** Applies once the gate is met. */

@@ -2,7 +2,7 @@
 // stored with the TLS policy, so that no issuer and no old copy of a Secret can change it.
 import { createHash, type X509Certificate } from 'node:crypto';
 import { z } from 'zod';
-import { mergeRetirements, type OldCas, type Retirements } from '../config/tls-policy.ts';
+import { mergeRetirements, type OldCas, type Retirements } from '../server-flags/tls-policy.ts';
 import { bundleOf, fingerprintOf } from '../pki/index.ts';
 import { jsonRecordIn } from '../platform/json-record.ts';
 import { hasCa, idOf, newestCopies, readableCertificates, type Leaves } from './certificates.ts';

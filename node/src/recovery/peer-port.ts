@@ -3,7 +3,7 @@ import { createReadStream } from 'node:fs';
 import type { PeerCertificate } from 'node:tls';
 import { messageOf } from '../base/index.ts';
 import { TlsContext } from '../client/tls-credentials.ts';
-import type { ClusterAccess } from '../connect/access.ts';
+import type { ClusterAccess } from '../cluster-access/access.ts';
 import { BackupError } from '../backup/errors.ts';
 import { checkServerName } from '../platform/x509/names.ts';
 import type { DialTls } from '../peer/options.ts';

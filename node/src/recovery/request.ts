@@ -1,6 +1,6 @@
 // What a restore is given, and how it reaches the person who runs it.
 import type { ArchiveCatalog, ArchiveSource, Owner } from '../backup/index.ts';
-import type { ClusterAccess } from '../connect/access.ts';
+import type { ClusterAccess } from '../cluster-access/access.ts';
 import type { KitFile } from '../kubernetes/index.ts';
 import type { LostCluster } from './in-place/lost-cluster.ts';
 import type { RestorePlan } from './in-place/plan.ts';

@@ -4,9 +4,9 @@ export {
   parseInitialCluster,
   type KubernetesConfig,
   type ServerConfig,
-} from '../config/index.ts';
+} from '../server-flags/index.ts';
 export { ConsistentIndex, positionIn } from '../apply/index.ts';
-export type { Discover, DiscoveryConfig } from '../config/index.ts';
+export type { Discover, DiscoveryConfig } from '../server-flags/index.ts';
 export {
   surveyDisk,
   surveyMembership,
@@ -20,10 +20,10 @@ export {
 } from '../integrity/index.ts';
 export { clientServices } from './ports/client-services.ts';
 export { BackgroundTasks, taskObservers } from './background/background-tasks.ts';
-export { durationMs } from '../config/index.ts';
-export { FLAG_SPECS } from '../config/index.ts';
-export { collectFlags, unknownVariables } from '../config/index.ts';
-export { ConfigError } from '../config/index.ts';
+export { durationMs } from '../server-flags/index.ts';
+export { FLAG_SPECS } from '../server-flags/index.ts';
+export { collectFlags, unknownVariables } from '../server-flags/index.ts';
+export { ConfigError } from '../server-flags/index.ts';
 export { forceNewClusterOffline } from './data-dir/force-offline.ts';
 export { applyLogOffline } from './data-dir/apply-offline.ts';
 export { stateReport } from './states/report.ts';
@@ -39,7 +39,7 @@ export { openMember, publish, type OpenedMember } from './open-member.ts';
 export { peerEndpoints } from './peer-api/peer-endpoints.ts';
 export { PeerCalls } from './peer-api/peer-calls.ts';
 export type { PeerRequester } from '../peer/index.ts';
-export { dataPaths, type DataPaths } from '../config/index.ts';
+export { dataPaths, type DataPaths } from '../server-flags/index.ts';
 export { assertMovable } from './restore/movable.ts';
 export { SnapshotError, placeSnapshot, type SnapshotStream } from './restore/place-snapshot.ts';
 export {
@@ -63,10 +63,10 @@ export { writeRestoredMember } from './restore/restored-member.ts';
 export { startMember, type ProcessExitHooks, type RunningMember } from './start-member.ts';
 export { openCertificates, peerTlsOf, type Certificates } from '../tls/index.ts';
 export { LiveTls, type LiveTlsOptions } from '../tls/index.ts';
-export { BINNACLE_VERSION, ETCD_VERSION } from '../config/index.ts';
+export { BINNACLE_VERSION, ETCD_VERSION } from '../server-flags/index.ts';
 export { registerGaugeVec } from '../diagnostics/index.ts';
 export { archiveService } from './archive/service.ts';
-export type { FlagSource } from '../config/index.ts';
-export type { OnFormerFlag } from '../config/index.ts';
+export type { FlagSource } from '../server-flags/index.ts';
+export type { OnFormerFlag } from '../server-flags/index.ts';
 export { whileLocked } from './data-dir/while-locked.ts';
 export { claimRestoredData, markRestoredAs } from './data-dir/misplaced-data.ts';

@@ -6,7 +6,7 @@ import { openOrRebuild, assertNotDiverged, LandmarkFile } from '../integrity/ind
 import { signedTokensOf } from './member/client-identity.ts';
 import { bootstrap } from './data-dir/open-data-dir.ts';
 import type { Bootstrapped, MemberDeps } from './member/member-deps.ts';
-import { dataPaths, memberIdOf, type Discover, type ServerConfig } from '../config/index.ts';
+import { dataPaths, memberIdOf, type Discover, type ServerConfig } from '../server-flags/index.ts';
 import { clusterFromSrv } from './data-dir/discovery-srv.ts';
 import type { BootstrapPlan } from './data-dir/bootstrap-plan.ts';
 import { Member } from './member/member.ts';

@@ -29,7 +29,7 @@ import {
   dataPaths,
   type Discover,
   type ServerConfig,
-} from '../config/index.ts';
+} from '../server-flags/index.ts';
 import type { BootstrapPlan } from './data-dir/bootstrap-plan.ts';
 import { registerDataCheckMetrics } from '../integrity/index.ts';
 import { membersFromJson } from '../apply/index.ts';

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
 import { createSecureContext } from 'node:tls';
 import type { TlsFiles } from './tls-files.ts';
-import type { TlsPolicy } from '../config/tls-policy.ts';
+import type { TlsPolicy } from '../server-flags/tls-policy.ts';
 import { clientSecurity, metricsSecurity, peerTlsOf, type Certificates } from './certificates.ts';
 import type { LiveTls } from './tls-policy.ts';
-import { buildConfig } from '../config/build-config.ts';
+import { buildConfig } from '../server-flags/build-config.ts';
 
 const config = (flags: Record<string, string> = {}) =>
   buildConfig(new Map(Object.entries({ 'tls-dir': '/tls', ...flags })));

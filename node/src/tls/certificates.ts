@@ -6,8 +6,8 @@ import type { SecureContext } from 'node:tls';
 import { present, type Logger } from '../base/index.ts';
 import { TlsFiles } from './tls-files.ts';
 import { ensureSelfSigned } from '../pki/self-signed.ts';
-import { parseTlsSettings } from '../config/tls-settings.ts';
-import { withScheme } from '../config/tls-policy.ts';
+import { parseTlsSettings } from '../server-flags/tls-settings.ts';
+import { withScheme } from '../server-flags/tls-policy.ts';
 import type { PeerTls } from '../peer/index.ts';
 import type { Acceptance, ListenOptions, TlsOptions } from '../rpc/index.ts';
 import {
@@ -16,7 +16,7 @@ import {
   urlsForClients,
   type ServerConfig,
   type TlsConfig,
-} from '../config/index.ts';
+} from '../server-flags/index.ts';
 import { LiveTls } from './tls-policy.ts';
 
 export interface Certificates {

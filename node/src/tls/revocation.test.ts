@@ -10,8 +10,8 @@ import { TestMember } from '../peer/testing/harness.ts';
 import { RpcServer, type HttpHandler } from '../rpc/index.ts';
 import { testClock } from '../rpc/testing/fixture.ts';
 import { clientSecurity, openCertificates, peerTlsOf, type Certificates } from './certificates.ts';
-import type { ServerConfig } from '../config/config.ts';
-import { buildConfig } from '../config/build-config.ts';
+import type { ServerConfig } from '../server-flags/config.ts';
+import { buildConfig } from '../server-flags/build-config.ts';
 
 const URL_OF_CLIENTS = 'https://127.0.0.1:1';
 const NEW_KEY = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes'];

@@ -12,7 +12,7 @@ import { X509CertificateGenerator } from '@peculiar/x509';
 import { ensureSelfSigned } from '../pki/self-signed.ts';
 import { eventually } from '../platform/testing/waiting.ts';
 import { TlsFiles } from './tls-files.ts';
-import { parseTlsSettings } from '../config/tls-settings.ts';
+import { parseTlsSettings } from '../server-flags/tls-settings.ts';
 
 let directory = '';
 let warnings: { message: string; fields: LogFields | undefined }[] = [];

@@ -17,7 +17,7 @@ import {
   type TlsPaths,
   type TlsSummary,
 } from './tls-material.ts';
-import { parseTlsSettings, type TlsSettings } from '../config/tls-settings.ts';
+import { parseTlsSettings, type TlsSettings } from '../server-flags/tls-settings.ts';
 import { readPemFileSync, type FileKind } from '../platform/user-files.ts';
 
 const POLL_INTERVAL_MS = 2_000;

@@ -5,7 +5,7 @@ import type { SecureContext, SecureContextOptions } from 'node:tls';
 import { messageOf } from '../base/index.ts';
 import { fingerprintOf } from '../pki/pem.ts';
 import { revocationCheck, type RevocationCheck } from './revocation.ts';
-import type { TlsSettings } from '../config/tls-settings.ts';
+import type { TlsSettings } from '../server-flags/tls-settings.ts';
 import { endMs, pathOf } from '../platform/x509/path.ts';
 import { createTlsContext, machineCas, PEM_CERTIFICATE } from '../platform/x509/trust.ts';
 

@@ -6,7 +6,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import { SILENT_LOGGER, type LogFields } from '../base/index.ts';
 import { caIdOf } from '../pki/pem.ts';
 import { ensureSelfSigned } from '../pki/self-signed.ts';
-import { type TlsPolicy } from '../config/tls-policy.ts';
+import { type TlsPolicy } from '../server-flags/tls-policy.ts';
 import { eventually } from '../platform/testing/waiting.ts';
 import { LiveTls } from './tls-policy.ts';
 

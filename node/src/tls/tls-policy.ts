@@ -18,8 +18,8 @@ import {
   readTlsPolicies,
   samePolicy,
   type TlsPolicy,
-} from '../config/tls-policy.ts';
-import type { TlsSettings } from '../config/tls-settings.ts';
+} from '../server-flags/tls-policy.ts';
+import type { TlsSettings } from '../server-flags/tls-settings.ts';
 import { caIdOf, fingerprintOf } from '../pki/pem.ts';
 import { realClock, readTextFile } from '../platform/index.ts';
 import { TlsConnections } from './connections.ts';

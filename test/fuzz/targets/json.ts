@@ -13,7 +13,7 @@ import { BackupError } from '../../../node/src/backup/errors.ts';
 import { backupOf, manifestText, parseManifest } from '../../../node/src/backup/manifest.ts';
 import { errorFromResponse } from '../../../node/src/kubernetes/errors.ts';
 import { KitFileError, parseKitFile } from '../../../node/src/kubernetes/kit-reader.ts';
-import { parseTlsPolicy } from '../../../node/src/config/tls-policy.ts';
+import { parseTlsPolicy } from '../../../node/src/server-flags/tls-policy.ts';
 import { parseReport } from '../../../node/src/reconcile/gates.ts';
 import { parsePolicy, writePolicy } from '../../../node/src/reconcile/policy.ts';
 import { decodeMembership, encodeMembership } from '../../../node/src/pod/membership-json.ts';

@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { openDestination, runArchiver } from '../../../node/src/backup/index.ts';
-import type { ClusterAccess } from '../../../node/src/connect/access.ts';
+import type { ClusterAccess } from '../../../node/src/cluster-access/access.ts';
 import { Client } from '../../../node/src/client/index.ts';
 import { startCluster } from '../../support/cluster.ts';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';

@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { PassThrough } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
-import { runProgram } from '../../../node/src/command-line/commands.ts';
+import { runProgram } from '../../../node/src/terminal/commands.ts';
 import { CTL } from '../../../node/src/cli/ctl.ts';
 import { startCluster, type TestCluster } from '../../support/cluster.ts';
 import { oracle } from '../../support/oracle.ts';

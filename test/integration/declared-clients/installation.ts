@@ -5,8 +5,8 @@ import { cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { openDestination, save } from '../../../node/src/backup/index.ts';
-import type { ClusterAccess } from '../../../node/src/connect/access.ts';
-import { kitCluster } from '../../../node/src/connect/kit-cluster.ts';
+import type { ClusterAccess } from '../../../node/src/cluster-access/access.ts';
+import { kitCluster } from '../../../node/src/cluster-access/kit-cluster.ts';
 import {
   CONFIG_MAPS,
   PODS,

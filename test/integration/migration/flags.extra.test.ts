@@ -7,14 +7,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
-import { collectFlags } from '../../../node/src/config/collect-flags.ts';
-import { FLAG_SPECS } from '../../../node/src/config/flag-specs.ts';
-import { FORMER_FLAGS } from '../../../node/src/config/former-flags.ts';
+import { collectFlags } from '../../../node/src/server-flags/collect-flags.ts';
+import { FLAG_SPECS } from '../../../node/src/server-flags/flag-specs.ts';
+import { FORMER_FLAGS } from '../../../node/src/server-flags/former-flags.ts';
 import { freePorts } from '../../../node/src/platform/testing/ports.ts';
 import { sleep } from '../../../node/src/platform/testing/waiting.ts';
 import { COMBINATIONS, spellingsOf } from './flag-spellings.ts';
 import { ETCD, NOT_BUILT } from './mixed-cluster.ts';
-import { buildConfig } from '../../../node/src/config/build-config.ts';
+import { buildConfig } from '../../../node/src/server-flags/build-config.ts';
 
 const KINDS = new Map([...FLAG_SPECS, ...FORMER_FLAGS].map(({ name, kind }) => [name, kind]));
 const START_TIMEOUT_MS = 30_000;

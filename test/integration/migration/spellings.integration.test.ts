@@ -4,7 +4,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { Flags, type FlagSpec } from '../../../node/src/command-line/flags.ts';
+import { Flags, type FlagSpec } from '../../../node/src/terminal/flags.ts';
 import { CTL } from '../../../node/src/cli/ctl.ts';
 import { Client } from '../../../node/src/client/index.ts';
 import { startCluster, type TestCluster } from '../../support/cluster.ts';

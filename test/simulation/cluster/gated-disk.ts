@@ -3,10 +3,10 @@
 import type { Disk, DiskFile } from '../../../node/src/base/index.ts';
 import type { ProcessClock } from '../world/clock.ts';
 
-type Gate = <T>(operation: Promise<T>) => Promise<T>;
+type Delay = <T>(operation: Promise<T>) => Promise<T>;
 
 export function gatedDisk(disk: Disk, clock: ProcessClock): Disk {
-  const gate: Gate = (operation) =>
+  const gate: Delay = (operation) =>
     new Promise((resolve, reject) => {
       operation.then(
         (value) => clock.enter(() => resolve(value)),
@@ -27,7 +27,7 @@ export function gatedDisk(disk: Disk, clock: ProcessClock): Disk {
   };
 }
 
-function gatedFile(file: DiskFile, gate: Gate): DiskFile {
+function gatedFile(file: DiskFile, gate: Delay): DiskFile {
   return {
     path: file.path,
     size: () => file.size(),

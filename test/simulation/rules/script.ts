@@ -1,7 +1,7 @@
 // The members, entries and messages that the scripted peers use.
 import { bytesFromMemberChange } from '../../../node/src/apply/index.ts';
 import { utf8FromText, type MemberId } from '../../../node/src/base/index.ts';
-import { memberIdOf } from '../../../node/src/config/index.ts';
+import { memberIdOf } from '../../../node/src/server-flags/index.ts';
 import { encode } from '../../../node/src/wire/index.ts';
 import {
   ConfChange,

@@ -2,7 +2,7 @@
 import { formatId, messageOf } from '../../base/index.ts';
 import type { Client } from '../../client/index.ts';
 import { realWorld } from '../../platform/index.ts';
-import { openClient, type ClusterAccess } from '../../connect/access.ts';
+import { openClient, type ClusterAccess } from '../../cluster-access/access.ts';
 import type { Destination } from '../destinations/destination.ts';
 import type { SealingKey } from '../encryption.ts';
 import { serviceOf } from '../destinations/urls.ts';

@@ -1,10 +1,10 @@
 // Flags and helpers shared by the commands that read the archive.
 import type { ArchiveSource, Destination, Owner, SealingKey } from '../../backup/index.ts';
 import type { KeySelection } from '../../recovery/index.ts';
-import { rejectFlags } from '../../command-line/arguments.ts';
-import { UsageError } from '../../command-line/errors.ts';
-import { repeatableFlag, textFlag, type FlagSpec, type Flags } from '../../command-line/flags.ts';
-import { counter, note } from '../../command-line/progress.ts';
+import { rejectFlags } from '../../terminal/arguments.ts';
+import { UsageError } from '../../terminal/errors.ts';
+import { repeatableFlag, textFlag, type FlagSpec, type Flags } from '../../terminal/flags.ts';
+import { counter, note } from '../../terminal/progress.ts';
 import { quoted } from '../ctl/quoted.ts';
 
 export const TIMELINE = textFlag(

@@ -13,10 +13,10 @@ import {
 import { listChanges, type Change } from '../../recovery/index.ts';
 import { base64FromBytes, textFromUtf8 } from '../../base/index.ts';
 import type { KitFile } from '../../kubernetes/index.ts';
-import { UsageError } from '../../command-line/errors.ts';
-import { textFlag, type FlagSpec, type Flags } from '../../command-line/flags.ts';
-import { formatOf, jsonText, printRows, type Format } from '../../command-line/output.ts';
-import { note } from '../../command-line/progress.ts';
+import { UsageError } from '../../terminal/errors.ts';
+import { textFlag, type FlagSpec, type Flags } from '../../terminal/flags.ts';
+import { formatOf, jsonText, printRows, type Format } from '../../terminal/output.ts';
+import { note } from '../../terminal/progress.ts';
 import {
   SELECTION_FLAGS,
   SOURCE_CLUSTER,

@@ -16,9 +16,9 @@ import {
 } from '../../backup/index.ts';
 import { messageOf, printableLines, sizeText } from '../../base/index.ts';
 import type { KitFile } from '../../kubernetes/index.ts';
-import type { Flags } from '../../command-line/flags.ts';
-import { formatOf, printRows, type Rows } from '../../command-line/output.ts';
-import { note } from '../../command-line/progress.ts';
+import type { Flags } from '../../terminal/flags.ts';
+import { formatOf, printRows, type Rows } from '../../terminal/output.ts';
+import { note } from '../../terminal/progress.ts';
 import { sourceOwnerOf } from './archive-flags.ts';
 import { boundOf } from './changes.ts';
 import { keyOf } from './settings.ts';

@@ -9,15 +9,15 @@ import {
   type Retention,
   type SealingKey,
 } from '../../backup/index.ts';
-import { localCluster } from '../../connect/local-cluster.ts';
-import { kitCluster } from '../../connect/kit-cluster.ts';
-import type { ClusterAccess } from '../../connect/access.ts';
+import { localCluster } from '../../cluster-access/local-cluster.ts';
+import { kitCluster } from '../../cluster-access/kit-cluster.ts';
+import type { ClusterAccess } from '../../cluster-access/access.ts';
 import { nodeBackup } from '../../kubeadm/backup-settings.ts';
 import { nodeCluster, nodeDestination } from '../kubeadm/defaults.ts';
 import type { KitFile } from '../../kubernetes/index.ts';
 import { readKitFile } from '../../kubernetes/kit-reader.ts';
-import { backupSelector } from '../../command-line/arguments.ts';
-import { UsageError } from '../../command-line/errors.ts';
+import { backupSelector } from '../../terminal/arguments.ts';
+import { UsageError } from '../../terminal/errors.ts';
 import {
   boolFlag,
   intFlag,
@@ -26,8 +26,8 @@ import {
   textFlag,
   type FlagSpec,
   type Flags,
-} from '../../command-line/flags.ts';
-import { LOGIN_FLAGS, loginOf } from '../../command-line/login.ts';
+} from '../../terminal/flags.ts';
+import { LOGIN_FLAGS, loginOf } from '../../terminal/login.ts';
 import { workingDirectory } from '../../platform/process/invocation.ts';
 import { timeOf } from './time.ts';
 

@@ -1,6 +1,6 @@
 // Parses the timestamps that logs, Go, `date`, kubectl and Grafana print. Date.parse is not used, because it guesses: it lets
 // a zone name override an offset, supplies missing years, and turns February 30 into a day in March.
-import { durationMs } from '../../config/duration.ts';
+import { durationMs } from '../../server-flags/duration.ts';
 
 export type ParsedTime =
   | { readonly time: Date; readonly hasZone: boolean }

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { Flags } from '../../command-line/flags.ts';
+import { Flags } from '../../terminal/flags.ts';
 import { parseTime } from './time-formats.ts';
 import { checkZone, timeOf } from './time.ts';
 

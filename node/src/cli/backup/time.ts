@@ -1,7 +1,7 @@
 // Times on the command line: a date and time, or a duration before now.
-import { UsageError } from '../../command-line/errors.ts';
-import type { Flags } from '../../command-line/flags.ts';
-import { note } from '../../command-line/progress.ts';
+import { UsageError } from '../../terminal/errors.ts';
+import type { Flags } from '../../terminal/flags.ts';
+import { note } from '../../terminal/progress.ts';
 import { parseTime } from './time-formats.ts';
 
 /** @throws UsageError */

@@ -11,9 +11,9 @@ import {
   type Timeline,
 } from '../../backup/index.ts';
 import { verifyTimeline } from '../../recovery/index.ts';
-import type { Flags } from '../../command-line/flags.ts';
-import { formatOf } from '../../command-line/output.ts';
-import { note } from '../../command-line/progress.ts';
+import type { Flags } from '../../terminal/flags.ts';
+import { formatOf } from '../../terminal/output.ts';
+import { note } from '../../terminal/progress.ts';
 
 /** The newest timeline, and that of each cluster that was live at the same time: any of them may be the one that matters. */
 function currentTimelines({ timelines }: ArchiveCatalog, owner: Owner | undefined): Timeline[] {

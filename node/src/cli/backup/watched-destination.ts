@@ -1,6 +1,6 @@
 // Wraps a destination to show the progress of long transfers in the terminal.
 import type { Destination } from '../../backup/index.ts';
-import { withProgress } from '../../command-line/progress.ts';
+import { withProgress } from '../../terminal/progress.ts';
 
 export function watchedDestination(destination: Destination): Destination {
   /** Sizes from the listing, which always precedes reading a backup. */

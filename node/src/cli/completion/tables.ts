@@ -1,7 +1,7 @@
 // Builds the completion tables from the command tables that also generate the help.
-import { FLAG_SPECS } from '../../config/flag-specs.ts';
-import type { Program } from '../../command-line/commands.ts';
-import type { FlagSpec } from '../../command-line/flags.ts';
+import { FLAG_SPECS } from '../../server-flags/flag-specs.ts';
+import type { Program } from '../../terminal/commands.ts';
+import type { FlagSpec } from '../../terminal/flags.ts';
 import { ENTRIES } from '../programs.ts';
 
 export interface Item {

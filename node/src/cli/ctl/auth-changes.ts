@@ -1,8 +1,8 @@
 // Commands that make one change to users or roles and print a confirmation.
 import type { Method } from '../../wire/index.ts';
 import type { ResponseHeader } from '../../wire/gen/rpc.ts';
-import { exactly, type Command } from '../../command-line/commands.ts';
-import type { Flags } from '../../command-line/flags.ts';
+import { exactly, type Command } from '../../terminal/commands.ts';
+import type { Flags } from '../../terminal/flags.ts';
 import { headerFields } from './fields.ts';
 import { inFormats, printResponse, print } from './format.ts';
 import { unaryCall } from './session.ts';

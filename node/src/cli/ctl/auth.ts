@@ -2,8 +2,8 @@
 import { isEtcdError } from '../../client/index.ts';
 import type { Transport } from '../../client/transport.ts';
 import { AuthService } from '../../wire/gen/rpc.ts';
-import { exactly, type Command } from '../../command-line/commands.ts';
-import type { Flags } from '../../command-line/flags.ts';
+import { exactly, type Command } from '../../terminal/commands.ts';
+import type { Flags } from '../../terminal/flags.ts';
 import { inFormats, printResponse, print } from './format.ts';
 import { unaryCall, withTransport } from './session.ts';
 

@@ -1,8 +1,8 @@
 // `check` runs an experiment under a key prefix that it borrows, and leaves the prefix empty again.
 import { Client } from '../../client/index.ts';
-import type { Command } from '../../command-line/commands.ts';
-import { EXIT_ERROR, InputError, UnsupportedError } from '../../command-line/errors.ts';
-import { boolFlag, textFlag, type Flags } from '../../command-line/flags.ts';
+import type { Command } from '../../terminal/commands.ts';
+import { EXIT_ERROR, InputError, UnsupportedError } from '../../terminal/errors.ts';
+import { boolFlag, textFlag, type Flags } from '../../terminal/flags.ts';
 import { readMetric } from '../../client/member-pages.ts';
 import { memoryReport, speedReport, type Report } from './check-report.ts';
 import { printLines } from './format.ts';

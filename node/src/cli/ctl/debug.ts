@@ -1,5 +1,5 @@
 // --debug: prints the settings as environment variables. grpc-trace.ts enables connection tracing.
-import { boolFlag, type FlagSpec, type Flags } from '../../command-line/flags.ts';
+import { boolFlag, type FlagSpec, type Flags } from '../../terminal/flags.ts';
 
 export const DEBUG: FlagSpec = boolFlag(
   'debug',

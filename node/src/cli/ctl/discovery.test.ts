@@ -1,5 +1,5 @@
 import { afterEach, expect, test, vi } from 'vitest';
-import { parseLine } from '../../command-line/flags.ts';
+import { parseLine } from '../../terminal/flags.ts';
 import { DISCOVERY_FLAGS, discoveredEndpoints, discoveredServerName } from './discovery.ts';
 
 afterEach(() => void vi.restoreAllMocks());

@@ -1,7 +1,7 @@
 // --discovery-srv: finds endpoints through DNS SRV records (etcd: client/pkg/srv).
 import { messageOf } from '../../base/index.ts';
 import { resolver } from '../../platform/dns/resolver.ts';
-import { boolFlag, textFlag, type FlagSpec, type Flags } from '../../command-line/flags.ts';
+import { boolFlag, textFlag, type FlagSpec, type Flags } from '../../terminal/flags.ts';
 
 export const DISCOVERY_FLAGS: readonly FlagSpec[] = [
   {

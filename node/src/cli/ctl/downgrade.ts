@@ -1,8 +1,8 @@
 // downgrade validate, enable and cancel.
 import { DowngradeAction, MaintenanceService } from '../../wire/gen/rpc.ts';
-import { exactly, type Command } from '../../command-line/commands.ts';
-import { UsageError } from '../../command-line/errors.ts';
-import type { Flags } from '../../command-line/flags.ts';
+import { exactly, type Command } from '../../terminal/commands.ts';
+import { UsageError } from '../../terminal/errors.ts';
+import type { Flags } from '../../terminal/flags.ts';
 import { inFormats, printResponse, print } from './format.ts';
 import { unaryCall } from './session.ts';
 

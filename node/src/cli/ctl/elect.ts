@@ -1,9 +1,9 @@
 // elect: campaigns in or observes a leader election.
 import { Election } from '../../client/index.ts';
 import { RangeResponse } from '../../wire/gen/rpc.ts';
-import type { Command } from '../../command-line/commands.ts';
-import { UsageError } from '../../command-line/errors.ts';
-import { boolFlag, type Flags } from '../../command-line/flags.ts';
+import type { Command } from '../../terminal/commands.ts';
+import { UsageError } from '../../terminal/errors.ts';
+import { boolFlag, type Flags } from '../../terminal/flags.ts';
 import { inFormats } from './format.ts';
 import { showRange } from './kv.ts';
 import { withTenure } from './tenure.ts';

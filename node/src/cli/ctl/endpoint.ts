@@ -8,14 +8,14 @@ import {
   type StatusResponse,
 } from '../../wire/gen/rpc.ts';
 import type { Method } from '../../wire/index.ts';
-import { exactly, type Command } from '../../command-line/commands.ts';
-import { boolFlag, intFlag, type Flags } from '../../command-line/flags.ts';
-import { simpleRow } from '../../command-line/table.ts';
+import { exactly, type Command } from '../../terminal/commands.ts';
+import { boolFlag, intFlag, type Flags } from '../../terminal/flags.ts';
+import { simpleRow } from '../../terminal/table.ts';
 import { alarmName, hashFields, healthFields, statusFields } from './fields.ts';
 import { inFormats, printResponse, print } from './format.ts';
 import { messageJson } from './message-json.ts';
 import { unaryCall, endpointsOf, loginOnce, withTransport } from './session.ts';
-import { failureText } from '../../command-line/errors.ts';
+import { failureText } from '../../terminal/errors.ts';
 
 const FORMATS = ['json', 'fields', 'table'] as const;
 

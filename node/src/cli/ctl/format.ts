@@ -1,10 +1,10 @@
 // -w: prints a response in the selected format.
 import { encode, type Codec } from '../../wire/index.ts';
-import type { Command } from '../../command-line/commands.ts';
-import { UnsupportedError } from '../../command-line/errors.ts';
-import { boolFlag, type FlagSpec, type Flags } from '../../command-line/flags.ts';
-import { WRITE_OUT, jsonText } from '../../command-line/output.ts';
-import { drawTable } from '../../command-line/table.ts';
+import type { Command } from '../../terminal/commands.ts';
+import { UnsupportedError } from '../../terminal/errors.ts';
+import { boolFlag, type FlagSpec, type Flags } from '../../terminal/flags.ts';
+import { WRITE_OUT, jsonText } from '../../terminal/output.ts';
+import { drawTable } from '../../terminal/table.ts';
 import { bytesFromEscaped } from '../../base/escaped-bytes.ts';
 import { messageJson } from './message-json.ts';
 

@@ -1,5 +1,5 @@
 // Parses the hexadecimal IDs used on the command line.
-import { UsageError } from '../../command-line/errors.ts';
+import { UsageError } from '../../terminal/errors.ts';
 
 /** @throws UsageError */
 export function leaseIdOf(text: string): bigint {

@@ -1,8 +1,8 @@
 // Parses the key selection of a command: one key, a range, a prefix, or all keys from a given key.
 import type { KeyRange } from '../../base/index.ts';
 import { prefixEnd } from '../../client/index.ts';
-import { UsageError } from '../../command-line/errors.ts';
-import { boolFlag, type FlagSpec, type Flags } from '../../command-line/flags.ts';
+import { UsageError } from '../../terminal/errors.ts';
+import { boolFlag, type FlagSpec, type Flags } from '../../terminal/flags.ts';
 
 export const PREFIX = boolFlag('prefix', 'Select all keys with the given prefix.');
 const FROM_KEY = boolFlag('from-key', 'Select the given key and every key that sorts after it.');

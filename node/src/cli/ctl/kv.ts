@@ -7,9 +7,9 @@ import {
   type RangeRequest,
   type RangeStreamResponse,
 } from '../../wire/gen/rpc.ts';
-import { exactly, type Command } from '../../command-line/commands.ts';
-import { UsageError } from '../../command-line/errors.ts';
-import { boolFlag, type Flags } from '../../command-line/flags.ts';
+import { exactly, type Command } from '../../terminal/commands.ts';
+import { UsageError } from '../../terminal/errors.ts';
+import { boolFlag, type Flags } from '../../terminal/flags.ts';
 import { bytesFromEscaped } from '../../base/escaped-bytes.ts';
 import { deleteFields, putFields, rangeFields } from './fields.ts';
 import { formatOf, inFormats, printResponse, print } from './format.ts';

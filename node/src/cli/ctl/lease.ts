@@ -6,9 +6,9 @@ import {
   type LeaseKeepAliveResponse,
   type LeaseTimeToLiveResponse,
 } from '../../wire/gen/rpc.ts';
-import { exactly, type Command } from '../../command-line/commands.ts';
-import { EXIT_BAD_CONNECTION, ExitError, UsageError } from '../../command-line/errors.ts';
-import { boolFlag, type Flags } from '../../command-line/flags.ts';
+import { exactly, type Command } from '../../terminal/commands.ts';
+import { EXIT_BAD_CONNECTION, ExitError, UsageError } from '../../terminal/errors.ts';
+import { boolFlag, type Flags } from '../../terminal/flags.ts';
 import { escapedFromBytes } from '../../base/escaped-bytes.ts';
 import { headerFields, leaseField, timeToLiveFields } from './fields.ts';
 import { formatOf, inFormats, printResponse, print } from './format.ts';

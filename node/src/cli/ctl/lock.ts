@@ -1,8 +1,8 @@
 // lock: holds a named lock until interrupted, or while a command runs.
 import { Mutex, type Client } from '../../client/index.ts';
-import type { Command } from '../../command-line/commands.ts';
-import { ExitError, UsageError } from '../../command-line/errors.ts';
-import { intFlag, type Flags } from '../../command-line/flags.ts';
+import type { Command } from '../../terminal/commands.ts';
+import { ExitError, UsageError } from '../../terminal/errors.ts';
+import { intFlag, type Flags } from '../../terminal/flags.ts';
 import { runChild } from './child.ts';
 import { inFormats } from './format.ts';
 import { withTenure } from './tenure.ts';

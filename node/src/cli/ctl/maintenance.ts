@@ -13,16 +13,16 @@ import type { Client, MaintenanceClient } from '../../client/index.ts';
 import { BULK_CHANNEL } from '../../client/options.ts';
 import type { Transport } from '../../client/transport.ts';
 import { AlarmAction, MaintenanceService, type AlarmMember } from '../../wire/gen/rpc.ts';
-import { exactly, type Command } from '../../command-line/commands.ts';
+import { exactly, type Command } from '../../terminal/commands.ts';
 import {
   EXIT_ERROR,
   EXIT_INTERRUPTED,
   ExitError,
   UsageError,
   failureText,
-} from '../../command-line/errors.ts';
-import type { Flags } from '../../command-line/flags.ts';
-import { withProgress } from '../../command-line/progress.ts';
+} from '../../terminal/errors.ts';
+import type { Flags } from '../../terminal/flags.ts';
+import { withProgress } from '../../terminal/progress.ts';
 import { CLUSTER, chosenEndpoints } from './endpoint.ts';
 import { alarmFields, alarmName } from './fields.ts';
 import { inFormats, printResponse, print } from './format.ts';

@@ -7,10 +7,10 @@ import {
   type ResponseHeader,
 } from '../../wire/gen/rpc.ts';
 import type { Codec } from '../../wire/index.ts';
-import { exactly, type Command } from '../../command-line/commands.ts';
-import { UsageError } from '../../command-line/errors.ts';
-import { boolFlag, textFlag, type FlagSpec, type Flags } from '../../command-line/flags.ts';
-import { simpleRow } from '../../command-line/table.ts';
+import { exactly, type Command } from '../../terminal/commands.ts';
+import { UsageError } from '../../terminal/errors.ts';
+import { boolFlag, textFlag, type FlagSpec, type Flags } from '../../terminal/flags.ts';
+import { simpleRow } from '../../terminal/table.ts';
 import { memberFields } from './fields.ts';
 import { inFormats, printResponse, print, type Views } from './format.ts';
 import { memberIdOf } from './ids.ts';

@@ -1,9 +1,9 @@
 // make-mirror: copies keys to another cluster, then replicates their changes until interrupted.
 import { Client, type ClientOptions, type Login } from '../../client/index.ts';
-import { exactly, type Command } from '../../command-line/commands.ts';
-import { UsageError } from '../../command-line/errors.ts';
-import { boolFlag, intFlag, textFlag, type Flags } from '../../command-line/flags.ts';
-import { promptPassword } from '../../command-line/password.ts';
+import { exactly, type Command } from '../../terminal/commands.ts';
+import { UsageError } from '../../terminal/errors.ts';
+import { boolFlag, intFlag, textFlag, type Flags } from '../../terminal/flags.ts';
+import { promptPassword } from '../../terminal/password.ts';
 import { print } from './format.ts';
 import { stopRequest } from './interruption.ts';
 import { Mirror, type Rename } from './mirror-copy.ts';

@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { messageOf } from '../../base/index.ts';
 import type { Login, TlsOptions } from '../../client/index.ts';
 import { readLogin } from '../../kubernetes/login-secret.ts';
-import { readTlsPolicies, type TlsPolicy } from '../../config/tls-policy.ts';
-import { UsageError } from '../../command-line/errors.ts';
+import { readTlsPolicies, type TlsPolicy } from '../../server-flags/tls-policy.ts';
+import { UsageError } from '../../terminal/errors.ts';
 
 /** Points to the member's --tls-dir. */
 export const TLS_DIR_VARIABLE = 'BINNACLE_TLS_DIR';

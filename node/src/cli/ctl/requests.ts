@@ -7,14 +7,14 @@ import {
   SortOrder,
   SortTarget,
 } from '../../wire/gen/rpc.ts';
-import { UnsupportedError, UsageError } from '../../command-line/errors.ts';
+import { UnsupportedError, UsageError } from '../../terminal/errors.ts';
 import {
   boolFlag,
   intFlag,
   textFlag,
   type FlagSpec,
   type Flags,
-} from '../../command-line/flags.ts';
+} from '../../terminal/flags.ts';
 import { leaseIdOf } from './ids.ts';
 import { RANGE_FLAGS, keyRangeOf } from './key-range.ts';
 import { quoted } from './quoted.ts';

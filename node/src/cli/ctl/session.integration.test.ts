@@ -1,9 +1,9 @@
 import { afterEach, expect, test, vi } from 'vitest';
 import { CTL } from '../ctl.ts';
-import { runProgram } from '../../command-line/commands.ts';
-import { promptPassword } from '../../command-line/password.ts';
+import { runProgram } from '../../terminal/commands.ts';
+import { promptPassword } from '../../terminal/password.ts';
 
-vi.mock('../../command-line/password.ts', () => ({
+vi.mock('../../terminal/password.ts', () => ({
   promptPassword: vi.fn(async () => {
     await Promise.resolve();
     const now = performance.now.bind(performance);

@@ -5,7 +5,7 @@ import type { RetryPolicy } from '../../client/retry.ts';
 import { Transport } from '../../client/transport.ts';
 import { readPemFileSync } from '../../platform/user-files.ts';
 import type { Method } from '../../wire/index.ts';
-import { UsageError } from '../../command-line/errors.ts';
+import { UsageError } from '../../terminal/errors.ts';
 import {
   boolFlag,
   durationFlag,
@@ -14,8 +14,8 @@ import {
   textFlag,
   type FlagSpec,
   type Flags,
-} from '../../command-line/flags.ts';
-import { LOGIN_FLAGS, loginOf } from '../../command-line/login.ts';
+} from '../../terminal/flags.ts';
+import { LOGIN_FLAGS, loginOf } from '../../terminal/login.ts';
 import { hasEtcdName } from '../../platform/process/identity.ts';
 import { grpcProxyFor } from '../../platform/proxy-settings.ts';
 import { DEBUG, printSettings } from './debug.ts';

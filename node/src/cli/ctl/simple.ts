@@ -1,5 +1,5 @@
 // -w simple: etcdctl's default format, with keys and values on separate lines.
-import type { Flags } from '../../command-line/flags.ts';
+import type { Flags } from '../../terminal/flags.ts';
 import type { KeyValue } from '../../wire/gen/kv.ts';
 import type {
   DeleteRangeResponse,

@@ -1,6 +1,6 @@
 // What lock and elect share: a session that lasts as long as the command, and a key that it holds.
 import type { Client, Session } from '../../client/index.ts';
-import type { Flags } from '../../command-line/flags.ts';
+import type { Flags } from '../../terminal/flags.ts';
 import { aborted, interruption } from './interruption.ts';
 import { getKey, showRange } from './kv.ts';
 import { withClient } from './session.ts';

@@ -2,9 +2,9 @@
 // success requests and failure requests.
 import { compare, type Relation } from '../../client/index.ts';
 import { KVService, RequestOp, TxnRequest, TxnResponse, type Compare } from '../../wire/gen/rpc.ts';
-import { exactly, type Command } from '../../command-line/commands.ts';
-import { InputError, UsageError } from '../../command-line/errors.ts';
-import { boolFlag, parseLine, type FlagSpec, type Flags } from '../../command-line/flags.ts';
+import { exactly, type Command } from '../../terminal/commands.ts';
+import { InputError, UsageError } from '../../terminal/errors.ts';
+import { boolFlag, parseLine, type FlagSpec, type Flags } from '../../terminal/flags.ts';
 import { txnFields } from './fields.ts';
 import { inFormats, printResponse, print } from './format.ts';
 import { leaseIdOf } from './ids.ts';

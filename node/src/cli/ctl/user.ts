@@ -1,10 +1,10 @@
 // user add, delete, get, list, passwd, grant-role and revoke-role.
 import { UserAddOptions } from '../../wire/gen/auth.ts';
 import { AuthService } from '../../wire/gen/rpc.ts';
-import { exactly, type Command } from '../../command-line/commands.ts';
-import { UsageError } from '../../command-line/errors.ts';
-import { boolFlag, textFlag, type FlagSpec, type Flags } from '../../command-line/flags.ts';
-import { promptNewPassword } from '../../command-line/password.ts';
+import { exactly, type Command } from '../../terminal/commands.ts';
+import { UsageError } from '../../terminal/errors.ts';
+import { boolFlag, textFlag, type FlagSpec, type Flags } from '../../terminal/flags.ts';
+import { promptNewPassword } from '../../terminal/password.ts';
 import { CHANGE_FORMATS, changeCommand, makeChange } from './auth-changes.ts';
 import { inFormats, printResponse, print } from './format.ts';
 import { showRole } from './role.ts';

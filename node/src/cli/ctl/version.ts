@@ -1,6 +1,6 @@
 // version: prints the lines of etcd's tool first, for scripts that parse them.
-import { BINNACLE_VERSION, ETCD_VERSION } from '../../config/version.ts';
-import { exactly, type Command } from '../../command-line/commands.ts';
+import { BINNACLE_VERSION, ETCD_VERSION } from '../../server-flags/version.ts';
+import { exactly, type Command } from '../../terminal/commands.ts';
 import { print } from './format.ts';
 
 export function versionCommand(tool: 'etcdctl' | 'etcdutl', program: string): Command {

@@ -2,7 +2,7 @@
 import type { WatchResponse as Response } from '../../client/index.ts';
 import { EventType, type Event } from '../../wire/gen/kv.ts';
 import { WatchResponse } from '../../wire/gen/rpc.ts';
-import type { Flags } from '../../command-line/flags.ts';
+import type { Flags } from '../../terminal/flags.ts';
 import { watchFields } from './fields.ts';
 import { formatOf, printResponse, print } from './format.ts';
 import { headerJson, messageJson } from './message-json.ts';

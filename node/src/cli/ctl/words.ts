@@ -1,5 +1,5 @@
 // Splits a line of interactive input into words.
-import { InputError } from '../../command-line/errors.ts';
+import { InputError } from '../../terminal/errors.ts';
 import { unquoted } from './unquoted.ts';
 
 /**

@@ -1,6 +1,6 @@
 // What `binnacle doctor` reports about a migration from etcd.
 import { printable } from '../../base/index.ts';
-import type { Flags } from '../../command-line/flags.ts';
+import type { Flags } from '../../terminal/flags.ts';
 import { callMigration } from '../migrate/call.ts';
 import { migrationState, migrationSummary, type MigrationStatus } from '../migrate/state.ts';
 import type { Observation } from '../../status/observation.ts';

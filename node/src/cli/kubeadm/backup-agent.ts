@@ -5,10 +5,10 @@ import { STATUS_FILE } from '../../kubeadm/backup-settings.ts';
 import { parseSchedule } from '../../kubernetes/schedule.ts';
 import { printable } from '../../base/index.ts';
 import { RETENTION_FLAGS, destinationOf } from '../backup/settings.ts';
-import type { Program } from '../../command-line/commands.ts';
-import { UsageError } from '../../command-line/errors.ts';
-import { boolFlag, durationFlag, textFlag, type Flags } from '../../command-line/flags.ts';
-import { LOGIN_FLAGS, loginOf } from '../../command-line/login.ts';
+import type { Program } from '../../terminal/commands.ts';
+import { UsageError } from '../../terminal/errors.ts';
+import { boolFlag, durationFlag, textFlag, type Flags } from '../../terminal/flags.ts';
+import { LOGIN_FLAGS, loginOf } from '../../terminal/login.ts';
 import { nodeCluster } from './defaults.ts';
 
 const FLAGS = [

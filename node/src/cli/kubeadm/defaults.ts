@@ -2,11 +2,11 @@
 import { randomUUID } from 'node:crypto';
 import { CREDENTIALS_FILE_VARIABLES } from '../../backup/destinations/credential-variables.ts';
 import { serviceOf } from '../../backup/destinations/urls.ts';
-import type { ClusterAccess } from '../../connect/access.ts';
+import type { ClusterAccess } from '../../cluster-access/access.ts';
 import { kubeadmMember, soleMember, type KubeadmMember } from '../../kubeadm/member.ts';
 import { nodeBackup } from '../../kubeadm/backup-settings.ts';
-import type { Flags } from '../../command-line/flags.ts';
-import { note } from '../../command-line/progress.ts';
+import type { Flags } from '../../terminal/flags.ts';
+import { note } from '../../terminal/progress.ts';
 
 type Defaults = Readonly<Record<string, string>>;
 

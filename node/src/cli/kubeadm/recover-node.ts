@@ -2,10 +2,10 @@
 import { kubeadmMember } from '../../kubeadm/member.ts';
 import { mountProblem } from '../../kubeadm/mount.ts';
 import { nodeBackup } from '../../kubeadm/backup-settings.ts';
-import { exactly, type Program } from '../../command-line/commands.ts';
-import { boolFlag, type Flags } from '../../command-line/flags.ts';
-import { LOGIN_FLAGS, loginOf } from '../../command-line/login.ts';
-import { note } from '../../command-line/progress.ts';
+import { exactly, type Program } from '../../terminal/commands.ts';
+import { boolFlag, type Flags } from '../../terminal/flags.ts';
+import { LOGIN_FLAGS, loginOf } from '../../terminal/login.ts';
+import { note } from '../../terminal/progress.ts';
 import { runRestore } from '../../recovery/bootstrap-from/run-restore.ts';
 import { recoverNode } from './recovery.ts';
 import { readStates } from '../../client/member-pages.ts';

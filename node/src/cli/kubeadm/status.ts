@@ -1,5 +1,5 @@
 // `binnacle status` on a control plane node: the members, the archive and the last backup.
-import { openClient } from '../../connect/access.ts';
+import { openClient } from '../../cluster-access/access.ts';
 import { formatId, printableLines, sizeText } from '../../base/index.ts';
 import { archiveSummary } from '../../client/archive-summary.ts';
 import { diagnose } from '../../status/diagnose.ts';
@@ -10,10 +10,10 @@ import { observe, type Connection } from '../../status/observe.ts';
 import { findingLines } from '../../status/report.ts';
 import { nodeDefaults, ownMember } from './defaults.ts';
 import { accessOf, CLUSTER_FLAGS } from '../backup/settings.ts';
-import type { Program } from '../../command-line/commands.ts';
-import { boolFlag, type Flags } from '../../command-line/flags.ts';
-import { jsonText } from '../../command-line/output.ts';
-import { drawTable } from '../../command-line/table.ts';
+import type { Program } from '../../terminal/commands.ts';
+import { boolFlag, type Flags } from '../../terminal/flags.ts';
+import { jsonText } from '../../terminal/output.ts';
+import { drawTable } from '../../terminal/table.ts';
 
 export const NODE_STATUS: Program = {
   name: 'binnacle',

@@ -1,7 +1,7 @@
 // Calls the Migration service, which only some members have while a migration is in progress.
 import { GrpcStatus, StatusError } from '../../base/index.ts';
 import { MigrationService, type MigrationResponse } from '../../wire/gen/migration.ts';
-import type { Flags } from '../../command-line/flags.ts';
+import type { Flags } from '../../terminal/flags.ts';
 import { withTransport } from '../ctl/session.ts';
 
 /**

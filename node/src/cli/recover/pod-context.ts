@@ -1,6 +1,6 @@
 // Reads the cluster that `binnacle recover` works on from the environment of a member pod.
 import { join } from 'node:path';
-import type { ClusterAccess } from '../../connect/access.ts';
+import type { ClusterAccess } from '../../cluster-access/access.ts';
 import type { PodContext } from '../../recovery/index.ts';
 import { TLS_DIR_VARIABLE, policyIn } from '../ctl/pod-access.ts';
 

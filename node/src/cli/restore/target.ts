@@ -1,6 +1,6 @@
 // Reads the target of a restore from its flags: the running cluster, new data directories, or selected keys.
 import { join } from 'node:path';
-import type { ClusterAccess } from '../../connect/access.ts';
+import type { ClusterAccess } from '../../cluster-access/access.ts';
 import type { KitFile } from '../../kubernetes/index.ts';
 import {
   CONFLICT_POLICIES,
@@ -10,9 +10,9 @@ import {
 } from '../../recovery/index.ts';
 import { selectionOf } from '../backup/archive-flags.ts';
 import { accessOf } from '../backup/settings.ts';
-import { rejectFlags } from '../../command-line/arguments.ts';
-import { UsageError } from '../../command-line/errors.ts';
-import { textFlag, type FlagSpec, type Flags } from '../../command-line/flags.ts';
+import { rejectFlags } from '../../terminal/arguments.ts';
+import { UsageError } from '../../terminal/errors.ts';
+import { textFlag, type FlagSpec, type Flags } from '../../terminal/flags.ts';
 
 type Target = RestoreRequest['target'];
 

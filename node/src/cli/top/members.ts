@@ -2,7 +2,7 @@
 import { formatId, messageOf } from '../../base/index.ts';
 import { Client, GrpcStatus, StatusError, isEtcdError } from '../../client/index.ts';
 import type { Member, UsageResult } from '../../client/index.ts';
-import type { Flags } from '../../command-line/flags.ts';
+import type { Flags } from '../../terminal/flags.ts';
 import { whileReachable } from '../ctl/reachable.ts';
 import { clientOptions, endpointsOf } from '../ctl/session.ts';
 

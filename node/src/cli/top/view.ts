@@ -1,6 +1,6 @@
 // The display state of `binnacle top`: both tables and their sort order.
 import { nearest } from '../../base/index.ts';
-import { UsageError } from '../../command-line/errors.ts';
+import { UsageError } from '../../terminal/errors.ts';
 import type { MemberReport } from './members.ts';
 import { clientRows, prefixRows, type ClientRow, type PrefixRow } from './rows.ts';
 import { CLIENTS, PREFIXES, sorted, tableLines, type Column, type TableSpec } from './table.ts';

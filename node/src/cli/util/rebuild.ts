@@ -1,8 +1,8 @@
 // `binnacle util rebuild`: makes a member copy another's database at its next start.
 import { Quarantine } from '../../server/index.ts';
-import { exactly, type Command } from '../../command-line/commands.ts';
-import { UsageError } from '../../command-line/errors.ts';
-import { textFlag } from '../../command-line/flags.ts';
+import { exactly, type Command } from '../../terminal/commands.ts';
+import { UsageError } from '../../terminal/errors.ts';
+import { textFlag } from '../../terminal/flags.ts';
 import { pathsOf, requireMember, tool } from '../../recovery/offline/world.ts';
 
 export const REBUILD: Command = {

@@ -9,7 +9,7 @@ import { EMPTY_BYTES, textFromUtf8, utf8FromText } from '../../base/index.ts';
 import { ConsistentIndex } from '../../server/index.ts';
 import { Backend, MvccStore, ReadOnlyBackend, Wal } from '../../storage/index.ts';
 import { loadSnapshot } from '../../storage/snapshot/testing/load.ts';
-import { runProgram } from '../../command-line/commands.ts';
+import { runProgram } from '../../terminal/commands.ts';
 import { UTIL } from '../util.ts';
 import { check } from './check.ts';
 import { hashKvOfFile } from './hash-kv.ts';

@@ -4,9 +4,9 @@ import { createReadStream } from 'node:fs';
 import { appendFile, rename, rm, writeFile } from 'node:fs/promises';
 import { printable } from '../../base/index.ts';
 import { salvage, type Salvage } from '../../recovery/salvage/salvage.ts';
-import type { Command } from '../../command-line/commands.ts';
-import { UsageError } from '../../command-line/errors.ts';
-import { textFlag } from '../../command-line/flags.ts';
+import type { Command } from '../../terminal/commands.ts';
+import { UsageError } from '../../terminal/errors.ts';
+import { textFlag } from '../../terminal/flags.ts';
 import { pathsOf, requireMember, requireFile, tool } from '../../recovery/offline/world.ts';
 
 export const SALVAGE: Command = {

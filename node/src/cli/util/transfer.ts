@@ -5,7 +5,7 @@ import { join, relative } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { codeOf } from '../../base/index.ts';
-import { exactly, type Command } from '../../command-line/commands.ts';
+import { exactly, type Command } from '../../terminal/commands.ts';
 import { exitOnSignals } from '../../platform/process/signals.ts';
 
 /** Releases the volume if the plugin was killed. */

@@ -2,7 +2,7 @@
 // until then.
 import type { Clock, Logger } from '../../base/index.ts';
 import type { HttpHandler } from '../../rpc/index.ts';
-import type { ServerConfig } from '../../config/index.ts';
+import type { ServerConfig } from '../../server-flags/index.ts';
 
 const PREFIX = '/debug/pprof';
 

@@ -3,7 +3,7 @@
 import type { Registry } from 'prom-client';
 import type { MemberApi, Registration } from '../../api/index.ts';
 import type { Logger, World } from '../../base/index.ts';
-import type { TracingConfig } from '../../config/index.ts';
+import type { TracingConfig } from '../../server-flags/index.ts';
 import { registerCounter } from '../metrics/register.ts';
 import { Collector } from './collector.ts';
 import { withProposalSpans } from './proposal-spans.ts';

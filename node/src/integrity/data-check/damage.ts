@@ -2,7 +2,7 @@
 import { AssertionError, DataLossError, codeOf } from '../../base/index.ts';
 import { BackendUnsupportedError } from '../../storage/index.ts';
 import { DecodeError } from '../../wire/index.ts';
-import { LostDatabaseError, type ServerConfig } from '../../config/index.ts';
+import { LostDatabaseError, type ServerConfig } from '../../server-flags/index.ts';
 
 const KINDS = [
   DataLossError,

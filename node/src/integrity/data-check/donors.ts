@@ -1,5 +1,5 @@
 // Finds the members that a damaged one can copy a database from.
-import { dataPaths, parseInitialCluster, type ServerConfig } from '../../config/index.ts';
+import { dataPaths, parseInitialCluster, type ServerConfig } from '../../server-flags/index.ts';
 import { peerUrlsInV2Store, type ClusterMember } from '../../apply/index.ts';
 import type { Logger, World } from '../../base/index.ts';
 import { SnapshotFiles } from '../../storage/index.ts';

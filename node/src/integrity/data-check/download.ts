@@ -12,7 +12,7 @@ import {
   type World,
 } from '../../base/index.ts';
 import { ReceivedFile, SnapshotFiles } from '../../storage/index.ts';
-import { dataPaths, type ServerConfig } from '../../config/index.ts';
+import { dataPaths, type ServerConfig } from '../../server-flags/index.ts';
 import { conflictText, firstConflict, type Landmark } from '../history/landmarks.ts';
 import type { PeerQueries } from '../deps.ts';
 import { PEER_ROUTES } from '../../wire/peer-routes.ts';

@@ -13,7 +13,7 @@ import {
 import { decode } from '../../wire/index.ts';
 import { Metadata } from '../../wire/gen/etcdserver.ts';
 import { Snapshot } from '../../wire/gen/raft.ts';
-import { dataPaths, type ServerConfig } from '../../config/index.ts';
+import { dataPaths, type ServerConfig } from '../../server-flags/index.ts';
 import { isDamage } from './damage.ts';
 import { Quarantine } from './quarantine.ts';
 

@@ -1,7 +1,7 @@
 // The files of a rebuild: the markers, the downloaded copy, and the damaged database that is kept.
 import { join } from 'node:path';
 import { textFromUtf8, utf8FromText, type World } from '../../base/index.ts';
-import { dataPaths, type DataPaths, type ServerConfig } from '../../config/index.ts';
+import { dataPaths, type DataPaths, type ServerConfig } from '../../server-flags/index.ts';
 import { readSmallFile, writeSmallFile } from '../history/small-file.ts';
 
 /**

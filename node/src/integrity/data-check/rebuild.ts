@@ -3,7 +3,7 @@
 import { messageOf, pause } from '../../base/index.ts';
 import type { ClusterMember } from '../../apply/index.ts';
 import { SnapshotFiles, Wal, verifyFile } from '../../storage/index.ts';
-import { dataPaths } from '../../config/index.ts';
+import { dataPaths } from '../../server-flags/index.ts';
 import { readLandmarks } from '../history/landmark-file.ts';
 import { landmarkOf, withEntries, type Landmark } from '../history/landmarks.ts';
 import type { PeerQueries } from '../deps.ts';

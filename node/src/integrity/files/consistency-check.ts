@@ -27,7 +27,7 @@ import {
   clusterVersionOf,
   compareVersions,
   type DataPaths,
-} from '../../config/index.ts';
+} from '../../server-flags/index.ts';
 
 export interface StoredFiles {
   readonly paths: DataPaths;

@@ -10,7 +10,7 @@ import { Membership, type ClusterMember, positionIn } from '../../apply/index.ts
 import { ReadOnlyBackend, Wal, readValidSnapshots } from '../../storage/index.ts';
 import { decode } from '../../wire/index.ts';
 import { Metadata } from '../../wire/gen/etcdserver.ts';
-import { dataPaths } from '../../config/index.ts';
+import { dataPaths } from '../../server-flags/index.ts';
 
 export interface DiskSurvey {
   readonly dataDir: string;

@@ -3,7 +3,7 @@
 // would overwrite the only copy of some writes.
 import { textFromUtf8, utf8FromText, type Disk } from '../../base/index.ts';
 import { Wal } from '../../storage/index.ts';
-import { dataPaths, type DataPaths, type ServerConfig } from '../../config/index.ts';
+import { dataPaths, type DataPaths, type ServerConfig } from '../../server-flags/index.ts';
 import { readSmallFile, writeSmallFile } from './small-file.ts';
 
 export class DivergedError extends Error {

@@ -13,7 +13,7 @@ import {
   type Logger,
 } from '../../base/index.ts';
 import type { Entry } from '../../wire/gen/raft.ts';
-import { type DataPaths } from '../../config/paths.ts';
+import { type DataPaths } from '../../server-flags/paths.ts';
 import {
   MAX_LANDMARKS,
   firstConflict,

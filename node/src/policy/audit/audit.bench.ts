@@ -4,7 +4,7 @@ import type { Benchmarks, Operation } from '../../base/testing/benchmark.ts';
 import { FakeClock } from '../../base/testing/fake-clock.ts';
 import { FakeCall } from '../../api/testing/fake-call.ts';
 import { unary } from '../../api/index.ts';
-import { DEFAULT_AUDIT_POLICY } from '../../config/audit-policy.ts';
+import { DEFAULT_AUDIT_POLICY } from '../../server-flags/audit-policy.ts';
 import { realClock } from '../../platform/index.ts';
 import { KVService, PutRequest, PutResponse, ResponseHeader } from '../../wire/gen/rpc.ts';
 import { ClientRequest } from '../requests/client-request.ts';

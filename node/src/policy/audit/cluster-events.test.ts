@@ -4,7 +4,7 @@ import { EMPTY_BYTES, EtcdError, SILENT_LOGGER, type Logger } from '../../base/i
 import { FakeClock } from '../../base/testing/fake-clock.ts';
 import { bytesFromMemberChange, Membership, type ClusterMember } from '../../apply/index.ts';
 import { Lease } from '../../lease/index.ts';
-import type { AuditRule } from '../../config/audit-policy.ts';
+import type { AuditRule } from '../../server-flags/audit-policy.ts';
 import type { MvccStore } from '../../storage/index.ts';
 import { MemoryBackend } from '../../storage/mvcc/testing/memory-backend.ts';
 import { ConfChange, ConfChangeType } from '../../wire/gen/raft.ts';

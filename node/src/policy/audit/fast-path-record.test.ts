@@ -5,7 +5,7 @@ import { expect, test } from 'vitest';
 import { SILENT_LOGGER } from '../../base/index.ts';
 import { FakeCall } from '../../api/testing/fake-call.ts';
 import { unary } from '../../api/index.ts';
-import { DEFAULT_AUDIT_POLICY } from '../../config/audit-policy.ts';
+import { DEFAULT_AUDIT_POLICY } from '../../server-flags/audit-policy.ts';
 import { realClock } from '../../platform/index.ts';
 import { KVService, PutRequest, PutResponse, ResponseHeader } from '../../wire/gen/rpc.ts';
 import { writeNumber } from './bytes.ts';

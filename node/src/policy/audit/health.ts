@@ -1,6 +1,6 @@
 // Reports whether the audit log can be written, for readiness checks and metrics.
 import type { Registry } from 'prom-client';
-import type { AuditConfig } from '../../config/index.ts';
+import type { AuditConfig } from '../../server-flags/index.ts';
 import { registerCounter, registerGaugeVec } from '../../diagnostics/index.ts';
 import type { AuditWriter } from './writer.ts';
 

@@ -2,7 +2,7 @@
 // policy in place.
 import { stat } from 'node:fs/promises';
 import { codeOf, messageOf, type Clock, type Logger, type Timer } from '../../base/index.ts';
-import { parseAuditPolicy } from '../../config/audit-policy.ts';
+import { parseAuditPolicy } from '../../server-flags/audit-policy.ts';
 import { readTextFile } from '../../platform/user-files.ts';
 import { Policy } from './policy.ts';
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { AuditPolicy } from '../../config/audit-policy.ts';
+import type { AuditPolicy } from '../../server-flags/audit-policy.ts';
 import { Level, Policy } from './policy.ts';
 
 const policy = (...rules: AuditPolicy['rules']) => new Policy({ rules });

@@ -1,6 +1,6 @@
 // Determines the audit level of a request. For each key, the first matching rule applies.
 import { latin1FromBytes, utf8FromText } from '../../base/index.ts';
-import type { AuditPolicy, AuditRule } from '../../config/audit-policy.ts';
+import type { AuditPolicy, AuditRule } from '../../server-flags/audit-policy.ts';
 import {
   isWithin,
   overlaps,

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import type { CallContext } from '../../base/index.ts';
 import type { Registration } from '../../api/index.ts';
 import { FakeCall } from '../../api/testing/fake-call.ts';
-import { AUDIT_VERBS, type AuditPolicy } from '../../config/audit-policy.ts';
+import { AUDIT_VERBS, type AuditPolicy } from '../../server-flags/audit-policy.ts';
 import { KeyValue } from '../../wire/gen/kv.ts';
 import * as rpc from '../../wire/gen/rpc.ts';
 import { CampaignRequest, CampaignResponse, ElectionService } from '../../wire/gen/v3election.ts';

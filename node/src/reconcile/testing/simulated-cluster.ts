@@ -15,7 +15,7 @@ import {
   samePolicy,
   strictestFirst,
   type Retirements,
-} from '../../config/tls-policy.ts';
+} from '../../server-flags/tls-policy.ts';
 import { idOf, readableCertificates } from '../certificates.ts';
 import type { MemberReport } from '../gates.ts';
 import { parsePolicy, type Policy } from '../policy.ts';

@@ -1,7 +1,7 @@
 // Reads who has access to the running cluster, before a restore replaces its users.
 import { isDeepStrictEqual } from 'node:util';
 import { ROOT } from '../../auth/index.ts';
-import { openClient, type ClusterAccess } from '../../connect/access.ts';
+import { openClient, type ClusterAccess } from '../../cluster-access/access.ts';
 import { MANAGED_ROLE, managedNames } from '../../base/index.ts';
 import { PermissionType, type Permission } from '../../wire/gen/auth.ts';
 import type { AuthSummary } from '../point-in-time/restored-state.ts';

@@ -3,7 +3,7 @@
 // is not renewed within HOLD_MS resumes writes and drops out of the restore.
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { openClient, type ClusterAccess } from '../../connect/access.ts';
+import { openClient, type ClusterAccess } from '../../cluster-access/access.ts';
 import { BackupError } from '../../backup/errors.ts';
 import type { Held, HoldRequest } from '../peer-port.ts';
 import type { Participant, RestorePlan } from './plan.ts';

@@ -3,7 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { PeerPort } from '../peer-port.ts';
 import { isOwnedBy, type Manifest } from '../../backup/index.ts';
-import type { ClusterAccess } from '../../connect/access.ts';
+import type { ClusterAccess } from '../../cluster-access/access.ts';
 import type { RestorePlan } from './plan.ts';
 import { messageOf } from '../../base/index.ts';
 import {

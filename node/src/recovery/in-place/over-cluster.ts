@@ -1,7 +1,7 @@
 // A restore over the running cluster: builds the data, plans, asks for confirmation, then stages and commits.
 import { X509Certificate } from 'node:crypto';
 import { highestRevision, isOwnedBy, surveyMembers } from '../../backup/index.ts';
-import { openClient, type ClusterAccess } from '../../connect/access.ts';
+import { openClient, type ClusterAccess } from '../../cluster-access/access.ts';
 import { KubernetesApi, readClientState } from '../../kubernetes/index.ts';
 import { readPemFileSync } from '../../platform/user-files.ts';
 import {

@@ -1,6 +1,6 @@
 // Plans an in-place restore: the participating members, the current state and what would be lost.
 import { formatId, messageOf } from '../../base/index.ts';
-import { openClient, type ClusterAccess } from '../../connect/access.ts';
+import { openClient, type ClusterAccess } from '../../cluster-access/access.ts';
 import { BackupError } from '../../backup/errors.ts';
 import type { Manifest } from '../../backup/manifest.ts';
 import { isOwnedBy } from '../../backup/owner.ts';

@@ -1,7 +1,7 @@
 // The safety backup of an in-place restore. Every acknowledged write ends up either in this backup
 // or in the cluster that keeps running.
 import { messageOf } from '../../base/index.ts';
-import type { ClusterAccess } from '../../connect/access.ts';
+import type { ClusterAccess } from '../../cluster-access/access.ts';
 import type { Destination } from '../../backup/destinations/destination.ts';
 import type { SealingKey } from '../../backup/encryption.ts';
 import { BackupError, isBackupError } from '../../backup/errors.ts';

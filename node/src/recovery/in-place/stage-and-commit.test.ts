@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import type { ClusterAccess } from '../../connect/access.ts';
+import type { ClusterAccess } from '../../cluster-access/access.ts';
 import { PeerPort } from '../peer-port.ts';
 import { BackupError } from '../../backup/errors.ts';
 import { restoreInPlace, type InPlaceOptions } from './stage-and-commit.ts';

@@ -1,6 +1,6 @@
 // A restore of selected keys: compares them with the running cluster, and writes them back as transactions.
 import { surveyMembers } from '../../backup/index.ts';
-import { openClient } from '../../connect/access.ts';
+import { openClient } from '../../cluster-access/access.ts';
 import { bytesFromLatin1, printable } from '../../base/index.ts';
 import type { Client } from '../../client/index.ts';
 import type { PointChoice, RestorePoint } from '../point-in-time/restore-point.ts';

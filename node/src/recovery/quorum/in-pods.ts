@@ -5,7 +5,7 @@ import { isIPv6 } from 'node:net';
 import { setTimeout } from 'node:timers/promises';
 import { parseId, present } from '../../base/index.ts';
 import { PeerPort, type Survey } from '../peer-port.ts';
-import type { ClusterAccess } from '../../connect/access.ts';
+import type { ClusterAccess } from '../../cluster-access/access.ts';
 import {
   PEER_PORT,
   PODS,

@@ -6,7 +6,7 @@ import { CommittedReader, WalCorruptError } from '../../storage/index.ts';
 import { encode } from '../../wire/index.ts';
 import { EntryType, type Entry } from '../../wire/gen/raft.ts';
 import { InternalRaftRequest } from '../../wire/gen/raft-internal.ts';
-import { dataPaths } from '../../config/index.ts';
+import { dataPaths } from '../../server-flags/index.ts';
 import type { Member } from '../member/member.ts';
 
 /** The first byte of a put, a delete and a transaction. Most entries are those, and are passed on without being decoded. */

@@ -10,7 +10,7 @@ import { LogRetention } from './log-retention.ts';
 import type { Member } from '../member/member.ts';
 import type { MemberObservers } from '../member/observers.ts';
 import { MemoryMonitor } from '../memory/monitor.ts';
-import { dataPaths } from '../../config/index.ts';
+import { dataPaths } from '../../server-flags/index.ts';
 import type { PeerCalls } from '../peer-api/peer-calls.ts';
 import type { Endpoint } from '../../peer/index.ts';
 

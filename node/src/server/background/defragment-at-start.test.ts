@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { SILENT_LOGGER } from '../../base/index.ts';
 import { defragmentAtStart } from './defragment-at-start.ts';
 import type { Member } from '../member/member.ts';
-import { buildConfig } from '../../config/build-config.ts';
+import { buildConfig } from '../../server-flags/build-config.ts';
 
 const MEGABYTE = 1024 * 1024;
 const config = buildConfig(new Map([['bootstrap-defrag-threshold-megabytes', '10']]));

@@ -4,9 +4,9 @@ import { FakeClock } from '../../base/testing/fake-clock.ts';
 import { MemoryDisk } from '../../base/testing/memory-disk.ts';
 import { realWorld } from '../../platform/index.ts';
 import { purgeFiles } from '../../storage/index.ts';
-import { dataPaths } from '../../config/paths.ts';
+import { dataPaths } from '../../server-flags/paths.ts';
 import { LogRetention } from './log-retention.ts';
-import { buildConfig } from '../../config/build-config.ts';
+import { buildConfig } from '../../server-flags/build-config.ts';
 
 /** Six files of 1,000 bytes start at the indexes 0, 16, 32, …; --max-wals is 2. Returns how many are left. */
 async function purged(archivedIndex: number | undefined, freeBytes: number): Promise<number> {

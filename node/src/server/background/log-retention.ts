@@ -1,6 +1,6 @@
 // Keeps log files that the archive or a follower still needs, beyond --max-wals, for as long as the disk can afford them.
 import { parseSegmentName } from '../../storage/index.ts';
-import { dataPaths } from '../../config/index.ts';
+import { dataPaths } from '../../server-flags/index.ts';
 import type { Member } from '../member/member.ts';
 
 /** Of the space that would be free without the retained files. The rest is for the database to grow and be defragmented. */

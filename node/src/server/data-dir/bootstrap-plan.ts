@@ -18,7 +18,7 @@ import {
   resolveToSameUrls,
   type FindAddress,
   type ServerConfig,
-} from '../../config/index.ts';
+} from '../../server-flags/index.ts';
 import { PEER_ROUTES } from '../../wire/peer-routes.ts';
 import type { Route } from '../../wire/route.ts';
 

@@ -7,7 +7,7 @@ import {
   withAddress,
   type FindAddress,
   type ServerConfig,
-} from '../../config/index.ts';
+} from '../../server-flags/index.ts';
 
 interface Dns {
   readonly resolveSrv: (

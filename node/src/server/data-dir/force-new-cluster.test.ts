@@ -7,7 +7,7 @@ import { Wal } from '../../storage/index.ts';
 import { MemoryBackend } from '../../storage/mvcc/testing/memory-backend.ts';
 import { decode, encode } from '../../wire/index.ts';
 import { ConfChange, ConfChangeType, EntryType, type Entry } from '../../wire/gen/raft.ts';
-import { dataPaths } from '../../config/paths.ts';
+import { dataPaths } from '../../server-flags/paths.ts';
 import { forcedNewCluster } from './force-new-cluster.ts';
 
 const logger = SILENT_LOGGER;

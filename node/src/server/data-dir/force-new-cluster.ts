@@ -17,7 +17,7 @@ import {
   HardState,
   type Entry,
 } from '../../wire/gen/raft.ts';
-import { ConfigError, type DataPaths } from '../../config/index.ts';
+import { ConfigError, type DataPaths } from '../../server-flags/index.ts';
 import { forgetHistory, startLogAtDatabase, type StoredLog } from '../../integrity/index.ts';
 
 const RESTORE_DATABASE =

@@ -6,7 +6,7 @@ import { decode } from '../../wire/index.ts';
 import { Metadata } from '../../wire/gen/etcdserver.ts';
 import { withTerm } from '../../integrity/index.ts';
 import { forcedNewCluster } from './force-new-cluster.ts';
-import type { DataPaths } from '../../config/index.ts';
+import type { DataPaths } from '../../server-flags/index.ts';
 
 /** The caller holds the directory's lock. @throws WalCorruptError, BackendCorruptError */
 export async function forceNewClusterOffline(

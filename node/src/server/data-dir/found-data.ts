@@ -7,7 +7,7 @@ import {
   type World,
 } from '../../base/index.ts';
 import { ReadOnlyBackend, Wal, readHasBegun } from '../../storage/index.ts';
-import type { DataPaths } from '../../config/index.ts';
+import type { DataPaths } from '../../server-flags/index.ts';
 
 /**
  * - `none`: nothing, or only what a first start creates before its log

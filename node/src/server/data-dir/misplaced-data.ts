@@ -5,7 +5,7 @@ import { mkdir, rename } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 import { codeOf, type Disk, type Logger } from '../../base/index.ts';
 import { syncDirectory } from '../../platform/real-disk.ts';
-import { ConfigError, dataPaths } from '../../config/index.ts';
+import { ConfigError, dataPaths } from '../../server-flags/index.ts';
 import { readIfExists, writeAtomically } from '../restore/siblings.ts';
 
 /** In the `member` directory of a member that was restored directly into DIR. It holds the member's name. */

@@ -10,7 +10,7 @@ import { ConfChange, ConfState, Entry, EntryType, Snapshot } from '../../wire/ge
 import type { Bootstrapped } from '../member/member-deps.ts';
 import { bootstrap } from './open-data-dir.ts';
 import { StateMachine } from '../member/state-machine.ts';
-import { buildConfig } from '../../config/build-config.ts';
+import { buildConfig } from '../../server-flags/build-config.ts';
 
 const LOCAL = 'http://127.0.0.1:23901';
 const DATABASE = '/data/member/snap/db';

@@ -21,7 +21,7 @@ import {
   dataPaths,
   type DataPaths,
   type ServerConfig,
-} from '../../config/index.ts';
+} from '../../server-flags/index.ts';
 import type { Bootstrapped } from '../member/member-deps.ts';
 import {
   assertConsistent,

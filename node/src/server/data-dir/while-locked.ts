@@ -1,6 +1,6 @@
 // Locks a stopped member's data directory for an offline tool.
 import type { World } from '../../base/index.ts';
-import type { DataPaths } from '../../config/paths.ts';
+import type { DataPaths } from '../../server-flags/paths.ts';
 
 /**
  * Runs `work` while holding the locks that keep Binnacle and etcd out of the data directory.

@@ -3,7 +3,7 @@
 import { AccessControl, type SignedTokens } from '../../api/index.ts';
 import { type Clock, EtcdError, messageOf } from '../../base/index.ts';
 import { JsonWebTokens, readBinaryFileSync, readPemFileSync } from '../../platform/index.ts';
-import { ConfigError, durationMs } from '../../config/index.ts';
+import { ConfigError, durationMs } from '../../server-flags/index.ts';
 import type { MemberDeps } from './member-deps.ts';
 import { outdatedAccess } from './outdated-access.ts';
 

@@ -13,7 +13,7 @@ import {
   EntryType,
   type ConfState,
 } from '../../wire/gen/raft.ts';
-import { dataPaths } from '../../config/index.ts';
+import { dataPaths } from '../../server-flags/index.ts';
 import { Progress } from '../progress/progress.ts';
 import { CatchUp } from './catch-up.ts';
 import type { DiskMonitor } from './disk-monitor.ts';

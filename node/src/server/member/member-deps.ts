@@ -5,7 +5,7 @@ import type { ClusterMember, Membership, ConsistentIndex } from '../../apply/ind
 import type { EntryId, Limits, Log } from '../../raft/index.ts';
 import type { HardState } from '../../wire/gen/raft.ts';
 import type { Backend, SnapshotFiles, Wal } from '../../storage/index.ts';
-import type { DataPaths, ServerConfig } from '../../config/index.ts';
+import type { DataPaths, ServerConfig } from '../../server-flags/index.ts';
 import type { MemberObservers } from './observers.ts';
 import type { StateMachine } from './state-machine.ts';
 import type { LandmarkFile } from '../../integrity/index.ts';

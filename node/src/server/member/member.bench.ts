@@ -12,13 +12,13 @@ import { FakeClock } from '../../base/testing/fake-clock.ts';
 import { BenchmarkDisk } from '../../base/testing/benchmark-disk.ts';
 import { kvService } from '../../api/index.ts';
 import { PutRequest, RangeRequest } from '../../wire/gen/rpc.ts';
-import { collectFlags } from '../../config/collect-flags.ts';
+import { collectFlags } from '../../server-flags/collect-flags.ts';
 import type { Member } from './member.ts';
 import type { MemberTransport } from './member-transport.ts';
 import { openMember } from '../open-member.ts';
 import { PeerCalls } from '../peer-api/peer-calls.ts';
 import type { PeerRequester } from '../../peer/index.ts';
-import { buildConfig } from '../../config/build-config.ts';
+import { buildConfig } from '../../server-flags/build-config.ts';
 
 const KEYS = 1000;
 const VALUE = new Uint8Array(256).fill(7);

@@ -17,7 +17,7 @@ import {
   type ResultSize,
 } from '../../apply/index.ts';
 import { ANONYMOUS, type Identity } from '../../auth/index.ts';
-import type { ServerConfig } from '../../config/index.ts';
+import type { ServerConfig } from '../../server-flags/index.ts';
 import { HistoryCheck, type StaleDiskCheck } from '../../integrity/index.ts';
 import type { Timekeeper } from '../../lease/index.ts';
 import type { Replica } from '../../raft/index.ts';

@@ -1,7 +1,7 @@
 // Decides from the time since the last contact with a quorum whether this member has a leader, or
 // is still the leader.
 import { NO_MEMBER, type Clock } from '../../base/index.ts';
-import type { ServerConfig } from '../../config/index.ts';
+import type { ServerConfig } from '../../server-flags/index.ts';
 import type { Replica } from '../../raft/index.ts';
 import type { LinearizableReads } from './linearizable-read.ts';
 import type { Ticker } from './ticker.ts';

@@ -13,7 +13,7 @@ import {
 import { type ClusterMember, type Membership } from '../../apply/index.ts';
 import type { Replica } from '../../raft/index.ts';
 import type { ConfChange } from '../../wire/gen/raft.ts';
-import { memberIdOf, type ServerConfig } from '../../config/index.ts';
+import { memberIdOf, type ServerConfig } from '../../server-flags/index.ts';
 import type { MemberProgress } from '../../wire/member-states.ts';
 import type { Progress } from '../progress/progress.ts';
 import {

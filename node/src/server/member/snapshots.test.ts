@@ -7,10 +7,10 @@ import { Log } from '../../raft/index.ts';
 import { Backend, SnapshotFiles, type Wal } from '../../storage/index.ts';
 import { loadSnapshot } from '../../storage/snapshot/testing/load.ts';
 import { ConfState, Message, MessageType, Snapshot } from '../../wire/gen/raft.ts';
-import { dataPaths } from '../../config/paths.ts';
+import { dataPaths } from '../../server-flags/paths.ts';
 import { Snapshots, type SnapshotsDeps } from './snapshots.ts';
 import type { StateMachine } from './state-machine.ts';
-import { buildConfig } from '../../config/build-config.ts';
+import { buildConfig } from '../../server-flags/build-config.ts';
 
 const SNAPSHOT_COUNT = 1000;
 const CATCH_UP = 200;

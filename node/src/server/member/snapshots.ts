@@ -12,7 +12,7 @@ import {
 } from '../../storage/index.ts';
 import { Message, Snapshot, type ConfState } from '../../wire/gen/raft.ts';
 import type { Snapshot as SnapshotRecord } from '../../wire/gen/record.ts';
-import type { DataPaths, ServerConfig } from '../../config/index.ts';
+import type { DataPaths, ServerConfig } from '../../server-flags/index.ts';
 import type { CatchUp } from './catch-up.ts';
 import type { StateMachine } from './state-machine.ts';
 

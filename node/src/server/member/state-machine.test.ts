@@ -22,7 +22,7 @@ import { DeleteRangeRequest, PutRequest, RequestOp, TxnRequest } from '../../wir
 import { encode } from '../../wire/index.ts';
 import type { StateEvents } from './state-events.ts';
 import { StateMachine } from './state-machine.ts';
-import { buildConfig } from '../../config/build-config.ts';
+import { buildConfig } from '../../server-flags/build-config.ts';
 
 const logger = SILENT_LOGGER;
 

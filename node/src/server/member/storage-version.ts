@@ -4,7 +4,7 @@
 import type { Logger } from '../../base/index.ts';
 import { type Membership, readStorageVersion, writeStorageVersion } from '../../apply/index.ts';
 import type { Bucket } from '../../storage/index.ts';
-import { ETCD_VERSION, clusterVersionOf, compareVersions } from '../../config/index.ts';
+import { ETCD_VERSION, clusterVersionOf, compareVersions } from '../../server-flags/index.ts';
 
 /** Older versions of etcd have no storage version. */
 const FIRST_STORAGE_VERSION = '3.6.0';

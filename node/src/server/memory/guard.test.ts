@@ -20,7 +20,7 @@ import type { Member } from '../member/member.ts';
 import { PeerCalls } from '../peer-api/peer-calls.ts';
 import { openMember } from '../open-member.ts';
 import { MemoryMonitor } from './monitor.ts';
-import { buildConfig } from '../../config/build-config.ts';
+import { buildConfig } from '../../server-flags/build-config.ts';
 
 const MIB = 1024 ** 2;
 const ALL = { key: new Uint8Array(1), rangeEnd: new Uint8Array(1) };

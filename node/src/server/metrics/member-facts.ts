@@ -2,7 +2,7 @@
 import { Gauge, type Registry } from 'prom-client';
 import { alarmName } from '../../api/index.ts';
 import { formatId } from '../../base/index.ts';
-import { BINNACLE_VERSION, ETCD_VERSION, type FeatureGates } from '../../config/index.ts';
+import { BINNACLE_VERSION, ETCD_VERSION, type FeatureGates } from '../../server-flags/index.ts';
 import type { Member } from '../member/member.ts';
 import { registerCounterVec, registerGaugeVec, type Labels } from '../../diagnostics/index.ts';
 

@@ -10,7 +10,7 @@ import { SILENT_LOGGER } from '../../base/index.ts';
 import { EtcdMember, etcdBinary } from '../../peer/testing/etcd.ts';
 import { freePorts } from '../../platform/testing/ports.ts';
 import { startMember } from '../start-member.ts';
-import { buildConfig } from '../../config/build-config.ts';
+import { buildConfig } from '../../server-flags/build-config.ts';
 
 const ETCDCTL = join(dirname(etcdBinary), 'etcdctl');
 const missing = !existsSync(etcdBinary) || !existsSync(ETCDCTL);

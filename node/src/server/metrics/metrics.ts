@@ -14,7 +14,7 @@ import {
   registerGauge,
   registerHistogram,
 } from '../../diagnostics/index.ts';
-import type { ServerConfig } from '../../config/index.ts';
+import type { ServerConfig } from '../../server-flags/index.ts';
 import { registerMemberFacts } from './member-facts.ts';
 import {
   checkpointCounters,

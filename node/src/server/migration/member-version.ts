@@ -7,7 +7,7 @@ import {
   clusterVersionOf,
   compareVersions,
   type ServerConfig,
-} from '../../config/index.ts';
+} from '../../server-flags/index.ts';
 
 export interface MemberVersion {
   /** The highest cluster version that the member allows. */

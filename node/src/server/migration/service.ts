@@ -4,7 +4,7 @@ import { headerOf, unary, type Registration } from '../../api/index.ts';
 import { majorMinor } from '../../apply/index.ts';
 import { GrpcStatus, StatusError, formatId } from '../../base/index.ts';
 import { MigrationService, type MigrationResponse } from '../../wire/gen/migration.ts';
-import { ETCD_VERSION, clusterVersionOf, compareVersions } from '../../config/index.ts';
+import { ETCD_VERSION, clusterVersionOf, compareVersions } from '../../server-flags/index.ts';
 import type { Member } from '../member/member.ts';
 import type { PeerCalls } from '../peer-api/peer-calls.ts';
 import { localVersion } from './member-version.ts';

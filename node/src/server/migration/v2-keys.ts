@@ -2,7 +2,7 @@
 import { trackV2Keys, v2KeyName, v2RequestIn } from '../../apply/index.ts';
 import { printable } from '../../base/index.ts';
 import { EntryType, type Entry } from '../../wire/gen/raft.ts';
-import { ConfigError, type ServerConfig } from '../../config/index.ts';
+import { ConfigError, type ServerConfig } from '../../server-flags/index.ts';
 
 const KEYS_SHOWN = 3;
 

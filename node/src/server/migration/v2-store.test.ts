@@ -10,7 +10,7 @@ import { InternalRaftRequest } from '../../wire/gen/raft-internal.ts';
 import { AlarmRequest } from '../../wire/gen/rpc.ts';
 import { assertNoV2Keys } from './v2-keys.ts';
 import { adoptReceivedV2Store } from './v2-store.ts';
-import { buildConfig } from '../../config/build-config.ts';
+import { buildConfig } from '../../server-flags/build-config.ts';
 
 const config = buildConfig(new Map());
 

@@ -17,7 +17,7 @@ import {
   MIN_CLUSTER_VERSION,
   compareVersions,
   type ServerConfig,
-} from '../../config/index.ts';
+} from '../../server-flags/index.ts';
 import { changeMembers } from '../member/change-members.ts';
 import { assertNoV2Keys } from './v2-keys.ts';
 

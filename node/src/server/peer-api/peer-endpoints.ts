@@ -26,7 +26,7 @@ import {
   bytesFromTtls,
   idsFromBytes,
 } from './renewal-body.ts';
-import { ETCD_VERSION } from '../../config/index.ts';
+import { ETCD_VERSION } from '../../server-flags/index.ts';
 import { localVersion, versionFields } from '../migration/member-version.ts';
 import {
   endpoint,

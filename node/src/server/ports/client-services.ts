@@ -16,7 +16,7 @@ import type { ClientLimits, Usage } from '../../policy/index.ts';
 import type { LeaseForwarder } from '../peer-api/lease-forwarder.ts';
 import type { Failover } from './failover.ts';
 import type { Member } from '../member/member.ts';
-import { ETCD_VERSION } from '../../config/index.ts';
+import { ETCD_VERSION } from '../../server-flags/index.ts';
 
 export interface ServiceDeps {
   readonly member: Member;

@@ -3,7 +3,7 @@
 import { createServer, type Server } from 'node:net';
 import { listenAddress, type ListenAddress } from '../../peer/index.ts';
 import { removeDeadSocket } from './dead-socket.ts';
-import { ConfigError } from '../../config/index.ts';
+import { ConfigError } from '../../server-flags/index.ts';
 
 type BindTarget = { readonly socketPath: string } | ListenAddress;
 

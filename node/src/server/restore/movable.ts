@@ -2,7 +2,7 @@
 // then it is too late to fail.
 import { lstat, realpath } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
-import { ConfigError } from '../../config/index.ts';
+import { ConfigError } from '../../server-flags/index.ts';
 import { isMountPoint } from './siblings.ts';
 
 /** @throws ConfigError with instructions for the operator */

@@ -19,7 +19,7 @@ import {
   type Entry,
 } from '../../wire/gen/raft.ts';
 import type { plannedCluster } from '../data-dir/bootstrap-plan.ts';
-import type { DataPaths } from '../../config/index.ts';
+import type { DataPaths } from '../../server-flags/index.ts';
 
 export interface RestoreWorld {
   readonly world: World;

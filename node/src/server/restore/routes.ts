@@ -2,7 +2,7 @@
 // callers need a peer certificate.
 import { formatId, isDiskFull, messageOf, NO_MEMBER } from '../../base/index.ts';
 import type { Bootstrapped } from '../member/member-deps.ts';
-import { ConfigError } from '../../config/index.ts';
+import { ConfigError } from '../../server-flags/index.ts';
 import type { Member } from '../member/member.ts';
 import {
   endpoint,

@@ -6,7 +6,7 @@ import { dirname } from 'node:path';
 import { formatId, createFreeSpaceCheck } from '../../base/index.ts';
 import { syncDirectory } from '../../platform/real-disk.ts';
 import { plannedCluster } from '../data-dir/bootstrap-plan.ts';
-import { dataPaths } from '../../config/index.ts';
+import { dataPaths } from '../../server-flags/index.ts';
 import { assertMovable } from './movable.ts';
 import { placeSnapshot } from './place-snapshot.ts';
 import { writeRestoredMember, type RestoreWorld } from './restored-member.ts';

@@ -4,8 +4,8 @@
 import { messageOf, type Clock, type Logger, type Timer } from '../../base/index.ts';
 import { STATES_PATH, type StateReport } from '../../wire/member-states.ts';
 import { RpcServer, type HttpResponder } from '../../rpc/index.ts';
-import type { ServerConfig } from '../../config/config.ts';
-import { clientAddresses } from '../../config/listen-urls.ts';
+import type { ServerConfig } from '../../server-flags/config.ts';
+import { clientAddresses } from '../../server-flags/listen-urls.ts';
 import { bindTargetOf } from '../ports/port-check.ts';
 import { clientSecurity, type Certificates } from '../../tls/certificates.ts';
 

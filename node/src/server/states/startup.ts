@@ -1,7 +1,7 @@
 // Follows a member from its start until it serves, and reports what it is waiting for.
 import type { Logger, World } from '../../base/index.ts';
 import type { StateReport } from '../../wire/member-states.ts';
-import type { ServerConfig } from '../../config/config.ts';
+import type { ServerConfig } from '../../server-flags/config.ts';
 import { Quarantine, DivergedError } from '../../integrity/index.ts';
 import type { PeerCalls } from '../peer-api/peer-calls.ts';
 import { reportExit } from './report-exit.ts';

@@ -1,11 +1,11 @@
 import { beforeEach, expect, test } from 'vitest';
 import { EtcdError, SILENT_LOGGER } from '../../base/index.ts';
 import { FakeClock } from '../../base/testing/fake-clock.ts';
-import type { TlsPolicy } from '../../config/tls-policy.ts';
+import type { TlsPolicy } from '../../server-flags/tls-policy.ts';
 import type { Member } from '../member/member.ts';
 import { OwnUrls, advertisedUrls } from './own-urls.ts';
 import type { LiveTls } from '../../tls/tls-policy.ts';
-import { buildConfig } from '../../config/build-config.ts';
+import { buildConfig } from '../../server-flags/build-config.ts';
 
 const config = buildConfig(
   new Map([

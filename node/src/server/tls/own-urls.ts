@@ -1,10 +1,10 @@
 // Keeps this member's advertised URLs in line with the TLS policy. Peer URLs change through a
 // member update, and client URLs by publishing them. The member ID does not change.
 import { formatId, pause } from '../../base/index.ts';
-import { withScheme } from '../../config/tls-policy.ts';
+import { withScheme } from '../../server-flags/tls-policy.ts';
 import { Attributes, ClusterMemberAttrSetRequest } from '../../wire/gen/membership.ts';
 import type { InternalRaftRequest } from '../../wire/gen/raft-internal.ts';
-import type { ServerConfig } from '../../config/index.ts';
+import type { ServerConfig } from '../../server-flags/index.ts';
 import type { Member } from '../member/member.ts';
 import type { LiveTls } from '../../tls/index.ts';
 

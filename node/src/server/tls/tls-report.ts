@@ -2,7 +2,7 @@
 // changes TLS in stages polls it.
 import { formatId } from '../../base/index.ts';
 import type { PeerTransport } from '../../peer/index.ts';
-import type { TlsPolicy } from '../../config/tls-policy.ts';
+import type { TlsPolicy } from '../../server-flags/tls-policy.ts';
 import type { TlsSummary } from '../../tls/tls-material.ts';
 import type { ClientCertificates } from '../../wire/client-certificates.ts';
 import type { Member } from '../member/member.ts';

@@ -6,7 +6,7 @@ import { messageOf } from '../../../base/index.ts';
 import { REPLACED } from '../../../client/archive-summary.ts';
 import type { Client, Member } from '../../../client/index.ts';
 import { readNodeRecord } from '../../../kubeadm/node-files.ts';
-import { openClient, type ClusterAccess } from '../../../connect/access.ts';
+import { openClient, type ClusterAccess } from '../../../cluster-access/access.ts';
 import { loadCatalog } from '../../../backup/catalog.ts';
 import { openDestination } from '../../../backup/destinations/open-destination.ts';
 import { isOwnedBy } from '../../../backup/owner.ts';

@@ -1,6 +1,6 @@
 // `binnacle static-pods`.
-import { exactly, type Command } from '../../../command-line/commands.ts';
-import { textFlag } from '../../../command-line/flags.ts';
+import { exactly, type Command } from '../../../terminal/commands.ts';
+import { textFlag } from '../../../terminal/flags.ts';
 import { generate } from './generate.ts';
 
 export const STATIC_PODS: Command = {

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { codeOf, messageOf } from '../base/index.ts';
 import type { TlsOptions } from '../client/index.ts';
 import { CLIENT_PORT, podHosts, serviceHost, type KitFile } from '../kubernetes/index.ts';
-import { POLICY_FILE, readTlsPolicies } from '../config/tls-policy.ts';
+import { POLICY_FILE, readTlsPolicies } from '../server-flags/tls-policy.ts';
 import { readLogin } from '../kubernetes/login-secret.ts';
 import type { ClusterAccess } from './access.ts';
 

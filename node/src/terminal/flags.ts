@@ -8,8 +8,8 @@ import {
   wholeNumberHint,
 } from '../base/index.ts';
 // Bypasses the module's index, which loads the whole server.
-import { durationMs } from '../config/duration.ts';
-import { integerOf } from '../config/go-integer.ts';
+import { durationMs } from '../server-flags/duration.ts';
+import { integerOf } from '../server-flags/go-integer.ts';
 import { InvalidFlagError } from './errors.ts';
 
 export interface FlagSpec {
