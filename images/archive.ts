@@ -38,7 +38,10 @@ interface ManifestItem {
   readonly Layers: readonly string[];
 }
 
-/** Reads the `docker save` and `docker-archive:` format. @throws Error for any other file */
+/**
+ * Reads the `docker save` and `docker-archive:` format.
+ * @throws Error for any other file
+ */
 export function readImageArchive(path: string): ImageArchive {
   const entries = new Map<string, TarEntry>();
   for (const entry of tarEntries(readFileSync(path))) entries.set(entry.path, entry);

@@ -21,7 +21,10 @@ const TYPES: Readonly<Record<string, TarEntry['type']>> = {
   SymbolicLink: 'link',
 };
 
-/** Returns the entries in order. @throws Error if the archive is invalid or truncated */
+/**
+ * Returns the entries in order.
+ * @throws Error if the archive is invalid or truncated
+ */
 export function tarEntries(archive: Buffer): TarEntry[] {
   const read: [ReadEntry, Buffer[]][] = [];
   // The parser is synchronous as long as every entry is consumed.

@@ -11,7 +11,10 @@ import { join } from 'node:path';
 import { PROJECT } from './paths.ts';
 import { writeServer } from './server-files.ts';
 
-/** Creates the installed layout with this project's node_modules. @returns the executable's path */
+/**
+ * Creates the installed layout with this project's node_modules.
+ * @returns the executable's path
+ */
 async function install(directory: string): Promise<string> {
   await writeServer(join(directory, 'dist/server'));
   cpSync(join(PROJECT, 'node/bin'), join(directory, 'node/bin'), { recursive: true });

@@ -21,7 +21,10 @@ interface ChartFile {
   readonly description: string;
 }
 
-/** Writes NAME-VERSION.tgz. @returns its path */
+/**
+ * Writes NAME-VERSION.tgz.
+ * @returns its path
+ */
 export function packChart(directory: string, { epochSeconds }: Source): string {
   run('helm', ['package', CHART, '--destination', directory], { advice: HELM_ADVICE });
   const name = readdirSync(directory).find((each) => each.endsWith('.tgz'));

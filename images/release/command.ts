@@ -10,7 +10,10 @@ export interface CommandOptions {
   readonly env?: Readonly<Record<string, string>>;
 }
 
-/** Returns stdout. @throws Problem with the program's output if it fails */
+/**
+ * Returns stdout.
+ * @throws Problem with the program's output if it fails
+ */
 export function run(program: string, args: readonly string[], options: CommandOptions): string {
   const { error, status, stdout, stderr } = spawnSync(program, args, {
     cwd: PROJECT,

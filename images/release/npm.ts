@@ -15,7 +15,10 @@ interface Bill {
   components: { type: string }[];
 }
 
-/** Writes the full package and the client-only package. @returns the names of their archives */
+/**
+ * Writes the full package and the client-only package.
+ * @returns the names of their archives
+ */
 export async function packNpm(directory: string, source: Source): Promise<string[]> {
   // Packing the project builds both.
   const full = pack('.', directory, source);
@@ -28,7 +31,10 @@ export async function packNpm(directory: string, source: Source): Promise<string
   return [basename(full), basename(client)];
 }
 
-/** Writes NAME-VERSION.tgz. @returns its path */
+/**
+ * Writes NAME-VERSION.tgz.
+ * @returns its path
+ */
 function pack(directory: string, dir: string, source: Source): string {
   const args = ['pack', directory, '--pack-destination', dir];
   const output = run('npm', args, { advice: 'it is included with Node.js' });

@@ -63,7 +63,10 @@ async function main(options: ReleaseOptions): Promise<void> {
   }
 }
 
-/** Checks the prerequisites before the slow steps. @throws Problem */
+/**
+ * Checks the prerequisites before the slow steps.
+ * @throws Problem
+ */
 function checkPrerequisites({ images, etcdImages, tool }: ReleaseOptions): void {
   run('helm', ['version', '--short'], { advice: HELM_ADVICE });
   if (images.length === 0) chooseTool(tool);

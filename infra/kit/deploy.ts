@@ -77,7 +77,10 @@ export async function deploy(args: Arguments, screen: Screen): Promise<number> {
   return 0;
 }
 
-/** Prints warnings and a summary of the change. @returns whether the cluster is deployed */
+/**
+ * Prints warnings and a summary of the change.
+ * @returns whether the cluster is deployed
+ */
 async function explain(
   args: Arguments,
   settings: Settings,

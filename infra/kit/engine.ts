@@ -17,7 +17,10 @@ export interface Deployment {
 export interface Engine {
   /** What to install or set up before the engine can run, or undefined if it can. */
   missing(): string | undefined;
-  /** Runs once, before anything is changed. @throws Problem */
+  /**
+   * Runs once, before anything is changed.
+   * @throws Problem
+   */
   prepare(file: SettingsFile, args: Arguments): Promise<void>;
   /**
    * Prints what `up` would change.

@@ -78,7 +78,10 @@ function unreachableText(
   return `${head} ${cause}\n${fix}`;
 }
 
-/** For commands that need a running cluster. @throws Problem explaining why it is unreachable */
+/**
+ * For commands that need a running cluster.
+ * @throws Problem explaining why it is unreachable
+ */
 export async function requirePlace(
   args: Arguments,
   settings: Settings,

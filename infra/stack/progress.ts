@@ -21,7 +21,10 @@ import { concerns, currentStep, isPermanent, runningJobs } from './steps.ts';
 
 const INTERVAL_MS = 3_000;
 
-/** Call it before the cluster is declared. @returns a function that reports on that resource until the program exits */
+/**
+ * Call it before the cluster is declared.
+ * @returns a function that reports on that resource until the program exits
+ */
 export async function progressReporter({
   context,
   namespace,

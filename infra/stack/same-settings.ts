@@ -8,7 +8,10 @@ import { outputsOf } from './outputs.ts';
 /** The ID of a stack that has no settings at all. */
 const NONE = 'none';
 
-/** @returns the value for the stack output `settingsId` @throws pulumi.RunError */
+/**
+ * @returns the value for the stack output `settingsId`
+ * @throws pulumi.RunError
+ */
 export async function sameSettings(settings: StackSettings): Promise<string> {
   const stack = pulumi.getStack();
   const previous = await outputsOf(stack);

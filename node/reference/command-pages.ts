@@ -16,7 +16,10 @@ interface CommandGroup {
   readonly commands: readonly Command[];
 }
 
-/** Every command of `binnacle`, the kubectl plugin and the kit. @param kit `npm run kit` */
+/**
+ * Every command of `binnacle`, the kubectl plugin and the kit.
+ * @param kit `npm run kit`
+ */
 export async function commandGroups(kit: Program): Promise<CommandGroup[]> {
   const groups = await Promise.all(
     ENTRIES.map(async (entry) => {

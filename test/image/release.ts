@@ -110,7 +110,10 @@ async function findsChange(first: string): Promise<void> {
 const differentFiles = (one: string, other: string, names: readonly string[]): string[] =>
   names.filter((name) => !readFileSync(join(one, name)).equals(readFileSync(join(other, name))));
 
-/** Runs a program in the project. @returns stdout */
+/**
+ * Runs a program in the project.
+ * @returns stdout
+ */
 async function succeed(
   program: string,
   args: readonly string[],

@@ -6,7 +6,10 @@ import { repositoryDirectory } from '../support/paths.ts';
 
 const COMPAT = join(repositoryDirectory, 'test/compat');
 
-/** Installs it unless it is in the cache. @returns its directory */
+/**
+ * Installs it unless it is in the cache.
+ * @returns its directory
+ */
 export const release = (commit: string): string =>
   execFileSync(join(COMPAT, 'install.sh'), [commit], { encoding: 'utf8' }).trim();
 

@@ -76,7 +76,10 @@ export class Reader extends AsyncDisposableStack {
     return withValues(runnable.join('\n'), this.values);
   }
 
-  /** Confirms each prompt, and returns the output. @throws Error with the output if a command fails */
+  /**
+   * Confirms each prompt, and returns the output.
+   * @throws Error with the output if a command fails
+   */
   follow(anchor: string): Promise<string> {
     return this.type(this.take(anchor));
   }

@@ -16,7 +16,10 @@ export function writeManifest(project: Project): void {
   );
 }
 
-/** Packs a package whose install script records which Node runs it, as node-gyp would use it. @returns its archive */
+/**
+ * Packs a package whose install script records which Node runs it, as node-gyp would use it.
+ * @returns its archive
+ */
 export async function packAddon(project: Project): Promise<string> {
   const postinstall = `node -p process.execPath > '${project.file('addon-node')}'`;
   mkdirSync(project.file('package'));

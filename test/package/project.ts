@@ -29,7 +29,10 @@ export class Project {
     assert.match(stdout, /^added \d+ packages/m);
   }
 
-  /** Runs a program in the directory. @throws when it fails */
+  /**
+   * Runs a program in the directory.
+   * @throws when it fails
+   */
   run(command: string, args: readonly string[], options: RunOptions = {}): Promise<Outcome> {
     return runOrFail(...this.#commandLine(command, args), { cwd: this.directory, ...options });
   }

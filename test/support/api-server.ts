@@ -85,7 +85,10 @@ export class ApiServer implements AsyncDisposable {
     this.#process = new Background(binary, args, { logFile: this.#logFile });
   }
 
-  /** Resolves when the namespace `default` exists. @param flags include the --etcd-* flags */
+  /**
+   * Resolves when the namespace `default` exists.
+   * @param flags include the --etcd-* flags
+   */
   static async start(
     directory: string,
     flags: readonly string[],
@@ -118,7 +121,10 @@ export class ApiServer implements AsyncDisposable {
     }
   }
 
-  /** Returns the body of the response. @throws Error unless the status is 2xx */
+  /**
+   * Returns the body of the response.
+   * @throws Error unless the status is 2xx
+   */
   send(request: Request): Promise<string> {
     const { method, path, body, contentType = 'application/json', onLine, signal } = request;
     return new Promise((resolve, reject) => {
@@ -152,7 +158,10 @@ export class ApiServer implements AsyncDisposable {
     return this.#session;
   }
 
-  /** Returns stdout. @throws Error unless it exits with status 0 */
+  /**
+   * Returns stdout.
+   * @throws Error unless it exits with status 0
+   */
   async kubectl(args: readonly string[], input?: string): Promise<string> {
     const options = { timeoutMs: 120_000, ...(input !== undefined && { input }) };
     const outcome = await run(
@@ -164,7 +173,10 @@ export class ApiServer implements AsyncDisposable {
     return outcome.stdout;
   }
 
-  /** Serves the API without TLS or credentials until this process exits. @returns its URL */
+  /**
+   * Serves the API without TLS or credentials until this process exits.
+   * @returns its URL
+   */
   async proxy(user?: string): Promise<string> {
     const args = [...this.#connection, 'proxy', '--port=0', ...(user ? [`--as=${user}`] : [])];
     const proxy = new Background(findProgram('kubectl', binDir), args);

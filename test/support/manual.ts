@@ -27,7 +27,10 @@ export interface Block {
   readonly shown: readonly string[];
 }
 
-/** @param path relative to the repository @param wanted `sh` includes the commands of `console` blocks */
+/**
+ * @param path relative to the repository
+ * @param wanted `sh` includes the commands of `console` blocks
+ */
 export function blocksOf(path: string, wanted = 'sh'): Block[] {
   const page = readFileSync(join(repositoryDirectory, path), 'utf8');
   const blocks: Block[] = [];
@@ -83,7 +86,10 @@ export function hasTerminal(): boolean {
   return spawnSync('script', ['--version'], { encoding: 'utf8' }).stdout?.includes('util-linux');
 }
 
-/** Confirms each prompt, and returns the output. @throws Error with the output if a command fails */
+/**
+ * Confirms each prompt, and returns the output.
+ * @throws Error with the output if a command fails
+ */
 export async function runInTerminal(
   commands: string,
   { cwd, env }: { cwd: string; env: NodeJS.ProcessEnv },

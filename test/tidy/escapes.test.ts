@@ -84,3 +84,8 @@ test('a skipped test prints why', () => {
     });
   expect(silent).toEqual([]);
 });
+
+test('a JSDoc tag starts its line', () => {
+  const own = sources.filter((path) => !path.startsWith('test/compat/'));
+  expect(linesWith(own, /^ *(\/\*\*|\*) .*\S +@(throws|param|returns)\b/)).toEqual([]);
+});

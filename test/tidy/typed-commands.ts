@@ -41,7 +41,10 @@ export function commandsIn(text: string): string[][] {
   return found;
 }
 
-/** Reads to the end, or to the parenthesis that closes a substitution. @returns where it ended */
+/**
+ * Reads to the end, or to the parenthesis that closes a substitution.
+ * @returns where it ended
+ */
 function readList(text: string, from: number, found: string[][]): number {
   const command = new CommandReader(found);
   let quote = '';

@@ -26,16 +26,25 @@ export interface AccessDeps {
   readonly signedTokens: SignedTokens | undefined;
   /** Whether a client certificate's common name is accepted as a user name. */
   readonly namesInCertificates: boolean;
-  /** Resolves once the entry is applied locally. @throws EtcdError on timeout */
+  /**
+   * Resolves once the entry is applied locally.
+   * @throws EtcdError on timeout
+   */
   readonly applied: (index: number) => Promise<void>;
   readonly suspension?: Suspension | undefined;
 }
 
 /** Rejects callers whatever the store permits, even while authentication is disabled. */
 export interface Suspension {
-  /** @param user undefined if unknown @throws StatusError if the caller is suspended */
+  /**
+   * @param user undefined if unknown
+   * @throws StatusError if the caller is suspended
+   */
   check(user: string | undefined, token?: string): void;
-  /** The token that callers need although authentication is disabled, if any. @throws as `check` */
+  /**
+   * The token that callers need although authentication is disabled, if any.
+   * @throws as `check`
+   */
   logIn(user: string, password: string): string | undefined;
 }
 
@@ -70,7 +79,10 @@ export class AccessControl {
       this.suspension?.check(call.certificateCommonName, tokenOf(call));
   }
 
-  /** Returns undefined if the client sent no credentials. @throws EtcdError InvalidAuthToken */
+  /**
+   * Returns undefined if the client sent no credentials.
+   * @throws EtcdError InvalidAuthToken
+   */
   async identify(call: Credentials): Promise<Identity | undefined> {
     const token = tokenOf(call);
     if (token !== undefined) return this.identityOf(token, call);
@@ -119,7 +131,10 @@ export class AccessControl {
     return caller;
   }
 
-  /** A certificate or a signed token outlives its user. @throws EtcdError as `requireLogin` */
+  /**
+   * A certificate or a signed token outlives its user.
+   * @throws EtcdError as `requireLogin`
+   */
   async requireUser(call: CallContext): Promise<Identity> {
     const caller = await this.requireLogin(call);
     if (this.isEnabled && !this.auth.hasUser(caller.username))

@@ -32,7 +32,10 @@ export interface WatchDependencies extends LeaderWatch {
     key: Uint8Array,
     rangeEnd: Uint8Array,
   ) => Promise<Identity> | undefined;
-  /** Calls `open` if limits allow one more watcher. @throws StatusError why the watcher is rejected; the call continues */
+  /**
+   * Calls `open` if limits allow one more watcher.
+   * @throws StatusError why the watcher is rejected; the call continues
+   */
   readonly admitWatcher?: (
     call: CallContext,
     user: string,

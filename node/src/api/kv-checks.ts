@@ -9,7 +9,10 @@ import { hasWriteConflict } from './write-conflicts.ts';
 const SORT_ORDERS: readonly number[] = Object.values(SortOrder);
 const SORT_TARGETS: readonly number[] = Object.values(SortTarget);
 
-/** Checks a range, put, deletion or comparison by the fields that it has. @throws EtcdError */
+/**
+ * Checks a range, put, deletion or comparison by the fields that it has.
+ * @throws EtcdError
+ */
 export function checkFields(
   request: RangeRequest | PutRequest | { readonly key: Uint8Array },
 ): void {

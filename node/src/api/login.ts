@@ -13,7 +13,8 @@ import { headerOf, type MemberApi } from './member-api.ts';
 export interface AuthDependencies {
   readonly passwords: {
     /**
-     * Returns a base64 bcrypt hash. @throws StatusError if the password is too long, EtcdError
+     * Returns a base64 bcrypt hash.
+     * @throws StatusError if the password is too long, EtcdError
      * RequestTooManyRequests
      */
     hash(password: string, caller: CallContext): Promise<string>;
@@ -55,7 +56,10 @@ export async function logIn(
   return { ...response, token: await signedTokens.issue({ username: name, authRevision }) };
 }
 
-/** Returns the stored hash that the password matches. @throws EtcdError AuthFailed */
+/**
+ * Returns the stored hash that the password matches.
+ * @throws EtcdError AuthFailed
+ */
 async function verifyPassword(
   { access }: MemberApi,
   { passwords, logger }: AuthDependencies,

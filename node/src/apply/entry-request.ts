@@ -31,7 +31,10 @@ export function entryRequest(data: Uint8Array): InternalRaftRequest {
   });
 }
 
-/** Undefined for any other request. @throws DecodeError */
+/**
+ * Undefined for any other request.
+ * @throws DecodeError
+ */
 export function v2RequestIn(data: Uint8Array): V2Operation | undefined {
   if (data[0] !== ID_TAG) return undefined;
   let at = 1;

@@ -85,7 +85,10 @@ function* withPauses<T>(txn: WriteView, work: Steps<T>): Steps<T> {
   }
 }
 
-/** Executes a transaction without writes. @throws EtcdError */
+/**
+ * Executes a transaction without writes.
+ * @throws EtcdError
+ */
 export function executeReadOnlyTxn(
   store: ReadView,
   leases: LeaseView,
@@ -99,7 +102,8 @@ export function executeReadOnlyTxn(
 }
 
 /**
- * Returns the ranges in the chosen branch of a read-only transaction. @throws EtcdError as
+ * Returns the ranges in the chosen branch of a read-only transaction.
+ * @throws EtcdError as
  * executing it would
  */
 export function decideReads(

@@ -45,7 +45,10 @@ export function v2StoreOf(
   return utf8FromText(JSON.stringify(store));
 }
 
-/** The peer URLs of all members in a v2 store. @throws Error if it is not valid */
+/**
+ * The peer URLs of all members in a v2 store.
+ * @throws Error if it is not valid
+ */
 export function peerUrlsInV2Store(bytes: Uint8Array): string[] {
   const { Root } = JSON.parse(textFromUtf8(bytes) ?? '') as { Root: V2Node };
   const members = Root.Children?.['0']?.Children?.['members']?.Children ?? {};

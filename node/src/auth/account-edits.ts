@@ -22,7 +22,10 @@ export const noPasswordError = (): StatusError =>
     'auth: authentication failed, password was given for no password user',
   );
 
-/** Empty if the request changes nothing. @throws EtcdError, StatusError */
+/**
+ * Empty if the request changes nothing.
+ * @throws EtcdError, StatusError
+ */
 export function editsFor(records: AuthRecords, request: AccountRequest): Edit[] {
   const { authUserDelete, authRoleDelete, authUserRevokeRole: revoke } = request;
   const locksOutRoot =

@@ -167,7 +167,10 @@ export class AuthStore {
     return this.records.roles.names();
   }
 
-  /** Applies a request that changes a user or role. @throws EtcdError, StatusError */
+  /**
+   * Applies a request that changes a user or role.
+   * @throws EtcdError, StatusError
+   */
   apply(request: AccountRequest): void {
     const edits = editsFor(this.records, request);
     for (const edit of edits) {

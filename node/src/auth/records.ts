@@ -38,7 +38,10 @@ class Named<Message extends { name: Uint8Array }> {
     return message;
   }
 
-  /** A new record that is not stored yet. @throws EtcdError if the name is empty or in use */
+  /**
+   * A new record that is not stored yet.
+   * @throws EtcdError if the name is empty or in use
+   */
   blank(name: string): Message {
     if (name === '') throw new EtcdError(`${this.kind}Empty`);
     if (this.get(name) !== undefined) throw new EtcdError(`${this.kind}AlreadyExist`);

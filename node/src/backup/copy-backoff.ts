@@ -10,7 +10,10 @@ const FIRST_DELAY_MS = 15 * 60_000;
 /** Shorter than the default schedule, so that every scheduled run makes an attempt. */
 const LONGEST_DELAY_MS = 4 * 3_600_000;
 
-/** Why the next copy has to wait, if it does. @param verifies whether an unverified backup counts as a failure */
+/**
+ * Why the next copy has to wait, if it does.
+ * @param verifies whether an unverified backup counts as a failure
+ */
 export function copyDelay(
   { backups, orphans }: Pick<Catalog, 'backups' | 'orphans'>,
   owner: Owner,

@@ -45,7 +45,10 @@ async function read(destination: Pick<Destination, 'get'>, object: string) {
   }
 }
 
-/** Replaces the manifest where it can, because version 0.5 ignores amendments. @throws BackupError Destination */
+/**
+ * Replaces the manifest where it can, because version 0.5 ignores amendments.
+ * @throws BackupError Destination
+ */
 export async function updateManifest<T extends Manifest>(
   destination: Destination,
   manifest: T,
@@ -66,7 +69,10 @@ export async function updateManifest<T extends Manifest>(
   );
 }
 
-/** Returns false, and leaves the backup intact, while its manifest is locked. @throws BackupError Destination */
+/**
+ * Returns false, and leaves the backup intact, while its manifest is locked.
+ * @throws BackupError Destination
+ */
 export async function removeBackup(destination: Destination, backup: Manifest): Promise<boolean> {
   for (const [i, object] of objectsOf(backup).entries())
     if (!(await unlessImmutable(destination.remove(object))) && i === 0) return false;

@@ -164,7 +164,10 @@ const essentials = z.object({
   failed: z.object({ reason: z.string() }).nullable(),
 });
 
-/** Keeps unknown fields, because verification writes the manifest again. @throws BackupError Damaged */
+/**
+ * Keeps unknown fields, because verification writes the manifest again.
+ * @throws BackupError Damaged
+ */
 export function parseManifest(text: string, object: string): Manifest {
   const damaged = (what: string): BackupError =>
     new BackupError('Damaged', `manifest ${object}: ${what}; the backup cannot be used`);

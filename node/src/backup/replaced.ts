@@ -13,7 +13,10 @@ import { isOwnedBy, type Owner } from './owner.ts';
 import { isAhead } from './retention.ts';
 import { contentMark, surveyMembers, type SourceMember } from './source.ts';
 
-/** The name of the last backup of an earlier cluster whose data this one does not have. @throws BackupError Source */
+/**
+ * The name of the last backup of an earlier cluster whose data this one does not have.
+ * @throws BackupError Source
+ */
 export async function replacedBackup(
   client: Client,
   destination: Destination,
@@ -55,7 +58,10 @@ async function holdsDataOf(client: Client, { endpoint }: SourceMember, { content
   }
 }
 
-/** Lets retention and restores treat the new cluster as the successor of the earlier one. @throws BackupError Destination */
+/**
+ * Lets retention and restores treat the new cluster as the successor of the earlier one.
+ * @throws BackupError Destination
+ */
 export async function acceptNewCluster(destination: Destination, owner: Owner): Promise<void> {
   const { backups, timelines } = await loadArchive(destination, { budget: 0 });
   const names = [

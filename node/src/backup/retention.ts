@@ -37,7 +37,10 @@ export function expired(
   );
 }
 
-/** An imported file shows nothing about the running cluster. @param backups newest first */
+/**
+ * An imported file shows nothing about the running cluster.
+ * @param backups newest first
+ */
 export const newestOfCluster = (backups: readonly Manifest[], now: Date): Manifest | undefined =>
   backups.find((backup) => backup.reason !== 'imported' && !isAhead(backup, now));
 

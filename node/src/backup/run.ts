@@ -119,7 +119,10 @@ async function work(
   return { backup, warning: warning || shortage };
 }
 
-/** After repeated failures, verifying the last copy shows whether their cause is gone. @throws BackupError Refused */
+/**
+ * After repeated failures, verifying the last copy shows whether their cause is gone.
+ * @throws BackupError Refused
+ */
 async function requireUsefulCopy(
   { access, verify: verifies, prunesWhenFull }: RunOptions,
   destination: Destination,

@@ -54,7 +54,10 @@ export interface SaveOptions {
   readonly reserve?: (databaseBytes: number) => Promise<void>;
 }
 
-/** Resolves when the backup is complete and durable at the destination. @throws BackupError */
+/**
+ * Resolves when the backup is complete and durable at the destination.
+ * @throws BackupError
+ */
 export async function save(
   access: ClusterAccess,
   destination: Destination,
@@ -124,7 +127,10 @@ async function membersWith(
   }
 }
 
-/** Saves a snapshot as a backup. It is unverified, so a restore uses it only by name. @throws BackupError */
+/**
+ * Saves a snapshot as a backup. It is unverified, so a restore uses it only by name.
+ * @throws BackupError
+ */
 export async function importSnapshot(
   snapshot: AsyncIterable<Uint8Array>,
   access: ClusterAccess,

@@ -6,7 +6,10 @@ import type { Manifest } from './manifest.ts';
 import type { ArchiveSource } from './archive/ranges.ts';
 import { readSnapshot } from './read-backup.ts';
 
-/** Marks a damaged backup as failed, and returns what is wrong. @throws BackupError Key, Destination */
+/**
+ * Marks a damaged backup as failed, and returns what is wrong.
+ * @throws BackupError Key, Destination
+ */
 export async function checkStoredData(
   { destination, key, note }: ArchiveSource,
   backup: Manifest,

@@ -28,7 +28,10 @@ export interface SpaceRequest extends Omit<Shortage, 'missingBytes'> {
   readonly note: (line: string) => void;
 }
 
-/** Does nothing in a bucket. Returns the backups that it has deleted. @throws BackupError */
+/**
+ * Does nothing in a bucket. Returns the backups that it has deleted.
+ * @throws BackupError
+ */
 export async function reserveSpace(
   destination: Destination,
   request: SpaceRequest,
@@ -43,7 +46,10 @@ export async function reserveSpace(
   return deleted;
 }
 
-/** The backups that `reserveSpace` would delete. @param proves runs the verification that it would need now */
+/**
+ * The backups that `reserveSpace` would delete.
+ * @param proves runs the verification that it would need now
+ */
 export async function previewSpace(
   destination: Destination,
   request: SpaceRequest,

@@ -27,7 +27,10 @@ export function isDiskFull(thrown: unknown): boolean {
   return codeOf(thrown) === 'ENOSPC' || codeOf(thrown) === 'EDQUOT' || isDiskFull(thrown.cause);
 }
 
-/** Handles the error of a file operation: undefined if the file does not exist. @throws any other */
+/**
+ * Handles the error of a file operation: undefined if the file does not exist.
+ * @throws any other
+ */
 export function ifMissing(thrown: unknown): undefined {
   if (codeOf(thrown) !== 'ENOENT') throw thrown;
 }

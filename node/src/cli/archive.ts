@@ -137,7 +137,10 @@ async function archive(given: string, flags: Flags, kit: KitFile | undefined): P
   }
 }
 
-/** A duration, which may also be given in days. @throws UsageError */
+/**
+ * A duration, which may also be given in days.
+ * @throws UsageError
+ */
 function periodMs(flags: Flags, name: string, minimum: string): number {
   const days = /^(\d{1,5})d$/.exec(flags.text(name))?.[1];
   const ms = Math.round(days === undefined ? flags.durationMs(name) : Number(days) * DAY_MS);

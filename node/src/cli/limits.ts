@@ -120,7 +120,10 @@ async function set(subject: Subject, flags: Flags): Promise<void> {
   });
 }
 
-/** In the result, zero means that the limit is removed. @throws UsageError */
+/**
+ * In the result, zero means that the limit is removed.
+ * @throws UsageError
+ */
 function changesIn(kind: SubjectKind, flags: Flags): Map<LimitName, number> {
   const changes = new Map<LimitName, number>();
   for (const name of LIMIT_NAMES) {

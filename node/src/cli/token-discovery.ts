@@ -10,7 +10,8 @@ const FIRST_RETRY_MS = 1_000;
 const LAST_RETRY_MS = 60_000;
 
 /**
- * Resolves when all members have registered. @throws Error if no cluster size is configured or the
+ * Resolves when all members have registered.
+ * @throws Error if no cluster size is configured or the
  * cluster is already full
  */
 export const joinByToken: Discover = async (config, { id, self }, logger) => {

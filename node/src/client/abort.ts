@@ -15,7 +15,10 @@ function notify(this: AbortSignal): void {
   }
 }
 
-/** Calls `callback` when the signal is aborted later. @returns a function that unsubscribes */
+/**
+ * Calls `callback` when the signal is aborted later.
+ * @returns a function that unsubscribes
+ */
 export function onAbort(signal: AbortSignal | undefined, callback: () => void): () => void {
   if (signal === undefined) return () => {};
   const callbacks = waiting.get(signal) ?? new Set();

@@ -32,7 +32,10 @@ export class AuthClient {
     this.#transport = transport;
   }
 
-  /** Enables authentication. @throws EtcdError RootUserNotExist, RootRoleNotExist */
+  /**
+   * Enables authentication.
+   * @throws EtcdError RootUserNotExist, RootRoleNotExist
+   */
   enable(options?: CallOptions): Promise<Header> {
     return this.#change(AuthService.authEnable, {}, options);
   }
@@ -49,7 +52,8 @@ export class AuthClient {
   }
 
   /**
-   * A user without a password can authenticate only with a certificate. @throws EtcdError
+   * A user without a password can authenticate only with a certificate.
+   * @throws EtcdError
    * UserAlreadyExist, UserEmpty
    */
   addUser(name: string, password?: string, options?: CallOptions): Promise<Header> {
@@ -81,7 +85,10 @@ export class AuthClient {
     return this.#change(AuthService.userRevokeRole, { name: user, role }, options);
   }
 
-  /** Returns a user's roles. @throws EtcdError UserNotFound */
+  /**
+   * Returns a user's roles.
+   * @throws EtcdError UserNotFound
+   */
   async rolesOf(name: string, options?: CallOptions): Promise<string[]> {
     return (await this.#call(AuthService.userGet, { name }, options, 'repeatable')).roles;
   }
@@ -104,7 +111,10 @@ export class AuthClient {
     return this.#change(AuthService.roleDelete, { role }, options);
   }
 
-  /** Returns a role's permissions. @throws EtcdError RoleNotFound */
+  /**
+   * Returns a role's permissions.
+   * @throws EtcdError RoleNotFound
+   */
   async permissionsOf(role: string, options?: CallOptions): Promise<RolePermission[]> {
     const { perm } = await this.#call(AuthService.roleGet, { role }, options, 'repeatable');
     return perm.map(({ permType, key, rangeEnd }) => ({
@@ -114,7 +124,10 @@ export class AuthClient {
     }));
   }
 
-  /** Grants a role access to a key or a range. @throws EtcdError RoleNotFound */
+  /**
+   * Grants a role access to a key or a range.
+   * @throws EtcdError RoleNotFound
+   */
   grantPermission(
     role: string,
     access: Access,
@@ -126,7 +139,8 @@ export class AuthClient {
   }
 
   /**
-   * Revokes the permission that was granted for exactly this range. @throws EtcdError
+   * Revokes the permission that was granted for exactly this range.
+   * @throws EtcdError
    * PermissionNotGranted
    */
   revokePermission(

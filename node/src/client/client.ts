@@ -61,7 +61,8 @@ export class Client extends KvClient implements Disposable {
   readonly #shared: Shared;
 
   /**
-   * Connects on the first call. @throws TypeError for an invalid endpoint, or Error for an
+   * Connects on the first call.
+   * @throws TypeError for an invalid endpoint, or Error for an
    * unreadable certificate file
    */
   constructor(options: ClientOptions);

@@ -65,7 +65,8 @@ export class ClusterClient {
   }
 
   /**
-   * Adds a non-voting member that can be promoted later. @throws EtcdError TooManyLearners, or the
+   * Adds a non-voting member that can be promoted later.
+   * @throws EtcdError TooManyLearners, or the
    * same errors as `add`
    */
   addLearner(peerUrls: readonly string[], options: CallOptions = {}): Promise<MemberAddResult> {
@@ -73,7 +74,8 @@ export class ClusterClient {
   }
 
   /**
-   * Promotes a learner to a voting member. @throws EtcdError LearnerNotReady (until it has caught
+   * Promotes a learner to a voting member.
+   * @throws EtcdError LearnerNotReady (until it has caught
    * up), MemberNotLearner, MemberNotFound
    */
   async promote(id: bigint, options: CallOptions = {}): Promise<MembersResult> {
@@ -82,7 +84,10 @@ export class ClusterClient {
     return membersOf(await this.#transport.unary(ClusterService.memberPromote, request, call));
   }
 
-  /** Updates a member's peer URLs. @throws EtcdError MemberNotFound, PeerURLExist */
+  /**
+   * Updates a member's peer URLs.
+   * @throws EtcdError MemberNotFound, PeerURLExist
+   */
   async update(
     id: bigint,
     peerUrls: readonly string[],
@@ -94,7 +99,8 @@ export class ClusterClient {
   }
 
   /**
-   * Permanently removes a member. @throws EtcdError MemberNotFound, Unhealthy,
+   * Permanently removes a member.
+   * @throws EtcdError MemberNotFound, Unhealthy,
    * MemberNotEnoughStarted
    */
   async remove(id: bigint, options: CallOptions = {}): Promise<MembersResult> {

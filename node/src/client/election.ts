@@ -23,7 +23,10 @@ export interface Leadership {
   readonly revision: number;
   /** Aborted when the session ends and leadership is lost. */
   readonly signal: AbortSignal;
-  /** Updates the leader's value without a new election. @throws NotLeaderError */
+  /**
+   * Updates the leader's value without a new election.
+   * @throws NotLeaderError
+   */
   proclaim(value: Bytes, options?: CallOptions): Promise<void>;
   /** Gives up leadership to the next candidate. It retries like `HeldLock.release`. */
   resign(options?: CallOptions): Promise<void>;

@@ -190,7 +190,10 @@ export class LeaseClient {
     return (await renewOnce(this.#transport, leaseIdOf(lease), options)).ttl;
   }
 
-  /** Revokes a lease and deletes its keys. @throws EtcdError LeaseNotFound */
+  /**
+   * Revokes a lease and deletes its keys.
+   * @throws EtcdError LeaseNotFound
+   */
   async revoke(lease: LeaseRef, options: CallOptions = {}): Promise<void> {
     const attempts = { count: 0, sentMs: 0, mayHaveRun: false };
     const call = { ...options, retry: 'repeatable', attempts } as const;

@@ -10,7 +10,10 @@ export class LocalTurns {
     return this.#waiting.has(key);
   }
 
-  /** Waits for the key. @returns a function that passes it on, and ignores further calls */
+  /**
+   * Waits for the key.
+   * @returns a function that passes it on, and ignores further calls
+   */
   async take(key: string, signal: AbortSignal): Promise<() => void> {
     signal.throwIfAborted();
     const waiting = this.#waiting.get(key);

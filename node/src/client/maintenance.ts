@@ -90,7 +90,8 @@ export class MaintenanceClient {
   }
 
   /**
-   * Hashes a member's store at `revision`, by default the latest. @throws EtcdError Compacted,
+   * Hashes a member's store at `revision`, by default the latest.
+   * @throws EtcdError Compacted,
    * FutureRev
    */
   async hashKv(
@@ -160,7 +161,8 @@ export class MaintenanceClient {
   }
 
   /**
-   * Returns the client's endpoint that belongs to the leader. @throws StatusError Unavailable if
+   * Returns the client's endpoint that belongs to the leader.
+   * @throws StatusError Unavailable if
    * there is none
    */
   async leaderEndpoint(options: MemberCallOptions = {}): Promise<string> {

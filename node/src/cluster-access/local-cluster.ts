@@ -21,7 +21,8 @@ interface LocalState {
 }
 
 /**
- * Returns undefined if the directory has no cluster. @throws Error if the state file
+ * Returns undefined if the directory has no cluster.
+ * @throws Error if the state file
  * is corrupt
  */
 export async function localCluster(directory: string): Promise<ClusterAccess | undefined> {

@@ -5,7 +5,10 @@ import type { ClusterConfig } from './shape.ts';
 export type DestinationConfig =
   ClusterConfig['backup']['destination'] | ClusterConfig['bootstrap']['from']['destination'];
 
-/** @param cluster names the default prefix in a bucket @param volumePath where a volume is mounted */
+/**
+ * @param cluster names the default prefix in a bucket
+ * @param volumePath where a volume is mounted
+ */
 export function destinationOf(
   destination: DestinationConfig,
   cluster: string,

@@ -38,7 +38,10 @@ const kubernetesSchema = (namespace: string) =>
     if (message !== undefined) report(['audit', 'path'], message);
   });
 
-/** Like `checkConfig`, plus the checks that apply only to pods. @param namespace the cluster's, if it is known */
+/**
+ * Like `checkConfig`, plus the checks that apply only to pods.
+ * @param namespace the cluster's, if it is known
+ */
 export function checkKubernetesConfig(
   value: unknown,
   namespace = '',

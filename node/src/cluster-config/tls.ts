@@ -143,7 +143,10 @@ type Tls = z.output<typeof tls>;
 export const managesCa = ({ issuer, certManager }: Tls): boolean =>
   issuer === 'self' || (issuer === 'cert-manager' && certManager.issuerName === '');
 
-/** For a change from a CA whose key the kit does not have. @param kitJson as deployed, or '' */
+/**
+ * For a change from a CA whose key the kit does not have.
+ * @param kitJson as deployed, or ''
+ */
 export function restartWarnings(kitJson: string, next: Tls): string[] {
   let before: Tls;
   try {

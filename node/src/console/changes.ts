@@ -10,7 +10,10 @@ export interface Put {
   readonly expected: number;
 }
 
-/** The key keeps its lease. @returns the new revision */
+/**
+ * The key keeps its lease.
+ * @returns the new revision
+ */
 export async function putKey(
   client: Client,
   { key, value, expected }: Put,

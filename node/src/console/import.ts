@@ -37,7 +37,8 @@ interface Change {
 }
 
 /**
- * Each line has the running totals. @throws RequestError naming the line that cannot be imported
+ * Each line has the running totals.
+ * @throws RequestError naming the line that cannot be imported
  */
 export async function* importKeys(
   client: Client,

@@ -17,7 +17,8 @@ export interface ConsoleOptions {
    */
   readonly usage: () => Promise<CountedUsage | undefined>;
   /**
-   * The findings of `binnacle doctor`. @param comparesContents reads the whole store on each member
+   * The findings of `binnacle doctor`.
+   * @param comparesContents reads the whole store on each member
    */
   readonly examine: (comparesContents: boolean) => Promise<Health>;
 }

@@ -21,7 +21,10 @@ export interface PageFile {
 const beside = (name: string): URL => new URL(name, import.meta.url);
 const isBundled = existsSync(beside('./binnacle-console.html'));
 
-/** Returns undefined for an unknown file. @param name for example `index.html` or `program.js` */
+/**
+ * Returns undefined for an unknown file.
+ * @param name for example `index.html` or `program.js`
+ */
 export async function pageFile(name: string): Promise<PageFile | undefined> {
   const [, stem, ending] = /^([a-z-]+)\.([a-z]+)$/.exec(name) ?? [];
   const type = TYPES[ending ?? ''];

@@ -50,7 +50,10 @@ export async function* searchKeys(
   }
 }
 
-/** Case-sensitive only if the query contains capitals. @returns the offset of the match, or −1 */
+/**
+ * Case-sensitive only if the query contains capitals.
+ * @returns the offset of the match, or −1
+ */
 function matcher(text: Uint8Array): (bytes: Uint8Array) => number {
   const wanted = Buffer.from(text);
   if (/[A-Z]/.test(wanted.toString('latin1')))

@@ -83,7 +83,8 @@ export async function previewDeletion(
 }
 
 /**
- * Deletes the previewed keys, except those that another client has written since. @param revision
+ * Deletes the previewed keys, except those that another client has written since.
+ * @param revision
  * the preview's revision
  */
 export async function* deleteEntries(
@@ -110,7 +111,10 @@ export async function* deleteEntries(
     }
 }
 
-/** Deletes all keys or none. @returns undefined if any was written after `revision` */
+/**
+ * Deletes all keys or none.
+ * @returns undefined if any was written after `revision`
+ */
 async function deleteUnchanged(
   client: Client,
   keys: readonly Uint8Array[],

@@ -2,7 +2,10 @@
 import { ARCHIVE_STATUS_ARGS, archiveStateOf, type ArchiveState } from '../status/archive-state.ts';
 import type { Kubectl } from './kubectl.ts';
 
-/** Undefined unless backup.continuous is set. @param pod undefined when no member is reachable */
+/**
+ * Undefined unless backup.continuous is set.
+ * @param pod undefined when no member is reachable
+ */
 export async function gatherArchiveState(
   kubectl: Kubectl,
   cluster: string,

@@ -57,7 +57,10 @@ export async function showStatusOf(target: Target, screen: Screen): Promise<numb
 
 const JSON_LINE = /^[[\]{} ]/;
 
-/** Runs `binnacle` in a Job, then prints and returns its log. @throws Problem if the Job fails */
+/**
+ * Runs `binnacle` in a Job, then prints and returns its log.
+ * @throws Problem if the Job fails
+ */
 export async function runTask(
   { name, kubectl }: Target,
   { title, args, cronJob = 'backup', isReadOnly = false, knownWarnings }: Task,

@@ -18,7 +18,10 @@ export interface ConsoleOptions {
   readonly isWritable: boolean;
 }
 
-/** Runs until Ctrl-C or until the pod is gone. @returns the exit code */
+/**
+ * Runs until Ctrl-C or until the pod is gone.
+ * @returns the exit code
+ */
 export async function openConsole(
   kubectl: Kubectl,
   { pod, port: wanted, isWritable }: ConsoleOptions,

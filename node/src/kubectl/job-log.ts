@@ -8,7 +8,10 @@ const DRAIN_MS = 5_000;
 
 export interface LogFollower {
   stop(): Promise<void>;
-  /** Prints what the stream missed of the pod's final log. @returns all that was printed */
+  /**
+   * Prints what the stream missed of the pod's final log.
+   * @returns all that was printed
+   */
   complete(finalLog: string): string;
 }
 

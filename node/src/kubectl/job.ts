@@ -88,7 +88,10 @@ export async function podTemplateOf(kubectl: Kubectl, cronJob: string): Promise<
   throw new Problem(`CronJob ${cronJob} not found in namespace ${kubectl.namespace}: ${fix}.`);
 }
 
-/** Returns the Job's name once its pod has started. @throws Problem if it does not start */
+/**
+ * Returns the Job's name once its pod has started.
+ * @throws Problem if it does not start
+ */
 export async function startJob(
   kubectl: Kubectl,
   job: NewJob,

@@ -15,7 +15,10 @@ export function isInstalled(program: string): boolean {
   return codeOf(error) !== 'ENOENT';
 }
 
-/** Runs a program and captures its output. @throws Problem if it cannot be started */
+/**
+ * Runs a program and captures its output.
+ * @throws Problem if it cannot be started
+ */
 export function finish(program: string, args: readonly string[], input = ''): Promise<Finished> {
   return new Promise((resolve, reject) => {
     const child = spawn(program, args, { stdio: ['pipe', 'pipe', 'pipe'] });
@@ -32,7 +35,10 @@ export function finish(program: string, args: readonly string[], input = ''): Pr
   });
 }
 
-/** Runs a program with its output on the terminal. @throws Problem when it fails */
+/**
+ * Runs a program with its output on the terminal.
+ * @throws Problem when it fails
+ */
 export function runVisibly(
   program: string,
   args: readonly string[],
@@ -89,7 +95,10 @@ export class Kubectl {
     return finish('kubectl', this.line(args), input);
   }
 
-  /** Returns stdout. @throws Problem with kubectl's error message */
+  /**
+   * Returns stdout.
+   * @throws Problem with kubectl's error message
+   */
   async run(args: readonly string[], input?: string): Promise<string> {
     const { code, stdout, stderr } = await this.try(args, input);
     if (code !== 0) throw new Problem(`kubectl ${args.join(' ')}: ${explain(stderr)}`);

@@ -65,7 +65,10 @@ async function salvage(target: Target, pods: readonly string[], flags: Flags, sc
   return 0;
 }
 
-/** Finds what would fail while the members still run. @throws Problem */
+/**
+ * Finds what would fail while the members still run.
+ * @throws Problem
+ */
 async function planOf(target: Target, wanted: readonly string[], directory: string): Promise<Plan> {
   const { name, kubectl } = target;
   if ((await readdir(directory).catch(() => [])).length > 0)

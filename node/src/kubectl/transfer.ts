@@ -46,7 +46,10 @@ export class TransferPod implements AsyncDisposable {
     return new TransferPod(kubectl, await startJob(kubectl, job, onProblem));
   }
 
-  /** Copies the member's files into a new data directory, and returns their size. @throws Problem */
+  /**
+   * Copies the member's files into a new data directory, and returns their size.
+   * @throws Problem
+   */
   async download(dataDir: string): Promise<number> {
     const listing = await this.kubectl.run(this.line(['util', 'transfer', 'list', MEMBER_DIR]));
     let totalBytes = 0;
@@ -69,7 +72,10 @@ export class TransferPod implements AsyncDisposable {
     return totalBytes;
   }
 
-  /** Runs `binnacle` with a local file as its input. @throws Problem */
+  /**
+   * Runs `binnacle` with a local file as its input.
+   * @throws Problem
+   */
   async runWithInput(args: readonly string[], path: string): Promise<void> {
     await using file = await open(path);
     await this.exec(args, file.fd, 'inherit');

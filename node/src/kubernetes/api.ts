@@ -86,7 +86,10 @@ export class KubernetesApi {
     return new KubernetesApi(podAccess(options), DEFAULT_TIMEOUT_MS, JOB_RETRY_FOR_MS);
   }
 
-  /** Authenticates as the pod's service account. @throws KubernetesError (NotInCluster) */
+  /**
+   * Authenticates as the pod's service account.
+   * @throws KubernetesError (NotInCluster)
+   */
   static fromPod(options?: PodAccessOptions, timeoutMs?: number): KubernetesApi {
     return new KubernetesApi(podAccess(options), timeoutMs);
   }

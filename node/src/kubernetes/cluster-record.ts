@@ -90,7 +90,10 @@ export class RecordStore {
     return found === undefined ? undefined : parseRecord(found, this.title);
   }
 
-  /** Returns false if the ConfigMap already exists. @throws KubernetesError */
+  /**
+   * Returns false if the ConfigMap already exists.
+   * @throws KubernetesError
+   */
   async create(record: ClusterRecord): Promise<boolean> {
     try {
       await this.api.create(CONFIG_MAPS, {
@@ -104,7 +107,10 @@ export class RecordStore {
     }
   }
 
-  /** Read-modify-write. `change` returns undefined to skip the write. @throws KubernetesError */
+  /**
+   * Read-modify-write. `change` returns undefined to skip the write.
+   * @throws KubernetesError
+   */
   async update(change: (record: ClusterRecord) => ClusterRecord | undefined): Promise<void> {
     await this.api.modify(CONFIG_MAPS, this.name, (found) => {
       const changed = change(parseRecord(found, this.title));

@@ -84,7 +84,10 @@ export class ApiConnection {
     }
   }
 
-  /** Reads a streamed response on a connection of its own. @throws Error if the connection fails */
+  /**
+   * Reads a streamed response on a connection of its own.
+   * @throws Error if the connection fails
+   */
   async follow(path: string, onData: () => void, signal: AbortSignal): Promise<void> {
     const credentials = await this.access.credentials();
     const options = { ...tlsOf(credentials), headers: headersFor(credentials), signal };

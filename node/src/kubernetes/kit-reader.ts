@@ -160,7 +160,10 @@ export async function readKitFile(path: string, podNamespace?: string): Promise<
   return podNamespace ? { ...kit, namespace: podNamespace } : kit;
 }
 
-/** `path` is used in error messages. @throws KitFileError */
+/**
+ * `path` is used in error messages.
+ * @throws KitFileError
+ */
 export function parseKitFile(text: string, path: string): KitFile {
   try {
     return parseJsonRecord(kitFile, text, withoutNullSections);

@@ -6,7 +6,10 @@ import { readTextFileSync } from '../platform/user-files.ts';
 
 const DIRECTORY = 'login';
 
-/** Returns undefined if either file is missing. @throws Error if a file is too large or not text */
+/**
+ * Returns undefined if either file is missing.
+ * @throws Error if a file is too large or not text
+ */
 export function readLogin(
   tlsDir: string,
 ): { readonly user: string; readonly password: string } | undefined {

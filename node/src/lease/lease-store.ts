@@ -23,10 +23,14 @@ export interface LeaseStore {
   lookup(id: LeaseId): Lease | undefined;
   grant(id: LeaseId, ttlSeconds: number): { readonly id: LeaseId; readonly ttl: number };
   revoke(id: LeaseId): void;
-  /** Returns a lease's keys in byte order, for `revokeInSteps`. @throws EtcdError LeaseNotFound */
+  /**
+   * Returns a lease's keys in byte order, for `revokeInSteps`.
+   * @throws EtcdError LeaseNotFound
+   */
   sortedKeysInSteps(id: LeaseId): Steps<string[]>;
   /**
-   * Like `revoke`. All deletions become visible together at the end. @param keys all of the lease's
+   * Like `revoke`. All deletions become visible together at the end.
+   * @param keys all of the lease's
    * keys
    */
   revokeInSteps(id: LeaseId, keys: readonly string[]): Steps<void>;

@@ -90,7 +90,10 @@ export class LeaseTable {
     this.observer?.removed(lease, deletedKeys);
   }
 
-  /** Moves a key to a lease, or to NO_LEASE. @throws EtcdError LeaseNotFound */
+  /**
+   * Moves a key to a lease, or to NO_LEASE.
+   * @throws EtcdError LeaseNotFound
+   */
   attach(id: LeaseId, key: string): void {
     const to = id === NO_LEASE ? undefined : this.mustFind(id);
     const from = this.holderOf(key);

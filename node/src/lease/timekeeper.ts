@@ -117,7 +117,10 @@ export class Timekeeper implements LeaseObserver {
     return typeof renewal === 'number' ? renewal : undefined;
   }
 
-  /** Returns the TTL in seconds. @throws NotPrimaryError, EtcdError LeaseNotFound */
+  /**
+   * Returns the TTL in seconds.
+   * @throws NotPrimaryError, EtcdError LeaseNotFound
+   */
   async renew(id: LeaseId): Promise<number> {
     const { table, member, unappliedRevocations } = this.deps;
     this.noteArrival(id);
@@ -136,7 +139,10 @@ export class Timekeeper implements LeaseObserver {
     }
   }
 
-  /** A peer may have applied a revocation that this member has not. @throws NotPrimaryError */
+  /**
+   * A peer may have applied a revocation that this member has not.
+   * @throws NotPrimaryError
+   */
   async renewForPeer(ids: readonly LeaseId[]): Promise<Renewal[]> {
     const { member } = this.deps;
     for (const id of ids) this.noteArrival(id);

@@ -10,7 +10,10 @@ import { ARCHIVER } from './run-file.ts';
 
 const COMMAND_TIMEOUT_MS = 15_000;
 
-/** Runs `binnacle` for the cluster of the current directory. @returns its output; empty when it fails */
+/**
+ * Runs `binnacle` for the cluster of the current directory.
+ * @returns its output; empty when it fails
+ */
 function outputOf(args: readonly string[]): Promise<string> {
   const options = { env: childEnvironment(), timeout: COMMAND_TIMEOUT_MS };
   return new Promise((resolve) => {

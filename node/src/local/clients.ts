@@ -147,7 +147,10 @@ export class LocalClients {
   }
 }
 
-/** Creates the seed of generated passwords and, without TLS, the tools' login. @returns the seed */
+/**
+ * Creates the seed of generated passwords and, without TLS, the tools' login.
+ * @returns the seed
+ */
 export function ensurePasswords(paths: Paths, { tls }: ClusterState): string {
   const seed = ensureFile(paths.clientSeed, randomBytes(32).toString('hex'));
   if (tls === 'plain') {

@@ -43,7 +43,10 @@ export class PeerAddress {
     if (!hasWorked) this.failures.push(url);
   }
 
-  /** Posts to the best URL. @throws Error unless the peer accepts the request */
+  /**
+   * Posts to the best URL.
+   * @throws Error unless the peer accepts the request
+   */
   async deliver(post: (url: string) => Promise<PeerResponse>): Promise<void> {
     const url = this.best;
     const { status, body } = await post(url).catch((error: unknown) => {

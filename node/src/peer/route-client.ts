@@ -33,7 +33,10 @@ export interface PeerCall extends RouteRequest {
 
 /** Carries requests: over HTTP, through the router, or in a simulation. */
 export interface PeerRequester {
-  /** Resolves for any HTTP status. @throws Error if no complete response arrives in time */
+  /**
+   * Resolves for any HTTP status.
+   * @throws Error if no complete response arrives in time
+   */
   request(call: PeerCall): Promise<PeerResponse>;
   /** Returns the URLs to dial for a member, in order of preference. */
   dialUrls(urls: readonly string[]): readonly string[];

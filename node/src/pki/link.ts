@@ -8,7 +8,10 @@ import { BACKDATE_MS, loadX509, sign } from './signing.ts';
 /** The subject key identifier, key usage, basic constraints and name constraints. */
 const COPIED_EXTENSIONS = ['2.5.29.14', '2.5.29.15', '2.5.29.19', '2.5.29.30'];
 
-/** It is valid only for servers, so it never authenticates a client or a peer. @returns PEM */
+/**
+ * It is valid only for servers, so it never authenticates a client or a peer.
+ * @returns PEM
+ */
 export async function issueLink(previous: Authority, next: X509Certificate, now: Date) {
   const x509 = await loadX509();
   const issuer = new x509.X509Certificate(previous.certificate.toString());

@@ -83,7 +83,10 @@ export function readBinaryFileSync(path: string, kind: FileKind): Buffer {
   }
 }
 
-/** Reads a stream such as standard input to its end. @param name how errors should name it */
+/**
+ * Reads a stream such as standard input to its end.
+ * @param name how errors should name it
+ */
 export async function readStream(
   stream: AsyncIterable<Uint8Array>,
   name: string,

@@ -93,7 +93,10 @@ export class PeerClient {
     bodyOf(await this.change(PEER_ROUTES.removeMember, through, { id: formatId(id) }));
   }
 
-  /** Whether a member reports the size of its database. @throws Error if it does not respond */
+  /**
+   * Whether a member reports the size of its database.
+   * @throws Error if it does not respond
+   */
   async reportsSpace(ordinal: number): Promise<boolean> {
     const { status } = await this.call(PEER_ROUTES.space, ordinal, { timeoutMs: QUERY_TIMEOUT_MS });
     return status !== 404;
@@ -135,7 +138,10 @@ export class PeerClient {
   }
 }
 
-/** The body of a successful response. @throws EtcdError or Error for any other status */
+/**
+ * The body of a successful response.
+ * @throws EtcdError or Error for any other status
+ */
 function bodyOf(response: PeerResponse): string {
   const text = textOf(response);
   if (response.status === 200) return text;

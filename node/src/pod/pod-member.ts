@@ -65,7 +65,10 @@ export class PodMember {
     this.probes = new ProbePort(this.world.clock, logger, () => this.probeState());
   }
 
-  /** Starts the member in the background. @throws Error if the probe port cannot be bound */
+  /**
+   * Starts the member in the background.
+   * @throws Error if the probe port cannot be bound
+   */
   async start(): Promise<void> {
     await this.probes.listen(await listenHostOf(this.pods, this.environment));
     this.next();

@@ -36,7 +36,10 @@ export async function becomeVoter(
   }
 }
 
-/** Waits until this member has applied the leader's current commit index. @throws Error */
+/**
+ * Waits until this member has applied the leader's current commit index.
+ * @throws Error
+ */
 async function catchUp(
   member: Member,
   pods: Pods,

@@ -49,7 +49,10 @@ interface RequestDeps {
   readonly reporter: StatusReporter;
 }
 
-/** Changes nothing when a restore or recovery was requested after the situation was read. @throws KubernetesError */
+/**
+ * Changes nothing when a restore or recovery was requested after the situation was read.
+ * @throws KubernetesError
+ */
 export async function requestBootstrap(
   { records, world, reporter }: RequestDeps,
   { name, record: seen }: Situation,

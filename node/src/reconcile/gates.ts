@@ -150,7 +150,10 @@ const clientCertificates = z.object({
   ),
 });
 
-/** Parses a /probe/tls response. @throws Error if it is invalid */
+/**
+ * Parses a /probe/tls response.
+ * @throws Error if it is invalid
+ */
 export function parseReport(body: string): MemberReport {
   const json = fields(JSON.parse(body));
   const advertise = fields(json['advertise']);

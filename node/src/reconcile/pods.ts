@@ -24,7 +24,10 @@ const PROBE_TIMEOUT_MS = 3000;
  */
 const REFRESH = 'binnacle.dev/refresh';
 
-/** Queries the member at a pod IP. @throws Error if there is no valid response */
+/**
+ * Queries the member at a pod IP.
+ * @throws Error if there is no valid response
+ */
 export type QueryMember = (address: string) => Promise<MemberReport>;
 
 export async function queryOverHttp(address: string): Promise<MemberReport> {

@@ -154,7 +154,10 @@ export class PeerPort {
     }
   }
 
-  /** Extends the hold to `forMs` from now. @throws BackupError if writes have resumed */
+  /**
+   * Extends the hold to `forMs` from now.
+   * @throws BackupError if writes have resumed
+   */
   async renewHold(order: HoldRequest, forMs: number): Promise<void> {
     await this.holding('PUT', order, forMs);
   }

@@ -14,7 +14,10 @@ export interface AuditConfig {
   readonly rotation: LogRotation;
 }
 
-/** Returns undefined if audit logging is disabled. @throws ConfigError */
+/**
+ * Returns undefined if audit logging is disabled.
+ * @throws ConfigError
+ */
 export function auditConfig(read: FlagReader, values: FlagValues): AuditConfig | undefined {
   const path = read.text('audit-log-path');
   const given = [...values.keys()].filter((name) => name.startsWith('audit-'));

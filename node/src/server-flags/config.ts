@@ -212,7 +212,10 @@ function initialCluster(
   return advertisePeerUrls.map((url) => `${name}=${url}`).join(',');
 }
 
-/** Parses `name=url,name=url` into URLs by member name. @throws ConfigError */
+/**
+ * Parses `name=url,name=url` into URLs by member name.
+ * @throws ConfigError
+ */
 export function parseInitialCluster(text: string): Map<string, string[]> {
   const members = new Map<string, string[]>();
   for (const part of text.split(',').filter((one) => one.trim() !== '')) {

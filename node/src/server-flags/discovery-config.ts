@@ -21,7 +21,8 @@ export interface DiscoveryConfig {
 }
 
 /**
- * Returns undefined if discovery is not configured. @throws ConfigError if only one of the token
+ * Returns undefined if discovery is not configured.
+ * @throws ConfigError if only one of the token
  * and the endpoints is set
  */
 export function discoveryConfig(read: FlagReader): DiscoveryConfig | undefined {

@@ -9,7 +9,10 @@ import type { FlagSpec } from './flag-group.ts';
 type Setting = readonly [name: string, value: string];
 
 export interface FormerFlag extends Pick<FlagSpec, 'name' | 'kind'> {
-  /** Undefined if the value has no effect. @throws ConfigError */
+  /**
+   * Undefined if the value has no effect.
+   * @throws ConfigError
+   */
   readonly translate: (value: string) => Setting | undefined;
 }
 

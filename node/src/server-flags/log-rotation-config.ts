@@ -22,7 +22,10 @@ const TYPES = new Map([
   ['compress', BOOLEAN],
 ]);
 
-/** Returns undefined if rotation is disabled. @throws ConfigError */
+/**
+ * Returns undefined if rotation is disabled.
+ * @throws ConfigError
+ */
 export function logRotation(read: FlagReader): LogRotation | undefined {
   if (!read.bool('enable-log-rotation')) return undefined;
   const outputs = read.list('log-outputs');

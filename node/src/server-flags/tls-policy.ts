@@ -39,7 +39,10 @@ const EXAMPLE = 'an object such as {"accept":"both","advertise":"http"}';
 const ACCEPTED = ['plain', 'both', 'server', 'mutual'] as const;
 const ADVERTISED = ['http', 'https'] as const;
 
-/** Ignores unknown fields, which newer versions may add. @throws Error if the policy is invalid */
+/**
+ * Ignores unknown fields, which newer versions may add.
+ * @throws Error if the policy is invalid
+ */
 export function parseTlsPolicy(text: string): TlsPolicy {
   if (text.trim() === '')
     throw new Error(`the TLS policy is empty, which is not valid JSON; it must be ${EXAMPLE}`);
@@ -95,7 +98,10 @@ export function strictestFirst(one: TlsPolicy, other: TlsPolicy): number {
   return rank(other) - rank(one);
 }
 
-/** The policy and its copy, strictest first. @throws Error if one is invalid, or both are missing (ENOENT) */
+/**
+ * The policy and its copy, strictest first.
+ * @throws Error if one is invalid, or both are missing (ENOENT)
+ */
 export function readTlsPolicies(directory: string): [TlsPolicy, ...TlsPolicy[]] {
   let missing: unknown;
   const found = [POLICY_FILE, POLICY_COPY_FILE].flatMap((name) => {

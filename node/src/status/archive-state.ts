@@ -24,7 +24,10 @@ const archiveReport = z.object({
   error: z.string().default(''),
 });
 
-/** For a cluster that is configured to archive. @param output of the command; empty when it failed */
+/**
+ * For a cluster that is configured to archive.
+ * @param output of the command; empty when it failed
+ */
 export function archiveStateOf(output: string): ArchiveState {
   const unhealthy = { isHealthy: false, lagMs: undefined };
   const report = jsonRecordIn(archiveReport, output);

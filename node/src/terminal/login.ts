@@ -24,7 +24,8 @@ export const LOGIN_FLAGS: readonly FlagSpec[] = [
 ];
 
 /**
- * Returns a token, or a user name and password. Prompts for a missing password. @throws UsageError
+ * Returns a token, or a user name and password. Prompts for a missing password.
+ * @throws UsageError
  */
 export async function loginOf(flags: Flags): Promise<Login> {
   const [given, password] = [flags.text('user'), flags.text('password')];

@@ -3,7 +3,10 @@ import { createInterface } from 'node:readline/promises';
 import { Writable } from 'node:stream';
 import { UsageError } from './errors.ts';
 
-/** Prompts on the terminal without echo. @throws UsageError if there is no terminal */
+/**
+ * Prompts on the terminal without echo.
+ * @throws UsageError if there is no terminal
+ */
 export async function promptPassword(prompt: string): Promise<string> {
   if (!process.stdin.isTTY)
     throw new UsageError(
@@ -20,7 +23,10 @@ export async function promptPassword(prompt: string): Promise<string> {
   }
 }
 
-/** Prompts twice. @throws UsageError */
+/**
+ * Prompts twice.
+ * @throws UsageError
+ */
 export async function promptNewPassword(user: string): Promise<string> {
   const password = await promptPassword(`Password of ${user}: `);
   if (password === '')

@@ -58,7 +58,8 @@ export class TestServer implements AsyncDisposable {
   }
 
   /**
-   * Resolves when the server is ready for clients. @throws Error EADDRINUSE if the port is in use
+   * Resolves when the server is ready for clients.
+   * @throws Error EADDRINUSE if the port is in use
    */
   static async start({ port = 0 }: TestServerOptions = {}): Promise<TestServer> {
     const world: World = { clock: realClock, random: realRandom, disk: new MemoryDisk() };

@@ -26,7 +26,10 @@ const CONFIRM_INTERVAL_MS = 500;
 
 export interface TlsFilesOptions extends TlsPaths {
   readonly settings?: TlsSettings | undefined;
-  /** Called with the trusted CAs before a set of files is used. @throws Error to reject it */
+  /**
+   * Called with the trusted CAs before a set of files is used.
+   * @throws Error to reject it
+   */
   readonly check?: (trusted: readonly X509Certificate[]) => void;
   /** Whether an empty certificate and key keep the loaded ones, so that only the CAs are reloaded. */
   readonly allowsTrustAlone?: boolean;

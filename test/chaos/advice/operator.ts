@@ -81,7 +81,10 @@ export class Operator {
     return stdout;
   }
 
-  /** Waits until doctor reports the state. @param advice what the test does next, in the words of the advice */
+  /**
+   * Waits until doctor reports the state.
+   * @param advice what the test does next, in the words of the advice
+   */
   async sees(state: StateCode, advice: string, ...flags: string[]): Promise<Finding> {
     const found = await this.finds((all) => all.find((one) => one.state === state), flags);
     expect(found.advice).toContain(advice);

@@ -64,7 +64,8 @@ async function visitRecords(
 }
 
 /**
- * Merges the members' logs into one that starts at the first entry. @throws Error if no member has
+ * Merges the members' logs into one that starts at the first entry.
+ * @throws Error if no member has
  * some entry
  */
 export function joinLogs(logs: readonly (readonly Entry[])[]): Entry[] {

@@ -37,7 +37,10 @@ const LOG = 'log';
  */
 const PATIENCE_MS = 120_000;
 
-/** Checks the tape. @param members all members, after they have exited */
+/**
+ * Checks the tape.
+ * @param members all members, after they have exited
+ */
 export function play(tape: Tape, members: readonly MemberEnd[]): Verdict {
   const log = new LogIndex(joinLogs(members.map((member) => member.log)));
   const player = new Player(tape, log, members);

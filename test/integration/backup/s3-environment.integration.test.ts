@@ -141,7 +141,10 @@ describe.skipIf(versitygw === undefined)('the environment of S3 backups', () => 
     await roundTrip('http', 10, `&region=${REGION}`);
   });
 
-  /** Runs a backup whose credentials come from a service that responds with `body`. @returns whether it was reached by proxy */
+  /**
+   * Runs a backup whose credentials come from a service that responds with `body`.
+   * @returns whether it was reached by proxy
+   */
   async function isProxied(
     body: string,
     settings: (url: string) => Record<string, string>,

@@ -52,7 +52,10 @@ async function leaveLines(cluster: TestCluster, from: number, to: number): Promi
   }
 }
 
-/** Extracts the numbers from complete lines. @throws SyntaxError for a torn line */
+/**
+ * Extracts the numbers from complete lines.
+ * @throws SyntaxError for a torn line
+ */
 function numbersIn(text: string): number[] {
   return text
     .trimEnd()

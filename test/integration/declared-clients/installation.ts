@@ -150,7 +150,10 @@ export class Installation {
     return runTask(new CertificateTask(this.world, OPTIONS), this.world, this.kit);
   }
 
-  /** One pass of the Deployment. @returns the problems of individual clients */
+  /**
+   * One pass of the Deployment.
+   * @returns the problems of individual clients
+   */
   async checkClients(): Promise<string[]> {
     this.clientJob ??= new ClientJob(this.world, this.kit, OPTIONS);
     // The first pass may ask cert-manager for a certificate.
@@ -205,7 +208,10 @@ export class Installation {
     );
   }
 
-  /** Takes a volume snapshot. @returns a function that puts it back */
+  /**
+   * Takes a volume snapshot.
+   * @returns a function that puts it back
+   */
   async copyVolume(): Promise<() => Promise<void>> {
     const { dataDir } = this.member;
     const copy = mkdtempSync(`${dataDir}-`);

@@ -76,7 +76,10 @@ export class Release {
     await this.syncDeployment();
   }
 
-  /** Runs the job, and returns its log. @throws Error if it fails */
+  /**
+   * Runs the job, and returns its log.
+   * @throws Error if it fails
+   */
   async reconcile(): Promise<string> {
     const { code, stdout, stderr } = await this.runJob();
     assert.equal(code, 0, `the job failed:\n${stdout}${stderr}`);
@@ -92,7 +95,9 @@ export class Release {
 
   /**
    * Runs `work` while peers and clients open new connections. Each Secret has a client that reloads it at
-   * once, and one that is almost too late. @returns how many requests they made @throws Error if one failed
+   * once, and one that is almost too late.
+   * @returns how many requests they made
+   * @throws Error if one failed
    */
   async withClients(secrets: readonly string[], work: () => Promise<unknown>): Promise<number> {
     const applications = [
@@ -117,7 +122,10 @@ export class Release {
     return total();
   }
 
-  /** Deletes everything as the chart's README describes. @returns the Secrets that are left */
+  /**
+   * Deletes everything as the chart's README describes.
+   * @returns the Secrets that are left
+   */
   async uninstall(): Promise<string[]> {
     const kubectl = (...args: string[]) => this.plane.server.kubectl(['-n', NAMESPACE, ...args]);
     await this.stopDeployment();

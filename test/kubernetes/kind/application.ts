@@ -26,7 +26,10 @@ export class Application {
   #writing: Promise<void> | undefined;
   #isStopped = false;
 
-  /** @param name of the client and of its namespace @param endpoint where the host reaches the Service */
+  /**
+   * @param name of the client and of its namespace
+   * @param endpoint where the host reaches the Service
+   */
   constructor(name: string, endpoint: string, parent: string) {
     this.name = name;
     this.kubectl = new Kubectl(name);
@@ -59,7 +62,10 @@ export class Application {
     this.#writing = this.#write();
   }
 
-  /** Waits for writes on a new connection. @throws AssertionError if any request has failed */
+  /**
+   * Waits for writes on a new connection.
+   * @throws AssertionError if any request has failed
+   */
   async verify(): Promise<string> {
     const wanted = this.#writes + 2 * WRITES_PER_CONNECTION;
     const isDone = () => this.#writes >= wanted || this.#failures.length > 0 || undefined;

@@ -13,7 +13,10 @@ const MODULES = ['node_modules', 'node/node_modules'];
 const kitArgs = (args: readonly string[]): string[] =>
   ['run', '--silent', 'kit', '--'].concat(args, '--target', 'kind');
 
-/** Returns stdout. @throws AssertionError unless the program exits with status 0 */
+/**
+ * Returns stdout.
+ * @throws AssertionError unless the program exits with status 0
+ */
 export async function succeed(
   program: string,
   args: string[],
@@ -74,7 +77,10 @@ export class Checkout {
     return new Checkout(directory);
   }
 
-  /** Commits all files, in a new repository the first time. @returns the commit */
+  /**
+   * Commits all files, in a new repository the first time.
+   * @returns the commit
+   */
   async commit(): Promise<string> {
     const git = (...args: string[]) => succeed('git', args, { cwd: this.directory });
     await git('init', '--quiet');
@@ -89,7 +95,10 @@ export class Checkout {
     return run('npm', kitArgs(args), { cwd: this.directory, timeoutMs: COMMAND_LIMIT_MS });
   }
 
-  /** Returns its stdout. @throws AssertionError unless it exits with status 0 */
+  /**
+   * Returns its stdout.
+   * @throws AssertionError unless it exits with status 0
+   */
   async kit(...args: string[]): Promise<string> {
     const { code, stdout, stderr } = await this.tryKit(...args);
     assert.equal(code, 0, `kit ${args.join(' ')}:\n${stdout.slice(-1_800)}${stderr.slice(-1_800)}`);

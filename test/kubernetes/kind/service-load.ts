@@ -9,7 +9,10 @@ export interface ServiceLoad extends AsyncDisposable {
   readonly endpoint: string;
 }
 
-/** Cluster IPs are unreachable from the host, and a port-forward ends with its pod. @returns the node port */
+/**
+ * Cluster IPs are unreachable from the host, and a port-forward ends with its pod.
+ * @returns the node port
+ */
 async function exposeOnNodes(kubectl: Kubectl): Promise<number> {
   const service = await kubectl.get<{ spec: { selector: unknown } }>('service', 'binnacle');
   await kubectl.apply({

@@ -39,7 +39,10 @@ export class Kubectl {
     });
   }
 
-  /** Runs kubectl and returns its stdout. @throws Error on an exit code but 0 */
+  /**
+   * Runs kubectl and returns its stdout.
+   * @throws Error on an exit code but 0
+   */
   async run(...args: string[]): Promise<string> {
     const { code, stdout, stderr } = await this.try(args);
     if (code !== 0) throw new Error(`kubectl ${args.join(' ')}: ${stderr.trim()}`);

@@ -12,7 +12,10 @@ cd
 crictl() { if [ "$1" = pull ]; then command crictl inspecti "$2" >/dev/null; else command crictl "$@"; fi; }
 `;
 
-/** Returns stdout. @throws AssertionError unless the program exits with status 0 */
+/**
+ * Returns stdout.
+ * @throws AssertionError unless the program exits with status 0
+ */
 export async function succeed(
   program: string,
   args: readonly string[],
@@ -42,7 +45,10 @@ export class Node {
     return run('docker', args, { timeoutMs: LIMIT_MS, ...(input !== undefined && { input }) });
   }
 
-  /** Returns the script's stdout. @throws AssertionError if it fails */
+  /**
+   * Returns the script's stdout.
+   * @throws AssertionError if it fails
+   */
   async run(script: string, input?: string): Promise<string> {
     return stdoutOf(await this.try(script, input), `on ${this.name}: ${script}`);
   }

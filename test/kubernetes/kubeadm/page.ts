@@ -10,7 +10,10 @@ export class Page {
     this.#path = path;
   }
 
-  /** The blocks between this heading and the next of any level. @throws AssertionError if there are none */
+  /**
+   * The blocks between this heading and the next of any level.
+   * @throws AssertionError if there are none
+   */
   blocks(heading: string, language = 'sh'): string[] {
     const found = blocksOf(this.#path, language)
       .filter((block) => block.heading === heading)

@@ -48,7 +48,10 @@ export class UsageError extends Error {}
 export const SEED_LIMIT = 2 ** 32;
 const MAX_JOBS = 256;
 
-/** Returns undefined if help was requested. @throws UsageError */
+/**
+ * Returns undefined if help was requested.
+ * @throws UsageError
+ */
 export function readArguments(argv: readonly string[], cores: number): Arguments | undefined {
   const values = parse(argv);
   if (values.help) return undefined;

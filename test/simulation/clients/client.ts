@@ -39,7 +39,10 @@ export class SimClient {
     this.name = parts.name;
   }
 
-  /** A unary call. @throws CallError */
+  /**
+   * A unary call.
+   * @throws CallError
+   */
   call<Req, Res>(
     host: string,
     method: Method<Req, Res>,

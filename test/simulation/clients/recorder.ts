@@ -30,7 +30,10 @@ export class Recorder {
     this.parts = parts;
   }
 
-  /** A unary call. @throws CallError */
+  /**
+   * A unary call.
+   * @throws CallError
+   */
   async call<Req, Res>(
     client: SimClient,
     host: string,
@@ -43,7 +46,10 @@ export class Recorder {
     return this.settle(record, client.call(host, method, whole, options));
   }
 
-  /** A server-streaming call, read to the end. @throws CallError */
+  /**
+   * A server-streaming call, read to the end.
+   * @throws CallError
+   */
   async collect<Req, Res>(
     client: SimClient,
     host: string,

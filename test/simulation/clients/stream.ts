@@ -54,7 +54,10 @@ export class SimStream<Req, Res> {
     }
   }
 
-  /** Reads all messages. @throws CallError unless the status is OK */
+  /**
+   * Reads all messages.
+   * @throws CallError unless the status is OK
+   */
   async all(): Promise<Res[]> {
     const messages: Res[] = [];
     for (;;) {

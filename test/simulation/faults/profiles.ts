@@ -342,7 +342,10 @@ const MAX_FAULT_MS = 25_000;
 const CALM_MS = 15_000;
 const CALM_PAUSE_MS = 250;
 
-/** The scenario for a seed. @throws Error for an unknown profile */
+/**
+ * The scenario for a seed.
+ * @throws Error for an unknown profile
+ */
 export function scenarioOf(seed: number, profileName?: string): Scenario {
   const random = new SimRandom(seed).fork('scenario');
   const profile = profileName === undefined ? anyProfile(random) : named(profileName);

@@ -143,7 +143,10 @@ export class Subject {
     return this.sent.slice(before);
   }
 
-  /** Returns what the member sends meanwhile. @throws whatever would have ended its process */
+  /**
+   * Returns what the member sends meanwhile.
+   * @throws whatever would have ended its process
+   */
   async forMs(spanMs = STEP_MS, isDone?: () => boolean): Promise<Sent[]> {
     const before = this.sent.length;
     await this.scheduler.run(this.scheduler.nowMs + spanMs, isDone);

@@ -49,7 +49,10 @@ export function regressionFileName({ found, scenario }: Regression): string {
   return `${words.join('-').toLowerCase()}-${scenario.seed}.json`;
 }
 
-/** Parses a regression file or a bare scenario. @throws Error naming the invalid field */
+/**
+ * Parses a regression file or a bare scenario.
+ * @throws Error naming the invalid field
+ */
 export function parseScenario(text: string): Scenario {
   const content: unknown = JSON.parse(text);
   const isRegression = typeof content === 'object' && content !== null && 'scenario' in content;

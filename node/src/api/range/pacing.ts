@@ -13,7 +13,10 @@ export function countBuilt(call: CallContext, bytes: number): void {
   if (bytes > COUNTED_BYTES) call.backpressure?.built(bytes);
 }
 
-/** `mayBuild` must follow, because other calls resume too. @throws EtcdError Canceled */
+/**
+ * `mayBuild` must follow, because other calls resume too.
+ * @throws EtcdError Canceled
+ */
 export async function nextTurn(call: CallContext): Promise<void> {
   await call.backpressure?.wait(call);
   if (call.canceled) throw new EtcdError('Canceled');

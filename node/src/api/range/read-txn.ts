@@ -28,7 +28,10 @@ const RESPONSES_TAG = 26;
 /** The fields of ResponseOp: length-delimited. */
 const OPERATION_TAGS = { range: 10, deleteRange: 26, txn: 34 } as const;
 
-/** Reads from the local store. @throws EtcdError */
+/**
+ * Reads from the local store.
+ * @throws EtcdError
+ */
 export function serveReadTxn(
   member: MemberApi,
   ranges: Ranges,

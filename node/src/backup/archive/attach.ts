@@ -84,7 +84,10 @@ async function tornEnd(
   }
 }
 
-/** Whether the archiver has no key for an encrypted timeline. @throws BackupError Key unless that is intended */
+/**
+ * Whether the archiver has no key for an encrypted timeline.
+ * @throws BackupError Key unless that is intended
+ */
 async function dropsEncryption(context: ArchiveContext, timeline: Timeline): Promise<boolean> {
   const keyId =
     timeline.all.findLast((segment) => segment.keyId)?.keyId ??

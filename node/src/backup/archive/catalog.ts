@@ -46,7 +46,10 @@ export interface Scope extends Pick<SegmentQuery, 'damaged' | 'savesRequests'> {
   readonly budget?: number;
 }
 
-/** The backups and the timelines. @throws BackupError Destination */
+/**
+ * The backups and the timelines.
+ * @throws BackupError Destination
+ */
 export async function loadArchive(
   destination: Destination,
   scope: Scope = {},

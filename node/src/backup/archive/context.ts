@@ -39,7 +39,10 @@ export interface ArchiveContext {
   readonly key: () => Promise<SealingKey | undefined>;
   /** Saves an ordinary backup of one of these members. */
   readonly save: (memberIds: readonly string[], isRepair: boolean) => Promise<Manifest>;
-  /** Undefined: base backups are not verified. @throws BackupError Damaged */
+  /**
+   * Undefined: base backups are not verified.
+   * @throws BackupError Damaged
+   */
   readonly verify: ((backup: Manifest) => Promise<unknown>) | undefined;
   readonly note: (line: string) => void;
 }

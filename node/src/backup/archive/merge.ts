@@ -26,7 +26,10 @@ export function nextGroup(segments: readonly Segment[], count: number): Segment[
   return undefined;
 }
 
-/** Uploads the merged segment. The caller deletes the parts later. @throws BackupError */
+/**
+ * Uploads the merged segment. The caller deletes the parts later.
+ * @throws BackupError
+ */
 export async function merge(context: ArchiveContext, group: readonly Segment[]): Promise<void> {
   const [first, last] = [group[0], group.at(-1)];
   if (first === undefined || last === undefined) return;

@@ -23,7 +23,10 @@ const LEFTOVER_AGE_MS = 3_600_000;
 /** A few objects may have a hold of their own. After this many, the newer ones are assumed to be locked too. */
 const MAX_LOCKED = 20;
 
-/** Deletes nothing, and returns false, unless `tail` can be restored. @throws BackupError Destination */
+/**
+ * Deletes nothing, and returns false, unless `tail` can be restored.
+ * @throws BackupError Destination
+ */
 export async function pruneArchive(
   context: ArchiveContext,
   id: string,

@@ -81,7 +81,10 @@ export function decompressBlock(block: Uint8Array, object: string): Entry[] {
   }
 }
 
-/** Uploads a segment. @throws BackupError Destination, Damaged */
+/**
+ * Uploads a segment.
+ * @throws BackupError Destination, Damaged
+ */
 export async function writeSegment(
   destination: Destination,
   segment: SegmentInfo,
@@ -97,7 +100,10 @@ export async function writeSegment(
     await readSegment(destination, segment, key);
 }
 
-/** Downloads a segment and returns its compressed blocks. @throws BackupError Damaged, Key, NotFound, Destination */
+/**
+ * Downloads a segment and returns its compressed blocks.
+ * @throws BackupError Damaged, Key, NotFound, Destination
+ */
 export async function readSegment(
   destination: Destination,
   segment: SegmentInfo,
@@ -136,7 +142,10 @@ export class DamagedSegment extends BackupError {
   }
 }
 
-/** Makes the damage visible in a listing, so that nothing reports the segment as restorable. @throws BackupError Destination */
+/**
+ * Makes the damage visible in a listing, so that nothing reports the segment as restorable.
+ * @throws BackupError Destination
+ */
 export async function markDamaged(destination: Destination, object: string): Promise<void> {
   const text =
     'This segment failed its checksum. Delete this marker after replacing the segment.\n';

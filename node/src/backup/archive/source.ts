@@ -23,7 +23,10 @@ export interface MemberLink {
   report(request: ArchiveReportRequest): Promise<ArchiveReportResponse>;
 }
 
-/** Finds the reachable members, those with the newest log first. @throws BackupError Source if there is none */
+/**
+ * Finds the reachable members, those with the newest log first.
+ * @throws BackupError Source if there is none
+ */
 export type Discover = () => Promise<readonly MemberLink[]>;
 
 /** `diverged`: the cluster has another entry at that index, or has not reached it. `purged`: no member can tell any more. */

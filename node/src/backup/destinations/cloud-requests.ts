@@ -45,7 +45,10 @@ export class CloudRequests {
     this.proxy = prepareProxy(service.endpoint, service.loginUrls);
   }
 
-  /** @param what completes "cannot … the bucket" @throws BackupError */
+  /**
+   * @param what completes "cannot … the bucket"
+   * @throws BackupError
+   */
   send<T>(
     what: string,
     request: (client: CloudClient, signal: AbortSignal) => Promise<T>,

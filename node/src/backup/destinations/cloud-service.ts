@@ -65,7 +65,10 @@ export interface CloudService {
   readonly loginUrls: readonly string[];
   /** Without leading or trailing slashes. */
   readonly prefix: string;
-  /** Reads the credentials. @throws IdentityError */
+  /**
+   * Reads the credentials.
+   * @throws IdentityError
+   */
   connect(): Promise<CloudClient>;
   failureOf(error: unknown): Failure;
 }

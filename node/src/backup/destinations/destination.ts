@@ -45,7 +45,10 @@ export interface Destination {
   write(name: string, content: AsyncIterable<Uint8Array>, expectedBytes?: number): Promise<void>;
   /** Atomically replaces a small object. */
   put(name: string, content: Uint8Array): Promise<void>;
-  /** Reads a small object. @throws BackupError NotFound */
+  /**
+   * Reads a small object.
+   * @throws BackupError NotFound
+   */
   get(name: string): Promise<Uint8Array>;
   /**
    * Streams an object from byte offset `from`. The stream can fail midway; read-backup.ts resumes

@@ -16,7 +16,10 @@ export function proxyOf(url: string, env = process.env): ProxySetting | undefine
   }
 }
 
-/** Returns the proxy of the endpoint. @throws BackupError Destination */
+/**
+ * Returns the proxy of the endpoint.
+ * @throws BackupError Destination
+ */
 export function prepareProxy(
   endpoint: string,
   loginUrls: readonly string[],

@@ -35,7 +35,10 @@ export function kitDestination({ destination }: Pick<KitBackup, 'destination'>):
   return urlOf(destination);
 }
 
-/** The prefix has no leading or trailing slashes. @throws BackupError Destination */
+/**
+ * The prefix has no leading or trailing slashes.
+ * @throws BackupError Destination
+ */
 export function parseAzureUrl(url: string): AzureContainer {
   const form = /^azure:\/\/([a-z0-9]{3,24})\/([a-z0-9][a-z0-9-]{2,62})(?=[/?]|$)/;
   const [root, account = '', container = ''] = form.exec(url) ?? [];
@@ -47,7 +50,10 @@ export function parseAzureUrl(url: string): AzureContainer {
   return { account, container, ...parseRest(url, root.length) };
 }
 
-/** The prefix has no leading or trailing slashes. @throws BackupError Destination */
+/**
+ * The prefix has no leading or trailing slashes.
+ * @throws BackupError Destination
+ */
 export function parseGcsUrl(url: string): GcsBucket {
   const [root, bucket = ''] = /^gs:\/\/([a-z0-9][a-z0-9._-]{2,221})(?=[/?]|$)/.exec(url) ?? [];
   if (root === undefined)

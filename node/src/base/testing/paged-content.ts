@@ -142,7 +142,10 @@ export class PagedContent {
     this.pages[index] = page;
   }
 
-  /** Returns a writable page. @param isReplaced the caller overwrites all of it */
+  /**
+   * Returns a writable page.
+   * @param isReplaced the caller overwrites all of it
+   */
   private own(index: number, isReplaced: boolean): Uint8Array {
     const page = this.pages[index];
     if (page !== undefined && page.owner === this.owner) return page.bytes;

@@ -75,7 +75,10 @@ export const choiceFlags = (revision: string): readonly FlagSpec[] => [
   boolFlag('allow-unverified', 'Also consider backups that have not been verified.'),
 ];
 
-/** Returns undefined outside the kit's jobs. @throws KitFileError */
+/**
+ * Returns undefined outside the kit's jobs.
+ * @throws KitFileError
+ */
 export async function kitFile(): Promise<KitFile | undefined> {
   const path = process.env['BINNACLE_KIT_FILE'] ?? '';
   return path === '' ? undefined : readKitFile(path, process.env['POD_NAMESPACE']);
@@ -132,7 +135,10 @@ function givenCluster(flags: Flags, endpoints: readonly string[]): ClusterAccess
   };
 }
 
-/** Returns the destination URL. @throws UsageError if none is specified */
+/**
+ * Returns the destination URL.
+ * @throws UsageError if none is specified
+ */
 export function destinationOf(given: string, kit: KitFile | undefined): string {
   const ofNode = nodeDestination();
   if (given !== '') return given;
@@ -187,7 +193,10 @@ export function ownerOf(flags: Flags, kit: KitFile | undefined): Owner | undefin
   return name === undefined ? undefined : { name, namespace: kit?.namespace };
 }
 
-/** Returns '' if the argument is omitted. @throws UsageError if it is an empty string */
+/**
+ * Returns '' if the argument is omitted.
+ * @throws UsageError if it is an empty string
+ */
 export function destinationArgument([given]: readonly string[]): string {
   if (given === '')
     throw new UsageError('the destination is empty: specify a directory or the URL of a bucket');

@@ -20,7 +20,8 @@ type Resolve = (
 ) => Promise<readonly { readonly name: string; readonly port: number }[]>;
 
 /**
- * Returns client URLs, TLS first, or undefined if no domain is set. @throws Error if none are found
+ * Returns client URLs, TLS first, or undefined if no domain is set.
+ * @throws Error if none are found
  */
 export async function discoveredEndpoints(
   flags: Flags,

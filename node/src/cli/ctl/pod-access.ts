@@ -22,7 +22,8 @@ export interface PodAccess {
 }
 
 /**
- * Returns undefined outside a member's container. @throws UsageError if the directory has no valid
+ * Returns undefined outside a member's container.
+ * @throws UsageError if the directory has no valid
  * policy
  */
 export function podAccess(

@@ -127,7 +127,10 @@ function sortOf(flags: Flags): Pick<RangeRequest, 'sortOrder' | 'sortTarget'> {
 
 const isSame = (one: string, other: string): boolean => one.toUpperCase() === other.toUpperCase();
 
-/** Looks up the flag's value, ignoring case. @throws UnsupportedError for an unknown value */
+/**
+ * Looks up the flag's value, ignoring case.
+ * @throws UnsupportedError for an unknown value
+ */
 function chosen<Value>(flags: Flags, name: string, values: Readonly<Record<string, Value>>): Value {
   const text = flags.text(name);
   const [, value] = Object.entries(values).find(([word]) => isSame(word, text)) ?? [];

@@ -69,7 +69,8 @@ function podOf(flags: Flags): PodAccess | undefined {
 }
 
 /**
- * Returns the endpoints as given, because they appear in the output. @throws UsageError if there
+ * Returns the endpoints as given, because they appear in the output.
+ * @throws UsageError if there
  * are none
  */
 export async function endpointsOf(flags: Flags): Promise<string[]> {
@@ -116,7 +117,10 @@ export async function withTransport<T>(
   }
 }
 
-/** Makes one call. @param retry `repeatable` if the call is idempotent */
+/**
+ * Makes one call.
+ * @param retry `repeatable` if the call is idempotent
+ */
 export function unaryCall<Request, Response>(
   flags: Flags,
   method: Method<Request, Response>,

@@ -10,11 +10,17 @@ export interface Tenure {
   readonly session: Session;
   /** Aborted when the command is interrupted. */
   readonly signal: AbortSignal;
-  /** Prints the key and waits for an interruption. @throws Error if `what` is lost */
+  /**
+   * Prints the key and waits for an interruption.
+   * @throws Error if `what` is lost
+   */
   hold(key: string, what: 'the lock' | 'leadership'): Promise<void>;
 }
 
-/** The session's keys are deleted however `work` ends. @param ttl the default applies unless positive */
+/**
+ * The session's keys are deleted however `work` ends.
+ * @param ttl the default applies unless positive
+ */
 export function withTenure(
   flags: Flags,
   ttl: number,

@@ -160,7 +160,8 @@ async function follow(
 }
 
 /**
- * Reads commands until interrupted. @throws InputError at end of input, or the failure of a watch's
+ * Reads commands until interrupted.
+ * @throws InputError at end of input, or the failure of a watch's
  * command
  */
 async function watchLines(flags: Flags, client: Client, signal: AbortSignal): Promise<void> {

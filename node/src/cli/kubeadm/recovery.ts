@@ -38,7 +38,10 @@ const namesOf = (nodes: readonly Node[]): string => nodes.map(({ name }) => name
 const isOn = (member: Member, { peerUrls }: Node): boolean =>
   member.peerUrls.some((url) => peerUrls.includes(url));
 
-/** Resolves with a summary once the member is a voter in a cluster that has a quorum. @throws BackupError */
+/**
+ * Resolves with a summary once the member is a voter in a cluster that has a quorum.
+ * @throws BackupError
+ */
 export async function recoverNode(recovery: NodeRecovery): Promise<string> {
   const { member, login } = recovery;
   const record = readNodeRecord(member.files);

@@ -18,7 +18,8 @@ export interface FileHash {
 }
 
 /**
- * @param revision 0 means the latest. @throws EtcdError Compacted, FutureRev; BackendCorruptError
+ * @param revision 0 means the latest.
+ * @throws EtcdError Compacted, FutureRev; BackendCorruptError
  */
 export async function hashKvOfFile(tool: Tool, path: string, revision: number): Promise<FileHash> {
   await requireFile(tool, path);

@@ -17,7 +17,10 @@ export interface CallOptions {
   readonly body?: BodyInit;
 }
 
-/** Ends silently if aborted. @throws CallError */
+/**
+ * Ends silently if aborted.
+ * @throws CallError
+ */
 export async function* lines<Line>(
   name: string,
   parameters: object,
@@ -46,7 +49,10 @@ export const consoleGone = (): CallError =>
     advice: 'It may have been stopped. Start it again: binnacle console',
   });
 
-/** For calls that return a single line. @throws CallError */
+/**
+ * For calls that return a single line.
+ * @throws CallError
+ */
 export async function call<Result>(
   name: string,
   parameters: object = {},

@@ -14,7 +14,10 @@ export interface Question {
   readonly isDangerous?: boolean;
   /** The confirm button is enabled only after this succeeds. */
   readonly prepare?: (signal: AbortSignal) => Promise<void>;
-  /** The dialog stays open while this runs, and shows any error. @param report shows progress */
+  /**
+   * The dialog stays open while this runs, and shows any error.
+   * @param report shows progress
+   */
   readonly run: (report: (text: string) => void, signal: AbortSignal) => Promise<void>;
 }
 

@@ -7,7 +7,8 @@ export interface Rectangle {
 }
 
 /**
- * @param sizes positive, largest first @returns one rectangle per size, together filling `bounds`
+ * @param sizes positive, largest first
+ * @returns one rectangle per size, together filling `bounds`
  */
 export function squarified(sizes: readonly number[], bounds: Rectangle): Rectangle[] {
   const found: Rectangle[] = [];

@@ -12,7 +12,10 @@ export interface ListOptions {
   readonly row: (index: number) => HTMLElement;
   /** Called on Enter or a click. */
   readonly onOpen: (index: number) => void;
-  /** Called for any other key. @returns whether the key was handled */
+  /**
+   * Called for any other key.
+   * @returns whether the key was handled
+   */
   readonly onKey?: (key: string, index: number) => boolean;
   /** Called with the range of rendered rows. */
   readonly onShown?: (first: number, last: number) => void;

@@ -9,7 +9,10 @@ const CPU: Measure = ['cpu', 'nanoseconds'];
 /** As in Go, idle time is not counted. */
 const IDLE = '(idle)';
 
-/** Samples all threads until `wait` resolves. @throws Error from V8 */
+/**
+ * Samples all threads until `wait` resolves.
+ * @throws Error from V8
+ */
 export async function cpuProfile(
   threads: readonly InspectedThread[],
   wait: () => Promise<void>,

@@ -13,7 +13,10 @@ export function startHeapSamples(thread: InspectedThread): Promise<unknown> {
   return thread.post('HeapProfiler.startSampling', { samplingInterval: INTERVAL_BYTES });
 }
 
-/** V8 runs a full garbage collection first. @throws Error from V8 */
+/**
+ * V8 runs a full garbage collection first.
+ * @throws Error from V8
+ */
 export async function heapProfile(threads: readonly InspectedThread[]): Promise<Profile> {
   const builder = new ProfileBuilder();
   for (const thread of threads) {

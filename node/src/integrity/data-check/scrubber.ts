@@ -79,7 +79,10 @@ export class Scrubber {
     this.onDamaged?.(reason);
   }
 
-  /** Whether every page has a checksum. @throws BackendCorruptError, EtcdError Stopped */
+  /**
+   * Whether every page has a checksum.
+   * @throws BackendCorruptError, EtcdError Stopped
+   */
   async isCovered(): Promise<boolean> {
     const { backend } = this.member.state;
     if (this.covered === backend) return true;
@@ -111,7 +114,10 @@ export class Scrubber {
     if (!this.isStopped) this.timer = clock.after(delayMs, () => void this.run(false));
   }
 
-  /** Reads every page from the file. @throws BackendCorruptError at the first damaged one */
+  /**
+   * Reads every page from the file.
+   * @throws BackendCorruptError at the first damaged one
+   */
   private async scrub(isUrgent: boolean): Promise<void> {
     const { config, world, logger } = this.member;
     const { clock } = world;

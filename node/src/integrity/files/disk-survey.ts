@@ -76,7 +76,8 @@ interface Ids {
 }
 
 /**
- * Reads the membership from the database at `path`. It is empty if the file does not exist. @throws
+ * Reads the membership from the database at `path`. It is empty if the file does not exist.
+ * @throws
  * BackendCorruptError
  */
 export async function surveyMembership(

@@ -105,7 +105,10 @@ export function limitExceeded(): StreamFormatError {
   return new StreamFormatError('a peer message exceeds the size limit');
 }
 
-/** Reads a big-endian 64-bit length or index. @throws StreamFormatError above 2^53 - 1 */
+/**
+ * Reads a big-endian 64-bit length or index.
+ * @throws StreamFormatError above 2^53 - 1
+ */
 export function readUint64(bytes: Uint8Array, position: number): number {
   const high = readUint32(bytes, position);
   if (high >= 0x20_0000) throw new StreamFormatError('integer exceeds 2^53');

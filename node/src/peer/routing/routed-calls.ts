@@ -54,7 +54,10 @@ export class RoutedCalls {
     this.lastId = (random.uint32() >>> 12) * 2 ** 32 + random.uint32();
   }
 
-  /** Resolves for any status. @throws Error if no response arrives in time */
+  /**
+   * Resolves for any status.
+   * @throws Error if no response arrives in time
+   */
   call(to: MemberId, { path, body }: RoutedRequest, options: CallOptions): Promise<RoutedResponse> {
     if (this.stopped) return Promise.reject(new Error('stopped'));
     const packet = this.packet(PacketType.Request, to, ++this.lastId, body);

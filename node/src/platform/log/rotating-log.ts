@@ -22,7 +22,10 @@ export class RotatingLog {
   private file: number;
   private sizeBytes: number;
 
-  /** Appends to an existing file. @throws Error if it cannot be opened */
+  /**
+   * Appends to an existing file.
+   * @throws Error if it cannot be opened
+   */
   constructor(path: string, rotation: LogRotation) {
     this.path = path;
     this.maxSizeBytes = rotation.maxSizeBytes;

@@ -23,7 +23,10 @@ export function hasSigned(ca: X509Certificate, certificate: X509Certificate): bo
   return verdict;
 }
 
-/** What a peer sent. @param leaf from the socket's first `getPeerX509Certificate` call */
+/**
+ * What a peer sent.
+ * @param leaf from the socket's first `getPeerX509Certificate` call
+ */
 export function presentedWith(leaf: X509Certificate | undefined): X509Certificate[] {
   const presented: X509Certificate[] = [];
   for (let one = leaf; one !== undefined; one = one.issuerCertificate) presented.push(one);

@@ -34,7 +34,10 @@ export function serverNameOf(host: string): string {
   return isIP(host) === 0 ? host.replace(/\.$/, '') : '';
 }
 
-/** For a server, after OpenSSL has rejected a client's chain. @param leaf from the socket's first `getPeerX509Certificate` call */
+/**
+ * For a server, after OpenSSL has rejected a client's chain.
+ * @param leaf from the socket's first `getPeerX509Certificate` call
+ */
 export function isTrustedClient(
   leaf: X509Certificate | undefined,
   context: tls.SecureContext,

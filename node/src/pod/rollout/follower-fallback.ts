@@ -39,7 +39,10 @@ export class FollowerFallback {
     this.stalled = undefined;
   }
 
-  /** `member` is undefined while this pod waits to start. @returns the pods that were deleted */
+  /**
+   * `member` is undefined while this pod waits to start.
+   * @returns the pods that were deleted
+   */
   async check(set: StatefulSet, member: Follower | undefined): Promise<string[]> {
     const { api, pods } = this.deps;
     const name = { namespace: pods.namespace, name: pods.statefulSet };

@@ -99,7 +99,8 @@ export class RequestRecord implements CallObserver, LazyRecord {
   }
 
   /**
-   * Records the request before it is executed. @throws StatusError if the record cannot be written
+   * Records the request before it is executed.
+   * @throws StatusError if the record cannot be written
    */
   announce(): Promise<void> | undefined {
     const { records } = this.format;

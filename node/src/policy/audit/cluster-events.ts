@@ -75,7 +75,10 @@ export class ClusterEvents implements LeaseJournal {
     if (about !== undefined) records.add(`${about},"revision":${member.store.revision}`);
   }
 
-  /** Returns undefined if the policy selects none of the deleted keys. @param keys in byte order */
+  /**
+   * Returns undefined if the policy selects none of the deleted keys.
+   * @param keys in byte order
+   */
   private about({ id }: Lease, reason: LeaseEnd, keys: readonly string[]): string | undefined {
     const [first] = keys;
     if (first === undefined) return undefined;

@@ -123,7 +123,8 @@ export class AuditWriter {
   }
 
   /**
-   * Resolves once all added records are written. @throws Error if the write fails; it is still
+   * Resolves once all added records are written.
+   * @throws Error if the write fails; it is still
    * retried
    */
   settled(): Promise<void> {

@@ -42,7 +42,10 @@ export function subjectOf(key: string): Subject | undefined {
   return kind === undefined ? undefined : { kind, name: rest.slice(slash + 1) };
 }
 
-/** Ignores fields that this version does not know. @throws Error if the value is invalid */
+/**
+ * Ignores fields that this version does not know.
+ * @throws Error if the value is invalid
+ */
 export function readLimits(value: string): Limits {
   const parsed: unknown = JSON.parse(value);
   if (typeof parsed !== 'object' || parsed === null)

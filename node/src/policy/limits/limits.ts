@@ -60,7 +60,10 @@ export class ClientLimits {
     return RECIPES.test(request.method.registration.path) ? recipe(admit) : admit();
   }
 
-  /** Calls `open` unless the watcher is over a limit. @throws StatusError ResourceExhausted */
+  /**
+   * Calls `open` unless the watcher is over a limit.
+   * @throws StatusError ResourceExhausted
+   */
   admitWatcher(
     call: CallContext,
     user: string,

@@ -63,7 +63,10 @@ export class ClientJob {
     this.options = options;
   }
 
-  /** @returns the problems of individual clients @throws NotYet, or the store's or API server's error */
+  /**
+   * @returns the problems of individual clients
+   * @throws NotYet, or the store's or API server's error
+   */
   async sync(): Promise<Problem[]> {
     const { kit, ...stored } = await this.read();
     if (kit.clients === undefined && stored.state.ledger.size === 0) return [];
@@ -82,7 +85,10 @@ export class ClientJob {
     return problems;
   }
 
-  /** Writes the Secrets of the clients whose users exist. @returns the problems of individual clients */
+  /**
+   * Writes the Secrets of the clients whose users exist.
+   * @returns the problems of individual clients
+   */
   async syncSecrets(): Promise<Problem[]> {
     return (await this.writeSecrets()).problems;
   }

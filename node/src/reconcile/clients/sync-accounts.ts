@@ -31,7 +31,8 @@ export interface SyncOptions {
   /** For the root user, if it does not exist. */
   readonly rootPassword: string;
   /**
-   * Called before authentication is enabled. @throws Error if the cluster's tools would be locked out
+   * Called before authentication is enabled.
+   * @throws Error if the cluster's tools would be locked out
    * @param isOwnRoot false if the root user was created by hand
    */
   readonly checkAdmin?: (isOwnRoot: boolean) => void;

@@ -26,7 +26,10 @@ export class ReconcilerLease {
     this.identity = identity;
   }
 
-  /** Takes or renews the Lease. @returns false if another process has it */
+  /**
+   * Takes or renews the Lease.
+   * @returns false if another process has it
+   */
   async acquire(known?: Lease): Promise<boolean> {
     const { api, kit, identity } = this;
     const name = `${kit.name}-reconciler`;

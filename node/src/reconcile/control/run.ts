@@ -64,7 +64,10 @@ export async function runOnce(deps: ReconcilerDeps, options: RunOptions): Promis
   deps.print('done');
 }
 
-/** Reconciles until the signal is aborted or the Lease is lost. @returns false if another process has it */
+/**
+ * Reconciles until the signal is aborted or the Lease is lost.
+ * @returns false if another process has it
+ */
 async function lead(deps: ReconcilerDeps, options: RunOptions & ReconcilerOptions) {
   const lease = new ReconcilerLease(deps.api, options.mounted, options.identity);
   const work = (signal: AbortSignal) => {

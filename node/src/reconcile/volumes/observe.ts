@@ -50,7 +50,10 @@ export interface ClusterState {
   readonly awaitsRestore: boolean;
 }
 
-/** Queries the pod at an IP address. @throws Error if there is no valid response */
+/**
+ * Queries the pod at an IP address.
+ * @throws Error if there is no valid response
+ */
 export type QueryPod = (address: string) => Promise<PodReport>;
 
 const ordinals = z.array(z.number());

@@ -25,7 +25,10 @@ export interface BootstrapSource {
 
 const SELECTORS = ['name', 'time', 'revision', 'timeline'] as const;
 
-/** Records at the cluster's own destination that bootstrap.from is being applied. @throws BackupError Destination */
+/**
+ * Records at the cluster's own destination that bootstrap.from is being applied.
+ * @throws BackupError Destination
+ */
 export async function bootstrapSource(
   { from, owner, own }: BootstrapSettings,
   now = new Date(),

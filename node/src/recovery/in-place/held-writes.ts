@@ -36,7 +36,8 @@ export class HeldWrites {
   }
 
   /**
-   * Resolves once no more writes are acknowledged. @throws BackupError, after releasing the hold
+   * Resolves once no more writes are acknowledged.
+   * @throws BackupError, after releasing the hold
    */
   static async begin(plan: RestorePlan, access: ClusterAccess): Promise<HeldWrites> {
     const { generation, clusterId, participants } = plan;

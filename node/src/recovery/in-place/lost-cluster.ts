@@ -95,7 +95,8 @@ export class LostClusterRestore {
   }
 
   /**
-   * Read-only. Returns undefined if members are running. @throws Error if a volume may still have
+   * Read-only. Returns undefined if members are running.
+   * @throws Error if a volume may still have
    * data
    */
   async detect(allowAbsent: boolean): Promise<LostCluster | undefined> {
@@ -113,7 +114,10 @@ export class LostClusterRestore {
     }
   }
 
-  /** Starts the placeholder, and plans the restore over it. @throws Error */
+  /**
+   * Starts the placeholder, and plans the restore over it.
+   * @throws Error
+   */
   async prepare(
     { record: seen, firstPod, needsBootstrap }: LostCluster,
     { access, backup, bump }: { access: ClusterAccess; backup: Manifest; bump: number },

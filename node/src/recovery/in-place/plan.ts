@@ -48,7 +48,10 @@ export interface PlanOptions {
   readonly archivedRevision?: number;
 }
 
-/** Read-only. @throws BackupError Refused, Source */
+/**
+ * Read-only.
+ * @throws BackupError Refused, Source
+ */
 export async function planRestore(
   access: ClusterAccess,
   backup: Manifest,

@@ -35,7 +35,8 @@ export class RestoreRecord {
   }
 
   /**
-   * Returns the highest generation ever requested, or 0 if there is no ConfigMap. @throws
+   * Returns the highest generation ever requested, or 0 if there is no ConfigMap.
+   * @throws
    * BackupError Source
    */
   async generation(): Promise<number> {

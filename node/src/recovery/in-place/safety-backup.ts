@@ -32,7 +32,8 @@ export interface SafetyOptions {
 }
 
 /**
- * Returns the write hold, which starts before the backup. @throws BackupError, after releasing the
+ * Returns the write hold, which starts before the backup.
+ * @throws BackupError, after releasing the
  * hold
  */
 export async function saveForSafety(

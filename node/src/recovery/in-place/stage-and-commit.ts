@@ -36,7 +36,10 @@ export interface InPlaceOptions {
   readonly record: ((staged: Staged) => Promise<Undo>) | undefined;
   readonly note: (line: string) => void;
   readonly snapshot: SnapshotFile;
-  /** Called after staging. @throws Error if the snapshot must no longer be restored */
+  /**
+   * Called after staging.
+   * @throws Error if the snapshot must no longer be restored
+   */
   readonly checkCurrent?: () => Promise<void>;
   /** Holds writes and takes a safety backup first. Without it, concurrent writes are lost. */
   readonly isSafe?: boolean;

@@ -22,7 +22,10 @@ export interface NewCluster {
   readonly revisionBump: number;
 }
 
-/** A failure leaves no files behind. @throws BackupError, ConfigError */
+/**
+ * A failure leaves no files behind.
+ * @throws BackupError, ConfigError
+ */
 export async function restoreNew(
   source: ArchiveSource,
   point: RestorePoint,
@@ -54,7 +57,10 @@ export async function restoreNew(
   return { revision, state };
 }
 
-/** Changes nothing. `made` is what a restore creates. @throws BackupError Refused, ConfigError */
+/**
+ * Changes nothing. `made` is what a restore creates.
+ * @throws BackupError Refused, ConfigError
+ */
 export async function checkNewCluster({ initialCluster, token, dataDirs }: NewCluster) {
   const urls = parseInitialCluster(initialCluster);
   const members = [...dataDirs].map(([name, dataDir]) => ({

@@ -16,7 +16,10 @@ export interface ZipEntry {
   content(): AsyncGenerator<Buffer>;
 }
 
-/** Runs `work` on the archive's files. Directories are left out. @throws Error if the archive is damaged */
+/**
+ * Runs `work` on the archive's files. Directories are left out.
+ * @throws Error if the archive is damaged
+ */
 export async function withZipEntries<T>(
   path: string,
   work: (entries: readonly ZipEntry[]) => Promise<T>,

@@ -28,7 +28,10 @@ export interface ChangeQuery {
 /** The leader writes a timestamp within this time of a write. */
 const TIMESTAMP_DELAY_MS = 100;
 
-/** Passes the changes of one range to `report`, oldest first. @throws BackupError */
+/**
+ * Passes the changes of one range to `report`, oldest first.
+ * @throws BackupError
+ */
 export async function listChanges(
   source: ArchiveSource,
   range: RecoverableRange,

@@ -20,7 +20,10 @@ import { readSnapshot } from '../../backup/read-backup.ts';
 import { withTemporaryDirectory } from '../../backup/temporary-directory.ts';
 import { timeText, type ArchiveSource } from '../../backup/archive/ranges.ts';
 
-/** Writes the database of a backup to `path`. @throws BackupError */
+/**
+ * Writes the database of a backup to `path`.
+ * @throws BackupError
+ */
 export async function downloadDatabase(
   { destination, key, note, onDownload }: ArchiveSource,
   backup: Manifest,

@@ -55,7 +55,10 @@ export function scopeOf({ time, revision }: PointChoice): Scope {
   return { sinceMs: time?.getTime(), untilMs: time?.getTime(), revision };
 }
 
-/** Changes nothing. @throws BackupError NotFound, Refused, Damaged, Key, Destination */
+/**
+ * Changes nothing.
+ * @throws BackupError NotFound, Refused, Damaged, Key, Destination
+ */
 export async function findRestorePoint(
   source: ArchiveSource,
   catalog: ArchiveCatalog,

@@ -48,7 +48,10 @@ export interface BuiltSnapshot {
 const ALL_KEYS = Uint8Array.of(0);
 const HASH_CHUNK_BYTES = 1024 ** 2;
 
-/** Writes the database of a point to `path`. Returns undefined for a plain backup, which is not opened. @throws BackupError */
+/**
+ * Writes the database of a point to `path`. Returns undefined for a plain backup, which is not opened.
+ * @throws BackupError
+ */
 export async function buildDatabase(
   source: ArchiveSource,
   point: RestorePoint,
@@ -59,7 +62,10 @@ export async function buildDatabase(
   return withDatabase(path, async (replay) => finish(replay, await advance(source, replay, point)));
 }
 
-/** Fails if a restore of the point would, by reading all that it needs. @throws BackupError */
+/**
+ * Fails if a restore of the point would, by reading all that it needs.
+ * @throws BackupError
+ */
 export async function rehearse(
   source: ArchiveSource,
   point: RestorePoint,
@@ -70,7 +76,10 @@ export async function rehearse(
   return undefined;
 }
 
-/** Runs `work` on the state at a point, in a temporary database. @throws BackupError */
+/**
+ * Runs `work` on the state at a point, in a temporary database.
+ * @throws BackupError
+ */
 export function withStateAt<T>(
   source: ArchiveSource,
   point: RestorePoint,
@@ -81,7 +90,10 @@ export function withStateAt<T>(
   );
 }
 
-/** Runs `work` on a temporary snapshot of a point, in etcd's format. @throws BackupError */
+/**
+ * Runs `work` on a temporary snapshot of a point, in etcd's format.
+ * @throws BackupError
+ */
 export function withSnapshotFile<T>(
   source: ArchiveSource,
   point: RestorePoint,

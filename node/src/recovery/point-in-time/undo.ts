@@ -12,7 +12,10 @@ import { findRestorePoint, type RestorePoint } from './restore-point.ts';
 import { SAFETY_REASON } from '../in-place/safety-backup.ts';
 import { surveyMembers } from '../../backup/source.ts';
 
-/** Changes nothing. @throws BackupError NotFound, Damaged, Source */
+/**
+ * Changes nothing.
+ * @throws BackupError NotFound, Damaged, Source
+ */
 export async function findUndoPoint(
   source: ArchiveSource,
   catalog: ArchiveCatalog,

@@ -50,7 +50,10 @@ interface Sortable extends KeyDifference {
 const PAGE_KEYS = 500;
 const READ_TIMEOUT_MS = 60_000;
 
-/** Changes nothing. @throws EtcdError, StatusError */
+/**
+ * Changes nothing.
+ * @throws EtcdError, StatusError
+ */
 export async function differenceOf(
   past: PastState,
   client: Client,

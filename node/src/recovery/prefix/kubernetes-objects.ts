@@ -53,7 +53,10 @@ export function fieldValues(value: Uint8Array, path: FieldPath): string[] {
   }
 }
 
-/** Every occurrence of a field. @throws DecodeError */
+/**
+ * Every occurrence of a field.
+ * @throws DecodeError
+ */
 function fields(message: Uint8Array, number: number): (Uint8Array | number)[] {
   const found: (Uint8Array | number)[] = [];
   const reader = new Reader(message);

@@ -71,7 +71,10 @@ async function pointFor(
   return deleted.length === 0 ? point : pointBeforeDeletion(source, choice, point, deleted);
 }
 
-/** Shows the plan, and returns undefined to proceed. @throws Error if conflicts need a choice */
+/**
+ * Shows the plan, and returns undefined to proceed.
+ * @throws Error if conflicts need a choice
+ */
 async function reviewPlan(
   { point, operator, isPlanOnly }: Restore,
   target: PrefixTarget,

@@ -63,7 +63,10 @@ export interface PodSurvey {
   readonly record: ClusterRecord | undefined;
 }
 
-/** Queries every replica of the StatefulSet. @throws KubernetesError */
+/**
+ * Queries every replica of the StatefulSet.
+ * @throws KubernetesError
+ */
 export async function surveyPods(api: KubernetesApi, place: PodContext): Promise<PodSurvey> {
   const { namespace, statefulSet } = place;
   const found = await api.get(STATEFUL_SETS, { namespace, name: statefulSet });
@@ -197,7 +200,8 @@ export function planAdoption(survey: PodSurvey): PodPlan {
 }
 
 /**
- * As `planForPods`, without `--adopt`. Copied volumes are ignored. @throws Error if all volumes are
+ * As `planForPods`, without `--adopt`. Copied volumes are ignored.
+ * @throws Error if all volumes are
  * copies
  */
 export function planOwnRecovery(survey: PodSurvey, force: boolean): PodPlan {
@@ -218,7 +222,8 @@ function isAboutToBegin(record: ClusterRecord | undefined, disks: readonly PodDi
 }
 
 /**
- * Data that never served clients is a last resort, because better data may still come back. @throws
+ * Data that never served clients is a last resort, because better data may still come back.
+ * @throws
  * Error
  */
 function eligibleDisks(
@@ -243,7 +248,8 @@ function eligibleDisks(
 }
 
 /**
- * Members act on the request within 30 seconds. @throws KubernetesError, or Error if another
+ * Members act on the request within 30 seconds.
+ * @throws KubernetesError, or Error if another
  * operator made a request first
  */
 export async function requestRecovery(

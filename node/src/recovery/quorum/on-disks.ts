@@ -33,7 +33,10 @@ export async function surveyDisks(tool: Tool, dataDirs: readonly string[]): Prom
   return disks;
 }
 
-/** Changes nothing. @throws Error if recovery is unnecessary or impossible */
+/**
+ * Changes nothing.
+ * @throws Error if recovery is unnecessary or impossible
+ */
 export async function planForDisks(
   disks: readonly DiskSurvey[],
   force: boolean,

@@ -64,7 +64,10 @@ export const clientDisconnected = (): StatusError =>
 export const tooManyRequests = (): StatusError =>
   new StatusError(GrpcStatus.ResourceExhausted, 'etcdserver: too many requests');
 
-/** Charges `bytes`, or releases them if negative. @throws StatusError ResourceExhausted */
+/**
+ * Charges `bytes`, or releases them if negative.
+ * @throws StatusError ResourceExhausted
+ */
 export function holdMore(hold: MemoryAccount, bytes: number): void {
   if (bytes < 0) hold.release(-bytes);
   else if (!hold.tryAdd(bytes)) throw tooManyRequests();

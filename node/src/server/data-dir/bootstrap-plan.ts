@@ -22,7 +22,10 @@ import {
 import { PEER_ROUTES } from '../../wire/peer-routes.ts';
 import type { Route } from '../../wire/route.ts';
 
-/** Sends a GET request to a peer port. @throws Error unless the status is 200 */
+/**
+ * Sends a GET request to a peer port.
+ * @throws Error unless the status is 200
+ */
 export type PeerGet = (
   url: string,
   route: Route,
@@ -36,7 +39,10 @@ export interface BootstrapPlan {
   readonly remotes: readonly ClusterMember[];
 }
 
-/** Plans a new cluster. IDs are derived from the peer URLs and the token. @throws ConfigError */
+/**
+ * Plans a new cluster. IDs are derived from the peer URLs and the token.
+ * @throws ConfigError
+ */
 export async function planNewCluster(
   config: ServerConfig,
   initialCluster: string,
@@ -66,7 +72,8 @@ export async function planNewCluster(
 export type ClusterPlan = Pick<ServerConfig, 'name' | 'initialClusterToken' | 'advertisePeerUrls'>;
 
 /**
- * Builds the cluster that `--initial-cluster` describes. @throws ConfigError if this member is not
+ * Builds the cluster that `--initial-cluster` describes.
+ * @throws ConfigError if this member is not
  * part of it
  */
 export function plannedCluster(
@@ -79,7 +86,8 @@ export function plannedCluster(
 }
 
 /**
- * Plans to join a running cluster to which this member has already been added. @throws ConfigError
+ * Plans to join a running cluster to which this member has already been added.
+ * @throws ConfigError
  */
 export async function planJoin(
   config: ServerConfig,

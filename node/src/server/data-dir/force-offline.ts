@@ -8,7 +8,10 @@ import { withTerm } from '../../integrity/index.ts';
 import { forcedNewCluster } from './force-new-cluster.ts';
 import type { DataPaths } from '../../server-flags/index.ts';
 
-/** The caller holds the directory's lock. @throws WalCorruptError, BackendCorruptError */
+/**
+ * The caller holds the directory's lock.
+ * @throws WalCorruptError, BackendCorruptError
+ */
 export async function forceNewClusterOffline(
   world: World,
   logger: Logger,

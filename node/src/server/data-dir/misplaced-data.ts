@@ -39,7 +39,10 @@ export async function claimRestoredData(
   logger.info('moved the restored data into the data directory', { from, to });
 }
 
-/** For a data directory without data. @throws ConfigError */
+/**
+ * For a data directory without data.
+ * @throws ConfigError
+ */
 export async function rejectMisplacedData(
   disk: Disk,
   dataDir: string,

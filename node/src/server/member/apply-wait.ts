@@ -17,7 +17,10 @@ export class ApplyWait {
     this.timeoutMs = timeoutMs;
   }
 
-  /** Resolves once `index` has been applied. @throws EtcdError TimeoutWaitAppliedIndex */
+  /**
+   * Resolves once `index` has been applied.
+   * @throws EtcdError TimeoutWaitAppliedIndex
+   */
   until(index: number, appliedIndex: number): Promise<void> {
     if (appliedIndex >= index) return Promise.resolve();
     return new Promise((resolve, reject) => {

@@ -57,7 +57,10 @@ export class LinearizableReads {
     this.deps = deps;
   }
 
-  /** Resolves once a read of the local store is linearizable. @throws EtcdError Timeout, Stopped */
+  /**
+   * Resolves once a read of the local store is linearizable.
+   * @throws EtcdError Timeout, Stopped
+   */
   notify(call?: CallContext): Promise<void> {
     if (this.stopped) return Promise.reject(new EtcdError('Stopped'));
     if (this.deps.isCurrent()) return CURRENT;

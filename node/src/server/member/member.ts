@@ -362,7 +362,10 @@ export class Member implements MemberApi {
     return this.state.backend.defragment();
   }
 
-  /** For a backup or a raft snapshot. @throws StatusError if the data may be corrupt */
+  /**
+   * For a backup or a raft snapshot.
+   * @throws StatusError if the data may be corrupt
+   */
   async databaseCopy(): Promise<BackendSnapshot> {
     const checked = this.deps.observers.beforeCopy?.();
     if (checked !== undefined) await checked;

@@ -16,6 +16,9 @@ export interface MemberObservers {
   readonly leaseJournal?: LeaseJournal | undefined;
   /** Called before an entry is applied that may be a timestamp entry of the archive. */
   readonly onTimestamp?: ((entry: Entry) => void) | undefined;
-  /** Awaited before the database is copied. @throws StatusError if the data may be corrupt */
+  /**
+   * Awaited before the database is copied.
+   * @throws StatusError if the data may be corrupt
+   */
   readonly beforeCopy?: (() => Promise<void> | undefined) | undefined;
 }

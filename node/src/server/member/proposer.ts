@@ -115,7 +115,10 @@ export class Proposer {
     this.enqueue(new Waiter(id, entry, replica.status.id, outcome, term));
   }
 
-  /** Proposes a membership change, and resolves once it is applied. @throws EtcdError */
+  /**
+   * Proposes a membership change, and resolves once it is applied.
+   * @throws EtcdError
+   */
   async configure(change: ConfChange): Promise<void> {
     if (this.stopped) throw new EtcdError('Stopped');
     const id = this.deps.ids.next();

@@ -222,7 +222,10 @@ export class Snapshots {
     }
   }
 
-  /** Saves the database of the leader's snapshot. @throws BackendCorruptError, and keeps nothing */
+  /**
+   * Saves the database of the leader's snapshot.
+   * @throws BackendCorruptError, and keeps nothing
+   */
   receive(index: number, database: AsyncIterable<Uint8Array>): Promise<number> {
     const { files, world } = this.deps;
     return files.saveDatabase(index, database, new ReceivedFile(world));

@@ -67,7 +67,10 @@ export class MemoryGuard {
     this.pendingBufferBytes += result.bufferBytes;
   }
 
-  /** Admits a read. @throws StatusError ResourceExhausted */
+  /**
+   * Admits a read.
+   * @throws StatusError ResourceExhausted
+   */
   admitResult(result: ResultSize, pendingCount: number): void {
     this.forgetApplied(pendingCount);
     const reason = this.whyNoResult(result);

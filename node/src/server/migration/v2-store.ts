@@ -43,7 +43,10 @@ export interface OpenedData {
   readonly log: Pick<WalState, 'entries' | 'hardState'>;
 }
 
-/** Call before the membership is used. @throws ConfigError if v2 keys would be lost */
+/**
+ * Call before the membership is used.
+ * @throws ConfigError if v2 keys would be lost
+ */
 export async function adoptV2Store(opened: OpenedData): Promise<void> {
   const { config, membership, consistentIndex, snapshot, log } = opened;
   if (!usesV2Store(membership)) return;
@@ -60,7 +63,10 @@ export async function adoptV2Store(opened: OpenedData): Promise<void> {
   membership.correct(replayed);
 }
 
-/** Call after loading the database of a received snapshot. @throws ConfigError if v2 keys would be lost */
+/**
+ * Call after loading the database of a received snapshot.
+ * @throws ConfigError if v2 keys would be lost
+ */
 export function adoptReceivedV2Store(
   config: ServerConfig,
   membership: Membership,

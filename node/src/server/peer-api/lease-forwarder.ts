@@ -33,7 +33,10 @@ export class LeaseForwarder {
     this.renewals = new Renewals(calls, member.world.clock);
   }
 
-  /** Returns the TTL in seconds after the renewal. @throws EtcdError LeaseNotFound, Timeout */
+  /**
+   * Returns the TTL in seconds after the renewal.
+   * @throws EtcdError LeaseNotFound, Timeout
+   */
   renew(id: LeaseId): number | Promise<number> {
     return this.member.timekeeper.renewNow(id) ?? this.renewOnLeader(id);
   }

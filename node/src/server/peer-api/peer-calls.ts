@@ -77,7 +77,8 @@ export class PeerCalls {
   }
 
   /**
-   * Fetches a peer's report on the member `about`, for the stale-disk check. @throws Error if the
+   * Fetches a peer's report on the member `about`, for the stale-disk check.
+   * @throws Error if the
    * peer is unreachable or not ready
    */
   async peerReport(member: ClusterMember, clusterId: ClusterId, about: MemberId): Promise<Reply> {
@@ -92,7 +93,10 @@ export class PeerCalls {
     return peerReportFromJson(text);
   }
 
-  /** Undefined if the peer keeps none. @throws Error if the peer is unreachable */
+  /**
+   * Undefined if the peer keeps none.
+   * @throws Error if the peer is unreachable
+   */
   async landmarks(
     member: Pick<ClusterMember, 'peerUrls'>,
     clusterId: ClusterId,
@@ -111,13 +115,19 @@ export class PeerCalls {
     ).catch(() => undefined);
   }
 
-  /** The size of a member's database. @throws Error if the member does not report it */
+  /**
+   * The size of a member's database.
+   * @throws Error if the member does not report it
+   */
   async space({ peerUrls }: ClusterMember): Promise<SpaceResponse> {
     const response = await this.call(PEER_ROUTES.space, peerUrls, { timeoutMs: this.timeoutMs });
     return spaceFrom(JSON.parse(successText(response)) as Record<string, unknown>); // validated there
   }
 
-  /** Resolves once defragmentation has started. @throws Error if the member is unreachable */
+  /**
+   * Resolves once defragmentation has started.
+   * @throws Error if the member is unreachable
+   */
   async defragment(member: ClusterMember): Promise<void> {
     successText(await this.post(PEER_ROUTES.defragment, member, utf8FromText('{}')));
   }
@@ -134,7 +144,8 @@ export class PeerCalls {
   }
 
   /**
-   * Returns the new TTL in seconds. @throws EtcdError LeaseNotFound; Error if the leader is
+   * Returns the new TTL in seconds.
+   * @throws EtcdError LeaseNotFound; Error if the leader is
    * unreachable
    */
   async renewLease(leader: ClusterMember, id: LeaseId): Promise<number> {
@@ -187,7 +198,8 @@ export class PeerCalls {
   }
 
   /**
-   * Fetches a peer's HashKV. @throws Error if the peer is unreachable or cannot hash this revision
+   * Fetches a peer's HashKV.
+   * @throws Error if the peer is unreachable or cannot hash this revision
    */
   async hashKv(member: ClusterMember, clusterId: ClusterId, revision: number): Promise<PeerHash> {
     const body = utf8FromText(JSON.stringify({ revision }));

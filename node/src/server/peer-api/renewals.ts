@@ -41,7 +41,8 @@ export class Renewals {
   }
 
   /**
-   * Returns the TTL in seconds after the renewal. @throws EtcdError LeaseNotFound; Error if the
+   * Returns the TTL in seconds after the renewal.
+   * @throws EtcdError LeaseNotFound; Error if the
    * leader is unreachable
    */
   renew(leader: ClusterMember, id: LeaseId): Promise<number> {

@@ -14,7 +14,10 @@ export async function bindTargetOf(url: string): Promise<BindTarget> {
   return listenAddress(parsed);
 }
 
-/** Also removes stale Unix sockets. @throws ConfigError that names the URL that cannot be bound */
+/**
+ * Also removes stale Unix sockets.
+ * @throws ConfigError that names the URL that cannot be bound
+ */
 export async function assertPortsFree(urls: readonly string[]): Promise<void> {
   const servers: Server[] = [];
   try {

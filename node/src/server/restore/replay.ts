@@ -47,7 +47,10 @@ export class Replay {
   private isBeforeNextRevision = false;
   private compactedSizeBytes: number;
 
-  /** Opens the database at `path`, which is modified in place. @throws BackendCorruptError, or the disk's error */
+  /**
+   * Opens the database at `path`, which is modified in place.
+   * @throws BackendCorruptError, or the disk's error
+   */
   static async open(world: World, path: string, logger: Logger): Promise<Replay> {
     const position = new ConsistentIndex();
     const failures: unknown[] = [];

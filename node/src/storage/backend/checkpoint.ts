@@ -110,7 +110,10 @@ export class Checkpoint {
     }
   }
 
-  /** The index frames in order. Each is valid until the next is requested. @throws Error */
+  /**
+   * The index frames in order. Each is valid until the next is requested.
+   * @throws Error
+   */
   *readIndex(): Generator<Uint8Array> {
     if (this.current === undefined) throw new Error('there is no checkpoint');
     const { file, end } = this.current;

@@ -21,7 +21,10 @@ export class Copy {
     this.checksums = new Int32Array(meta.highWater);
   }
 
-  /** The caller owns the chunks. @throws BackendCorruptError before it yields a damaged page */
+  /**
+   * The caller owns the chunks.
+   * @throws BackendCorruptError before it yields a damaged page
+   */
   async *chunks(clock: Clock, chunkBytes: number): AsyncGenerator<Uint8Array> {
     const { meta } = this;
     await this.findPages(clock);

@@ -73,7 +73,10 @@ export class BackendSnapshot {
     return undefined;
   }
 
-  /** The share of pages that have a checksum, from 0 to 1. @throws BackendCorruptError */
+  /**
+   * The share of pages that have a checksum, from 0 to 1.
+   * @throws BackendCorruptError
+   */
   async checksumCoverage(): Promise<number> {
     let pages = 0;
     let covered = 0;

@@ -10,7 +10,10 @@ const CREATE_REVISION_TAG = 16;
 const VERSION_TAG = 32;
 const LEASE_TAG = 48;
 
-/** The latin1 key of the KeyValue in [start, end). @throws DecodeError for invalid input */
+/**
+ * The latin1 key of the KeyValue in [start, end).
+ * @throws DecodeError for invalid input
+ */
 export function keyOfEncoded(bytes: Uint8Array, start = 0, end = bytes.length): string {
   const length = bytes[start + 1];
   const keyStart = start + KEY_AT;
@@ -29,7 +32,10 @@ export class IndexedFields {
   version = 0;
   lease: LeaseId = NO_LEASE;
 
-  /** Parses [start, end). @throws DecodeError for invalid input */
+  /**
+   * Parses [start, end).
+   * @throws DecodeError for invalid input
+   */
   read(bytes: Uint8Array, start = 0, end = bytes.length): void {
     this.keyStart = this.keyEnd = this.createRevision = this.version = 0;
     this.lease = NO_LEASE;

@@ -28,7 +28,10 @@ export class IndexRecord {
   created = 0;
   lease: LeaseId = NO_LEASE;
 
-  /** Reads the next record of a piece. @throws DecodeError */
+  /**
+   * Reads the next record of a piece.
+   * @throws DecodeError
+   */
   read(reader: Reader): void {
     const isFirst = reader.position === 0;
     const length = reader.uint64() - 1;

@@ -21,7 +21,10 @@ export interface KeyValueBackend {
 
 /** Keys are latin1 strings. */
 export interface LeaseAttacher {
-  /** Moves a key to a lease, or to NO_LEASE. @throws EtcdError LeaseNotFound */
+  /**
+   * Moves a key to a lease, or to NO_LEASE.
+   * @throws EtcdError LeaseNotFound
+   */
   attach(leaseId: LeaseId, key: string): void;
   /** Returns NO_LEASE if the key has no lease. */
   leaseOf(key: string): LeaseId;

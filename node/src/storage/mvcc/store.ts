@@ -155,7 +155,10 @@ export class MvccStore {
     return this.state.index.keysFrom(from);
   }
 
-  /** Reads a range; see keyRange for `rangeEnd`. @throws EtcdError Compacted, FutureRev */
+  /**
+   * Reads a range; see keyRange for `rangeEnd`.
+   * @throws EtcdError Compacted, FutureRev
+   */
   range(
     key: Uint8Array,
     rangeEnd: Uint8Array | undefined,
@@ -164,7 +167,10 @@ export class MvccStore {
     return readRange(this.state, this.state.revision, key, rangeEnd, options);
   }
 
-  /** Opens a range to be read in steps. @throws EtcdError Compacted, FutureRev */
+  /**
+   * Opens a range to be read in steps.
+   * @throws EtcdError Compacted, FutureRev
+   */
   openRange(
     key: Uint8Array,
     rangeEnd: Uint8Array | undefined,
@@ -174,7 +180,8 @@ export class MvccStore {
   }
 
   /**
-   * Counts keys at a revision (0 for the latest) without reading them. @throws EtcdError Compacted,
+   * Counts keys at a revision (0 for the latest) without reading them.
+   * @throws EtcdError Compacted,
    * FutureRev
    */
   count(key: Uint8Array, rangeEnd: Uint8Array | undefined, revision = 0): number {

@@ -56,7 +56,10 @@ export class WriteTxn {
     return this.context.state.compactRevision;
   }
 
-  /** Sees the transaction's own changes. @throws EtcdError Compacted, FutureRev */
+  /**
+   * Sees the transaction's own changes.
+   * @throws EtcdError Compacted, FutureRev
+   */
   range(
     key: Uint8Array,
     rangeEnd: Uint8Array | undefined,

@@ -55,7 +55,10 @@ export class SnapshotFiles {
     this.observe(this.times.save, beganMs);
   }
 
-  /** Undefined if the snapshot has no file. @throws Error if the file is corrupt */
+  /**
+   * Undefined if the snapshot has no file.
+   * @throws Error if the file is corrupt
+   */
   async load({ term, index }: { term: number; index: number }): Promise<Snapshot | undefined> {
     const path = this.pathOf(snapshotFileName(term, index));
     if (!(await this.disk.exists(path))) return undefined;

@@ -16,7 +16,8 @@ import {
 } from './segments.ts';
 
 /**
- * Reads only the first segment's metadata, which identifies the member. @throws WalCorruptError,
+ * Reads only the first segment's metadata, which identifies the member.
+ * @throws WalCorruptError,
  * WalMismatchError
  */
 export async function readMetadata(
@@ -43,7 +44,8 @@ export async function readMetadata(
 
 /**
  * Whether the WAL holds state that the member may have shared with peers: a snapshot, or a hard
- * state, which is synced together with its entries. Stops at the first one. @throws WalCorruptError
+ * state, which is synced together with its entries. Stops at the first one.
+ * @throws WalCorruptError
  */
 export async function readHasBegun(
   disk: Disk,

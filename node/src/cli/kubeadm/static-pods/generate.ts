@@ -40,7 +40,10 @@ export function manifestOf(
   return HEADER + stringify(pod, { lineWidth: 0, version: '1.1' });
 }
 
-/** Returns each file with its directory on a node. @throws ConfigFileError, UsageError */
+/**
+ * Returns each file with its directory on a node.
+ * @throws ConfigFileError, UsageError
+ */
 export function generate(path: string, flags: Flags): { file: string; target: string }[] {
   const [image, certificatesDir, output] = [
     flags.text('image'),

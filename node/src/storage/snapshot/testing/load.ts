@@ -3,7 +3,10 @@ import type { Disk } from '../../../base/index.ts';
 import type { Snapshot } from '../../../wire/gen/raft.ts';
 import { decodeSnapshotFile, isSnapshotFileName } from '../snapshot-file.ts';
 
-/** The newest snapshot that the WAL records. @throws Error if it or a newer file is corrupt */
+/**
+ * The newest snapshot that the WAL records.
+ * @throws Error if it or a newer file is corrupt
+ */
 export async function loadSnapshot(
   disk: Disk,
   directory: string,
