@@ -34,7 +34,8 @@ export default defineConfig({
     hookTimeout: 60_000,
     expect: { poll: { timeout: 60_000 } },
     setupFiles: './test/tidy/setup.ts',
-    reporters: ['default', './test/tidy/skipped-reporter.ts'],
+    // In this order, the output ends with the result.
+    reporters: ['./test/tidy/skipped-reporter.ts', 'default'],
     projects: Object.entries(TIERS).map(([name, options], groupOrder) => ({
       extends: true,
       test: {

@@ -8,6 +8,11 @@ count() {
     END { print p + 0, f + 0 }' "$1"
 }
 
+# Prints a failure for each step that did not run and is not in .ci/allowed-skips.txt.
+forbidden_skips() {
+  grep -aE '^ *(skipped|SKIPPED): ' "$1" | grep -avFf <(grep '^[^#]' .ci/allowed-skips.txt) | sort -u | sed 's/^ */FAIL /'
+}
+
 # The failures of a phase, repeated in the summary for readers who see only the end of the log.
 failures_in() {
   grep -aE -A4 '^ *(FAIL|Error:)|NOT FOUND' "$1" | cut -c1-200 | head -n 40 | sed 's/^/    /'

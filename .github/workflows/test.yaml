@@ -5,7 +5,7 @@ on:
     branches: [main]
   pull_request:
   workflow_call:
-  # Adds the repetitions.
+  # Adds what only --all runs.
   schedule:
     - cron: '17 3 * * 1'
 
@@ -62,5 +62,8 @@ jobs:
             curl -fsSLo "$RUNNER_TEMP/$name" "https://dl.k8s.io/v1.36.3/bin/linux/amd64/$name"
             sudo install "$RUNNER_TEMP/$name" /usr/local/bin
           done
+      - name: Allow the user namespaces that Ubuntu 24.04 restricts, for unshare and Chromium's sandbox
+        run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
       # The runner image includes Docker, Buildah, kind and kubectl.
-      - run: .ci/run ${{ github.event_name == 'schedule' && '--all' || '' }} ${{ matrix.phases }}
+      # With --all, tests that need root must not be skipped.
+      - run: ${{ github.event_name == 'schedule' && 'sudo -E env "PATH=$PATH"' || '' }} .ci/run ${{ github.event_name == 'schedule' && '--all' || '' }} ${{ matrix.phases }}

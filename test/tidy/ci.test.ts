@@ -55,7 +55,12 @@ test('the workflow runs every phase, and with --all on a schedule', () => {
   };
   expect(jobs.test.strategy.matrix.phases.flatMap(words).sort()).toEqual(phases.toSorted());
   expect(on.schedule).toHaveLength(1);
-  expect(jobs.test.steps.at(-1)?.run).toMatch(/^\.ci\/run .*'schedule' && '--all'.*matrix\.phases/);
+  expect(jobs.test.steps.at(-1)?.run).toMatch(/ \.ci\/run .*'schedule' && '--all'.*matrix\.phases/);
+});
+
+test('a skip is a failure unless it is listed', () => {
+  const log = 'ok\\n  skipped: Helm 4\\nskipped: zones, which kind does not provide\\n';
+  expect(withPhases(`. .ci/report.sh; forbidden_skips <(printf '${log}')`)).toBe('FAIL skipped: Helm 4\n');
 });
 
 test('every tier runs in a phase', () => {

@@ -1,13 +1,15 @@
-// Prints the skipped tests and their reasons after a run.
+// Prints one line for each reason to skip tests.
 import type { Reporter, TestModule } from 'vitest/node';
 
 export default class SkippedReporter implements Reporter {
   onTestRunEnd(modules: readonly TestModule[]): void {
-    for (const module of modules) {
-      for (const test of module.children.allTests('skipped')) {
-        const { note } = test.result() as { note?: string };
-        console.log(`skipped: ${test.fullName}${note === undefined ? '' : `: ${note}`}`);
-      }
-    }
+    const skipped = modules.flatMap((module) => [...module.children.allTests('skipped')]);
+    const byReason = Map.groupBy(skipped, (test) => {
+      const { note } = test.result() as { note?: string };
+      // Such a file prints its reason itself, or has it in the test's name.
+      return note ?? (test.name.includes(': ') ? test.name : `see ${test.module.relativeModuleId}`);
+    });
+    for (const [reason, { length }] of byReason)
+      console.log(`skipped: ${reason} (${length} ${length === 1 ? 'test' : 'tests'})`);
   }
 }

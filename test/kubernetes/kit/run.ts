@@ -80,7 +80,7 @@ const options = parseArgs({
 const isSelected = (group: string) => options.only.length === 0 || options.only.includes(group);
 const installations = options.install.filter((name) => name !== 'program' || hasEngine());
 if (installations.length < options.install.length)
-  console.log(`\n  THE PULUMI PROGRAM IS NOT TESTED: ${HOW_TO_GET_ENGINE}.\n`);
+  console.log(`  skipped: the Pulumi program: ${HOW_TO_GET_ENGINE}`);
 
 const report = new Report();
 if (installations.length === 0) process.exit(report.finish());
