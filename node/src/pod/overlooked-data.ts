@@ -26,7 +26,7 @@ export const mustKeep = (name: string, disk: Data, record: ClusterRecord): boole
 export const overlookedData = (name: string, { generation }: Data): Decision => ({
   kind: 'refuse',
   code: 'OverlookedData',
-  reason: `${name} has data (generation ${generation}) from before an automatic restore, and may hold writes that the backup lacks. To discard it, delete its PersistentVolumeClaim and pod. To continue from it, see "Data that a restore overlooked" in docs/tasks/replace-volumes.md`,
+  reason: `${name} has data (generation ${generation}) from before an automatic restore, and may hold writes that the backup lacks. To discard it, delete its PersistentVolumeClaim and pod. To continue from it, see "Data that a restore overlooked" in docs/tasks/upgrade.md`,
 });
 
 /** Cancels an automatic restore in favor of data that has quorum. Undefined once it may have served clients. */
