@@ -152,6 +152,15 @@ archive() {
   restores "the continued archive" archived.new
   rm archive/timeline-*.json
   restores "the released version's last point, without the expired timeline object," archived.old --time "$end"
+
+  [ "$OLD" = "$(sed -n '1s/ .*//p' "$here/releases.txt")" ] || { note "only the last release must restore what this version writes"; return; }
+  rm -r archive; member "$MAIN" archived "$port" "$members"; healthy "$port"; server=$pid
+  check "the new version takes a backup" "$new" backup run archive --endpoints "$url" --user root:secret "$key"
+  new=$old/node_modules/.bin/binnacle restores "by the released version, that backup" archived.new
+  archiver "$MAIN" 'saved base backup' --user root:secret || bad "the new archiver starts no archive"
+  ctl put before rollback > /dev/null; LOGIN=root:secret state dump "$url" > archived.new
+  stop "$archiver"; stop "$server"
+  new=$old/node_modules/.bin/binnacle restores "by the released version, a new archive" archived.new
 }
 
 has_format_4() { [ -d "$old/node/src/reconcile/clients" ] || { note "release $OLD has no $1"; false; }; }
