@@ -153,7 +153,7 @@ platform: auto
 # Security context for member and job pods.
 podSecurityContext:
   # Run pods as user and group 65532. Set to false if the platform assigns runAsUser, runAsGroup and
-  # fsGroup. Ignored on OpenShift, which does.
+  # fsGroup. On OpenShift, the platform always assigns them.
   fixedUser: true
 
 # Scheduling of member pods.

@@ -444,7 +444,7 @@ export type Platform = (typeof Platform)[keyof typeof Platform];
 export interface PodSecurityContextArgs {
   /**
    * Run pods as user and group 65532. Set to false if the platform assigns runAsUser,
-   * runAsGroup and fsGroup. Ignored on OpenShift, which does. Default: true.
+   * runAsGroup and fsGroup. On OpenShift, the platform always assigns them. Default: true.
    */
   fixedUser?: Input<boolean>;
 }

@@ -13,7 +13,7 @@ afterAll(() => rmSync(root, { recursive: true }));
 beforeEach(({ skip }) => skip(!hasEngine(), `not deployed: ${HOW_TO_GET_ENGINE}`));
 
 const LASTING = { backup: { enabled: true }, memberServices: { enabled: true } };
-const BEFORE = { ...LASTING, members: 5, clients: { old: {} } };
+const BEFORE = { ...LASTING, members: 5, clients: { old: { permissions: [{ prefix: '/old/' }] } } };
 /** Replaces every Job, the gate and the ConfigMap, and removes Services and a client's Role. */
 const AFTER = { ...LASTING, members: 3, image: { tag: 'next' }, tls: { caGeneration: 2 } };
 const MEMBERS = 'apps_v1-statefulset-shop-binnacle.yaml';

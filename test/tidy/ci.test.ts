@@ -60,7 +60,9 @@ test('the workflow runs every phase, and with --all on a schedule', () => {
 
 test('a skip is a failure unless it is listed', () => {
   const log = 'ok\\n  skipped: Helm 4\\nskipped: zones, which kind does not provide\\n';
-  expect(withPhases(`. .ci/report.sh; forbidden_skips <(printf '${log}')`)).toBe('FAIL skipped: Helm 4\n');
+  expect(withPhases(`. .ci/report.sh; forbidden_skips <(printf '${log}')`)).toBe(
+    'FAIL skipped: Helm 4\n',
+  );
 });
 
 test('every tier runs in a phase', () => {

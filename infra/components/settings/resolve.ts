@@ -42,6 +42,10 @@ export async function resolve(
   namespace: string,
   declared: ClusterConfig,
 ): Promise<Resolved> {
+  const wholeClients = outputPaths(args).filter(
+    (path) => path[0] === 'clients' && path.length === 2,
+  );
+  if (wholeClients.length > 0) return stopDeployment(mustBePlain(wholeClients));
   const [unknowns, secrets]: [Path[], Path[]] = [[], []];
   let values = withoutOutputs(args);
   for (const path of outputPaths(args)) {

@@ -10,8 +10,10 @@ import { isMapping, type Path } from './paths.ts';
 /** How Pulumi's protocol encodes an unknown. Unlike `pulumi.unknown`, it leaves the Output around it known. */
 const UNKNOWN = pulumi.runtime.unknownValue;
 
-/** These also read as names, sizes and durations. */
-const TEXTS = ['99999999999', '1'];
+/** The kinds of text that the builders tell apart: large and small sizes, a URL, and none. */
+const TEXTS = ['99Gi', '1Mi', 'http://a:1', ''];
+/** Any key, and those from which other values follow. */
+const KEYS = [UNKNOWN, 'memory', 'ephemeral-storage', 'nodeAffinity'];
 
 let root: JsonSchema | undefined;
 
@@ -26,7 +28,10 @@ function schemaAt(path: Path): JsonSchema {
 
 /** The setting at this path, or all the settings of a section. */
 export function settingsAt(path: Path): Path[] {
-  const { properties } = schemaAt(path);
+  const schema = schemaAt(path);
+  // An object that is passed to Kubernetes unchanged is one setting.
+  if (Object.keys(schema).length === 0) return settingsAt(path.slice(0, -1));
+  const { properties } = schema;
   if (properties === undefined) return [path];
   return Object.keys(properties).flatMap((key) => settingsAt([...path, key]));
 }
@@ -44,8 +49,8 @@ function samplesOf(schema: JsonSchema): unknown[] {
     return [Object.fromEntries(filled), {}];
   }
   if (schema.type === 'object') {
-    const [value] = samplesOf(isMapping(entry) ? entry : {});
-    return [{ [UNKNOWN]: value }, {}];
+    const values = samplesOf(isMapping(entry) ? entry : {}).slice(0, 2);
+    return [...values.map((value) => Object.fromEntries(KEYS.map((key) => [key, value]))), {}];
   }
   if (schema.type === 'boolean') return [true, false];
   return schema.type === 'integer' || schema.type === 'number' ? [9, 1] : TEXTS;

@@ -78,6 +78,10 @@ test.each([...cases])('%s', async (_, [path, args]) => {
       continue;
     }
     const { all, members, isSecret } = await declared(changed);
+    // A preview assumes that a provided Secret does not have the name of one of the kit's own.
+    const hasOwnName =
+      path.includes('provided') && /"binnacle-\w+-tls"/.test(JSON.stringify(value));
+    if (form === 'unknown' && hasOwnName) continue;
     expect(form === 'unknown' ? filledIn(all, plain.all) : all, form).toEqual(plain.all);
     expect(members).toMatchObject({
       selector: plain.members.selector,

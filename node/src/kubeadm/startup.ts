@@ -4,7 +4,12 @@ import { existsSync, watchFile } from 'node:fs';
 import { cp, open, readdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { formatId, pause, type Logger, type World } from '../base/index.ts';
-import { areSameUrls, dataPaths, parseInitialCluster, type ServerConfig } from '../server-flags/index.ts';
+import {
+  areSameUrls,
+  dataPaths,
+  parseInitialCluster,
+  type ServerConfig,
+} from '../server-flags/index.ts';
 import { nodeFiles, readNodeRecord, type NodeFiles } from './node-files.ts';
 
 const POLL_MS = 1_000;

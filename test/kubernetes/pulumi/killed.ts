@@ -38,7 +38,7 @@ export async function killUpdate(moment: (update: Background) => Promise<unknown
 
 /** Each update continues the one before, and is killed during one of its first operations. */
 async function killRepeatedly(numRuns: number, maxOperations: number): Promise<void> {
-  const point = fc.noBias(fc.tuple(fc.integer({ min: 1, max: maxOperations }), fc.nat(1_500)));
+  const point = fc.noBias(fc.tuple(fc.integer({ min: 1, max: maxOperations }), fc.nat(4_000)));
   for (const [operations, delayMs] of fc.sample(point, { seed: SEED + numRuns, numRuns }))
     await killUpdate(async (update) => {
       const started = () => update.output.match(OPERATION) ?? [];
@@ -70,7 +70,7 @@ const STEPS: Record<string, () => Promise<void>> = {
       kind: 'ServiceAccount',
       metadata: { name: 'binnacle', labels },
     });
-    await killRepeatedly(4, 10);
+    await killRepeatedly(4, 20);
     await pulumi('up', '--yes');
     await assertVoters(3);
     await binnacle('binnacle-0', 'ctl', 'put', 'greeting', 'hello');

@@ -8,13 +8,7 @@ import {
   SortTarget,
 } from '../../wire/gen/rpc.ts';
 import { UnsupportedError, UsageError } from '../../terminal/errors.ts';
-import {
-  boolFlag,
-  intFlag,
-  textFlag,
-  type FlagSpec,
-  type Flags,
-} from '../../terminal/flags.ts';
+import { boolFlag, intFlag, textFlag, type FlagSpec, type Flags } from '../../terminal/flags.ts';
 import { leaseIdOf } from './ids.ts';
 import { RANGE_FLAGS, keyRangeOf } from './key-range.ts';
 import { quoted } from './quoted.ts';

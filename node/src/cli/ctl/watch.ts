@@ -3,13 +3,7 @@ import { messageOf, printable } from '../../base/index.ts';
 import type { Client, WatchOptions } from '../../client/index.ts';
 import { EXIT_INTERRUPTED, ExitError, InputError, UsageError } from '../../terminal/errors.ts';
 import { exactly, type Command } from '../../terminal/commands.ts';
-import {
-  parseLine,
-  boolFlag,
-  intFlag,
-  type FlagSpec,
-  type Flags,
-} from '../../terminal/flags.ts';
+import { parseLine, boolFlag, intFlag, type FlagSpec, type Flags } from '../../terminal/flags.ts';
 import { bytesFromEscaped } from '../../base/escaped-bytes.ts';
 import { requireText } from '../../platform/process/invocation.ts';
 import { runChild } from './child.ts';

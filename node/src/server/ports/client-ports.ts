@@ -20,7 +20,12 @@ import {
 import { ClientLimits, registerLimitMetrics, type Audit, type Usage } from '../../policy/index.ts';
 import { clientSecurity, metricsSecurity, type Certificates } from '../../tls/index.ts';
 import { clientServices } from './client-services.ts';
-import { ETCD_VERSION, clientAddresses, isSecure, type ServerConfig } from '../../server-flags/index.ts';
+import {
+  ETCD_VERSION,
+  clientAddresses,
+  isSecure,
+  type ServerConfig,
+} from '../../server-flags/index.ts';
 import type { LeaseForwarder } from '../peer-api/lease-forwarder.ts';
 import { debugVars } from './debug-vars.ts';
 import type { Failover } from './failover.ts';
