@@ -1,14 +1,12 @@
 // Loads a Pulumi program, after compiling it if the sources have changed. It is JavaScript, so that it
 // runs on any Node.js and without an install script.
 import { execFileSync } from 'node:child_process';
-import modules from 'node:module';
 import { fileURLToPath, pathToFileURL, URL } from 'node:url';
 import { SOURCES, unlessCurrent } from '../images/incremental.mjs';
 
 const at = (path) => fileURLToPath(new URL(`../${path}`, import.meta.url));
 
 export async function runCompiled(name) {
-  modules.enableCompileCache?.(at('infra/dist/compile-cache'));
   const step = {
     sources: [...SOURCES, 'infra'].map(at),
     results: ['infra/dist/program.mjs', 'infra/dist/image-program.mjs'].map(at),

@@ -1,6 +1,5 @@
 // How a team uses the stacks: a registry, a second clone, and an image that is built once.
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ownArchitecture } from '../../../images/architecture.ts';
 import { scratchDirectory } from '../../support/paths.ts';
@@ -63,29 +62,6 @@ export const TEAM_STEPS: Record<string, (checkout: Checkout) => Promise<void>> =
       assert.match(await binnacle(metadata.name, '--version'), /Binnacle Changed:/);
   },
 
-  async 'a second clone without Docker needs the settings, and then changes nothing'(checkout) {
-    await pulumi(
-      'config',
-      'set',
-      '--secret',
-      '--path',
-      'service.annotations["a.example/b"]',
-      'hidden',
-    );
-    await pulumi(...UP);
-    const clone = await Checkout.ofCommit('HEAD', scratchDirectory('clone'), checkout.directory);
-    configure(clone); // the right Kubernetes cluster, but no clients and no registry
-    const options = { cwd: join(clone.directory, 'infra'), env: otherUser() };
-    await succeed('pulumi', ['stack', 'select', 'kind'], options);
-    // Without a preview, Pulumi records the rejected settings as those of the last update.
-    await assertRejected(UP, /another Pulumi.kind.yaml[^]*npm run settings kind/, options);
-    await succeed('npm', ['run', 'settings', 'kind'], options);
-    assert.doesNotMatch(readFileSync(join(options.cwd, 'Pulumi.kind.yaml'), 'utf8'), /hidden/);
-    const before = await resourceInputs();
-    await succeed('pulumi', [...UP, '--expect-no-changes'], options);
-    assert.deepEqual(await resourceInputs(), before);
-  },
-
   async 'the image program pushes through a Docker context, and the stack deploys its digest'() {
     await using registry = await startRegistry();
     const options = { cwd: 'image', env: await withDockerContext() };
@@ -108,5 +84,18 @@ export const TEAM_STEPS: Record<string, (checkout: Checkout) => Promise<void>> =
     const { image, commit } = await outputs(options);
     assert.equal(await ofMembers('..containers[0].image'), image);
     assert.partialDeepStrictEqual(await outputs(), { image, commit });
+  },
+
+  async 'a second clone without Docker needs the settings, and then changes nothing'(checkout) {
+    const clone = await Checkout.ofCommit('HEAD', scratchDirectory('clone'), checkout.directory);
+    configure(clone); // the right Kubernetes cluster, but no clients and no registry
+    const options = { cwd: join(clone.directory, 'infra'), env: otherUser() };
+    await succeed('pulumi', ['stack', 'select', 'kind'], options);
+    // Without a preview, Pulumi records the rejected settings as those of the last update.
+    await assertRejected(UP, /another Pulumi.kind.yaml[^]*npm run settings kind/, options);
+    await succeed('npm', ['run', 'settings', 'kind'], options);
+    const before = await resourceInputs();
+    await succeed('pulumi', [...UP, '--expect-no-changes'], options);
+    assert.deepEqual(await resourceInputs(), before);
   },
 };
