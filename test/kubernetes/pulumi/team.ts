@@ -6,7 +6,7 @@ import { scratchDirectory } from '../../support/paths.ts';
 import { run, type RunOptions } from '../../support/process.ts';
 import { Checkout, succeed } from '../kind/checkout.ts';
 import { assertRejected, binnacle, kubectl, members, ofMembers, pulumi, set, UP } from './cli.ts';
-import { otherUser, withDockerContext, withoutDocker } from './other-user.ts';
+import { otherUser, withDockerContext } from './other-user.ts';
 import { LOGIN, startRegistry } from './registry.ts';
 import { configure } from './upgrade.ts';
 
@@ -80,7 +80,7 @@ export const TEAM_STEPS: Record<string, (checkout: Checkout) => Promise<void>> =
     );
 
     await allowPulls('pull-promoted', registry.host);
-    await succeed('pulumi', UP, { env: withoutDocker() });
+    await pulumi(...UP);
     const { image, commit } = await outputs(options);
     assert.equal(await ofMembers('..containers[0].image'), image);
     assert.partialDeepStrictEqual(await outputs(), { image, commit });
