@@ -17,5 +17,6 @@ export async function stopWithoutHooks(error: Error): Promise<never> {
 export const supportsHooks = (): boolean =>
   'ResourceHook' in pulumi &&
   pulumi.runtime.getEngine() !== undefined &&
+  // The SDK's types omit its internals.
   (state as unknown as { getStore(): { supportsResourceHooks: boolean } }).getStore()
     .supportsResourceHooks;

@@ -9,7 +9,9 @@ test('every configuration field is used', () => {
   expect(names.length).toBeGreaterThan(50);
   const readers = sources.filter(
     (path) =>
-      path.startsWith('node/src/') && !/src\/config\/|\/testing\//.test(path) && !isTest(path),
+      path.startsWith('node/src/') &&
+      !/src\/server-flags\/|\/testing\//.test(path) &&
+      !isTest(path),
   );
   const text = readers.map(textOf).join('\n');
   expect(names.filter((name) => !new RegExp(`\\b${name}\\b`).test(text))).toEqual([]);
@@ -17,7 +19,7 @@ test('every configuration field is used', () => {
 
 test('every unused flag is documented as having no effect', () => {
   const isReader = (path: string) =>
-    /^node\/src\/(config|server|cli)\//.test(path) &&
+    /^node\/src\/(server-flags|server|cli)\//.test(path) &&
     !isTest(path) &&
     !/\/((\w+-)?flag-specs|config-file)\.ts$/.test(path);
   const code = sources.filter(isReader).map(textOf).join();

@@ -106,6 +106,16 @@ const EXCEPTIONS: { path: string; may: readonly Impurity[]; because: string }[] 
     because: 'the environment says which kubeconfig is meant',
   },
   {
+    path: 'infra/components/connection.ts',
+    may: ['environment'],
+    because: 'the environment names the kubeconfig',
+  },
+  {
+    path: 'infra/stack/fetch-settings.ts',
+    may: ['clock', 'environment', 'output'],
+    because: 'it is a command, which names its copy after the time',
+  },
+  {
     path: 'infra/examples/',
     may: ['output'],
     because: 'it shows what the Automation API tells',
