@@ -311,7 +311,8 @@ phase_tutorial() { npm run --silent test:manual -- --on kind; }
 phase_pulumi() {
   local version
   PATH=$PATH:$cache/docker-registry/usr/bin "$node" test/kubernetes/pulumi/run.ts $(all_flag)
-  for version in $(pulumi_sdks); do PULUMI_SDK=$cache/pulumi-sdk-$version step npx vitest run --project pulumi; done
+  for version in $(pulumi_sdks); do PULUMI_SDK=$cache/pulumi-sdk-$version step npx vitest run --project pulumi engine; done
+  step npx vitest run --project pulumi $(repeats || echo options)
   # Only the steps in which Pulumi differs from Helm: the kit phase tests the members.
   ! repeats || kit_test --install program --only scale --only rotate --only again
 }

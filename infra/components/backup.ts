@@ -94,7 +94,7 @@ function declareBackups(name: string, settings: Settings, parent: pulumi.Resourc
     });
   }
 
-  const opts = { parent, dependsOn: needed, ...DISPOSABLE };
+  const opts = { parent, dependsOn: needed, ...DELETE_FIRST };
   if (config.backup.enabled)
     new k8s.batch.v1.CronJob(`${name}-cron-job-backup`, from(backupCronJob), opts);
   // These pods wait for the members, and the bootstrap Deployment scales itself to zero.
@@ -108,7 +108,7 @@ function declareBackups(name: string, settings: Settings, parent: pulumi.Resourc
     new k8s.apps.v1.Deployment(
       `${name}-deployment-bootstrap`,
       from(bootstrapDeployment, SKIP_AWAIT),
-      opts,
+      { ...opts, ...DISPOSABLE },
     );
 }
 

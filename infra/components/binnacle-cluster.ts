@@ -102,8 +102,7 @@ export class BinnacleCluster extends pulumi.ComponentResource {
     const reconciler = new Reconciler(name, part, configured);
     if (config.backup.enabled || hasBootstrap(config)) new Backup(name, part, configured);
     const { serviceMonitor, scrapedOtherwise } = config.monitoring;
-    if (serviceMonitor.enabled || scrapedOtherwise)
-      new Monitoring(name, part, { ...checked, protect: false });
+    if (serviceMonitor.enabled || scrapedOtherwise) new Monitoring(name, part, checked);
 
     const whenReady = <T>(value: pulumi.OutputInstance<T>) =>
       after(

@@ -4,7 +4,7 @@ import * as pulumi from '@pulumi/pulumi';
 import { alertsOf } from '../objects/alerts.ts';
 import { dashboardConfigMap, prometheusRule, serviceMonitor } from '../objects/monitoring.ts';
 import type { ClusterArgs } from './args.ts';
-import { DISPOSABLE } from './provider-options.ts';
+import { DELETE_FIRST, DISPOSABLE } from './provider-options.ts';
 import { settingsOf } from './settings/index.ts';
 
 const apiVersion = 'monitoring.coreos.com/v1';
@@ -27,7 +27,7 @@ export class Monitoring extends pulumi.ComponentResource {
     super('binnacle:index:Monitoring', name, {}, opts);
     const { monitoring } = config;
     const isScraped = monitoring.serviceMonitor.enabled || monitoring.scrapedOtherwise;
-    const child = { parent: this, dependsOn: sources, ...DISPOSABLE };
+    const child = { parent: this, dependsOn: sources, ...DELETE_FIRST };
 
     if (monitoring.serviceMonitor.enabled)
       new k8s.apiextensions.CustomResource(
@@ -42,7 +42,10 @@ export class Monitoring extends pulumi.ComponentResource {
         child,
       );
     if (isScraped && monitoring.dashboard.enabled)
-      new k8s.core.v1.ConfigMap(`${name}-config-map-dashboard`, from(dashboardConfigMap), child);
+      new k8s.core.v1.ConfigMap(`${name}-config-map-dashboard`, from(dashboardConfigMap), {
+        ...child,
+        ...DISPOSABLE,
+      });
 
     this.alerts = derive((known) => alertsOf(known).map(({ alert }) => alert));
     this.registerOutputs({ alerts: this.alerts });

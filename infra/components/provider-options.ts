@@ -13,7 +13,10 @@ export const JOB_TIMEOUT = { customTimeouts: { create: '20m' } };
  */
 export const DELETE_FIRST = { deleteBeforeReplace: true };
 
-/** For an object without data that ordinary updates replace or remove, also in a protected cluster. */
+/**
+ * For an object without data that ordinary updates replace or remove, also in a protected cluster.
+ * A destroy still keeps it if a protected object depends on it.
+ */
 export const DISPOSABLE = { ...DELETE_FIRST, protect: false };
 
 /** For a Job or a rollout gate, of which a cluster with `retainOnDelete` would otherwise keep one for each update. */

@@ -21,6 +21,7 @@ import type { ClusterArgs } from './args.ts';
 import { countingJobs, withUniqueName } from './job-name.ts';
 import { after, unlessNew } from './known-value.ts';
 import {
+  DELETE_FIRST,
   DISPOSABLE,
   JOB_TIMEOUT,
   RETRY_FAILED,
@@ -94,7 +95,7 @@ export function declareReconciler(name: string, settings: Settings, parent: pulu
   const cronJob = new k8s.batch.v1.CronJob(
     `${name}-cron-job-reconcile`,
     countingJobs(from(reconcileCronJob), jobArgs),
-    { ...opts, ...DISPOSABLE },
+    { ...opts, ...DELETE_FIRST },
   );
   const job = new k8s.batch.v1.Job(`${name}-job-reconcile`, withUniqueName(jobArgs, cronJob), {
     ...opts,
