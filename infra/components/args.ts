@@ -287,7 +287,7 @@ export interface CertManagerArgs {
    * Kind of the issuer: Issuer, ClusterIssuer, or that of an external issuer, such as
    * AWSPCAIssuer. Default: Issuer.
    */
-  issuerKind?: string;
+  issuerKind?: IssuerKind;
   /** API group of the issuer. Default: cert-manager.io. */
   issuerGroup?: string;
   /**
@@ -296,6 +296,19 @@ export interface CertManagerArgs {
    */
   keyAlgorithm?: Input<KeyAlgorithm>;
 }
+
+/** Common kinds of issuers. Any other kind is accepted too, if cast to this type. */
+export const IssuerKind = {
+  issuer: 'Issuer',
+  clusterIssuer: 'ClusterIssuer',
+  awspcaIssuer: 'AWSPCAIssuer',
+  awspcaClusterIssuer: 'AWSPCAClusterIssuer',
+  googleCASIssuer: 'GoogleCASIssuer',
+  googleCASClusterIssuer: 'GoogleCASClusterIssuer',
+  stepIssuer: 'StepIssuer',
+  stepClusterIssuer: 'StepClusterIssuer',
+} as const;
+export type IssuerKind = (typeof IssuerKind)[keyof typeof IssuerKind];
 
 /**
  * Key type of the certificates: P-256, or RSA with 2048 bits, which Vault's default role
@@ -1187,7 +1200,3 @@ export interface ServiceAccountArgs {
    */
   backupAnnotations?: Input<{ [key: string]: Input<string> }>;
 }
-
-/** The kinds of cert-manager's own issuers. */
-export const IssuerKind = { issuer: 'Issuer', clusterIssuer: 'ClusterIssuer' } as const;
-export type IssuerKind = (typeof IssuerKind)[keyof typeof IssuerKind];

@@ -122,14 +122,9 @@ stop() {
 }
 
 # gone OLD NEW: prints the lines of OLD that NEW lacks, compared up to the first tab. A trailing ? marks an optional name.
-# A choice still exists if its key now takes any string.
 gone() {
   awk -F'\t' '
-    { key = $1; isChoice = sub(/ = .*|: takes ".*/, "", key) }
-    NR == FNR && isChoice { hasChoices[key] }
-    NR == FNR && (sub(/: takes string$/, "", key) || $2 ~ /^string( [|] undefined)?$/) { sub(/[?]$/, "", key); isText[key] }
     NR == FNR { now[$1]; next }
-    isChoice && (key in isText) && !(key in hasChoices) { next }
     !($1 in now) && !seen[$1]++ {
       optional = $1 ~ /\?$/
       twin = optional ? substr($1, 1, length($1) - 1) : $1 "?"

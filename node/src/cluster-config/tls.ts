@@ -22,13 +22,27 @@ const renewal = section({
     ),
 });
 
+const NOT_A_KIND = { error: 'must be a kind, such as ClusterIssuer' };
+
+/** An enum in the Pulumi SDKs of every language, and suggestions in an editor. */
+const commonIssuerKind = choice('IssuerKind', [
+  'Issuer',
+  'ClusterIssuer',
+  'AWSPCAIssuer',
+  'AWSPCAClusterIssuer',
+  'GoogleCASIssuer',
+  'GoogleCASClusterIssuer',
+  'StepIssuer',
+  'StepClusterIssuer',
+]).describe('Common kinds of issuers. Any other kind is accepted too, if cast to this type.');
+
 const certManager = section({
   issuerName: objectName('the name of an Issuer')
     .meta(structural)
     .default('')
     .describe('Name of an existing issuer. Empty creates an Issuer with a self-signed CA.'),
-  issuerKind: text('a kind, such as ClusterIssuer')
-    .regex(/^[A-Z][A-Za-z0-9]*$/, { error: 'must be a kind, such as ClusterIssuer' })
+  issuerKind: z
+    .union([commonIssuerKind, z.string().regex(/^[A-Z][A-Za-z0-9]*$/, NOT_A_KIND)], NOT_A_KIND)
     .meta(structural)
     .default('Issuer')
     .describe(
