@@ -19,7 +19,7 @@ export function registerDataCheckMetrics(
   registerGauge(
     registry,
     'binnacle_database_checksum_coverage_ratio',
-    'The share of database pages that have a checksum. Pages written by etcd or by Binnacle 0.3.0 and earlier have none.',
+    'The share of database pages that have a checksum. Pages that etcd wrote have none until a defragmentation.',
     () => scrubber.coverage,
   );
   registerGauge(
