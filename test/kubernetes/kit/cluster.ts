@@ -1,9 +1,8 @@
 // The Kubernetes cluster under the test: the one that KUBECONFIG names, or one that is brought up for it.
-import { existsSync } from 'node:fs';
-import { basename, dirname, join } from 'node:path';
 import { run } from '../../support/process.ts';
 import { environmentOf, hasScripts, script } from '../scripts.ts';
 import { startKindCluster } from './kind-cluster.ts';
+import { clusterScript, isKind } from './nodes.ts';
 
 const OWN_CLUSTER = 'binnacle-kit';
 
@@ -17,9 +16,9 @@ export interface KubernetesCluster {
 }
 
 /** Sets KUBECONFIG and PATH of this process when it brings a cluster up. */
-export async function kubernetesCluster(keep: boolean): Promise<KubernetesCluster> {
+export async function kubernetesCluster(keep: boolean, onKind = false): Promise<KubernetesCluster> {
   const isOwn = process.env['KUBECONFIG'] === undefined;
-  if (isOwn && !hasScripts) return startKindCluster(OWN_CLUSTER, keep);
+  if (onKind || (isOwn && !hasScripts)) return startKindCluster(OWN_CLUSTER, keep);
   if (isOwn) {
     await script('install.sh', ['--etcd'], 20 * 60_000);
     await script('down.sh', ['--name', OWN_CLUSTER], 120_000);
@@ -46,12 +45,7 @@ async function kubectlConfig(template: string): Promise<string> {
 
 /** Only kind and the shared scripts' clusters can load images directly. */
 function loader(context: string): (archive: string) => Promise<void> {
-  const directory = dirname(process.env['KUBECONFIG'] ?? '');
-  if (existsSync(join(directory, 'settings'))) {
-    return async (archive) => {
-      await script('load-image.sh', ['--name', basename(directory), archive], 180_000);
-    };
-  }
+  if (!isKind()) return async (archive) => void (await clusterScript('load-image.sh', archive));
   const kind = /^kind-(?<name>.+)$/.exec(context)?.groups?.['name'];
   if (kind === undefined) {
     throw new Error(`how images get onto the nodes of ${context} is unknown: use a kind cluster`);

@@ -1,4 +1,4 @@
-// A kind cluster for the kit test, on a machine without the cluster scripts.
+// A kind cluster for the kit test, with each worker in a zone of its own.
 import { spawnSync } from 'node:child_process';
 import { createKindCluster, loadArchive } from '../../../infra/kit/kind.ts';
 import { succeed } from '../kind/checkout.ts';
@@ -13,18 +13,19 @@ export async function startKindCluster(name: string, keep: boolean) {
   await createKindCluster(name, 3);
   const kubectl = new Kubectl('default');
   await kubectl.run('wait', '--for=condition=Ready', 'nodes', '--all', '--timeout=180s');
-  const fields = '{.spec.podCIDR} {.status.addresses[?(@.type=="InternalIP")].address}';
-  const listed = await kubectl.run(
-    'get',
-    'nodes',
-    `-o=jsonpath={range .items[*]}${fields}{"\\n"}{end}`,
-  );
-  const nodes = listed
-    .trim()
-    .split('\n')
-    .map((line) => line.split(' '));
+  for (const [index, suffix] of ['', '2', '3'].entries()) {
+    const zone = `topology.kubernetes.io/zone=zone-${index + 1}`;
+    await kubectl.run('label', `node/${name}-worker${suffix}`, zone);
+  }
+  const controlPlane = `${name}-control-plane`;
+  const address = async (field: string): Promise<string> => {
+    const format = `--format={{.NetworkSettings.Networks.kind.${field}}}`;
+    return (await succeed('docker', ['inspect', format, controlPlane])).trim();
+  };
+  const table = await succeed('docker', ['exec', controlPlane, 'ip', '-4', 'route']);
+  const toPods = [...table.matchAll(/^(\S+\/24) via (\S+)/gm)].map((found) => found.slice(1));
   // The test's clients run on the host, and connect to the addresses of pods and Services.
-  for (const [network, node] of [...nodes, [SERVICES, nodes[0]![1]]]) {
+  for (const [network, node] of [...toPods, [SERVICES, await address('IPAddress')]]) {
     const route = (verb: string) => [
       ...(process.getuid?.() === 0 ? [] : ['sudo', '-n']),
       ...['ip', 'route', verb, network!, 'via', node!],
@@ -32,9 +33,8 @@ export async function startKindCluster(name: string, keep: boolean) {
     await succeed('env', route('add'));
     if (!keep) process.on('exit', () => spawnSync('env', route('del')));
   }
-  const format = '--format={{.NetworkSettings.Networks.kind.Gateway}}';
   return {
-    hostAddress: (await succeed('docker', ['inspect', format, `${name}-control-plane`])).trim(),
+    hostAddress: await address('Gateway'),
     load: (archive: string) => loadArchive(name, archive),
     // It is deleted when the process exits.
     stop: () => Promise.resolve(),

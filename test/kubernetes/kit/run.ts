@@ -2,13 +2,13 @@
  * The kit, end to end: installed on a real Kubernetes by the chart and by the Pulumi program, and then
  * scaled, restarted, drained, robbed of a volume, killed, rotated, upgraded, backed up and restored while clients work.
  *
- *   run.ts [--install chart|program|helm4]... [--only GROUP]... [--keep] [--loaded]
+ *   run.ts [--install chart|program|helm4]... [--only GROUP]... [--keep] [--loaded] [--kind]
  *
  * Works on the cluster that KUBECONFIG names; without it, one is brought up by the scripts of
  * ${BINNACLE_SHARED:-../shared}/kubernetes, or else by kind, and taken down again. --only takes groups
  * of steps: scale restart drain volume kill rotate rollout upgrade copy backup refusal pitr helm4 tls again zones hardened
  * converge gitops single. --keep leaves the objects there; --loaded
- * takes the image that the nodes have from the last run.
+ * takes the image that the nodes have from the last run. --kind uses kind even if the scripts exist.
  * The last line is `N passed, N failed`.
  */
 import { parseArgs } from 'node:util';
@@ -22,7 +22,7 @@ import {
 import { run } from '../../support/process.ts';
 import { Report } from '../../support/report.ts';
 import { lastRelease, release } from '../last-release.ts';
-import { hasScripts } from '../scripts.ts';
+import { hasEngineScripts, runInEngineNetwork } from '../kind/engine.ts';
 import { testAdmission } from './admission.ts';
 import { argo } from './argo.ts';
 import { chart, chartBy, chartByHelm4 } from './chart.ts';
@@ -32,6 +32,7 @@ import type { Config, Installation } from './installation.ts';
 import { HOW_TO_GET_ENGINE, hasEngine } from '../../../infra/components/testing/engine.ts';
 import { Kit, type StartOptions } from './kit.ts';
 import type { Kubectl } from './kubectl.ts';
+import { isKind } from './nodes.ts';
 import { program } from './program.ts';
 import { Runner } from './runner.ts';
 import { startS3 } from './s3.ts';
@@ -74,6 +75,9 @@ const options = parseArgs({
     namespace: { type: 'string', default: 'binnacle' },
     keep: { type: 'boolean', default: false },
     loaded: { type: 'boolean', default: false },
+    kind: { type: 'boolean', default: false },
+    // Set when this program restarts itself in the engine's network namespace.
+    inside: { type: 'boolean', default: false },
   },
 }).values;
 
@@ -82,12 +86,19 @@ const installations = options.install.filter((name) => name !== 'program' || has
 if (installations.length < options.install.length)
   console.log(`  skipped: the Pulumi program: ${HOW_TO_GET_ENGINE}`);
 
+// Before the restart, because the engine's network cannot download anything.
+await buildTools();
+if (options.kind && !options.inside && hasEngineScripts()) {
+  const args = [import.meta.filename, '--inside', ...process.argv.slice(2)];
+  process.exit(await runInEngineNetwork(args, options.keep));
+}
+
 const report = new Report();
 if (installations.length === 0) process.exit(report.finish());
 const directory = scratchDirectory('kit');
 console.log(`  logs: ${directory}`);
 await report.part('the kit, end to end', async () => {
-  const cluster = await kubernetesCluster(options.keep);
+  const cluster = await kubernetesCluster(options.keep, options.kind);
   try {
     await prepare(cluster);
     await testAll(cluster);
@@ -99,18 +110,18 @@ const code = report.finish();
 if (code === 0) removeScratchDirectories();
 process.exit(code);
 
-/** The oracles, and the image under two tags on every node. */
+async function buildTools(): Promise<void> {
+  const needsMore = ['helm4', 'tls', 'converge', 'gitops'].some(isSelected);
+  const tools = ['helm', 'versitygw', ...(needsMore ? ['helm4', 'argo', 'writer'] : [])];
+  const script = join(conformanceDirectory, 'build-oracles.sh');
+  const { code } = await run(script, tools, { timeoutMs: 60 * 60_000, echo: true });
+  if (code !== 0) throw new Error('the tools could not be built');
+  if (isSelected('converge')) lastRelease();
+  if (['zones', 'single'].some(isSelected)) oldRelease();
+}
+
+/** Puts the image on every node under two tags, and the releases that are upgraded. */
 async function prepare(cluster: KubernetesCluster): Promise<void> {
-  const forChart = installations.includes('chart') ? ['helm4', 'argo', 'writer'] : [];
-  const oracles = await run(
-    join(conformanceDirectory, 'build-oracles.sh'),
-    ['helm', 'versitygw', ...forChart],
-    {
-      timeoutMs: 20 * 60_000,
-      echo: true,
-    },
-  );
-  if (oracles.code !== 0) throw new Error('the tools could not be built');
   if (options.loaded) return;
   const [archive, next] = [TAG, NEXT_TAG].map((tag) => join(directory, `${tag}.tar`)) as [
     string,
@@ -133,9 +144,9 @@ async function prepare(cluster: KubernetesCluster): Promise<void> {
 async function testAll(cluster: KubernetesCluster): Promise<void> {
   const s3 = await startS3(directory, cluster.hostAddress);
   if (options.only.length === 0) await testAdmission(report, `${options.namespace}-admission`);
-  if (!hasScripts)
+  if (isKind())
     console.log(
-      '  skipped: volume expansion, a second control plane, zones and connection tracking, which kind does not provide',
+      '  skipped: volume expansion and a second control plane, which kind does not provide',
     );
   const steps = [
     ...scaling,
@@ -143,7 +154,7 @@ async function testAll(cluster: KubernetesCluster): Promise<void> {
     ...rollouts,
     ...disruptions,
     ...recoveries,
-    ...(hasScripts ? growths : []),
+    ...(isKind() ? [] : growths),
     ...rotations,
     upgradeTo(NEXT_TAG),
     copied,
@@ -162,9 +173,9 @@ async function testAll(cluster: KubernetesCluster): Promise<void> {
     if (first !== undefined)
       await testInstallation(first, 'pitr', 'mutual', [
         ...pointInTime(s3),
-        ...(hasScripts ? [clone(s3)] : []),
+        ...(isKind() ? [] : [clone(s3)]),
       ]);
-    if (first !== undefined && hasScripts) {
+    if (first !== undefined) {
       const { steps: inHardened, ...setup } = hardened(s3);
       await testInstallation(first, 'hardened', 'mutual', inHardened, setup);
     }
@@ -175,11 +186,10 @@ async function testAll(cluster: KubernetesCluster): Promise<void> {
       ...tlsModes,
     ]);
     await testConvergence();
-    if (hasScripts)
-      await testInstallation('chart', 'zones', 'mutual', zones(TAG), {
-        config: { ...IN_ONE_ZONE, image: { tag: OLD_TAG } },
-        install: (kubectl, own) => chartBy('helm', kubectl, own, oldRelease()),
-      });
+    await testInstallation('chart', 'zones', 'mutual', zones(TAG), {
+      config: { ...IN_ONE_ZONE, image: { tag: OLD_TAG } },
+      install: (kubectl, own) => chartBy('helm', kubectl, own, oldRelease()),
+    });
   } finally {
     await s3.stop();
   }

@@ -28,7 +28,7 @@ const upgrade = (tag: string): Step => ({
     await kit.replaced(before, LIMIT_MS);
     await kit.settled(kit.members);
     const { stdout } = await tryPlugin(kit, 'doctor');
-    assert.match(stdout, /node node-1 runs 3 of 3 members/);
+    assert.match(stdout, /node \S+ runs 3 of 3 members/);
     assert.match(stdout, /zone zone-1 runs 3 of 3 members/);
   },
 });
