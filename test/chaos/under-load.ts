@@ -69,8 +69,8 @@ export async function repeat(
 /** Expects that none of the members has exited unexpectedly. */
 export function expectRunning(members: readonly TestMember[]): void {
   const ended = members.filter((member) => !member.isRunning);
-  const logs = ended.map(({ name, logFile }) => [
-    name,
+  const logs = ended.map(({ name, logFile, exitCode, exitSignal }) => [
+    `${name} exited with ${exitSignal ?? `status ${exitCode}`}`,
     readFileSync(logFile, 'utf8').slice(-2_000),
   ]);
   expect(logs).toEqual([]);

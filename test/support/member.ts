@@ -71,6 +71,11 @@ export class TestMember implements MemberDescription {
     return this.isRunning ? undefined : this.#child?.exitCode;
   }
 
+  /** The signal that terminated the latest process. */
+  get exitSignal(): NodeJS.Signals | undefined {
+    return this.#child?.signalCode ?? undefined;
+  }
+
   get isRunning(): boolean {
     const child = this.#child;
     return child !== undefined && child.exitCode === null && child.signalCode === null;
