@@ -76,7 +76,7 @@ class Release {
 }
 
 export async function runChartSteps(report: Report, all: boolean): Promise<void> {
-  await report.test('the chart installs, serves, upgrades and uninstalls', install);
+  await report.test('the chart installs, serves, upgrades, moves a member and uninstalls', install);
   if (!all) return;
   await report.test('the chart upgrades in every mode', upgradeInEveryMode);
   await report.test('an upgrade from the released chart changes nothing', upgradeFromRelease);
@@ -96,8 +96,19 @@ async function install(): Promise<void> {
   const installed = await release.fingerprint();
   await release.upgrade(WAIT);
   assert.deepEqual(await release.fingerprint(), installed);
+  await moveLastMember(release);
   assert.equal(await release.ctl('get', '/web/a', '--print-value-only'), 'x');
   await release.uninstall();
+}
+
+/** A single member, because its volume is the only copy of the data when the move deletes it. */
+async function moveLastMember(release: Release): Promise<void> {
+  const claim = () =>
+    release.kubectl.run('get', 'pvc/data-binnacle-0', '-o=jsonpath={.metadata.uid}');
+  const before = await claim();
+  await release.upgrade(['--set=members=1', '--set=storage.generation=2', ...WAIT]);
+  assert.notEqual(await claim(), before);
+  await installationIn('helm').assertVoters(1);
 }
 
 async function upgradeInEveryMode(): Promise<void> {
