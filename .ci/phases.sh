@@ -18,7 +18,7 @@ shared=${BINNACLE_SHARED:-../shared}
 node=node_modules/.bin/node
 cache=${BINNACLE_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/binnacle}
 
-# Ends the current phase without failing it.
+# Ends the current phase, which this machine cannot run.
 skip() {
   echo "SKIPPED: $*"
   exit 0
@@ -55,13 +55,14 @@ has_shared() { # DIRECTORY
 }
 
 install_packages() {
-  local packages=(openssl curl iproute2 util-linux procps buildah debootstrap gcc libc6-dev libatomic1 chromium strace iptables)
+  local packages=(openssl curl iproute2 util-linux procps buildah debootstrap gcc libc6-dev libatomic1 strace iptables jq)
   local missing=() package
   if ! is_root || ! has apt-get; then
-    echo "not installing system packages, which requires root and apt-get; tests that need one are skipped"
+    echo "not installing system packages, which requires root and apt-get"
     return
   fi
   python3 -c 'import ensurepip' 2>/dev/null || packages+=(python3 python3-venv)
+  has chromium || packages+=(chromium)
   has javac || packages+=(default-jdk-headless)
   has mvn || packages+=(maven)
   compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null || has initdb || packages+=(postgresql)
@@ -89,7 +90,7 @@ phase_setup() {
   if has go; then
     oracles etcd etcdctl etcdutl bbolt helm || status=1
   else
-    echo "not building etcd's tools, which requires Go; tests that need them are skipped"
+    echo "not building etcd's tools, which requires Go"
   fi
   wait $!
   return "$status"

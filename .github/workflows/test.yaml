@@ -15,7 +15,7 @@ permissions:
 jobs:
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: 180
+    timeout-minutes: 360
     strategy:
       fail-fast: false
       matrix:
@@ -55,8 +55,7 @@ jobs:
         uses: pulumi/actions@v6
       - if: matrix.phases == 'pulumi' || matrix.phases == 'tutorial'
         run: sudo apt-get update -qq
-      - if: startsWith(matrix.phases, 'kubernetes') || matrix.phases == 'certificates'
-        name: Install the control plane
+      - name: Install the control plane
         run: |
           for name in kube-apiserver kube-controller-manager kube-scheduler; do
             curl -fsSLo "$RUNNER_TEMP/$name" "https://dl.k8s.io/v1.36.3/bin/linux/amd64/$name"
@@ -64,6 +63,6 @@ jobs:
           done
       - name: Allow the user namespaces that Ubuntu 24.04 restricts, for unshare and Chromium's sandbox
         run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
-      # The runner image includes Docker, Buildah, kind and kubectl.
-      # With --all, tests that need root must not be skipped.
-      - run: ${{ github.event_name == 'schedule' && 'sudo -E env "PATH=$PATH"' || '' }} .ci/run ${{ github.event_name == 'schedule' && '--all' || '' }} ${{ matrix.phases }}
+      # The runner image includes Docker, Buildah, kind, kubectl, Chromium, Maven and PostgreSQL.
+      # Some tests need root, and a skipped test fails its phase.
+      - run: sudo -E env "PATH=$PATH" .ci/run ${{ github.event_name == 'schedule' && '--all' || '' }} ${{ matrix.phases }}
