@@ -26,8 +26,7 @@ import { handleDowngrade } from './downgrade.ts';
 import { headerOf, type MemberApi } from './member-api.ts';
 import { serverStream, unary, type Registration } from './registration.ts';
 
-/** etcd sends 32 KiB. Fewer messages save CPU on both sides. */
-const SNAPSHOT_CHUNK_BYTES = 256 * 1024;
+const SNAPSHOT_CHUNK_BYTES = 32 * 1024;
 
 /** Notified of defragmentation, so that health checks can report it. */
 export interface DefragmentationListener {

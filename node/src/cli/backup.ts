@@ -26,7 +26,6 @@ import { openClient } from '../cluster-access/access.ts';
 import { nodeBackup } from '../kubeadm/backup-settings.ts';
 import { sizeText } from '../base/index.ts';
 import type { KitFile } from '../kubernetes/index.ts';
-import { tuneHeapGrowth } from '../platform/index.ts';
 import { SOURCE_CLUSTER, archiveSource, sourceOwnerOf } from './backup/archive-flags.ts';
 import { CHANGES_FLAGS, printChanges } from './backup/changes.ts';
 import { printBackups, printCatalog } from './backup/list.ts';
@@ -201,7 +200,6 @@ async function withDestination<T>(
   kit: KitFile | undefined,
   work: (destination: Destination) => Promise<T>,
 ): Promise<T> {
-  tuneHeapGrowth();
   const destination = watchedDestination(await openDestination(destinationOf(given, kit)));
   try {
     return await work(destination);
@@ -244,7 +242,6 @@ async function* contentOf(file: string): AsyncGenerator<Uint8Array> {
 }
 
 async function runSchedule(given: string, flags: Flags, accepts = false): Promise<void> {
-  tuneHeapGrowth();
   const kit = await kitFile();
   const access = await accessOf(flags, kit);
   const url = destinationOf(given, kit);

@@ -1,6 +1,5 @@
 // `binnacle restore`: turns the command line into a request for recovery/restore.ts, and prints the outcome.
 import { openDestination } from '../backup/index.ts';
-import { tuneHeapGrowth } from '../platform/index.ts';
 import { restore } from '../recovery/index.ts';
 import {
   SELECTION_FLAGS,
@@ -124,7 +123,6 @@ export const RESTORE: Program = {
 };
 
 async function runRestore(args: readonly string[], flags: Flags): Promise<void> {
-  tuneHeapGrowth();
   const wanted = choiceOf(flags, 'revision', args);
   if (wanted.name !== undefined) rejectFlags(flags, ['timeline'], 'with a backup name');
   if (flags.bool('undo')) checkUndo(args, flags);
