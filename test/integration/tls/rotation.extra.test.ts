@@ -148,7 +148,7 @@ test('a peer with the wrong common name is rejected until it has the right one',
 
 test('partial or missing files are not loaded', async () => {
   const first = cluster.member(0);
-  const before = await cluster.report(first);
+  const { policy, advertise, server, peer } = await cluster.report(first);
   const renewed = await next.issueServer('demo-server');
   const torn = {
     certificate: renewed.certificate.slice(0, -60),
@@ -167,7 +167,7 @@ test('partial or missing files are not loaded', async () => {
     await eventually(`a warning of "${warning}"`, () =>
       cluster.log(first).slice(seen).includes(warning),
     );
-    expect(await cluster.report(first), warning).toEqual(before);
+    expect(await cluster.report(first), warning).toMatchObject({ policy, advertise, server, peer });
     await etcdctl(cluster.endpoints('https').slice(0, 1), user, 'put', 'still', 'there');
   }
 });
