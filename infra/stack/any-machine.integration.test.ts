@@ -22,6 +22,7 @@ afterAll(() => fs.rmSync(root, { recursive: true }));
 
 const PROGRAM = `
 import * as pulumi from '@pulumi/pulumi';
+import { variants } from '../../test/support/variants.ts';
 const inputsOf = {};
 await pulumi.runtime.setMocks({
   call: ({ inputs }) => inputs,
@@ -105,7 +106,7 @@ function deployOn(machine: Machine, stack: string) {
   return { inputs, files };
 }
 
-test.each(['registry', 'kind'])('two machines deploy the same to a %s stack', (stack) => {
+test.each(variants(['registry', 'kind']))('two machines deploy the same to a %s stack', (stack) => {
   const first = deployOn(
     {
       user: `first-${stack}`,

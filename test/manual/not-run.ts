@@ -31,8 +31,9 @@ export const NOT_RUN: Readonly<Record<string, readonly string[]>> = {
   "needs copies of the nodes' volumes; test/kubernetes/kit/steps/copy.ts runs the block": [
     'disaster-recovery#adopt-copied-volumes',
   ],
-  'needs a control plane node; test/integration/kubeadm/salvage.integration.test.ts runs the block':
-    ['data-corruption#salvage-on-a-kubeadm-node'],
+  'needs a control plane node; test/integration/kubeadm/salvage.extra.test.ts runs the block': [
+    'data-corruption#salvage-on-a-kubeadm-node',
+  ],
 };
 
 /** Single lines of the other blocks, by a pattern. */

@@ -10,10 +10,11 @@ import { migration } from './local/migration.ts';
 import { recovery, replacedCluster } from './local/recovery.ts';
 
 /** These also run with the integration tests. */
-export const SAMPLE = [recovery(true), recovery(false)];
+export const SAMPLE = [recovery(true)];
 
 export const LOCAL = [
   ...SAMPLE,
+  recovery(false),
   quickStart,
   localCluster,
   backupNames,

@@ -48,7 +48,7 @@ let clientPort: number;
 function up(...args: string[]): Promise<Outcome> {
   return new Promise((resolve) => {
     execFile(
-      SERVER,
+      process.env['BINNACLE_BIN'] ?? SERVER,
       ['up', ...args],
       { cwd: directory },
       (error: ExecFileException | null, stdout, stderr) =>

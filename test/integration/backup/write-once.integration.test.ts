@@ -1,8 +1,9 @@
 import { expect, test } from 'vitest';
 import { AZURE, GCS, available } from './stores.ts';
 import { TIMEOUT_MS, backUpAndRestore, writeOnceSite } from './write-once.ts';
+import { variants } from '../../support/variants.ts';
 
-test.for(available(AZURE, GCS))(
+test.for(variants(available(AZURE, GCS)))(
   'backups, the archive and a restore work in immutable $name',
   { timeout: TIMEOUT_MS },
   async (store) => {

@@ -3,15 +3,18 @@ import { expect, test } from 'vitest';
 import { testClient } from '../../../node/src/reconcile/testing/kit.ts';
 import { Installation } from './installation.ts';
 import { expectNothingOpens, LOST_STATE_TIMEOUT_MS } from './lost-state.ts';
+import { variants } from '../../support/variants.ts';
 
-test.concurrent.each([
-  {
-    mode: 'mutual',
-    issuer: 'self',
-    own: ['ca', 'server-tls', 'peer-tls', 'client-tls', 'clients'],
-  },
-  { mode: 'server', issuer: 'self', own: ['login'] },
-] as const)(
+test.concurrent.each(
+  variants([
+    {
+      mode: 'mutual',
+      issuer: 'self',
+      own: ['ca', 'server-tls', 'peer-tls', 'client-tls', 'clients'],
+    },
+    { mode: 'server', issuer: 'self', own: ['login'] },
+  ]),
+)(
   'revoked credentials stay revoked and nothing opens: $mode TLS, issuer $issuer',
   (tls) => expectNothingOpens(tls),
   LOST_STATE_TIMEOUT_MS,

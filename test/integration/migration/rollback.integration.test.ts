@@ -6,6 +6,7 @@ import { ArchiverProcess } from '../backup/archiver-process.ts';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 import { Writer } from '../../support/writer.ts';
 import { ETCD, MixedCluster, NOT_BUILT, logOf } from './mixed-cluster.ts';
+import { variants } from '../../support/variants.ts';
 
 const ROOT = { user: 'root', password: 'secret' };
 const AS_ROOT = '--user=root:secret';
@@ -38,7 +39,7 @@ async function useEveryFeature(mixed: MixedCluster, root: Client): Promise<bigin
   return id;
 }
 
-test.for(['3.5', '3.6'] as const)(
+test.for(variants(['3.5', '3.6']))(
   'etcd %s is replaced one member at a time under load, and starts again on the same data',
   { timeout: TIMEOUT_MS },
   async (version, { skip }) => {

@@ -3,7 +3,7 @@
  *
  *   run.ts [--all | --only SCENARIO...] [--keep] [--engine NAME]
  *
- * By default, it runs one scenario of each kind. --keep leaves the clusters running, and
+ * By default, it only switches a cluster and rolls it back. --keep leaves the clusters running, and
  * continues with those of an earlier --keep; a node keeps the image that it was created with.
  * Runs with different --engine names do not interfere. Requires root, etcd's tools from
  * test/conformance, and either Docker and kind or ${BINNACLE_SHARED:-../shared}/kind.

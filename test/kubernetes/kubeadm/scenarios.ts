@@ -32,7 +32,7 @@ export const SCENARIOS: readonly Scenario[] = [
   { name: 'events', cluster: ON_ETCD, isExtra: true, steps: eventSteps },
   { name: 'three-nodes', cluster: FOUR_NODES, isExtra: true, steps: threeNodeSteps },
   // In this order, the archive must survive a certificate renewal, an upgrade and a restored snapshot.
-  { name: 'namespace', cluster: ON_BINNACLE, steps: namespaceSteps },
+  { name: 'namespace', cluster: ON_BINNACLE, isExtra: true, steps: namespaceSteps },
   { name: 'lifecycle', cluster: ON_BINNACLE, isExtra: true, steps: lifecycleSteps },
   { name: 'lost-data', cluster: ON_BINNACLE, isExtra: true, steps: lostDataSteps },
   { name: 'reset', cluster: ON_BINNACLE, isExtra: true, steps: resetSteps },
