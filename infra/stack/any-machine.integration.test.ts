@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, expect, test } from 'vitest';
+import { variants } from '../../node/src/platform/testing/variants.ts';
 
 const PROJECT = fileURLToPath(new URL('../..', import.meta.url));
 const SOURCES = [
@@ -22,7 +23,6 @@ afterAll(() => fs.rmSync(root, { recursive: true }));
 
 const PROGRAM = `
 import * as pulumi from '@pulumi/pulumi';
-import { variants } from '../../test/support/variants.ts';
 const inputsOf = {};
 await pulumi.runtime.setMocks({
   call: ({ inputs }) => inputs,

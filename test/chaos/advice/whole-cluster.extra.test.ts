@@ -32,7 +32,7 @@ test('two of three disks are lost, and a replacement never starts', async () => 
     '--initial-cluster-state=existing',
     `--initial-cluster=m1=${m1.peerUrl},m2=${m2.peerUrl}`,
   ]);
-  await operator.reads('2 voting members', 'run 1 or 3 members');
+  await operator.reads('2 voting members tolerate', 'run 1 or 3 members');
   await operator.on(m1, ({ cluster }) => cluster.add([m3.peerUrl]));
   m3.start(['--initial-cluster-state=existing']);
   await operator.hasHealthyCluster();

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { testClient } from '../../../node/src/reconcile/testing/kit.ts';
 import { Installation } from './installation.ts';
 import { expectNothingOpens, LOST_STATE_TIMEOUT_MS } from './lost-state.ts';
-import { variants } from '../../support/variants.ts';
+import { variants } from '../../../node/src/platform/testing/variants.ts';
 
 test.concurrent.each(
   variants([

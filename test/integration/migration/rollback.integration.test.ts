@@ -6,7 +6,7 @@ import { ArchiverProcess } from '../backup/archiver-process.ts';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 import { Writer } from '../../support/writer.ts';
 import { ETCD, MixedCluster, NOT_BUILT, logOf } from './mixed-cluster.ts';
-import { variants } from '../../support/variants.ts';
+import { variants } from '../../../node/src/platform/testing/variants.ts';
 
 const ROOT = { user: 'root', password: 'secret' };
 const AS_ROOT = '--user=root:secret';
