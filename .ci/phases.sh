@@ -96,7 +96,10 @@ phase_setup() {
   return "$status"
 }
 
-phase_unit() { npm test; }
+phase_unit() {
+  npm test
+  step npm run --silent lint
+}
 
 prepare_processes() { ! has go || { oracles etcd-last-release etcd-3.5 versitygw && step test/integration/backup/emulators/install.sh; }; }
 
