@@ -1,7 +1,7 @@
 // Limits on file length, function length and file names.
 import { expect, test } from 'vitest';
 import ts from 'typescript';
-import { allFiles, eachNode, lineOf, linesOf, sources, syntaxOf } from './tree.ts';
+import { allFiles, eachNode, lineOf, linesOf, sources, syntaxOf, textOf } from './tree.ts';
 
 const MAX_FILE_LINES = 500;
 const MAX_FUNCTION_LINES = 70;
@@ -48,7 +48,7 @@ test('a long function is found, inside another one too', () => {
 
 test('no object literal is spread into another to save lines', () => {
   const found: string[] = [];
-  for (const path of sources) {
+  for (const path of sources.filter((each) => textOf(each).includes('...{'))) {
     const file = syntaxOf(path);
     eachNode(file, (node) => {
       if (ts.isSpreadAssignment(node) && ts.isObjectLiteralExpression(node.expression))

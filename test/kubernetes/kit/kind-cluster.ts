@@ -25,14 +25,14 @@ export async function startKindCluster(name: string, keep: boolean) {
   const table = await succeed('docker', ['exec', controlPlane, 'ip', '-4', 'route']);
   const toPods = [...table.matchAll(/^(\S+\/24) via (\S+)/gm)].map((found) => found.slice(1));
   // The test's clients run on the host, and connect to the addresses of pods and Services.
-  for (const [network, node] of [...toPods, [SERVICES, await address('IPAddress')]]) {
-    const route = (verb: string) => [
+  const routes = [...toPods, [SERVICES, await address('IPAddress')]];
+  const commands = (verb: string) =>
+    routes.map(([network = '', node = '']) => [
       ...(process.getuid?.() === 0 ? [] : ['sudo', '-n']),
-      ...['ip', 'route', verb, network!, 'via', node!],
-    ];
-    await succeed('env', route('add'));
-    if (!keep) process.on('exit', () => spawnSync('env', route('del')));
-  }
+      ...['ip', 'route', verb, network, 'via', node],
+    ]);
+  if (!keep) process.on('exit', () => commands('del').map((command) => spawnSync('env', command)));
+  for (const command of commands('add')) await succeed('env', command);
   return {
     hostAddress: await address('Gateway'),
     load: (archive: string) => loadArchive(name, archive),
