@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { eventually, sleep } from '../../../../node/src/platform/testing/waiting.ts';
 import { RELEASE, type Kit } from '../kit.ts';
-import { whileNodeIsDown } from '../nodes.ts';
+import { isKind, whileNodeIsDown } from '../nodes.ts';
 import type { Step } from '../step.ts';
 
 const LIMIT_MS = 15 * 60_000;
@@ -23,6 +23,8 @@ interface Claim {
 const claims = (kit: Kit) =>
   kit.kubectl.list<Claim>('pvc', `${kit.selector},app.kubernetes.io/component=member`);
 const uids = async (kit: Kit) => (await claims(kit)).map(({ metadata }) => metadata.uid);
+/** The size after the volumes were shrunk and expanded again. kind cannot expand them. */
+const finalSize = () => (isKind() ? '4Gi' : '8Gi');
 const nextGeneration = (kit: Kit) => (kit.config.storage?.generation ?? 1) + 1;
 
 /** Another name for the default class. */
@@ -105,9 +107,9 @@ const withoutRaise: Step = {
     const [before, { storage }] = [await uids(kit), kit.config];
     await kit.configure({ storage: { class: 'standard' } });
     await untilEvent(kit, 'VolumeClassIgnored', 'Raise storage.generation');
-    await kit.configure({ storage: { class: '', size: '8Gi', generation: 1 } });
+    await kit.configure({ storage: { class: '', size: finalSize(), generation: 1 } });
     assert.deepEqual(await uids(kit), before);
-    await kit.configure({ storage: { ...storage, size: '8Gi' } });
+    await kit.configure({ storage: { ...storage, size: finalSize() } });
   },
 };
 
@@ -118,7 +120,7 @@ const lostVolume: Step = {
     const before = await uids(kit);
     await kit.kubectl.run('delete', `pvc/data-${kit.podName(0)}`, `pod/${kit.podName(0)}`);
     await kit.settled(kit.members, LIMIT_MS);
-    await assertVolumes(kit, 'encrypted', '8Gi');
+    await assertVolumes(kit, 'encrypted', finalSize());
     assert.deepEqual((await uids(kit)).slice(1), before.slice(1), 'the others are the same');
   },
 };
@@ -137,7 +139,7 @@ const failedNode: Step = {
     const node = (await kit.pods()).at(-1)?.spec.nodeName ?? '';
     await whileNodeIsDown(kit, node);
     await kit.untilJobs(LIMIT_MS);
-    await assertVolumes(kit, 'encrypted', '8Gi');
+    await assertVolumes(kit, 'encrypted', finalSize());
   },
 };
 
@@ -150,7 +152,7 @@ export const singleVolumeReplacement: Step = {
     await kit.settled(1);
     const storage = { class: 'standard', generation: nextGeneration(kit) };
     await withAllVoters(kit, () => kit.configure({ storage }, LIMIT_MS));
-    await assertVolumes(kit, 'standard', '8Gi');
+    await assertVolumes(kit, 'standard', finalSize());
   },
 };
 
