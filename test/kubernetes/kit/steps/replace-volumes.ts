@@ -107,7 +107,8 @@ const withoutRaise: Step = {
     const [before, { storage }] = [await uids(kit), kit.config];
     await kit.configure({ storage: { class: 'standard' } });
     await untilEvent(kit, 'VolumeClassIgnored', 'Raise storage.generation');
-    await kit.configure({ storage: { class: '', size: finalSize(), generation: 1 } });
+    await kit.deploy({ storage: { class: '', size: '8Gi', generation: 1 } });
+    await (isKind() ? untilEvent(kit, 'ReconcileFailed', 'cannot expand') : kit.untilJobs());
     assert.deepEqual(await uids(kit), before);
     await kit.configure({ storage: { ...storage, size: finalSize() } });
   },
