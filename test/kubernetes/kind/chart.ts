@@ -101,7 +101,7 @@ async function install(): Promise<void> {
   await release.uninstall();
 }
 
-/** A single member, because its volume is the only copy of the data when the move deletes it. */
+/** With a single member, the data survives only if the move itself has copied it. */
 async function moveLastMember(release: Release): Promise<void> {
   const claim = () =>
     release.kubectl.run('get', 'pvc/data-binnacle-0', '-o=jsonpath={.metadata.uid}');
