@@ -1,7 +1,7 @@
 /**
  * Tests unmodified Go, Node, Python, Java and HTTP-only clients over mutual TLS.
  *
- * Each test prints `ok NAME`, `FAIL NAME: why` or `SKIP NAME: why` per line.
+ * Each test prints `ok NAME` or `FAIL NAME: why` per line.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -88,13 +88,10 @@ async function testClient(
     env,
   });
   const failuresBefore = report.failures.length;
-  for (const [, verdict, test, why] of outcome.stdout.matchAll(
-    /^(ok|FAIL|SKIP) ([^:\n]+)(.*)$/gm,
-  )) {
+  for (const [, verdict, test, why] of outcome.stdout.matchAll(/^(ok|FAIL) ([^:\n]+)(.*)$/gm)) {
     const name = `${client}: ${test}`;
     if (verdict === 'ok') report.pass(name);
-    else if (verdict === 'FAIL') report.fail(name, why);
-    else console.log(`  skip ${name}${why}`);
+    else report.fail(name, why);
   }
   const quiet = report.failures.length === failuresBefore;
   if (quiet && (outcome.code !== 0 || !/^ok /m.test(outcome.stdout))) {

@@ -12,8 +12,6 @@ import io.etcd.jetcd.options.LeaseOption;
 import io.etcd.jetcd.options.PutOption;
 import io.etcd.jetcd.options.WatchOption;
 import io.etcd.jetcd.watch.WatchEvent;
-import io.grpc.Status;
-import io.grpc.StatusRuntimeException;
 import io.grpc.netty.GrpcSslContexts;
 import java.io.File;
 import java.nio.charset.StandardCharsets;
@@ -53,26 +51,12 @@ public final class ClientTest {
           test.getValue().run(client);
           System.out.println("ok " + test.getKey());
         } catch (Exception | AssertionError error) {
-          if (isUnimplemented(error)) {
-            System.out.println("SKIP " + test.getKey() + ": the server does not have this service");
-            continue;
-          }
           failed = true;
           System.out.println("FAIL " + test.getKey() + ": " + error + " at " + Arrays.toString(error.getStackTrace()));
         }
       }
     }
     System.exit(failed ? 1 : 0);
-  }
-
-  /** v3lock and v3election are services of their own that a server may lack; the others are not. */
-  private static boolean isUnimplemented(Throwable error) {
-    for (Throwable cause = error; cause != null; cause = cause.getCause()) {
-      if (cause instanceof StatusRuntimeException status
-          && status.getStatus().getCode() == Status.Code.UNIMPLEMENTED
-          && String.valueOf(status.getMessage()).matches(".*(v3lock|v3election).*")) return true;
-    }
-    return false;
   }
 
   private static Client connect() throws Exception {
