@@ -119,11 +119,11 @@ phase_conformance() {
 }
 
 phase_clients() {
-  local each_kind='^(leader-killed|leader-isolated|follower-disk|quorum-lost)'
+  local sample='^(leader-killed|quorum-lost)'
   require_go
   require python3 javac mvn
   require_root "injecting network faults"
-  as_root npm run --silent test:clients -- --only "$(repeats || echo "$each_kind")"
+  as_root npm run --silent test:clients -- --only "$(repeats || echo "$sample")"
 }
 
 prepare_robustness() {

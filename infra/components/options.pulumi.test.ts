@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import kubernetes from '@pulumi/kubernetes';
 import * as pulumi from '@pulumi/pulumi';
 import { afterAll, beforeEach, expect, test } from 'vitest';
+import { isFullRun } from '../../node/src/platform/testing/variants.ts';
 import { hasEngine, HOW_TO_GET_ENGINE } from './testing/engine.ts';
 import { renderedStack, type Options } from './testing/rendered-stack.ts';
 
@@ -44,55 +45,63 @@ test('protect allows updates, and a destroy without a preview leaves the cluster
   expect(Object.keys(manifests()).filter(isLasting)).toEqual(Object.keys(before).filter(isLasting));
 });
 
-test('transforms, a new parent with an alias, and the options that children do not inherit', async () => {
-  const addLabel: pulumi.ResourceTransform = ({ custom, props, opts }) => {
-    if (!custom) return undefined;
-    const metadata = pulumi
-      .output(props['metadata'])
-      .apply((known) => ({ ...known, labels: { ...known.labels, team: 'storage' } }));
-    return { props: { ...props, metadata }, opts };
-  };
-  const common = (provider: kubernetes.Provider) => ({
-    transforms: [addLabel],
-    dependsOn: [other(provider)],
-    customTimeouts: { update: '1h' },
-    ignoreChanges: ['members'],
-    replaceOnChanges: ['*'],
+// Each of these deploys another stack.
+if (isFullRun) {
+  test('transforms, a new parent with an alias, and the options that children do not inherit', async () => {
+    const addLabel: pulumi.ResourceTransform = ({ custom, props, opts }) => {
+      if (!custom) return undefined;
+      const metadata = pulumi
+        .output(props['metadata'])
+        .apply((known) => ({ ...known, labels: { ...known.labels, team: 'storage' } }));
+      return { props: { ...props, metadata }, opts };
+    };
+    const common = (provider: kubernetes.Provider) => ({
+      transforms: [addLabel],
+      dependsOn: [other(provider)],
+      customTimeouts: { update: '1h' },
+      ignoreChanges: ['members'],
+      replaceOnChanges: ['*'],
+    });
+    const moved: Options = (provider) => ({
+      ...common(provider),
+      parent: new pulumi.ComponentResource('test:index:Platform', 'platform'),
+      aliases: [{ parent: pulumi.rootStackResource }],
+    });
+    const { destroy, manifests } = await updated(moved, common);
+    expect(manifests()[MEMBERS]).toContain('team: storage');
+    await destroy();
+    expect(Object.keys(manifests())).toEqual([
+      'v1-persistentvolumeclaim-shop-binnacle-backup.yaml',
+    ]);
   });
-  const moved: Options = (provider) => ({
-    ...common(provider),
-    parent: new pulumi.ComponentResource('test:index:Platform', 'platform'),
-    aliases: [{ parent: pulumi.rootStackResource }],
-  });
-  const { destroy, manifests } = await updated(moved, common);
-  expect(manifests()[MEMBERS]).toContain('team: storage');
-  await destroy();
-  expect(Object.keys(manifests())).toEqual(['v1-persistentvolumeclaim-shop-binnacle-backup.yaml']);
-});
 
-test.for<[string, Options]>([
-  ['retainOnDelete', { retainOnDelete: true }],
-  ['deletedWith', (provider) => ({ deletedWith: other(provider) })],
-])('%s leaves the members to others, but an update still deletes old Jobs', async ([, options]) => {
-  const { destroy, manifests } = await updated(options);
-  expect(Object.keys(manifests()).filter((name) => name.includes('binnacle-image'))).toHaveLength(
-    1,
+  test.for<[string, Options]>([
+    ['retainOnDelete', { retainOnDelete: true }],
+    ['deletedWith', (provider) => ({ deletedWith: other(provider) })],
+  ])(
+    '%s leaves the members to others, but an update still deletes old Jobs',
+    async ([, options]) => {
+      const { destroy, manifests } = await updated(options);
+      expect(
+        Object.keys(manifests()).filter((name) => name.includes('binnacle-image')),
+      ).toHaveLength(1);
+      await destroy();
+      expect(Object.keys(manifests())).toEqual(
+        expect.arrayContaining([MEMBERS, 'v1-configmap-shop-binnacle-config.yaml']),
+      );
+    },
   );
-  await destroy();
-  expect(Object.keys(manifests())).toEqual(
-    expect.arrayContaining([MEMBERS, 'v1-configmap-shop-binnacle-config.yaml']),
-  );
-});
 
-test('an argument whose resource is replaced, and a rotation, replace neither members nor application', async () => {
-  const args = (caGeneration: number) => (provider: kubernetes.Provider) => ({
-    podAnnotations: { role: other(provider, `${caGeneration}`).id },
-    tls: { caGeneration },
+  test('an argument whose resource is replaced, and a rotation, replace neither members nor application', async () => {
+    const args = (caGeneration: number) => (provider: kubernetes.Provider) => ({
+      podAnnotations: { role: other(provider, `${caGeneration}`).id },
+      tls: { caGeneration },
+    });
+    const { preview, up } = await renderedStack(root, args(1));
+    for (const { stdout } of [await preview(args(2)), await up(args(2))]) {
+      expect(stdout).toMatch(/ConfigMap other +\S*replac/);
+      expect(stdout).not.toMatch(MEMBERS_REPLACED);
+      expect(stdout).not.toMatch(/Job web +\S*(replac|delet)/);
+    }
   });
-  const { preview, up } = await renderedStack(root, args(1));
-  for (const { stdout } of [await preview(args(2)), await up(args(2))]) {
-    expect(stdout).toMatch(/ConfigMap other +\S*replac/);
-    expect(stdout).not.toMatch(MEMBERS_REPLACED);
-    expect(stdout).not.toMatch(/Job web +\S*(replac|delet)/);
-  }
-});
+}

@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { vi, type TestContext } from 'vitest';
+import type { TestContext } from 'vitest';
 import { parseAllDocuments } from 'yaml';
 import { isInstalled } from '../../../node/src/kubectl/kubectl.ts';
 import type { KubernetesObject } from '../../objects/index.ts';
@@ -25,9 +25,6 @@ export function needsHelm(test: TestContext): void {
   if (hasHelm) return;
   test.skip('not rendered: helm is not on PATH (test/conformance/build-oracles.sh helm builds it)');
 }
-
-// Allows for a busy machine.
-vi.setConfig({ testTimeout: 300_000 });
 
 export type Values = Readonly<Record<string, unknown>>;
 

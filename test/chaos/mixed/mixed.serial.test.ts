@@ -1,8 +1,9 @@
-// Mixed clusters with the oldest supported etcd, and with the last release.
+// Mixed clusters with each supported etcd, and with the last release, which test/compat also mixes.
 import { test } from 'vitest';
+import { variants } from '../../../node/src/platform/testing/variants.ts';
 import { expectLinearizableWith, MIXED_TIMEOUT_MS, SEED } from './mixed-history.ts';
 
-test.for(['etcd 3.5', 'the last release'] as const)(
+test.for(variants(['etcd 3.5', 'etcd 3.6', 'etcd 3.7', 'the last release']))(
   `a cluster with %s stays linearizable (seed ${SEED})`,
   { timeout: MIXED_TIMEOUT_MS },
   (name, context) => expectLinearizableWith(name, context),

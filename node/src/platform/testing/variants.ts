@@ -1,3 +1,6 @@
-/** The cases of a slow test: the first by default, and all of them in `.ci/run --all`. */
+/** Whether `.ci/run --all` runs the tests. */
+export const isFullRun = Boolean(process.env['REPETITIONS']);
+
+/** The cases of a slow test: the first by default, and all of them in a full run. */
 export const variants = <const Case>(cases: readonly Case[]): readonly Case[] =>
-  process.env['REPETITIONS'] ? cases : cases.slice(0, 1);
+  isFullRun ? cases : cases.slice(0, 1);
