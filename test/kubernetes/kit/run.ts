@@ -251,6 +251,8 @@ async function testInstallation(
     if (!(await report.test(`${suffix}: installed`, () => kit.start(setup)))) return;
     for (const step of steps) await runner.run(step);
     await runner.finish();
+  } catch (error) {
+    report.fail(`${suffix}: the remaining steps did not run`, error);
   } finally {
     await kit.stop();
     console.log(`\n${tableOf(runner.rows)}\n`);
