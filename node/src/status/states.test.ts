@@ -76,7 +76,7 @@ test.each(Object.entries(CASES))('a member in the state %s is named', (state, ob
 });
 
 test('the manual lists every state', () => {
-  const page = new URL('../../../docs/tasks/troubleshooting.md', import.meta.url);
+  const page = new URL('../../../docs/reference/doctor.md', import.meta.url);
   const text = readFileSync(page, 'utf8');
   expect(Object.keys(STATES).filter((code) => !text.includes(`\`${code}\``))).toEqual([]);
 });

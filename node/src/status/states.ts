@@ -1,5 +1,5 @@
 // Every state in which a member rejects requests or does not serve. member-states.ts detects them,
-// and docs/tasks/troubleshooting.md lists them for operators.
+// and docs/reference/doctor.md lists them for operators.
 import type { ReportedCode } from '../wire/member-states.ts';
 
 /**
