@@ -87,7 +87,7 @@ await report.part('placement by the scheduler', async () => {
       },
     );
 });
-killChildren();
+await killChildren();
 const code = report.finish();
 if (code === 0) removeScratchDirectories();
 process.exit(code);

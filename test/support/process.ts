@@ -3,6 +3,7 @@
  * exit.
  */
 import { spawn, type ChildProcess } from 'node:child_process';
+import { once } from 'node:events';
 import { createWriteStream } from 'node:fs';
 
 export interface Outcome {
@@ -25,9 +26,13 @@ export interface RunOptions {
 
 const running = new Set<ChildProcess>();
 
-/** Also called on exit. */
-export function killChildren(): void {
-  for (const child of running) killGroup(child);
+/** Waits for them to exit, which frees their ports. */
+export async function killChildren(): Promise<void> {
+  const exits = [...running]
+    .filter(({ exitCode, signalCode }) => exitCode === null && signalCode === null)
+    .map((child) => once(child, 'exit'));
+  running.forEach(killGroup);
+  await Promise.allSettled(exits);
 }
 
 /** Each child leads a process group, so this kills its descendants too. */
@@ -40,7 +45,7 @@ function killGroup(child: ChildProcess): void {
   }
 }
 
-process.on('exit', killChildren);
+process.on('exit', () => running.forEach(killGroup));
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
   process.on(signal, () => process.exit(1));
 }

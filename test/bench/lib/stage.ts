@@ -74,7 +74,7 @@ export async function openTurn(
     stage.setup?.open?.(options) ??
     EtcdctlCluster.start(options));
   await stage.setup?.start(cluster, scale).catch(async (error: unknown) => {
-    killChildren();
+    await killChildren();
     await stage.setup?.stop?.(cluster);
     throw error;
   });
@@ -97,7 +97,7 @@ export async function openTurn(
       const signal = dataset === undefined ? 'SIGKILL' : 'SIGTERM';
       for (const member of cluster.members) await member.stop(signal, STOP_TIMEOUT_MS);
       // A load generator that failed to start may still be running.
-      killChildren();
+      await killChildren();
       await stage.setup?.stop?.(cluster);
       rmSync(directory, { recursive: true, force: true });
     },

@@ -65,6 +65,6 @@ try {
   const budgets = JSON.parse(readFileSync(BUDGETS_FILE, 'utf8')) as Counts; // written above
   if (report(counts, budgets) > 0) process.exitCode = 1;
 } finally {
-  killChildren();
+  await killChildren();
   rmSync(directory, { recursive: true, force: true });
 }

@@ -62,7 +62,7 @@ for (const name of names)
       await plane.server.kubectl(['create', 'namespace', NAMESPACE]);
       await PARTS[name]!(plane, step);
     } finally {
-      killChildren();
+      await killChildren();
     }
   });
 const code = report.finish();
