@@ -122,7 +122,13 @@ const SINGLE: readonly Input[] = [
       affinity: {
         podAntiAffinity: {
           preferredDuringSchedulingIgnoredDuringExecution: [
-            { weight: 1, podAffinityTerm: { topologyKey: 'example.com/rack' } },
+            {
+              weight: 1,
+              podAffinityTerm: {
+                topologyKey: 'example.com/rack',
+                labelSelector: { matchLabels: { app: 'cache' } },
+              },
+            },
           ],
         },
       },

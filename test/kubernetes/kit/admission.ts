@@ -1,5 +1,6 @@
 /** Has the API server validate every object of the chart's test configurations. */
 import assert from 'node:assert/strict';
+import { run } from '../../support/process.ts';
 import type { Report } from '../../support/report.ts';
 import { configurations } from '../../../infra/chart/testing/matrix.ts';
 import { clusterSchema } from '../../../node/src/cluster-config/index.ts';
@@ -36,7 +37,8 @@ export async function testAdmission(report: Report, namespace: string): Promise<
       // Helm 4 and Pulumi use server-side apply, which is stricter than `create`.
       const args = ['apply', '--server-side', '--dry-run=server', '--validate=strict', '-f', '-'];
       const list = JSON.stringify({ apiVersion: 'v1', kind: 'List', items });
-      const { stdout, stderr } = await kubectl.try(args, list);
+      // Without --namespace, because a declared client has objects in its own.
+      const { stdout, stderr } = await run('kubectl', args, { input: list, timeoutMs: 300_000 });
       assert.equal(stderr, '');
       assert.equal(stdout.trim().split('\n').length, items.length);
     } finally {
