@@ -34,7 +34,9 @@ async function correct(kit: Kit, image: string): Promise<void> {
   const { upgrade } = kit.installation;
   if (upgrade === undefined) return setImage(kit, image);
   await upgrade(kit.config, ['--wait', '--timeout=110s']);
-  const gates = await kit.kubectl.list<{ spec: { replicas: number } }>('deployments', kit.selector);
+  const selector = `${kit.selector},app.kubernetes.io/component=rollout`;
+  const gates = await kit.kubectl.list<{ spec: { replicas: number } }>('deployments', selector);
+  assert.notDeepEqual(gates, []);
   assert.deepEqual(
     gates.filter(({ spec }) => spec.replicas > 0),
     [],
