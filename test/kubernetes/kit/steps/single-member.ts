@@ -1,5 +1,6 @@
 // Moves of a single member, during which one volume has the only copy of the data.
 import assert from 'node:assert/strict';
+import { eventually } from '../../../../node/src/platform/testing/waiting.ts';
 import { oracle } from '../../../support/paths.ts';
 import { succeed } from '../../kind/checkout.ts';
 import { chartBy } from '../chart.ts';
@@ -18,6 +19,8 @@ export const rollbackDuringMove = (tag: string, old: () => string): Step => ({
   stopsTheCluster: true,
   async run(kit) {
     const { kubectl } = kit;
+    const image = async () => (await kit.pods())[0]?.spec.containers[0]?.image;
+    const oldImage = await image();
     await kubectl.run('create', 'job', 'backup', `--from=cronjob/${RELEASE}-backup`);
     await kit.untilJobs();
     await chartBy('helm', kubectl, kit.directory, old()).apply({ ...kit.config, ...FROM_BACKUP });
@@ -31,7 +34,11 @@ export const rollbackDuringMove = (tag: string, old: () => string): Step => ({
     await kubectl.run('delete', 'storageclass', 'scarce');
     await untilEvent(kit, 'VolumeReplacement', 'create the new volume');
     await succeed(oracle('helm'), ['-n', kit.namespace, 'rollback', RELEASE]);
-    await untilEvent(kit, 'OutdatedPodReplaced', kit.podName(0));
+    await eventually(
+      'a pod of 0.4.0',
+      async () => (await image()) === oldImage || undefined,
+      120_000,
+    );
     await createClass(kit, 'scarce');
     await untilEvent(kit, 'OrderWithdrawn', 'bootstrap.from was canceled');
     await kit.deploy({});
