@@ -34,7 +34,7 @@ for deb in *.deb; do
   version=$(dpkg-deb -f "$deb" Version)
   # Vulnerability scanners read this directory in images without dpkg.
   dpkg-deb -f "$deb" > "$root/var/lib/dpkg/status.d/$name"
-  printf ',\n    {"type": "library", "bom-ref": "pkg:deb/debian/%s@%s", "name": "%s", "version": "%s", "purl": "pkg:deb/debian/%s@%s?arch=%s", "hashes": [{"alg": "SHA-256", "content": "%s"}]}' \
+  printf '    ,{"type": "library", "bom-ref": "pkg:deb/debian/%s@%s", "name": "%s", "version": "%s", "purl": "pkg:deb/debian/%s@%s?arch=%s", "hashes": [{"alg": "SHA-256", "content": "%s"}]}\n' \
     "$name" "$version" "$name" "$version" "$(echo "$name" | sed 's/+/%2B/g')" "$version" "$architecture" "$(sha256sum "$deb" | cut -d' ' -f1)" >> components
   rm -rf unpacked
 done
