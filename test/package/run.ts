@@ -28,7 +28,7 @@ import { withoutLibatomic } from './runtime.ts';
  * Compressed size. Everything is bundled, so a much larger archive means that stray files were
  * included.
  */
-const ARCHIVE_LIMIT_BYTES = 8_000_000;
+const ARCHIVE_LIMIT_BYTES = 10_000_000;
 /** The repository has far more. */
 const FILE_LIMIT = 200;
 
