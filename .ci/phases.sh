@@ -244,7 +244,10 @@ phase_image() {
 }
 
 phase_package() {
-  if repeats; then npm run --silent test:package -- --nodes; else npm run --silent test:package; fi
+  npm run --silent test:package
+  repeats || return 0
+  require_root "installing as another user"
+  as_root npm run --silent test:package -- --nodes
 }
 
 kit_test() {
