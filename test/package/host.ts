@@ -1,6 +1,6 @@
 // Installing Binnacle must not change the project that it is installed in.
 import assert from 'node:assert/strict';
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { chownSync, existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import type { Report } from '../support/report.ts';
 import { runOrFail, type Project } from './project.ts';
 
@@ -14,6 +14,9 @@ export function writeManifest(project: Project): void {
     project.file('package.json'),
     JSON.stringify({ name: 'shop', version: '1.0.0', private: true, license: 'MIT', scripts }),
   );
+  // npm may run as another user, and rewrites the file.
+  const { uid, gid } = statSync(project.directory);
+  chownSync(project.file('package.json'), uid, gid);
 }
 
 /**

@@ -1,7 +1,7 @@
 // The Node that an installed package downloads on first use, and what happens when it cannot be downloaded or started.
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { readFileSync, readdirSync, writeFileSync } from 'node:fs';
+import { chmodSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
@@ -16,6 +16,7 @@ const NODE_VERSION_LINE = `Node Version: ${process.version}\n`;
 /** An environment in which the dynamic loader fails on libatomic, as it does on slim Debian and Ubuntu images. */
 export function withoutLibatomic(): Record<string, string> {
   const directory = scratchDirectory('no-libatomic');
+  chmodSync(directory, 0o755);
   writeFileSync(join(directory, 'libatomic.so.1'), '');
   return { LD_LIBRARY_PATH: directory };
 }
