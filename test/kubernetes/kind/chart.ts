@@ -6,13 +6,12 @@ import { oracle, repositoryDirectory, scratchDirectory } from '../../support/pat
 import { run, type Outcome } from '../../support/process.ts';
 import type { Report } from '../../support/report.ts';
 import { Kubectl } from '../kit/kubectl.ts';
+import { lastRelease } from '../last-release.ts';
 import { COMMAND_LIMIT_MS, succeed } from './checkout.ts';
 import { ctlInPod, loadedImage } from './client-pod.ts';
 import { installationIn } from './installation.ts';
 
 const CHART = 'helm/binnacle';
-/** Version 0.3.0. */
-const RELEASED = '3ec202ad';
 const MODES = ['--reset-values', '--reuse-values', '--reset-then-reuse-values', '--force'];
 const WAIT = ['--wait', '--wait-for-jobs', '--timeout=10m'];
 
@@ -116,10 +115,10 @@ async function upgradeInEveryMode(): Promise<void> {
   const annotations = { round: 'none' };
   const values = { tls: { mode: 'server' }, service: { annotations }, clients: { web } };
   const release = new Release('chart', values);
+  const withMissingNamespace = () => release.tryUpgrade(['--set=clients.web.namespace=missing']);
+  assert.match((await withMissingNamespace()).stderr, /namespace missing does not exist; create/);
   await release.upgrade(WAIT);
   const installed = await release.fingerprint();
-  const { stderr } = await release.tryUpgrade(['--set=clients.web.namespace=missing']);
-  assert.match(stderr, /clients.web.namespace: the namespace missing does not exist/);
   for (const mode of MODES) {
     const before = await release.jobs();
     await release.upgrade([mode]);
@@ -133,6 +132,7 @@ async function upgradeInEveryMode(): Promise<void> {
   await release.helm('rollback', 'binnacle', '--force', ...WAIT);
   assert.deepEqual(await release.fingerprint(), installed);
   assert.equal(await ctlInPod(release.kubectl, 'binnacle-web', 'put', '/web/a', 'x'), 'OK');
+  assert.match((await withMissingNamespace()).stdout, /namespace missing does not exist, so/);
   await release.upgrade(['--set=clients.web=null', ...WAIT]);
   assert.equal(await release.ctl('user', 'list'), 'root');
   await release.uninstall();
@@ -140,12 +140,8 @@ async function upgradeInEveryMode(): Promise<void> {
 
 /** Both charts use the same image, because a new image restarts the members anyway. */
 async function upgradeFromRelease(): Promise<void> {
-  const released = scratchDirectory('released');
-  const extract = `git archive ${RELEASED} ${CHART} | tar -x -C "$0"`;
-  await succeed('bash', ['-eo', 'pipefail', '-c', extract, released], { cwd: repositoryDirectory });
-  // The released chart raises the memory with the quota, and --reuse-values must keep that.
   const release = new Release('released', { storage: { quota: '8GiB', size: '20Gi' } });
-  await release.upgrade(WAIT, released);
+  await release.upgrade(WAIT, lastRelease());
   const installed = await release.fingerprint();
   for (const mode of ['--reuse-values', '--force']) {
     await release.upgrade([mode, ...WAIT]);
