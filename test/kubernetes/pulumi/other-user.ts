@@ -1,5 +1,6 @@
 // The environments of a colleague's machine.
-import { copyFileSync } from 'node:fs';
+import { copyFileSync, writeFileSync } from 'node:fs';
+import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { scratchDirectory } from '../../support/paths.ts';
 import { succeed } from '../kind/checkout.ts';
@@ -28,6 +29,10 @@ export function otherUser(): Record<string, string> {
 export async function withDockerContext(): Promise<Record<string, string>> {
   const host = process.env['DOCKER_HOST'] ?? 'unix:///var/run/docker.sock';
   const env = { DOCKER_CONFIG: scratchDirectory('docker'), DOCKER_HOST: '' };
+  // buildx may be installed for this user only.
+  const plugins = join(process.env['DOCKER_CONFIG'] ?? join(homedir(), '.docker'), 'cli-plugins');
+  const config = JSON.stringify({ cliPluginsExtraDirs: [plugins] });
+  writeFileSync(join(env.DOCKER_CONFIG, 'config.json'), config);
   await succeed('docker', ['context', 'create', 'own', '--docker', `host=${host}`], { env });
   await succeed('docker', ['context', 'use', 'own'], { env });
   return env;
