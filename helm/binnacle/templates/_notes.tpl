@@ -20,7 +20,7 @@ image.registry is localhost, so the image must be preloaded on each node. To pul
 {{- if include "binnacle.hasBootstrap" . }}
 
 bootstrap.from is set: if no member has data, clients are served only after the restore. Follow it with:
-  kubectl -n {{ $ns }} logs -f deployment/{{ $name }}-bootstrap
+  kubectl -n {{ $ns }} events --for statefulset/{{ $name }} --watch
 {{- end }}
 
 Wait for the cluster to become ready, then check its status:

@@ -126,7 +126,10 @@ export const lostVolumes: Scenario<KubernetesCluster> = {
 
     await untilArchived(db);
     await loseVolumes(db, [0, 1, 2]);
-    assert.match(await reader.follow('restore-after-all-volumes-are-lost/2'), /Restored revision/);
+    const events = reader.start('restore-after-all-volumes-are-lost/2');
+    await until('the Event', async () =>
+      assert.match(events.log, /Bootstrapped.*Restored revision/),
+    );
     await db.untilKeys(KEYS);
 
     await untilArchived(db);
