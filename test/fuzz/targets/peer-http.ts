@@ -198,6 +198,10 @@ function seeds(): Uint8Array[] {
     request(0, '/binnacle/testimony/b2', ''),
     request(0, '/downgrade/enabled', ''),
     request(0, '/version', ''),
+    request(3, PEER_ROUTES.stopped.path, '', Buffer.from('{"memberId":"b2"}')),
+    ...Object.values(PEER_ROUTES).map(({ path, methods }) =>
+      request(methods[0] === 'GET' ? 1 : 3, path, ''),
+    ),
   ];
 }
 

@@ -112,7 +112,10 @@ function peerReport(member: Member, path: string): EndpointResponse {
 async function peerStopped(member: Member, request: EndpointRequest): Promise<EndpointResponse> {
   if (request.header('x-etcd-cluster-id') !== formatId(member.membership.clusterId))
     return plain(412, 'cluster ID mismatch\n');
-  member.stoppedPeers.add(stoppedPeerIn(textFromUtf8(await request.body()) ?? ''));
+  const stopped = stoppedPeerIn(textFromUtf8(await request.body()) ?? '');
+  if (parseId(stopped.memberId) === undefined)
+    return plain(400, 'the body must be a JSON object with a valid memberId\n');
+  member.stoppedPeers.add(stopped);
   return plain(200, '');
 }
 
