@@ -1,5 +1,6 @@
 // Releases that are installed with Helm, with the image that the kit has loaded into the nodes.
 import assert from 'node:assert/strict';
+import { hash } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { oracle, repositoryDirectory, scratchDirectory } from '../../support/paths.ts';
@@ -57,14 +58,23 @@ class Release {
   }
 
   /** Changes if the member restarts or is about to, or if a certificate is reissued. */
-  async fingerprint(): Promise<string[]> {
+  async fingerprint(): Promise<Record<string, string>> {
     const read = (path: string, ...objects: string[]) =>
       this.kubectl.run('get', ...objects, '-o', `jsonpath=${path}`);
-    return [
-      await read('{.metadata.uid} {..restartCount}', 'pod/binnacle-0'),
-      await read('{.metadata.uid} {.spec.template}', 'statefulset/binnacle'),
-      await read('{.items[*].data}', 'secrets', '--field-selector=type!=helm.sh/release.v1'),
-    ];
+    const secrets = await read(
+      '{range .items[*]}{.metadata.name} {.data}{"\\n"}{end}',
+      'secrets',
+      '--field-selector=type!=helm.sh/release.v1',
+    );
+    // Hashed, so that a failure shows which one differs.
+    const digest = (text: string) => hash('sha1', text);
+    return {
+      pod: await read('{.metadata.uid} {..restartCount}', 'pod/binnacle-0'),
+      template: digest(await read('{.metadata.uid} {.spec.template}', 'statefulset/binnacle')),
+      ...Object.fromEntries(
+        secrets.split('\n').map((line) => [line.split(' ')[0]!, digest(line)] as const),
+      ),
+    };
   }
 
   async uninstall(): Promise<void> {
@@ -145,7 +155,8 @@ async function upgradeFromRelease(): Promise<void> {
   const installed = await release.fingerprint();
   for (const mode of ['--reuse-values', '--force']) {
     await release.upgrade([mode, ...WAIT]);
-    assert.deepEqual(await release.fingerprint(), installed);
+    // A new version may add Secrets.
+    assert.partialDeepStrictEqual(await release.fingerprint(), installed);
   }
   assert.match(await release.ctl('auth', 'status'), /Status: false/);
   await release.uninstall();
