@@ -16,7 +16,8 @@ import type { Subject } from './subject.ts';
 
 /** These only end a wait for something that is broken, so they allow for a busy machine. */
 const READY_MS = 180_000;
-const RECOVERY_MS = 25_000;
+/** npm's etcd3 backs off for up to 30 seconds before it reopens a watch, after 5 for its circuit breaker. */
+const RECOVERY_MS = 60_000;
 const POLL_MS = 300;
 
 /** 4.0.7 is one of the versions that take an error response for a lost lock. */
