@@ -198,14 +198,16 @@ phase_fuzz() {
 }
 
 phase_bench() {
-  npm run --silent bench:micro
+  local status=0
   require_go
   require_history
-  npm run --silent bench -- --short
-  step npm run --silent bench:steps
-  step npm run --silent test:elections
-  step npm run --silent bench:pressure
-  step test/large/run.sh 1 1
+  step npm run --silent bench:micro || status=1
+  step npm run --silent bench -- --short || status=1
+  step npm run --silent bench:steps || status=1
+  step npm run --silent test:elections || status=1
+  step npm run --silent bench:pressure || status=1
+  step test/large/run.sh 1 1 || status=1
+  return "$status"
 }
 
 phase_kubernetes() {
