@@ -58,9 +58,8 @@ const { values } = parseArgs({ options: { record: { type: 'boolean' } } });
 await buildGenerators();
 const directory = scratchDirectory('steps');
 try {
-  const counts = await measure(
-    await EtcdctlCluster.start({ binary: serverBinary, members: 3, directory }),
-  );
+  const cluster = await EtcdctlCluster.start({ binary: serverBinary, members: 3, directory });
+  const counts = await measure(cluster).finally(() => cluster.stop());
   if (values.record) writeFileSync(BUDGETS_FILE, `${JSON.stringify(counts, undefined, 2)}\n`);
   const budgets = JSON.parse(readFileSync(BUDGETS_FILE, 'utf8')) as Counts; // written above
   if (report(counts, budgets) > 0) process.exitCode = 1;
