@@ -60,7 +60,8 @@ const kinds: readonly Kind[] = [
   {
     name: 'range-1000',
     group: 'list',
-    operations: { 1: 200, 100: 400, 1000: 1_000 },
+    // The regression check needs seconds of CPU time, or one garbage collection would decide it.
+    operations: { 1: 200, 100: 2_400, 1000: 1_000 },
     benchmark: ['range', pageFrom, pageTo, '--consistency', 'l'],
     load: ['range', '--from', pageFrom, '--to', pageTo],
     short: ['1m-plain'],
