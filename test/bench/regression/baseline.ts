@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { repositoryDirectory } from '../../support/paths.ts';
 import { run } from '../../support/process.ts';
 
-/** The release with the lowest cost at saturation. */
-export const BASELINE = '948a9b0c';
+/** 0.5.0. It does not follow the releases, or small regressions would add up unnoticed. */
+export const BASELINE = 'bc138821';
 
 /** The bundle is temporary while as-installed.ts runs this. */
 const KEEP_BUNDLE =
