@@ -22,16 +22,26 @@ const SLACK = 0.5;
 const PROFILE = ['--nodes', '1000', '--pods-per-second', '4', '--warm-up', '5000'];
 const WRITES = 2_480;
 const CONNECTIONS = 30;
-/** Startup work and the first garbage collections have ended by then. */
+/** Startup work has ended by then. */
 const SETTLE_MS = 15_000;
-const IDLE_SECONDS = 10;
+/** A member can make one burst of hundreds of calls in its first minute, so the median period counts. */
+const IDLE = { periods: 7, seconds: 4 } as const;
 
 type Counts = Record<string, Steps>;
+
+async function idleSteps(pids: readonly number[]): Promise<Steps> {
+  const periods: Steps[] = [];
+  while (periods.length < IDLE.periods)
+    periods.push(
+      await stepsDuring(pids, () => sleep(IDLE.seconds * 1000).then(() => IDLE.seconds)),
+    );
+  return periods.sort((a, b) => a.writes - b.writes)[IDLE.periods >> 1]!;
+}
 
 async function measure(cluster: EtcdctlCluster): Promise<Counts> {
   const pids = cluster.members.map((member) => member.pid);
   await sleep(SETTLE_MS);
-  const idle = await stepsDuring(pids, () => sleep(IDLE_SECONDS * 1000).then(() => IDLE_SECONDS));
+  const idle = await idleSteps(pids);
   const load = await startLoad(cluster, 'kubernetes-profile', CONNECTIONS, WRITES, PROFILE);
   const write = await stepsDuring(pids, async () => (await load.work()).operations);
   await load.end();
