@@ -15,12 +15,12 @@ const TRANSFER_MS = 70_000;
 const memberOf = (host: Host) => host.process!.member!;
 
 /** The follower is down and needs a snapshot. `sent` lists the snapshots that the leader sends. */
-async function laggingFollower(seed: number) {
+async function laggingFollower(seed: number, flags: Record<string, string> = FLAGS) {
   const random = new SimRandom(seed);
   const scheduler = new Scheduler((error) => {
     throw error;
   });
-  const cluster = quietCluster(scheduler, seed, { flags: [FLAGS, FLAGS, FLAGS] });
+  const cluster = quietCluster(scheduler, seed, { flags: [flags, flags, flags] });
   const runFor = (spanMs: number) => scheduler.run(scheduler.nowMs + spanMs);
   for (const host of cluster.hosts) host.start();
   await scheduler.run(60_000, () => cluster.processes().every((one) => one.isServing));
@@ -91,4 +91,16 @@ test('a follower of a large database needs no snapshot while the log files reach
   follower.start();
   await expectCaughtUp();
   expect(sent).toEqual([]);
+});
+
+test('a follower needs no snapshot if large entries have pushed the catch-up entries out of memory', async () => {
+  const { leader, follower, sent, runFor, expectCaughtUp } = await laggingFollower(5, {});
+  const put = PutRequest.create({ key: utf8FromText('large'), value: new Uint8Array(2 ** 20) });
+  const { lastIndex } = leader.replica.log;
+  for (let mib = 0; mib < 66; mib++) await Promise.all([leader.propose({ put }), runFor(500)]);
+  expect(leader.replica.log.firstIndex).toBeGreaterThan(lastIndex);
+  follower.start();
+  await runFor(5_000);
+  expect(sent).toEqual([]);
+  await expectCaughtUp();
 });

@@ -16,6 +16,8 @@ export interface CatchUpDeps {
   readonly logger: Logger;
   readonly walDir: string;
   readonly memory: Log;
+  /** `--snapshot-catchup-entries` */
+  readonly catchUpEntries: number;
   readonly databaseBytes: () => number;
   /** The last entry that the follower has acknowledged, or 0. */
   readonly matchOf: (id: MemberId) => number;
@@ -64,11 +66,9 @@ export class CatchUp {
   }
 
   entriesFrom(to: MemberId, index: number): readonly Entry[] | 'reading' | undefined {
-    const { world, databaseBytes } = this.deps;
-    const isWorthwhile = this.followers.has(to) || databaseBytes() >= this.largeDatabaseBytes;
-    if (index === 0 || !isWorthwhile) return undefined;
+    if (index === 0 || !this.isWorthwhile(to, index)) return undefined;
     const follower = this.followers.get(to) ?? this.add(to, index);
-    follower.usedMs = world.clock.monotonicMs();
+    follower.usedMs = this.deps.world.clock.monotonicMs();
     follower.oldestNeeded = Math.min(follower.oldestNeeded, index);
     const { lastRead } = follower;
     if (lastRead === 'reading') return lastRead;
@@ -76,6 +76,13 @@ export class CatchUp {
       return lastRead.entries.length > 1 ? lastRead.entries : undefined;
     void this.read(to, follower, index);
     return 'reading';
+  }
+
+  private isWorthwhile(to: MemberId, index: number): boolean {
+    const { databaseBytes, matchOf, memory, catchUpEntries } = this.deps;
+    // Large entries leave memory early. A snapshot would fail the writes that wait on the follower.
+    const isClose = matchOf(to) > 0 && memory.committed - index <= catchUpEntries;
+    return isClose || this.followers.has(to) || databaseBytes() >= this.largeDatabaseBytes;
   }
 
   private add(to: MemberId, oldestNeeded: number): Follower {

@@ -162,6 +162,7 @@ export function newCatchUp(deps: MemberDeps, { replica }: Owner, resume: () => v
     ...deps,
     walDir: dataPaths(deps.config).walDir,
     memory: replica.log,
+    catchUpEntries: deps.config.snapshotCatchupEntries,
     databaseBytes: () => deps.state.backend.sizeBytes,
     matchOf: (id) => replica.matchOf(id),
     resume,
