@@ -29,13 +29,13 @@ const volumeForBackups: Step = {
   },
 };
 
+/** Leaves out the Jobs that a CronJob started. */
 async function namesOf(kit: Kit, kind: string): Promise<string[]> {
-  const found = await kit.kubectl.list<{ metadata: { name: string; ownerReferences?: unknown } }>(
-    kind,
-    kit.selector,
-  );
+  const found = await kit.kubectl.list<{
+    metadata: { name: string; ownerReferences?: { kind: string }[] };
+  }>(kind, kit.selector);
   return found
-    .filter(({ metadata }) => !metadata.ownerReferences)
+    .filter(({ metadata }) => !metadata.ownerReferences?.some((owner) => owner.kind === 'CronJob'))
     .map(({ metadata }) => metadata.name);
 }
 
@@ -44,6 +44,7 @@ const revertedUpdate: Step = {
   group: 'again',
   async run(kit) {
     const [jobs, deployments] = [await namesOf(kit, 'jobs'), await namesOf(kit, 'deployments')];
+    assert(jobs.length > 0 && deployments.length > 0, 'the installation has Jobs and Deployments');
     // The Service is updated last, so the new Job and rollout gate already exist when it fails.
     const broken = {
       podAnnotations: { release: 'broken' },
