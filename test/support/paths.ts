@@ -5,15 +5,14 @@
  *   BINNACLE_BIN    the server under test (default node_modules/.bin/binnacle); set it to etcd to validate the tests
  */
 import { existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
-import { homedir, tmpdir } from 'node:os';
+import { tmpdir } from 'node:os';
 import { delimiter, join, resolve } from 'node:path';
+import { cacheDirectory } from '../../node/src/platform/testing/cache.ts';
 
 export const repositoryDirectory = resolve(import.meta.dirname, '../..');
 export const conformanceDirectory = join(repositoryDirectory, 'test/conformance');
 
-export const cacheDirectory =
-  process.env['BINNACLE_CACHE'] ??
-  join(process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache'), 'binnacle');
+export { cacheDirectory };
 
 /** Must accept etcd's flags. */
 export const serverBinary = resolve(

@@ -1,18 +1,15 @@
 // Test helpers that run Helm on the chart.
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { TestContext } from 'vitest';
 import { parseAllDocuments } from 'yaml';
 import { isInstalled } from '../../../node/src/kubectl/kubectl.ts';
+import { cacheDirectory } from '../../../node/src/platform/testing/cache.ts';
 import type { KubernetesObject } from '../../objects/index.ts';
 
-const cache =
-  process.env['BINNACLE_CACHE'] ??
-  join(process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache'), 'binnacle');
-const BUILT = join(cache, 'bin/helm');
+const BUILT = join(cacheDirectory, 'bin/helm');
 const HELM = existsSync(BUILT) ? BUILT : 'helm';
 const hasHelm = HELM === BUILT || isInstalled(HELM);
 

@@ -1,7 +1,5 @@
 // --enable-distributed-tracing: a collector receives the same spans as from etcd.
 import { existsSync, readFileSync } from 'node:fs';
-import { homedir } from 'node:os';
-import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { utf8FromText } from '../../../node/src/base/index.ts';
 import {
@@ -20,10 +18,11 @@ import { LockService } from '../../../node/src/wire/gen/v3lock.ts';
 import type { Method } from '../../../node/src/wire/index.ts';
 import { Caller, errorOf } from '../../support/caller.ts';
 import { startCluster, type ClusterOptions, type TestCluster } from '../../support/cluster.ts';
+import { oracle } from '../../support/paths.ts';
 import { TraceCollector, type ReceivedSpan } from '../../support/trace-collector.ts';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 
-const ETCD = join(homedir(), '.cache/binnacle/bin/etcd');
+const ETCD = oracle('etcd');
 const hasEtcd = existsSync(ETCD);
 if (!hasEtcd) console.log(`skipped: the spans of etcd, which test/conformance builds at ${ETCD}`);
 /** Starts etcd with the arguments of a member. */

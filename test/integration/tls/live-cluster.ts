@@ -1,16 +1,17 @@
 // Members with a TLS policy (--tls-dir), each with its own directory, like pods.
 import { execFile } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { homedir, tmpdir } from 'node:os';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { Authority } from '../../../node/src/platform/testing/certificates.ts';
 import { freePorts } from '../../../node/src/platform/testing/ports.ts';
 import { TestMember } from '../../support/member.ts';
+import { oracle } from '../../support/paths.ts';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 import { MountedDirectory, type MountedContent, type Policy } from './mounted-directory.ts';
 
-export const ETCDCTL = join(homedir(), '.cache/binnacle/bin/etcdctl');
+export const ETCDCTL = oracle('etcdctl');
 export const PEER_NAME = 'demo-peer';
 
 /** GET /probe/tls. */

@@ -4,13 +4,10 @@ import { createHash } from 'node:crypto';
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
-
-const cache =
-  process.env['BINNACLE_CACHE'] ??
-  path.join(process.env['XDG_CACHE_HOME'] ?? path.join(os.homedir(), '.cache'), 'binnacle');
+import { cacheDirectory } from '../../platform/testing/cache.ts';
 
 /** Where test/conformance/build-oracles.sh puts etcd. */
-export const etcdBinary = path.join(cache, 'bin', 'etcd');
+export const etcdBinary = path.join(cacheDirectory, 'bin', 'etcd');
 
 const TOKEN = 'peer-interop';
 

@@ -244,7 +244,10 @@ class Run {
 
 // Without a size, fast-check generates only about ten steps.
 const steps = fc.array(step, { minLength: 1, maxLength: 60, size: 'max' });
-const BBOLT = [join(homedir(), '.cache/binnacle/bin/bbolt')].find((path) => existsSync(path));
+const CACHE =
+  process.env['BINNACLE_CACHE'] ||
+  join(process.env['XDG_CACHE_HOME'] || join(homedir(), '.cache'), 'binnacle');
+const BBOLT = [join(CACHE, 'bin/bbolt')].find((path) => existsSync(path));
 
 /** The output of the real `bbolt check`; undefined if it is not installed. */
 function bboltCheck(file: Uint8Array): string | undefined {
@@ -263,7 +266,7 @@ function bboltCheck(file: Uint8Array): string | undefined {
 
 test('random operations match a Map and produce a file that bbolt accepts', async () => {
   if (BBOLT === undefined)
-    console.warn('without bbolt in ~/.cache/binnacle/bin only our own check looks at the files');
+    console.warn('skipped: bbolt is not built (test/conformance/build-oracles.sh)');
   let runs = 0;
   await fc.assert(
     fc.asyncProperty(steps, async (steps) => {
