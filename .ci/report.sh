@@ -28,11 +28,12 @@ durations_in() {
     /\.test\.ts \(.*\) +[0-9]+ms$/ { match($0, /[^ ]+\.test\.ts/); row($NF / 1000, substr($0, RSTART, RLENGTH)) }' "$1"
 }
 
-# Prints the machine's CPU time so far: in total, at lowered priority, and idle. Prints nothing outside Linux.
-cpu_ticks() { awk '/^cpu / { print $2 + $3 + $4 + $5 + $6 + $7 + $8 + $9, $3, $5 + $6 }' /proc/stat 2>/dev/null; }
+# Prints the machine's CPU time so far: in total, at lowered priority, idle, and stolen by the hypervisor. Prints nothing outside Linux.
+cpu_ticks() { awk '/^cpu / { print $2 + $3 + $4 + $5 + $6 + $7 + $8 + $9, $3, $5 + $6, $9 }' /proc/stat 2>/dev/null; }
 
-# cpu_since TICKS: shows whether more work could overlap with a phase.
+# cpu_since TICKS: shows whether more work could overlap with a phase, and whether a busy host slowed it.
 cpu_since() {
   echo "$1 $(cpu_ticks)" |
-    awk '(total = $4 - $1) > 100 { printf " (CPU: %d%% background, %d%% idle)", 100 * ($5 - $2) / total, 100 * ($6 - $3) / total }'
+    awk '(total = $5 - $1) > 100 {
+      printf " (CPU: %d%% background, %d%% idle, %d%% stolen)", 100 * ($6 - $2) / total, 100 * ($7 - $3) / total, 100 * ($8 - $4) / total }'
 }
