@@ -1,7 +1,7 @@
 # shellcheck shell=bash disable=SC2034,SC2046,SC2154
 # The phases of .ci/run. Each is a function phase_NAME that runs under `set -e`.
 #
-# An optional function prepare_NAME downloads and builds what the phase needs, or skips the phase. It runs at idle priority
+# An optional function prepare_NAME downloads and builds what the phase needs, or skips the phase. It runs at low priority
 # during earlier phases, so it must not write to the checkout.
 
 DEFAULT_PHASES=(unit kind pulumi processes conformance clients robustness kubeadm compat simulation fuzz)
@@ -88,7 +88,7 @@ phase_setup() {
   local status=0
   install_node_modules &
   if has go; then
-    oracles etcd etcdctl etcdutl bbolt helm || status=1
+    oracles etcd etcdctl etcdutl bbolt any-helm || status=1
   else
     echo "not building etcd's tools, which requires Go"
   fi
@@ -274,15 +274,6 @@ phase_manual() {
 # The ends of the peer range. The README's commands run with a recent SDK, so the default run adds only the oldest.
 pulumi_sdks() { if repeats; then echo 3.142.0 latest; else echo 3.142.0; fi; }
 
-# The limit leaves the later phases time to run.
-build_pulumi() {
-  local seconds=$((CI_BEGAN + 2700 - $(date +%s))) status=0
-  ! repeats || seconds=86400
-  step timeout $((seconds > 300 ? seconds : 300)) test/kubernetes/pulumi/build.sh "$shared/pulumi" || status=$?
-  [ "$status" != 124 ] || echo "Error: Pulumi was not built within the run's first 45 minutes; '.ci/run pulumi' continues the build"
-  return "$status"
-}
-
 # Unpacked, because installing Debian's package would start a registry service.
 unpack_registry() {
   has apt-get || skip "docker-registry is not installed"
@@ -293,7 +284,7 @@ unpack_registry() {
 prepare_pulumi() {
   local version kubernetes
   require_kind
-  if has_shared pulumi; then build_pulumi; else require pulumi; fi
+  if has_shared pulumi; then step test/kubernetes/pulumi/build.sh "$shared/pulumi"; else require pulumi; fi
   has docker-registry || [ -x "$cache/docker-registry/usr/bin/docker-registry" ] || unpack_registry
   kubernetes=$("$node" -p 'require("./package.json").devDependencies["@pulumi/kubernetes"]')
   for version in $(pulumi_sdks); do

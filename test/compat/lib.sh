@@ -14,7 +14,7 @@ fatal() {
   exit 1
 }
 
-"$MAIN/test/conformance/build-oracles.sh" etcdctl helm || fatal "cannot build etcdctl and helm"
+"$MAIN/test/conformance/build-oracles.sh" etcdctl any-helm || fatal "cannot build etcdctl and helm"
 old=$("$here/install.sh" "$OLD") || exit 1
 (cd "$MAIN" && npm run --silent prepare) >"$CACHE/log/main.log" 2>&1 ||
   fatal "npm run prepare failed; see $CACHE/log/main.log"

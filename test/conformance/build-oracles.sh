@@ -4,6 +4,7 @@
 #
 #   build-oracles.sh [NAME...]     etcd etcd-last-release etcd-3.5 etcdctl etcdutl bbolt benchmark behaviour.test e2e.test helm
 #                                  versitygw cosign registry, which are the default; helm4, writer and argo (Argo CD's engine)
+#                                  any-helm, which keeps or downloads another Helm 3 if it can, to save the build
 #
 # The go.mod here and those of the folders beside it pin the versions. Programs go to
 # ${BINNACLE_CACHE:-~/.cache/binnacle}/bin, each beside a NAME.stamp that holds the checksum of the files that pin it: what
@@ -53,6 +54,14 @@ helm_ldflags() {
   done
 }
 
+download_helm() {
+  command -v micromamba >/dev/null &&
+    micromamba create -y -q -p "$cache/conda-helm" --override-channels -c conda-forge kubernetes-helm=3.19.0 >&2 &&
+    rm -f "$bin/helm.stamp" && mv "$cache/conda-helm/bin/helm" "$bin/helm" && rm -r "$cache/conda-helm"
+}
+
+build_helm() { ldflags=$(helm_ldflags) build helm helm build helm.sh/helm/v3/cmd/helm; }
+
 [ $# -gt 0 ] || set -- etcd etcd-last-release etcd-3.5 etcdctl etcdutl bbolt benchmark behaviour.test e2e.test helm versitygw cosign registry
 for name in "$@"; do
   case $name in
@@ -62,7 +71,8 @@ for name in "$@"; do
     etcdctl | etcdutl) build "$name" . build "go.etcd.io/etcd/$name/v3" ;;
     bbolt) build bbolt . build go.etcd.io/bbolt/cmd/bbolt ;;
     benchmark) build benchmark benchmark build go.etcd.io/etcd/v3/tools/benchmark ;;
-    helm) ldflags=$(helm_ldflags) build helm helm build helm.sh/helm/v3/cmd/helm ;;
+    helm) build_helm ;;
+    any-helm) [ -x "$bin/helm" ] || download_helm || build_helm ;;
     helm4) build helm4 helm4 build helm.sh/helm/v4/cmd/helm ;;
     writer) build writer . build ./writer ;;
     argo) build argo argo build . ;;

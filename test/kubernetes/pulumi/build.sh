@@ -31,4 +31,5 @@ func RegisterResource(*pulumi.Context, string, string, string, kubernetes.Untype
 }
 GO
 go mod edit -replace "$module=./sdk"
-../install.sh
+# Like the other tools, so that they share the compiled standard library.
+CGO_ENABLED=0 ../install.sh
