@@ -57,7 +57,7 @@ helm_ldflags() {
 download_helm() {
   command -v micromamba >/dev/null &&
     micromamba create -y -q -p "$cache/conda-helm" --override-channels -c conda-forge kubernetes-helm=3.19.0 >&2 &&
-    rm -f "$bin/helm.stamp" && mv "$cache/conda-helm/bin/helm" "$bin/helm" && rm -r "$cache/conda-helm"
+    mv "$cache/conda-helm/bin/helm" "$bin/helm" && rm -r "$cache/conda-helm"
 }
 
 build_helm() { ldflags=$(helm_ldflags) build helm helm build helm.sh/helm/v3/cmd/helm; }
@@ -72,7 +72,8 @@ for name in "$@"; do
     bbolt) build bbolt . build go.etcd.io/bbolt/cmd/bbolt ;;
     benchmark) build benchmark benchmark build go.etcd.io/etcd/v3/tools/benchmark ;;
     helm) build_helm ;;
-    any-helm) [ -x "$bin/helm" ] || download_helm || build_helm ;;
+    # A Helm that was built here has a stamp, and follows its pin.
+    any-helm) if [ -e "$bin/helm.stamp" ]; then build_helm; else [ -x "$bin/helm" ] || download_helm || build_helm; fi ;;
     helm4) build helm4 helm4 build helm.sh/helm/v4/cmd/helm ;;
     writer) build writer . build ./writer ;;
     argo) build argo argo build . ;;
