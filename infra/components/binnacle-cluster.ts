@@ -16,6 +16,7 @@ import { after } from './known-value.ts';
 import { leftoverHooks, ownedBy } from './leftovers.ts';
 import { declareMembers } from './members.ts';
 import { Monitoring } from './monitoring.ts';
+import { canAwaitMembers } from './needed-objects.ts';
 import {
   DELETE_FIRST,
   DISPOSABLE,
@@ -88,7 +89,7 @@ export class BinnacleCluster extends pulumi.ComponentResource {
       for (const text of texts) void pulumi.log.warn(text, this);
     });
 
-    const checked = declareChecks(name, settings, this, verifyImage);
+    const { account, checked } = declareChecks(name, settings, this, verifyImage);
     const configMap = new k8s.core.v1.ConfigMap(`${name}-config-map-config`, from(kitConfigMap), {
       ...checked,
       ...DISPOSABLE,
@@ -104,11 +105,9 @@ export class BinnacleCluster extends pulumi.ComponentResource {
     const { serviceMonitor, scrapedOtherwise } = config.monitoring;
     if (serviceMonitor.enabled || scrapedOtherwise) new Monitoring(name, part, checked);
 
+    const canWait = pulumi.output(canAwaitMembers(settings, account, service));
     const whenReady = <T>(value: pulumi.OutputInstance<T>) =>
-      after(
-        [service],
-        service.urn.apply(() => value),
-      );
+      canWait.apply((can) => (can ? dependingOn(service, value) : value));
     // Members wait for provided certificates, which a program may issue for these addresses.
     const address = <T>(of: (kit: Kit) => T) =>
       config.tls.issuer === 'provided' ? derive(of) : whenReady<T>(derive(of));
@@ -143,14 +142,14 @@ export class BinnacleCluster extends pulumi.ComponentResource {
 
 /**
  * The account records how the cluster was first deployed, and the Job runs the image.
- * @returns the options for all other resources, which do not change until both checks have passed
+ * @returns in `checked`, the options that keep other resources unchanged until both checks pass
  */
 function declareChecks(
   name: string,
   settings: Settings,
   parent: pulumi.Resource,
   verifyImage: boolean,
-): pulumi.CustomResourceOptions {
+): { account: pulumi.Resource; checked: pulumi.CustomResourceOptions } {
   const hooks = leftoverHooks(() => account);
   const isValid = pulumi.output(validAndUnique(parent, settings, () => account).then(() => true));
   const account: k8s.core.v1.ServiceAccount = new k8s.core.v1.ServiceAccount(
@@ -165,7 +164,7 @@ function declareChecks(
   );
   const transformations = [ownedBy(account, hooks)];
   const opts = { parent, transformations, dependsOn: [sameCluster(account, settings)] };
-  if (!verifyImage) return opts;
+  if (!verifyImage) return { account, checked: opts };
   const args = settings.from(imageCheckJob, RETRY_FAILED);
   const job = new k8s.batch.v1.Job(`${name}-job-image`, args, {
     ...opts,
@@ -173,7 +172,12 @@ function declareChecks(
     ...DELETE_FIRST,
     ...TEMPORARY,
   });
-  return { ...opts, dependsOn: [...opts.dependsOn, job] };
+  return { account, checked: { ...opts, dependsOn: [...opts.dependsOn, job] } };
+}
+
+function dependingOn<T>(resource: pulumi.CustomResource, value: pulumi.OutputInstance<T>) {
+  const dependent = resource.urn.apply(() => value);
+  return after([resource], dependent);
 }
 
 function withPlainImage(args: BinnacleClusterArgs): BinnacleClusterArgs {

@@ -8,25 +8,24 @@ import { knownValue } from './known-value.ts';
 import { kubeconfigFiles } from './kubeconfig.ts';
 
 /** Does nothing if kubectl cannot follow the provider's settings. */
-export async function withKubectl(
+export async function withKubectl<T>(
   resource: pulumi.Resource,
   namespace: string,
-  use: (kubectl: Kubectl) => Promise<void>,
-): Promise<void> {
+  use: (kubectl: Kubectl) => Promise<T>,
+): Promise<T | undefined> {
   const setting = (key: string) => providerSetting(resource, key);
-  if ((await setting('renderYamlToDirectory')) || (await setting('cluster'))) return;
+  if ((await setting('renderYamlToDirectory')) || (await setting('cluster'))) return undefined;
   const [context, kubeconfig] = [await setting('context'), await setting('kubeconfig')];
   if (kubeconfig === '' || kubeconfig === process.env['KUBECONFIG']) {
     const isInPod = process.env['KUBERNETES_SERVICE_HOST'] !== undefined;
-    if (isInPod || kubeconfigFiles(process.env).length > 0)
-      await use(new Kubectl(context, namespace));
-    return;
+    const isConfigured = isInPod || kubeconfigFiles(process.env).length > 0;
+    return isConfigured ? use(new Kubectl(context, namespace)) : undefined;
   }
   if (existsSync(kubeconfig)) return use(new Kubectl(context, namespace, kubeconfig));
   const directory = mkdtempSync(join(tmpdir(), 'binnacle-kubeconfig-'));
   try {
     writeFileSync(join(directory, 'config'), kubeconfig);
-    await use(new Kubectl(context, namespace, join(directory, 'config')));
+    return await use(new Kubectl(context, namespace, join(directory, 'config')));
   } finally {
     rmSync(directory, { recursive: true });
   }

@@ -6,6 +6,7 @@ import type docker from '@pulumi/docker';
 import * as pulumi from '@pulumi/pulumi';
 import { Problem } from '../../images/problem.ts';
 import type { Args, Publication } from './docker-cli.ts';
+import { isNodeProject } from './host.ts';
 
 const isConfigured = (component: pulumi.Resource): boolean =>
   component.getProvider('docker:index:Image') !== undefined ||
@@ -43,9 +44,6 @@ function currentDaemon(): docker.ProviderArgs {
     ...(context.TLSMaterial?.docker && { certPath: join(context.Storage.TLSPath, 'docker') }),
   };
 }
-
-/** False for inline programs and other languages: only Pulumi's host of Node.js programs sets this variable. */
-export const isNodeProject = (): boolean => process.env['PULUMI_CONFIG'] !== undefined;
 
 /** Loaded on demand, because it is an optional peer dependency. */
 export function dockerSdk(): typeof docker {

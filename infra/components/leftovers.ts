@@ -3,12 +3,14 @@
 //
 // Each object is marked with the UID of the members' ServiceAccount, which only this stack has in its
 // state. When Pulumi is about to create an object that exists with that mark, a hook removes it first.
+import { randomUUID } from 'node:crypto';
 import type k8s from '@pulumi/kubernetes';
 import * as pulumi from '@pulumi/pulumi';
 import type { Kubectl } from '../../node/src/kubectl/kubectl.ts';
 import type { Metadata } from '../objects/manifest.ts';
 import { withKubectl } from './connection.ts';
 import { STORAGE_LABEL } from './existing.ts';
+import { isPlugin } from './host.ts';
 import { knownValue } from './known-value.ts';
 import { supportsHooks } from './old-sdk.ts';
 
@@ -33,7 +35,10 @@ export function leftoverHooks(account: () => pulumi.Resource): pulumi.CustomReso
   if (monitor === undefined || !supportsHooks()) return {};
   const number = (hookCounts.get(monitor) ?? 0) + 1;
   hookCounts.set(monitor, number);
-  const hook = new pulumi.ResourceHook(`binnacle-leftovers-${number}`, async ({ newInputs }) => {
+  // An update can run several plugins, which share no counter. The name may change, because the
+  // engine looks up only the delete hooks of a state.
+  const id = isPlugin() ? randomUUID() : number;
+  const hook = new pulumi.ResourceHook(`binnacle-leftovers-${id}`, async ({ newInputs }) => {
     const wanted = (await knownValue(pulumi.output(newInputs))) as Wanted; // without the wrappers of secrets
     const remove = (kubectl: Kubectl) => removeLeftover(kubectl, wanted);
     // The provider reports an object that is still there.

@@ -1,19 +1,19 @@
 // Stops a deployment after its program has started to register resources. Throwing is not enough: with
 // an inline program of the Automation API, Pulumi would hang, or delete the resources that are still waiting.
 import * as pulumi from '@pulumi/pulumi';
+import { currentUpdate } from './host.ts';
 import { knownValue } from './known-value.ts';
 import { stopWithoutHooks, supportsHooks } from './old-sdk.ts';
 
-/** By resource monitor, because one process can run several deployments. */
 const stops = new WeakMap<object, Promise<never>>();
 
 /** Reports the first reason. The result never resolves, so nothing that waits for it is changed. */
 export function stopDeployment(reason: string): Promise<never> {
-  const monitor = pulumi.runtime.getMonitor();
-  if (monitor === undefined || pulumi.runtime.getEngine() === undefined) throw rejection(reason);
-  if (!stops.has(monitor))
-    stops.set(monitor, supportsHooks() ? failHook(reason) : stopWithoutHooks(rejection(reason)));
-  return stops.get(monitor)!;
+  const update = currentUpdate();
+  if (update === undefined || pulumi.runtime.getEngine() === undefined) throw rejection(reason);
+  if (!stops.has(update))
+    stops.set(update, supportsHooks() ? failHook(reason) : stopWithoutHooks(rejection(reason)));
+  return stops.get(update)!;
 }
 
 async function failHook(reason: string): Promise<never> {

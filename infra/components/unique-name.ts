@@ -2,14 +2,12 @@
 // `name` argument, whose default is the same for every component.
 import { setImmediate as nextIteration } from 'node:timers/promises';
 import * as pulumi from '@pulumi/pulumi';
+import { currentUpdate } from './host.ts';
 import { knownValue } from './known-value.ts';
 import type { Settings } from './settings/index.ts';
 import { stopDeployment } from './stop.ts';
 
-/**
- * The component URNs for each `namespace/name`, by provider, because another provider may be another
- * Kubernetes cluster. The deployment's monitor stands for its default provider.
- */
+/** For each update, the URNs of the components that describe each cluster. */
 const claims = new WeakMap<object, Map<string, Set<string>>>();
 
 /**
@@ -22,13 +20,15 @@ export async function validAndUnique(
   first: () => pulumi.Resource,
 ): Promise<void> {
   const [namespace, urn] = await Promise.all([settings.namespace, component.urn].map(knownValue));
-  const scope =
-    first().getProvider('kubernetes:core:ServiceAccount') ?? pulumi.runtime.getMonitor();
-  if (scope === undefined || namespace === undefined || urn === undefined) return;
+  const update = currentUpdate();
+  if (update === undefined || namespace === undefined || urn === undefined) return;
   const { name } = settings.config;
-  const places = claims.get(scope) ?? new Map<string, Set<string>>();
-  const owners = (places.get(`${namespace}/${name}`) ?? new Set<string>()).add(urn);
-  claims.set(scope, places.set(`${namespace}/${name}`, owners));
+  // Another provider may be another Kubernetes cluster.
+  const provider = first().getProvider('kubernetes:core:ServiceAccount');
+  const place = `${provider ? await knownValue(provider.urn) : ''}/${namespace}/${name}`;
+  const places = claims.get(update) ?? new Map<string, Set<string>>();
+  const owners = (places.get(place) ?? new Set<string>()).add(urn);
+  claims.set(update, places.set(place, owners));
   // Lets a component that is declared next to this one claim it too, so that neither proceeds.
   await nextIteration();
   if (owners.size === 1) return;

@@ -11,7 +11,7 @@ import {
   type Workload,
   type WorkloadEvent,
 } from '../../node/src/kubernetes/index.ts';
-import { isNodeProject } from '../components/docker-provider.ts';
+import { isNodeProject } from '../components/host.ts';
 import { Kubectl } from '../../node/src/kubectl/kubectl.ts';
 import { selectorOf } from '../../node/src/kubectl/member-pod.ts';
 import { podProblemPrinter, readable } from '../../node/src/kubectl/pod-watch.ts';

@@ -49,6 +49,8 @@ export interface CaptureOptions {
   readonly outputsOf?: (type: string, inputs: Record<string, unknown>) => Record<string, unknown>;
   /** Receives the names registered so far, even if the program fails later. */
   readonly onRegister?: (names: readonly string[]) => void;
+  /** Delays the creation of resources, by name. */
+  readonly untilReady?: Readonly<Record<string, () => Promise<unknown>>>;
   /** IDs of previously deployed resources, by name. */
   readonly ids?: Readonly<Record<string, string>>;
   /** Returns the state of a resource that is read by type and ID. */
@@ -64,7 +66,8 @@ export async function capture(
   const reads: { type: string; id: string }[] = [];
   await pulumi.runtime.setMocks(
     {
-      newResource({ type, name, inputs, id }) {
+      async newResource({ type, name, inputs, id }) {
+        await options.untilReady?.[name]?.();
         const isRead = id !== undefined && id !== '';
         if (isRead) reads.push({ type, id });
         const more = isRead ? options.read?.(type, id) : options.outputsOf?.(type, plain(inputs));
