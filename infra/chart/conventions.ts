@@ -1,10 +1,8 @@
 // Standard Helm chart values, in addition to the keys in node/src/cluster-config/index.ts.
 import { z } from 'zod';
 import {
-  annotations,
   domain,
   flag,
-  labels,
   objectName,
   section,
   text,
@@ -44,10 +42,6 @@ export const conventions = section({
   clusterDomain: domain('a domain, such as cluster.local')
     .default('cluster.local')
     .describe('Alias for tls.clusterDomain, which parent charts read under this name.'),
-  commonLabels: labels().default({}).describe('Additional labels for all resources and pods.'),
-  commonAnnotations: annotations()
-    .default({})
-    .describe('Additional annotations for all resources. For pods, use podAnnotations.'),
   renderJobs: flag()
     .default(false)
     .describe(

@@ -68,6 +68,13 @@ export interface ClusterArgs {
   networkPolicy?: NetworkPolicyArgs;
   /** Additional command-line flags for members. */
   extraFlags?: Input<Input<string>[]>;
+  /**
+   * Additional labels for all resources and pods, including those created at run time. For the
+   * members' claims, use storage.labels.
+   */
+  commonLabels?: Input<{ [key: string]: Input<string> }>;
+  /** Additional annotations for all resources. For pods, use podAnnotations. */
+  commonAnnotations?: Input<{ [key: string]: Input<string> }>;
   /** Annotations for all pods, for example to configure a service mesh. */
   podAnnotations?: Input<{ [key: string]: Input<string> }>;
   /** ServiceAccounts for members and jobs. */

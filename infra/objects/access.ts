@@ -181,7 +181,7 @@ function account(
     account: {
       apiVersion: 'v1',
       kind: 'ServiceAccount',
-      metadata: Object.keys(annotations).length === 0 ? metadata : { ...metadata, annotations },
+      metadata: metadataOf(kit, name, component, annotations),
       automountServiceAccountToken: false,
     },
     role: { apiVersion: `${RBAC}/v1`, kind: 'Role', metadata, rules },

@@ -116,8 +116,16 @@ function certificate(
     metadata: metadataOf(kit, name),
     spec: {
       ...spec,
-      secretTemplate: runTimeMetadata(kit.config.name),
+      secretTemplate: secretTemplate(kit.config),
       privateKey: { algorithm, size: algorithm === 'RSA' ? 2048 : 256, rotationPolicy },
     },
   };
+}
+
+/** cert-manager rejects its own annotations here. */
+function secretTemplate({ name, commonLabels: labels, commonAnnotations }: Kit['config']) {
+  const allowed = Object.entries(commonAnnotations).filter(
+    ([key]) => !key.startsWith('cert-manager.io/'),
+  );
+  return runTimeMetadata({ name, common: { labels, annotations: Object.fromEntries(allowed) } });
 }

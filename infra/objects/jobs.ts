@@ -76,10 +76,7 @@ export function backupClaim(kit: Kit): Manifest<'PersistentVolumeClaim'> {
   return {
     apiVersion: 'v1',
     kind: 'PersistentVolumeClaim',
-    metadata: {
-      ...metadataOf(kit, namesOf(kit).backup, 'backup'),
-      annotations: OUTLIVES_RELEASE,
-    },
+    metadata: metadataOf(kit, namesOf(kit).backup, 'backup', OUTLIVES_RELEASE),
     spec: {
       accessModes: ['ReadWriteOnce'],
       ...withoutEmpty({ storageClassName }),

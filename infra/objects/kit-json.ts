@@ -4,7 +4,7 @@ import type { KitBackup, KitBootstrap, KitFile, KitTls } from '../../node/src/ku
 import type { ClusterConfig } from '../../node/src/cluster-config/index.ts';
 import { hasClients, kitClientsOf } from '../../node/src/cluster-config/clients.ts';
 import { configurationId } from '../../node/src/kubernetes/reconciler-status.ts';
-import { metadataOf, namesOf } from './names.ts';
+import { commonOf, metadataOf, namesOf } from './names.ts';
 import { withoutEmpty } from '../../node/src/kubernetes/without-empty.ts';
 import type { Manifest } from './manifest.ts';
 import type { Kit } from './types.ts';
@@ -20,12 +20,14 @@ export const AUDIT_POLICY = 'audit-policy.yaml';
 
 export function kitFileOf(kit: Kit): KitFile {
   const { config, namespace } = kit;
+  const common = commonOf(kit);
   return {
     name: config.name,
     namespace,
     clusterDomain: config.tls.clusterDomain,
     members: config.members,
     ...(config.stopped && { stopped: true }),
+    ...(common && { common }),
     tls: tlsOf(kit),
     storage: storageOf(config.storage),
     backup: config.backup.enabled ? backupOf(kit) : null,

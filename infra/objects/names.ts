@@ -3,6 +3,8 @@ import { VERSION } from '../../node/src/cluster-config/index.ts';
 import { bootstrapName } from '../../node/src/kubernetes/bootstrap-deployment.ts';
 import { statusConfigMap } from '../../node/src/kubernetes/reconciler-status.ts';
 import type { Release } from '../../node/src/kubernetes/index.ts';
+import type { CommonMetadata } from '../../node/src/kubernetes/run-time-objects.ts';
+import { withoutEmpty } from '../../node/src/kubernetes/without-empty.ts';
 import type { Metadata } from './manifest.ts';
 import type { Kit } from './types.ts';
 
@@ -74,10 +76,19 @@ export function selectorOf({ config }: Kit, component: Component): Record<string
 
 /** Omits the version label, so that upgrading only the kit does not restart members. */
 export function podLabels(kit: Kit, component: Component): Record<string, string> {
-  return { ...selectorOf(kit, component), 'app.kubernetes.io/part-of': 'binnacle' };
+  return {
+    ...kit.config.commonLabels,
+    ...selectorOf(kit, component),
+    'app.kubernetes.io/part-of': 'binnacle',
+  };
 }
 
-export function metadataOf(kit: Kit, name: string, component: Component = 'member'): Metadata {
+export function metadataOf(
+  kit: Kit,
+  name: string,
+  component: Component = 'member',
+  annotations: Metadata['annotations'] = {},
+): Metadata {
   return {
     name,
     namespace: kit.namespace,
@@ -86,7 +97,17 @@ export function metadataOf(kit: Kit, name: string, component: Component = 'membe
       'app.kubernetes.io/managed-by': kit.managedBy,
       'app.kubernetes.io/version': VERSION,
     },
+    ...withoutEmpty({ annotations: { ...kit.config.commonAnnotations, ...annotations } }),
   };
+}
+
+/** For the objects that are created at run time. Undefined if there is none. */
+export function commonOf({ config }: Kit): CommonMetadata | undefined {
+  const common = withoutEmpty({
+    labels: config.commonLabels,
+    annotations: config.commonAnnotations,
+  });
+  return withoutEmpty({ common }).common;
 }
 
 /**

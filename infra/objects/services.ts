@@ -39,12 +39,11 @@ export function headlessService(kit: Kit): Manifest<'Service'> {
 /** A single client address that routes to ready members. */
 export function clientService(kit: Kit): Manifest<'Service'> {
   const { type, annotations, nodePort, appProtocol, ...others } = kit.config.service;
-  const metadata = metadataOf(kit, namesOf(kit).client);
   const more = withoutEmpty({ nodePort, appProtocol });
   return {
     apiVersion: 'v1',
     kind: 'Service',
-    metadata: Object.keys(annotations).length === 0 ? metadata : { ...metadata, annotations },
+    metadata: metadataOf(kit, namesOf(kit).client, 'member', annotations),
     spec: {
       type,
       selector: selectorOf(kit, 'member'),
@@ -65,10 +64,7 @@ export function memberService(kit: Kit, ordinal: number): Manifest<'Service'> {
   return {
     apiVersion: 'v1',
     kind: 'Service',
-    metadata: {
-      ...metadataOf(kit, pod),
-      ...withoutEmpty({ annotations: Object.fromEntries(named) }),
-    },
+    metadata: metadataOf(kit, pod, 'member', Object.fromEntries(named)),
     spec: {
       type,
       // Clients do their own load balancing, so an address must reach only its own member.

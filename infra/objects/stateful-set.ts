@@ -1,12 +1,12 @@
 // The members' StatefulSet. The pod template does not depend on the member count, TLS mode, CA or
 // backups, so those can change without a restart.
-import { OUTLIVES_RELEASE } from '../../node/src/kubernetes/run-time-objects.ts';
+import { COMMON_METADATA, OUTLIVES_RELEASE } from '../../node/src/kubernetes/run-time-objects.ts';
 import { HELD_PARTITION, ROLLOUT_GATE } from '../../node/src/kubernetes/rollout-fields.ts';
 import { STORAGE_GENERATION } from '../../node/src/kubernetes/volume-marks.ts';
 import { auditFlags, compactionFlags, quotaBytes } from '../../node/src/cluster-config/index.ts';
-import { AUDIT_POLICY, jobHash } from './kit-json.ts';
+import { AUDIT_POLICY, canonicalJson, jobHash } from './kit-json.ts';
 import { CLIENT_PORT, PEER_PORT, PROBE_PORT } from '../../node/src/kubernetes/addresses.ts';
-import { metadataOf, namesOf, selectorOf } from './names.ts';
+import { commonOf, metadataOf, namesOf, selectorOf } from './names.ts';
 import {
   certificateSource,
   containerWithoutProbes,
@@ -45,19 +45,18 @@ export function statefulSet(kit: Kit): Manifest<'StatefulSet'> {
   const { config } = kit;
   const { generation } = config.storage;
   const names = namesOf(kit);
+  const common = commonOf(kit);
   return {
     apiVersion: 'apps/v1',
     kind: 'StatefulSet',
-    metadata: {
-      ...metadataOf(kit, names.statefulSet),
-      annotations: {
-        ...reloaderExclusions(kit),
-        [ROLLOUT_GATE]: rolloutGateName(kit),
-        ...(generation > 1 && { [STORAGE_GENERATION]: `${generation}` }),
-        // Tells the chart that the memory is as configured (templates/_memory.tpl).
-        ...(quotaSteps(config) > 1 && { 'binnacle.dev/kept-memory': 'none' }),
-      },
-    },
+    metadata: metadataOf(kit, names.statefulSet, 'member', {
+      ...(common && { [COMMON_METADATA]: canonicalJson(common) }),
+      ...reloaderExclusions(kit),
+      [ROLLOUT_GATE]: rolloutGateName(kit),
+      ...(generation > 1 && { [STORAGE_GENERATION]: `${generation}` }),
+      // Tells the chart that the memory is as configured (templates/_memory.tpl).
+      ...(quotaSteps(config) > 1 && { 'binnacle.dev/kept-memory': 'none' }),
+    }),
     spec: {
       replicas: config.stopped ? 0 : config.members,
       serviceName: names.headless,

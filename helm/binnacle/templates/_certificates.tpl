@@ -13,13 +13,16 @@
 {{- define "binnacle.certificate" -}}
 duration: {{ mul 24 (index . 1) }}h
 renewBefore: {{ mul 8 (index . 1) }}h
+{{- $values := (first .).Values }}
+{{- $labels := dict "app.kubernetes.io/name" "binnacle" "app.kubernetes.io/instance" (include "binnacle.fullname" (first .)) "app.kubernetes.io/managed-by" "binnacle" }}
+{{- $annotations := merge (include "binnacle.outlivesRelease" . | fromYaml) $values.commonAnnotations }}
+{{- /* cert-manager rejects its own annotations here. */}}
+{{- range keys $annotations }}{{ if hasPrefix "cert-manager.io/" . }}{{ $_ := unset $annotations . }}{{ end }}{{ end }}
 secretTemplate:
   labels:
-    app.kubernetes.io/name: binnacle
-    app.kubernetes.io/instance: {{ include "binnacle.fullname" (first .) | quote }}
-    app.kubernetes.io/managed-by: binnacle
+    {{- omit $values.commonLabels "app.kubernetes.io/component" | merge $labels | toYaml | nindent 4 }}
   annotations:
-    {{- include "binnacle.outlivesRelease" . | nindent 4 }}
+    {{- toYaml $annotations | nindent 4 }}
 {{- /* The CA keeps its key, and so its key type. */}}
 {{- $algorithm := eq (last .) "Never" | ternary "ECDSA" (first .).Values.tls.certManager.keyAlgorithm }}
 privateKey:

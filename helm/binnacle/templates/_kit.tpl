@@ -20,6 +20,7 @@
       "storage" (dict "size" .Values.storage.size)
       "backup" (.Values.backup.enabled | ternary (include "binnacle.kitBackup" . | fromJson) nil) }}
 {{- if .Values.stopped }}{{ $_ := set $kit "stopped" true }}{{ end }}
+{{- with include "binnacle.commonMetadata" . }}{{ $_ := set $kit "common" (fromJson .) }}{{ end }}
 {{- with .Values.storage }}
 {{- if gt (int .generation) 1 }}{{ $_ := set $kit.storage "generation" (int .generation) }}{{ end }}
 {{- range $key, $value := dict "class" (include "binnacle.storageClass" $) "labels" .labels "annotations" .annotations }}
@@ -39,6 +40,14 @@
 {{- end }}
 {{- with include "binnacle.clients" . | fromJsonArray }}{{ $_ := set $kit "clients" . }}{{ end }}
 {{- toRawJson $kit }}
+{{- end }}
+
+{{- /* For the objects that are created at run time, as JSON. Empty if there is none. */}}
+{{- define "binnacle.commonMetadata" -}}
+{{- $common := dict }}
+{{- with .Values.commonLabels }}{{ $_ := set $common "labels" . }}{{ end }}
+{{- with .Values.commonAnnotations }}{{ $_ := set $common "annotations" . }}{{ end }}
+{{- with $common }}{{ toRawJson . }}{{ end }}
 {{- end }}
 
 {{- /* (list DESTINATION CLUSTER VOLUME-PATH); CLUSTER names the default prefix in a bucket. */}}

@@ -80,6 +80,9 @@ hold. They guard this one upgrade as before, and the new members set the partiti
 configmaps.exclude.reloader.stakater.com/reload: {{ $name }}-config,{{ $name }}-tls,{{ $name }}-tls-copy,{{ $name }}-backup-status
 secrets.exclude.reloader.stakater.com/reload: {{ join "," $secrets }},{{ $name }}-login
 binnacle.dev/rollout-gate: {{ include "binnacle.rolloutGate" . | quote }}
+{{- with include "binnacle.commonMetadata" . }}
+binnacle.dev/common-metadata: {{ toJson . }}
+{{- end }}
 {{- $kept := include "binnacle.keptMemory" . | fromJson }}
 {{- if or $kept (ne (include "binnacle.quotaSteps" (list . 4)) "1") }}
 binnacle.dev/kept-memory: {{ keys $kept | sortAlpha | join "," | default "none" }}

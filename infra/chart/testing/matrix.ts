@@ -242,6 +242,13 @@ const SINGLE: readonly Input[] = [
     },
   },
   {
+    commonLabels: { team: 'storage', empty: '', 'app.kubernetes.io/component': 'mine' },
+    commonAnnotations: { owner: 'a & "b"', 'cert-manager.io/issue-temporary-certificate': 'true' },
+    tls: { issuer: 'cert-manager' },
+    backup: { enabled: true },
+    service: { annotations: { owner: 'network' } },
+  },
+  {
     podAnnotations: { 'sidecar.istio.io/inject': 'false' },
     serviceAccount: {
       annotations: { 'eks.amazonaws.com/role-arn': 'arn:aws:iam::1:role/backup' },

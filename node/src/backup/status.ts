@@ -120,10 +120,11 @@ const KEY = 'status.json';
  * Events.
  */
 export function kubernetesStatus(
-  { name, namespace }: KitFile,
+  kit: KitFile,
   note: (line: string) => void,
   api: KubernetesApi = KubernetesApi.forJob(),
 ): StatusSink {
+  const { name, namespace } = kit;
   const target = { namespace, name: `${name}-backup-status` };
   const complain = (error: unknown): void => {
     note(`an Event could not be written: ${messageOf(error)}`);
@@ -140,12 +141,11 @@ export function kubernetesStatus(
     read: async () => parse((await api.find(CONFIG_MAPS, target))?.data?.[KEY]),
     async write(status) {
       const data = { [KEY]: textOf(status) };
+      const metadata = runTimeMetadata(kit, target);
       try {
-        const { annotations } = runTimeMetadata(name);
-        await api.patch(CONFIG_MAPS, target, 'merge', { metadata: { annotations }, data });
+        await api.patch(CONFIG_MAPS, target, 'merge', { metadata, data });
       } catch (error) {
         if (!isKubernetesError(error, 'NotFound')) throw error;
-        const metadata = { ...target, ...runTimeMetadata(name) };
         await api.create(CONFIG_MAPS, { metadata, data });
       }
     },

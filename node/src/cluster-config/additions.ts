@@ -1,6 +1,6 @@
 // Additions to member and job pods that a platform or an S3 store may require.
 import { z } from 'zod';
-import { annotations, section, text, verbatim } from './fields.ts';
+import { annotations, labels, section, text, verbatim } from './fields.ts';
 
 const list = <Entry extends z.ZodType>(entry: Entry, example: string) =>
   z.array(entry, { error: `must be a list, such as [${example}]` });
@@ -14,6 +14,16 @@ const variable = z.looseObject(
   },
   { error: 'must be an environment variable, such as {name: TZ, value: UTC}' },
 );
+
+export const commonLabels = labels()
+  .default({})
+  .describe(
+    "Additional labels for all resources and pods, including those created at run time. For the members' claims, use storage.labels.",
+  );
+
+export const commonAnnotations = annotations()
+  .default({})
+  .describe('Additional annotations for all resources. For pods, use podAnnotations.');
 
 export const podAnnotations = annotations()
   .default({})

@@ -2,6 +2,8 @@
 import { z } from 'zod';
 import { MAX_MEMBERS } from '../kubernetes/addresses.ts';
 import {
+  commonAnnotations,
+  commonLabels,
   extraEnv,
   extraVolumeMounts,
   extraVolumes,
@@ -91,6 +93,8 @@ export const clusterShape = section({
     })
     .default([])
     .describe('Additional command-line flags for members.'),
+  commonLabels,
+  commonAnnotations,
   podAnnotations,
   serviceAccount: serviceAccount.prefault({}).describe('ServiceAccounts for members and jobs.'),
   extraEnv,

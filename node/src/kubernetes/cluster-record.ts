@@ -5,8 +5,8 @@ import { randomBytes } from 'node:crypto';
 import { formatId, parseId, type ClusterId } from '../base/index.ts';
 import type { KubernetesApi, ObjectName } from './api.ts';
 import { isKubernetesError } from './errors.ts';
-import { CONFIG_MAPS } from './resources.ts';
-import { runTimeMetadata } from './run-time-objects.ts';
+import { CONFIG_MAPS, STATEFUL_SETS } from './resources.ts';
+import { commonMetadataOf, runTimeMetadata } from './run-time-objects.ts';
 import type { ConfigMap } from './types.ts';
 
 /** Identifies a data set. */
@@ -65,7 +65,7 @@ const MAX_ABANDONED = 100;
 export class RecordStore {
   private readonly api: KubernetesApi;
   private readonly name: ObjectName;
-  private readonly metadata: ReturnType<typeof runTimeMetadata>;
+  private readonly set: ObjectName;
 
   constructor(
     api: KubernetesApi,
@@ -73,7 +73,7 @@ export class RecordStore {
   ) {
     this.api = api;
     this.name = { namespace: pods.namespace, name: `${pods.statefulSet}-cluster` };
-    this.metadata = runTimeMetadata(pods.statefulSet);
+    this.set = { namespace: pods.namespace, name: pods.statefulSet };
   }
 
   /** For messages, such as `ConfigMap binnacle-cluster`. */
@@ -97,7 +97,7 @@ export class RecordStore {
   async create(record: ClusterRecord): Promise<boolean> {
     try {
       await this.api.create(CONFIG_MAPS, {
-        metadata: { ...this.name, ...this.metadata },
+        metadata: runTimeMetadata(await this.release(), this.name),
         data: recordData(record),
       });
       return true;
@@ -112,16 +112,20 @@ export class RecordStore {
    * @throws KubernetesError
    */
   async update(change: (record: ClusterRecord) => ClusterRecord | undefined): Promise<void> {
+    const release = await this.release();
     await this.api.modify(CONFIG_MAPS, this.name, (found) => {
       const changed = change(parseRecord(found, this.title));
       if (changed === undefined) return undefined;
-      const annotations = { ...found.metadata.annotations, ...this.metadata.annotations };
       return {
         ...found,
-        metadata: { ...found.metadata, annotations },
+        metadata: runTimeMetadata(release, found.metadata),
         data: { ...found.data, ...recordData(changed) },
       };
     });
+  }
+
+  private async release() {
+    return { ...this.set, common: commonMetadataOf(await this.api.find(STATEFUL_SETS, this.set)) };
   }
 }
 

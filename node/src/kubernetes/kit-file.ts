@@ -3,6 +3,7 @@
 import type { KitClient } from './kit-clients.ts';
 import type { KitDestination } from './kit-destination.ts';
 import type { KitStorage } from './kit-storage.ts';
+import type { CommonMetadata } from './run-time-objects.ts';
 
 export interface KitFile {
   /** The StatefulSet name, which prefixes all other names. */
@@ -11,6 +12,7 @@ export interface KitFile {
   readonly clusterDomain: string;
   readonly members: number;
   readonly stopped?: boolean;
+  readonly common?: CommonMetadata;
   readonly tls: KitTls;
   readonly storage: KitStorage;
   readonly backup: KitBackup | null;

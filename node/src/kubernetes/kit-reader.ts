@@ -43,12 +43,14 @@ const tls: z.ZodType<KitTls> = z.object({
   pinIssuer: z.boolean().exactOptional(),
 });
 
+const strings = z.record(z.string(), z.string()).exactOptional();
+const commonMetadata = z.object({ labels: strings, annotations: strings });
+
 const storage: z.ZodType<KitStorage> = z.object({
   size: nonEmpty,
   generation: integerFrom(1).exactOptional(),
   class: nonEmpty.exactOptional(),
-  labels: z.record(z.string(), z.string()).exactOptional(),
-  annotations: z.record(z.string(), z.string()).exactOptional(),
+  ...commonMetadata.shape,
 });
 
 const location = { prefix: z.string(), endpoint: z.string() };
@@ -125,6 +127,7 @@ const kitFile: z.ZodType<KitFile> = z.object({
   clusterDomain: nonEmpty,
   members: integerFrom(1),
   stopped: z.boolean().exactOptional(),
+  common: commonMetadata.exactOptional(),
   tls,
   storage,
   backup: backup.nullable().default(null),

@@ -171,7 +171,7 @@ function adopted({ metadata }: Secret, kit: KitFile, annotations: Texts = {}): O
   const owners = ownerReferences?.filter((owner) => isOwn(JSON.stringify(owner))) ?? [];
   const own = {
     ...rest,
-    labels: { ...runTimeMetadata(kit.name).labels, ...only(metadata.labels, isOwn) },
+    labels: only(metadata.labels, isOwn),
     annotations: only(metadata.annotations, isOwn),
     ...(owners.length > 0 && { ownerReferences: owners }),
   };
@@ -212,23 +212,11 @@ async function savePolicy(
   }
 }
 
-function annotated(
-  { metadata }: KubernetesObject,
-  { name }: KitFile,
-  annotations: Readonly<Record<string, string>>,
-): ObjectMeta {
-  const always = runTimeMetadata(name).annotations;
-  return { ...metadata, annotations: { ...metadata.annotations, ...always, ...annotations } };
-}
+const annotated = ({ metadata }: KubernetesObject, kit: KitFile, added: Texts): ObjectMeta =>
+  runTimeMetadata(kit, { ...metadata, annotations: { ...metadata.annotations, ...added } });
 
-export function metadataOf(
-  kit: KitFile,
-  name: string,
-  annotations: Readonly<Record<string, string>>,
-) {
-  const metadata = { name, namespace: kit.namespace, labels: runTimeMetadata(kit.name).labels };
-  return annotated({ metadata }, kit, annotations);
-}
+export const metadataOf = (kit: KitFile, name: string, annotations: Texts): ObjectMeta =>
+  runTimeMetadata(kit, { name, namespace: kit.namespace, annotations });
 
 export function base64(texts: Readonly<Record<string, string>>): Record<string, string> {
   const entries = Object.entries(texts);

@@ -48,7 +48,7 @@ export class Release {
         metadata: {
           namespace: NAMESPACE,
           name: 'binnacle-cluster',
-          ...runTimeMetadata('binnacle'),
+          ...runTimeMetadata({ name: 'binnacle' }),
         },
       }),
     );

@@ -115,7 +115,7 @@ async function ensureCertificate(
   const isRight =
     isDeepStrictEqual(before?.spec, spec) &&
     isDeepStrictEqual(before?.metadata.ownerReferences, ownerReferences);
-  const metadata = { namespace, name, ...runTimeMetadata(kit.name), ownerReferences };
+  const metadata = runTimeMetadata(kit, { namespace, name, ownerReferences });
   if (!isRight) await api.apply(CERTIFICATES, { metadata, spec });
   return name;
 }

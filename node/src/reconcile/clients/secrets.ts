@@ -14,6 +14,7 @@ import {
 } from '../../kubernetes/index.ts';
 import { base64 } from '../act.ts';
 import { WRITTEN_AT, observe, textsOf, writtenAt, type Api, type ClientApi } from '../objects.ts';
+import { updateMetadata } from '../relabel.ts';
 import { problemText, type Problem } from './accounts.ts';
 import { requestCertificate } from './cert-manager.ts';
 import { ClientProblem, contentsOf, type Contents, type SecretTarget } from './secret-contents.ts';
@@ -70,6 +71,7 @@ export async function writeSecrets(
       }
       const isSame = isDeepStrictEqual(contents.texts, held);
       if (!isSame) await save(api, kit, target.client, before, contents, now);
+      else if (before && kit.common) await updateMetadata(api, kit, SECRETS, before);
       const at = isSame ? writtenAt(before) : now;
       result.writtenMs = Math.max(result.writtenMs, at?.getTime() ?? 0);
       if (isSame) return;
@@ -118,7 +120,8 @@ async function save(
   };
   if (before !== undefined) {
     const annotations = { ...before.metadata.annotations, ...marks };
-    return api.replace(SECRETS, { ...before, metadata: { ...before.metadata, annotations }, data });
+    const metadata = runTimeMetadata(kit, { ...before.metadata, annotations });
+    return api.replace(SECRETS, { ...before, metadata, data });
   }
   const place = placeOf(kit, client);
   const name = clientRoleName(kit, client);
@@ -129,13 +132,8 @@ async function save(
     );
   const { uid } = role.metadata;
   const owner = { apiVersion: `${RBAC_ROLES.group}/v1`, kind: RBAC_ROLES.kind, name, uid };
-  const { labels, annotations } = runTimeMetadata(kit.name);
-  const metadata = { ...place, labels, annotations: { ...annotations, ...marks } };
-  return api.apply(SECRETS, {
-    metadata: { ...metadata, ownerReferences: [owner] },
-    type: 'Opaque',
-    data,
-  });
+  const metadata = runTimeMetadata(kit, { ...place, annotations: marks, ownerReferences: [owner] });
+  return api.apply(SECRETS, { metadata, type: 'Opaque', data });
 }
 
 function changedKeys(before: Record<string, string>, after: Record<string, string>): string {

@@ -3,11 +3,13 @@
 import {
   LEASES,
   isKubernetesError,
+  runTimeMetadata,
   type KitFile,
   type KubernetesApi,
   type Lease,
 } from '../../kubernetes/index.ts';
 import { realClock } from '../../platform/index.ts';
+import { newestKit } from '../objects.ts';
 import { ownedMetadata } from './status-store.ts';
 import { sleepUnlessAborted } from './wakeup.ts';
 
@@ -47,7 +49,7 @@ export class ReconcilerLease {
     };
     try {
       this.held = found
-        ? await api.replace(LEASES, { ...found, spec })
+        ? await api.replace(LEASES, { ...(known ?? (await this.labelled(found))), spec })
         : await api.create(LEASES, { metadata: await ownedMetadata(api, kit, name), spec });
       return true;
     } catch (error) {
@@ -69,6 +71,11 @@ export class ReconcilerLease {
       // If this fails, the next holder waits until it expires.
       if (this.held) await this.api.replace(LEASES, { ...this.held, spec: {} }).catch(() => {});
     }
+  }
+
+  private async labelled(lease: Lease): Promise<Lease> {
+    const kit = await newestKit(this.api, this.kit).catch(() => undefined);
+    return { ...lease, metadata: runTimeMetadata(kit ?? this.kit, lease.metadata) };
   }
 
   private async renewUntil(signal: AbortSignal): Promise<void> {

@@ -2,7 +2,9 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import {
   KubernetesApi,
+  RecordStore,
   configurationId,
+  placeholderRecord,
   parseReconcilerStatus,
   type ConfigMap,
   type KitFile,
@@ -131,4 +133,40 @@ it('replaces a pod with a corrected image although its sidecar runs', async () =
   start('first');
   await soon(() => server.all('pods', 'c').length === 0);
   expect(reasonOf('Rollout')).not.toBe('UpToDate');
+});
+
+it('gives new and existing objects the common labels and annotations', async () => {
+  const objects = () =>
+    ['secrets', 'configmaps', 'leases']
+      .flatMap((plural) => server.all(plural, 'c'))
+      .map(({ metadata }) => metadata)
+      .filter(({ name }) => name !== 'binnacle-config');
+  const set = (team: string) => {
+    const labels = { team, 'app.kubernetes.io/instance': 'other' };
+    configure({ ...testKit(), common: { labels, annotations: { owner: team } } });
+  };
+  const without = (team: string) =>
+    objects().filter((one) => one.labels?.['team'] !== team || one.annotations?.['owner'] !== team);
+  set('a');
+  start('first');
+  await soon(() => reasonOf('Certificates') === 'UpToDate');
+  expect(without('a')).toEqual([]);
+  set('b');
+  await soon(() => without('b').length === 0);
+  const instances = objects().map(({ labels }) => labels?.['app.kubernetes.io/instance']);
+  expect(instances).toEqual(Array(9).fill('binnacle'));
+});
+
+it("labels the cluster state from the StatefulSet's annotation", async () => {
+  const records = new RecordStore(api, { namespace: 'c', statefulSet: 'binnacle' });
+  const record = placeholderRecord(undefined, 'binnacle-0', new Date());
+  const writes = { a: () => records.create(record), b: () => records.update(() => record) };
+  for (const [team, write] of Object.entries(writes)) {
+    const annotations = { 'binnacle.dev/common-metadata': JSON.stringify({ labels: { team } }) };
+    server.put(SETS, { metadata: { name: 'binnacle', annotations } });
+    await write();
+    expect(server.peek('configmaps', 'c', 'binnacle-cluster')?.metadata.labels).toMatchObject({
+      team,
+    });
+  }
 });

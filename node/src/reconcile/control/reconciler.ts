@@ -11,6 +11,7 @@ import {
 import { kitConfigMap } from '../names.ts';
 import { readConfiguration } from '../objects.ts';
 import type { Task, TaskDeps, TaskOptions } from '../task.ts';
+import { relabel } from '../relabel.ts';
 import { StatusBoard, type Basis } from './status-board.ts';
 import { FIRST_REQUEST, readStatus } from './status-store.ts';
 import { TaskRunner, untilDue } from './task-runner.ts';
@@ -38,6 +39,9 @@ export interface ReconcilerOptions extends TaskOptions {
 
 export type ReconcilerDeps = TaskDeps & { readonly api: KubernetesApi };
 
+const failureTo = (action: string) => (error: unknown) =>
+  `failed to ${action}, retrying: ${messageOf(error)}`;
+
 export class Reconciler {
   private readonly deps: ReconcilerDeps;
   private readonly options: ReconcilerOptions;
@@ -49,6 +53,8 @@ export class Reconciler {
   private request = FIRST_REQUEST;
   private configuration = '';
   private changes = 0;
+  /** A configuration whose common metadata has not been applied yet. */
+  private unlabelled: KitFile | undefined;
 
   constructor(deps: ReconcilerDeps, options: ReconcilerOptions, signal: AbortSignal) {
     this.deps = deps;
@@ -111,7 +117,10 @@ export class Reconciler {
         `ConfigMap ${kitConfigMap(mounted)} is missing; apply the configuration again`,
       );
     const { kit = mounted, id = '' } = found ?? {};
-    if (id !== this.configuration) this.wakeTasks();
+    if (id !== this.configuration) {
+      this.unlabelled = kit;
+      this.wakeTasks();
+    }
     this.configuration = id;
     return { kit, id };
   }
@@ -120,13 +129,22 @@ export class Reconciler {
     const api = this.watches.apiFor(this.publisher);
     let shown = '';
     while (!this.signal.aborted) {
-      const problem = await this.publish(api).then(() => '', messageOf);
-      if (problem !== '' && problem !== shown)
-        this.deps.print(`failed to publish the status, retrying: ${problem}`);
+      const labelling = await this.relabel().then(() => '', failureTo('label the objects'));
+      const problem = await this.publish(api).then(
+        () => labelling,
+        failureTo('publish the status'),
+      );
+      if (problem !== '' && problem !== shown) this.deps.print(problem);
       shown = problem;
       await this.publisher.wait(problem === '' ? PUBLISH_IDLE_MS : PUBLISH_RETRY_MS);
       await sleepUnlessAborted(DEBOUNCE_MS, this.signal);
     }
+  }
+
+  private async relabel(): Promise<void> {
+    const kit = this.unlabelled;
+    if (kit !== undefined) await relabel(this.deps.api, kit);
+    if (this.unlabelled === kit) this.unlabelled = undefined;
   }
 
   private async publish(api: TaskDeps['api']): Promise<void> {

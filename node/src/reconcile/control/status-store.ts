@@ -13,7 +13,7 @@ import {
 import { jsonRecordIn } from '../../platform/json-record.ts';
 import { metadataOf } from '../act.ts';
 import { kitConfigMap } from '../names.ts';
-import type { Api } from '../objects.ts';
+import { newestKit, type Api } from '../objects.ts';
 
 const REQUEST_KEY = 'request.json';
 
@@ -52,5 +52,7 @@ export async function ownedMetadata(api: Api, kit: KitFile, name: string): Promi
   const owner = { apiVersion: 'v1', kind: 'ConfigMap', name: kitConfigMap(kit) };
   const found = await api.find(CONFIG_MAPS, { namespace: kit.namespace, name: owner.name });
   const ownerReferences = found ? [{ ...owner, uid: found.metadata.uid }] : [];
-  return { ...metadataOf(kit, name, {}), ownerReferences };
+  // An invalid configuration must still get a status.
+  const newest = await newestKit(api, kit).catch(() => undefined);
+  return { ...metadataOf(newest ?? kit, name, {}), ownerReferences };
 }

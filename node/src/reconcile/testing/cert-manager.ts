@@ -134,7 +134,7 @@ function specsOf(kit: KitFile): Map<string, CertificateSpec> {
   const common = {
     duration: `${tls.certificateLifetimeDays * 24}h`,
     issuerRef: { name: tls.certManager.issuerName || ca },
-    secretTemplate: runTimeMetadata(name),
+    secretTemplate: runTimeMetadata({ name }),
   };
   if (tls.certManager.issuerName === '')
     specs.set(ca, {

@@ -66,15 +66,18 @@ export function newClaim(
 ): Claim {
   const placement = placementOf(set.spec?.template?.spec);
   const expected: LastPod = { revision: set.status?.updateRevision ?? '', placement };
-  const { labels, annotations } = runTimeMetadata(kit.name);
-  const { storage } = kit;
+  const { name, storage } = kit;
+  const common = {
+    labels: { ...kit.common?.labels, ...storage.labels },
+    annotations: { ...kit.common?.annotations, ...storage.annotations },
+  };
+  const { labels, annotations } = runTimeMetadata({ name, common });
   return {
     metadata: {
       namespace: kit.namespace,
       name: claimName(kit, ordinal),
-      labels: { ...storage.labels, ...labels, 'app.kubernetes.io/component': 'member' },
+      labels: { ...labels, 'app.kubernetes.io/component': 'member' },
       annotations: {
-        ...storage.annotations,
         ...annotations,
         ...generationMarks(kit),
         [MOVING]: 'true',

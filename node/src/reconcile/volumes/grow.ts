@@ -102,14 +102,10 @@ async function reconcileBackupClaim(api: Api, kit: KitFile, result: VolumeResult
     const wanted = { key: 'backup.destination.volume.size', size };
     return resize(api, kit, isBound(found) ? [found] : [], wanted, result);
   }
-  const { labels, annotations } = runTimeMetadata(kit.name);
+  const labels = { 'app.kubernetes.io/component': 'backup' };
   try {
     await api.create(PERSISTENT_VOLUME_CLAIMS, {
-      metadata: {
-        ...place,
-        labels: { ...labels, 'app.kubernetes.io/component': 'backup' },
-        annotations,
-      },
+      metadata: runTimeMetadata(kit, { ...place, labels }),
       spec: {
         accessModes: ['ReadWriteOnce'],
         ...(storageClass !== '' && { storageClassName: storageClass }),
