@@ -64,14 +64,12 @@ function reconcileRules(kit: Kit): PolicyRule[] {
   const builtInCa = kit.config.tls.issuer === 'self' ? [ca] : [];
   return [
     rule('apps', 'statefulsets', ['get', 'watch', 'patch'], [statefulSet]),
-    // Selects the pod template for a member whose volume the newest one cannot reach.
-    rule('apps', 'statefulsets/status', ['patch'], [statefulSet]),
     rule('apps', 'deployments', ['get', 'patch'], [rolloutGateName(kit)]),
     rule('coordination.k8s.io', 'leases', ['create']),
     rule('coordination.k8s.io', 'leases', ['get', 'update'], [reconciler]),
     rule('', 'pods', ['get', 'patch', 'delete'], pods),
     // `create` is restricted by name too, because the reconciler uses server-side apply.
-    rule('', 'pods', ['create'], [`${statefulSet}-${SPARE_ORDINAL}`]),
+    rule('', 'pods', ['create'], pods),
     rule('', 'services', ['get'], [headless]),
     rule('', 'persistentvolumeclaims', ['get', 'patch', 'delete'], pods.map(claimOfPod)),
     rule('', 'persistentvolumeclaims', ['create']),

@@ -14,7 +14,7 @@ import {
 import { freePorts } from '../../node/src/platform/testing/ports.ts';
 import { eventually } from '../../node/src/platform/testing/waiting.ts';
 import { testKit } from '../../node/src/reconcile/testing/kit.ts';
-import { sparePod } from '../../node/src/reconcile/volumes/spare-pod.ts';
+import { sparePod } from '../../node/src/reconcile/volumes/own-pods.ts';
 import { oracle } from '../support/paths.ts';
 import { Background } from '../support/process.ts';
 import { ApiServer, kubernetesProgram } from '../support/api-server.ts';
@@ -157,7 +157,7 @@ class TestCluster {
   async replaceVolume(ordinal: number): Promise<void> {
     const kit = { ...testKit(), name: this.name, namespace };
     const owner = { metadata: { name: 'headless', uid: 'none' } };
-    const { metadata, spec } = sparePod(kit, this.set as StatefulSet, owner, ordinal);
+    const { metadata, spec } = sparePod({ kit, set: this.set as StatefulSet }, owner, ordinal);
     await this.create({
       metadata,
       spec: { ...spec, volumes: this.set.spec.template.spec?.volumes },

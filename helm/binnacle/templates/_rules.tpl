@@ -43,13 +43,12 @@
 {{- $claims = append $claims (printf "data-%s-%d" $name .) }}
 {{- end -}}
 {{ include "binnacle.rule" (list "apps" "statefulsets" "get watch patch" $name) }}
-{{ include "binnacle.rule" (list "apps" "statefulsets/status" "patch" $name) }}
 {{ include "binnacle.rule" (list "apps" "deployments" "get patch" (include "binnacle.rolloutGate" .)) }}
 {{ include "binnacle.rule" (list "coordination.k8s.io" "leases" "create") }}
 {{ include "binnacle.rule" (list "coordination.k8s.io" "leases" "get update" (printf "%s-reconciler" $name)) }}
 {{ include "binnacle.rule" (concat (list "" "pods" "get patch delete") $pods) }}
 {{- /* `create` is restricted by name too, because the reconciler uses server-side apply. */}}
-{{ include "binnacle.rule" (list "" "pods" "create" (last $pods)) }}
+{{ include "binnacle.rule" (concat (list "" "pods" "create") $pods) }}
 {{ include "binnacle.rule" (list "" "services" "get" (include "binnacle.headless" .)) }}
 {{ include "binnacle.rule" (concat (list "" "persistentvolumeclaims" "get patch delete") $claims) }}
 {{ include "binnacle.rule" (list "" "persistentvolumeclaims" "create") }}

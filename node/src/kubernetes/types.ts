@@ -12,7 +12,7 @@ export interface ObjectMeta {
   readonly labels?: Readonly<Record<string, string>>;
   readonly annotations?: Readonly<Record<string, string>>;
   readonly finalizers?: readonly string[];
-  readonly ownerReferences?: readonly unknown[];
+  readonly ownerReferences?: readonly Readonly<Record<string, unknown>>[];
   /** Field ownership for server-side apply. */
   readonly managedFields?: readonly {
     readonly manager?: string;
@@ -95,14 +95,16 @@ export interface Deployment extends KubernetesObject {
   readonly spec?: { readonly replicas?: number };
 }
 
+export interface PodTemplate {
+  readonly metadata?: ObjectMeta;
+  readonly spec?: PodPlacement & { readonly volumes?: readonly object[] };
+}
+
 export interface StatefulSet extends KubernetesObject {
   readonly spec?: {
     readonly replicas?: number;
     readonly serviceName?: string;
-    readonly template?: {
-      readonly metadata?: ObjectMeta;
-      readonly spec?: PodPlacement & { readonly volumes?: readonly object[] };
-    };
+    readonly template?: PodTemplate;
     readonly updateStrategy?: {
       readonly type?: string;
       readonly rollingUpdate?: { readonly partition?: number };

@@ -1,7 +1,7 @@
 // Where a volume can be used. Reading nodes or PersistentVolumes would need a ClusterRole, so the evidence
 // is the last pod that was scheduled with it.
 import { isDeepStrictEqual } from 'node:util';
-import type { PersistentVolumeClaim, Pod, PodPlacement } from './types.ts';
+import type { PersistentVolumeClaim, Pod, PodPlacement, PodTemplate } from './types.ts';
 
 /** On a claim: a `LastPod`, as JSON. */
 export const LAST_POD = 'binnacle.dev/last-pod';
@@ -10,12 +10,14 @@ export interface LastPod {
   /** The StatefulSet revision that it was created from. */
   readonly revision: string;
   readonly placement: PodPlacement;
+  /** Known only if the revision was the newest when it was recorded. */
+  readonly template?: PodTemplate | undefined;
 }
 
 export function lastPodOf(claim: PersistentVolumeClaim | undefined): LastPod | undefined {
   try {
     const last = JSON.parse(claim?.metadata.annotations?.[LAST_POD] ?? '') as LastPod; // checked below
-    return { revision: String(last.revision), placement: placementOf(last.placement) };
+    return { ...last, revision: String(last.revision), placement: placementOf(last.placement) };
   } catch {
     return undefined;
   }

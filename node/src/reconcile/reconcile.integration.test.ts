@@ -281,7 +281,6 @@ it('makes only requests that its rules allow', async () => {
     'pods',
     'services',
     'events',
-    'statefulsets/status',
     'deployments',
     'leases',
     'leases',

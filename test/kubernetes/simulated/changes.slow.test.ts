@@ -3,6 +3,7 @@
 // reached within a bound, and the newest data must never be deleted.
 import { expect, test } from 'vitest';
 import {
+  LAST_POD,
   PERSISTENT_VOLUME_CLAIMS as CLAIMS,
   PODS,
   SPARE_ORDINAL,
@@ -12,6 +13,7 @@ import {
   isReady,
   isRetiring,
   isStranded,
+  lastPodOf,
   nextChange,
   revisionOf,
   schedulingFailure,
@@ -148,6 +150,7 @@ class Installation {
       cluster.votes(ordinal) &&
       revisionOf(cluster.pod(ordinal)!) === `${image} ${pool}` &&
       storageGenerationOf(cluster.claim(ordinal)!) >= generation &&
+      cluster.pod(ordinal)!.metadata.ownerReferences?.[0]?.['kind'] !== 'Service' &&
       !isRetiring(cluster.claim(ordinal)!);
     await this.until(
       ({ reason }) =>
@@ -250,6 +253,31 @@ test.each([1, 3])(
     await it.converge();
   },
 );
+
+test.each([
+  [1, 'v1 a'],
+  [3, 'v1 a'],
+  [1, 'v2 b-pin'],
+  [3, 'v2 b-pin'],
+])('%d members that are stopped during a move resume with %s', async (members, revision) => {
+  const it = await install(members);
+  const { cluster } = it;
+  await it.commit({ pool: 'b', image: 'v2', generation: 2 });
+  await it.until(() => cluster.votes(SPARE_ORDINAL));
+  await it.commit({ stopped: true });
+  await it.until(() => cluster.api.all(PODS).length === 0);
+  // Version 0.6 did not record the template.
+  for (const claim of revision.endsWith('pin') ? cluster.api.all(CLAIMS) : []) {
+    const last = JSON.stringify({ ...lastPodOf(claim), template: undefined });
+    const annotations = { ...claim.metadata.annotations, [LAST_POD]: last };
+    cluster.api.put(CLAIMS, { ...claim, metadata: { ...claim.metadata, annotations } });
+  }
+  await it.commit({ stopped: false });
+  await it.until(() => cluster.pod(0)?.spec?.nodeName);
+  expect(revisionOf(cluster.pod(0)!)).toBe(revision);
+  await it.converge();
+  expect(cluster.api.asked.filter((request) => !isAllowed(cluster.kit, request))).toEqual([]);
+});
 
 test('an upgrade finishes after a rollback that left the temporary member', async () => {
   const it = await install(3);

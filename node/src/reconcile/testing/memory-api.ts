@@ -67,7 +67,8 @@ export class MemoryApi implements Api {
     return this.write(() => {
       const before = this.peek(of, object.metadata.name ?? '');
       if (before === undefined) return this.add(of, object);
-      return of.kind === 'Pod' ? before : this.put(of, object);
+      if (of.kind === 'Pod') throw new KubernetesError(409, 'Conflict', 'it exists', 'apply');
+      return this.put(of, object);
     });
   }
 
@@ -101,7 +102,9 @@ export class MemoryApi implements Api {
       const { uid = metadata.uid, resourceVersion = metadata.resourceVersion } = options;
       if (uid !== metadata.uid || resourceVersion !== metadata.resourceVersion)
         throw new KubernetesError(409, 'Conflict', name, 'delete');
-      this.put(of, { ...before, metadata: { ...metadata, deletionTimestamp: 'now' } });
+      if (of.kind === 'Pod' && !JSON.stringify(before).includes('"nodeName"'))
+        this.remove(of, name);
+      else this.put(of, { ...before, metadata: { ...metadata, deletionTimestamp: 'now' } });
       return true;
     });
   }
@@ -140,8 +143,9 @@ export class MemoryApi implements Api {
     this.objects.delete(keyOf(of, name));
   }
 
-  private note(verb: Asked['verb'], { group, plural }: Resource<KubernetesObject>, name: string) {
-    this.asked.push({ verb, group, plural, name });
+  private note(verb: Asked['verb'], of: Resource<KubernetesObject>, name: string) {
+    const plural = of.subresource ? `${of.plural}/${of.subresource}` : of.plural;
+    this.asked.push({ verb, group: of.group, plural, name });
   }
 
   private write<T>(change: () => T): Promise<T> {

@@ -68,14 +68,17 @@ export function rbacRulesOf(kit: KitFile, gate = `${kit.name}-rollout`): Rule[] 
       ordinals.map((i) => claimName(kit, i)),
     ),
     core('persistentvolumeclaims', ['create']),
-    core('pods', ['create'], [podName(kit, SPARE_ORDINAL)]),
+    core(
+      'pods',
+      ['create'],
+      ordinals.map((i) => podName(kit, i)),
+    ),
     core('services', ['get'], [`${kit.name}-headless`]),
     ...(kit.backup?.claim === undefined
       ? []
       : [core('persistentvolumeclaims', ['get', 'patch'], [backupClaimName(kit)])]),
     core('events', ['create', 'patch', 'list']),
     { ...core('statefulsets', ['get', 'watch', 'patch'], [kit.name]), apiGroups: ['apps'] },
-    { ...core('statefulsets/status', ['patch'], [kit.name]), apiGroups: ['apps'] },
     { ...core('deployments', ['get', 'patch'], [gate]), apiGroups: ['apps'] },
     { ...core('leases', ['create']), apiGroups: [LEASES.group] },
     { ...core('leases', ['get', 'update'], [`${kit.name}-reconciler`]), apiGroups: [LEASES.group] },

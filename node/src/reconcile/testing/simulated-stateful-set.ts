@@ -44,6 +44,8 @@ export class SimulatedStatefulSet {
   readonly pools = new Map<string | undefined, string | undefined>();
   kit: KitFile = testKit();
   private revision = '';
+  /** By ordinal: how many of its steps the controller skips. */
+  private readonly backoff = new Map<number, number>();
 
   constructor() {
     this.api.put(SERVICES, { metadata: { name: 'binnacle-headless' } });
@@ -114,6 +116,11 @@ export class SimulatedStatefulSet {
     const strategy = strategyOf(set);
     const isOpen = typeof strategy === 'number' && ordinal >= strategy;
     const pod = this.pod(ordinal);
+    // The controller does not see the deletion of another owner's pod, and backs off meanwhile.
+    if (pod?.metadata.ownerReferences?.[0]?.['kind'] === 'Service')
+      return void this.backoff.set(ordinal, 2);
+    const backoff = this.backoff.get(ordinal) ?? 0;
+    if (backoff > 0) return void this.backoff.set(ordinal, backoff - 1);
     const isDue = pod && isOpen && ordinal === next && isOutdated(pod, updateRevision);
     if (isDue || ordinal >= ordinals.length) return this.deletePod(ordinal);
     const name = `binnacle-${ordinal}`;
@@ -130,19 +137,26 @@ export class SimulatedStatefulSet {
   protected schedule(ordinal: number): void {
     const [claim, pod] = [this.claim(ordinal), this.pod(ordinal)];
     if (claim === undefined || pod === undefined || pod.spec?.nodeName !== undefined) return;
-    const isDeleted = claim.metadata.deletionTimestamp ?? pod.metadata.deletionTimestamp;
-    if (isDeleted || claim.spec?.storageClassName === MISSING_CLASS) return;
+    if (pod.metadata.deletionTimestamp !== undefined) return;
+    const failure = { type: 'PodScheduled', status: 'False', reason: 'Unschedulable' };
+    if (claim.metadata.deletionTimestamp || claim.spec?.storageClassName === MISSING_CLASS)
+      return this.updatePod({ ...pod, status: { conditions: [failure] } });
     const pool = pod.spec?.nodeSelector?.['pool'] ?? '';
     if (claim.status?.phase !== 'Bound') {
       this.pools.set(claim.metadata.uid, pool);
       this.api.put(CLAIMS, { ...claim, status: { phase: 'Bound' } });
     }
-    const failure = { type: 'PodScheduled', status: 'False', reason: 'Unschedulable' };
     const result =
       this.pools.get(claim.metadata.uid) === pool
         ? { spec: { ...pod.spec, nodeName: pool }, status: {} }
         : { status: { conditions: [{ ...failure, message: CONFLICT }] } };
-    this.api.put(PODS, { ...pod, ...result });
+    this.updatePod({ ...pod, ...result });
+  }
+
+  /** As in the API server, a write that changes nothing keeps the resource version. */
+  protected updatePod(pod: Pod): void {
+    const before = this.api.peek(PODS, pod.metadata.name ?? '');
+    if (JSON.stringify(pod) !== JSON.stringify(before)) this.api.put(PODS, pod);
   }
 
   protected releaseClaim(ordinal: number): void {

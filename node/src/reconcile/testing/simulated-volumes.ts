@@ -59,7 +59,11 @@ export class SimulatedVolumes extends SimulatedStatefulSet {
       this.voters.add(ordinal);
       this.runPod(ordinal);
     }
-    this.api.onWrite = () => this.check();
+    this.api.onWrite = () => {
+      this.check();
+      // The controller can be faster than the reconciler's next request.
+      if (this.random() < 0.1) for (const ordinal of this.ordinals) this.runController(ordinal);
+    };
   }
 
   /** @param ordinals the members that keep their previous data */
@@ -156,7 +160,7 @@ export class SimulatedVolumes extends SimulatedStatefulSet {
       conditions: [{ type: 'Ready', status: ready ? 'True' : 'False' }],
       containerStatuses: [{ name: 'binnacle', ready, restartCount: 0, state: { running: {} } }],
     };
-    this.api.put(PODS, { ...pod, status });
+    this.updatePod({ ...pod, status });
     if (this.voters.has(ordinal) || (ordinal >= this.ordinals.length && ordinal !== SPARE_ORDINAL))
       return;
     if (this.learner === ordinal && this.data.get(this.uidOf(ordinal)) === 'learner') {

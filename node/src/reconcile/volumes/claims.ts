@@ -65,7 +65,11 @@ export function newClaim(
   standsInFor?: number,
 ): Claim {
   const placement = placementOf(set.spec?.template?.spec);
-  const expected: LastPod = { revision: set.status?.updateRevision ?? '', placement };
+  const expected: LastPod = {
+    revision: set.status?.updateRevision ?? '',
+    placement,
+    template: set.spec?.template,
+  };
   const { name, storage } = kit;
   const common = {
     labels: { ...kit.common?.labels, ...storage.labels },

@@ -1,6 +1,7 @@
 // The steps of a volume replacement.
 import type { Obstacle } from './health.ts';
 import type { Slot } from './observe.ts';
+import type { PodSource } from './own-pods.ts';
 
 /** An annotation that is null is removed. */
 export type Marks = Readonly<Record<string, string | null>>;
@@ -14,6 +15,9 @@ export type Write =
         | 'mark-retiring'
         | 'unmark'
         | 'delete-pod'
+        /** Takes a pod from the StatefulSet, so that the controller does not see its deletion. */
+        | 'detach-pod'
+        | 'attach-pod'
         | 'delete-claim'
         /** Lets the deleted claim go, and creates its successor. */
         | 'hand-over'
@@ -25,8 +29,8 @@ export type Write =
       readonly slot: Slot;
     }
   | { readonly kind: 'annotate'; readonly slot: Slot; readonly marks: Marks }
-  /** Selects the template from which the controller creates missing pods. */
-  | { readonly kind: 'use-revision'; readonly slot: Slot; readonly revision: string };
+  /** Creates a replica's pod, and first deletes the one that has its name. */
+  | { readonly kind: 'create-pod'; readonly slot: Slot; readonly source: PodSource };
 
 export interface Wait {
   readonly kind: 'wait';

@@ -19,6 +19,7 @@ import {
 import { obstaclesAmong, viewsOf } from './health.ts';
 import type { ClusterState, Slot } from './observe.ts';
 import { oldDataMarks, protectOldData } from './old-data.ts';
+import { newestSource } from './own-pods.ts';
 import { isTerminating, wait, type Marks, type VolumeStep } from './steps.ts';
 import { placementMarks, planTemplates } from './templates.ts';
 
@@ -80,15 +81,25 @@ export function isEmpty({ claim, report }: Slot): boolean {
 }
 
 /** Takes a claim from its deletion to its successor. */
-function handOver(slot: Slot, { kit, spare }: ClusterState): VolumeStep | undefined {
+function handOver(slot: Slot, { kit, set, spare }: ClusterState): VolumeStep | undefined {
   const { claim, pod, name } = slot;
   if (claim === undefined)
     return (kit.storage.generation ?? spare.claim) ? { kind: 'create-claim', slot } : undefined;
   const { finalizers = [] } = claim.metadata;
   if (!isTerminating(claim) || !finalizers.includes(HANDOVER)) return undefined;
-  if (pod !== undefined && !isTerminating(pod)) return { kind: 'delete-pod', slot };
-  if (pod === undefined && finalizers.length === 1) return { kind: 'hand-over', slot };
-  const text = pod ? `${name} is terminating` : `it has the finalizers ${finalizers.join(', ')}`;
+  // The first pod determines where the new volume is created, so it must have the newest template.
+  const source = newestSource(set);
+  const isNext = pod && !pod.spec?.nodeName && !hasOldTemplate(pod, source.revision);
+  if (pod && !isNext && !isTerminating(pod)) return { kind: 'delete-pod', slot };
+  if (finalizers.length === 1 && (isNext ?? true)) {
+    if (!pod && source.revision !== set.status?.currentRevision)
+      return { kind: 'create-pod', slot, source };
+    // A change of the pod wakes the controller, which could then be first to create the claim.
+    const isSettled = !pod || pod.status?.conditions !== undefined;
+    return isSettled ? { kind: 'hand-over', slot } : wait(`the scheduler has seen ${name}`);
+  }
+  const text =
+    pod && !isNext ? `${name} is terminating` : `it has the finalizers ${finalizers.join(', ')}`;
   return wait(`the old volume of ${name} is released`, [{ text }]);
 }
 

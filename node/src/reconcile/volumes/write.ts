@@ -5,9 +5,7 @@ import {
   PODS,
   RETIRING,
   SERVICES,
-  STATEFUL_SETS,
   MOVING,
-  lastPodOf,
   setStrategy,
   type ObjectMeta,
 } from '../../kubernetes/index.ts';
@@ -18,9 +16,7 @@ import { HANDOVER, generationMarks, newClaim } from './claims.ts';
 import type { ClusterState } from './observe.ts';
 import { standsInFor } from './upkeep.ts';
 import type { Write } from './steps.ts';
-import { sparePod } from './spare-pod.ts';
-
-const SET_STATUS = { ...STATEFUL_SETS, subresource: 'status' };
+import { controlledBy, replicaPod, sparePod } from './own-pods.ts';
 
 /** @throws KubernetesError */
 export async function write(
@@ -41,11 +37,20 @@ export async function write(
     await api.create(CLAIMS, newClaim(state, slot.ordinal));
     await wakeController(api, kit, now);
   };
+  const pod = { namespace, name: slot.name };
+  const seen = { resourceVersion: slot.pod?.metadata.resourceVersion ?? '' };
+  const setOwner = (ownerReferences: readonly object[]) =>
+    api.patch(PODS, pod, 'merge', { metadata: { ...seen, ownerReferences } });
   switch (step.kind) {
     case 'annotate':
       return change({ annotations: step.marks });
-    case 'use-revision':
-      return useRevision(api, state, step.revision);
+    case 'detach-pod':
+      return setOwner(controlledBy('Service', await headlessService(api, state)));
+    case 'attach-pod':
+      return setOwner(controlledBy('StatefulSet', set));
+    case 'create-pod':
+      if (slot.pod) await api.delete(PODS, pod, seen);
+      return api.apply(PODS, replicaPod(state, slot, step.source));
     case 'freeze-rollout':
       return setStrategy(api, kit, set, 'freeze');
     case 'resume-rollout':
@@ -53,7 +58,10 @@ export async function write(
     case 'begin':
       return api.create(CLAIMS, newClaim(state, spare.ordinal, slot.ordinal));
     case 'create-spare-pod':
-      return createSparePod(api, state);
+      return api.apply(
+        PODS,
+        sparePod(state, await headlessService(api, state), standsInFor(spare)),
+      );
     case 'mark-retiring':
       return change({ annotations: { [RETIRING]: 'true' } });
     case 'unmark':
@@ -64,11 +72,7 @@ export async function write(
         finalizers: released,
       });
     case 'delete-pod':
-      return api.delete(
-        PODS,
-        { namespace, name: slot.name },
-        { uid: slot.pod?.metadata.uid ?? '' },
-      );
+      return api.delete(PODS, pod, seen);
     case 'delete-claim': {
       const held =
         slot === spare ? undefined : await change({ finalizers: [...released, HANDOVER] });
@@ -77,8 +81,6 @@ export async function write(
       });
     }
     case 'hand-over':
-      // The first pod determines where the new volume is created.
-      await useRevision(api, state, set.status?.updateRevision);
       await change({ finalizers: released });
       return create();
     case 'create-claim':
@@ -86,18 +88,11 @@ export async function write(
   }
 }
 
-async function createSparePod(api: ClientApi, { kit, set, spare }: ClusterState): Promise<unknown> {
+async function headlessService(api: ClientApi, { kit, set }: ClusterState) {
   const name = set.spec?.serviceName ?? '';
-  const owner = await api.find(SERVICES, { namespace: kit.namespace, name });
-  if (owner === undefined) throw new Error(`Service ${name} does not exist`);
-  const placement = lastPodOf(spare.claim)?.placement;
-  return api.apply(PODS, sparePod(kit, set, owner, standsInFor(spare), placement));
-}
-
-async function useRevision(api: ClientApi, { kit, set }: ClusterState, currentRevision?: string) {
-  if (set.status?.currentRevision === currentRevision) return;
-  const metadata = { resourceVersion: set.metadata.resourceVersion };
-  await api.patch(SET_STATUS, kit, 'merge', { metadata, status: { currentRevision } });
+  const found = await api.find(SERVICES, { namespace: kit.namespace, name });
+  if (found === undefined) throw new Error(`Service ${name} does not exist`);
+  return found;
 }
 
 /** Describes a write that has been performed. */
@@ -108,8 +103,12 @@ export function textOf({ kit, spare }: ClusterState, { kind, slot }: Write): str
   switch (kind) {
     case 'annotate':
       return `record the state of volume ${claim}`;
-    case 'use-revision':
-      return `select the pod template that can use the volume of ${slot.name}`;
+    case 'detach-pod':
+      return `detach ${slot.name} from the StatefulSet, because it has the wrong template`;
+    case 'attach-pod':
+      return `return ${slot.name} to the StatefulSet`;
+    case 'create-pod':
+      return `create ${slot.name} from the template that can use its volume`;
     case 'freeze-rollout':
       return `hold the rolling update, because the new placement may exclude the volume of ${slot.name}`;
     case 'resume-rollout':

@@ -70,10 +70,10 @@ describe('when the response to an update is lost', () => {
     const replace = api.replace.bind(api);
     vi.spyOn(api, 'replace').mockImplementationOnce(async (of, object) => {
       if (isMade) await replace(of, object);
+      const find = vi.spyOn(api, 'find');
+      for (let i = 0; i < failures; i++) find.mockRejectedValueOnce(lost);
       throw lost;
     });
-    const find = vi.spyOn(api, 'find');
-    for (let i = 0; i < failures; i++) find.mockRejectedValueOnce(lost);
   };
   beforeEach(() => {
     fake.put(CONFIG_MAPS, {
