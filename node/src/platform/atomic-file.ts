@@ -14,7 +14,11 @@ export function writeAtomically(path: string, content: string, mode: number): vo
     } finally {
       fs.closeSync(file);
     }
-    fs.chmodSync(temporary, mode); // a umask can change the mode
+    try {
+      fs.chmodSync(temporary, mode); // a umask can change the mode
+    } catch {
+      // On mounts with a fixed owner, such as SMB, even a new file belongs to another user.
+    }
     fs.renameSync(temporary, path);
   } catch (error) {
     fs.rmSync(temporary, { force: true }); // free the space, in case the disk is full

@@ -2,12 +2,13 @@
 //
 // Node.js has no flock, but its bundled SQLite takes POSIX record locks (fcntl). Unlike PID files
 // and sockets, these are released even after kill -9 and work across containers that share a
-// volume. The exclusive transaction never writes, so the file stays empty.
+// volume. The exclusive transaction never commits, so the file stays empty.
 import * as fs from 'node:fs';
 import type { DatabaseSync } from 'node:sqlite';
 import { MissingModuleError } from './missing-module.ts';
 
 const SQLITE_BUSY = 5;
+const SQLITE_READONLY = 8;
 
 /** Keeps the handles alive, because garbage collection would release their locks. */
 const held = new Set<DatabaseSync>();
@@ -40,16 +41,21 @@ export async function lockFile(path: string): Promise<{ release(): Promise<void>
   const { DatabaseSync } = await import('node:sqlite').catch((error: unknown) => {
     throw new MissingModuleError('node:sqlite', error);
   });
+  // An existing file may belong to another user, and closing it would release this process's lock.
+  if (!fs.existsSync(path)) fs.appendFileSync(path, '', { mode: 0o600 });
   const database = new DatabaseSync(path, { timeout: 0 });
   try {
     database.exec('PRAGMA journal_mode = MEMORY; PRAGMA locking_mode = EXCLUSIVE; BEGIN EXCLUSIVE');
-    fs.chmodSync(path, 0o600);
+    // On a read-only file, SQLite takes only a shared lock, and reports nothing until a write.
+    database.exec('PRAGMA user_version = 0');
   } catch (error) {
     database.close();
-    if (error instanceof Error && 'errcode' in error && error.errcode === SQLITE_BUSY) {
-      throw new LockedError(path, lockOwner(path));
-    }
-    throw error;
+    const code = error instanceof Error && 'errcode' in error ? error.errcode : undefined;
+    if (code === SQLITE_BUSY) throw new LockedError(path, lockOwner(path));
+    if (code !== SQLITE_READONLY) throw error;
+    throw new Error(`lock file ${path} is not writable: check its owner, mode and mount`, {
+      cause: error,
+    });
   }
   held.add(database);
   return {

@@ -1,11 +1,12 @@
 // Writes the files for a control plane node from a configuration file.
-import { chmodSync, mkdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync } from 'node:fs';
 import { join, posix } from 'node:path';
 import { LineCounter, parseDocument, stringify } from 'yaml';
 import { withLineFeeds } from '../../../base/text-decoding.ts';
 import { BACKUP_POD } from '../../../kubeadm/backup-settings.ts';
 import { UsageError } from '../../../terminal/errors.ts';
 import type { Flags } from '../../../terminal/flags.ts';
+import { writeAtomically } from '../../../platform/atomic-file.ts';
 import { readTextFileSync } from '../../../platform/user-files.ts';
 import { ConfigFileError, parseClusterConfig, positionOf } from '../../../cluster-config/file.ts';
 import { staticPodProblems } from './checks.ts';
@@ -67,8 +68,7 @@ export function generate(path: string, flags: Flags): { file: string; target: st
   mkdirSync(output, { recursive: true });
   return files.map(([name, content, mode, target]) => {
     const file = join(output, name);
-    writeFileSync(file, content, { mode });
-    chmodSync(file, mode);
+    writeAtomically(file, content, mode);
     return { file, target };
   });
 }
