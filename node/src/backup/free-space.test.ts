@@ -75,3 +75,24 @@ test('with space for two copies, the one that a restore or its undo needs remain
   expect(await remaining([GOOD, GOOD], 100, true, first)).toEqual([1]);
   expect(await remaining([GOOD, safety, safety], 100)).toEqual([1, 3]);
 });
+
+test.for([UNVERIFIED, GOOD])(
+  'an import never displaces the newest good backup: %j',
+  async (state) => {
+    const imported = { ...state, reason: 'imported' };
+    const safety = { reason: 'before-restore' };
+    const second = manifestAt('2026-01-02T00:00:00Z').name;
+    for (const newest of [GOOD, safety])
+      await expect(remaining([newest, imported], 100)).rejects.toThrow(
+        `imported snapshot ${second}`,
+      );
+    expect(await remaining([GOOD, imported], 40)).toEqual([1, 2]);
+    expect(await remaining([GOOD, GOOD, imported], 100)).toEqual([2, 3]);
+    expect(await remaining([GOOD, imported, imported], 100)).toEqual([1, 3]);
+    expect(await remaining([imported, GOOD], 100)).toEqual([2]);
+    expect(await remaining([GOOD, imported, safety], 100)).toEqual([1, 3]);
+    expect(await remaining([GOOD, safety, imported], 100)).toEqual(['2 once verified', 3]);
+    const restored = state === GOOD ? 2 : '2 once verified';
+    expect(await remaining([GOOD, imported], 100, true, second)).toEqual([restored]);
+  },
+);
