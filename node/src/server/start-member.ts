@@ -201,6 +201,8 @@ async function run(args: Omit<StartArgs, 'onCopyReady'>): Promise<RunningMember>
       logger.info('ready to serve client requests', {
         'local-member-id': formatId(member.localId),
       });
+      // Testcontainers waits for this record of etcd's.
+      logger.info('grpc service status changed', { service: '', status: 'SERVING' });
       await notifyServiceManager('READY=1', logger);
     })
     .catch(end.onFatal);

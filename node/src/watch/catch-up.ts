@@ -242,7 +242,7 @@ export class CatchUp {
       watcher.quiet = false;
       watcher.events += batch.length;
       this.groups.sentEvents += batch.length;
-      stream.block(stream.sink.sendEvents(watcher, nextRevision - 1, batch));
+      stream.block(stream.sink.sendEvents(watcher, nextRevision - 1, batch), batch.length);
     }
     stream.settle();
   }

@@ -235,13 +235,14 @@ describe('slow receivers', () => {
     store.put('a');
     for (let i = 0; i < 3; i++) store.put('a');
     expect(lines(sink)).toEqual(['0:PUT a@2']);
-    expect(hub.slowWatcherCount).toBe(1);
+    expect([hub.slowWatcherCount, hub.pendingEvents]).toEqual([1, 1]);
     sink.drain();
     await settle();
+    expect(hub.pendingEvents).toBe(3);
     expect(lines(sink)).toEqual(['0:PUT a@2', '0:PUT a@3 PUT a@4 PUT a@5']);
     sink.drain();
     await settle();
-    expect(hub.slowWatcherCount).toBe(0);
+    expect([hub.slowWatcherCount, hub.pendingEvents]).toEqual([0, 0]);
   });
 
   test('never skip compacted events: the watcher is canceled once they drain (etcd issue 17529)', async () => {

@@ -95,6 +95,12 @@ export class WatchHub implements WatcherGroups {
     return count;
   }
 
+  get pendingEvents(): number {
+    let count = 0;
+    for (const stream of this.streams) if (stream.blocked) count += stream.blockingEvents;
+    return count;
+  }
+
   *watchers(): Iterable<Watcher> {
     for (const stream of this.streams) yield* stream.watchers.values();
   }
@@ -239,7 +245,7 @@ export class WatchHub implements WatcherGroups {
         each.events++;
       }
       this.sentEvents += together.length;
-      stream.block(stream.sink.sendToAll(together, revision, batch));
+      stream.block(stream.sink.sendToAll(together, revision, batch), together.length);
       next = end;
     }
   }
@@ -318,7 +324,7 @@ export class WatchHub implements WatcherGroups {
       watcher.quiet = false;
       watcher.events += batch.length;
       this.sentEvents += batch.length;
-      stream.block(stream.sink.sendEvents(watcher, revision, batch));
+      stream.block(stream.sink.sendEvents(watcher, revision, batch), batch.length);
       return;
     }
     watcher.minRevision = revision;

@@ -38,6 +38,8 @@ export class WatchStream implements WatcherStream {
   readonly watchers = new Map<WatchId, Watcher>();
   /** The sink is full, so nothing is sent until it drains. */
   blocked = false;
+  /** Number of events in the send that last blocked the stream. */
+  blockingEvents = 0;
   /**
    * Previously parked watchers are catching up. Until they finish, new events queue behind the old
    * ones.
@@ -143,14 +145,16 @@ export class WatchStream implements WatcherStream {
 
   /** Whether the events can be sent now. If not, the stream is blocked. */
   admits(watcher: Watcher, events: readonly SharedEvent[], copies = 1): boolean {
-    if (!this.blocked) this.block(this.sink.admits?.(watcher, events, copies) !== false);
+    if (!this.blocked)
+      this.block(this.sink.admits?.(watcher, events, copies) !== false, events.length * copies);
     return !this.blocked;
   }
 
   /** Takes the result of a send, and blocks the stream until the sink drains if it is full. */
-  block(isWritable: boolean): void {
+  block(isWritable: boolean, events = 0): void {
     if (isWritable || this.blocked || this.closed) return;
     this.blocked = true;
+    this.blockingEvents = events;
     void this.sink.drained().then(() => {
       this.blocked = false;
       if (!this.closed) this.unpark();

@@ -46,7 +46,7 @@ export interface WatcherStream {
   heldBytes: number;
   readonly holder: Holder;
   admits(watcher: Watcher, events: readonly SharedEvent[], copies?: number): boolean;
-  block(isWritable: boolean): void;
+  block(isWritable: boolean, events: number): void;
   settle(): void;
   endCompacted(watcher: Watcher, compactRevision: number): void;
 }

@@ -51,6 +51,11 @@ test('a member keeps the other files in --wal-dir, and names the successors of f
   expect(log).toMatch(/"warn".*"successor":"--feature-gates=InitialCorruptCheck=true"/);
 });
 
+test('the log has the record that Testcontainers waits for, once clients can connect', () => {
+  const log = readFileSync(cluster.member(0).logFile, 'utf8');
+  expect(log).toMatch(/ready to serve client requests[^]*"status":"SERVING"/);
+});
+
 test('ctl and doctor connect through a socket', async () => {
   const endpoints = `--endpoints=unix://${socket}`;
   expect(await runBinnacle(['ctl', endpoints, 'put', 'k', 'v'])).toMatchObject({ stdout: 'OK\n' });

@@ -116,6 +116,12 @@ export function storeCounters({ state, hub, timekeeper }: Member): MemberGauge[]
     ],
     ['etcd_mvcc_range_total', 'Range reads from the local store.', () => state.store.totals.ranges],
     [
+      'etcd_debugging_mvcc_range_total',
+      'The name of etcd_mvcc_range_total in etcd 3.5, which Zabbix reads.',
+      () => state.store.totals.ranges,
+    ],
+    ['etcd_debugging_store_expires_total', 'Expired v2 keys. Always 0, as in etcd 3.7.', () => 0],
+    [
       'etcd_mvcc_txn_total',
       'Transactions that changed the local store.',
       () => state.store.totals.txns,
@@ -246,6 +252,11 @@ export function storeGauges({ state, hub }: Member): MemberGauge[] {
       'etcd_debugging_mvcc_slow_watcher_total',
       'Watchers that have not caught up with the latest revision.',
       () => hub.slowWatcherCount,
+    ],
+    [
+      'etcd_debugging_mvcc_pending_events_total',
+      'Events in the responses that block slow watch streams. Later events are not queued, and do not count.',
+      () => hub.pendingEvents,
     ],
     [
       'etcd_debugging_mvcc_watch_stream_total',

@@ -24,14 +24,12 @@ const NO_COUNTERPART = [
   'etcd_debugging_disk_backend_commit_spill_duration_seconds',
   'etcd_debugging_disk_backend_commit_write_duration_seconds',
   'etcd_debugging_mvcc_index_compaction_pause_duration_milliseconds',
-  // Events are not queued: a slow watcher rereads them later.
-  'etcd_debugging_mvcc_pending_events_total',
+  // Watch streams have no send loop.
   'etcd_debugging_server_watch_send_loop_control_stream_duration_seconds',
   'etcd_debugging_server_watch_send_loop_progress_duration_seconds',
   'etcd_debugging_server_watch_send_loop_watch_stream_duration_per_event_seconds',
   'etcd_debugging_server_watch_send_loop_watch_stream_duration_seconds',
   // The v2 store and the gRPC proxy.
-  'etcd_debugging_store_expires_total',
   'etcd_debugging_store_watch_requests_total',
   'etcd_debugging_store_watchers',
   'etcd_grpc_proxy_cache_hits_total',
@@ -49,6 +47,8 @@ const EXPECTED: Readonly<Record<string, number>> = {
   etcd_mvcc_put_total: 4,
   etcd_mvcc_delete_total: 1,
   etcd_debugging_mvcc_events_total: 2,
+  etcd_debugging_mvcc_pending_events_total: 0,
+  etcd_debugging_store_expires_total: 0,
   etcd_debugging_lease_granted_total: 2,
   etcd_debugging_lease_revoked_total: 1,
   etcd_debugging_server_lease_expired_total: 1,
@@ -237,3 +237,21 @@ test.skipIf(missing)(
   },
   120_000,
 );
+
+/** Its items fail if one of these is absent. The other items have a default, or sum up a list. */
+const READ_BY_ZABBIX = `
+  etcd_server_has_leader etcd_server_leader_changes_seen_total etcd_server_proposals_pending
+  etcd_server_proposals_committed_total etcd_server_proposals_applied_total
+  etcd_server_proposals_failed_total etcd_network_client_grpc_received_bytes_total
+  etcd_network_client_grpc_sent_bytes_total etcd_mvcc_db_total_size_in_bytes etcd_mvcc_put_total
+  etcd_mvcc_delete_total etcd_debugging_mvcc_range_total etcd_debugging_mvcc_keys_total
+  etcd_debugging_mvcc_pending_events_total etcd_debugging_store_expires_total
+  process_start_time_seconds process_resident_memory_bytes process_cpu_seconds_total
+  ${process.platform === 'linux' ? 'process_virtual_memory_bytes process_open_fds process_max_fds' : ''}`;
+
+test('a member exports what Zabbix’s template “Etcd by HTTP” reads', async () => {
+  await expect.poll(() => get(`${urls.binnacle}/readyz`).catch(String)).toBe('ok\n');
+  const { values } = read(await get(`${urls.binnacle}/metrics`));
+  expect(READ_BY_ZABBIX.match(/\w+/g)?.filter((name) => !values.has(name))).toEqual([]);
+  expect(values.get('etcd_debugging_mvcc_range_total')).toBe(values.get('etcd_mvcc_range_total'));
+});
