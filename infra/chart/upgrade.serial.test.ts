@@ -196,7 +196,7 @@ describe.concurrent('volume expansion', () => {
     const same = await upgradeOf([installed], {
       storage: { size: '30Gi', templateSize: '20480Mi' },
     });
-    expect(storageOf(same)).toBe('20Gi');
+    expect(storageOf(same)).toBe('20480Mi');
   });
 });
 

@@ -103,7 +103,9 @@ render without cluster access (GitOps) set storage.templateSize and storage.temp
 {{- $labels := merge (include "binnacle.selector" . | fromYaml) .Values.storage.labels }}
 {{- $existing := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "binnacle.fullname" .) }}
 {{- range dig "spec" "volumeClaimTemplates" list ($existing | default dict) }}
-{{- $size = .spec.resources.requests.storage }}
+{{- /* The API server stores 1.5Gi as 1536Mi, which `helm diff` would report. */}}
+{{- $live := .spec.resources.requests.storage }}
+{{- if ne (include "binnacle.quantity" $live) (include "binnacle.quantity" $size) }}{{ $size = $live }}{{ end }}
 {{- $class = .spec.storageClassName | default "" }}
 {{- $annotations = .metadata.annotations }}
 {{- $labels = .metadata.labels }}

@@ -40,13 +40,25 @@ their image afterwards would be rejected.
 {{- end }}
 
 {{- /*
+The release's revision, or empty for the first. `helm diff` renders an upgrade at revision 1, and gets the deployed revision instead.
+The ConfigMap records it, because finished Jobs may be deleted, and a rollback reuses the manifest of an earlier revision.
+*/}}
+{{- define "binnacle.revision" -}}
+{{- if gt .Release.Revision 1 }}{{ .Release.Revision }}
+{{- else if .Release.IsUpgrade }}
+{{- $live := lookup "v1" "ConfigMap" .Release.Namespace (printf "%s-config" (include "binnacle.fullname" .)) | default dict }}
+{{- dig "metadata" "annotations" "binnacle.dev/revision" "" $live }}
+{{- end }}
+{{- end }}
+
+{{- /*
 A Job, whose name ends with a hash of its spec, INPUT and the revision, because Jobs are immutable and run once. It has its own selector:
 `helm upgrade --force` replaces the object, which would remove a generated one. (list $ NAME COMPONENT SPEC INPUT...)
 */}}
 {{- define "binnacle.job" -}}
 {{- $spec := set (index . 3) "manualSelector" true }}
 {{- $inputs := prepend (slice . 4) (toRawJson $spec) }}
-{{- if gt (first .).Release.Revision 1 }}{{ $inputs = append $inputs (first .).Release.Revision }}{{ end }}
+{{- with include "binnacle.revision" (first .) }}{{ $inputs = append $inputs . }}{{ end }}
 {{- $name := printf "%s-%s" (index . 1) (join "\n" $inputs | sha256sum | trunc 8) }}
 {{- $own := dict "batch.kubernetes.io/job-name" $name "job-name" $name }}
 {{- $_ := set $spec "selector" (dict "matchLabels" $own) }}

@@ -1,22 +1,25 @@
 {{- include "binnacle.defaults" . }}
 {{- $current := include "binnacle.rolloutGate" . }}
 {{- $gates := list $current }}
+{{- $revision := include "binnacle.revision" . | default "1" }}
 {{- /* Helm does not track objects from a failed upgrade. A leftover gate is adopted here, scaled to zero, and deleted by the next upgrade. */}}
 {{- range dig "items" list (lookup "apps/v1" "Deployment" .Release.Namespace "" | default dict) }}
 {{- $isGate := hasKey (dig "spec" "selector" "matchLabels" dict .) "binnacle.dev/rollout-gate" }}
 {{- $isOwn := eq (dig "metadata" "annotations" "meta.helm.sh/release-name" "" .) $.Release.Name }}
 {{- $isOwn = and $isOwn (hasPrefix (printf "%s-rollout-" (include "binnacle.fullname" $)) .metadata.name) }}
-{{- if and $isGate $isOwn .spec.replicas (ne .metadata.name $current) }}{{ $gates = append $gates .metadata.name }}{{ end }}
+{{- $isAdopted := eq (dig "metadata" "annotations" "binnacle.dev/revision" "" .) $revision }}
+{{- if and $isGate $isOwn (or .spec.replicas $isAdopted) (ne .metadata.name $current) }}{{ $gates = append $gates .metadata.name }}{{ end }}
 {{- end }}
 {{- range $name := $gates }}
 {{- $own := dict "binnacle.dev/rollout-gate" $name }}
+{{- $annotations := eq $name $current | ternary dict (dict "binnacle.dev/revision" $revision) }}
 ---
 # Makes Helm, Flux and Argo CD wait for the members' rollout. Its pod is never scheduled, so it is not ready until
 # the leader scales it to zero.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
-  {{- include "binnacle.metadata" (list $ $name "rollout") | nindent 2 }}
+  {{- include "binnacle.metadata" (list $ $name "rollout" dict $annotations) | nindent 2 }}
 spec:
   {{- if ne $name $current }}
   replicas: 0
