@@ -153,6 +153,11 @@ const EXCEPTIONS: { path: string; may: readonly Impurity[]; because: string }[] 
   {
     path: 'infra/components/docker-provider.ts',
     may: ['environment'],
+    because: 'DOCKER_HOST overrides the Docker context',
+  },
+  {
+    path: 'infra/components/host.ts',
+    may: ['environment'],
     because: 'only the environment shows which language host runs the program',
   },
   {
