@@ -361,3 +361,18 @@ test('a member that is added later gets the new class before it stores anything'
   expect(it.classes()).toEqual(Array(5).fill('second'));
   expect(it.cluster.deleted).toHaveLength(6);
 });
+
+test.each([...SEEDS])('a move never stops the only ready pod: seed %d', async (seed) => {
+  const it = await install(1, seed);
+  const { api } = it.cluster;
+  const check = api.onWrite;
+  // Only at the reconciler's writes, because a member that is killed as it leaves costs the quorum.
+  api.onWrite = () => {
+    check();
+    const ready = api.all(PODS).filter(isReady);
+    if (ready.length === 1 && ready[0]!.metadata.deletionTimestamp)
+      it.cluster.broken.push('the only ready pod was stopped');
+  };
+  await it.commit({ generation: 2 });
+  await it.converge();
+});

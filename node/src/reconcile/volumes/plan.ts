@@ -117,8 +117,16 @@ function replace(target: Slot, state: ClusterState): VolumeStep {
   if (!isMarked(target)) return { kind: 'mark-retiring', slot: target };
   if (!votes) return protectOldData(target, state) ?? { kind: 'delete-claim', slot: target };
   const own = obstaclesAmong([target], state);
-  if (own.length === 0) return { kind: 'delete-pod', slot: target };
+  if (own.length === 0) return stop(target, others);
   return wait(`${target.name} has left the cluster`, own);
+}
+
+/** A healthy member joins the Service only after the kubelet's next probe. */
+function stop(slot: Slot, others: readonly Slot[]): VolumeStep {
+  const serves = ({ pod }: Slot) => pod !== undefined && isReady(pod);
+  return serves(slot) && !others.some(serves)
+    ? wait(`a pod other than ${slot.name} is ready`)
+    : { kind: 'delete-pod', slot };
 }
 
 function removeSpare(state: ClusterState): VolumeStep {
@@ -127,7 +135,7 @@ function removeSpare(state: ClusterState): VolumeStep {
   const hasData = claim !== undefined && !isUnused(claim) && !isTerminating(claim);
   const obstacles = hasData ? obstaclesAmong(members, state) : [];
   const mayStop = obstacles.length === 0 || isRedundant(state);
-  if (mayStop && pod && !isTerminating(pod)) return { kind: 'delete-pod', slot: spare };
+  if (mayStop && pod && !isTerminating(pod)) return stop(spare, members);
   if (obstacles.length > 0) return wait(`the members no longer need ${name}`, obstacles);
   if (pod !== undefined || isTerminating(claim))
     return wait(`${name} is gone`, [{ text: `its ${pod ? 'pod' : 'claim'} is terminating` }]);
