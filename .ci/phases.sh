@@ -303,5 +303,5 @@ phase_pulumi() {
   for version in $(pulumi_sdks); do PULUMI_SDK=$cache/pulumi-sdk-$version step npx vitest run --project pulumi engine; done
   step npx vitest run --project pulumi $(repeats || echo options)
   # Only the steps in which Pulumi differs from Helm: the kit phase tests the members.
-  ! repeats || kit_test --install program --only scale --only rotate --only again
+  ! repeats || kit_test --install program --only scale --only rotate --only again --only tenant
 }

@@ -280,7 +280,7 @@ export async function trustBundle(plane: ControlPlane, step: Step): Promise<void
   );
 }
 
-/** From the last release, whose pods mount the issuer's own Secrets. */
+/** @param released the checkout of the last release */
 export async function upgrades(plane: ControlPlane, step: Step, released: string): Promise<void> {
   await provide(plane);
   const cases: [string, Values, string[]][] = [

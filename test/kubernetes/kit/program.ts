@@ -11,6 +11,8 @@ import {
 import { stackConfig } from '../../../infra/components/testing/capture.ts';
 import { deploy } from '../../../infra/stack/program.ts';
 import { ENGINE_LOCATION, engineEnvironment } from '../../../infra/components/testing/engine.ts';
+import { scratchDirectory } from '../../support/paths.ts';
+import { Checkout } from '../kind/checkout.ts';
 import type { Config, Installation } from './installation.ts';
 import { RELEASE } from './kit.ts';
 import type { Kubectl } from './kubectl.ts';
@@ -30,14 +32,14 @@ const KINDS = [
 ];
 
 /** @param directory where the engine keeps its state from one change to the next */
-export function program(kubectl: Kubectl, directory: string): Installation {
+export function program(kubectl: Kubectl, directory: string, run = deploy): Installation {
   const state = join(directory, 'state');
-  mkdirSync(state);
+  mkdirSync(state, { recursive: true });
   const settings = { projectName: 'binnacle', stackName: 'kit' };
   let known: Promise<Stack> | undefined;
   const open = async (): Promise<Stack> =>
     LocalWorkspace.createOrSelectStack(
-      { ...settings, program: deploy },
+      { ...settings, program: run },
       {
         envVars: engineEnvironment(state),
         pulumiCommand: await PulumiCommand.get(ENGINE_LOCATION),
@@ -66,6 +68,14 @@ export function program(kubectl: Kubectl, directory: string): Installation {
       await (await stack()).destroy();
     },
   };
+}
+
+/** The program of a release, with this checkout's SDK, because it runs in this process. */
+export async function releasedProgram(commit: string) {
+  const checkout = await Checkout.ofCommit(commit, scratchDirectory('release'));
+  const path = join(checkout.directory, 'infra/stack/program.ts');
+  const released = (await import(path)) as { deploy: typeof deploy };
+  return (kubectl: Kubectl, directory: string) => program(kubectl, directory, released.deploy);
 }
 
 async function objectsIn(kubectl: Kubectl): Promise<ReadonlySet<string>> {

@@ -7,7 +7,7 @@
  * Works on the cluster that KUBECONFIG names; without it, one is brought up by the scripts of
  * ${BINNACLE_SHARED:-../shared}/kubernetes, or else by kind, and taken down again. --only takes groups
  * of steps: scale restart drain volume kill rotate rollout upgrade copy backup refusal pitr helm4 tls again zones hardened
- * converge gitops single. --keep leaves the objects there; --loaded
+ * converge gitops single tenant. --keep leaves the objects there; --loaded
  * takes the image that the nodes have from the last run. --kind uses kind even if the scripts exist.
  * The last line is `N passed, N failed`.
  */
@@ -21,7 +21,7 @@ import {
 } from '../../support/paths.ts';
 import { run } from '../../support/process.ts';
 import { Report } from '../../support/report.ts';
-import { lastRelease, release } from '../last-release.ts';
+import { release } from '../last-release.ts';
 import { hasEngineScripts, runInEngineNetwork } from '../kind/engine.ts';
 import { testAdmission } from './admission.ts';
 import { argo } from './argo.ts';
@@ -33,7 +33,7 @@ import { HOW_TO_GET_ENGINE, hasEngine } from '../../../infra/components/testing/
 import { Kit, type StartOptions } from './kit.ts';
 import type { Kubectl } from './kubectl.ts';
 import { isKind } from './nodes.ts';
-import { program } from './program.ts';
+import { program, releasedProgram } from './program.ts';
 import { Runner } from './runner.ts';
 import { startS3 } from './s3.ts';
 import type { Step } from './step.ts';
@@ -53,6 +53,7 @@ import { rotations } from './steps/rotate.ts';
 import { brokenRelease, rollouts } from './steps/rollout.ts';
 import { refusals } from './steps/refusals.ts';
 import { deployedAfterScaling, scaling } from './steps/scale.ts';
+import { installedByTenant, upgradedByTenant } from './steps/tenant.ts';
 import { tlsModes } from './steps/tls-mode.ts';
 import { upgradeTo } from './steps/upgrade.ts';
 import { IN_ONE_ZONE, zones } from './steps/zones.ts';
@@ -63,10 +64,11 @@ type InstallationName = keyof typeof INSTALLATIONS;
 
 const TAG = 'kit-test';
 const NEXT_TAG = 'kit-test-next';
-const RELEASED_TAG = 'kit-test-released';
 const OLD_TAG = 'kit-test-0.4.0';
 /** The last release that neither spreads members nor replaces volumes. */
 const oldRelease = () => release('0085d9d5');
+/** It has no reconciler pod, and unlike 0.6.0, a namespace's `admin` can install it. */
+const RELEASED = { commit: 'bc138821', tag: 'kit-test-0.5.0' };
 
 const options = parseArgs({
   options: {
@@ -112,11 +114,11 @@ process.exit(code);
 
 async function buildTools(): Promise<void> {
   const needsMore = ['helm4', 'tls', 'converge', 'gitops'].some(isSelected);
-  const tools = ['helm', 'versitygw', ...(needsMore ? ['helm4', 'argo', 'writer'] : [])];
+  const tools = ['helm', 'versitygw', 'writer', ...(needsMore ? ['helm4', 'argo'] : [])];
   const script = join(conformanceDirectory, 'build-oracles.sh');
   const { code } = await run(script, tools, { timeoutMs: 60 * 60_000, echo: true });
   if (code !== 0) throw new Error('the tools could not be built');
-  if (isSelected('converge')) lastRelease();
+  if (['converge', 'tenant'].some(isSelected)) release(RELEASED.commit);
   if (['zones', 'single'].some(isSelected)) oldRelease();
 }
 
@@ -136,7 +138,8 @@ async function prepare(cluster: KubernetesCluster): Promise<void> {
       await buildImage(tag, join(directory, `${tag}.tar`), root);
       await cluster.load(join(directory, `${tag}.tar`));
     };
-    if (isSelected('converge')) await loadRelease(RELEASED_TAG, lastRelease());
+    if (['converge', 'tenant'].some(isSelected))
+      await loadRelease(RELEASED.tag, release(RELEASED.commit));
     if (isSelected('zones') || isSelected('single')) await loadRelease(OLD_TAG, oldRelease());
   });
 }
@@ -167,6 +170,7 @@ async function testAll(cluster: KubernetesCluster): Promise<void> {
         throw new Error(`--install ${name}: ${Object.keys(INSTALLATIONS).join(', ')}`);
       const more = name === 'program' ? again : [];
       await testInstallation(name, name, 'mutual', [...steps, ...more]);
+      if (isSelected('tenant')) await testTenant(name);
     }
     // Once, in an installation of its own.
     const [first] = installations.filter(isInstallation);
@@ -195,9 +199,22 @@ async function testAll(cluster: KubernetesCluster): Promise<void> {
   }
 }
 
+async function testTenant(name: InstallationName): Promise<void> {
+  const { commit, tag } = RELEASED;
+  const released =
+    name === 'program'
+      ? await releasedProgram(commit)
+      : (kubectl: Kubectl, own: string) => chartBy('helm', kubectl, own, release(commit));
+  const upgraded = upgradedByTenant(released, { from: tag, to: TAG });
+  await testInstallation(name, `tenant-${name}`, 'mutual', upgraded.steps, upgraded);
+  const installed = installedByTenant(INSTALLATIONS[name]);
+  await testInstallation(name, `new-tenant-${name}`, 'mutual', installed.steps, installed);
+}
+
 async function testConvergence(): Promise<void> {
-  const install = (kubectl: Kubectl, own: string) => chartBy('helm4', kubectl, own, lastRelease());
-  const image = { tag: RELEASED_TAG };
+  const install = (kubectl: Kubectl, own: string) =>
+    chartBy('helm4', kubectl, own, release(RELEASED.commit));
+  const image = { tag: RELEASED.tag };
   const rollBack = (kit: Kit) =>
     install(kit.kubectl, kit.directory).apply({ ...kit.config, image });
   const steps = convergence({ current: TAG, next: NEXT_TAG }, rollBack);

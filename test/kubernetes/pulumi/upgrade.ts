@@ -25,6 +25,8 @@ async function deployRelease(): Promise<void> {
   ).split(' ');
   const release = await Checkout.ofCommit(commit, scratchDirectory('release'));
   configure(release);
+  // The default builder, with which the last steps need no Docker.
+  release.replace(STACK, '    builder: provider\n', '');
   copyFileSync(
     join(release.directory, STACK),
     join(release.directory, 'infra/Pulumi.released.yaml'),

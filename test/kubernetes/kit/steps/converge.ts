@@ -1,4 +1,4 @@
-// A cluster of the last release is upgraded. One commit then changes its image, size, node pool and
+// A cluster of 0.5.0 is upgraded. One commit then changes its image, size, node pool and
 // storage class, is reverted halfway, and is applied again.
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
@@ -63,9 +63,12 @@ export async function untilApplied(kit: Kit): Promise<void> {
   assert.equal(pods.length, kit.members);
   const { image, placement } = kit.config;
   const selector = Object.entries(placement?.nodeSelector ?? {}).map((pair) => pair.join('='));
+  for (const { spec } of pods)
+    assert.equal(spec.containers[0]?.image, `localhost/binnacle:${image?.tag}`);
+  // Any node will do, and a tenant cannot list them.
+  if (selector.length === 0) return;
   const nodes = await kit.kubectl.run('get', 'nodes', `--selector=${selector.join()}`, '-o=name');
   for (const { spec } of pods) {
-    assert.equal(spec.containers[0]?.image, `localhost/binnacle:${image?.tag}`);
     assert.ok(
       nodes.split('\n').includes(`node/${spec.nodeName}`),
       `${spec.nodeName} is in another pool`,
@@ -90,7 +93,7 @@ export function convergence(
     run: (kit) => withGoClient(kit, () => run(kit)),
   });
   return [
-    step('upgrade from the last release, within its quota', async (kit) => {
+    step('upgrade from 0.5.0, within its quota', async (kit) => {
       await kit.deploy(upgraded);
       await untilApplied(kit);
       await kit.kubectl.run('delete', 'quota', 'pods');
@@ -107,7 +110,7 @@ export function convergence(
       await untilApplied(kit);
       await assertVolumes(kit, 'fast', '10Gi');
     }),
-    step('back to the last release', async (kit) => {
+    step('back to 0.5.0', async (kit) => {
       const before = await kit.incarnations();
       await rollBack(kit);
       await kit.replaced(before, LIMIT_MS);

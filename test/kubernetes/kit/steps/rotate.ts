@@ -42,7 +42,7 @@ const leaf: Step = {
   },
 };
 
-const authority: Step = {
+export const caRotation: Step = {
   title: 'new CA (tls.caGeneration + 1)',
   group: 'rotate',
   withoutFailures: true,
@@ -83,4 +83,4 @@ const cronJob: Step = {
   },
 };
 
-export const rotations: readonly Step[] = [leaf, authority, cronJob];
+export const rotations: readonly Step[] = [leaf, caRotation, cronJob];
