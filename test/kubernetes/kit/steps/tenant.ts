@@ -62,7 +62,9 @@ async function requireLabel(kubectl: Kubectl): Promise<void> {
     resourceRules: writesOf('*'),
     excludeResourceRules: writesOf('events'),
   };
-  const expression = `object.metadata.?labels.?team.hasValue() || has(object.metadata.deletionTimestamp)`;
+  // Pulumi's provider sends an empty patch before each update, also the one that adds the label.
+  const expression = `object.metadata.?labels.?team.hasValue() || object == oldObject ||
+    has(object.metadata.deletionTimestamp)`;
   const message = 'the label team is required';
   const policy = { matchConstraints, validations: [{ expression, message }] };
   const binding = { policyName: metadata.name, validationActions: ['Deny'] };
