@@ -1,14 +1,19 @@
 // objects.mjs helm|pulumi OLD MAIN VALUES: prints each Kubernetes object that an upgrade with the same
-// values would replace, delete or orphan, and exits with status 1 if there is one.
+// values would replace, delete or orphan, and each permission that it adds. It exits with status 1
+// if there is one.
 import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { createRequire } from 'node:module';
 import { fileURLToPath } from 'node:url';
 import { isDeepStrictEqual } from 'node:util';
+import { KNOWN_BREAKS } from './known-breaks.mjs';
+import { newPermissions } from './permissions.mjs';
 
 const [kind, old, main, values] = process.argv.slice(2);
 const yaml = createRequire(`${old}/package.json`)('yaml');
 const problems = [];
+const { version } = JSON.parse(fs.readFileSync(`${old}/package.json`, 'utf8'));
+const isBefore = (other) => version.localeCompare(other, 'en', { numeric: true }) < 0;
 
 // All other StatefulSet fields are immutable.
 const MUTABLE = [
@@ -43,6 +48,8 @@ function lasting({ kind, spec, roleRef, type, data }) {
     return { selector: spec.selector, type: spec.type, clusterIP: spec.clusterIP, ports };
   }
   if (kind === 'PersistentVolumeClaim') return withoutKeys(spec, ['resources']);
+  // Its selector follows its name.
+  if (kind === 'Job') return {};
   if (kind === 'Secret') return { type, keys: Object.keys(data ?? {}).sort() };
   return { roleRef, selector: spec?.selector ?? spec?.podSelector };
 }
@@ -66,16 +73,18 @@ function compare(name, before, after) {
       );
 }
 
-/** Each pod template has its own rollout gate, which holds no state, so a new image replaces it. */
-const withoutGateHash = (...args) =>
-  execFileSync(...args).replaceAll(/-rollout-[0-9a-f]{8}\b/g, '-rollout');
+function comparePermissions(before, after) {
+  // The list of known breaks begins after this release.
+  if (isBefore('0.5.0')) return;
+  problems.push(...newPermissions(before, after).map((one) => `new permission: ${one}`));
+}
 
-/** Jobs are immutable, so each version creates its own. The reconciler replaces the clients' Deployment. */
-const isReplaced = ({ kind, metadata }) =>
-  kind === 'Job' || (kind === 'Deployment' && metadata.name.endsWith('-clients'));
+/** Jobs and rollout gates hold no state, and are named after a hash that includes the image. */
+const withoutHashes = (...args) =>
+  execFileSync(...args).replaceAll(/-(rollout|reconcile|bind|image)-[0-9a-f]{8}\b/g, '-$1');
 
 function helm() {
-  const render = (checkout, file) => {
+  const render = (checkout, file, ...flags) => {
     const args = [
       'template',
       'binnacle',
@@ -86,8 +95,9 @@ function helm() {
       '1.33.0',
       '-f',
       file,
+      ...flags,
     ];
-    const text = withoutGateHash(`${process.env.CACHE}/bin/helm`, args, {
+    const text = withoutHashes(`${process.env.CACHE}/bin/helm`, args, {
       encoding: 'utf8',
       stdio: ['ignore', 'pipe', 'pipe'],
       maxBuffer: 1e9,
@@ -101,8 +111,15 @@ function helm() {
     );
   };
   const [before, after] = [render(old, values), render(main, values)];
-  for (const [name, object] of before)
-    if (!isReplaced(object)) compare(name, object, after.get(name));
+  for (const [name, object] of before) compare(name, object, after.get(name));
+  const flag = '--set=renderJobs=true';
+  const [had, has] = [
+    isBefore('0.6.0') ? before : render(old, values, flag),
+    render(main, values, flag),
+  ];
+  for (const [name, object] of had)
+    if (object.kind === 'Job') compare(`${name} with renderJobs`, object, has.get(name));
+  comparePermissions([...had.values()], [...has.values()]);
   // helm upgrade --reuse-values gives the new chart all values of the old one, defaults among them.
   const all = `${process.cwd()}/reused.yaml`;
   fs.writeFileSync(
@@ -131,7 +148,7 @@ const merged = (a, b) =>
 function pulumi() {
   const run = (checkout) =>
     JSON.parse(
-      withoutGateHash(
+      withoutHashes(
         ['node/bin/node', 'node_modules/.bin/node']
           .map((path) => `${checkout}/${path}`)
           .find(fs.existsSync),
@@ -150,7 +167,7 @@ function pulumi() {
   } of before.resources) {
     const next = after.resources.find(({ urns }) => urns.includes(urn)); // by its name, or by an alias
     if (next === undefined) problems.push(`removed without an alias: ${urn}`);
-    else if (inputs.kind !== undefined && !isReplaced(inputs)) {
+    else if (inputs.kind !== undefined) {
       compare(urn.split('::').slice(2).join(' '), inputs, next.inputs);
       const [was, is] = [inputs, next.inputs].map(
         ({ kind, metadata }) => `${kind} ${metadata.namespace}/${metadata.name}`,
@@ -158,6 +175,9 @@ function pulumi() {
       if (was !== is) problems.push(`${urn}: was ${was}, is ${is}`);
     }
   }
+  const objectsOf = ({ resources }) =>
+    resources.map(({ inputs }) => inputs).filter(({ kind }) => kind);
+  comparePermissions(objectsOf(before), objectsOf(after));
   for (const output of before.outputs)
     if (!after.outputs.includes(output)) problems.push(`removed: output ${output} of the stack`);
 }
@@ -173,5 +193,7 @@ try {
       .join('\n')}`,
   );
 }
-for (const problem of problems) console.log(problem);
-process.exitCode = problems.length > 0 ? 1 : 0;
+const known = Object.entries(KNOWN_BREAKS).flatMap(([since, all]) => (isBefore(since) ? all : []));
+const breaks = problems.filter((problem) => !known.some((one) => one.test(problem)));
+for (const problem of breaks) console.log(problem);
+process.exitCode = breaks.length > 0 ? 1 : 0;
