@@ -21,6 +21,8 @@ const TIGHT_PERCENT = 150;
 const MIN_PERCENT = 10;
 /** Node.js itself and the young generation. */
 const OTHER_BYTES = 128 * 1024 * 1024;
+/** The process can grow this much before a new percentage takes effect. */
+const NEAR_LIMIT_BYTES = 192 * 1024 * 1024;
 
 type GcEntry = PerformanceEntry & { readonly detail: { readonly kind: number } };
 
@@ -57,10 +59,12 @@ export function tuneHeapGrowth(): void {
   let garbageBytes = LIGHT_GARBAGE_BYTES;
   let collectedMs = -Infinity;
   let heap = getHeapStatistics();
+  // TLS connections are mostly outside the heap and its buffers.
+  let isNearLimit = false;
   let loop = performance.eventLoopUtilization();
   const adjust = (isBusy: boolean): void => {
     const { used_heap_size: liveBytes, external_memory: bufferBytes } = heap;
-    const freeBytes = totalBytes - liveBytes - bufferBytes - OTHER_BYTES;
+    const freeBytes = isNearLimit ? 0 : totalBytes - liveBytes - bufferBytes - OTHER_BYTES;
     const percent = growingPercent(liveBytes, freeBytes, isBusy ? GARBAGE_BYTES : garbageBytes);
     if (percent === appliedPercent) return;
     appliedPercent = percent;
@@ -74,6 +78,7 @@ export function tuneHeapGrowth(): void {
       garbageBytes = nextGarbageBytes(garbageBytes, entry.startTime - collectedMs);
       collectedMs = entry.startTime;
       heap = getHeapStatistics();
+      isNearLimit = process.memoryUsage.rss() > totalBytes - NEAR_LIMIT_BYTES;
     }
     const before = loop;
     loop = performance.eventLoopUtilization();

@@ -45,12 +45,12 @@ export class RequestQueue<Req> implements AsyncIterable<Req>, AsyncIterator<Req,
     return this.messages.length === 0;
   }
 
-  push(message: QueuedMessage): void {
+  push({ compressed, bytes }: QueuedMessage): void {
     if (this.ended) return;
+    const message = { compressed, bytes: withoutRest(bytes) };
     const waiter = this.waiter;
     if (waiter === undefined) {
-      const { compressed, bytes } = message;
-      this.messages.push({ compressed, bytes: withoutRest(bytes) });
+      this.messages.push(message);
       return;
     }
     this.waiter = undefined;
@@ -112,7 +112,7 @@ export class RequestQueue<Req> implements AsyncIterable<Req>, AsyncIterator<Req,
   }
 }
 
-/** Copies a small view, so that a queued message does not retain a much larger chunk. */
+/** Copies a small view, because a handler retains its last request for as long as it is idle. */
 function withoutRest(bytes: Uint8Array): Uint8Array {
   return 2 * bytes.length < bytes.buffer.byteLength ? copyBytes(bytes) : bytes;
 }

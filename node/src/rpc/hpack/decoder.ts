@@ -1,5 +1,6 @@
 // Decodes header blocks (RFC 7541). Almost every block from a busy client consists only of table
 // references; those are cached by their bytes and cost one lookup.
+import { EMPTY_BYTES } from '../../base/text.ts';
 import { DynamicTable } from './dynamic-table.ts';
 import { huffmanDecode } from './huffman.ts';
 import { type HeaderField, STATIC_LENGTH, STATIC_TABLE, headerField } from './static-table.ts';
@@ -32,7 +33,7 @@ export class HpackDecoder {
   private readonly maxListSize: number;
   private readonly cache = new Map<string, HeaderList>();
   private cacheChanges = 0;
-  private bytes: Uint8Array = new Uint8Array(0);
+  private bytes: Uint8Array = EMPTY_BYTES;
   private position = 0;
   private end = 0;
 
@@ -64,6 +65,8 @@ export class HpackDecoder {
     this.position = start;
     this.end = end;
     const list = this.readFields();
+    // An idle connection would retain the 64 KiB that Node reads into.
+    this.bytes = EMPTY_BYTES;
     if (key !== undefined && this.cache.size < CACHED_BLOCKS) this.cache.set(key, list);
     return list;
   }
