@@ -143,7 +143,7 @@ const DIRECTORIES: Record<string, readonly string[]> = {
   ],
   'test/image': ['test/kubernetes', 'images'],
   'test/integration': [
-    ...['client', 'base', 'wire', 'rpc', 'platform', 'kubernetes', 'backup'],
+    ...['client', 'base', 'wire', 'api', 'rpc', 'platform', 'kubernetes', 'backup'],
     ...['terminal', 'status', 'cluster-access'],
     ...[
       'cli',
@@ -383,7 +383,8 @@ test('there are no import cycles', () => {
 const MUTUAL_TYPES = new Map([
   ['node/src/client/client.ts', 'Client.session() and Session.client are both public'],
   ['node/src/rpc/h2/connection.ts', 'a connection and its streams call each other for each frame'],
-  ['node/src/rpc/memory/pool.ts', 'a pool wakes its claims, and they update its totals'],
+  ['node/src/rpc/memory/budget.ts', 'accounts and the stall check update its totals'],
+  ['node/src/rpc/memory/account.ts', 'the budget decides from what each account holds'],
 ]);
 
 test('product code has no cycles of type imports either', () => {

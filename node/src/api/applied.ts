@@ -13,7 +13,7 @@ import { InternalRaftRequest } from '../wire/gen/raft-internal.ts';
 import { decode } from '../wire/index.ts';
 import { headerOf, type MemberApi } from './member-api.ts';
 
-interface WithHeader {
+export interface WithHeader {
   header: ResponseHeader | undefined;
 }
 

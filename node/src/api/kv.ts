@@ -15,7 +15,7 @@ import {
   type TxnRequest,
 } from '../wire/gen/rpc.ts';
 import { orEncoded, releaseUnsent, type EncodedMessage } from '../wire/index.ts';
-import { proposeFor, proposeAndRelease, rejectNoSpace } from './applied.ts';
+import { proposeFor, rejectNoSpace } from './applied.ts';
 import { checkFields, checkRangeStreamRequest, checkTxnRequest } from './kv-checks.ts';
 import { headerOf, type MemberApi } from './member-api.ts';
 import { Ranges } from './range/ranges.ts';
@@ -23,9 +23,11 @@ import { streamRange } from './range/stream.ts';
 import { encodeLargeDeletion, encodeLargeTxn } from './large-responses.ts';
 import { serveReadTxn } from './range/read-txn.ts';
 import { serverStream, unary, type Registration } from './registration.ts';
+import { Writes } from './writes.ts';
 
 export function kvService(member: MemberApi): Registration[] {
   const ranges = new Ranges(member);
+  const writes = new Writes(member);
   const respond = (request: RangeRequest, call: CallContext) =>
     member.access.isEnabled
       ? authorizedRange(member, ranges, request, call)
@@ -57,13 +59,13 @@ export function kvService(member: MemberApi): Registration[] {
       const proposal = { put: request };
       if (!member.quota.allows(proposal)) return rejectNoSpace(member);
       checkFields(request);
-      return proposeAndRelease<PutResponse>(member, proposal, call);
+      return writes.propose<PutResponse>(proposal, call);
     }),
     unary(
       { ...KVService.deleteRange, response: orEncoded(DeleteRangeResponse) },
       (request, call) => {
         checkFields(request);
-        return proposeAndRelease(member, { deleteRange: request }, call, encodeLargeDeletion);
+        return writes.propose({ deleteRange: request }, call, encodeLargeDeletion);
       },
     ),
     unary({ ...KVService.txn, response: orEncoded(TxnResponse) }, (request, call) => {
@@ -71,7 +73,7 @@ export function kvService(member: MemberApi): Registration[] {
       if (!member.quota.allows(proposal)) return rejectNoSpace(member);
       checkTxnRequest(request, member.maxTxnOps);
       if (isReadOnly(request)) return readOnlyTxn(member, ranges, request, call);
-      return proposeAndRelease(member, proposal, call, encodeLargeTxn);
+      return writes.propose(proposal, call, encodeLargeTxn);
     }),
     unary(KVService.compact, (request, call) => compact(member, request, call)),
   ];

@@ -79,6 +79,7 @@ export function maintenanceService(
     }),
     serverStream(MaintenanceService.snapshot, async (_request, call, responses) => {
       await access.requireRoot(call);
+      await call.backpressure?.reserve(SNAPSHOT_CHUNK_BYTES);
       const send = () => sendSnapshot(member, logger, responses, () => call.canceled);
       const sending = downloads.tryRun(holderOf(call), send);
       if (sending === undefined) throw new EtcdError('RequestTooManyRequests');

@@ -5,6 +5,7 @@ import { MANAGED_ROLE, utf8FromText as text } from '../base/index.ts';
 import { PermissionType } from '../wire/gen/auth.ts';
 import {
   CompactionRequest,
+  DeleteRangeRequest,
   PutRequest,
   RangeRequest,
   WatchCreateRequest,
@@ -186,4 +187,22 @@ test('the compaction role allows compaction', async () => {
   fake.auth.apply({ authRoleAdd: { name: COMPACTION_ROLE } });
   fake.auth.apply({ authUserGrantRole: { user: 'alice', role: COMPACTION_ROLE } });
   await expect(compact()).resolves.toHaveProperty('header');
+});
+
+test('only a caller with permission learns that the result of a write is too large', async () => {
+  for (const name of ['a', 'c']) await fake.put(`${name}/1`, 'v'.repeat(100_000));
+  fake.auth.enable();
+  vi.spyOn(fake.api, 'admitResult').mockImplementation(() => {
+    throw new Error('too large');
+  });
+  const remove = (name: string) =>
+    callUnary(
+      kvService(fake.api),
+      'DeleteRange',
+      DeleteRangeRequest.create({ ...rangeOf(name), prevKv: true }),
+      byToken(),
+    );
+  await expect(remove('a')).rejects.toThrow('too large');
+  await expect(remove('c')).rejects.toThrow('permission denied');
+  expect(fake.store.count(text('a/1'), undefined)).toBe(1);
 });

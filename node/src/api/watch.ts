@@ -6,6 +6,7 @@ import {
   afterOnGrid,
   isEtcdError,
   latin1FromBytes,
+  present,
   type CallContext,
   type ClientCosts,
   type RequestStream,
@@ -51,6 +52,8 @@ const OVERHEAD_BYTES = 512 * 1024;
 const MIN_PROGRESS_INTERVAL_MS = 100;
 /** Larger responses are sent as parts that reference the shared events instead of copying them. */
 const COPIED_BYTES = 16 * 1024;
+/** An upper bound for a response without its events. */
+const HEADER_BYTES = 64;
 
 /** Encoding state shared by all calls. */
 interface Encoding {
@@ -95,8 +98,8 @@ class WatchSession implements WatchSink {
   private readonly stream: WatchStream;
   private progressTimer: Timer | undefined = undefined;
   private closed = false;
-  /** Where the call is in the queue for memory. */
-  private turn: 'none' | 'needed' | 'given' = 'none';
+  /** Set if the last events had to wait for memory. */
+  private reserved: Promise<void> | undefined = undefined;
   /** The user that watchers were last authorized for. A call's credentials never change. */
   private user = '';
   private readonly unsubscribe: () => void;
@@ -144,25 +147,24 @@ class WatchSession implements WatchSink {
   }
 
   admits(watcher: Watcher, events: readonly SharedEvent[], copies: number): boolean {
-    const bytes = copies * eventBytes(events, watcher.options.prevKv);
-    const isAdmitted = this.call.backpressure?.admits(bytes, this.turn === 'given') !== false;
-    this.turn = isAdmitted ? 'none' : 'needed';
-    return isAdmitted;
+    const bytes = copies * (HEADER_BYTES + eventBytes(events, watcher.options.prevKv));
+    this.reserved = this.call.backpressure?.reserve(bytes);
+    return this.reserved === undefined;
   }
 
   sendEvents(watcher: Watcher, revision: number, events: readonly SharedEvent[]): boolean {
     const field = this.encoding.header.of(this.member, revision);
     if (!watcher.options.fragment) {
       const block = this.encoding.block.fill(field, [watcher], events);
-      if (block.size <= COPIED_BYTES) return this.responses.send(block);
-      return this.responses.send(encodedMessage(eventParts(field, watcher, events)));
+      if (block.size <= COPIED_BYTES) return this.sendReserved(block);
+      return this.sendReserved(encodedMessage(eventParts(field, watcher, events)));
     }
     const maxBytes = this.member.maxRequestBytes + OVERHEAD_BYTES;
-    let isWritable = true;
-    for (const parts of fragmentParts(field, watcher, events, maxBytes)) {
-      isWritable = this.responses.send(encodedMessage(parts));
-    }
-    return isWritable;
+    const fragments = fragmentParts(field, watcher, events, maxBytes).map((parts) =>
+      encodedMessage(parts),
+    );
+    for (const fragment of fragments.slice(0, -1)) this.responses.send(fragment);
+    return this.sendReserved(present(fragments.at(-1), 'there is a fragment'));
   }
 
   sendToAll(
@@ -171,7 +173,7 @@ class WatchSession implements WatchSink {
     events: readonly SharedEvent[],
   ): boolean {
     const field = this.encoding.header.of(this.member, revision);
-    return this.responses.send(this.encoding.block.fill(field, watchers, events));
+    return this.sendReserved(this.encoding.block.fill(field, watchers, events));
   }
 
   sendProgress(watchId: WatchId, revision: number): boolean {
@@ -179,6 +181,7 @@ class WatchSession implements WatchSink {
   }
 
   sendCompacted(watchId: WatchId, compactRevision: number): boolean {
+    this.call.backpressure?.release();
     // etcd omits the revision here.
     const header = { ...this.header(), revision: 0 };
     return this.responses.send(
@@ -187,10 +190,15 @@ class WatchSession implements WatchSink {
   }
 
   drained(): Promise<void> {
-    const { call } = this;
-    if (this.turn !== 'needed' || call.backpressure === undefined) return this.responses.drained();
-    this.turn = 'given';
-    return call.backpressure.wait(call);
+    const { reserved } = this;
+    this.reserved = undefined;
+    return reserved ?? this.responses.drained();
+  }
+
+  private sendReserved(response: Parameters<WatchSession['responses']['send']>[0]): boolean {
+    const isWritable = this.responses.send(response);
+    this.call.backpressure?.release();
+    return isWritable;
   }
 
   /** Returns whether the stream can accept more responses. */
@@ -230,6 +238,7 @@ class WatchSession implements WatchSink {
 
   private cancel(watchId: WatchId): boolean {
     if (!this.stream.cancel(watchId)) return true;
+    this.call.backpressure?.release();
     return this.responses.send(controlResponse(this.header(), watchId, { canceled: true }));
   }
 
@@ -241,6 +250,7 @@ class WatchSession implements WatchSink {
     for (const { id, options } of [...this.stream.watchers.values()]) {
       if (this.mayWatch(options)) continue;
       this.stream.cancel(id);
+      this.call.backpressure?.release();
       const more = { canceled: true, cancelReason: grpcText(new EtcdError('PermissionDenied')) };
       this.responses.send(controlResponse(this.header(), id, more));
     }

@@ -2,7 +2,14 @@
 // return the whole database, and a transaction can return it many times over.
 import type { LeaseId } from '../base/index.ts';
 import { keyRange, type MvccStore } from '../storage/index.ts';
-import type { DeleteRangeRequest, RangeRequest, RequestOp, TxnRequest } from '../wire/gen/rpc.ts';
+import type { InternalRaftRequest } from '../wire/gen/raft-internal.ts';
+import type {
+  DeleteRangeRequest,
+  PutRequest,
+  RangeRequest,
+  RequestOp,
+  TxnRequest,
+} from '../wire/gen/rpc.ts';
 import { arrangementOf, needsAllValues, scanLimit } from './range.ts';
 import type { LeaseView } from './store-view.ts';
 
@@ -22,8 +29,6 @@ export const NO_RESULT: ResultSize = { heapBytes: 0, bufferBytes: 0 };
  */
 const KEY_VALUE_BYTES = 500;
 const INDEXED_KEY_BYTES = 200;
-/** A transaction that reads no more than this many single keys is not worth an estimate. */
-const FEW_READS = 16;
 
 /**
  * @param inWrite whether the range is part of a write transaction, which decodes every key that it
@@ -42,7 +47,13 @@ export function sizeOfRange(store: SizedStore, range: RangeRequest, inWrite: boo
   return { heapBytes: visited * KEY_VALUE_BYTES, bufferBytes: visited * bytesEach + responseBytes };
 }
 
-export function sizeOfDeletion(store: SizedStore, request: DeleteRangeRequest): ResultSize {
+export function sizeOfWrite(store: SizedStore, write: Partial<InternalRaftRequest>): ResultSize {
+  if (write.txn !== undefined) return sizeOfTxn(store, write.txn, true);
+  if (write.deleteRange !== undefined) return sizeOfDeletion(store, write.deleteRange);
+  return sizeOfPut(store, write.put);
+}
+
+function sizeOfDeletion(store: SizedStore, request: DeleteRangeRequest): ResultSize {
   return request.prevKv ? sizeOfDecoded(store, request) : NO_RESULT;
 }
 
@@ -52,26 +63,9 @@ export function sizeOfLeaseKeys(leases: LeaseView, id: LeaseId): ResultSize {
 
 /** Uses the larger branch, because it is not yet known which one runs. */
 export function sizeOfTxn(store: SizedStore, txn: TxnRequest, inWrite: boolean): ResultSize {
-  if (readsOf(txn.success) + readsOf(txn.failure) <= FEW_READS) return NO_RESULT;
-  return sizeOfBranches(store, txn, inWrite);
-}
-
-/** An upper bound on the keys that the operations read. */
-function readsOf(operations: readonly RequestOp[]): number {
-  let reads = 0;
-  for (let i = 0; i < operations.length; i++) {
-    const { requestRange, requestDeleteRange, requestTxn } = operations[i]!;
-    const keys = requestDeleteRange?.prevKv === true ? requestDeleteRange : requestRange;
-    if (requestTxn !== undefined)
-      reads += readsOf(requestTxn.success) + readsOf(requestTxn.failure);
-    else reads += keys !== undefined && keys.rangeEnd.length > 0 ? FEW_READS + 1 : 1;
-  }
-  return reads;
-}
-
-function sizeOfBranches(store: SizedStore, txn: TxnRequest, inWrite: boolean): ResultSize {
   const success = sizeOfBranch(store, txn.success, inWrite);
   const failure = sizeOfBranch(store, txn.failure, inWrite);
+  if (success === NO_RESULT) return failure;
   return {
     heapBytes: Math.max(success.heapBytes, failure.heapBytes),
     bufferBytes: Math.max(success.bufferBytes, failure.bufferBytes),
@@ -92,8 +86,11 @@ function sizeOfBranch(store: SizedStore, branch: RequestOp[], inWrite: boolean):
 function sizeOfOperation(store: SizedStore, op: RequestOp, inWrite: boolean): ResultSize {
   if (op.requestRange !== undefined) return sizeOfRange(store, op.requestRange, inWrite);
   if (op.requestDeleteRange !== undefined) return sizeOfDeletion(store, op.requestDeleteRange);
-  if (op.requestTxn !== undefined) return sizeOfBranches(store, op.requestTxn, inWrite);
-  const put = op.requestPut;
+  if (op.requestTxn !== undefined) return sizeOfTxn(store, op.requestTxn, inWrite);
+  return sizeOfPut(store, op.requestPut);
+}
+
+function sizeOfPut(store: SizedStore, put: PutRequest | undefined): ResultSize {
   if (put === undefined || !(put.prevKv || put.ignoreValue)) return NO_RESULT;
   return sizeOfDecoded(store, { key: put.key, rangeEnd: new Uint8Array(0) });
 }

@@ -16,17 +16,15 @@ export interface AppliedProposal {
   readonly changes?: KeyChanges;
 }
 
-/** Tells a handler when its client may be sent another large response. */
+/** The memory that one call has reserved. It is released when the call ends. */
 export interface Backpressure {
   /**
-   * Whether a response can be built now. Pass Infinity if its size is unknown.
-   * @param hasWaited `wait` has just resolved, so the caller need not queue again
+   * Raises the reservation to `bytes`, before a response of that size is built.
+   * @returns a promise if the call must wait. It also resolves when the call is canceled
    */
-  admits(bytes: number, hasWaited: boolean): boolean;
-  /** Resolves when it is the call's turn to check `admits` again, or the call is canceled. */
-  wait(call: Pick<CallContext, 'onCancel'>): Promise<void>;
-  /** Counts a response that has been built until it reaches the transport. */
-  built(bytes: number): void;
+  reserve(bytes: number): Promise<void> | undefined;
+  /** For a stream that has sent, or no longer needs, what it reserved. It also ends a wait. */
+  release(): void;
 }
 
 /** State shared by unary and streaming calls. */
@@ -58,6 +56,8 @@ export interface CallContext {
   readonly client?: ClientCosts | undefined;
   /** Undefined for a call without a connection. */
   readonly backpressure?: Backpressure | undefined;
+  /** The size of a unary call's encoded request, if known. */
+  readonly requestBytes?: number;
   /** The request, or its encoded proposal, while the call is in progress. Used for logging. */
   pendingRequest?: unknown;
   /** Called when a proposal made by this call has been applied, whether or not it succeeded. */

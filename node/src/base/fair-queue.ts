@@ -11,7 +11,7 @@ export class FairQueue {
   /** By client, then by connection. Iteration order is the order of service. */
   private readonly waiting = new Map<unknown, Map<unknown, Set<() => void>>>();
 
-  /** @param count the maximum number of concurrent jobs */
+  /** @param count jobs start while the running ones weigh less than this */
   constructor(count: number) {
     this.free = count;
   }
@@ -20,17 +20,18 @@ export class FairQueue {
    * Runs `job` when a slot is free. Jobs of one connection start in order.
    * @throws EtcdError Canceled if the call ends while it waits
    */
-  async run<T>(caller: QueuedCaller, job: () => Promise<T>): Promise<T> {
-    if (this.free > 0) this.free--;
-    else await this.waitForSlot(caller);
+  async run<T>(caller: QueuedCaller, job: () => Promise<T>, weight = 1): Promise<T> {
+    if (this.free > 0) this.free -= weight;
+    else await this.waitForSlot(caller, weight);
     try {
       return await job();
     } finally {
-      this.next();
+      this.free += weight;
+      while (this.free > 0 && this.waiting.size > 0) this.next();
     }
   }
 
-  private waitForSlot(caller: QueuedCaller): Promise<void> {
+  private waitForSlot(caller: QueuedCaller, weight: number): Promise<void> {
     const { client, connection } = holderOf(caller);
     const connections = this.waiting.get(client) ?? new Map<unknown, Set<() => void>>();
     const jobs = connections.get(connection) ?? new Set();
@@ -42,6 +43,7 @@ export class FairQueue {
         if (connections.size === 0) this.waiting.delete(client);
       };
       const start = (): void => {
+        this.free -= weight;
         unsubscribe();
         moveToEnd(this.waiting, client, connections);
         moveToEnd(connections, connection, jobs);
@@ -60,8 +62,7 @@ export class FairQueue {
     const [connections] = this.waiting.values();
     const [jobs] = connections?.values() ?? [];
     const [start] = jobs ?? [];
-    if (start === undefined) this.free++;
-    else start();
+    start?.();
   }
 }
 

@@ -7,7 +7,7 @@ const MIB = 1024 * KIB;
 const BASE_BYTES = 160 * MIB;
 
 export interface ResourceShares {
-  /** Unread requests, unsent responses and headers. Most of it is outside the heap. */
+  /** Requests and responses get the member's headroom, but at least this much. */
   readonly requestBytes: number;
   readonly watcherBytes: number;
   /** With TLS and a watch, each takes about 90 KB, mostly outside the heap. One without TLS counts half. */
@@ -27,7 +27,7 @@ export function resourceShares(memory?: MemoryLimits): ResourceShares {
   const heapBytes = Math.min(memory?.heapBytes ?? Infinity, spareBytes * 0.75);
   const least = (...values: number[]): number => Math.floor(Math.min(...values));
   return {
-    requestBytes: least(160 * MIB, Math.max(32 * MIB, least(spareBytes / 4, heapBytes / 3))),
+    requestBytes: least(160 * MIB, Math.max(32 * MIB, heapBytes / 8)),
     watcherBytes: least(300 * MIB, heapBytes / 5),
     connections: least(heapBytes / (72 * KIB)),
     longCalls: least(heapBytes / (32 * KIB)),

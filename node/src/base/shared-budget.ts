@@ -22,7 +22,7 @@ export function holderOf(call?: Partial<Pick<CallContext, 'client' | 'remoteAddr
 
 export class SharedBudget {
   private readonly limit: number;
-  private used = 0;
+  used = 0;
   private readonly byClient = new Map<unknown, number>();
   private readonly byConnection = new Map<unknown, number>();
 

@@ -1,4 +1,4 @@
-// Well-behaved clients are served at the memory limit. memory/pool.test.ts has the rules.
+// Well-behaved clients are served at the memory limit. memory/budget.test.ts has the rules.
 import { afterEach, expect, test } from 'vitest';
 import { encode } from '../wire/codec.ts';
 import { PutRequest } from '../wire/gen/rpc.ts';
@@ -54,7 +54,7 @@ test.each([
   'a client that holds little is served alongside 20 connections that %s',
   async (_what, greed, requests) => {
     const heldBytes = 16 * MIB;
-    const { port, server } = await start({ connectionHeldBytes: 4 * MIB, heldBytes });
+    const { port, server } = await start({ heldBytes });
     const normal = await RawClient.open(port);
     let most = 0;
     let id = 1;
@@ -81,7 +81,7 @@ test.each([
 );
 
 test('a call is served while its client is still reading an oversized response', async () => {
-  const { port } = await start({ connectionHeldBytes: MIB / 2 });
+  const { port } = await start({ heldBytes: MIB / 2 });
   const client = await RawClient.open(port);
   client.send(frame(FrameType.WindowUpdate, 0, 0, uint32(64 * MIB)), ...unread(1));
   await client.until(({ type, streamId }) => type === FrameType.Data && streamId === 1);

@@ -25,6 +25,7 @@ import {
 const MIB = 1024 * 1024;
 let fixture: Fixture;
 let running = 0;
+let waited: PromiseWithResolvers<PutRequest>;
 const message = encode(PutRequest, PutRequest.create({ key: Buffer.from('k') }));
 const big = PutRequest.create({ value: Buffer.alloc(MIB) });
 
@@ -34,13 +35,14 @@ afterEach(async () => {
 
 async function start(options: Partial<RpcServerOptions> = {}): Promise<void> {
   running = 0;
+  waited = Promise.withResolvers();
   fixture = await startServer(
     [
       method('/t.S/Echo', 'unary', (request: unknown) => request, PutRequest, PutRequest),
       method('/t.S/Big', 'unary', () => big, PutRequest, PutRequest),
       method('/t.S/Wait', 'unary', () => {
         running++;
-        return new Promise(() => {});
+        return waited.promise;
       }),
       method('/t.S/Deaf', 'bidiStream', async () => new Promise(() => {})),
       method(
@@ -185,7 +187,7 @@ test.each([
   ['handlers run', 'Wait'],
   ['answers are not read', 'Echo'],
 ])('request headers are charged while %s', async (_name, path) => {
-  await start({ connectionHeldBytes: MIB });
+  await start({ heldBytes: 4 * MIB });
   const client = await RawClient.open(fixture.port, [[4, 0]]);
   const ids = Array.from({ length: 20 }, (_, i) => 2 * i + 1);
   for (const id of ids) {
@@ -200,7 +202,7 @@ test.each([
 });
 
 test('unfinished bodies use bounded memory', async () => {
-  await start({ connectionHeldBytes: 4 * MIB });
+  await start({ heldBytes: 4 * MIB });
   const client = await RawClient.open(fixture.port);
   for (let i = 0; i < 300; i++) {
     const id = 2 * i + 1;
@@ -209,8 +211,14 @@ test('unfinished bodies use bounded memory', async () => {
       frame(FrameType.Data, 0, id, grpcMessage(Buffer.alloc(MIB)).subarray(0, 16_384)),
     );
   }
-  const refused = await client.until((got) => got.headers['grpc-status'] === '8');
-  expect(refused?.headers['grpc-message']).toBe('etcdserver: too many requests');
+  // This client ignores the narrowed window, so its requests cannot wait.
+  const refused = await client.until(
+    (got) => got.headers['grpc-status'] === '8' || got.type === FrameType.RstStream,
+  );
+  expect(refused?.headers['grpc-message'] ?? refused?.payload.readUInt32BE()).toBeOneOf([
+    'etcdserver: too many requests',
+    ErrorCode.RefusedStream,
+  ]);
   expect(fixture.server.heldBytes).toBeLessThanOrEqual(4 * MIB);
   await expectServes();
   client.close();
@@ -257,7 +265,7 @@ test('padding does not use up the window of a stream', async () => {
 });
 
 test.each(['Big', 'Flood'])('a client that never reads uses bounded memory: %s', async (name) => {
-  await start({ connectionHeldBytes: 8 * MIB, heldBytes: 32 * MIB });
+  await start({ heldBytes: 12 * MIB });
   const client = await RawClient.open(fixture.port, [[4, 0x7fff_ffff]]);
   client.send(frame(FrameType.WindowUpdate, 0, 0, uint32(0x7000_0000)));
   client.socket.pause();
@@ -283,7 +291,7 @@ const noResponse: HttpHandler = () => {
 };
 
 test('a plain HTTP/2 client that never reads uses bounded memory', async () => {
-  await start({ connectionHeldBytes: 8 * MIB, heldBytes: 32 * MIB, http1: slowResponse });
+  await start({ heldBytes: 12 * MIB, http1: slowResponse });
   const client = await RawClient.open(fixture.port, [[4, 0]]);
   const get = REQUEST.filter(([name]) => name !== 'content-type');
   client.send(...Array.from({ length: 50 }, (_, i) => headersFrame(2 * i + 1, get, true)));
@@ -297,7 +305,7 @@ test.each<[string, HttpHandler, number]>([
   ['answers', slowResponse, 50],
   ['requests', noResponse, 10_000],
 ])('a client that accumulates %s over HTTP/1.1 is disconnected', async (_what, http1, count) => {
-  await start({ connectionHeldBytes: 8 * MIB, heldBytes: 32 * MIB, http1 });
+  await start({ heldBytes: 12 * MIB, http1 });
   const client = await RawClient.openSilent(fixture.port);
   client.socket.pause();
   client.send(Buffer.from('GET / HTTP/1.1\r\nHost: x\r\n\r\n'.repeat(count)));
@@ -336,7 +344,7 @@ test('gzip requests are inflated up to the limit', async () => {
 });
 
 test('decompressed gzip requests are charged', async () => {
-  await start({ connectionHeldBytes: 8 * MIB });
+  await start({ heldBytes: 8 * MIB });
   const client = await RawClient.open(fixture.port);
   const zip: HeaderPair = ['grpc-encoding', 'gzip'];
   const bomb = grpcMessage(gzipSync(encode(PutRequest, big)), 1);
@@ -346,18 +354,18 @@ test('decompressed gzip requests are charged', async () => {
       frame(FrameType.Data, 1, 2 * i + 1, bomb),
     );
   }
-  const refusals = (): number =>
-    client.frames.filter(({ headers }) => headers['grpc-status'] === '8').length;
-  await expect.poll(() => running + refusals()).toBe(20);
+  const waiting = () => [...fixture.server.budget.accounts][0]?.waiters ?? 0;
+  await expect.poll(() => running + waiting()).toBe(20);
   expect(running).toBeLessThan(8);
   expect(fixture.server.heldBytes).toBeGreaterThan(running * MIB);
   await expectServes();
   client.close();
+  waited.resolve(big);
   await expect.poll(() => fixture.server.heldBytes).toBe(0);
 });
 
 test('streamed gzip requests are charged only until the handler consumes them', async () => {
-  await start({ connectionHeldBytes: 2 * MIB });
+  await start({ heldBytes: 8 * MIB });
   const client = await RawClient.open(fixture.port);
   const bomb = grpcMessage(gzipSync(encode(PutRequest, big)), 1);
   client.send(

@@ -1,9 +1,7 @@
 // Server options, named as in etcd where possible.
 import type { Logger } from '../base/logger.ts';
-import { resourceShares } from '../base/resource-shares.ts';
 import type { Clock } from '../base/world.ts';
 import type { ConnectionBudget, PortKind } from '../platform/connections/connection-budget.ts';
-import { memoryLimits } from '../platform/memory/memory-limits.ts';
 import type { CallObserver, ClientOf } from './grpc/environment.ts';
 import type { HttpAccess } from './http/access.ts';
 import type { HttpHandler } from './http/exchange.ts';
@@ -28,10 +26,10 @@ export interface RpcServerOptions {
   readonly keepaliveIntervalMs?: number;
   /** --grpc-keepalive-timeout. Default 20 s. */
   readonly keepaliveTimeoutMs?: number;
-  /** Memory budget for all clients' bodies, queued responses and streams. See `memoryBudgetOf`. */
+  /** The memory that is currently available for connections and their calls. */
+  readonly headroomBytes?: () => number;
+  /** What calls may hold even without headroom. Default: a share of the process's memory. */
   readonly heldBytes?: number;
-  /** Memory budget per connection. */
-  readonly connectionHeldBytes?: number;
   /** Maximum header list size, as defined in RFC 9113 section 6.5.2. Default 64 KiB. */
   readonly maxHeaderListBytes?: number;
   /** Whose share of the connections this server uses. Default: `client`. */
@@ -59,16 +57,4 @@ export interface RpcServerOptions {
    * terminate the process.
    */
   readonly onUnexpectedError?: (error: unknown) => void;
-}
-
-const MAX_CONNECTION_BYTES = 64 * 1024 * 1024;
-const CONNECTION_PART = 0.4;
-
-/** The budgets follow the memory of the process, but a connection can hold its largest request. */
-export function memoryBudgetOf(options: RpcServerOptions) {
-  const largestBytes = options.maxRequestBytes + grpcOverheadBytes;
-  const leastBytes = Math.min(2 * largestBytes, MAX_CONNECTION_BYTES) / CONNECTION_PART;
-  const bytes = Math.max(resourceShares(memoryLimits()).requestBytes, leastBytes);
-  const { heldBytes = bytes, connectionHeldBytes = Math.floor(bytes * CONNECTION_PART) } = options;
-  return { heldBytes, connectionHeldBytes };
 }

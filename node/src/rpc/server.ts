@@ -2,10 +2,12 @@
 // methods.
 import { type Server as NetServer, type Socket, createServer } from 'node:net';
 import type { Logger } from '../base/logger.ts';
+import { resourceShares } from '../base/resource-shares.ts';
 import type { Clock } from '../base/world.ts';
 import { connectionBudget } from '../platform/connections/connection-budget.ts';
 import { activityOf, type Activity } from '../platform/connections/victims.ts';
 import { LISTEN_BACKLOG } from '../platform/http.ts';
+import { memoryLimits } from '../platform/memory/memory-limits.ts';
 import {
   Admission,
   isStillAccepted,
@@ -13,7 +15,6 @@ import {
   type Admitted,
   type Security,
 } from './admission.ts';
-import { ProcessBudget } from './budget.ts';
 import { Dispatcher } from './grpc/dispatch.ts';
 import type { CallEnvironment, MethodEntry } from './grpc/environment.ts';
 import { Connection, type PeerInfo } from './h2/connection.ts';
@@ -26,8 +27,9 @@ import { HttpRouter } from './http/router.ts';
 import type { HttpHandler } from './http/exchange.ts';
 import { Http1Front } from './http/http1.ts';
 import { serveHttp2 } from './http/http2.ts';
+import { ProcessBudget } from './memory/budget.ts';
 import { limitWrites } from './memory/short-writes.ts';
-import { type RpcServerOptions, grpcOverheadBytes, memoryBudgetOf } from './options.ts';
+import { type RpcServerOptions, grpcOverheadBytes } from './options.ts';
 import { withSlowCallLog } from './slow-calls.ts';
 import { sniff } from './sniff.ts';
 import type { TlsOptions } from './tls.ts';
@@ -79,7 +81,6 @@ export class RpcServer {
   private readonly admission: Admission;
   private readonly connectionOptions: ConnectionOptions;
   readonly budget: ProcessBudget;
-  private readonly connectionHeldBytes: number;
   private readonly listeners = new Set<NetServer>();
   private readonly sockets = new Map<Socket, AcceptedSocket>();
   private readonly connections = new Set<Connection>();
@@ -92,9 +93,11 @@ export class RpcServer {
     this.options = options;
     this.clock = options.clock;
     this.logger = options.logger;
-    const { heldBytes, connectionHeldBytes } = memoryBudgetOf(options);
-    this.connectionHeldBytes = connectionHeldBytes;
-    this.budget = new ProcessBudget(heldBytes, options.clock, options.logger);
+    const limits = memoryLimits();
+    // The rest is for the kernel's socket buffers, and for writes on their way to the disk.
+    const measureFreeBytes = () => (7 / 8) * limits.totalBytes - process.memoryUsage.rss();
+    const minBytes = options.heldBytes ?? resourceShares(limits).requestBytes;
+    this.budget = new ProcessBudget({ ...options, minBytes, measureFreeBytes });
     const environment: CallEnvironment = {
       clock: options.clock,
       logger: options.logger,
@@ -114,7 +117,6 @@ export class RpcServer {
       upgrade: router.upgrade,
       logger: options.logger,
       budget: this.budget,
-      connectionHeldBytes: this.connectionHeldBytes,
     });
     this.admission = new Admission(options.clock, options.logger);
     this.connectionOptions = this.optionsOfConnections();
@@ -129,7 +131,6 @@ export class RpcServer {
       budget: this.budget,
       flushQueue: new FlushQueue(options.clock),
       readScheduler: new FairScheduler(options.clock),
-      connectionHeldBytes: this.connectionHeldBytes,
       streamWindowBytes: 64 * 1024,
       connectionWindowBytes: 4 * 1024 * 1024,
       maxHeaderListBytes: options.maxHeaderListBytes ?? 64 * 1024,

@@ -57,7 +57,7 @@ export class WatchHub implements WatcherGroups {
    */
   private readonly lists: Watcher[][] = [];
   private readonly touched: WatcherStream[] = [];
-  private readonly budget: SharedBudget;
+  readonly budget: SharedBudget;
   private readonly maxStreamHeldBytes: number;
   /**
    * For a transaction that spans several event-loop iterations: the matching watchers, and those

@@ -7,7 +7,7 @@ import type {
 import { EtcdError } from '../../../node/src/base/errors.ts';
 import type { Logger } from '../../../node/src/base/logger.ts';
 import { FakeClock } from '../../../node/src/base/testing/fake-clock.ts';
-import { ProcessBudget } from '../../../node/src/rpc/budget.ts';
+import { ProcessBudget } from '../../../node/src/rpc/memory/budget.ts';
 import { Dispatcher } from '../../../node/src/rpc/grpc/dispatch.ts';
 import type { MethodEntry } from '../../../node/src/rpc/grpc/environment.ts';
 import { Connection } from '../../../node/src/rpc/h2/connection.ts';
@@ -81,7 +81,7 @@ class HandFlush extends FlushQueue {
 export class H2Server {
   readonly socket = new FakeSocket();
   readonly clock = new FakeClock();
-  readonly budget = new ProcessBudget(1 << 20, this.clock);
+  readonly budget = new ProcessBudget({ minBytes: 1 << 20, clock: this.clock });
   readonly connection: Connection;
   /** Error log lines, which indicate an unexpected exception. */
   readonly errors: string[] = [];
@@ -119,7 +119,6 @@ export class H2Server {
         budget: this.budget,
         flushQueue: this.flushQueue,
         readScheduler: new FairScheduler(this.clock),
-        connectionHeldBytes: 1 << 20,
         streamWindowBytes: 1000,
         connectionWindowBytes: 70_000,
         maxHeaderListBytes: 1000,

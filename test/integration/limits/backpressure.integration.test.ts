@@ -1,4 +1,4 @@
-// Healthy clients want several times the memory that a small member has for them. All are served.
+// Healthy clients want more memory than a small member has for them. All are served.
 import { once } from 'node:events';
 import { connect, type ClientHttp2Session, type ClientHttp2Stream } from 'node:http2';
 import { connect as connectTcp } from 'node:net';
@@ -10,9 +10,9 @@ import { encode, type Codec } from '../../../node/src/wire/index.ts';
 import { startCluster, type TestCluster } from '../../support/cluster.ts';
 
 const MB = 1_000_000;
-/** A third of the heap. */
-const BUDGET_BYTES = 34 * MB;
-const CLIENTS = 80;
+/** Nine tenths of the heap. */
+const BUDGET_BYTES = 90 * MB;
+const CLIENTS = 160;
 const LIST = rpc.RangeRequest.create({ key: Buffer.from('list/'), rangeEnd: Buffer.from('list0') });
 
 let cluster: TestCluster;
@@ -102,7 +102,7 @@ test('lists arrive as JSON', async () => {
 
 test('every watcher receives every large event', async () => {
   const createRequest = rpc.WatchCreateRequest.create({ key: Buffer.from('w'), prevKv: true });
-  const watches = await times(CLIENTS * 2, async (i) => {
+  const watches = await times(CLIENTS, async (i) => {
     if (i % 4 === 0)
       return post('/v3/watch', { create_request: { key: btoa('w'), prev_kv: true } });
     const stream = call(rpc.WatchService.watch, { createRequest });

@@ -1,14 +1,8 @@
 // Read-only transactions. Those with large ranges are served in steps, like plain ranges
 // (ranges.ts). All reads use the revision at which the comparisons were evaluated.
-import {
-  pushAll,
-  type HandlerResult,
-  type CallContext,
-  type MemoryPool,
-  type Steps,
-} from '../../base/index.ts';
+import { pushAll, type HandlerResult, type CallContext, type Steps } from '../../base/index.ts';
 import { decideReads, executeReadOnlyTxn, headerAt, sizeOfTxn } from '../../apply/index.ts';
-import { FEW_KEYS } from '../../storage/index.ts';
+import { VERY_FEW_KEYS } from '../../storage/index.ts';
 import { TxnResponse, type RequestOp, type TxnRequest } from '../../wire/gen/rpc.ts';
 import {
   type EncodedMessage,
@@ -19,9 +13,9 @@ import {
   varintSize,
 } from '../../wire/index.ts';
 import { headerOf, type MemberApi } from '../member-api.ts';
-import { paced } from './pacing.ts';
 import type { Ranges } from './ranges.ts';
 import { keysToRead, readRange } from './read.ts';
+import { PIECE_BYTES, type ResponseMemory } from './response-builder.ts';
 
 /** TxnResponse.responses: field 3, length-delimited. */
 const RESPONSES_TAG = 26;
@@ -38,30 +32,29 @@ export function serveReadTxn(
   request: TxnRequest,
   call: CallContext,
 ): HandlerResult<TxnResponse | EncodedMessage> {
-  member.admitResult(sizeOfTxn(member.store, request, false));
-  if (isLong(member, request))
-    return ranges.inSteps(call, (memory) => readInSteps(member, request, memory));
-  const read = (): TxnResponse => {
-    const response = executeReadOnlyTxn(member.store, member.leases, request);
-    response.header = headerOf(member);
-    return response;
-  };
-  return paced(call, true, read, (response) => TxnResponse.sizeOf(response));
+  const { store, leases } = member;
+  const size = sizeOfTxn(store, request, false);
+  const keys = keysOfRanges(member, request);
+  const isSmall = keys <= VERY_FEW_KEYS && size.bufferBytes <= PIECE_BYTES;
+  if (!isSmall || call.backpressure?.reserve(size.bufferBytes))
+    return ranges.schedule(call, keys, size, (memory) => readInSteps(member, request, memory));
+  const response = executeReadOnlyTxn(store, leases, request);
+  response.header = headerOf(member);
+  return response;
 }
 
-function isLong(member: MemberApi, request: TxnRequest): boolean {
+/** 0 if the transaction reads only single keys. */
+function keysOfRanges({ store, leases }: MemberApi, request: TxnRequest): number {
   const isMultiKey = (op: RequestOp): boolean => (op.requestRange?.rangeEnd.length ?? 0) > 0;
-  if (!request.success.some(isMultiKey) && !request.failure.some(isMultiKey)) return false;
-  const { ranges } = decideReads(member.store, member.leases, request);
-  let keys = 0;
-  for (const range of ranges) keys += keysToRead(member.store, range);
-  return keys > FEW_KEYS;
+  if (!request.success.some(isMultiKey) && !request.failure.some(isMultiKey)) return 0;
+  const { ranges } = decideReads(store, leases, request);
+  return ranges.reduce((keys, range) => keys + keysToRead(store, range), 0);
 }
 
 function* readInSteps(
   member: MemberApi,
   request: TxnRequest,
-  memory: MemoryPool,
+  memory: ResponseMemory,
 ): Steps<EncodedMessage> {
   const { store } = member;
   const { revision } = store;

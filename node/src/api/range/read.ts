@@ -14,7 +14,7 @@ import { KeyValue } from '../../wire/gen/kv.ts';
 import type { RangeRequest, RangeResponse, ResponseHeader } from '../../wire/gen/rpc.ts';
 import { decode, encode, type EncodedMessage } from '../../wire/index.ts';
 import type { MemberApi } from '../member-api.ts';
-import { RangeResponseBuilder } from './response-builder.ts';
+import { RangeResponseBuilder, type ResponseMemory } from './response-builder.ts';
 
 type Store = MemberApi['store'];
 
@@ -26,12 +26,12 @@ export function* readRange(
   store: Store,
   request: RangeRequest,
   header: ResponseHeader,
-  memory: MemoryPool,
+  memory: ResponseMemory,
 ): Steps<EncodedMessage> {
   const response = new RangeResponseBuilder(header, memory);
   try {
     if (isPlain(request)) {
-      const count = yield* readPlain(store, request, response, memory);
+      const count = yield* readPlain(store, request, response, memory.pool);
       return response.finish(request.limit > 0 && count > request.limit, count);
     }
     const { kvs, more, count } = yield* readArranged(store, request);

@@ -13,7 +13,7 @@ function checkedResponse(sizes: number[], count: number, memory?: MemoryPool) {
   const kvs = sizes.map((size, at) =>
     KeyValue.create({ key: Uint8Array.of(at), value: new Uint8Array(size).fill(at + 1) }),
   );
-  const response = new RangeResponseBuilder(header, memory);
+  const response = new RangeResponseBuilder(header, memory && { pool: memory, use() {} });
   kvs.forEach((kv, at) => response.add(encode(KeyValue, kv), kvs.length - 1 - at));
   const message = response.finish(true, count);
   const expected = encode(RangeResponse, { header, kvs, more: true, count });

@@ -19,18 +19,22 @@ const UNSPLITTABLE_BYTES = 12;
 /** RangeResponse.kvs: field 2, length-delimited. */
 const KVS_TAG = 18;
 
+export interface ResponseMemory {
+  /** Of PIECE_BYTES buffers. */
+  readonly pool: MemoryPool;
+  /** Called before each key is added. It throws to abandon the response. */
+  use(bytes: number): void;
+}
+
 export class RangeResponseBuilder implements EncodedSink {
-  private readonly memory: MemoryPool | undefined;
+  private readonly memory: ResponseMemory | undefined;
   private readonly parts: Uint8Array[] = [];
   private readonly pieces: Uint8Array[] = [];
   private partsBytes = 0;
   private writer: Writer;
 
-  /**
-   * @param memory a pool of PIECE_BYTES buffers; without it, the buffers are left to the garbage
-   * collector
-   */
-  constructor(header: ResponseHeader | undefined, memory?: MemoryPool) {
+  /** Without `memory`, the buffers are left to the garbage collector. */
+  constructor(header: ResponseHeader | undefined, memory?: ResponseMemory) {
     this.memory = memory;
     const head: RangeResponse = { header, kvs: [], more: false, count: 0 };
     this.writer = new Writer(new Uint8Array(RangeResponse.sizeOf(head) + FIRST_BYTES));
@@ -38,7 +42,9 @@ export class RangeResponseBuilder implements EncodedSink {
   }
 
   add(encoded: Uint8Array, following: number): void {
-    this.reserve(1 + delimitedSize(encoded.length), following);
+    const size = 1 + delimitedSize(encoded.length);
+    this.memory?.use(size);
+    this.reserve(size, following);
     this.writer.varint(KVS_TAG);
     this.writer.varint(encoded.length);
     let rest = encoded;
@@ -62,7 +68,7 @@ export class RangeResponseBuilder implements EncodedSink {
 
   /** Returns the buffers to the pool after the response is sent or abandoned. */
   release(): void {
-    for (const piece of this.pieces.splice(0)) this.memory?.release(piece);
+    for (const piece of this.pieces.splice(0)) this.memory?.pool.release(piece);
   }
 
   private get freeBytes(): number {
@@ -86,7 +92,7 @@ export class RangeResponseBuilder implements EncodedSink {
   }
 
   private nextPiece(): void {
-    const piece = this.memory?.take() ?? new Uint8Array(PIECE_BYTES);
+    const piece = this.memory?.pool.take() ?? new Uint8Array(PIECE_BYTES);
     this.pieces.push(piece);
     this.continueIn(piece);
   }

@@ -1,6 +1,6 @@
 // RangeStream: sends a range as a series of messages of bounded size, so that neither side holds all
 // of it. Keys are read in pages, and their stored bytes are copied into chunks as in read.ts.
-import { executeRange } from '../../apply/index.ts';
+import { executeRange, sizeOfRange } from '../../apply/index.ts';
 import {
   concatBytes,
   type CallContext,
@@ -24,7 +24,7 @@ import {
   type EncodedMessage,
 } from '../../wire/index.ts';
 import { headerOf, type MemberApi } from '../member-api.ts';
-import { mayBuild, nextTurn } from './pacing.ts';
+import { reserve } from '../reserve.ts';
 import { RangeResponseBuilder } from './response-builder.ts';
 import { readPlain } from './read.ts';
 
@@ -47,24 +47,24 @@ export async function streamRange(
   call: CallContext,
   responses: Responses,
 ): Promise<void> {
-  for (let hasWaited = false; !mayBuild(call, hasWaited); hasWaited = true) await nextTurn(call);
   const { store } = member;
+  const size = sizeOfRange(store, request, false);
   if (request.countOnly || request.sortTarget !== SortTarget.KEY) {
     // Other sort orders need the whole range at once.
+    member.admitResult(size);
+    await reserve(call, size.bufferBytes);
     const rangeResponse = { ...executeRange(store, request), header: headerOf(member) };
     responses.send({ rangeResponse });
     return;
   }
+  // It is kept to the end, because the revision may be compacted if the call queues again.
+  await reserve(call, Math.min(size.bufferBytes, MAX_CHUNK_BYTES + member.maxRequestBytes));
   const { revision } = store;
   const chunks = new Chunks(responses, Math.min(member.maxRequestBytes, MAX_CHUNK_BYTES));
   const pages = readPages(store, request.revision > 0 ? request : { ...request, revision }, chunks);
   let step = pages.next();
   for (; step.done !== true; step = pages.next()) {
-    if (chunks.isBlocked) {
-      await chunks.drained();
-      // It had its turn at the start, and its revision may be compacted if it queues again.
-      while (!mayBuild(call, true)) await nextTurn(call);
-    }
+    if (chunks.isBlocked) await chunks.drained();
     if (call.canceled) return;
   }
   const count = step.value;

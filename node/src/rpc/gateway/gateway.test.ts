@@ -376,7 +376,7 @@ test.each([
 test('a WebSocket with too much queued is closed', async () => {
   const small = await startServer(
     [method('/v3lockpb.Lock/Lock', 'unary', () => new Promise(() => {}))],
-    { servesJson: true, connectionHeldBytes: 100_000 },
+    { servesJson: true, heldBytes: 400_000 },
   );
   const socket = new WebSocket(`ws://127.0.0.1:${small.port}/v3/lock/lock`);
   await new Promise((resolve) => void (socket.onopen = resolve));

@@ -12,6 +12,7 @@ import {
   type HttpResponder,
 } from '../http/exchange.ts';
 import type { RawUpgrade } from '../http/http1.ts';
+import { reservesRequest } from '../memory/reservation.ts';
 import { LinesOutput, WholeOutput } from './http-output.ts';
 import { JsonCall, type JsonOutput } from './json-call.ts';
 import { JsonValues } from './json-values.ts';
@@ -54,7 +55,7 @@ export class JsonGateway {
     }
     const isWhole = entry.kind === 'unary';
     const output = isWhole ? new WholeOutput(responder) : new LinesOutput(responder);
-    const pieces = isWhole ? this.whole(request) : piecesOf(request);
+    const pieces = isWhole ? this.whole(request, entry) : piecesOf(request);
     const values = valuesOf(pieces, this.maxBodyBytes, (bytes) => request.hold(bytes));
     await this.run(entry, request, output, values, (gone) => responder.onClose(gone));
   }
@@ -68,9 +69,10 @@ export class JsonGateway {
       return;
     }
     this.sockets.handleUpgrade(request, socket, first, (accepted: WebSocket) => {
-      const output = new SocketOutput(accepted, hold);
+      const output = new SocketOutput(accepted, hold, head.reservation);
       accepted.on('error', () => accepted.terminate());
-      const messages = messagesOf(accepted, socket, hold);
+      accepted.once('close', () => head.reservation?.close());
+      const messages = messagesOf(accepted, socket, hold, reservationFor(head, entry));
       const values = valuesOf(messages, this.maxBodyBytes, (bytes) => holdMore(hold, bytes));
       void this.run(entry, withToken(head), output, values, (gone) => accepted.once('close', gone));
     });
@@ -100,10 +102,13 @@ export class JsonGateway {
   }
 
   /** Reads the whole body before the call starts. */
-  private async *whole(request: HttpRequest): AsyncGenerator<Uint8Array> {
-    yield await bodyOf(request, this.maxBodyBytes);
+  private async *whole(request: HttpRequest, entry: MethodEntry): AsyncGenerator<Uint8Array> {
+    yield await bodyOf(request, this.maxBodyBytes, reservationFor(request, entry));
   }
 }
+
+const reservationFor = ({ reservation }: HttpHead, entry: MethodEntry) =>
+  reservesRequest(entry) ? reservation : undefined;
 
 async function* piecesOf(request: HttpRequest): AsyncGenerator<Uint8Array> {
   for (;;) {

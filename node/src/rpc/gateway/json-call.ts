@@ -51,6 +51,7 @@ export class JsonCall implements CallContext, ResponseSink, ResponseStream<unkno
   readonly isJson = true;
   readonly client: ClientCosts | undefined;
   pendingRequest: unknown = undefined;
+  requestBytes = 0;
   canceled = false;
   private readonly environment: CallEnvironment;
   private readonly entry: MethodEntry;
@@ -91,6 +92,7 @@ export class JsonCall implements CallContext, ResponseSink, ResponseStream<unkno
         return;
       }
       const request = await this.onlyRequest(values);
+      if (this.ended) return;
       this.pendingRequest = request;
       if (entry.kind === 'unary') deliverResult(entry.handler(request, this), this);
       else if (entry.kind === 'serverStream') {
@@ -122,6 +124,7 @@ export class JsonCall implements CallContext, ResponseSink, ResponseStream<unkno
     }
     environment.observer?.received?.(this.path, entry.kind, bytes.length);
     if (this.client !== undefined) this.client.receivedBytes += bytes.length;
+    this.requestBytes = bytes.length;
     return decodeRequest(entry.method.request, bytes);
   }
 
@@ -136,7 +139,13 @@ export class JsonCall implements CallContext, ResponseSink, ResponseStream<unkno
   }
 
   get backpressure(): Backpressure | undefined {
-    return this.head.responses;
+    const { reservation } = this.head;
+    return (
+      reservation && {
+        reserve: (bytes) => reservation.reserve(JSON_FACTOR * bytes),
+        release: () => reservation.release(),
+      }
+    );
   }
 
   get certificateCommonName(): string | undefined {
@@ -219,23 +228,18 @@ export class JsonCall implements CallContext, ResponseSink, ResponseStream<unkno
   }
 
   private async respondInSteps(response: unknown): Promise<void> {
-    const { responses } = this.head;
-    const bytes = JSON_FACTOR * this.entry.method.response.sizeOf(response);
-    const converted = responses?.prepare(bytes);
     try {
-      const json = await largeResponses.run(this, () => this.longJson(response)).finally(converted);
+      const json = await largeResponses.run(this, () => this.longJson(response));
       if (!this.ended) this.output.send(json);
       this.end();
     } catch (error) {
+      releaseUnsent(response);
       this.failed(error);
     }
   }
 
   private longJson(response: unknown): Promise<string> {
-    if (this.ended) {
-      releaseUnsent(response);
-      return Promise.reject(clientDisconnected());
-    }
+    if (this.ended) throw clientDisconnected();
     const { clock } = this.environment;
     const bytes = encode(this.entry.method.response, response);
     this.observeSent(bytes.length);
@@ -264,6 +268,7 @@ export class JsonCall implements CallContext, ResponseSink, ResponseStream<unkno
   private over(status: GrpcStatus): void {
     this.ended = true;
     this.deadline?.cancel();
+    this.head.reservation?.close();
     const { clock, observer } = this.environment;
     const durationMs = clock.monotonicMs() - this.startedMs;
     observer?.finished?.(this.path, this.entry.kind, status, durationMs, this);

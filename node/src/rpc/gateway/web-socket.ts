@@ -4,8 +4,9 @@ import { on } from 'node:events';
 import type { Duplex } from 'node:stream';
 import type { RawData, WebSocket } from 'ws';
 import { GrpcStatus } from '../../base/errors.ts';
-import type { MemoryAccount } from '../budget.ts';
 import { clientDisconnected, type HttpHead } from '../http/exchange.ts';
+import type { MemoryAccount } from '../memory/account.ts';
+import type { Reservation } from '../memory/reservation.ts';
 import { errorJson } from './http-output.ts';
 import type { JsonOutput } from './json-call.ts';
 
@@ -18,9 +19,11 @@ const CONTROL_HEAD_BYTES = 6;
 export class SocketOutput implements JsonOutput {
   private readonly socket: WebSocket;
   private readonly hold: MemoryAccount;
+  private readonly reservation: Reservation | undefined;
   private waiters: (() => void)[] = [];
 
-  constructor(socket: WebSocket, hold: MemoryAccount) {
+  constructor(socket: WebSocket, hold: MemoryAccount, reservation?: Reservation) {
+    this.reservation = reservation;
     this.socket = socket;
     this.hold = hold;
     socket.once('close', () => this.wake());
@@ -55,12 +58,12 @@ export class SocketOutput implements JsonOutput {
   private write(text: string): boolean {
     const { socket, hold } = this;
     const { length } = text;
-    if (!hold.tryAddResponse(length)) {
+    if (!hold.tryAddResponse(length, this.reservation?.bytes)) {
       hold.evict();
       return false;
     }
     socket.send(text, () => {
-      hold.responses.release(length);
+      hold.addResponse(-length);
       if (this.hasCapacity) this.wake();
     });
     return socket.bufferedAmount < QUEUE_BYTES;
@@ -76,23 +79,38 @@ export class SocketOutput implements JsonOutput {
 /**
  * Yields a socket's messages, with backpressure, until it closes. Unread and partial messages are
  * charged to the budget, and the socket is closed if it exceeds it.
+ * @param reservation covers the first message, which then waits for memory instead
  */
 export function messagesOf(
   socket: WebSocket,
   raw: Duplex,
   hold: MemoryAccount,
+  reservation?: Reservation,
 ): AsyncIterable<Uint8Array> {
   let receivedBytes = 0;
   /** The value of `receivedBytes` at the end of each queued message. */
   const ends: number[] = [];
+  let upload = reservation;
+  let uploadedBytes = 0;
+  upload?.setReceiving(true);
   raw.prependListener('data', (chunk: Buffer) => {
-    receivedBytes += chunk.length;
-    if (!hold.tryAdd(chunk.length)) hold.evict();
+    if (upload === undefined) {
+      receivedBytes += chunk.length;
+      if (!hold.tryAdd(chunk.length)) hold.evict();
+    } else if ((uploadedBytes += chunk.length) > upload.bytes) {
+      void upload.reserve(2 * uploadedBytes)?.then(() => socket.resume());
+      if (upload.isWaiting) socket.pause();
+    }
   });
-  socket.on('message', () => ends.push(receivedBytes));
+  socket.on('message', () => {
+    upload?.setReceiving(false);
+    upload = undefined;
+    ends.push(receivedBytes);
+  });
   // Release control frames immediately, because one may arrive every second for months.
   const forget = (data: Buffer): void => {
-    const bytes = CONTROL_HEAD_BYTES + data.length;
+    if (upload) uploadedBytes -= CONTROL_HEAD_BYTES + data.length;
+    const bytes = Math.min(CONTROL_HEAD_BYTES + data.length, receivedBytes);
     receivedBytes -= bytes;
     hold.release(bytes);
   };
@@ -134,7 +152,7 @@ export function withToken(head: HttpHead): HttpHead {
     certificateCommonName,
     isSecure,
     httpVersion,
-    responses: head.responses,
+    reservation: head.reservation,
     headers: { ...head.headers, authorization: `Bearer ${token}` },
   };
 }

@@ -4,7 +4,7 @@ import type { Benchmarks, Operation } from '../../base/testing/benchmark.ts';
 import type { UnaryHandler } from '../../base/call.ts';
 import { PutRequest, PutResponse } from '../../wire/gen/rpc.ts';
 import { encode } from '../../wire/codec.ts';
-import { ProcessBudget } from '../budget.ts';
+import { ProcessBudget } from '../memory/budget.ts';
 import { Connection } from '../h2/connection.ts';
 import { settingsFrame, windowUpdateFrame, writeUint32 } from '../h2/frames.ts';
 import type { ConnectionOptions } from '../h2/options.ts';
@@ -53,10 +53,9 @@ function connect(handler: UnaryHandler<unknown, unknown>): Connected {
   const options: ConnectionOptions = {
     clock: testClock,
     logger: SILENT_LOGGER,
-    budget: new ProcessBudget(256 * 1024 * 1024, testClock),
+    budget: new ProcessBudget({ minBytes: 256 * 1024 * 1024, clock: testClock }),
     flushQueue: new FlushQueue(testClock),
     readScheduler: new FairScheduler(testClock),
-    connectionHeldBytes: 64 * 1024 * 1024,
     streamWindowBytes: 64 * 1024,
     connectionWindowBytes: 4 * 1024 * 1024,
     maxHeaderListBytes: 64 * 1024,

@@ -10,11 +10,12 @@ import { releaseUnsent } from '../../wire/encoded.ts';
 import { localAddressOf } from '../addresses.ts';
 import { MAX_FRAME_BYTES } from '../h2/protocol.ts';
 import type { Stream, StreamSink } from '../h2/stream.ts';
-import { Upload } from '../memory/upload.ts';
+import { CALL_BYTES } from '../memory/account.ts';
+import { reservesRequest } from '../memory/reservation.ts';
 import { CancelCallbacks } from './cancel-callbacks.ts';
 import { WRITE_TIMEOUT_DELAY_MS, mayWrite } from './deadline.ts';
 import { reportUnexpected, type CallEnvironment, type MethodEntry } from './environment.ts';
-import { gunzipMessage, inflations } from './inflate.ts';
+import { announcedSize, gunzipMessage, inflations } from './inflate.ts';
 import { MessageReader, type MessageTarget, PREFIX_BYTES } from './message-reader.ts';
 import { compressionProblem, decodeRequest } from './request-message.ts';
 import { type QueuedMessage, RequestQueue, type RequestSource } from './request-queue.ts';
@@ -49,6 +50,7 @@ export class GrpcCall
   readonly timeoutMs: number | undefined;
   readonly client: ClientCosts | undefined;
   pendingRequest: unknown = undefined;
+  requestBytes = 0;
   canceled = false;
   readonly startedMs: number;
   private readonly reader: MessageReader;
@@ -58,12 +60,12 @@ export class GrpcCall
    */
   private request: QueuedMessage | undefined = undefined;
   private requests: RequestQueue<unknown> | undefined = undefined;
-  /** Body bytes charged to this call until the handler settles. */
+  /** The memory of the body, and the part of it that no reservation covers. */
+  private bodyBytes = 0;
   private heldBytes = 0;
   /** The handler has been called. */
   private started = false;
   private settled = false;
-  private upload: Upload | undefined = undefined;
   private deadline: Timer | undefined = undefined;
   private readonly cancelCallbacks = new CancelCallbacks();
 
@@ -138,13 +140,13 @@ export class GrpcCall
   private openForMessage(): void {
     const missing = this.reader.missingBytes;
     if (missing === 0 || this.requests?.isEmpty === false) return;
-    const { stream } = this;
-    const { connection } = stream;
-    if (missing <= stream.receiveWindow) return;
-    // Messages of streams are small, and are taken one at a time.
-    if (this.requests === undefined)
-      this.upload ??= new Upload(connection.hold.uploads, missing, () => this.openForMessage());
-    if (this.upload?.isGranted !== false) connection.expect(stream, missing);
+    if (this.requests !== undefined || this.reservation?.isWaiting !== true)
+      this.stream.connection.windows.expect(this.stream, missing);
+  }
+
+  reopen(): void {
+    if (this.requests !== undefined) this.stream.connection.windows.consumed(this.stream, 0);
+    this.openForMessage();
   }
 
   private requestsEnd(requests: RequestQueue<unknown>): void {
@@ -202,16 +204,33 @@ export class GrpcCall
       );
       return false;
     }
+    if (length > CALL_BYTES && reservesRequest(this.entry)) this.reserveRequest(length);
     return true;
+  }
+
+  /** Until the memory is granted, flow control keeps the rest of the message with the client. */
+  private reserveRequest(length: number): void {
+    const reservation = this.backpressure;
+    reservation?.setReceiving(true);
+    void reservation?.reserve(length)?.then(() => this.grow(0) && this.openForMessage());
+  }
+
+  get isReserved(): boolean {
+    return this.requests === undefined && (this.reservation?.bytes ?? 0) > 0;
   }
 
   grow(extra: number): boolean {
     if (this.ended) return false;
-    if (!this.stream.connection.hold.tryAdd(extra)) {
+    const { hold } = this.stream.connection;
+    const reservedBytes = this.isReserved ? (this.reservation?.bytes ?? 0) : 0;
+    const heldBytes = Math.max(0, this.bodyBytes + extra - reservedBytes);
+    if (heldBytes <= this.heldBytes) hold.release(this.heldBytes - heldBytes);
+    else if (!hold.tryAdd(heldBytes - this.heldBytes)) {
       this.reject(GrpcStatus.ResourceExhausted, 'etcdserver: too many requests');
       return false;
     }
-    this.heldBytes += extra;
+    this.bodyBytes += extra;
+    this.heldBytes = heldBytes;
     return true;
   }
 
@@ -232,7 +251,7 @@ export class GrpcCall
       return;
     }
     this.request = message;
-    this.upload?.arrived();
+    this.reservation?.setReceiving(false);
     // For a non-streaming request, grpc-go reads one message and ignores the rest.
     this.reader.drop();
   }
@@ -266,15 +285,16 @@ export class GrpcCall
    */
   private taken(size: number, heldBytes: number): void {
     if (this.settled) return;
-    this.heldBytes -= heldBytes + WAITING_MESSAGE_BYTES;
-    this.stream.connection.hold.release(heldBytes + WAITING_MESSAGE_BYTES);
-    this.stream.connection.consumed(this.stream, size + PREFIX_BYTES);
+    this.grow(-heldBytes - WAITING_MESSAGE_BYTES);
+    this.stream.connection.windows.consumed(this.stream, size + PREFIX_BYTES);
     this.openForMessage();
   }
 
   /** The output is charged as it is produced. */
-  private inflate(compressed: Uint8Array): Promise<Uint8Array> {
+  private async inflate(compressed: Uint8Array): Promise<Uint8Array> {
     const { maxMessageBytes } = this.environment;
+    const bytes = compressed.length + Math.min(announcedSize(compressed), maxMessageBytes);
+    if (reservesRequest(this.entry)) await this.backpressure?.reserve(bytes);
     return inflations.run(this, () => gunzipMessage(compressed, maxMessageBytes, this));
   }
 
@@ -307,6 +327,7 @@ export class GrpcCall
       const request = decodeRequest(this.entry.method.request, bytes);
       if (entry.kind === 'unary') {
         this.pendingRequest = request;
+        this.requestBytes = bytes.length;
         deliverResult(entry.handler(request, this), this);
       } else if (entry.kind === 'serverStream') {
         this.settleWith(entry.handler(request, this, this));
@@ -379,6 +400,7 @@ export class GrpcCall
   private settle(): void {
     if (this.settled) return;
     this.settled = true;
+    this.reservation?.close();
     this.stream.connection.callSettled(this.stream, this.heldBytes);
     this.heldBytes = 0;
   }
@@ -386,7 +408,9 @@ export class GrpcCall
   // Responses
 
   protected failOverBudget(): void {
-    this.finish(GrpcStatus.ResourceExhausted, 'etcdserver: too many requests', true);
+    // A write has been applied by now, so it gets the status that means an unknown outcome.
+    if (mayWrite(this.entry)) this.finish(ERRORS.Timeout.status, ERRORS.Timeout.text, true);
+    else this.finish(GrpcStatus.ResourceExhausted, 'etcdserver: too many requests', true);
     this.cancelCallbacks.run(this);
   }
 
@@ -445,7 +469,7 @@ export class GrpcCall
     this.ended = true;
     this.deadline?.cancel();
     this.deadline = undefined;
-    this.upload?.end();
+    this.reservation?.cancel();
     this.reader.drop();
     this.request = undefined;
     this.requests?.cancel(this.canceled);

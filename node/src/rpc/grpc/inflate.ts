@@ -17,6 +17,10 @@ const POOL_THREADS = Number(process.env['UV_THREADPOOL_SIZE']) || 4;
  */
 export const inflations = new FairQueue(Math.max(1, Math.floor(POOL_THREADS / 2)));
 
+/** ISIZE in RFC 1952, which the client may have forged. */
+export const announcedSize = (gzip: Uint8Array): number =>
+  gzip.length < 4 ? 0 : Buffer.from(gzip.subarray(-4)).readUInt32LE();
+
 /**
  * Decompresses one gzip message of at most `limitBytes`, charging each chunk to `target`.
  * @throws StatusError with grpc-go's texts: ResourceExhausted if the limit is exceeded or `target`

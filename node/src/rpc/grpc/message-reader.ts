@@ -6,6 +6,8 @@ import { EMPTY_BYTES } from '../../base/text.ts';
 export const PREFIX_BYTES = 5;
 
 export interface MessageTarget {
+  /** Whether the whole message has memory. If not, the buffer grows with what arrives. */
+  readonly isReserved?: boolean;
   /** Called after a message's prefix is read. Return false to discard the rest of the body. */
   begin(length: number): boolean;
   /** Requests `extra` more bytes of memory. Return false to discard the rest of the body. */
@@ -110,7 +112,10 @@ export class MessageReader {
     const old = this.body;
     if (old !== undefined && old.length >= needed) return old;
     const before = old?.length ?? 0;
-    const size = nextCapacity(before, needed, this.length);
+    const size =
+      this.target.isReserved !== false
+        ? nextCapacity(before, needed, this.length)
+        : Math.min(this.length, Math.max(needed, before + (before >> 2)));
     if (!this.target.grow(size - before)) {
       this.drop();
       return undefined;

@@ -1,18 +1,13 @@
 // The sending side of a call: encodes messages, charges them to the connection's budget and queues
 // them on the stream. It is a base class instead of a separate object to save an allocation per
 // call.
-import {
-  MessageBlock,
-  writeMessagePrefix,
-  type Backpressure,
-  type ResponseStream,
-} from '../../base/call.ts';
+import { MessageBlock, writeMessagePrefix, type ResponseStream } from '../../base/call.ts';
 import type { ClientCosts } from '../../base/client-costs.ts';
 import { GrpcStatus } from '../../base/errors.ts';
 import { EncodedMessage } from '../../wire/encoded.ts';
 import { Writer } from '../../wire/writer.ts';
-import { LentMemory } from '../h2/lent-memory.ts';
 import type { Stream } from '../h2/stream.ts';
+import { Reservation } from '../memory/reservation.ts';
 import type { CallEnvironment, MethodEntry } from './environment.ts';
 import { PREFIX_BYTES } from './message-reader.ts';
 import { responseBlock } from './status.ts';
@@ -28,6 +23,7 @@ export abstract class Responses implements ResponseStream<unknown> {
   /** The status has been determined, and nothing more can be sent. */
   protected ended = false;
   protected headersSent = false;
+  protected reservation: Reservation | undefined = undefined;
   private drainWaiters: (() => void)[] | undefined = undefined;
 
   constructor(environment: CallEnvironment, stream: Stream, entry: MethodEntry, subtype: string) {
@@ -46,8 +42,9 @@ export abstract class Responses implements ResponseStream<unknown> {
   /** Ends the call because its response exceeds the memory budget. */
   protected abstract failOverBudget(): void;
 
-  get backpressure(): Backpressure {
-    return this.stream.connection.hold.responses;
+  get backpressure(): Reservation | undefined {
+    if (!this.ended) this.reservation ??= new Reservation(this.stream.connection.hold);
+    return this.reservation;
   }
 
   end(status: GrpcStatus = GrpcStatus.OK, message = ''): void {
@@ -91,10 +88,17 @@ export abstract class Responses implements ResponseStream<unknown> {
   private sendKept({ parts, sizeBytes, release }: EncodedMessage): boolean {
     const hasCapacity = this.sendParts(parts, sizeBytes);
     const { stream } = this;
-    const { responses } = stream.connection.hold;
+    const { hold } = stream.connection;
     if (this.ended) release?.();
-    else if (release === undefined) for (const part of parts) responses.refer(part, 1);
-    else stream.lent = new LentMemory(responses, stream.queuedBytes, release);
+    else if (release === undefined) for (const part of parts) hold.refer(part, 1);
+    else {
+      const bytes = stream.queuedBytes;
+      const giveBack = (): void => {
+        hold.addResponse(-bytes);
+        release();
+      };
+      stream.lent = { bytes, giveBack };
+    }
     return hasCapacity;
   }
 
@@ -114,7 +118,7 @@ export abstract class Responses implements ResponseStream<unknown> {
 
   /** Charges a response before it is allocated, or ends the call. */
   private admit(size: number): boolean {
-    if (this.stream.connection.hold.tryAddResponse(size)) return true;
+    if (this.stream.connection.hold.tryAddResponse(size, this.reservation?.bytes)) return true;
     this.failOverBudget();
     return false;
   }
@@ -134,7 +138,7 @@ export abstract class Responses implements ResponseStream<unknown> {
     const { stream } = this;
     const { hold, sender } = stream.connection;
     this.observeSent(size, count);
-    hold.responses.release(size);
+    hold.addResponse(-size);
     sender.placed(stream, size);
     return true;
   }

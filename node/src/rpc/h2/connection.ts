@@ -3,32 +3,22 @@ import { stackOf, withoutPort } from '../../base/index.ts';
 import { freeChunk, onChunks } from '../../base/socket-chunks.ts';
 import type { Socket } from 'node:net';
 import type { ClientCosts } from '../../base/client-costs.ts';
-import type { MemoryAccount } from '../budget.ts';
 import { HpackError } from '../hpack/decoder.ts';
+import { CALL_BYTES, MemoryAccount } from '../memory/account.ts';
 import { Cost } from './abuse.ts';
 import { ClosedBy, ClosedStreams } from './closed-streams.ts';
-import { goAwayFrame, pingFrame, resetFrame, settingsFrame, windowUpdateFrame } from './frames.ts';
+import { goAwayFrame, pingFrame, resetFrame, settingsFrame } from './frames.ts';
 import { Keepalive } from './keepalive.ts';
 import type { ConnectionOptions } from './options.ts';
-import {
-  ConnectionError,
-  DEFAULT_WINDOW_BYTES,
-  ErrorCode,
-  MAX_STREAM_ID,
-  SettingId,
-} from './protocol.ts';
+import { ConnectionError, ErrorCode, MAX_STREAM_ID, SettingId } from './protocol.ts';
 import type { AddressFlow, Flow, PausedConnection } from './fair-scheduler.ts';
 import type { RequestHead } from './request-head.ts';
 import { Sender } from './sender.ts';
 import { DRAIN_PING } from './control-frames.ts';
+import { ReceiveWindows } from './receive-windows.ts';
 import { Receiver } from './receiver.ts';
 import { Stream, newStreamMap } from './stream.ts';
 
-/**
- * Charged per stream, in addition to its headers and body, until it is closed and its handler has
- * settled.
- */
-const STREAM_OVERHEAD_BYTES = 1024;
 /** Time allowed for the final frames when closing. */
 const CLOSE_GRACE_MS = 1000;
 /** Generous, because writes to a slow reader make progress only intermittently. */
@@ -48,6 +38,7 @@ export class Connection implements PausedConnection {
   readonly socket: Socket;
   readonly sender: Sender;
   readonly hold: MemoryAccount;
+  readonly windows: ReceiveWindows;
   readonly peer: PeerInfo;
   readonly options: ConnectionOptions;
   /** Unsettled handlers, including those of canceled streams. */
@@ -80,7 +71,8 @@ export class Connection implements PausedConnection {
     this.socket = socket;
     this.peer = peer;
     this.options = options;
-    this.hold = options.budget.open(options.connectionHeldBytes, socket, peer);
+    this.hold = new MemoryAccount(options.budget, socket, peer);
+    this.windows = new ReceiveWindows(this);
     this.hold.onEvicted = () => this.gone();
     this.share = this.join();
     this.receiver = new Receiver(this);
@@ -119,9 +111,8 @@ export class Connection implements PausedConnection {
       settings.push([SettingId.MaxConcurrentStreams, maxConcurrentStreams]);
     }
     this.sender.push(settingsFrame(settings));
-    this.sender.push(
-      windowUpdateFrame(0, this.options.connectionWindowBytes - DEFAULT_WINDOW_BYTES),
-    );
+    this.windows.received(0);
+    this.windows.adjust();
   }
 
   /** Consumes bytes that follow the client preface. */
@@ -150,6 +141,7 @@ export class Connection implements PausedConnection {
     if (end < chunk.length && flow !== undefined) this.stopReading(chunk, end, flow);
     else if (!receiver.keepsChunk) freeChunk(chunk);
     if (this.fresh.length > 0) this.announceFresh();
+    this.windows.adjust();
     if (this.sender.backlogBytes > this.options.pauseBytes) this.socket.pause();
   }
 
@@ -294,27 +286,6 @@ export class Connection implements PausedConnection {
     if (this.goneAway) this.endIfDrained();
   }
 
-  /** The handler consumed `bytes` of the body, so the window can reopen. */
-  consumed(stream: Stream, bytes: number): void {
-    // A reader that consumes everything has also consumed the current frame's padding.
-    stream.unconsumedBytes = Math.max(0, stream.unconsumedBytes - bytes);
-    if (stream.remoteClosed || stream.localClosed) return;
-    const target = this.options.streamWindowBytes;
-    const missing = target - stream.receiveWindow - stream.unconsumedBytes;
-    if (missing >= target / 2) this.openWindow(stream, missing);
-  }
-
-  /** Opens the window far enough for the remaining `bytes` of a message. */
-  expect(stream: Stream, bytes: number): void {
-    if (stream.remoteClosed || stream.localClosed) return;
-    if (bytes > stream.receiveWindow) this.openWindow(stream, bytes - stream.receiveWindow);
-  }
-
-  private openWindow(stream: Stream, increment: number): void {
-    stream.receiveWindow += increment;
-    this.sender.push(windowUpdateFrame(stream.id, increment));
-  }
-
   /** Credits a completed call to the abuse meter. */
   creditCall(): void {
     this.receiver.creditCall();
@@ -339,7 +310,7 @@ export class Connection implements PausedConnection {
       this,
       streamId,
       head,
-      this.options.streamWindowBytes,
+      this.windows.initialBytes,
       this.receiver.peer.initialWindowBytes,
     );
     stream.remoteClosed = endStream;
@@ -371,7 +342,7 @@ const KEEPALIVE_PING = Buffer.alloc(8);
  * Decoded fields take about twice their nominal size, because each is an object with two strings.
  */
 function overheadBytes(head: RequestHead): number {
-  return STREAM_OVERHEAD_BYTES + 2 * head.listBytes;
+  return CALL_BYTES + 2 * head.listBytes;
 }
 
 function describe(error: unknown): string {

@@ -1,7 +1,7 @@
 // The settings and shared state that a connection gets from its server.
 import type { Logger } from '../../base/logger.ts';
 import type { Clock } from '../../base/world.ts';
-import type { ProcessBudget } from '../budget.ts';
+import type { ProcessBudget } from '../memory/budget.ts';
 import type { Connection } from './connection.ts';
 import type { FairScheduler } from './fair-scheduler.ts';
 import type { FlushQueue } from './sender.ts';
@@ -13,8 +13,6 @@ export interface ConnectionOptions {
   readonly budget: ProcessBudget;
   readonly flushQueue: FlushQueue;
   readonly readScheduler: FairScheduler;
-  /** Memory limit per connection. */
-  readonly connectionHeldBytes: number;
   /** A stream's receive window, before any extension for an oversized message. */
   readonly streamWindowBytes: number;
   readonly connectionWindowBytes: number;

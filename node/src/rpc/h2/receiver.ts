@@ -6,7 +6,7 @@ import { ClosedBy } from './closed-streams.ts';
 import type { Connection } from './connection.ts';
 import { ControlFrames, isIdle } from './control-frames.ts';
 import { ALL_FRAMES, FrameReader, type Frame, type FrameSink } from './frame-reader.ts';
-import { resetFrame, windowUpdateFrame } from './frames.ts';
+import { resetFrame } from './frames.ts';
 import { HeaderBlock, headersFragment } from './header-block.ts';
 import { ConnectionError, ErrorCode, Flag, FrameType, HEADER_TABLE_BYTES } from './protocol.ts';
 import { malformedTrailers, requestHead } from './request-head.ts';
@@ -22,7 +22,6 @@ export class Receiver implements FrameSink {
   private readonly hpack: HpackDecoder;
   private readonly abuse: AbuseMeter;
   private readonly control: ControlFrames;
-  private receiveWindow: number;
   private headerBlock: HeaderBlock | undefined;
   private dataStream: Stream | undefined;
   /**
@@ -39,7 +38,6 @@ export class Receiver implements FrameSink {
     this.hpack = new HpackDecoder(HEADER_TABLE_BYTES, options.maxHeaderListBytes);
     this.abuse = new AbuseMeter(options.clock.monotonicMs());
     this.control = new ControlFrames(connection, this.abuse);
-    this.receiveWindow = options.connectionWindowBytes;
   }
 
   /**
@@ -75,22 +73,14 @@ export class Receiver implements FrameSink {
   dataBegins(streamId: number, length: number): void {
     this.expectNoContinuation();
     if (streamId === 0) throw new ConnectionError(ErrorCode.ProtocolError, 'DATA on stream 0');
-    this.receiveWindow -= length;
-    if (this.receiveWindow < 0) {
-      throw new ConnectionError(ErrorCode.FlowControlError, 'connection window exceeded');
-    }
-    const full = this.connection.options.connectionWindowBytes;
-    if (this.receiveWindow < full / 2) {
-      this.connection.sender.push(windowUpdateFrame(0, full - this.receiveWindow));
-      this.receiveWindow = full;
-    }
+    this.connection.windows.received(length);
     this.sawData = false;
     this.paddingBytes = length;
     this.dataStream = this.openForData(streamId);
     const stream = this.dataStream;
     if (stream === undefined) return;
     stream.receiveWindow -= length;
-    if (stream.receiveWindow < 0) {
+    if (stream.receiveWindow < -this.connection.windows.toleratedBytes) {
       this.dataStream = undefined;
       this.connection.reset(stream, ErrorCode.FlowControlError);
       return;
@@ -130,7 +120,7 @@ export class Receiver implements FrameSink {
     else if (!stream.localClosed) {
       // Padding counts toward flow control (RFC 9113 section 6.9.1), and no handler will consume
       // it.
-      if (this.paddingBytes > 0) this.connection.consumed(stream, this.paddingBytes);
+      if (this.paddingBytes > 0) this.connection.windows.consumed(stream, this.paddingBytes);
       stream.sink?.frameEnd(false);
     }
   }

@@ -3,7 +3,8 @@ import type { Socket } from 'node:net';
 import { setImmediate as turn } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { FakeClock } from '../../base/testing/fake-clock.ts';
-import { ProcessBudget } from '../budget.ts';
+import { MemoryAccount } from '../memory/account.ts';
+import { ProcessBudget } from '../memory/budget.ts';
 import type { Connection } from './connection.ts';
 import type { RequestHead } from './request-head.ts';
 import { FlushQueue, Sender } from './sender.ts';
@@ -27,7 +28,7 @@ function setUp() {
   const nothing = (): void => {};
   // Sender uses only Duplex members.
   const wire = socket as unknown as Socket;
-  const hold = new ProcessBudget(1 << 20, clock).open(1 << 20, wire);
+  const hold = new MemoryAccount(new ProcessBudget({ minBytes: 1 << 20, clock }), wire);
   const sender = new Sender(wire, hold, new FlushQueue(clock), nothing, nothing);
   return { clock, socket, sender };
 }

@@ -5,7 +5,7 @@ import { empty } from '../../base/lists.ts';
 import type { IdMap } from '../../base/id-map.ts';
 import type { Clock } from '../../base/world.ts';
 import { Writer } from '../../wire/writer.ts';
-import type { MemoryAccount } from '../budget.ts';
+import type { MemoryAccount } from '../memory/account.ts';
 import {
   dataFrameHeader,
   dataFramesSize,
@@ -212,16 +212,16 @@ export class Sender implements DelayedFrameSender {
     this.blocked?.delete(stream.id);
     const begunBytes = firstOffset > 0 ? (queue[0] as Uint8Array).length : 0; // queuedBytes is positive
     const otherBytes = heldFor(stream) - begunBytes;
-    const { responses } = this.hold;
-    for (const part of queue) responses.refer(part, -1);
+    const { hold } = this;
+    for (const part of queue) hold.refer(part, -1);
     empty(queue);
     stream.queuedBytes = 0;
     stream.firstOffset = 0;
     stream.lent = undefined;
     if (lent === undefined) {
-      responses.release(otherBytes);
-      if (begunBytes > 0) this.output.afterWrite(() => responses.release(begunBytes));
-    } else if (lent.isUntouched(queuedBytes)) lent.giveBack();
+      hold.addResponse(-otherBytes);
+      if (begunBytes > 0) this.output.afterWrite(() => hold.addResponse(-begunBytes));
+    } else if (lent.bytes === queuedBytes) lent.giveBack();
     else this.output.afterWrite(lent.giveBack);
   }
 
@@ -304,8 +304,7 @@ export class Sender implements DelayedFrameSender {
 
   private account(): void {
     const now = this.socket.writableLength;
-    if (now > this.heldInSocket) this.hold.responses.add(now - this.heldInSocket);
-    else if (now < this.heldInSocket) this.hold.responses.release(this.heldInSocket - now);
+    if (now !== this.heldInSocket) this.hold.addResponse(now - this.heldInSocket);
     this.heldInSocket = now;
   }
 
@@ -383,7 +382,7 @@ export class Sender implements DelayedFrameSender {
     const { lent } = stream;
     const heldBefore = heldFor(stream);
     // Small responses say nothing about the streams that hold the memory.
-    if (heldBefore >= MAX_FRAME_BYTES) this.hold.responses.movedBytes += bytes;
+    if (heldBefore >= MAX_FRAME_BYTES) this.hold.reading.movedBytes += bytes;
     stream.queuedBytes -= bytes;
     let sent = 0;
     for (let left = bytes; left > 0;) {
@@ -392,10 +391,9 @@ export class Sender implements DelayedFrameSender {
     }
     dropFirst(stream.queue, sent);
     if (lent === undefined) {
-      this.hold.responses.release(heldBefore - heldFor(stream));
+      this.hold.addResponse(heldFor(stream) - heldBefore);
       return;
     }
-    lent.sentDownTo(stream.queuedBytes);
     if (stream.queuedBytes > 0) return;
     stream.lent = undefined;
     this.output.afterWrite(lent.giveBack);
@@ -408,7 +406,7 @@ export class Sender implements DelayedFrameSender {
     if (left <= capacity) {
       this.push(stream.firstOffset === 0 ? part : part.subarray(stream.firstOffset));
       stream.firstOffset = 0;
-      if (stream.lent === undefined) this.hold.responses.refer(part, -1);
+      if (stream.lent === undefined) this.hold.refer(part, -1);
       return left;
     }
     this.push(part.subarray(stream.firstOffset, stream.firstOffset + capacity));

@@ -2,7 +2,6 @@
 import { randomInt } from 'node:crypto';
 import { IdMap } from '../../base/id-map.ts';
 import type { Connection } from './connection.ts';
-import type { LentMemory } from './lent-memory.ts';
 import type { RequestHead } from './request-head.ts';
 
 /** Receives a stream's events in wire order. */
@@ -20,6 +19,14 @@ export interface StreamSink {
   opened(): void;
   /** Part of the queue has been sent. */
   flushed(): void;
+  /** The receive window has changed, and may be too small for what the sink is waiting for. */
+  reopen?(): void;
+}
+
+/** A response in pooled memory. It stays charged in full until the socket has written all of it. */
+interface LentMemory {
+  readonly bytes: number;
+  readonly giveBack: () => void;
 }
 
 /** Clients choose stream IDs, so the hash must be unpredictable. */

@@ -2,8 +2,8 @@
 // HTTP/1.1 and HTTP/2.
 import { concatBytes } from '../../base/bytes.ts';
 import { GrpcStatus, StatusError } from '../../base/errors.ts';
-import type { MemoryAccount } from '../budget.ts';
-import type { Claim } from '../memory/claim.ts';
+import type { MemoryAccount } from '../memory/account.ts';
+import type { Reservation } from '../memory/reservation.ts';
 
 /** A request without its body. */
 export interface HttpHead {
@@ -17,8 +17,7 @@ export interface HttpHead {
   /** The request used TLS. */
   readonly isSecure: boolean;
   readonly httpVersion: '1.1' | '2';
-  /** The connection's unsent responses. */
-  readonly responses?: Claim | undefined;
+  readonly reservation?: Reservation | undefined;
 }
 
 export interface HttpRequest extends HttpHead {
@@ -74,19 +73,26 @@ export function holdMore(hold: MemoryAccount, bytes: number): void {
 }
 
 /**
- * Reads the whole body.
+ * Reads the whole body. With a reservation, it waits for memory instead of failing.
  * @throws StatusError ResourceExhausted if it exceeds `limitBytes`, and any error of `read`
  */
-export async function bodyOf(request: HttpRequest, limitBytes: number): Promise<Uint8Array> {
+export async function bodyOf(
+  request: HttpRequest,
+  limitBytes: number,
+  reservation?: Reservation,
+): Promise<Uint8Array> {
   const parts: Uint8Array[] = [];
   let length = 0;
-  for (;;) {
-    const part = await request.read();
-    if (part === undefined) return concatBytes(parts);
+  reservation?.setReceiving(true);
+  await reservation?.reserve(Math.min(Number(request.headers['content-length']) || 0, limitBytes));
+  for (let part = await request.read(); part !== undefined; part = await request.read()) {
     length += part.length;
     if (length > limitBytes)
       throw new StatusError(GrpcStatus.ResourceExhausted, 'request body too large');
-    request.hold(part.length);
+    if (reservation === undefined) request.hold(part.length);
+    else if (length > reservation.bytes) await reservation.reserve(2 * length);
     parts.push(part);
   }
+  reservation?.setReceiving(false);
+  return concatBytes(parts.splice(0));
 }

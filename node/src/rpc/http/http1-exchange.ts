@@ -1,9 +1,8 @@
 // An HTTP/1.1 request and response, charged to the connection's budget.
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import type { MemoryAccount } from '../budget.ts';
 import type { PeerInfo } from '../h2/connection.ts';
-import type { Claim } from '../memory/claim.ts';
-import { Upload } from '../memory/upload.ts';
+import { CALL_BYTES, type MemoryAccount } from '../memory/account.ts';
+import { Reservation } from '../memory/reservation.ts';
 import {
   clientDisconnected,
   holdMore,
@@ -11,16 +10,6 @@ import {
   type HttpRequest,
   type HttpResponder,
 } from './exchange.ts';
-
-/**
- * Charged per request until it completes, because a client can pipeline many without reading a
- * response.
- */
-export const EXCHANGE_BYTES = 2048;
-/** A longer body waits for its turn before it is read. */
-const UPLOAD_BYTES = 64 * 1024;
-/** The announced length is not validated yet. */
-const MAX_UPLOAD_BYTES = 2 * 1024 * 1024;
 
 /** Per-connection state. */
 export interface Http1Connection {
@@ -33,12 +22,14 @@ export interface Http1Connection {
 /** Adapts a node:http request. */
 export class Head1 implements HttpHead {
   readonly httpVersion = '1.1';
+  readonly reservation: Reservation;
   protected readonly incoming: IncomingMessage;
   protected readonly client: Http1Connection;
 
   constructor(incoming: IncomingMessage, client: Http1Connection) {
     this.incoming = incoming;
     this.client = client;
+    this.reservation = new Reservation(client.hold);
   }
 
   get method(): string {
@@ -61,10 +52,6 @@ export class Head1 implements HttpHead {
     return this.client.peer.isSecure;
   }
 
-  get responses(): Claim {
-    return this.client.hold.responses;
-  }
-
   get headers(): Readonly<Record<string, string | undefined>> {
     const headers: Record<string, string | undefined> = {};
     for (const [name, value] of Object.entries(this.incoming.headers)) {
@@ -79,9 +66,8 @@ export class Exchange1 extends Head1 implements HttpRequest, HttpResponder {
   private body: AsyncIterator<Buffer> | undefined = undefined;
   private isReading = false;
   /** Retained request bytes. */
-  private heldBytes = EXCHANGE_BYTES;
+  private heldBytes = CALL_BYTES;
   private unsentBytes = 0;
-  private upload: Upload | undefined = undefined;
 
   constructor(incoming: IncomingMessage, response: ServerResponse, client: Http1Connection) {
     super(incoming, client);
@@ -92,8 +78,12 @@ export class Exchange1 extends Head1 implements HttpRequest, HttpResponder {
       client.exchanges.delete(this);
       client.hold.release(this.heldBytes);
       this.sent(this.unsentBytes);
-      this.upload?.end();
+      this.reservation.close();
     });
+  }
+
+  abandon(): void {
+    if (this.response.socket === null) this.response.emit('close');
   }
 
   /** The client is waiting for the handler, so the idle timeout does not apply. */
@@ -102,13 +92,11 @@ export class Exchange1 extends Head1 implements HttpRequest, HttpResponder {
   }
 
   async read(): Promise<Uint8Array | undefined> {
-    if (this.body === undefined) await this.waitToUpload();
     // With no encoding set, the iterator yields Buffers.
     this.body ??= this.incoming.iterator({ destroyOnReturn: false }) as AsyncIterator<Buffer>;
     this.isReading = true;
     try {
       const { done, value } = await this.body.next();
-      if (this.incoming.complete) this.upload?.arrived();
       return done === true ? undefined : value;
     } catch {
       throw clientDisconnected();
@@ -123,26 +111,17 @@ export class Exchange1 extends Head1 implements HttpRequest, HttpResponder {
     this.heldBytes += bytes;
   }
 
-  private waitToUpload(): Promise<void> | undefined {
-    const bytes = Math.min(Number(this.incoming.headers['content-length'] ?? 0), MAX_UPLOAD_BYTES);
-    if (bytes <= UPLOAD_BYTES || this.response.closed) return undefined;
-    return new Promise((resolve) => {
-      this.upload = new Upload(this.client.hold.uploads, bytes, resolve);
-      if (this.upload.isGranted) resolve();
-    });
-  }
-
   /** A write can complete after the response has closed and released everything. */
   private sent(bytes: number): void {
     const releasedBytes = Math.min(bytes, this.unsentBytes);
-    this.responses.release(releasedBytes);
+    this.client.hold.addResponse(-releasedBytes);
     this.unsentBytes -= releasedBytes;
   }
 
   /** Charges part of the response, or disconnects the client. */
   private admits(bytes: number): boolean {
     const { hold } = this.client;
-    const isAdmitted = hold.tryAddResponse(bytes);
+    const isAdmitted = hold.tryAddResponse(bytes, this.reservation.bytes);
     if (isAdmitted) this.unsentBytes += bytes;
     else hold.evict();
     return isAdmitted;

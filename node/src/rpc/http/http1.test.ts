@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { ProcessBudget } from '../budget.ts';
+import { ProcessBudget } from '../memory/budget.ts';
 import { recordingLogger, testClock } from '../testing/fixture.ts';
 import { bodyOf, type HttpHandler } from './exchange.ts';
 import { Http1Front } from './http1.ts';
@@ -31,8 +31,7 @@ beforeEach(async () => {
     handler,
     upgrade: undefined,
     logger: recordingLogger(),
-    budget: new ProcessBudget(1 << 30, testClock),
-    connectionHeldBytes: 1 << 30,
+    budget: new ProcessBudget({ minBytes: 1 << 30, clock: testClock }),
   });
   front.server.timeout = TIMEOUT_MS;
   const peer = { remoteAddress: '', certificateCommonName: undefined, isSecure: false };

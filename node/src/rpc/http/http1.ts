@@ -8,10 +8,11 @@ import { GrpcStatus, StatusError } from '../../base/errors.ts';
 import type { Logger } from '../../base/logger.ts';
 import { activityOf, type Activity } from '../../platform/connections/victims.ts';
 import { http } from '../../platform/http.ts';
-import type { MemoryAccount, ProcessBudget } from '../budget.ts';
 import type { PeerInfo } from '../h2/connection.ts';
+import { CALL_BYTES, MemoryAccount } from '../memory/account.ts';
+import type { ProcessBudget } from '../memory/budget.ts';
 import type { HttpHandler, HttpHead, HttpRequest, HttpResponder } from './exchange.ts';
-import { EXCHANGE_BYTES, type Http1Connection, Head1, Exchange1 } from './http1-exchange.ts';
+import { type Http1Connection, Head1, Exchange1 } from './http1-exchange.ts';
 
 /** Matches etcd's ReadHeaderTimeout. */
 const HEADERS_TIMEOUT_MS = 5 * 60_000;
@@ -39,7 +40,6 @@ export interface Http1Options {
   readonly upgrade: UpgradeHandler | undefined;
   readonly logger: Logger;
   readonly budget: ProcessBudget;
-  readonly connectionHeldBytes: number;
 }
 
 export class Http1Front {
@@ -81,7 +81,7 @@ export class Http1Front {
         return;
       }
       const client = this.clientOf(request.socket);
-      if (!client.hold.tryAdd(EXCHANGE_BYTES)) {
+      if (!client.hold.tryAdd(CALL_BYTES)) {
         client.hold.evict();
         return;
       }
@@ -103,10 +103,13 @@ export class Http1Front {
    * function that reports the connection's activity.
    */
   accept(socket: Socket, peer: PeerInfo): () => Activity {
-    const { budget, connectionHeldBytes } = this.options;
-    const hold = budget.open(connectionHeldBytes, socket, peer);
-    socket.once('close', () => hold.close());
+    const hold = new MemoryAccount(this.options.budget, socket, peer);
     const client: Http1Connection = { peer, hold, exchanges: new Set() };
+    socket.once('close', () => {
+      hold.close();
+      // A pipelined response that never got the socket emits no 'close'.
+      for (const exchange of client.exchanges) exchange.abandon();
+    });
     this.clients.set(socket, client);
     this.keptAlive.set(socket, peer.remoteAddress);
     socket.once('close', () => this.keptAlive.delete(socket));

@@ -4,7 +4,7 @@ import type { Logger } from '../../base/logger.ts';
 import { type HeaderPair, encodeHeaders } from '../hpack/encoder.ts';
 import { ErrorCode } from '../h2/protocol.ts';
 import type { Stream, StreamSink } from '../h2/stream.ts';
-import type { Claim } from '../memory/claim.ts';
+import { Reservation } from '../memory/reservation.ts';
 import {
   clientDisconnected,
   holdMore,
@@ -32,6 +32,7 @@ class Exchange2 implements HttpRequest, HttpResponder, StreamSink {
   readonly method: string;
   readonly url: string;
   readonly httpVersion = '2';
+  readonly reservation: Reservation;
   private readonly stream: Stream;
   /** Received but unread parts of the body. */
   private readonly parts: Uint8Array[] = [];
@@ -47,6 +48,7 @@ class Exchange2 implements HttpRequest, HttpResponder, StreamSink {
 
   constructor(stream: Stream) {
     this.stream = stream;
+    this.reservation = new Reservation(stream.connection.hold);
     this.method = stream.head.method;
     this.url = stream.head.path;
   }
@@ -61,10 +63,6 @@ class Exchange2 implements HttpRequest, HttpResponder, StreamSink {
 
   get isSecure(): boolean {
     return this.stream.connection.peer.isSecure;
-  }
-
-  get responses(): Claim {
-    return this.stream.connection.hold.responses;
   }
 
   get headers(): Readonly<Record<string, string | undefined>> {
@@ -88,7 +86,7 @@ class Exchange2 implements HttpRequest, HttpResponder, StreamSink {
         return all;
       }
       if (this.bodyComplete) return undefined;
-      this.stream.connection.consumed(this.stream, this.stream.unconsumedBytes);
+      this.stream.connection.windows.consumed(this.stream, this.stream.unconsumedBytes);
       await new Promise<void>((resolve) => {
         this.wakeReader = resolve;
       });
@@ -125,6 +123,10 @@ class Exchange2 implements HttpRequest, HttpResponder, StreamSink {
   }
 
   opened(): void {}
+
+  reopen(): void {
+    this.wakeReader?.();
+  }
 
   aborted(): void {
     if (this.gone) return;
@@ -184,7 +186,7 @@ class Exchange2 implements HttpRequest, HttpResponder, StreamSink {
   private admits(bytes: number): boolean {
     const { stream } = this;
     const { connection } = stream;
-    if (connection.hold.tryAddResponse(bytes)) return true;
+    if (connection.hold.tryAddResponse(bytes, this.reservation.bytes)) return true;
     connection.reset(stream, ErrorCode.EnhanceYourCalm);
     return false;
   }
@@ -212,6 +214,7 @@ class Exchange2 implements HttpRequest, HttpResponder, StreamSink {
 
   private settle(): void {
     this.parts.length = 0;
+    this.reservation.close();
     this.flushed();
     this.stream.connection.callSettled(this.stream, this.heldBytes);
     this.heldBytes = 0;

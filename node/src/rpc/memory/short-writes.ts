@@ -5,6 +5,10 @@ import type { Writable } from 'node:stream';
 type Chunks = Parameters<NonNullable<Writable['_writev']>>[0];
 type Done = (error?: Error | null) => void;
 
+/** The sockets' buffers together fit in a quarter of `budgetBytes`. */
+export const writeBytesFor = (budgetBytes: number, sockets: number): number =>
+  Math.max(4 * 1024, Math.min(320 * 1024, Math.floor(budgetBytes / 4 / sockets)));
+
 export function limitWrites(socket: Writable, limit: { readonly writeBytes: number }): void {
   const { _write: write, _writev: writev } = socket;
   if (writev === undefined) return;

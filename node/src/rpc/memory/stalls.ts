@@ -1,114 +1,105 @@
 // Disconnects clients that have stopped reading or sending, if others need the memory that they
 // hold. Time is counted in checks, so a pause of this process is not blamed on clients.
 import { flushedBytesOf } from '../../platform/connections/write-progress.ts';
-import type { Claim } from './claim.ts';
-import type { Pool } from './pool.ts';
+import type { MemoryAccount } from './account.ts';
+import type { ProcessBudget } from './budget.ts';
 
-const CHECK_MS = 250;
+const CHECK_MS = 1000;
 /** Less than this is no progress, or a byte now and then could hold the memory forever. */
 const PROGRESS_BYTES = 4 * 1024;
-const STALL_MS = 3_000;
-/** A full socket shows progress only in large steps, and a request may be waiting for a quorum. */
-const SLOW_STALL_MS = 10_000;
+/** Every connection may have this much in requests, so that a flood cannot lock it out. */
+export const FEW_CALLS_BYTES = 16 * 1024;
 /** On a full link, a connection can be starved for longer the more others it competes with. */
-const MS_PER_COMPETITOR = 2_000;
-const MAX_STALL_MS = 60_000;
-/** Stalled clients are left alone while together they hold less than this part of the pool. */
-const TOLERATED_PART = 1 / 4;
+const stallChecks = (competitors: number): number => Math.min(10 + 2 * competitors, 60);
+
+/** One direction of a connection. */
+export class Progress {
+  stillChecks = 0;
+  movedBytes = 0;
+  private socketBytes = 0;
+
+  /** @returns whether a transfer has advanced */
+  observe(heldBytes: number, socketBytes: number, countsSocket: boolean): boolean {
+    if (countsSocket) this.movedBytes += Math.max(0, socketBytes - this.socketBytes);
+    this.socketBytes = socketBytes;
+    if (heldBytes === 0 || this.movedBytes >= PROGRESS_BYTES)
+      this.movedBytes = this.stillChecks = 0;
+    else this.stillChecks++;
+    return heldBytes > 0 && this.stillChecks <= 1;
+  }
+}
 
 export class Stalls {
-  /** Set when something was rejected for lack of memory. */
-  hasRejected = false;
-  private readonly pool: Pool;
-  /** The client that holds more than half of the pool, if any. */
-  private dominant: unknown = undefined;
+  private readonly budget: ProcessBudget;
+  private hasRejected = false;
   private isRunning = false;
 
-  constructor(pool: Pool) {
-    this.pool = pool;
+  constructor(budget: ProcessBudget) {
+    this.budget = budget;
   }
 
-  /** Whether another client holds most of the pool. */
-  isMinor({ owner }: Claim): boolean {
-    return this.dominant !== undefined && owner.client !== this.dominant;
+  onRejected(): void {
+    this.hasRejected = true;
+    this.start();
   }
 
-  /** Checks run only while the pool is more than half full. */
+  /** Checks begin when memory runs out, and continue until little of it is in use. */
   start(): void {
     if (this.isRunning) return;
     this.isRunning = true;
-    this.pool.clock.after(CHECK_MS, () => this.check());
+    this.budget.options.clock.after(CHECK_MS, () => this.check());
   }
 
   private check(): void {
-    const { pool } = this;
-    for (const { owner, bytes } of pool.claims) if (bytes > 0) owner.recount();
-    const holders = [...pool.claims].filter(({ bytes }) => bytes > 0);
-    for (const claim of holders) this.observe(claim);
-    this.dominant = this.dominantOf(holders);
-    const isOverfull = pool.heldBytes - pool.oversizedBytes > pool.limitBytes;
-    if (this.hasRejected || isOverfull || (pool.isContended && pool.isFull))
-      this.evictStalled(holders);
+    const { budget } = this;
+    const competitors = [...budget.accounts].filter((one) => this.observe(one)).length;
+    if (this.hasRejected || budget.isBlocked) this.evictStalled(stallChecks(competitors));
     this.hasRejected = this.isRunning = false;
-    pool.wakeSoon();
-    if (pool.claimedBytes > pool.limitBytes / 2) this.start();
+    // The headroom may have grown.
+    budget.serveSoon();
+    if (!budget.isIdle) this.start();
   }
 
-  private observe(claim: Claim): void {
-    const { socket, isHeldBack } = claim.owner;
-    const isResponses = this.pool.kind === 'responses';
-    const socketBytes = isResponses ? flushedBytesOf(socket) : socket.bytesRead;
+  private observe(account: MemoryAccount): boolean {
+    account.recount();
+    const { socket, reading, sending, responseBytes } = account;
     // While the socket has space, what it sends may belong to other streams than the stalled ones.
-    if (!isResponses || socket.writableLength > 0)
-      claim.movedBytes += Math.max(0, socketBytes - claim.socketBytes);
-    claim.socketBytes = socketBytes;
-    if (claim.movedBytes >= PROGRESS_BYTES || (this.pool.kind === 'requests' && isHeldBack))
-      claim.movedBytes = claim.stillChecks = 0;
-    // The client cannot read what is not ready, or send while the server does not read.
-    else if (
-      isResponses ? claim.preparedBytes === 0 : !socket.isPaused() || socket.writableLength > 0
-    )
-      claim.stillChecks++;
+    const isReading = reading.observe(
+      responseBytes,
+      flushedBytesOf(socket),
+      socket.writableLength > 0,
+    );
+    const isSending = sending.observe(this.owedBytes(account, true), socket.bytesRead, true);
+    return isReading || (isSending && this.budget.uploads.has(account));
   }
 
-  private dominantOf(holders: readonly Claim[]): unknown {
-    const sums = new Map<unknown, number>();
-    for (const claim of holders) {
-      const { client } = claim.owner;
-      const sum = (sums.get(client) ?? 0) + this.costOf(claim);
-      if (sum > this.pool.limitBytes / 2) return client;
-      sums.set(client, sum);
-    }
-    return undefined;
+  /** A client that waits for the member, or is reading a response, has no reason to send more. */
+  private owedBytes(account: MemoryAccount, withRequests: boolean): number {
+    const { waiters, requestBytes, heldBytes } = account;
+    const isIdle = withRequests && waiters === 0 && requestBytes === heldBytes;
+    // An idle watch is not a stalled request.
+    return isIdle && requestBytes > FEW_CALLS_BYTES
+      ? requestBytes
+      : this.budget.uploads.of(account);
   }
 
-  private evictStalled(holders: readonly Claim[]): void {
-    const { pool } = this;
-    const isRequests = pool.kind === 'requests';
-    const moving = holders.filter(({ stillChecks }) => stillChecks * CHECK_MS < STALL_MS / 2);
-    const extraMs = isRequests ? 0 : moving.length * MS_PER_COMPETITOR;
-    const isStalled = ({ stillChecks, owner }: Claim): boolean => {
-      const isWindowClosed = pool.kind === 'responses' && owner.socket.writableLength === 0;
-      const limitMs = isWindowClosed ? STALL_MS : SLOW_STALL_MS;
-      return stillChecks * CHECK_MS >= Math.min(limitMs + extraMs, MAX_STALL_MS);
-    };
-    const stalled = holders
-      .filter(isStalled)
-      .map((claim) => ({ claim, bytes: this.costOf(claim), rank: Number(this.isMinor(claim)) }))
-      .sort((a, b) => a.rank - b.rank || b.bytes - a.bytes);
-    let excessBytes = -pool.limitBytes * TOLERATED_PART;
-    for (const { bytes } of stalled) excessBytes += bytes;
-    if (excessBytes > 0) pool.preferNewest();
-    for (const { claim, bytes } of stalled) {
+  private evictStalled(checks: number): void {
+    const { budget } = this;
+    const stalled = [...budget.accounts].map((account) => {
+      const { reading, sending, heldBytes } = account;
+      const unread = reading.stillChecks >= checks ? heldBytes : 0;
+      const unsent = sending.stillChecks >= checks ? this.owedBytes(account, this.hasRejected) : 0;
+      return { account, unread, bytes: unread || unsent };
+    });
+    // What remains is too little to hold up the queue.
+    let excessBytes = stalled.reduce((sum, { bytes }) => sum + bytes, -budget.partBytes / 2);
+    if (excessBytes > 0) budget.preferNewest();
+    for (const { account, unread, bytes } of stalled.sort((a, b) => b.bytes - a.bytes)) {
       if (excessBytes <= 0) return;
       excessBytes -= bytes;
-      claim.owner.evict(claim);
+      // Idle streams are harmless, unless they take much of the budget.
+      if (unread > 0 || budget.uploads.has(account) || budget.requestBytes > 2 * budget.partBytes)
+        account.evict(unread > 0 ? 'not_reading' : 'not_sending');
     }
-  }
-
-  /** Divides the cost of shared buffers among those that hold them. */
-  private costOf({ bytes, sharedBytes }: Claim): number {
-    if (sharedBytes === 0) return bytes;
-    return bytes - sharedBytes * (1 - this.pool.distinctBytes / this.pool.sharedBytes);
   }
 }

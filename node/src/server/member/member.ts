@@ -287,7 +287,7 @@ export class Member implements MemberApi {
   }
 
   admitResult(size: ResultSize): void {
-    this.memory.admitResult(size, this.waiters.size);
+    this.memory.admitResult(size);
   }
 
   /** See `Proposer.proposeAsLeader`. */

@@ -93,6 +93,13 @@ export class MemoryBudget {
     return this.shareOf(allHeapBytes, this.revisionBytes + bufferBytes) < PEAK_SHARE;
   }
 
+  /** What the data leaves for clients. A small heap is taken to mean that memory is scarce. */
+  get headroomBytes(): number {
+    const { heapBytes, totalBytes } = this.limits;
+    const availableBytes = Math.min(heapBytes, totalBytes - BASE_TOTAL_BYTES);
+    return PEAK_SHARE * availableBytes - this.heapBytes - this.revisionBytes;
+  }
+
   private get heapBytes(): number {
     const { size, keyBytes } = this.data.store.indexCounts;
     const { leaseCount, attachedKeyCount } = this.data.leaseTable;

@@ -1,6 +1,6 @@
 // A real member on an in-memory disk, with a heap limit that a few thousand keys reach.
 import { afterEach, expect, test } from 'vitest';
-import { sizeOfRange, type Applied } from '../../apply/index.ts';
+import { sizeOfRange, sizeOfWrite, type Applied } from '../../apply/index.ts';
 import type { Identity } from '../../auth/index.ts';
 import { SILENT_LOGGER, utf8FromText, type Logger } from '../../base/index.ts';
 import { MemoryDisk } from '../../base/testing/memory-disk.ts';
@@ -166,13 +166,17 @@ test('a user without permission does not learn from the rejection whether a key 
 test('a request that would return more than fits in memory is rejected', async () => {
   await start(64 * MIB, 64 * MIB);
   await submit(puts('k', 100, 10_000));
+  const write = async (request: Parameters<typeof submit>[0]) => {
+    member.admitResult(sizeOfWrite(member.store, request));
+    return submit(request);
+  };
   const reading = (range: Partial<RangeRequest>, count: number): { txn: TxnRequest } => ({
     txn: txnOf(Array.from({ length: count }, () => ({ requestRange: RangeRequest.create(range) }))),
   });
-  await expect(submit(reading(ALL, 100))).rejects.toThrow(TOO_LARGE);
-  await expect(submit(reading({ key: utf8FromText('k/1') }, 5000))).rejects.toThrow(TOO_LARGE);
+  await expect(write(reading(ALL, 100))).rejects.toThrow(TOO_LARGE);
+  await expect(write(reading({ key: utf8FromText('k/1') }, 5000))).rejects.toThrow(TOO_LARGE);
   for (const range of [{ limit: 1 }, { countOnly: true }, { keysOnly: true }])
-    expect((await submit(reading({ ...ALL, ...range }, 100))).error).toBeUndefined();
+    expect((await write(reading({ ...ALL, ...range }, 100))).error).toBeUndefined();
 
   for (let i = 0; i < 20; i++) await submit(puts(`more${i}`, 100, 10_000));
   const read = (range: Partial<RangeRequest>) => () =>
@@ -180,8 +184,8 @@ test('a request that would return more than fits in memory is rejected', async (
   expect(read({})).not.toThrow();
   expect(read({ sortOrder: SortOrder.DESCEND })).toThrow(TOO_LARGE);
   const deletion = DeleteRangeRequest.create(ALL);
-  await expect(submit({ deleteRange: { ...deletion, prevKv: true } })).rejects.toThrow(TOO_LARGE);
-  expect((await submit({ deleteRange: deletion })).response).toMatchObject({ deleted: 2100 });
+  await expect(write({ deleteRange: { ...deletion, prevKv: true } })).rejects.toThrow(TOO_LARGE);
+  expect((await write({ deleteRange: deletion })).response).toMatchObject({ deleted: 2100 });
 });
 
 test('a member that fills up with writes from other members raises NOSPACE', async () => {

@@ -1,14 +1,7 @@
 // Rejects requests that the member has no memory for. This happens before proposing, because every
 // member must apply a committed entry, and again after each restart. Applying never checks memory,
 // so its result is the same everywhere.
-import {
-  NO_RESULT,
-  checkOperations,
-  proposalOperations,
-  sizeOfDeletion,
-  sizeOfTxn,
-  type ResultSize,
-} from '../../apply/index.ts';
+import { checkOperations, proposalOperations, type ResultSize } from '../../apply/index.ts';
 import type { AuthStore, Identity } from '../../auth/index.ts';
 import { GrpcStatus, StatusError, sizeText, type MemoryLimits } from '../../base/index.ts';
 import type { LeaseTable } from '../../lease/index.ts';
@@ -39,8 +32,6 @@ export class MemoryGuard {
   /** The number of unapplied proposals at the last update, and the memory that they will need. */
   private pendingCount = 0;
   private pendingKeyBytes = 0;
-  private pendingHeapBytes = 0;
-  private pendingBufferBytes = 0;
 
   constructor(limits: MemoryLimits | undefined, state: GuardedState) {
     this.budget = new MemoryBudget(limits ?? UNLIMITED, state);
@@ -55,36 +46,31 @@ export class MemoryGuard {
   admit(request: Request, caller: Identity, pendingCount: number): void {
     this.forgetApplied(pendingCount);
     const keyBytes = keyBytesOf(request);
-    const result = this.resultOf(request);
-    const reason = this.whyNoWrite(request, keyBytes) ?? this.whyNoResult(result);
+    const reason = this.whyNoWrite(request, keyBytes);
     if (reason !== undefined) {
       this.checkPermission(request, caller);
       this.reject(reason);
     }
     this.pendingCount++;
     this.pendingKeyBytes += keyBytes;
-    this.pendingHeapBytes += result.heapBytes;
-    this.pendingBufferBytes += result.bufferBytes;
   }
 
   /**
-   * Admits a read.
+   * Rejects a result that can never fit. Others wait for memory (rpc/memory).
    * @throws StatusError ResourceExhausted
    */
-  admitResult(result: ResultSize, pendingCount: number): void {
-    this.forgetApplied(pendingCount);
-    const reason = this.whyNoResult(result);
-    if (reason !== undefined) this.reject(reason);
+  admitResult({ heapBytes, bufferBytes }: ResultSize): void {
+    if (heapBytes + bufferBytes <= SMALL_RESULT_BYTES) return;
+    if (this.budget.fits(heapBytes, bufferBytes) && bufferBytes < MAX_RESULT_BYTES) return;
+    const needed = sizeText(Math.round(heapBytes + bufferBytes));
+    this.reject(
+      `request rejected: the keys that it reads need about ${needed} of memory, more than this member can spare; read fewer keys at a time (limit), or delete without prev_kv`,
+    );
   }
 
   /** It is not known which proposals were applied, so each is assumed to be of average size. */
   private forgetApplied(pendingCount: number): void {
-    if (pendingCount < this.pendingCount) {
-      const left = pendingCount / this.pendingCount;
-      this.pendingKeyBytes *= left;
-      this.pendingHeapBytes *= left;
-      this.pendingBufferBytes *= left;
-    }
+    if (pendingCount < this.pendingCount) this.pendingKeyBytes *= pendingCount / this.pendingCount;
     this.pendingCount = pendingCount;
   }
 
@@ -106,21 +92,6 @@ export class MemoryGuard {
     return this.pendingKeyBytes + keyBytes <= SMALL_WRITE_BYTES;
   }
 
-  private whyNoResult({ heapBytes, bufferBytes }: ResultSize): string | undefined {
-    if (heapBytes + bufferBytes <= SMALL_RESULT_BYTES) return undefined;
-    const { budget, pendingHeapBytes, pendingBufferBytes } = this;
-    const fits = budget.fits(pendingHeapBytes + heapBytes, pendingBufferBytes + bufferBytes);
-    if (fits && bufferBytes < MAX_RESULT_BYTES) return undefined;
-    const needed = sizeText(Math.round(heapBytes + bufferBytes));
-    return `request rejected: the keys that it reads need about ${needed} of memory, more than this member can spare; read fewer keys at a time (limit), or delete without prev_kv`;
-  }
-
-  private resultOf({ txn, deleteRange }: Request): ResultSize {
-    const { store } = this.state;
-    if (txn !== undefined) return sizeOfTxn(store, txn, true);
-    return deleteRange === undefined ? NO_RESULT : sizeOfDeletion(store, deleteRange);
-  }
-
   private addsKey(request: Request): boolean {
     if (request.leaseGrant !== undefined) return true;
     return proposalOperations(request).some(
@@ -129,7 +100,7 @@ export class MemoryGuard {
   }
 
   /**
-   * A rejection reveals whether keys exist and how large they are, so the caller needs permission
+   * A rejection reveals whether keys exist, so the caller needs permission
    * to see it.
    */
   private checkPermission(request: Request, caller: Identity): void {

@@ -47,6 +47,6 @@ export function registerConnectionMetrics(registry: Registry, servers: readonly 
     registry,
     'binnacle_connections_waiting',
     'Connections with a large request or response that waits for memory.',
-    () => sum(({ responses, uploads }) => responses.waiting.size + uploads.waiting.size),
+    () => sum(({ accounts }) => [...accounts].filter(({ waiters }) => waiters > 0).length),
   );
 }

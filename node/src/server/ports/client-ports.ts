@@ -94,7 +94,10 @@ export class ClientPorts {
       deps.config,
       deps.member.world.clock,
     );
-    this.server = this.newServer(clientHttp, webOptions(deps.config));
+    this.server = this.newServer(clientHttp, {
+      ...webOptions(deps.config),
+      headroomBytes: () => deps.member.memory.budget.headroomBytes - deps.member.hub.budget.used,
+    });
     this.metricsServer = this.newServer(
       (request, responder) => this.serveProbe(request, responder),
       { port: 'metrics' },

@@ -1,0 +1,178 @@
+// The memory that clients may tie up, and the one queue of the calls that wait for it. See
+// docs/design/requests.md#backpressure.
+import type { Logger } from '../../base/logger.ts';
+import type { Clock } from '../../base/world.ts';
+import { PARTS, type MemoryAccount } from './account.ts';
+import type { Reservation } from './reservation.ts';
+import { writeBytesFor } from './short-writes.ts';
+import { Stalls } from './stalls.ts';
+
+/** Another is lent to connections that hold little, and the last is for what arrives unasked. */
+const COMMON_PARTS = 6;
+/** A long queue is examined less often, so that this takes about a tenth of the CPU at most. */
+const WAITERS_PER_MS = 500;
+const SAMPLE_MS = 20;
+
+export interface BudgetOptions {
+  readonly clock: Clock;
+  readonly logger?: Logger;
+  readonly minBytes: number;
+  readonly headroomBytes?: (() => number) | undefined;
+  /** What the process can really still allocate. Default: no limit. */
+  readonly measureFreeBytes?: () => number;
+}
+
+export class ProcessBudget {
+  readonly options: BudgetOptions;
+  readonly accounts = new Set<MemoryAccount>();
+  readonly stalls = new Stalls(this);
+  readonly evictions = { not_reading: 0, not_sending: 0, overflow: 0 };
+  /** How many queued responses contain each large buffer, which is charged once. */
+  readonly references = new Tally();
+  /** By client: what its connections have borrowed, and how many of them are waiting. */
+  readonly loans = new Tally();
+  readonly waiting = new Tally();
+  /** By account: the memory reserved for requests that have not arrived yet. */
+  readonly uploads = new Tally();
+  heldBytes = 0;
+  /** The part of `heldBytes` that clients sent without a reservation. */
+  requestBytes = 0;
+  /** The part that may not have been allocated yet. */
+  reservedBytes = 0;
+  connectionBytes = 0;
+  /** The common memory is kept for a call in the queue. */
+  isBlocked = false;
+  private readonly queue = new Set<Reservation>();
+  /** The virtual time of weighted fair queuing, in bytes. */
+  private position = 0;
+  private sample = { freeBytes: Infinity, untilMs: 0 };
+  private isServeDue = false;
+
+  constructor(options: BudgetOptions) {
+    this.options = options;
+  }
+
+  get partBytes(): number {
+    const { minBytes, headroomBytes } = this.options;
+    return Math.max(minBytes, (headroomBytes?.() ?? 0) - this.connectionBytes) / PARTS;
+  }
+
+  get writeBytes(): number {
+    return writeBytesFor(this.options.minBytes, this.accounts.size);
+  }
+
+  /** Lets the paths of every request skip the arithmetic. */
+  get isIdle(): boolean {
+    return this.heldBytes < this.options.minBytes / PARTS;
+  }
+
+  get freeCommonBytes(): number {
+    const freeBytes = COMMON_PARTS * this.partBytes - (this.heldBytes - this.loans.total);
+    return this.isIdle ? freeBytes : Math.min(freeBytes, this.measuredFreeBytes);
+  }
+
+  /** The headroom is an estimate, which knows nothing of garbage and fragmentation. */
+  private get measuredFreeBytes(): number {
+    const { clock, measureFreeBytes } = this.options;
+    if (measureFreeBytes && clock.monotonicMs() >= this.sample.untilMs) {
+      this.sample = { freeBytes: measureFreeBytes(), untilMs: clock.monotonicMs() + SAMPLE_MS };
+    }
+    return Math.max(0, this.sample.freeBytes - this.reservedBytes);
+  }
+
+  /** Unreserved requests get what is free, but at least an eighth and at most half. */
+  get freeRequestBytes(): number {
+    const { partBytes, heldBytes, requestBytes } = this;
+    const freeBytes = Math.max(PARTS * partBytes - heldBytes, partBytes - requestBytes);
+    return Math.min(freeBytes, (PARTS / 2) * partBytes - requestBytes);
+  }
+
+  /** Grants the reservation what it wants, if that is possible now. */
+  tryGrant(reservation: Reservation): boolean {
+    const { account, missingBytes } = reservation;
+    // It would hold more while it waits than it needs to finish.
+    const isNearlyDone = missingBytes <= reservation.bytes;
+    const isCommon =
+      (isNearlyDone || !this.isBlocked) && account.fitsIn(this.freeCommonBytes, missingBytes);
+    if (!isCommon && !account.tryBorrow(missingBytes)) return false;
+    reservation.grant();
+    return true;
+  }
+
+  /** Clients advance through the queue at the same rate in bytes, whatever their connection count. */
+  enqueue(reservation: Reservation): void {
+    const { account, missingBytes } = reservation;
+    const { client } = account;
+    if (account.waiters++ === 0) {
+      this.waiting.add(client, 1);
+      account.position = 0;
+    }
+    const cost = missingBytes * this.waiting.of(client);
+    reservation.position = account.position = Math.max(this.position, account.position) + cost;
+    this.queue.add(reservation);
+    this.serveSoon();
+  }
+
+  dequeue(reservation: Reservation): void {
+    const { account } = reservation;
+    if (account.waiters === 1) this.waiting.add(account.client, -1);
+    account.waiters--;
+    this.serveSoon();
+    this.queue.delete(reservation);
+  }
+
+  /**
+   * The calls that arrived along with evicted ones are likely to stall too, so a later client should
+   * not have to wait for each of them to be found out.
+   */
+  preferNewest(): void {
+    let { position } = this;
+    for (const reservation of this.queue) reservation.position = position--;
+  }
+
+  /** Call when a waiting call may be able to continue. */
+  serveSoon(): void {
+    if (this.queue.size === 0 || this.isServeDue) return;
+    this.isServeDue = true;
+    this.options.clock.after(Math.floor(this.queue.size / WAITERS_PER_MS), () => this.serve());
+    this.stalls.start();
+  }
+
+  private serve(): void {
+    this.isBlocked = false;
+    const left: Reservation[] = [];
+    for (const one of [...this.queue].sort((a, b) => a.position - b.position)) {
+      if (!this.tryGrant(one)) {
+        left.push(one);
+        this.isBlocked ||= one.missingBytes > this.freeCommonBytes;
+      } else if (!this.isBlocked) this.position = Math.max(this.position, one.position);
+    }
+    this.isServeDue = false;
+    if (left.length > 0) this.breakDeadlock(left);
+  }
+
+  /** If little would be freed by waiting, one call may exceed the common memory. */
+  private breakDeadlock(left: readonly Reservation[]): void {
+    const { heldBytes, loans, requestBytes, partBytes } = this;
+    const stuckBytes = left.reduce((sum, { bytes }) => sum + bytes, 0);
+    if (heldBytes - loans.total - requestBytes - stuckBytes > partBytes / 2) return;
+    const isLarger = (a: Reservation, b: Reservation) =>
+      stuckBytes > partBytes && b.bytes > a.bytes;
+    left.reduce((a, b) => (isLarger(a, b) ? b : a)).grant();
+  }
+}
+
+class Tally extends Map<unknown, number> {
+  total = 0;
+
+  of(key: unknown): number {
+    return this.get(key) ?? 0;
+  }
+
+  add(key: unknown, change: number): void {
+    const sum = this.of(key) + change;
+    this.total += change;
+    if (sum === 0) this.delete(key);
+    else this.set(key, sum);
+  }
+}
