@@ -6,6 +6,7 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -59,7 +60,7 @@ func pressure(args []string) (result, error) {
 	watchers := flags.Int("watchers", 0, "clients that watch all writes")
 	listers := flags.Int("listers", 0, "clients that list all keys")
 	flags.Parse(args)
-	clients, err := to.dialMany(max(*writers, *watchers, *listers))
+	clients, err := to.dialMany(max(*writers, *watchers, *listers) + 1)
 	if err != nil {
 		return result{}, err
 	}
@@ -86,6 +87,7 @@ func pressure(args []string) (result, error) {
 	if err := new(environment).ready(); err != nil {
 		return result{}, err
 	}
+	stopBystander := standBy(ctx, clients[len(clients)-1], failures)
 	began, value := time.Now(), strings.Repeat("x", *valueBytes)
 	each(clients[:*writers], func(n int, client *clientv3.Client) {
 		for write := range *writes {
@@ -104,6 +106,7 @@ func pressure(args []string) (result, error) {
 		failures.note("lists", err)
 	})
 	seconds := time.Since(began).Seconds()
+	bystanderMs := stopBystander()
 	each(clients, func(n int, client *clientv3.Client) {
 		left, err := client.TimeToLive(ctx, leases[n])
 		if err == nil && left.TTL < 0 {
@@ -112,7 +115,32 @@ func pressure(args []string) (result, error) {
 		failures.note("leases", err)
 	})
 	failures.Lock()
-	return result{Seconds: seconds, Extra: failures.counts}, nil
+	return result{Seconds: seconds, P99Ms: bystanderMs, Extra: failures.counts}, nil
+}
+
+// standBy puts and gets a small key ten times a second. Its result stops that, and returns the p99.
+func standBy(ctx context.Context, client *clientv3.Client, failures *tally) func() float64 {
+	stop := make(chan struct{})
+	var timesMs []float64
+	go func() {
+		for {
+			began := time.Now()
+			_, putErr := client.Put(ctx, "bystander", "x")
+			_, getErr := client.Get(ctx, "bystander")
+			failures.note("bystander", errors.Join(putErr, getErr))
+			timesMs = append(timesMs, time.Since(began).Seconds()*1000)
+			select {
+			case <-stop:
+				return
+			case <-time.After(100 * time.Millisecond):
+			}
+		}
+	}()
+	return func() float64 {
+		stop <- struct{}{}
+		slices.Sort(timesMs)
+		return timesMs[len(timesMs)*99/100]
+	}
 }
 
 func receiveAll(watch clientv3.WatchChan, events int) error {

@@ -8,11 +8,13 @@ import { Background } from '../../support/process.ts';
 import { loadBinary, LONG_TIMEOUT_MS } from '../lib/generator.ts';
 import { moveLeaderTo } from '../lib/leader.ts';
 import { target } from '../special/run-load.ts';
-import { limitCpu } from './cpu-limit.ts';
+import { limitCpu } from './cgroups.ts';
 import type { Load } from './loads.ts';
 
 export interface Outcome {
   readonly seconds: number;
+  /** The p99 of a client that puts and gets a small key meanwhile. */
+  readonly bystanderMs: number;
   /** The counts that are not 0, by what failed. */
   readonly failures: Readonly<Record<string, number>>;
 }
@@ -62,15 +64,20 @@ export async function measure(binary: string, load: Load): Promise<Outcome> {
   const RESULT = /^\{.*\}\n/m;
   const output = await clients.until((text) => RESULT.test(text), LONG_TIMEOUT_MS);
   // The format of load/main.go.
-  const { seconds, extra: failures = {} } = JSON.parse(RESULT.exec(output)![0]) as {
+  const {
+    seconds,
+    p99Ms: bystanderMs,
+    extra: failures = {},
+  } = JSON.parse(RESULT.exec(output)![0]) as {
     seconds: number;
+    p99Ms: number;
     extra?: Record<string, number>;
   };
   for (const [name, pattern] of Object.entries(REACTIONS)) {
     const count = [...logs().matchAll(pattern)].length - [...before.matchAll(pattern)].length;
     if (count > 0) failures[name] = count;
   }
-  return { seconds, failures };
+  return { seconds, bystanderMs, failures };
 }
 
 /** Unlike BBR, it fills every queue until packets are dropped. */

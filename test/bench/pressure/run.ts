@@ -1,6 +1,6 @@
 /**
- * `npm run bench:pressure` runs healthy loads on slow links and with CPU limits, against Binnacle and
- * etcd. It prints a table, and fails if Binnacle fails a load that etcd serves. It requires root.
+ * `npm run bench:pressure` runs healthy loads on slow links and with CPU or memory limits, against
+ * Binnacle and etcd. It prints a table, and fails if Binnacle fails a load that etcd serves. It requires root.
  *
  *   --only REGEXP  only these loads
  */
@@ -11,6 +11,7 @@ import { Report } from '../../support/report.ts';
 import { binaryOf, buildGenerators } from '../lib/generator.ts';
 import { LOADS, type Load } from './loads.ts';
 import { measure, type Outcome } from './measure.ts';
+import { MEMORY_LOADS, measureMemory, type MemoryOutcome } from './memory.ts';
 
 const HEADINGS = [
   'Link',
@@ -22,6 +23,7 @@ const HEADINGS = [
   'Binnacle’s failures',
   'etcd’s failures',
   'Time ÷ etcd’s',
+  'Bystander’s p99, ms (etcd’s)',
 ];
 
 const failuresOf = ({ failures }: Outcome): string =>
@@ -39,11 +41,19 @@ const rowOf = (load: Load, ours: Outcome, etcd: Outcome): (string | number)[] =>
   failuresOf(ours),
   failuresOf(etcd),
   (ours.seconds / etcd.seconds).toFixed(2),
+  `${ours.bystanderMs.toFixed(0)} (${etcd.bystanderMs.toFixed(0)})`,
 ];
 
+const memoryText = ({ isKilled, failures, peakMib, bystanderMaxMs }: MemoryOutcome): string =>
+  isKilled
+    ? 'killed'
+    : `${peakMib.toFixed(0)} MiB, bystander at most ${bystanderMaxMs.toFixed(0)} ms, failures: ${failures.join(', ') || 'none'}`;
+
 const { values } = parseArgs({ options: { only: { type: 'string', default: '' } } });
-const loads = LOADS.filter(({ name }) => new RegExp(values.only).test(name));
-if (loads.length === 0) throw new Error(`no load matches --only ${values.only}`);
+const isSelected = ({ name }: { name: string }) => new RegExp(values.only).test(name);
+const [loads, memoryLoads] = [LOADS.filter(isSelected), MEMORY_LOADS.filter(isSelected)];
+if (loads.length + memoryLoads.length === 0)
+  throw new Error(`no load matches --only ${values.only}`);
 const reason = noBadNetwork() ?? noTrafficControl();
 if (reason !== undefined) {
   console.log(`SKIPPED: ${reason}`);
@@ -67,6 +77,13 @@ for (const load of loads)
     );
     if (kinds.some((name) => !(name in etcd.failures)))
       throw new Error(`Binnacle's failures: ${failuresOf(ours)}. etcd's: ${failuresOf(etcd)}`);
+  });
+for (const load of memoryLoads)
+  await report.test(load.name, async () => {
+    const ours = await measureMemory(binaryOf('ours'), load);
+    const etcd = await measureMemory(binaryOf('etcd'), load);
+    console.log(`Binnacle: ${memoryText(ours)}. etcd: ${memoryText(etcd)}`);
+    if (ours.isKilled || ours.failures.length > 0) throw new Error(memoryText(ours));
   });
 for (const row of rows) console.log(`| ${row.join(' | ')} |`);
 if (report.failures.length === 0) removeScratchDirectories();
