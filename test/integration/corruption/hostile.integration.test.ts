@@ -40,7 +40,9 @@ let pid: number;
 let caller: Caller;
 
 beforeAll(async () => {
-  cluster = await startCluster();
+  // The budget follows the member's memory, and is 160 MiB with this heap.
+  const launch = () => ({ env: { NODE_OPTIONS: '--max-old-space-size=178' } });
+  cluster = await startCluster({ place: () => ({ launch }) });
   port = Number(new URL(cluster.member(0).clientUrl).port);
   pid = cluster.member(0).pid;
   caller = new Caller(cluster.member(0).clientUrl);
