@@ -98,7 +98,7 @@ for (const command of [
   'reconcile',
   ...(isFirst ? [] : ['top', 'console', 'status', 'stop', 'env', 'kubectl']),
   ...(has('archive.ts') ? ['archive'] : []),
-  ...(has('control-plane') ? ['static-pods', 'backup-agent'] : []),
+  ...(has('control-plane') || has('kubeadm') ? ['static-pods', 'backup-agent'] : []),
 ])
   add(command, async () =>
     compare(
@@ -124,7 +124,7 @@ for (const command of ['up', 'status', 'scale', 'rotate', 'backup', 'restore', '
     ),
   );
 // The server also accepts etcd flags that its help omits.
-const specs = ['config', 'server/config', 'server'].map(
+const specs = ['server-flags', 'config', 'server/config', 'server'].map(
   (at) => `${old}/node/src/${at}/flag-specs.ts`,
 );
 const { FLAG_SPECS } = await import(pathToFileURL(specs.find(existsSync)));
