@@ -29,7 +29,7 @@ LABEL org.opencontainers.image.title="Binnacle" \
   org.opencontainers.image.created="${CREATED}"
 ENV PATH=/usr/local/bin
 # The same options as in node/bin/binnacle. They are set here because a shebang line takes only one argument.
-ENV MALLOC_ARENA_MAX=2 NODE_OPTIONS="--max-semi-space-size=8 --max-old-space-size-percentage=75"
+ENV MALLOC_ARENA_MAX=2 UV_THREADPOOL_SIZE=8 NODE_OPTIONS="--max-semi-space-size=8 --max-old-space-size-percentage=75"
 WORKDIR /var/lib/binnacle
 USER 65532:65532
 EXPOSE 2379 2380 2381

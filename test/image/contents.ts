@@ -33,6 +33,7 @@ export async function testContents(
     assert.deepEqual(config.Env, [
       'PATH=/usr/local/bin',
       'MALLOC_ARENA_MAX=2',
+      'UV_THREADPOOL_SIZE=8',
       'NODE_OPTIONS=--max-semi-space-size=8 --max-old-space-size-percentage=75',
     ]);
     const labels = config.Labels ?? {};

@@ -123,7 +123,8 @@ class Rot {
     const file = await member.state.backend.onDisk();
     file.store.onDamage = undefined; // the member must find it without help
     try {
-      file.scrub(SCRUB_START, Infinity);
+      let next = await file.scrub(SCRUB_START);
+      while (next !== undefined) next = await file.scrub(next);
     } finally {
       file.close();
     }

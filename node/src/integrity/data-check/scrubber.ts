@@ -13,10 +13,8 @@ import { Budget, MAX_SLICE_MS } from './budget.ts';
 import { isDamage, remedy } from './damage.ts';
 import { Quarantine } from './quarantine.ts';
 
-/** A slice takes about a millisecond. */
-const SLICE_BYTES = 1024 * 1024;
 /** The database is pinned only for this many slices, so that its pages can be reused. */
-const SLICES_PER_JOB = 8;
+const SLICES_PER_JOB = 16;
 /** Delays the first scrub, so that it does not compete with startup for the CPU. */
 const START_DELAY_MS = 1_000;
 /**
@@ -143,7 +141,7 @@ export class Scrubber {
       let from: ScrubPosition | undefined = start;
       for (let slices = 0; from !== undefined && slices < SLICES_PER_JOB; slices++) {
         const startedMs = clock.monotonicMs();
-        from = file.scrub(from, SLICE_BYTES);
+        from = await file.scrub(from);
         spend(Math.min(clock.monotonicMs() - startedMs, MAX_SLICE_MS));
         await clock.yieldNow();
       }

@@ -17,6 +17,7 @@ import {
   type BackendWorld,
 } from './options.ts';
 import { directoryOf, hasContent, temporaryPath } from './paths.ts';
+import { prefetch } from './prefetch.ts';
 import { BackendSnapshot } from './snapshot.ts';
 
 export class Backend {
@@ -325,6 +326,7 @@ export class Backend {
           if (!this.defragmentation.isJournaling) this.batch.wrote(0);
           else this.recordWrite(name, leaf.key(index), undefined);
         }),
+      prefetch: (from, nextKey) => prefetch(this.database.tree(name), from, nextKey),
       get: (key) => this.database.tree(name)?.get(key),
       finder: (use) => new PageFinder(this.database.tree(name), use),
       forEachInPlace: (from, visit) => this.database.tree(name)?.forEachInPlace(from, visit),

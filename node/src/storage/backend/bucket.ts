@@ -1,5 +1,6 @@
-// The backend's public interface. All operations are synchronous, and reads see writes immediately.
+// The backend's public interface. Reads and writes are synchronous, and take effect immediately.
 import type { PageUse } from './page-store.ts';
+import type { NextKey } from './prefetch.ts';
 import type { PruneFilter, Pruned } from './prune.ts';
 import type { Visit, VisitInPlace } from './tree.ts';
 
@@ -31,6 +32,8 @@ export interface Bucket extends RecordBucket {
    * next commit, the remaining pairs count as appended.
    */
   prune(from: Uint8Array, to: Uint8Array, filter: PruneFilter): Pruned;
+  /** Reads the pages of the next part of a scan without blocking. See prefetch.ts. */
+  prefetch?(from: Uint8Array, nextKey: NextKey): Promise<Uint8Array | undefined>;
   /**
    * For many lookups with no writes in between. Use `once` when they cover most of the bucket. Use
    * `runs` otherwise: consecutive pages are read ahead, and only isolated pages are cached.

@@ -38,7 +38,7 @@ async function scrub(backend: Backend): Promise<void> {
   const file = await backend.lastCommit();
   try {
     let from: ScrubPosition | undefined = SCRUB_START;
-    while (from !== undefined) from = file.scrub(from, 3 * TEST_PAGE_BYTES);
+    while (from !== undefined) from = await file.scrub(from);
   } finally {
     file.close();
   }

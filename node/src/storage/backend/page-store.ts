@@ -4,6 +4,7 @@ import { NO_CHECKSUM, checksumOf, crcOfChecksum, type PageRef } from './checksum
 import { BackendCorruptError } from './errors.ts';
 import { FIRST_DATA_PAGE, MAX_DEPTH, PAGE_HEADER_BYTES, readU32, readU64 } from './format.ts';
 import { Page, validatePage } from './page.ts';
+import { PrefetchedPages } from './prefetched-pages.ts';
 import { ReadAhead } from './read-ahead.ts';
 
 /**
@@ -34,6 +35,7 @@ export class PageStore {
   isFree: (id: number) => boolean = () => false;
   /** Called for each damaged page that is found, before the error is thrown. */
   onDamage: ((error: BackendCorruptError) => void) | undefined;
+  readonly prefetched: PrefetchedPages;
   /** Serialized but not yet written. */
   private writing = new Map<number, Page>();
   // An approximate LRU cache with two generations. Accessed pages move to the young one. When that
@@ -53,6 +55,11 @@ export class PageStore {
     this.highWater = highWater;
     this.generationBytes = Math.max(cacheBytes / 2, 4 * pageBytes);
     this.ahead = new ReadAhead(file, pageBytes);
+    this.prefetched = new PrefetchedPages(file, pageBytes);
+  }
+
+  isCached(id: number): boolean {
+    return this.young.has(id) || this.held(id) !== undefined;
   }
 
   root({ id, checksum }: PageRef, holdsBuckets: boolean): Page {
@@ -110,6 +117,7 @@ export class PageStore {
     assert(!this.isFree(id) && !this.isFree(id + pages - 1), 'a written page is not free');
     assert(!this.writing.has(id), 'a commit writes a page once');
     this.writing.set(id, page);
+    this.prefetched.forget(id);
   }
 
   dirtyPages(): Page[] {
@@ -218,9 +226,9 @@ export class PageStore {
 
   /** Like readPage, but returns a view that is valid only until the next call. */
   private readPageAhead(id: number): Uint8Array {
-    const first = this.requireLength(id, this.ahead.read(id, 1, this.highWater), this.pageBytes);
-    const pages = this.checkHeader(id, first) + 1;
-    if (pages === 1) return first;
+    const first = this.prefetched.get(id) ?? this.ahead.read(id, 1, this.highWater);
+    const pages = this.checkHeader(id, this.requireLength(id, first, this.pageBytes)) + 1;
+    if (first.length === pages * this.pageBytes) return first;
     return this.requireLength(
       id,
       this.ahead.read(id, pages, this.highWater),

@@ -1,6 +1,6 @@
 // Bulk deletion in one pass over a key range. A leaf with no remaining pairs is unlinked without
 // being decoded; only partially deleted leaves become nodes.
-import { concatBytes, type Slab } from '../../base/index.ts';
+import { compareBytes, concatBytes, type Slab } from '../../base/index.ts';
 import { Node } from './node.ts';
 import type { Page } from './page.ts';
 
@@ -58,7 +58,7 @@ export function pruneTree(
   let changedBytes = 0;
   for (let at: Uint8Array | undefined = from; at !== undefined;) {
     if (filter.skip !== undefined) at = filter.skip(at);
-    if (at === undefined) break;
+    if (at === undefined || compareBytes(at, to) >= 0) break;
     const place = tree.locate(at);
     if (place === undefined) break;
     const { leaf, path } = place;

@@ -4,6 +4,7 @@ import { NO_CHECKSUM } from './checksum.ts';
 import { Copy } from './copy.ts';
 import type { Meta } from './meta.ts';
 import { PageStore } from './page-store.ts';
+import { isBelow, prefetch } from './prefetch.ts';
 import { bucketsOf, forEachPointer } from './scan.ts';
 import type { Tree } from './tree.ts';
 
@@ -22,6 +23,7 @@ export class BackendSnapshot {
   readonly store: PageStore;
   readonly meta: Meta;
   private readonly clock: Clock;
+  private buckets: ReturnType<typeof bucketsOf> | undefined;
   private release: (() => void) | undefined;
 
   /** @param release unpins the snapshot's pages */
@@ -55,20 +57,17 @@ export class BackendSnapshot {
   }
 
   /**
-   * Reads about `limitBytes` of pages. Returns where to continue, or undefined at the end.
+   * Reads up to about a megabyte of pages. Returns where to continue, or undefined at the end.
    * @throws BackendCorruptError
    */
-  scrub(from: ScrubPosition, limitBytes: number): ScrubPosition | undefined {
-    let readBytes = 0;
-    for (const { name, tree } of bucketsOf(this.store, this.meta)) {
+  async scrub(from: ScrubPosition): Promise<ScrubPosition | undefined> {
+    for (const { name, tree } of (this.buckets ??= bucketsOf(this.store, this.meta))) {
       if (name < from.bucket) continue;
       let key: Uint8Array | undefined = name === from.bucket ? from.key : EMPTY_BYTES;
-      while (key !== undefined) {
-        if (readBytes >= limitBytes) return { bucket: name, key: Uint8Array.from(key) };
-        const found = tree.locate(key);
-        if (found !== undefined && 'bytes' in found.leaf) readBytes += found.leaf.bytes.length;
-        key = found?.upper;
-      }
+      let end: Uint8Array | undefined = key;
+      while (end === key) end = await prefetch(tree, key);
+      while (key !== undefined && isBelow(key, end)) key = tree.locate(key)?.upper;
+      if (key !== undefined) return { bucket: name, key: Uint8Array.from(key) };
     }
     return undefined;
   }

@@ -52,6 +52,8 @@ export class Tree {
   private visits = 0;
   /** The depth of every leaf; 0 until known. */
   private leafDepth = 0;
+  /** Outlasts a commit, which rarely changes the depth. */
+  likelyLeafDepth = 0;
 
   /** bbolt's bucket sequence number. Preserved, but unused. */
   readonly sequence: number;
@@ -275,12 +277,12 @@ export class Tree {
     return this.store.root(this.rootRef, this.holdsBuckets);
   }
 
-  private child(parent: Branch, index: number, depth: number, use: PageUse = 'keep'): Page {
+  child(parent: Branch, index: number, depth: number, use: PageUse = 'keep'): Page {
     const page = this.store.child(parent, index, this.holdsBuckets, depth, use);
     if (page.isLeaf && depth !== this.leafDepth) {
       if (this.leafDepth !== 0)
         throw this.store.corrupt(page.id, 8, 'the leaves of the tree are at different depths');
-      this.leafDepth = depth;
+      this.leafDepth = this.likelyLeafDepth = depth;
     }
     return page;
   }

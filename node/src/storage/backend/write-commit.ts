@@ -6,7 +6,7 @@ import type { Page } from './page.ts';
 
 /** A round trip through the thread pool costs as much as copying 150 KB into the page cache. */
 const MAX_WRITE_BYTES = 256 * 1024;
-/** libuv's four threads are shared with the WAL, whose writes must not queue behind these. */
+/** libuv's threads are shared with the WAL, whose writes must not queue behind these. */
 const PARALLEL_WRITES = 2;
 
 /** A small file doubles in size, starting here (bbolt: db.mmapSize). */

@@ -1,6 +1,6 @@
 // One compaction, in slices. It compacts the index first, which yields the revisions to remove, and
 // then visits only the leaves of the bucket that hold them.
-import type { Clock, Crc32cStream } from '../../base/index.ts';
+import { compareBytes, type Clock, type Crc32cStream } from '../../base/index.ts';
 import type { PruneFilter } from '../backend/prune.ts';
 import { Garbage } from './garbage.ts';
 import { isHashed } from './hash.ts';
@@ -32,6 +32,8 @@ export class CompactionPass {
   /** Where to continue in the index; undefined once it is compacted. */
   private fromKey: string | undefined = '';
   private from: Uint8Array = revisionBytes(0, 0);
+  /** A slice stops here, because the pages after it are not in memory yet. */
+  private prefetchedEnd: Uint8Array | undefined;
   /** If no revision is kept at all, etcd's hash includes every revision. */
   private keepsNothing: boolean | undefined;
 
@@ -49,6 +51,20 @@ export class CompactionPass {
     this.clock = clock;
     this.hasher = hasher;
     this.end = revisionBytes(revision + 1, 0);
+    if (hasher === undefined) this.prefetchedEnd = this.from;
+  }
+
+  /** Reads the next slice's pages without blocking. A hashed database is small enough to be cached. */
+  async prefetch(): Promise<void> {
+    if (this.hasher !== undefined || this.fromKey !== undefined) return;
+    if (this.prefetchedEnd !== undefined && this.prefetchedEnd !== this.from) return;
+    const ahead = this.garbage.fork();
+    const end = await this.state.keys.prefetch?.(this.from, (key) => nextGarbage(ahead, key));
+    this.prefetchedEnd = end !== undefined && compareBytes(end, this.end) < 0 ? end : this.end;
+  }
+
+  skipPrefetch(): void {
+    this.prefetchedEnd = undefined;
   }
 
   /** Returns the number of revisions that it removed or hashed. */
@@ -94,11 +110,13 @@ export class CompactionPass {
         sinceClockCheck += 1 + (end - start) / BYTES_PER_PAIR;
         return kept;
       },
-      skip: (key) => (hasher === undefined ? this.nextGarbage(key) : key),
+      skip: (key) => (hasher === undefined ? nextGarbage(this.garbage, key) : key),
     };
-    const { next, changedBytes } = state.keys.prune(this.from, this.end, filter);
+    const to = this.prefetchedEnd ?? this.end;
+    const { next, changedBytes } = state.keys.prune(this.from, to, filter);
     this.changedBytes += changedBytes;
     if (next !== undefined) this.from = next;
+    else if (to !== this.end) this.from = to;
     else {
       state.finishedCompaction = this.revision;
       this.finished = true;
@@ -113,15 +131,6 @@ export class CompactionPass {
     return main < this.revision && isTombstoneAt(bytes, start, valueStart);
   }
 
-  private nextGarbage(key: Uint8Array): Uint8Array | undefined {
-    const { garbage } = this;
-    garbage.seek(mainOf(key), subOf(key));
-    if (garbage.main === Infinity) return undefined;
-    // A tombstone's key has a suffix, so its plain revision would lead back to the previous leaf.
-    const isHere = garbage.main === mainOf(key) && garbage.sub === subOf(key);
-    return isHere ? key : revisionBytes(garbage.main, garbage.sub);
-  }
-
   /**
    * Whether anything was written at the job's revision. A key's last write there is kept, even a
    * tombstone.
@@ -134,4 +143,12 @@ export class CompactionPass {
     });
     return found;
   }
+}
+
+function nextGarbage(garbage: Garbage, key: Uint8Array): Uint8Array | undefined {
+  garbage.seek(mainOf(key), subOf(key));
+  if (garbage.main === Infinity) return undefined;
+  // A tombstone's key has a suffix, so its plain revision would lead back to the previous leaf.
+  const isHere = garbage.main === mainOf(key) && garbage.sub === subOf(key);
+  return isHere ? key : revisionBytes(garbage.main, garbage.sub);
 }

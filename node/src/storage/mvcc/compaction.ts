@@ -25,6 +25,11 @@ export interface CompactionOptions {
 const MIN_SLICE_MS = 0.5;
 const MAX_SLICE_MS = 10;
 const REVISIONS_PER_MS = 500;
+/**
+ * After this many long pauses in a row, slices read their own pages. Each read by the thread pool
+ * would wait for an event-loop iteration, and compaction would fall behind.
+ */
+const BUSY_PAUSES = 4;
 /** Timers are only this precise. */
 const TIMER_MS = 1;
 /** Modified leaves are held in memory and serialized without yielding, so commit them early. */
@@ -127,6 +132,7 @@ export class Compactor {
     const { clock, batchLimit, sleepIntervalMs, times } = this.options;
     let durationMs = MIN_SLICE_MS;
     let owedRestMs = 0;
+    let busyPauses = 0;
     let committed: Promise<unknown> | undefined;
     const slice = (): void => {
       if (this.isStopped(state)) return;
@@ -136,6 +142,8 @@ export class Compactor {
       times.compactionSliceMs.observe(clock.monotonicMs() - beganMs);
     };
     while (!this.isStopped(state)) {
+      if (busyPauses < BUSY_PAUSES) await pass.prefetch();
+      else pass.skipPrefetch();
       await this.exclusive.run(slice);
       if (pass.finished) return;
       if (pass.changedBytes >= COMMIT_BYTES) {
@@ -152,6 +160,7 @@ export class Compactor {
       owedRestMs = Math.max(0, owedRestMs - Math.max(restMs, waitedMs));
       const busyMs = restMs >= TIMER_MS ? waitedMs - restMs - TIMER_MS : waitedMs;
       durationMs = Math.min(MAX_SLICE_MS, Math.max(MIN_SLICE_MS, busyMs));
+      busyPauses = busyMs > MIN_SLICE_MS ? busyPauses + 1 : 0;
     }
   }
 

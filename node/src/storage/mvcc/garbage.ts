@@ -12,10 +12,12 @@ export class Garbage {
   sub = 0;
   /** By first main revision. Each element is `offset of main * SUBS + sub`. */
   private readonly groups = new Map<number, number[]>();
-  /** The groups not yet reached, in descending order. */
-  private remaining: number[] | undefined;
+  private readonly sorted = new Map<number, Float64Array>();
+  /** The keys of the groups in ascending order, and how many of them were reached. */
+  private firsts: number[] | undefined;
+  private opened = 0;
   private first = 0;
-  private current = new Float64Array(0);
+  private current: Float64Array = new Float64Array(0);
   private at = 0;
 
   /** Must not be called after `seek`. */
@@ -32,6 +34,12 @@ export class Garbage {
     return this.main === main && this.sub === sub;
   }
 
+  /** Another cursor at the same position, to look ahead with. */
+  fork(): Garbage {
+    this.seek(0, 0);
+    return Object.assign(new Garbage(), this);
+  }
+
   private advance(): void {
     if (this.at === this.current.length && !this.openGroup()) {
       this.main = Infinity;
@@ -43,13 +51,14 @@ export class Garbage {
   }
 
   private openGroup(): boolean {
-    this.remaining ??= [...this.groups.keys()].sort((a, b) => b - a);
-    const first = this.remaining.pop();
+    this.firsts ??= [...this.groups.keys()].sort((a, b) => a - b);
+    const first = this.firsts[this.opened++];
     if (first === undefined) return false;
     this.first = first;
-    this.current = new Float64Array(
-      present(this.groups.get(first), 'a group is opened once'),
-    ).sort();
+    this.current =
+      this.sorted.get(first) ??
+      new Float64Array(present(this.groups.get(first), 'a group is sorted once')).sort();
+    this.sorted.set(first, this.current);
     this.groups.delete(first);
     this.at = 0;
     return true;

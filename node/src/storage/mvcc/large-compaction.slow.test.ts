@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { SILENT_LOGGER, utf8FromText, type Clock } from '../../base/index.ts';
 import { MemoryDisk } from '../../base/testing/memory-disk.ts';
-import { Backend } from '../backend/index.ts';
+import { Backend, SCRUB_START } from '../backend/index.ts';
 import { mainOf, subOf } from './revision.ts';
 import { MvccStore, type MvccOptions } from './store.ts';
 import { QUICK_CLOCK } from './testing/quick-clock.ts';
@@ -11,14 +11,21 @@ import { QUICK_CLOCK } from './testing/quick-clock.ts';
 async function open(options: Partial<MvccOptions> = {}) {
   const disk = new MemoryDisk();
   await disk.makeDirectory('/member');
-  const io = { readBytes: 0 };
+  const io = { readBytes: 0, blockingBytes: 0, duringRead: async () => {} };
   const openFile = disk.open.bind(disk);
   disk.open = async (...args) => {
     const file = await openFile(...args);
     const readAt = file.readAt.bind(file);
     file.readAt = (target, position) => {
       io.readBytes += target.length;
+      io.blockingBytes += target.length;
       return readAt(target, position);
+    };
+    file.readAtAsync = async (target, position) => {
+      io.readBytes += target.length;
+      const count = readAt(target, position);
+      await io.duringRead();
+      return count;
     };
     return file;
   };
@@ -58,6 +65,62 @@ test('reads in proportion to the revisions that it removes, whatever the databas
     readBytes.push(io.readBytes);
   }
   expect(readBytes[1]).toBeLessThan(1.5 * readBytes[0]!);
+});
+
+async function withHistory() {
+  const opened = await open();
+  for (let key = 0; key < 4_000; key++) opened.write([key, key % 7 === 0 ? 2_500 : 600]);
+  for (let key = 0; key < 3_000; key++) opened.write([key, 10]);
+  await opened.backend.commitNow();
+  opened.io.readBytes = opened.io.blockingBytes = 0;
+  return opened;
+}
+
+async function scrub(backend: Backend) {
+  const file = await backend.onDisk();
+  for (let next = await file.scrub(SCRUB_START); next;) next = await file.scrub(next);
+  file.close();
+}
+
+test.for(['compaction', 'scrub'])('a %s leaves its reads to the thread pool', async (scan) => {
+  const { io, backend, store } = await withHistory();
+  await (scan === 'scrub' ? scrub(backend) : store.compact(store.revision));
+  expect(io.readBytes).toBeGreaterThan(2e6);
+  expect(io.blockingBytes).toBeLessThan(io.readBytes / 100);
+});
+
+test.for(['commits reuse its pages', 'the file is replaced', 'the reads fail'])(
+  'loses nothing if %s while it prefetches',
+  async (event) => {
+    const { io, backend, store, write } = await withHistory();
+    let reads = 0;
+    io.duringRead = async () => {
+      if (event === 'the reads fail') throw new Error('EAGAIN');
+      write([5_000 + reads++, 2_500]);
+      await backend.commitNow();
+      if (event === 'the file is replaced' && reads === 10) await backend.defragment();
+    };
+    await store.compact(store.revision);
+    io.duringRead = async () => {};
+    let pairs = 0;
+    backend.bucket('key').forEach(new Uint8Array(), undefined, () => void pairs++);
+    expect(pairs).toBe(4_000 + reads);
+    await scrub(backend);
+  },
+);
+
+test('a prefetched page is discarded when a commit reuses its place', async () => {
+  const { backend } = await withHistory();
+  const bucket = backend.bucket('key');
+  const from = new Uint8Array();
+  while ((await bucket.prefetch!(from, (key) => key)) === from);
+  const keys: Uint8Array[] = [];
+  bucket.forEach(from, undefined, (key) => void keys.push(key.slice()));
+  for (const fill of [1, 2]) {
+    for (const key of keys) bucket.put(key, new Uint8Array(100).fill(fill));
+    await backend.commitNow();
+  }
+  expect(new Set(keys.map((key) => bucket.get(key)![0]))).toEqual(new Set([2]));
 });
 
 test('leaves the same pairs as a compaction that reads everything', async () => {
