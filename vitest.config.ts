@@ -21,6 +21,15 @@ const TIERS = {
   serial: { maxWorkers: 1 },
   extra: { maxWorkers: 1 },
   pulumi: { maxWorkers: 1, testTimeout: 600_000 },
+  // They share one kind cluster, and need the environment of `npm run test:e2e`.
+  e2e: process.env['E2E']
+    ? {
+        isolate: false,
+        maxWorkers: 1,
+        testTimeout: 1_800_000,
+        globalSetup: './test/e2e/cluster/kind.ts',
+      }
+    : { include: [] },
 };
 
 const ROOTS = '{node/src,images,infra,test}/**';

@@ -4,13 +4,13 @@
 # An optional function prepare_NAME downloads and builds what the phase needs, or skips the phase. It runs at low priority
 # during earlier phases, so it must not write to the checkout.
 
-DEFAULT_PHASES=(unit kind pulumi processes conformance clients robustness kubeadm compat simulation fuzz)
-SLOW_PHASES=(bench kubernetes certificates image package kit manual tutorial)
+DEFAULT_PHASES=(unit e2e pulumi processes conformance clients robustness kubeadm compat simulation fuzz)
+SLOW_PHASES=(bench kubernetes certificates image package manual tutorial)
 # These are deterministic, so they can run at idle priority while other phases wait for their members.
 IDLE_PHASES=(simulation fuzz)
 
 # Prints the phase that runs at the same time as this one. kubeadm mostly waits for the kubelet, and only its repetitions
-# measure time. kind and pulumi do not overlap, because two clusters would use most of two cores just to run.
+# measure time.
 companion_of() { repeats || [ "$1" != kubeadm ] || echo compat; }
 
 # Optional scripts that build Docker, kind, Kubernetes and Pulumi for a machine without an image registry.
@@ -165,21 +165,13 @@ require_kind() {
   fi
 }
 
-prepare_kind() {
-  require_go
-  ! repeats || require_history
-  require_kind
-}
-
-phase_kind() { "$node" test/kubernetes/kind/run.ts $(all_flag); }
-
 prepare_kubeadm() {
   require_go
   require_kind
-  oracles etcd-last-release
+  oracles etcd-last-release writer
 }
 
-phase_kubeadm() { "$node" test/kubernetes/kubeadm/run.ts $(all_flag); }
+phase_kubeadm() { npm run --silent test:e2e -- e2e/kubeadm; }
 
 phase_simulation() {
   local times=1 profile mutants=(--sample)
@@ -252,23 +244,14 @@ phase_package() {
   as_root npm run --silent test:package -- --nodes
 }
 
-kit_test() {
-  require_go
-  require_root "adding routes to the cluster's pods"
-  if has_shared kubernetes; then install_kubernetes; else require_kind; fi
-  env -u KUBECONFIG "$node" test/kubernetes/kit/run.ts "$@"
-}
-
-phase_kit() { kit_test --install chart; }
-
 phase_manual() {
   require_go
   oracles etcd-last-release etcd-3.5 versitygw
   npm run --silent test:manual -- --on local
   require jq
   require_root "adding routes to the cluster's pods"
-  if has_shared kubernetes; then install_kubernetes; else require_kind; fi
-  env -u KUBECONFIG npm run --silent test:manual -- --on kubernetes
+  require_kind
+  npm run --silent test:manual -- --on kubernetes
 }
 
 # The ends of the peer range. The README's commands run with a recent SDK, so the default run adds only the oldest.
@@ -281,11 +264,24 @@ unpack_registry() {
   (cd "$cache/docker-registry" && apt-get download -qq docker-registry && dpkg -x ./*.deb .)
 }
 
+require_pulumi() { if has_shared pulumi; then step .ci/build-pulumi.sh "$shared/pulumi"; else require pulumi; fi; }
+
+prepare_e2e() {
+  require_go
+  require_root "adding routes to the cluster's pods"
+  require_kind
+  require_pulumi
+  oracles etcd-last-release writer
+  repeats || return 0
+  require_history
+  has docker-registry || [ -x "$cache/docker-registry/usr/bin/docker-registry" ] || unpack_registry
+}
+
+phase_e2e() { npm run --silent test:e2e -- e2e/scenarios; }
+
 prepare_pulumi() {
   local version kubernetes
-  require_kind
-  if has_shared pulumi; then step test/kubernetes/pulumi/build.sh "$shared/pulumi"; else require pulumi; fi
-  has docker-registry || [ -x "$cache/docker-registry/usr/bin/docker-registry" ] || unpack_registry
+  require_pulumi
   kubernetes=$("$node" -p 'require("./package.json").devDependencies["@pulumi/kubernetes"]')
   for version in $(pulumi_sdks); do
     step npm install --prefix "$cache/pulumi-sdk-$version" --silent --no-audit --ignore-scripts --save-exact \
@@ -293,15 +289,12 @@ prepare_pulumi() {
   done
 }
 
-prepare_tutorial() { prepare_pulumi; }
+prepare_tutorial() { prepare_e2e; }
 
 phase_tutorial() { npm run --silent test:manual -- --on kind; }
 
 phase_pulumi() {
   local version
-  PATH=$PATH:$cache/docker-registry/usr/bin "$node" test/kubernetes/pulumi/run.ts $(all_flag)
   for version in $(pulumi_sdks); do PULUMI_SDK=$cache/pulumi-sdk-$version step npx vitest run --project pulumi engine; done
   step npx vitest run --project pulumi $(repeats || echo options)
-  # Only the steps in which Pulumi differs from Helm: the kit phase tests the members.
-  ! repeats || kit_test --install program --only scale --only rotate --only again --only tenant
 }

@@ -25,10 +25,8 @@ jobs:
           - conformance robustness
           - clients
           - compat package
-          - kind
-          - pulumi
+          - e2e pulumi
           - kubeadm
-          - kit
           - manual
           - tutorial
           - kubernetes image
@@ -50,10 +48,10 @@ jobs:
         with:
           go-version-file: test/conformance/go.mod
           cache-dependency-path: test/conformance/**/go.sum
-      # The pulumi phase runs the README's commands, here with Pulumi's own plugins.
-      - if: matrix.phases == 'pulumi' || matrix.phases == 'tutorial'
+      # The e2e phase runs the README's commands, here with Pulumi's own plugins.
+      - if: matrix.phases == 'e2e pulumi' || matrix.phases == 'tutorial'
         uses: pulumi/actions@v6
-      - if: matrix.phases == 'pulumi' || matrix.phases == 'tutorial'
+      - if: matrix.phases == 'e2e pulumi' || matrix.phases == 'tutorial'
         run: sudo apt-get update -qq
       - name: Install the control plane
         run: |

@@ -1,5 +1,4 @@
 // The scripts that bring whole Kubernetes clusters up on this machine: ${BINNACLE_SHARED:-../shared}/kubernetes.
-import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { repositoryDirectory } from '../support/paths.ts';
 import { run } from '../support/process.ts';
@@ -8,8 +7,6 @@ const scripts = join(
   resolve(repositoryDirectory, process.env['BINNACLE_SHARED'] ?? '../shared'),
   'kubernetes',
 );
-
-export const hasScripts = existsSync(scripts);
 
 /** Runs one of the scripts and returns its stdout; the last line it says on stderr is shown. */
 export async function script(

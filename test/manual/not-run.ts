@@ -28,7 +28,7 @@ export const NOT_RUN: Readonly<Record<string, readonly string[]>> = {
   ],
   "needs APISIX's chart and a chart registry; infra/chart/parents.serial.test.ts renders the subchart":
     ['migrate-from-bitnami#replace-bitnamis-etcd-as-a-subchart'],
-  "needs copies of the nodes' volumes; test/kubernetes/kit/steps/copy.ts runs the block": [
+  "needs copies of the nodes' volumes; test/e2e/scenarios/backups.e2e.test.ts runs the block": [
     'disaster-recovery#adopt-copied-volumes',
   ],
   'needs a control plane node; test/integration/kubeadm/salvage.extra.test.ts runs the block': [

@@ -12,29 +12,29 @@ import { NOT_RUN_LINES } from './not-run.ts';
 
 export const WAIT_MS = 240_000;
 
-export interface Scenario<Site = void> {
+export interface Scenario {
   readonly title: string;
   /** By page: the anchors of the blocks that it runs, with `/2` for the second block under a heading. */
   readonly blocks: Readonly<Record<string, readonly string[]>>;
   /** From test/conformance/build-oracles.sh. */
   readonly programs?: readonly string[];
-  readonly run: (reader: Reader, site: Site) => Promise<void>;
+  readonly run: (reader: Reader) => Promise<void>;
 }
 
-export const idsOf = ({ blocks }: Scenario<never>): string[] =>
+export const idsOf = ({ blocks }: Scenario): string[] =>
   Object.entries(blocks).flatMap(([page, anchors]) => anchors.map((one) => `${page}#${one}`));
 
 /** Why the scenario cannot run on this machine. */
-export function obstacleOf({ programs = [] }: Scenario<never>): string | undefined {
+export function obstacleOf({ programs = [] }: Scenario): string | undefined {
   if (!hasTerminal()) return 'it requires script from util-linux';
   const missing = programs.filter((name) => oracle(name) === undefined).join(' ');
   return missing === '' ? undefined : `run test/conformance/build-oracles.sh ${missing}`;
 }
 
 /** @throws Error if a command or a check fails, or one of the scenario's blocks was not run */
-export async function play<Site>(scenario: Scenario<Site>, site: Site): Promise<void> {
+export async function play(scenario: Scenario): Promise<void> {
   await using reader = new Reader(idsOf(scenario));
-  await scenario.run(reader, site);
+  await scenario.run(reader);
   assert.deepEqual([...reader.unread], [], 'the scenario lists blocks that it did not run');
 }
 

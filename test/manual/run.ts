@@ -1,61 +1,58 @@
 /**
  * Runs the shell blocks of the manual against real clusters.
  *
- *   run.ts [--on local|kubernetes|kind] [--only REGEXP] [--loaded]
+ *   run.ts [--on local|kubernetes|kind] [--only REGEXP]
  *
- * The Kubernetes scenarios use the cluster that KUBECONFIG names, or else start one. --loaded uses the images of the last run.
- * `--on kind` runs only the tutorial, which needs Docker and Pulumi, and prints the time of each step.
+ * The scenarios on Kubernetes run with the deployment tests. `--on kind` is the tutorial.
  */
+import { spawnSync } from 'node:child_process';
+import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { hasEngineScripts, runInEngineNetwork } from '../kubernetes/kind/engine.ts';
 import { removeScratchDirectories } from '../support/paths.ts';
 import { Report } from '../support/report.ts';
-import { withSite } from './kubernetes/site.ts';
 import { NOT_RUN, NOT_RUN_LINES } from './not-run.ts';
-import { obstacleOf, play, type Scenario } from './reader.ts';
+import { obstacleOf, play } from './reader.ts';
 import { KUBERNETES, LOCAL } from './scenarios.ts';
 import { tutorial } from './tutorial.ts';
 
-const { on, only, loaded, inside } = parseArgs({
+const { on, only, loaded } = parseArgs({
   options: {
     on: { type: 'string', multiple: true, default: ['local', 'kubernetes'] },
     only: { type: 'string', default: '' },
+    // Keeps and reuses the cluster, with its images.
     loaded: { type: 'boolean', default: false },
-    // Set when this program restarts itself in the Docker engine's network namespace.
-    inside: { type: 'boolean', default: false },
   },
 }).values;
 
-const isOnKind = on.includes('kind');
-if (isOnKind && on.length > 1) throw new Error('--on kind cannot be combined with another --on');
-if (isOnKind && !inside && hasEngineScripts())
-  process.exit(await runInEngineNetwork([import.meta.filename, '--inside', '--on=kind'], false));
+const selected = (place: string, scenarios: typeof LOCAL) =>
+  scenarios.filter(({ title }) => on.includes(place) && new RegExp(only).test(title));
+const local = selected('local', LOCAL);
+const files = [
+  ...selected('kubernetes', KUBERNETES).map(() => 'manual/kubernetes'),
+  ...selected('kind', [tutorial]).map(() => 'manual/tutorial'),
+];
+if (local.length + files.length === 0) throw new Error('no scenario matches --on and --only');
 
-const report = new Report();
-const isSelected = ({ title }: Scenario<never>): boolean => new RegExp(only).test(title);
-const local = on.includes('local') ? LOCAL.filter(isSelected) : [];
-const kubernetes = on.includes('kubernetes') ? KUBERNETES.filter(isSelected) : [];
-if (!isOnKind && local.length + kubernetes.length === 0)
-  throw new Error('no scenario matches --on and --only');
-
-async function playAll<Site>(scenarios: readonly Scenario<Site>[], site: Site): Promise<void> {
-  for (const scenario of scenarios) {
-    const obstacle = obstacleOf(scenario);
-    if (obstacle === undefined) await report.test(scenario.title, () => play(scenario, site));
-    else console.log(`  skipped: ${scenario.title}: ${obstacle}`);
-  }
-}
-
-if (only === '' && !isOnKind) {
+if (only === '') {
   for (const [reason, ids] of Object.entries(NOT_RUN))
     console.log(`not run: ${ids.join(', ')}: ${reason}`);
   for (const [pattern, reason] of NOT_RUN_LINES)
     console.log(`not run: lines with ${pattern}: ${reason}`);
 }
-if (local.length > 0) await report.part('local', () => playAll(local, undefined));
-if (kubernetes.length > 0)
-  await report.part('kubernetes', () => withSite(loaded, (site) => playAll(kubernetes, site)));
-if (isOnKind) await report.part('kind', () => playAll([tutorial], undefined));
+const report = new Report();
+for (const each of local) {
+  const obstacle = obstacleOf(each);
+  if (obstacle === undefined) await report.test(each.title, () => play(each));
+  else console.log(`  skipped: ${each.title}: ${obstacle}`);
+}
+if (files.length > 0) {
+  const args = ['--all', ...(loaded ? ['--keep'] : []), ...files, '-t', only || '.'];
+  const { status } = spawnSync(join(import.meta.dirname, '../e2e/run.sh'), args, {
+    stdio: 'inherit',
+  });
+  if (status === 0) report.pass('the scenarios on Kubernetes');
+  else report.fail('the scenarios on Kubernetes', 'see above');
+}
 const code = report.finish();
 if (code === 0) removeScratchDirectories();
 process.exit(code);

@@ -5,5 +5,5 @@ import { SAMPLE } from './scenarios.ts';
 test.concurrent.for(SAMPLE)('$title', { timeout: 900_000 }, async (scenario, { skip }) => {
   const obstacle = obstacleOf(scenario);
   skip(obstacle !== undefined, obstacle);
-  await play(scenario, undefined);
+  await play(scenario);
 });

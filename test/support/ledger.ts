@@ -20,16 +20,6 @@ export class Ledger {
   readonly #rolledBack: RolledBack[] = [];
   /** Keys whose request got no response, so they may or may not exist. */
   readonly unknown = new Set<string>();
-  #step = 0;
-
-  /** Starts a new key prefix. */
-  nextStep(): void {
-    this.#step++;
-  }
-
-  get prefix(): string {
-    return `${KEY_PREFIX}${String(this.#step).padStart(3, '0')}/`;
-  }
 
   add(write: Write): void {
     this.writes.push(write);

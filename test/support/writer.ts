@@ -13,7 +13,6 @@ export interface WriterOptions {
   readonly concurrency?: number;
   /** Of one write. Defaults to the client's. */
   readonly timeoutMs?: number;
-  readonly beforeWrite?: () => void;
 }
 
 export class Writer {
@@ -72,8 +71,7 @@ export class Writer {
 
   async #keepWriting(): Promise<void> {
     while (!this.#isStopped) {
-      this.#options.beforeWrite?.();
-      await this.#write(`${this.ledger.prefix}${this.#nextKey++}`);
+      await this.#write(`${KEY_PREFIX}${this.#nextKey++}`);
       await sleep(this.#options.pauseMs ?? 5);
     }
   }

@@ -41,7 +41,7 @@ function commandsOfPhases(): string {
   return withScripts(withPhases(`declare -f ${called.join(' ')}`));
 }
 
-const commands = commandsOfPhases();
+const commands = commandsOfPhases().replace('test/e2e/run.sh', (path) => path + textOf(path));
 
 test('every phase function belongs to a phase', () => {
   const defined = functions.flatMap((name) => /^phase_(.*)/.exec(name)?.[1] ?? []);
@@ -59,7 +59,7 @@ test('the workflow runs every phase, and with --all on a schedule', () => {
 });
 
 test('a skip is a failure unless it is listed', () => {
-  const log = 'ok\\n  skipped: Helm 4\\nskipped: zones, which kind does not provide\\n';
+  const log = 'ok\\n  skipped: Helm 4\\nskipped: zones, which requires the cluster scripts\\n';
   expect(withPhases(`. .ci/report.sh; forbidden_skips <(printf '${log}')`)).toBe(
     'FAIL skipped: Helm 4\n',
   );
@@ -95,7 +95,7 @@ test('every test program runs in a phase', () => {
 });
 
 test('a program that has --all gets it from `.ci/run --all`', () => {
-  const hasAll = programs.filter((path) => /\ball: \{ type|'--all'/.test(textOf(path)));
+  const hasAll = programs.filter((path) => /\ball: \{ type|includes\('--all'/.test(textOf(path)));
   const passing = commands.split('\n').filter((line) => line.includes('$(all_flag)'));
   const given = passing.map(withScripts).join('\n');
   expect(hasAll.filter((path) => !given.includes(path))).toEqual([]);

@@ -1,9 +1,9 @@
 // The admission policy of the security page denies what members do not need, and lets a rolling update finish.
 import assert from 'node:assert/strict';
-import type { KubernetesCluster } from '../../kubernetes/kit/cluster.ts';
+import { until } from '../../e2e/commands.ts';
 import { blocksOf } from '../../support/manual.ts';
 import type { Scenario } from '../reader.ts';
-import { Namespace, until } from './site.ts';
+import { Namespace } from './site.ts';
 
 const OTHER_ACCOUNT = { spec: { template: { spec: { serviceAccountName: 'binnacle-backup' } } } };
 const DENIED = [
@@ -20,7 +20,7 @@ const DENIED = [
   { metadata: { ownerReferences: [{ apiVersion: 'v1', kind: 'Pod', name: 'gone', uid: '1' }] } },
 ];
 
-export const admission: Scenario<KubernetesCluster> = {
+export const admission: Scenario = {
   title: 'limit what members can change',
   blocks: {},
   async run(reader) {

@@ -1,13 +1,13 @@
 // The first installation with Helm, and the certificate page.
 import assert from 'node:assert/strict';
-import type { KubernetesCluster } from '../../kubernetes/kit/cluster.ts';
+import { until } from '../../e2e/commands.ts';
 import { PASSWORD } from '../../support/manual.ts';
 import type { Scenario } from '../reader.ts';
-import { Namespace, until } from './site.ts';
+import { Namespace } from './site.ts';
 
 const ROLES = ['server', 'peer', 'client'];
 
-export const installation: Scenario<KubernetesCluster> = {
+export const installation: Scenario = {
   title: 'install with Helm, and scale',
   blocks: { helm: ['install-with-helm', 'scale-rotate-and-expand'] },
   async run(reader) {
@@ -19,7 +19,7 @@ export const installation: Scenario<KubernetesCluster> = {
   },
 };
 
-export const certificates: Scenario<KubernetesCluster> = {
+export const certificates: Scenario = {
   title: 'change the TLS mode, and rotate certificates',
   blocks: {
     certificates: [

@@ -1,24 +1,23 @@
 // Migrations from etcd 3.6 on Kubernetes. Bitnami's chart and images need a registry, so etcd-chart stands in for them.
 import assert from 'node:assert/strict';
-import type { KubernetesCluster } from '../../kubernetes/kit/cluster.ts';
 import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { chooseTool, save } from '../../../images/tool.ts';
+import { loadImage } from '../../e2e/cluster/images.ts';
+import { until } from '../../e2e/commands.ts';
 import { PASSWORD } from '../../support/manual.ts';
 import { oracle } from '../../support/paths.ts';
 import { backupNameIn, type Reader, type Scenario } from '../reader.ts';
-import { Namespace, TAG, until } from './site.ts';
+import { Namespace } from './site.ts';
 
 const STEP = 'migrate-from-bitnamis-etcd-chart';
 
-async function loadEtcd(reader: Reader, site: KubernetesCluster): Promise<void> {
+async function loadEtcd(reader: Reader): Promise<void> {
   mkdirSync(reader.path('image'));
   copyFileSync(oracle('etcd-last-release'), reader.path('image/etcd'));
   writeFileSync(reader.path('image/Dockerfile'), 'FROM scratch\nCOPY etcd /etcd\n');
-  const [tool, image] = [chooseTool(undefined), `localhost/etcd:${TAG}`];
-  await reader.type(`${tool} build --tag ${image} image`);
-  save(tool, image, reader.path('etcd.tar'));
-  await site.load(reader.path('etcd.tar'));
+  const image = 'localhost/etcd:manual-test';
+  await reader.type(`docker build --tag ${image} image`);
+  await loadImage(image);
 }
 
 async function installEtcd(reader: Reader, db: Namespace): Promise<void> {
@@ -32,13 +31,13 @@ async function installEtcd(reader: Reader, db: Namespace): Promise<void> {
   });
 }
 
-export const snapshotImport: Scenario<KubernetesCluster> = {
+export const snapshotImport: Scenario = {
   title: 'import a snapshot of etcd',
   programs: ['etcd-last-release', 'etcdctl'],
   blocks: { 'migrate-from-etcd': ['import-a-snapshot-on-kubernetes'] },
-  async run(reader, site) {
+  async run(reader) {
     const db = await Namespace.enter(reader, 'import');
-    await loadEtcd(reader, site);
+    await loadEtcd(reader);
     await installEtcd(reader, db);
     await reader.type('etcdctl put /from-etcd value');
     await Namespace.install(reader, { members: 1, backup: { enabled: true } });
@@ -50,7 +49,7 @@ export const snapshotImport: Scenario<KubernetesCluster> = {
   },
 };
 
-export const bitnami: Scenario<KubernetesCluster> = {
+export const bitnami: Scenario = {
   title: "reuse the volumes of Bitnami's chart, and migrate back",
   programs: ['etcd-last-release', 'etcdctl'],
   blocks: {
@@ -61,11 +60,11 @@ export const bitnami: Scenario<KubernetesCluster> = {
       'migrate-back/2',
     ],
   },
-  async run(reader, site) {
+  async run(reader) {
     const db = await Namespace.enter(reader, 'bitnami');
     db.release = 'my-etcd';
     reader.values['CHART'] = 'helm/binnacle';
-    await loadEtcd(reader, site);
+    await loadEtcd(reader);
     await installEtcd(reader, db);
     await reader.type('etcdctl put /from-etcd value; etcdctl user add root; etcdctl auth enable');
     reader.env['ETCDCTL_USER'] = `root:${PASSWORD}`;

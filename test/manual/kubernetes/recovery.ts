@@ -1,21 +1,16 @@
 // The recovery page on a cluster that archives to S3.
 import assert from 'node:assert/strict';
-import type { KubernetesCluster } from '../../kubernetes/kit/cluster.ts';
-import { startS3 } from '../../kubernetes/kit/s3.ts';
-import { archiveConfig, createBackupSecret } from '../../kubernetes/kit/steps/point-in-time.ts';
+import { hostAddress } from '../../e2e/cluster/kind.ts';
+import { archiveConfig, createBackupSecret, startS3 } from '../../e2e/cluster/s3.ts';
+import { until } from '../../e2e/commands.ts';
 import { EXAMPLE_TIME } from '../../support/manual.ts';
 import type { Reader, Scenario } from '../reader.ts';
-import { Namespace, until } from './site.ts';
+import { Namespace } from './site.ts';
 
 const KEYS = ['/config/flags', '/later'];
 
-async function archivedCluster(
-  reader: Reader,
-  site: KubernetesCluster,
-  name: string,
-  members: number,
-) {
-  const s3 = await startS3(reader.directory, site.hostAddress);
+async function archivedCluster(reader: Reader, name: string, members: number) {
+  const s3 = await startS3(reader.directory, await hostAddress());
   reader.defer(() => s3.stop());
   const db = await Namespace.enter(reader, name);
   await createBackupSecret(db, s3);
@@ -53,7 +48,7 @@ async function loseVolumes(db: Namespace, ordinals: readonly number[]): Promise<
   await db.run('scale', 'statefulset/binnacle', '--replicas=3');
 }
 
-export const mistakes: Scenario<KubernetesCluster> = {
+export const mistakes: Scenario = {
   title: 'restore after a mistake, with the plugin and with plain kubectl',
   programs: ['versitygw'],
   blocks: {
@@ -66,8 +61,8 @@ export const mistakes: Scenario<KubernetesCluster> = {
       'restore-with-plain-kubectl',
     ],
   },
-  async run(reader, site) {
-    const { db } = await archivedCluster(reader, site, 'mistakes', 1);
+  async run(reader) {
+    const { db } = await archivedCluster(reader, 'mistakes', 1);
     // As the page says: with `kubectl binnacle`, and without the destination and --in-place.
     const withPlugin = (anchor: string) =>
       reader.type(
@@ -98,7 +93,7 @@ export const mistakes: Scenario<KubernetesCluster> = {
   },
 };
 
-export const lostVolumes: Scenario<KubernetesCluster> = {
+export const lostVolumes: Scenario = {
   title: 'lose one, two and all volumes, and clone the cluster',
   programs: ['versitygw'],
   blocks: {
@@ -109,8 +104,8 @@ export const lostVolumes: Scenario<KubernetesCluster> = {
       'clone-a-cluster/2',
     ],
   },
-  async run(reader, site) {
-    const { db, s3 } = await archivedCluster(reader, site, 'lost', 3);
+  async run(reader) {
+    const { db, s3 } = await archivedCluster(reader, 'lost', 3);
     const before = await db.field('pvc/data-binnacle-1', '.metadata.uid');
     await reader.follow('replace-a-member');
     await db.untilVoters(3);

@@ -1,6 +1,5 @@
 // Each member has lost another key, and no node can mount all volumes.
 import assert from 'node:assert/strict';
-import type { KubernetesCluster } from '../../kubernetes/kit/cluster.ts';
 import { backupNameIn, type Scenario } from '../reader.ts';
 import { Namespace } from './site.ts';
 
@@ -14,7 +13,7 @@ const DAMAGE = `
   assert(at > 0);
   fs.writeSync(file, 'DAMAGED', at);`;
 
-export const salvage: Scenario<KubernetesCluster> = {
+export const salvage: Scenario = {
   title: 'salvage three damaged volumes',
   blocks: { 'data-corruption': ['salvage-on-kubernetes', 'salvage-on-kubernetes/2'] },
   async run(reader) {

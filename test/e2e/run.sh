@@ -1,0 +1,26 @@
+#!/usr/bin/env bash
+# npm run test:e2e -- [--all] [--keep] [FILE...] [-t TITLE]
+#
+# --all adds the slow scenarios and the other installers. --keep leaves the cluster for the next run with --keep.
+set -euo pipefail
+cd "$(dirname "$0")/../.."
+selection=()
+for word; do
+  case $word in
+    --all) export REPETITIONS=all ;;
+    --keep) export E2E_KEEP=1 ;;
+    *) selection+=("$word") ;;
+  esac
+done
+
+test/conformance/build-oracles.sh any-helm writer etcdctl etcd-last-release ${REPETITIONS:+helm helm4 argo versitygw}
+if [ -n "${REPETITIONS:-}" ]; then
+  grep -oE '[0-9a-f]{8}' test/e2e/cluster/releases.ts | xargs -n 1 test/compat/install.sh >/dev/null
+fi
+
+cache=${BINNACLE_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/binnacle}
+mkdir -p "$cache/e2e"
+# The tests never see the user's clusters.
+export KUBECONFIG=$cache/e2e/kubeconfig PATH=$PWD/node_modules/.bin:$PATH:$cache/docker-registry/usr/bin E2E=1
+# Most files have scenarios only with --all.
+exec .ci/with-tools vitest run --project e2e --passWithNoTests "${selection[@]}"

@@ -1,0 +1,76 @@
+// Declares a scenario: one Vitest test for each installer, each in a namespace of its own.
+import assert from 'node:assert/strict';
+import { inspect } from 'node:util';
+import { test } from 'vitest';
+import { isFullRun } from '../../node/src/platform/testing/variants.ts';
+import { removeScratchDirectories } from '../support/paths.ts';
+import { prepareCluster } from './cluster/kind.ts';
+import { Namespace } from './cluster/namespace.ts';
+import { print } from './commands.ts';
+import { Argo } from './installers/argo.ts';
+import { Helm } from './installers/helm.ts';
+import { Kit } from './installers/kit.ts';
+import { Pulumi } from './installers/pulumi.ts';
+import { Store } from './store/store.ts';
+
+const INSTALLERS = {
+  helm: (namespace: Namespace) => new Helm(namespace, 'helm'),
+  helm4: (namespace: Namespace) => new Helm(namespace, 'helm4'),
+  pulumi: (namespace: Namespace) => new Pulumi(namespace),
+  argo: (namespace: Namespace) => new Argo(namespace),
+  kit: (namespace: Namespace) => new Kit(namespace),
+};
+type InstallerName = keyof typeof INSTALLERS;
+
+interface Options<Name> {
+  /** The installers of the default run. */
+  readonly always?: readonly Name[];
+  /** The installers that --all adds. */
+  readonly all?: readonly Name[];
+  /** Deploys as the cluster's administrator instead of a tenant. */
+  readonly needsAdministrator?: boolean;
+}
+
+export function scenario<Name extends InstallerName>(
+  title: string,
+  { always = [], all = [], needsAdministrator = false }: Options<Name>,
+  story: (db: Store<ReturnType<(typeof INSTALLERS)[Name]>>) => Promise<void>,
+): void {
+  for (const name of isFullRun ? [...always, ...all] : always)
+    repeatableTest(`${title}, with ${name}`, async () => {
+      await prepareCluster();
+      // Argo CD's engine watches every kind of object.
+      const namespace = await Namespace.create(name, needsAdministrator || name === 'argo');
+      await using db = new Store(namespace, INSTALLERS[name](namespace));
+      try {
+        await story(db as Parameters<typeof story>[0]); // the installer of that name
+        await db.assertNoDiff();
+      } catch (error) {
+        await namespace.saveState();
+        throw error;
+      }
+    });
+}
+
+/** A test that prints the command that repeats it, if it fails. */
+export function repeatableTest(title: string, body: () => Promise<void>): void {
+  test(title, async ({ task }) => {
+    print(`\n${title}`);
+    await body().catch((error: unknown) => {
+      const selection = `${isFullRun ? '--all ' : ''}--keep ${task.file.name} -t "^${title}$"`;
+      print(`  FAIL ${inspect(error)}\n  To repeat it: npm run test:e2e -- ${selection}`);
+      throw error;
+    });
+    removeScratchDirectories();
+  });
+}
+
+/** Marks a check that fails because of an open bug. The scenario fails once the check passes. */
+export async function expectedFailure(bug: string, check: () => unknown): Promise<void> {
+  await assert.rejects(
+    async () => check(),
+    assert.AssertionError,
+    `remove expectedFailure: ${bug}`,
+  );
+  print(`  expected failure: ${bug}`);
+}

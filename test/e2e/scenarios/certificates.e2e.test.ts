@@ -1,0 +1,60 @@
+// Certificates of the built-in CA, and TLS modes. test/kubernetes/cert-manager has the other issuers.
+import assert from 'node:assert/strict';
+import { until } from '../commands.ts';
+import { scenario } from '../scenario.ts';
+import { replaceCertificates } from '../store/operations.ts';
+
+scenario('renew the certificates, and replace a leaked CA', { all: ['helm'] }, async (db) => {
+  const { members, namespace, secret, oldClient } = db;
+  await db.install();
+  await db.change({ tls: { extraSans: ['store.example'] } }, { keepsPods: true });
+  await until('the new name', async () =>
+    (await members.certificates()).every((each) => each.checkHost('store.example')),
+  );
+  await replaceCertificates(db, { certificateGeneration: 2 });
+
+  const leaked = secret.tls;
+  await db.step('the daily check', { keepsPods: true }, () =>
+    namespace.runCronJob('binnacle-reconcile'),
+  );
+  assert.deepEqual(secret.tls, leaked, 'nothing was due');
+
+  db.bystanders.delete(oldClient);
+  await replaceCertificates(db, { caGeneration: 2, oldCaIdleMinutes: 0 });
+  assert.ok(!secret.tls.ca.includes(leaked.ca), 'the old CA is still trusted');
+  for (const role of ['server', 'peer'])
+    assert.equal(
+      atob(await namespace.field(`secret/binnacle-${role}-tls`, '.data.ca\\.crt')),
+      secret.entry('ca.crt'),
+    );
+  await until('the rejection of the old certificate', () =>
+    oldClient.failures.some((line) => line.includes(' put ')),
+  );
+});
+
+scenario('turn TLS on, require certificates, and turn it off', { all: ['helm4'] }, async (db) => {
+  const { members } = db;
+  const served = async (hasTls: boolean) => {
+    const reads = (await members.pods()).map(({ status }) =>
+      members.call((client) => client.get('any'), {
+        address: status.podIP,
+        hasTls,
+        timeoutMs: 2_000,
+      }),
+    );
+    return (await Promise.allSettled(reads)).filter(({ status }) => status === 'fulfilled').length;
+  };
+  await db.install({ tls: { mode: 'plain' } });
+  for (const mode of ['server', 'mutual', 'plain'] as const) {
+    const hasTls = mode !== 'plain';
+    const switchClients = async () => {
+      await until('the new scheme', async () => (await served(hasTls)) === 3);
+      if (hasTls !== members.hasTls) await db.restartClients();
+    };
+    await db.change(
+      { tls: { mode } },
+      { keepsPods: true, by: () => Promise.all([db.installer.deploy(), switchClients()]) },
+    );
+    assert.equal(await served(!hasTls), 0);
+  }
+});

@@ -1,0 +1,122 @@
+// Every way to run `helm upgrade` and `helm rollback`.
+import assert from 'node:assert/strict';
+import { hash } from 'node:crypto';
+import { configurations } from '../../../infra/chart/testing/matrix.ts';
+import { kitObjects } from '../../../infra/objects/index.ts';
+import { clusterSchema } from '../../../node/src/cluster-config/index.ts';
+import { imageTag } from '../cluster/images.ts';
+import type { Pod } from '../cluster/kubectl.ts';
+import { LAST_RELEASE } from '../cluster/releases.ts';
+import { attempt } from '../commands.ts';
+import { HELM_WAIT } from '../installers/helm.ts';
+import type { Config } from '../installers/installer.ts';
+import { scenario } from '../scenario.ts';
+import { ctlInPod } from '../store/operations.ts';
+import type { Store } from '../store/store.ts';
+
+const MODES = ['--reset-values', '--reuse-values', '--reset-then-reuse-values', '--force'];
+
+/** Changes if the member is about to restart, or if a certificate is reissued. */
+async function fingerprint({ namespace }: Store): Promise<object> {
+  const secrets = await namespace.list<Pod & { data: object }>('secrets', '--selector=owner!=helm');
+  return {
+    template: await namespace.field('statefulset/binnacle', '.spec.template'),
+    ...Object.fromEntries(
+      secrets.map(({ metadata, data }) => [metadata.name, hash('sha1', JSON.stringify(data))]),
+    ),
+  };
+}
+
+// Only an administrator can see that a namespace is missing.
+scenario('upgrade in every mode', { all: ['helm'], needsAdministrator: true }, async (db) => {
+  const { namespace, installer: helm } = db;
+  const web = (watchers: number): Config => ({
+    clients: {
+      web: { permissions: [{ prefix: '/web/', access: 'readwrite' }], limits: { watchers } },
+    },
+  });
+  const withMissingNamespace = () => helm.upgrade('--set=clients.web.namespace=missing');
+  const jobs = () => namespace.field('jobs', '.items[*].metadata.uid');
+  await db.configure({ members: 1, backup: { enabled: true }, tls: { mode: 'server' }, ...web(1) });
+  await assert.rejects(withMissingNamespace(), /namespace missing does not exist; create/);
+  // Without client certificates, they would need a password.
+  db.bystanders.clear();
+  await helm.deploy();
+
+  const [installed, processes] = [await fingerprint(db), await db.members.processes()];
+  for (const [index, mode] of MODES.entries()) {
+    const before = await jobs();
+    await helm.upgrade(mode);
+    await db.configure({ service: { annotations: { mode } } });
+    await helm.upgrade(mode);
+    await db.configure(web(index + 2));
+    await helm.upgrade(mode, ...HELM_WAIT);
+    assert.notEqual(await jobs(), before, `${mode} did not replace the reconcile Job`);
+    await helm.assertNoDiff();
+  }
+  await helm.upgrade('--force');
+  await helm.run('rollback', 'binnacle', '--force', ...HELM_WAIT);
+  assert.deepEqual([await fingerprint(db), await db.members.processes()], [installed, processes]);
+  assert.equal(await ctlInPod(namespace, 'binnacle-web', 'put', '/web/a', 'x'), 'OK');
+
+  assert.match(await withMissingNamespace(), /namespace missing does not exist, so/);
+  await helm.upgrade('--set=clients.web=null', ...HELM_WAIT);
+  assert.equal(await db.exec('ctl', 'user', 'list'), 'root');
+});
+
+scenario('upgrade only the chart of the last release', { all: ['helm'] }, async (db) => {
+  await db.useVersion(LAST_RELEASE);
+  const image = { tag: await imageTag('current') };
+  await db.install({
+    members: 1,
+    image,
+    backup: { enabled: true },
+    resources: undefined,
+    storage: { quota: '8GiB', size: '20Gi' },
+  });
+  const installed = await fingerprint(db);
+  for (const mode of ['--reuse-values', '--force']) {
+    await db.changeVersion(
+      'current',
+      {},
+      { keepsPods: true, by: () => db.installer.upgrade(mode, ...HELM_WAIT) },
+    );
+    // A new version may add Secrets.
+    assert.partialDeepStrictEqual(await fingerprint(db), installed);
+  }
+  assert.match(await db.exec('ctl', 'auth', 'status'), /Status: false/);
+});
+
+scenario(
+  'have the API server validate every test configuration',
+  { all: ['helm'], needsAdministrator: true },
+  async ({ namespace }) => {
+    await namespace.run('delete', 'quota', 'tenant');
+    // Pod templates get only a warning.
+    await namespace.run(
+      'label',
+      'namespace',
+      namespace.namespace,
+      'pod-security.kubernetes.io/warn=restricted',
+    );
+    const objects = [...configurations()]
+      .flatMap(([, input]) =>
+        kitObjects(clusterSchema.parse(input), {
+          namespace: namespace.namespace,
+          managedBy: 'Helm',
+        }),
+      )
+      .filter(
+        ({ apiVersion }) => !/^(cert-manager\.io|monitoring\.coreos\.com)\//.test(apiVersion),
+      );
+    const distinct = [...new Set(objects.map((object) => JSON.stringify(object)))];
+    // Helm 4 and Pulumi use server-side apply, which is stricter than `create`.
+    const args = ['apply', '--server-side', '--dry-run=server', '--validate=strict', '-f', '-'];
+    const { stdout, stderr } = await attempt('kubectl', args, {
+      input: distinct.join('\n'),
+      env: namespace.env,
+    });
+    assert.equal(stderr, '');
+    assert.equal(stdout.trim().split('\n').length, distinct.length);
+  },
+);
