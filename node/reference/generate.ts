@@ -5,6 +5,6 @@ import { CAN_LIST_METRICS, METRICS_PAGE, metricsPage } from './metrics-page.ts';
 import { PAGE, referencePage } from './page.ts';
 import { ROUTES_PAGE, routesPage } from './routes-page.ts';
 
-writeFileSync(PAGE, referencePage());
+writeFileSync(PAGE, await referencePage());
 writeFileSync(ROUTES_PAGE, routesPage());
 if (CAN_LIST_METRICS) writeFileSync(METRICS_PAGE, await metricsPage());

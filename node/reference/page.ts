@@ -1,11 +1,12 @@
 // Generates docs/reference/client.md from the exported types and their comments, omitting anything
 // marked @internal.
+import { mkdtempDisposableSync, readFileSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import ts from 'typescript';
+import { Application, ReflectionKind, type TypeDocOptions } from 'typedoc';
+import type { PluginOptions } from 'typedoc-plugin-markdown';
 import { ERRORS, GrpcStatus } from '../src/base/errors.ts';
-import { describe } from './describe.ts';
-import { isInternal } from './comments.ts';
 
 const PROJECT = fileURLToPath(new URL('../../', import.meta.url));
 export const PAGE = join(PROJECT, 'docs/reference/client.md');
@@ -19,95 +20,53 @@ strings or bytes, revisions are numbers, and IDs are bigints. Every call accepts
 [EtcdError](#etcderror), whose \`code\` is listed under [Errors](#errors), or with a [StatusError](#statuserror).
 `;
 
-/** The order of each module's exports on the page. Unlisted names come last. */
-const MODULES = [
-  {
-    title: 'binnacle/client',
-    file: 'node/src/client/index.ts',
-    first: [
-      'Client',
-      'ClientOptions',
-      'TlsOptions',
-      'TlsPem',
-      'Login',
-      'CallOptions',
-      'KvClient',
-      'Bytes',
-      'KeySelector',
-      'GetOptions',
-      'RangeOptions',
-      'GetAllOptions',
-      'PutOptions',
+const MODULES = ['client', 'testing'];
 
-      'DeleteOptions',
-      'KeyValue',
-      'json',
-      'RangeResult',
-      'PutResult',
-      'DeleteResult',
-      'Header',
-      'Txn',
-      'op',
-      'Op',
-      'compare',
-      'Relation',
-      'TxnResult',
-      'OpResults',
-      'Watch',
-      'WatchOptions',
-      'WatchResponse',
-      'WatchEvent',
-      'WatchListener',
-      'LeaseClient',
-      'Lease',
-      'LeaseRef',
-      'GrantResult',
-      'TimeToLiveResult',
-      'Session',
-      'SessionOptions',
-      'Mutex',
-      'HeldLock',
-      'Election',
-      'Leadership',
-    ],
-  },
-  { title: 'binnacle/testing', file: 'node/src/testing/index.ts', first: ['TestServer'] },
-];
+const OPTIONS = {
+  entryPoints: MODULES.map((name) => join(PROJECT, `node/src/${name}/index.ts`)),
+  plugin: ['typedoc-plugin-markdown'],
+  router: 'module',
+  readme: 'none',
+  logLevel: 'Error',
+  skipErrorChecking: true,
+  disableSources: true,
+  excludeExternals: true,
+  excludeInternal: true,
+  excludeProtected: true,
+  hidePageHeader: true,
+  hidePageTitle: true,
+  hideBreadcrumbs: true,
+  // A class and a method can have the same heading, such as Txn and txn().
+  useHTMLAnchors: true,
+  anchorPrefix: 'api-',
+  tableColumnSettings: { hideInherited: true, hideModifiers: true, hideOverrides: true },
+  parametersFormat: 'table',
+  classPropertiesFormat: 'table',
+  interfacePropertiesFormat: 'table',
+  typeDeclarationFormat: 'table',
+} satisfies TypeDocOptions & PluginOptions;
 
-export function referencePage(): string {
-  const program = ts.createProgram(
-    MODULES.map(({ file }) => join(PROJECT, file)),
-    {
-      target: ts.ScriptTarget.ESNext,
-      module: ts.ModuleKind.NodeNext,
-      strict: true,
-      noEmit: true,
-      allowImportingTsExtensions: true,
-      types: ['node'],
-      typeRoots: [join(PROJECT, 'node_modules/@types')],
-    },
-  );
-  const checker = program.getTypeChecker();
-  const modules = MODULES.map(({ title, file, first }) => {
-    const source = program.getSourceFile(join(PROJECT, file));
-    const module = source && checker.getSymbolAtLocation(source);
-    if (module === undefined) throw new Error(`${file} exports nothing`);
-    const order = (name: string): number =>
-      (first.indexOf(name) + first.length + 1) % (first.length + 1);
-    const symbols = checker
-      .getExportsOfModule(module)
-      .map((each) => (each.flags & ts.SymbolFlags.Alias ? checker.getAliasedSymbol(each) : each))
-      .filter((each) => !isInternal(each))
-      .sort((a, b) => order(a.name) - order(b.name) || (a.name < b.name ? -1 : 1));
-    return { title, symbols };
-  });
-  const known = new Set(modules.flatMap(({ symbols }) => symbols.map(({ name }) => name)));
-  const parts = modules.flatMap(({ title, symbols }) => [
-    `## ${title}\n`,
-    symbols.map(({ name }) => `[${name}](#${name.toLowerCase()})`).join(' · ') + '\n',
-    ...symbols.map((symbol) => `### ${symbol.name}\n\n${describe(symbol, { checker, known })}`),
-  ]);
-  return [HEAD, ...parts, errorTable()].join('\n');
+export async function referencePage(): Promise<string> {
+  using directory = mkdtempDisposableSync(join(tmpdir(), 'binnacle-reference-'));
+  // Without project references, which would need a build first.
+  const tsconfig = join(directory.path, 'tsconfig.json');
+  const compilerOptions = {
+    module: 'nodenext',
+    target: 'esnext',
+    types: ['node'],
+    typeRoots: [join(PROJECT, 'node_modules/@types')],
+  };
+  writeFileSync(tsconfig, JSON.stringify({ compilerOptions, files: OPTIONS.entryPoints }));
+  const out = join(directory.path, 'pages');
+  const typedoc = await Application.bootstrapWithPlugins({ ...OPTIONS, tsconfig, out });
+  const project = await typedoc.convert();
+  if (project === undefined) throw new Error('TypeDoc could not read the client');
+  for (const member of project.getReflectionsByKind(ReflectionKind.SomeMember))
+    if (member.flags.isInherited) project.removeReflection(member);
+  await typedoc.generateOutputs(project);
+  const [client, testing] = MODULES.map((name) => readFileSync(join(out, `${name}.md`), 'utf8'));
+  const ofTesting = testing?.replaceAll(/^## .*/gm, '$& of binnacle/testing');
+  return [HEAD, client, ofTesting, errorTable()].join('\n');
 }
 
 function errorTable(): string {

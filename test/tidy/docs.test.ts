@@ -20,8 +20,8 @@ function anchorOf(heading: string): string {
 }
 
 function headingsOf(page: string): string[] {
-  return [...proseOf(page).matchAll(/^#+ (?<heading>.+)$/gm)].map((match) =>
-    anchorOf(match.groups!['heading']!),
+  return [...proseOf(page).matchAll(/(?<=^#+ ).+|(?<=<a id=")[^"]+/gm)].map((match) =>
+    anchorOf(match[0]),
   );
 }
 

@@ -134,6 +134,7 @@ export const ERRORS = {
   DeadlineExceeded: row('DeadlineExceeded', 'etcdserver: context deadline exceeded'),
 } satisfies Record<string, ErrorRow>;
 
+/** The name of one of etcd's errors, such as `Compacted`. */
 export type ErrorCode = keyof typeof ERRORS;
 
 /** One of etcd's predefined errors. Match on `code`; `message` is etcd's text. */
