@@ -114,7 +114,7 @@ prepare_conformance() {
 
 phase_conformance() {
   # etcd's suites repeat each test for up to a dozen cluster configurations.
-  repeats || export BEHAVIOUR_SAMPLE='^Test(KV|Txn|Watch$|Lease|Compact$|Alarm$|Status|MemberList|AuthTxn|CurlV3Watch|ReleaseUpgrade|V3Metrics)'
+  repeats || export BEHAVIOUR_SAMPLE='^Test(KV|Txn|Watch$|Lease(?!Revoke_)|Compact$|Alarm$|Status|MemberList|AuthTxn|CurlV3Watch|ReleaseUpgrade.|V3Metrics)'
   npm run conformance -- $(all_flag)
 }
 

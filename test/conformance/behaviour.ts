@@ -44,6 +44,12 @@ const suiteOf = (
 /** More timeouts than this are not caused by load. */
 const MAX_LATE_TESTS = 8;
 
+const SETTINGS: Record<string, string[]> = {
+  // Its `corrupt` case kills a member after ten puts, and changes them in the database. By default
+  // Binnacle commits so few writes after 500 ms, so there could be nothing to change.
+  TestHTTPLivezReadyzHandler: ['ETCD_BACKEND_BATCH_INTERVAL=10ms'],
+};
+
 /** The longest tests start first. */
 const longest = [
   'TestDowngradeUpgrade2InClusterOf3',
@@ -71,7 +77,7 @@ export const e2eSuite = (report: Report): Promise<void> =>
 
 async function runSuite(report: Report, suite: Suite): Promise<void> {
   const listed = await run(oracle(suite.program), ['-test.list', '.'], { cwd: directoryOf(suite) });
-  const excluded = new Set(lines(suite.excludedFile).map((line) => line.split(/\s/)[0]));
+  const excluded = new Set(excludedIn(suite));
   const {
     BEHAVIOUR_TESTS: only,
     BEHAVIOUR_SAMPLE: sample = '',
@@ -87,6 +93,9 @@ async function runSuite(report: Report, suite: Suite): Promise<void> {
   if (updates === '1') updateList(suite, results);
   else judge(report, tests, lines(suite.listFile), results);
 }
+
+const excludedIn = ({ excludedFile }: Suite): string[] =>
+  lines(excludedFile).map((line) => line.split(' ')[0]!);
 
 const directoryOf = ({ directory }: Suite): string =>
   join(cacheSubdirectory('behaviour'), directory);
@@ -163,11 +172,13 @@ async function runOne(
   isolated: boolean,
 ): Promise<Outcome> {
   const program = [oracle(suite.program), '-test.v', '-test.run', `^${test}$`];
+  const skipped = excludedIn(suite).filter((name) => name.startsWith(`${test}/`));
+  program.push(`-test.skip=${skipped.join('|')}`);
   const command = [...program, '-test.timeout', `${suite.timeoutMs}ms`, '--bin-dir', binaries];
   const script = 'ip link set lo up && exec "$@"';
   const line = isolated ? ['unshare', '--net', 'sh', '-c', script, 'sh', ...command] : command;
   try {
-    return await run('env', [...['E2E_TEST_MINIMAL=true'], ...line], {
+    return await run('env', ['E2E_TEST_MINIMAL=true', ...(SETTINGS[test] ?? []), ...line], {
       cwd: directoryOf(suite),
       timeoutMs: suite.timeoutMs + 30_000,
     });
