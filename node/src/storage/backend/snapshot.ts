@@ -61,7 +61,8 @@ export class BackendSnapshot {
    * @throws BackendCorruptError
    */
   async scrub(from: ScrubPosition): Promise<ScrubPosition | undefined> {
-    for (const { name, tree } of (this.buckets ??= bucketsOf(this.store, this.meta))) {
+    this.buckets ??= bucketsOf(this.store, this.meta);
+    for (const { name, tree } of this.buckets) {
       if (name < from.bucket) continue;
       let key: Uint8Array | undefined = name === from.bucket ? from.key : EMPTY_BYTES;
       let end: Uint8Array | undefined = key;
