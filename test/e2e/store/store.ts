@@ -26,7 +26,7 @@ const DEFAULTS: Config = {
 };
 
 /** The longest time without an acknowledged write. */
-const PAUSE_LIMITS_MS = { none: 10_000, failures: 10_000, restart: 60_000, outage: Infinity };
+const PAUSE_LIMITS_MS = { none: 5_000, failures: 5_000, restart: 30_000, outage: Infinity };
 
 export interface Effects {
   /** Requests may fail: those in flight, while all members restart, or for any time. */
