@@ -3,7 +3,8 @@ import { mkdtempSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { parse } from 'yaml';
 import { NODE_IMAGE, type Images } from './images.ts';
-import { Node, succeed } from './node.ts';
+import { succeed } from '../commands.ts';
+import { Node } from './node.ts';
 import { RUN_KUBERNETES } from './page.ts';
 
 /** By title, in order. */

@@ -3,7 +3,8 @@ import assert from 'node:assert/strict';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 import { run } from '../../support/process.ts';
 import { DROP_IN_IMAGE } from './images.ts';
-import { LIMIT_MS, succeed } from './node.ts';
+import { succeed } from '../commands.ts';
+import { LIMIT_MS } from './node.ts';
 import type { Steps } from './cluster.ts';
 
 const CONTAINER = 'etcd';

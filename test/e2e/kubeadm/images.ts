@@ -4,7 +4,7 @@ import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { ETCD_IMAGE_NAME, etcdImageTag } from '../../../images/etcd/name.ts';
 import { oracle, repositoryDirectory } from '../../support/paths.ts';
-import { succeed } from './node.ts';
+import { succeed } from '../commands.ts';
 
 /** The name that the manual uses. */
 export const DROP_IN_IMAGE = `registry.example.com/${ETCD_IMAGE_NAME}:${etcdImageTag()}`;

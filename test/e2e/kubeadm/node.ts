@@ -1,7 +1,7 @@
 // A root shell on a kind node.
 import assert from 'node:assert/strict';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
-import { run, type Outcome, type RunOptions } from '../../support/process.ts';
+import { run, type Outcome } from '../../support/process.ts';
 
 export const LIMIT_MS = 10 * 60_000;
 
@@ -11,19 +11,6 @@ export KUBECONFIG=/etc/kubernetes/admin.conf
 cd
 crictl() { if [ "$1" = pull ]; then command crictl inspecti "$2" >/dev/null; else command crictl "$@"; fi; }
 `;
-
-/**
- * Returns stdout.
- * @throws AssertionError unless the program exits with status 0
- */
-export async function succeed(
-  program: string,
-  args: readonly string[],
-  options: RunOptions = {},
-): Promise<string> {
-  const outcome = await run(program, args, { timeoutMs: LIMIT_MS, ...options });
-  return stdoutOf(outcome, [program, ...args].join(' '));
-}
 
 function stdoutOf({ code, stdout, stderr }: Outcome, command: string): string {
   const output = `${stdout.slice(-1_200)}${stderr.slice(-1_800)}`;

@@ -39,8 +39,7 @@ scenario('upgrade in every mode', { all: ['helm'], needsAdministrator: true }, a
   const jobs = () => namespace.field('jobs', '.items[*].metadata.uid');
   await db.configure({ members: 1, backup: { enabled: true }, tls: { mode: 'server' }, ...web(1) });
   await assert.rejects(withMissingNamespace(), /namespace missing does not exist; create/);
-  // Without client certificates, they would need a password.
-  db.bystanders.clear();
+  // Without bystanders, which would need a password in this TLS mode.
   await helm.deploy();
 
   const [installed, processes] = [await fingerprint(db), await db.members.processes()];

@@ -133,7 +133,7 @@ export class Members {
     return Promise.all((await this.pods()).filter(isReady).map(presented));
   }
 
-  /** All members have the same data, and there is no alarm. */
+  /** All members have the same data, and no alarm is active. */
   async assertConsistent(): Promise<void> {
     using client = this.connect();
     const [revision, hashes] = [await this.revision(), new Set<number>()];

@@ -5,7 +5,8 @@ import { join } from 'node:path';
 import { scratchDirectory } from '../../../support/paths.ts';
 import type { Cluster, Steps } from '../cluster.ts';
 import { DROP_IN_IMAGE } from '../images.ts';
-import { succeed, type Node } from '../node.ts';
+import { succeed } from '../../commands.ts';
+import { type Node } from '../node.ts';
 
 const ORDINALS = [0, 1, 2];
 const POD_NAME = { name: 'POD_NAME', valueFrom: { fieldRef: { fieldPath: 'metadata.name' } } };

@@ -5,7 +5,8 @@ import { join } from 'node:path';
 import { repositoryDirectory, scratchDirectory } from '../../../support/paths.ts';
 import type { Cluster, Steps } from '../cluster.ts';
 import { DROP_IN_IMAGE } from '../images.ts';
-import { succeed, type Node } from '../node.ts';
+import { succeed } from '../../commands.ts';
+import { type Node } from '../node.ts';
 import { Page } from '../page.ts';
 import { deployWorkload, scaleWorkload } from '../workload.ts';
 
