@@ -26,6 +26,7 @@ const TIERS = {
     ? {
         isolate: false,
         maxWorkers: 1,
+        maxConcurrency: 2,
         testTimeout: 1_800_000,
         globalSetup: './test/e2e/cluster/kind.ts',
       }

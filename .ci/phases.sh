@@ -5,7 +5,7 @@
 # during earlier phases, so it must not write to the checkout.
 
 DEFAULT_PHASES=(unit e2e pulumi processes conformance clients robustness kubeadm compat simulation fuzz)
-SLOW_PHASES=(bench kubernetes certificates image package manual tutorial)
+SLOW_PHASES=(extra bench kubernetes certificates image package manual tutorial)
 # These are deterministic, so they can run at idle priority while other phases wait for their members.
 IDLE_PHASES=(simulation fuzz)
 
@@ -13,8 +13,6 @@ IDLE_PHASES=(simulation fuzz)
 # measure time.
 companion_of() { repeats || [ "$1" != kubeadm ] || echo compat; }
 
-# Optional scripts that build Docker, kind, Kubernetes and Pulumi for a machine without an image registry.
-shared=${BINNACLE_SHARED:-../shared}
 node=node_modules/.bin/node
 cache=${BINNACLE_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/binnacle}
 
@@ -35,7 +33,6 @@ step() {
 
 has() { command -v "$1" >/dev/null; }
 repeats() { [ -n "$REPETITIONS" ]; }
-all_flag() { ! repeats || echo --all; }
 is_root() { [ "$(id -u)" = 0 ]; }
 oracles() { step test/conformance/build-oracles.sh "$@"; }
 require_go() { has go || skip "Go 1.26 or later is required to build etcd's tools"; }
@@ -48,11 +45,13 @@ require() { for program; do has "$program" || skip "$program is not installed"; 
 require_root() { is_root || sudo -n true 2>/dev/null || skip "$1 requires root, or sudo without a password"; }
 as_root() { if is_root; then "$@"; else sudo -E env "PATH=$PATH" "$@"; fi; }
 
-has_shared() { # DIRECTORY
-  [ -d "$shared/$1" ] || return 1
-  require_go
-  is_root || skip "the scripts in $shared/$1 require root"
+# Returns false if the machine must have the tools on PATH instead.
+built_here() {
+  step .ci/with-tools --install "$@"
+  case $? in 0) true ;; 3) false ;; *) exit 1 ;; esac
 }
+
+require_kubernetes() { built_here kubernetes "$@" || require "$@"; }
 
 install_packages() {
   local packages=(openssl curl iproute2 util-linux procps buildah debootstrap gcc libc6-dev libatomic1 strace iptables jq)
@@ -72,11 +71,6 @@ install_packages() {
   [ ${#missing[@]} -gt 0 ] || return 0
   apt-get update -qq
   DEBIAN_FRONTEND=noninteractive apt-get install -qq -y --no-install-recommends "${missing[@]}"
-}
-
-install_kubernetes() {
-  "$shared/kubernetes/install.sh" --etcd
-  "$shared/kubernetes/base-image.sh"
 }
 
 install_node_modules() {
@@ -103,20 +97,18 @@ phase_unit() {
 
 prepare_processes() { ! has go || { oracles etcd-last-release etcd-3.5 versitygw && step test/integration/backup/emulators/install.sh; }; }
 
-phase_processes() {
-  if repeats; then npm run test:integration -- --project extra; else npm run test:integration; fi
-}
+phase_processes() { npm run test:integration; }
+
+prepare_extra() { prepare_processes; }
+
+phase_extra() { npm exec -- node images/npm/as-installed.ts vitest run --project extra; }
 
 prepare_conformance() {
   require_go
   oracles etcd-last-release behaviour.test e2e.test
 }
 
-phase_conformance() {
-  # etcd's suites repeat each test for up to a dozen cluster configurations.
-  repeats || export BEHAVIOUR_SAMPLE='^Test(KV|Txn|Watch$|Lease(?!Revoke_)|Compact$|Alarm$|Status|MemberList|AuthTxn|CurlV3Watch|ReleaseUpgrade.|V3Metrics)'
-  npm run conformance -- $(all_flag)
-}
+phase_conformance() { npm run conformance -- $(repeats && echo --all || echo sample); }
 
 phase_clients() {
   local sample='^(leader-killed|quorum-lost)'
@@ -156,9 +148,7 @@ phase_compat() {
 }
 
 require_kind() {
-  if has_shared kind; then
-    step "$shared/kind/install.sh"
-  else
+  if ! built_here kind; then
     [ "$(uname)" = Linux ] || skip "the test connects to the kind nodes' addresses, which requires Linux"
     require docker kind kubectl
     docker info >/dev/null 2>&1 || skip "the Docker engine is not reachable (docker info failed)"
@@ -175,11 +165,11 @@ phase_kubeadm() { npm run --silent test:e2e -- e2e/kubeadm; }
 
 phase_simulation() {
   local times=1 profile mutants=(--sample)
-  ! repeats || times=10 mutants=()
+  ! repeats || times=25 mutants=()
   step npx vitest run --project slow
-  step npm run --silent sim -- --seed 1 --seeds $((20 * times)) --quiet
+  step npm run --silent sim -- --seed 1 --seeds $((8 * times)) --quiet
   for profile in archive rot history; do
-    step npm run --silent sim -- --profile "$profile" --seed 1 --seeds $((5 * times)) --quiet
+    step npm run --silent sim -- --profile "$profile" --seed 1 --seeds $((2 * times)) --quiet
   done
   step npm run --silent sim:mutants -- --recorded --quiet "${mutants[@]}"
 }
@@ -203,38 +193,32 @@ phase_bench() {
 }
 
 phase_kubernetes() {
-  if has_shared kubernetes; then install_kubernetes; else require kube-apiserver kube-scheduler kubectl; fi
+  require_kubernetes kube-apiserver kube-scheduler kubectl
   "$node" test/kubernetes/placement.ts
   "$node" test/kubernetes/encryption-at-rest.ts
   "$node" test/kubernetes/shared-store.ts
-  if has_shared kubernetes; then
-    "$node" test/kubernetes/run.ts
-  else
-    echo "skipped: leader kills under a cluster with nodes, which requires the cluster scripts"
-  fi
+  require_kind
+  .ci/with-tools "$node" test/kubernetes/run.ts
 }
 
 prepare_certificates() {
-  require_go
   require_history
-  step test/kubernetes/cert-manager/build.sh
+  require_go
+  require_root "adding routes to the cluster's pods"
+  require_kind
+  require_kubernetes kube-apiserver kubectl
 }
 
-phase_certificates() {
-  local programs=(kube-apiserver kube-controller-manager kubectl)
-  if has_shared kubernetes; then "$shared/kubernetes/install.sh" "${programs[@]}"; else require "${programs[@]}"; fi
-  "$node" test/kubernetes/cert-manager/run.ts
-}
+phase_certificates() { npm run --silent test:e2e -- --all e2e/issuers; }
 
 phase_image() {
-  local flags=()
+  local base=localhost/debian:bookworm-slim
   require_go
   require buildah
   require_root "running the image with runc"
-  has_shared kubernetes || flags=(--base "docker.io/library/$(sed -n 's/^ARG BASE=debian:[^@]*/debian/p' images/binnacle/Dockerfile)")
-  ! has_shared kubernetes || install_kubernetes
+  built_here base-image "$base" || base=docker.io/library/$(sed -n 's/^ARG BASE=debian:[^@]*/debian/p' images/binnacle/Dockerfile)
   oracles cosign registry
-  as_root "$node" test/image/run.ts "${flags[@]}"
+  as_root "$node" test/image/run.ts --base "$base"
 }
 
 phase_package() {
@@ -264,7 +248,7 @@ unpack_registry() {
   (cd "$cache/docker-registry" && apt-get download -qq docker-registry && dpkg -x ./*.deb .)
 }
 
-require_pulumi() { if has_shared pulumi; then step .ci/build-pulumi.sh "$shared/pulumi"; else require pulumi; fi; }
+require_pulumi() { built_here pulumi || require pulumi; }
 
 prepare_e2e() {
   require_go

@@ -22,6 +22,7 @@ jobs:
         phases:
           - unit simulation fuzz
           - processes
+          - extra
           - conformance robustness
           - clients
           - compat package
@@ -32,9 +33,10 @@ jobs:
           - kubernetes image
           - certificates
           - bench
-        # It measures time on a shared runner, so it must not hold up a change or a release.
+        # They measure time on a shared runner, so they must not hold up a change or a release.
         exclude:
           - phases: ${{ github.event_name != 'schedule' && 'bench' || '' }}
+          - phases: ${{ github.event_name != 'schedule' && 'extra' || '' }}
     steps:
       - uses: actions/checkout@v5
         with:
@@ -55,7 +57,7 @@ jobs:
         run: sudo apt-get update -qq
       - name: Install the control plane
         run: |
-          for name in kube-apiserver kube-controller-manager kube-scheduler; do
+          for name in kube-apiserver kube-scheduler; do
             curl -fsSLo "$RUNNER_TEMP/$name" "https://dl.k8s.io/v1.36.3/bin/linux/amd64/$name"
             sudo install "$RUNNER_TEMP/$name" /usr/local/bin
           done

@@ -5,7 +5,6 @@
  * SUITE-suite.txt lists the tests and subtests that must pass. SUITE-suite-excluded.txt lists those
  * that are not run, with reasons. A test in neither file fails the run. `BEHAVIOUR_UPDATE=1`
  * rewrites the list, and `BEHAVIOUR_TESTS=regexp` selects tests, including excluded ones.
- * `BEHAVIOUR_SAMPLE=regexp` selects among those that are not excluded.
  *
  * The suites use fixed ports, so each worker (BEHAVIOUR_WORKERS, default 2) gets a network
  * namespace. Without root there is one worker.
@@ -59,9 +58,10 @@ const longest = [
   'TestVerifyHashKVAfterCompact',
 ];
 
-export const behaviourSuite = (report: Report): Promise<void> =>
+export const behaviourSuite = (report: Report, sample: RegExp): Promise<void> =>
   runSuite(
     report,
+    sample,
     suiteOf('behaviour', {
       program: 'behaviour.test',
       directory: 'common',
@@ -69,20 +69,17 @@ export const behaviourSuite = (report: Report): Promise<void> =>
     }),
   );
 
-export const e2eSuite = (report: Report): Promise<void> =>
+export const e2eSuite = (report: Report, sample: RegExp): Promise<void> =>
   runSuite(
     report,
+    sample,
     suiteOf('e2e', { program: 'e2e.test', directory: 'e2e', timeoutMs: 3 * 60_000 }),
   );
 
-async function runSuite(report: Report, suite: Suite): Promise<void> {
+async function runSuite(report: Report, sample: RegExp, suite: Suite): Promise<void> {
   const listed = await run(oracle(suite.program), ['-test.list', '.'], { cwd: directoryOf(suite) });
   const excluded = new Set(excludedIn(suite));
-  const {
-    BEHAVIOUR_TESTS: only,
-    BEHAVIOUR_SAMPLE: sample = '',
-    BEHAVIOUR_UPDATE: updates,
-  } = process.env;
+  const { BEHAVIOUR_TESTS: only, BEHAVIOUR_UPDATE: updates } = process.env;
   const isWanted = (name: string): boolean =>
     new RegExp(only ?? sample).test(name) && (only !== undefined || !excluded.has(name));
   const tests = listed.stdout

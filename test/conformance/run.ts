@@ -2,7 +2,8 @@
  * `npm run conformance [-- --all | PART...]` tests the server with etcd's own tools and suites.
  *
  * The parts are etcdctl, auth, gateway, files, clients, behaviour and e2e, and --all adds
- * binnacle-ctl and check-perf. BINNACLE_BIN selects another server, such as etcd to validate the
+ * binnacle-ctl and check-perf. `sample` is the default parts, with only some tests of etcd's suites.
+ * BINNACLE_BIN selects another server, such as etcd to validate the
  * tests. The last line is `N passed, N failed`.
  */
 import { existsSync } from 'node:fs';
@@ -17,6 +18,11 @@ import { conformanceDirectory, removeScratchDirectories, serverBinary } from '..
 import { run } from '../support/process.ts';
 import { Report } from '../support/report.ts';
 
+/** etcd's suites repeat each test for up to a dozen cluster configurations. */
+const SAMPLE =
+  /^Test(KV|Txn|Watch$|Lease(?!Revoke_)|Compact$|Alarm$|Status|MemberList|AuthTxn|CurlV3Watch|ReleaseUpgrade.|V3Metrics)/;
+const tests = process.argv.includes('sample') ? SAMPLE : /^/;
+
 const parts: Record<string, (report: Report) => Promise<void>> = {
   etcdctl: etcdctlSession,
   'binnacle-ctl': binnacleCtlSession,
@@ -25,8 +31,8 @@ const parts: Record<string, (report: Report) => Promise<void>> = {
   gateway: gatewayTests,
   files: fileTests,
   clients: clientTests,
-  behaviour: behaviourSuite,
-  e2e: e2eSuite,
+  behaviour: (report) => behaviourSuite(report, tests),
+  e2e: (report) => e2eSuite(report, tests),
 };
 
 const ORACLES = [
@@ -42,7 +48,7 @@ const ORACLES = [
 /** These run only with --all, or when they are named. */
 const EXTRA = ['binnacle-ctl', 'check-perf'];
 
-const named = process.argv.slice(2).filter((word) => word !== '--all');
+const named = process.argv.slice(2).filter((word) => word !== '--all' && word !== 'sample');
 const isSelected = (name: string) => process.argv.includes('--all') || !EXTRA.includes(name);
 const wanted = named.length > 0 ? named : Object.keys(parts).filter(isSelected);
 for (const name of wanted) {

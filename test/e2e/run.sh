@@ -16,11 +16,16 @@ done
 test/conformance/build-oracles.sh any-helm writer etcdctl etcd-last-release ${REPETITIONS:+helm helm4 argo versitygw}
 if [ -n "${REPETITIONS:-}" ]; then
   grep -oE '[0-9a-f]{8}' test/e2e/cluster/releases.ts | xargs -n 1 test/compat/install.sh >/dev/null
+  test/conformance/cert-manager/build.sh
+  node/bin/node -e 'await (await import("./test/clients/drivers.ts")).installDrivers()'
 fi
 
 cache=${BINNACLE_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/binnacle}
 mkdir -p "$cache/e2e"
 # The tests never see the user's clusters.
 export KUBECONFIG=$cache/e2e/kubeconfig PATH=$PWD/node_modules/.bin:$PATH:$cache/docker-registry/usr/bin E2E=1
-# Most files have scenarios only with --all.
-exec .ci/with-tools vitest run --project e2e --passWithNoTests "${selection[@]}"
+# Most files have scenarios only with --all, so Vitest itself must accept a run without tests.
+.ci/with-tools vitest run --project e2e --passWithNoTests "${selection[@]}" | tee "$cache/e2e/last-run.txt"
+grep -aq 'Tests.* passed' "$cache/e2e/last-run.txt" && exit
+echo "no scenario matches '$*'; check the names, or add --all" >&2
+exit 2

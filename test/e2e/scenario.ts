@@ -1,7 +1,8 @@
 // Declares a scenario: one Vitest test for each installer, each in a namespace of its own.
+// The tests of a file run two at a time, because they spend much of it waiting.
 import assert from 'node:assert/strict';
 import { inspect } from 'node:util';
-import { test } from 'vitest';
+import { afterAll, test, type TestOptions } from 'vitest';
 import { isFullRun } from '../../node/src/platform/testing/variants.ts';
 import { removeScratchDirectories } from '../support/paths.ts';
 import { prepareCluster } from './cluster/kind.ts';
@@ -29,18 +30,21 @@ interface Options<Name> {
   readonly all?: readonly Name[];
   /** Deploys as the cluster's administrator instead of a tenant. */
   readonly needsAdministrator?: boolean;
+  /** It cordons or stops nodes, so it runs alone. */
+  readonly disruptsNodes?: boolean;
 }
 
 export function scenario<Name extends InstallerName>(
   title: string,
-  { always = [], all = [], needsAdministrator = false }: Options<Name>,
+  { always = [], all = [], needsAdministrator = false, disruptsNodes = false }: Options<Name>,
   story: (db: Store<ReturnType<(typeof INSTALLERS)[Name]>>) => Promise<void>,
 ): void {
   for (const name of isFullRun ? [...always, ...all] : always)
-    repeatableTest(`${title}, with ${name}`, async () => {
+    repeatableTest(`${title}, with ${name}`, { concurrent: !disruptsNodes }, async () => {
       await prepareCluster();
       // Argo CD's engine watches every kind of object.
       const namespace = await Namespace.create(name, needsAdministrator || name === 'argo');
+      print(`${namespace.namespace}: ${title}`);
       await using db = new Store(namespace, INSTALLERS[name](namespace));
       try {
         await story(db as Parameters<typeof story>[0]); // the installer of that name
@@ -53,15 +57,18 @@ export function scenario<Name extends InstallerName>(
 }
 
 /** A test that prints the command that repeats it, if it fails. */
-export function repeatableTest(title: string, body: () => Promise<void>): void {
-  test(title, async ({ task }) => {
-    print(`\n${title}`);
+export function repeatableTest(
+  title: string,
+  options: TestOptions,
+  body: () => Promise<void>,
+): void {
+  afterAll(removeScratchDirectories);
+  test(title, options, async ({ task }) => {
     await body().catch((error: unknown) => {
       const selection = `${isFullRun ? '--all ' : ''}--keep ${task.file.name} -t "^${title}$"`;
       print(`  FAIL ${inspect(error)}\n  To repeat it: npm run test:e2e -- ${selection}`);
       throw error;
     });
-    removeScratchDirectories();
   });
 }
 

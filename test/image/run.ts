@@ -2,11 +2,10 @@
  * Builds the image for both architectures, inspects it, and runs it as PID 1 with a read-only root,
  * a non-root user and no capabilities. Then tests the release.
  *
- *   run.ts [--base IMAGE] [--twice]
+ *   run.ts --base IMAGE [--twice]
  *
  * --twice builds the release again and compares all bytes, which takes several more minutes.
- * Requires root, buildah with runc or crun, the tools of test/conformance, and
- * ${BINNACLE_SHARED:-../shared}/kubernetes for the base image.
+ * Requires root, buildah with runc or crun, and the tools of test/conformance.
  */
 import assert from 'node:assert/strict';
 import { createServer, type AddressInfo, type Server } from 'node:net';
@@ -24,7 +23,6 @@ import { freePorts } from '../../node/src/platform/testing/ports.ts';
 import { eventually } from '../../node/src/platform/testing/waiting.ts';
 import { run } from '../support/process.ts';
 import { Report } from '../support/report.ts';
-import { script } from '../kubernetes/scripts.ts';
 import { Image, type Container } from './container.ts';
 import { testContents, testDropInContents } from './contents.ts';
 import { testRelease } from './release.ts';
@@ -40,8 +38,7 @@ const options = parseArgs({
 const report = new Report();
 await report.part('the image', async () => {
   const directory = scratchDirectory('image');
-  const base = options.base ?? 'localhost/debian:bookworm-slim';
-  if (options.base === undefined) await script('base-image.sh', [base], BUILD_TIMEOUT_MS);
+  const base = options.base ?? assert.fail('--base is required');
   let output = '';
   const built = await report.test('it is built for both architectures', async () => {
     output = await buildImages(base, join(directory, 'image.tar'), [

@@ -1,12 +1,13 @@
-/**
- * A whole Kubernetes cluster on this machine, brought up by the scripts in ${BINNACLE_SHARED:-../shared}/kubernetes.
- */
+// A kind cluster of three nodes with an external store.
+import { join } from 'node:path';
 import { Background, run, type RunOptions } from '../support/process.ts';
 import { eventually } from '../../node/src/platform/testing/waiting.ts';
-import { environmentOf, script } from './scripts.ts';
+import { succeed } from '../e2e/commands.ts';
+import { repositoryDirectory } from '../support/paths.ts';
+import { IMAGE } from './manifests.ts';
 import type { Store } from './store.ts';
 
-const clusterName = 'binnacle-test';
+const NAME_FLAG = '--name=binnacle-test';
 
 /** How often the API server compacts the store: every 5 minutes by default, here often enough to be seen. */
 export const compactionIntervalMs = 30_000;
@@ -14,33 +15,44 @@ export const compactionIntervalMs = 30_000;
 export class Kubernetes {
   readonly #environment: Record<string, string>;
 
-  private constructor(environment: Record<string, string>) {
-    this.#environment = environment;
+  constructor(directory: string) {
+    this.#environment = { KUBECONFIG: join(directory, 'kubeconfig') };
   }
 
-  /** Installs what is missing and starts an API server, controllers, a scheduler and three nodes on `store`. */
-  static async start(store: Store): Promise<Kubernetes> {
-    await Kubernetes.stop();
-    await script('install.sh', [], 20 * 60_000);
-    const tls = ['--etcd-cafile', store.caFile, '--etcd-certfile', store.certFile];
-    const output = await script(
-      'up.sh',
-      [
-        ...['--name', clusterName, '--nodes', '3', '--etcd-servers', store.endpoints.join(',')],
-        ...[...tls, '--etcd-keyfile', store.keyFile],
-      ],
-      5 * 60_000,
-      {
-        // Pages come from the store, not from snapshots of the API server's cache.
-        APISERVER_ARGS: `--etcd-compaction-interval=${compactionIntervalMs / 1_000}s --feature-gates=ListFromCacheSnapshot=false`,
+  async start({ endpoints, caFile, certFile, keyFile }: Store): Promise<void> {
+    const files = Object.entries({ caFile, certFile, keyFile });
+    const pathOf = (name: string) => `/etc/store/${name}`;
+    const patch = {
+      kind: 'ClusterConfiguration',
+      etcd: {
+        external: { endpoints, ...Object.fromEntries(files.map(([name]) => [name, pathOf(name)])) },
       },
-    );
-    return new Kubernetes(environmentOf(output));
+      apiServer: { extraArgs: { 'etcd-compaction-interval': `${compactionIntervalMs}ms` } },
+    };
+    const extraMounts = files.map(([name, hostPath]) => ({
+      hostPath,
+      containerPath: pathOf(name),
+    }));
+    const input = JSON.stringify({
+      kind: 'Cluster',
+      apiVersion: 'kind.x-k8s.io/v1alpha4',
+      // Pages come from the store, not from snapshots of the API server's cache.
+      featureGates: { ListFromCacheSnapshot: false },
+      kubeadmConfigPatches: [JSON.stringify(patch)],
+      nodes: [{ role: 'control-plane', extraMounts }, { role: 'worker' }, { role: 'worker' }],
+    });
+    await this.stop();
+    await succeed('npm', ['run', 'image', '--', '--tag', IMAGE], { cwd: repositoryDirectory });
+    await succeed('kind', ['create', 'cluster', NAME_FLAG, '--config=-'], {
+      input,
+      env: this.#environment,
+    });
+    await succeed('kind', ['load', 'docker-image', IMAGE, NAME_FLAG]);
+    await this.kubectl('wait', '--for=condition=Ready', 'nodes', '--all');
   }
 
-  /** Takes the cluster and its state down; nothing happens when there is none. */
-  static async stop(): Promise<void> {
-    await script('down.sh', ['--name', clusterName], 120_000);
+  async stop(): Promise<void> {
+    await succeed('kind', ['delete', 'cluster', NAME_FLAG], { env: this.#environment });
   }
 
   /** Runs kubectl once. */

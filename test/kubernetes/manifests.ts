@@ -1,14 +1,16 @@
-/** The objects of the test. Pods run busybox from the nodes' own images. */
+// The objects of the test. Pods run scripts with the Node.js of Binnacle's image.
+
+export const IMAGE = 'localhost/binnacle:workload';
 
 const container = (command: string, version: string): object => ({
   name: 'main',
-  image: 'localhost/busybox:1',
+  image: IMAGE,
   imagePullPolicy: 'IfNotPresent',
-  command: ['sh', '-c', command],
+  command: ['node', '-e', command],
   env: [{ name: 'VERSION', value: version }],
 });
 
-const idle = "trap 'exit 0' TERM; while :; do sleep 1; done";
+const idle = 'setInterval(() => {}, 1000)';
 
 export const namespace = (name: string): object => ({
   apiVersion: 'v1',
@@ -36,7 +38,7 @@ export function deployment(namespaceName: string, version: string): object {
 
 export function statefulSet(namespaceName: string): object {
   const labels = { app: 'ledger' };
-  const writes = `date >> /data/starts; ${idle}`;
+  const writes = `fs.appendFileSync('/data/starts', 'x'); ${idle}`;
   const main = { ...container(writes, '1'), volumeMounts: [{ name: 'data', mountPath: '/data' }] };
   return {
     apiVersion: 'apps/v1',
@@ -69,7 +71,7 @@ export const cronJob = (namespaceName: string): object => ({
     jobTemplate: {
       spec: {
         template: {
-          spec: { restartPolicy: 'Never', containers: [container('echo tick', '1')] },
+          spec: { restartPolicy: 'Never', containers: [container('0', '1')] },
         },
       },
     },

@@ -1,8 +1,7 @@
 /**
  * Runs a three-node Kubernetes cluster on Binnacle while the leader is killed repeatedly.
  *
- * Requires root, Go, and ${BINNACLE_SHARED:-../shared}/kubernetes. Set BINNACLE_BIN to etcd to
- * validate the test. The last line is `N passed, N failed`.
+ * Requires Linux, Go, Docker, kind and kubectl. The last line is `N passed, N failed`.
  */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
@@ -21,7 +20,7 @@ import { startWorkloads, testCronJob, testWorkloads } from './workloads.ts';
 
 const report = new Report();
 await report.part('Kubernetes', async () => {
-  const built = await run(join(conformanceDirectory, 'build-oracles.sh'), ['etcd', 'etcdctl'], {
+  const built = await run(join(conformanceDirectory, 'build-oracles.sh'), ['etcdctl'], {
     timeoutMs: 20 * 60_000,
     echo: true,
   });
@@ -29,18 +28,19 @@ await report.part('Kubernetes', async () => {
   const directory = scratchDirectory('kubernetes');
   console.log(`  the store's data and logs: ${directory}`);
   const store = await startStore(directory);
+  const kubernetes = new Kubernetes(directory);
   try {
-    await testCluster(store);
+    await kubernetes.start(store);
+    await testCluster(kubernetes, store);
   } finally {
-    await Kubernetes.stop().finally(() => store.stop());
+    await kubernetes.stop().finally(() => store.stop());
   }
 });
 const code = report.finish();
 if (code === 0) removeScratchDirectories();
 process.exit(code);
 
-async function testCluster(store: Store): Promise<void> {
-  const kubernetes = await Kubernetes.start(store);
+async function testCluster(kubernetes: Kubernetes, store: Store): Promise<void> {
   await report.test('three nodes are Ready', async () => {
     const nodes = await kubernetes.kubectl('get', 'nodes', '--no-headers');
     assert.equal(nodes.match(/ Ready /g)?.length, 3, nodes);

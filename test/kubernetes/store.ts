@@ -1,13 +1,9 @@
-/**
- * The store under Kubernetes: the cluster of `npm start`, or three supervised processes of
- * BINNACLE_BIN if that is set.
- */
-import { readFileSync } from 'node:fs';
+// The store under Kubernetes: a local cluster, on an address that containers can reach.
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { leader } from '../conformance/etcdctl/cluster-state.ts';
-import { EtcdctlCluster } from '../support/etcdctl-cluster.ts';
-import { oracle, repositoryDirectory, serverBinary } from '../support/paths.ts';
-import { eventually, sleep } from '../../node/src/platform/testing/waiting.ts';
+import { succeed } from '../e2e/commands.ts';
+import { oracle, serverBinary } from '../support/paths.ts';
+import { eventually } from '../../node/src/platform/testing/waiting.ts';
 import { run, type Outcome } from '../support/process.ts';
 
 export interface Store {
@@ -23,38 +19,6 @@ export interface Store {
   stop(): Promise<void>;
 }
 
-export function startStore(directory: string): Promise<Store> {
-  return process.env['BINNACLE_BIN'] === undefined
-    ? startWithUp(directory)
-    : startProcesses(directory);
-}
-
-async function startProcesses(directory: string): Promise<Store> {
-  const cluster = await EtcdctlCluster.start({ binary: serverBinary, members: 3, directory });
-  const { caFile, clientCertFile, clientKeyFile } = cluster.certificates!;
-  const pids = {
-    caFile,
-    certFile: clientCertFile,
-    keyFile: clientKeyFile,
-    endpoints: cluster.endpoints,
-  };
-  return {
-    ...pids,
-    etcdctl: (...args) => cluster.ctl(...args),
-    untilHealthy: () => cluster.untilHealthy(60_000),
-    stop: () => cluster.stop(),
-    killLeader: async () => {
-      const { endpoint } = await leader(cluster);
-      const member = cluster.members.find((each) => each.clientUrl === endpoint)!;
-      await member.kill();
-      const leaderlessMs = await untilServed(pids, endpoint);
-      await sleep(1_000);
-      member.start();
-      return { endpoint, leaderlessMs };
-    },
-  };
-}
-
 interface Status {
   readonly endpoints: readonly string[];
   readonly caFile: string;
@@ -63,23 +27,12 @@ interface Status {
   readonly members: readonly { role: string; pid: number; clientUrl: string }[];
 }
 
-/** Runs the command of the package's script `start` in a directory of its own, so that its state is apart. */
-async function startWithUp(directory: string): Promise<Store> {
-  const up = async (script: string, ...args: string[]): Promise<string> => {
-    const file = join(repositoryDirectory, 'package.json');
-    const { scripts } = JSON.parse(readFileSync(file, 'utf8')) as {
-      scripts: Record<string, string>;
-    };
-    const [command, ...words] = scripts[script]!.split(' ');
-    const outcome = await run(join(repositoryDirectory, command!), [...words, ...args], {
-      cwd: directory,
-      timeoutMs: 120_000,
-    });
-    if (outcome.code === 0) return outcome.stdout;
-    throw new Error(`npm run ${script}: ${outcome.stderr}${outcome.stdout}`);
-  };
-  const status = async (): Promise<Status> => JSON.parse(await up('status', '--json')) as Status;
-  await up('start', '--detach');
+export async function startStore(directory: string): Promise<Store> {
+  const host = /inet ([\d.]+)/.exec(await succeed('ip', ['address', 'show', 'docker0']))?.[1];
+  writeFileSync(join(directory, 'cluster.yaml'), JSON.stringify({ local: { host } }));
+  const up = (...args: string[]) => succeed(serverBinary, ['up', ...args], { cwd: directory });
+  const status = async (): Promise<Status> => JSON.parse(await up('--status', '--json')) as Status;
+  await up('--detach');
   const access = await status();
   const etcdctl = async (...args: string[]): Promise<string> => {
     const outcome = await etcdctlOf(access, access.endpoints, args);
@@ -99,7 +52,7 @@ async function startWithUp(directory: string): Promise<Store> {
         60_000,
       );
     },
-    stop: async () => void (await up('stop')),
+    stop: async () => void (await up('--stop')),
     killLeader: async () => {
       const { members } = await status();
       const { pid, clientUrl } = members.find((member) => member.role === 'leader')!;

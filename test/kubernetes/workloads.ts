@@ -54,8 +54,10 @@ export async function testWorkloads(
     await eventually(
       'ledger-1',
       async () => {
-        const cat = [...inNamespace, 'exec', 'ledger-1', '--', 'cat', '/data/starts'];
-        return (await kubernetes.kubectl(...cat)).split('\n').length === 2 ? true : undefined;
+        const count = ['node', '-p', "fs.statSync('/data/starts').size"];
+        return (
+          (await kubernetes.kubectl(...inNamespace, 'exec', 'ledger-1', '--', ...count)) === '2'
+        );
       },
       60_000,
     );

@@ -7,7 +7,7 @@ import { play } from './reader.ts';
 import { KUBERNETES } from './scenarios.ts';
 
 for (const each of isFullRun ? KUBERNETES : [])
-  repeatableTest(each.title, async () => {
+  repeatableTest(each.title, { concurrent: true }, async () => {
     await prepareCluster();
     await imageTag('current');
     await play(each);

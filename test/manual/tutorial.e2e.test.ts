@@ -4,4 +4,4 @@ import { repeatableTest } from '../e2e/scenario.ts';
 import { play } from './reader.ts';
 import { tutorial } from './tutorial.ts';
 
-if (isFullRun) repeatableTest(tutorial.title, () => play(tutorial));
+if (isFullRun) repeatableTest(tutorial.title, { concurrent: false }, () => play(tutorial));

@@ -59,7 +59,7 @@ test('the workflow runs every phase, and with --all on a schedule', () => {
 });
 
 test('a skip is a failure unless it is listed', () => {
-  const log = 'ok\\n  skipped: Helm 4\\nskipped: zones, which requires the cluster scripts\\n';
+  const log = 'ok\\n  skipped: Helm 4\\nskipped: buildx is installed system-wide\\n';
   expect(withPhases(`. .ci/report.sh; forbidden_skips <(printf '${log}')`)).toBe(
     'FAIL skipped: Helm 4\n',
   );
@@ -96,7 +96,7 @@ test('every test program runs in a phase', () => {
 
 test('a program that has --all gets it from `.ci/run --all`', () => {
   const hasAll = programs.filter((path) => /\ball: \{ type|includes\('--all'/.test(textOf(path)));
-  const passing = commands.split('\n').filter((line) => line.includes('$(all_flag)'));
+  const passing = commands.split('\n').filter((line) => line.includes('repeats && echo --all'));
   const given = passing.map(withScripts).join('\n');
   expect(hasAll.filter((path) => !given.includes(path))).toEqual([]);
 });

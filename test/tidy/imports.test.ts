@@ -261,7 +261,6 @@ const ENTRIES = new Map([
   ['test/kubernetes/encryption-at-rest.ts', 'docs/tasks/security.md'],
   ['test/kubernetes/shared-store.ts', 'docs/tasks/declare-clients.md'],
   ['test/kubernetes/placement.ts', '.ci/run kubernetes'],
-  ['test/kubernetes/cert-manager/run.ts', '.ci/run'],
   ['test/manual/run.ts', 'npm run test:manual'],
   ['test/package/run.ts', 'npm run test:package'],
   ['images/npm/build.ts', 'images/npm/prepare.sh'],

@@ -3,6 +3,7 @@
 // may be back.
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { isFullRun } from '../platform/testing/variants.ts';
 import { idOf, readableCertificates } from './certificates.ts';
 import { anchorsOf } from './checks.ts';
 import { ISSUERS, Story, type Change, type Sides } from './testing/story.ts';
@@ -10,7 +11,7 @@ import { handshake } from './testing/trust.ts';
 
 /** Set BINNACLE_SIMULATION_RUNS=100 for more. */
 const SEEDS = Array.from(
-  { length: Number(process.env['BINNACLE_SIMULATION_RUNS'] ?? 3) },
+  { length: Number(process.env['BINNACLE_SIMULATION_RUNS'] ?? (isFullRun ? 3 : 1)) },
   (_, i) => i + 1,
 );
 const MODES = ['mutual', 'mutual', 'server', 'plain'] as const;

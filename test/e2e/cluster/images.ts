@@ -3,7 +3,7 @@ import { succeed } from '../commands.ts';
 import { KIND_CLUSTER } from './kind.ts';
 import { rootOf, type Version } from './releases.ts';
 
-const loaded = new Set<string>();
+const loaded = new Map<string, Promise<unknown>>();
 
 export const imageNamed = (tag: string): string => `localhost/binnacle:${tag}`;
 
@@ -11,10 +11,13 @@ export const loadImage = (image: string): Promise<string> =>
   succeed('kind', ['load', 'docker-image', image, `--name=${KIND_CLUSTER}`]);
 
 async function once(tag: string, build: (image: string) => Promise<unknown>): Promise<string> {
-  if (loaded.has(tag)) return tag;
-  await build(imageNamed(tag));
-  await loadImage(imageNamed(tag));
-  loaded.add(tag);
+  const image = imageNamed(tag);
+  if (!loaded.has(tag))
+    loaded.set(
+      tag,
+      build(image).then(() => loadImage(image)),
+    );
+  await loaded.get(tag);
   return tag;
 }
 

@@ -49,7 +49,7 @@ const exists = async (name: string): Promise<boolean> =>
 /** Also deletes the namespaces that a failed scenario has left. */
 export async function prepareCluster(): Promise<void> {
   await (started ??= start());
-  await cluster.run('delete', 'namespaces', `--selector=${SCENARIO_LABEL}`, '--wait=false');
+  await cluster.run('delete', 'namespaces', `--selector=${SCENARIO_LABEL}=failed`, '--wait=false');
 }
 
 async function start(): Promise<void> {
@@ -63,6 +63,7 @@ async function start(): Promise<void> {
   });
   if (await exists(KIND_CLUSTER)) await succeed('kind', kind('export', 'kubeconfig'));
   else await succeed('kind', kind('create', 'cluster', '--config=-'), { input });
+  await cluster.run('delete', 'namespaces', `--selector=${SCENARIO_LABEL}`, '--wait=false');
   await cluster.apply(...CLUSTER_POLICIES);
   await cluster.wait('condition=Ready', 'nodes', '--all');
   for (const [index, node] of WORKERS.entries())

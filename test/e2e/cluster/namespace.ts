@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { repositoryDirectory } from '../../support/paths.ts';
 import type { RunOptions } from '../../support/process.ts';
 import { print, succeed, until } from '../commands.ts';
-import { coreObject, Kubectl } from './kubectl.ts';
+import { coreObject, Kubectl, SCENARIO_LABEL } from './kubectl.ts';
 import { PodLogs } from './pod-logs.ts';
 import { LABEL_REQUIRED, TEAM } from './policies.ts';
 
@@ -106,6 +106,12 @@ export class Namespace extends Kubectl implements AsyncDisposable {
       writeFileSync(join(this.directory, name), stdout + stderr);
     }
     print((await this.try(['get', 'pods', '-o=wide'])).stdout);
+    await this.run(
+      'label',
+      '--overwrite',
+      `namespace/${this.namespace}`,
+      `${SCENARIO_LABEL}=failed`,
+    );
     print(`  The logs, Events and status are in ${this.directory}`);
   }
 

@@ -36,8 +36,13 @@ const requiredLabel = admissionPolicy(
   'team-label',
   {
     namespaceSelector: { matchLabels: TEAM },
-    // Helm's own Secrets are not part of the chart.
-    objectSelector: { matchExpressions: [{ key: 'owner', operator: 'NotIn', values: ['helm'] }] },
+    // Helm's own Secrets and cert-manager's temporary ones are not part of the chart.
+    objectSelector: {
+      matchExpressions: [
+        { key: 'owner', operator: 'NotIn', values: ['helm'] },
+        { key: 'cert-manager.io/next-private-key', operator: 'DoesNotExist' },
+      ],
+    },
     resourceRules: writesOf(['*']),
     excludeResourceRules: writesOf(['events']),
   },

@@ -1,5 +1,5 @@
 // The releases that scenarios start from. run.sh installs every commit that this file names.
-import { release } from '../../kubernetes/last-release.ts';
+import { execFileSync } from 'node:child_process';
 import { repositoryDirectory } from '../../support/paths.ts';
 
 export const RELEASES = { '0.6.0': '7f4568b3', '0.5.0': 'bc138821', '0.4.0': '0085d9d5' };
@@ -9,4 +9,8 @@ export type Version = keyof typeof RELEASES | 'current';
 
 /** The checkout of a version, with its packages installed. */
 export const rootOf = (version: Version): string =>
-  version === 'current' ? repositoryDirectory : release(RELEASES[version]);
+  version === 'current'
+    ? repositoryDirectory
+    : String(
+        execFileSync(`${repositoryDirectory}/test/compat/install.sh`, [RELEASES[version]]),
+      ).trim();

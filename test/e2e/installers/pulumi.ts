@@ -84,6 +84,8 @@ export class Pulumi implements Installer {
     const { namespace } = this.#namespace;
     const settings: Record<string, unknown> = {
       ...config,
+      // Until 0.7.0, only the chart had this key.
+      ...(version !== 'current' && { commonLabels: undefined }),
       namespace,
       context: `kind-${KIND_CLUSTER}`,
     };

@@ -31,7 +31,7 @@ function onCluster(
   spec: ClusterSpec,
   stories: readonly ((own: Cluster) => Steps)[],
 ): void {
-  repeatableTest(title, async () => {
+  repeatableTest(title, { concurrent: false }, async () => {
     const own = new Cluster(spec, await (images ??= buildImages()));
     try {
       await own.create();
@@ -45,7 +45,7 @@ function onCluster(
   });
 }
 
-repeatableTest('run the drop-in image in containers', async () => {
+repeatableTest('run the drop-in image in containers', { concurrent: false }, async () => {
   await (images ??= buildImages());
   await runSteps(CONTAINER_STEPS);
 });

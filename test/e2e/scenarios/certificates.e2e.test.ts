@@ -1,4 +1,4 @@
-// Certificates of the built-in CA, and TLS modes. test/kubernetes/cert-manager has the other issuers.
+// Certificates of the built-in CA, and TLS modes. ../issuers has the other issuers.
 import assert from 'node:assert/strict';
 import { until } from '../commands.ts';
 import { scenario } from '../scenario.ts';

@@ -4,7 +4,7 @@ import { Namespace } from '../cluster/namespace.ts';
 import { until } from '../commands.ts';
 import { scenario } from '../scenario.ts';
 import { Bystander } from '../store/bystander.ts';
-import { MountedSecret } from '../store/mounted-secret.ts';
+import type { MountedSecret } from '../store/mounted-secret.ts';
 import { ctlInPod, replaceCertificates } from '../store/operations.ts';
 import type { Store } from '../store/store.ts';
 
@@ -16,14 +16,8 @@ const declared = (name: string, more = {}) => ({
   ...more,
 });
 
-async function secretOf(db: Store, name: string, namespace = db.namespace): Promise<MountedSecret> {
-  const secret = db.use(new MountedSecret(namespace, `binnacle-${name}`));
-  await secret.untilIssued();
-  return secret;
-}
-
 async function addShop(db: Store, namespace?: Namespace): Promise<MountedSecret> {
-  const secret = await secretOf(db, 'shop', namespace);
+  const secret = await db.mount('binnacle-shop', namespace);
   const shop = db.use(new Bystander('/shop/orders/', secret));
   await shop.start(db.members.address, true);
   db.bystanders.add(shop);
@@ -41,7 +35,7 @@ scenario(
     await db.change({ clients: { shop, billing: declared('billing') } }, { keepsPods: true });
     await addShop(db, shopNamespace);
 
-    const secret = await secretOf(db, 'billing');
+    const secret = await db.mount('binnacle-billing');
     using leaked = db.members.connect({ secret });
     using notYetConnected = db.members.connect({ secret });
     await leaked.put('/billing/a', 'x');

@@ -23,7 +23,7 @@ scenario('scale with kubectl, and down to one member', { all: ['helm4'] }, async
   await db.change({ members: 3 });
 });
 
-scenario('drain, kill and lose members', { all: ['helm'] }, async (db) => {
+scenario('drain, kill and lose members', { all: ['helm'], disruptsNodes: true }, async (db) => {
   const { namespace, members } = db;
   await db.install();
 

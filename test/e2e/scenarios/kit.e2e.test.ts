@@ -44,6 +44,7 @@ scenario(
 if (isFullRun)
   repeatableTest(
     'create a kind cluster, rebuild the image, and explain stopped nodes',
+    { concurrent: false },
     async () => {
       await using _ = await ownKindCluster();
       const checkout = await Checkout.copyTo(scratchDirectory('kit'));

@@ -58,7 +58,7 @@ scenario(
 // Only an administrator can read the zones of the nodes.
 scenario(
   'spread the members of 0.4.0 over three zones, and lose one',
-  { all: ['helm'], needsAdministrator: true },
+  { all: ['helm'], disruptsNodes: true, needsAdministrator: true },
   async (db) => {
     const { namespace, members } = db;
     await db.useVersion('0.4.0');

@@ -61,25 +61,29 @@ scenario(
   },
 );
 
-scenario('force a missing image while a member is down', { all: ['helm'] }, async (db) => {
-  const { namespace, members, installer } = db;
-  await db.install();
-  const [[first], [, ...others]] = [await members.pods(), await members.processes()];
-  await whileCordoned(first!.spec.nodeName, async () => {
-    await namespace.run('delete', 'pod', 'binnacle-0');
-    await deployMissingImage(db, '--force');
-    // As Argo CD's Replace=true does, but with the annotations by which Helm recognizes the object.
-    const owner = `$&\n    meta.helm.sh/release-name: binnacle\n    meta.helm.sh/release-namespace: ${namespace.namespace}`;
-    const input = (await installer.run('get', 'manifest', 'binnacle'))
-      .split(/^---$/m)
-      .find((each) => /^kind: StatefulSet$/m.test(each))!
-      .replace(/^ {2}annotations:$/m, owner);
-    await namespace.asUser('kubectl', ['replace', '-f', '-'], { input });
-    await untilBroken(db, 'binnacle-0');
-  });
-  await db.change({});
-  assert.deepEqual((await members.processes()).slice(1), others);
-});
+scenario(
+  'force a missing image while a member is down',
+  { all: ['helm'], disruptsNodes: true },
+  async (db) => {
+    const { namespace, members, installer } = db;
+    await db.install();
+    const [[first], [, ...others]] = [await members.pods(), await members.processes()];
+    await whileCordoned(first!.spec.nodeName, async () => {
+      await namespace.run('delete', 'pod', 'binnacle-0');
+      await deployMissingImage(db, '--force');
+      // As Argo CD's Replace=true does, but with the annotations by which Helm recognizes the object.
+      const owner = `$&\n    meta.helm.sh/release-name: binnacle\n    meta.helm.sh/release-namespace: ${namespace.namespace}`;
+      const input = (await installer.run('get', 'manifest', 'binnacle'))
+        .split(/^---$/m)
+        .find((each) => /^kind: StatefulSet$/m.test(each))!
+        .replace(/^ {2}annotations:$/m, owner);
+      await namespace.asUser('kubectl', ['replace', '-f', '-'], { input });
+      await untilBroken(db, 'binnacle-0');
+    });
+    await db.change({});
+    assert.deepEqual((await members.processes()).slice(1), others);
+  },
+);
 
 scenario('sync a revert, an image, a replacement and a stop', { all: ['argo'] }, async (db) => {
   const { namespace, installer } = db;

@@ -50,68 +50,72 @@ scenario('expand the volumes', { all: ['helm', 'pulumi'] }, async (db) => {
   assert.equal(await namespace.field('statefulset/binnacle', '.metadata.uid'), uid);
 });
 
-scenario('replace volumes despite mistakes and failures', { all: ['helm'] }, async (db) => {
-  const { namespace, members } = db;
-  const changesNothing = async (mistake: Config['storage'], reason: string, text: string) => {
-    const [{ storage }, volumes, processes] = [
-      db.config,
-      await members.volumes(),
-      await members.processes(),
-    ];
-    await begin(db, { storage: mistake });
-    await namespace.untilEvent(reason, text);
-    await db.change({ storage });
-    assert.deepEqual([await members.volumes(), await members.processes()], [volumes, processes]);
-  };
-  await createClass('encrypted');
-  await db.install({ storage: { class: '', generation: 1 } });
-  await changesNothing(
-    { class: 'missing', generation: 2 },
-    'VolumeReplacementWaiting',
-    '"missing" not found',
-  );
-  await changesNothing(
-    { size: '200Mi', generation: 2 },
-    'ReconcileFailed',
-    'too small for the database',
-  );
+scenario(
+  'replace volumes despite mistakes and failures',
+  { all: ['helm'], disruptsNodes: true },
+  async (db) => {
+    const { namespace, members } = db;
+    const changesNothing = async (mistake: Config['storage'], reason: string, text: string) => {
+      const [{ storage }, volumes, processes] = [
+        db.config,
+        await members.volumes(),
+        await members.processes(),
+      ];
+      await begin(db, { storage: mistake });
+      await namespace.untilEvent(reason, text);
+      await db.change({ storage });
+      assert.deepEqual([await members.volumes(), await members.processes()], [volumes, processes]);
+    };
+    await createClass('encrypted');
+    await db.install({ storage: { class: '', generation: 1 } });
+    await changesNothing(
+      { class: 'missing', generation: 2 },
+      'VolumeReplacementWaiting',
+      '"missing" not found',
+    );
+    await changesNothing(
+      { size: '200Mi', generation: 2 },
+      'ReconcileFailed',
+      'too small for the database',
+    );
 
-  const shrink = async () => {
-    await begin(db, { storage: { class: 'encrypted', size: '1Gi', generation: 2 } });
-    for (const text of ['delete the old volume', 'replace the volume of binnacle-1']) {
-      await namespace.untilEvent('VolumeReplacement', text);
-      await namespace.run(
-        'delete',
-        'pods',
-        '-l=app.kubernetes.io/component in (reconcile,reconciler)',
-        '--force',
-      );
-    }
-    await db.untilApplied();
+    const shrink = async () => {
+      await begin(db, { storage: { class: 'encrypted', size: '1Gi', generation: 2 } });
+      for (const text of ['delete the old volume', 'replace the volume of binnacle-1']) {
+        await namespace.untilEvent('VolumeReplacement', text);
+        await namespace.run(
+          'delete',
+          'pods',
+          '-l=app.kubernetes.io/component in (reconcile,reconciler)',
+          '--force',
+        );
+      }
+      await db.untilApplied();
+      await assertVolumes(db);
+    };
+    await db.step('shrink them, with the reconciler killed twice', {}, () =>
+      withAllVoters(db, shrink()),
+    );
+    await changesNothing({ class: 'standard' }, 'VolumeClassIgnored', 'Raise storage.generation');
+    await changesNothing(
+      { class: '', size: '2Gi', generation: 1 },
+      'ReconcileFailed',
+      'cannot expand',
+    );
+
+    const [, ...others] = await members.volumes();
+    await db.step('lose a volume', {}, () =>
+      namespace.run('delete', 'pvc/data-binnacle-0', 'pod/binnacle-0'),
+    );
     await assertVolumes(db);
-  };
-  await db.step('shrink them, with the reconciler killed twice', {}, () =>
-    withAllVoters(db, shrink()),
-  );
-  await changesNothing({ class: 'standard' }, 'VolumeClassIgnored', 'Raise storage.generation');
-  await changesNothing(
-    { class: '', size: '2Gi', generation: 1 },
-    'ReconcileFailed',
-    'cannot expand',
-  );
+    assert.deepEqual((await members.volumes()).slice(1), others);
 
-  const [, ...others] = await members.volumes();
-  await db.step('lose a volume', {}, () =>
-    namespace.run('delete', 'pvc/data-binnacle-0', 'pod/binnacle-0'),
-  );
-  await assertVolumes(db);
-  assert.deepEqual((await members.volumes()).slice(1), others);
-
-  await db.step('a node fails during a replacement', { disruption: 'outage' }, async () => {
-    await begin(db, { storage: { generation: 3 } });
-    await until('a deleted volume', async () => !(await members.volumes()).includes(others[1]!));
-    await failNode(db, (await members.pods()).at(-1)!.spec.nodeName);
-    await db.untilApplied();
-    await assertVolumes(db);
-  });
-});
+    await db.step('a node fails during a replacement', { disruption: 'outage' }, async () => {
+      await begin(db, { storage: { generation: 3 } });
+      await until('a deleted volume', async () => !(await members.volumes()).includes(others[1]!));
+      await failNode(db, (await members.pods()).at(-1)!.spec.nodeName);
+      await db.untilApplied();
+      await assertVolumes(db);
+    });
+  },
+);

@@ -139,7 +139,7 @@ export class Store<Tool extends Installer = Installer> extends AsyncDisposableSt
     await this.members.assertConsistent();
     const seen = await Promise.all([...this.bystanders].map((each) => this.#check(each, effects)));
     [this.#clusterId, this.#wasRestored] = [clusterId, false];
-    print(`  ok   ${title}: ${seen[0]} (${Date.now() - beganMs} ms)`);
+    print(`  ok   ${this.namespace.namespace}: ${title}: ${seen[0]} (${Date.now() - beganMs} ms)`);
   }
 
   async #check(bystander: Bystander, { disruption = 'none' }: Effects): Promise<string> {
@@ -173,6 +173,13 @@ export class Store<Tool extends Installer = Installer> extends AsyncDisposableSt
     members.address = await this.namespace.field('service/binnacle', '.spec.clusterIP');
     members.hasTls = this.config.tls?.mode !== 'plain';
     for (const each of this.bystanders) await each.start(members.address, members.hasTls);
+  }
+
+  /** Follows another Secret, once it has a certificate. */
+  async mount(name: string, namespace = this.namespace): Promise<MountedSecret> {
+    const secret = this.use(new MountedSecret(namespace, name));
+    await secret.untilIssued();
+    return secret;
   }
 
   async assertNoDiff(): Promise<void> {

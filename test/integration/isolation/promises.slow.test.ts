@@ -1,9 +1,10 @@
 // The promises of docs/design/requests.md#backpressure, under random mixes of clients.
 import { describe, expect, test } from 'vitest';
+import { isFullRun } from '../../../node/src/platform/testing/variants.ts';
 import type { Client } from './clients.ts';
 import { BUDGET_BYTES, RATES, World, type Kind } from './world.ts';
 
-const RUNS = Number(process.env['BINNACLE_SIMULATION_RUNS'] ?? 3);
+const RUNS = Number(process.env['BINNACLE_SIMULATION_RUNS'] ?? (isFullRun ? 3 : 1));
 const KINDS: Kind[] = ['list', 'skewedList', 'readTxn', 'put', 'writeTxn'];
 const UNKNOWN_OUTCOMES = ['etcdserver: request timed out', 'disconnected', 'canceled'];
 

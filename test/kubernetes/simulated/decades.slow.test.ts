@@ -1,6 +1,7 @@
-// Twenty years of renewals and rotations. The operator restarts an application only when the status asks
+// Years of renewals and rotations. The operator restarts an application only when the status asks
 // for it, and no application or peer may ever be unable to connect.
 import { expect, test } from 'vitest';
+import { isFullRun } from '../../../node/src/platform/testing/variants.ts';
 import { endMs } from '../../../node/src/platform/x509/path.ts';
 import type { Outcome } from '../../../node/src/reconcile/task.ts';
 import { Applications, KINDS } from './applications.ts';
@@ -10,6 +11,7 @@ import { DAY_MS } from '../../../node/src/reconcile/testing/planner.ts';
 import { randomFrom } from '../../../node/src/reconcile/testing/random.ts';
 
 const SEED = Number(process.env['BINNACLE_SIMULATION_SEED'] ?? 1);
+const YEARS = isFullRun ? 20 : 7;
 const YEAR_MS = 365 * DAY_MS;
 const INTERMEDIATE_DAYS = 240;
 
@@ -40,7 +42,7 @@ test.each([
   };
   const nextRotationMs = () => site.nowMs + (1.5 + 4 * random()) * YEAR_MS;
   let [renewedMs, rotationMs] = [site.nowMs, nextRotationMs()];
-  for (const lastMs = site.nowMs + 20 * YEAR_MS; site.nowMs < lastMs;) {
+  for (const lastMs = site.nowMs + YEARS * YEAR_MS; site.nowMs < lastMs;) {
     site.nowMs += Math.floor((15 + 13 * random()) * DAY_MS);
     if (site.nowMs > rotationMs) {
       rotationMs = nextRotationMs();
@@ -54,9 +56,9 @@ test.each([
     expect(reason, message).toMatch(/UpToDate|Deferred/);
     expect([...site.lockedOut], site.now.toISOString()).toEqual([]);
   }
-  expect(site.events.filter((one) => one === 'RotationDone').length).toBeGreaterThan(2);
+  expect(site.events.filter((one) => one === 'RotationDone').length).toBeGreaterThan(YEARS / 10);
   expect(site.events).not.toContain('ClientsDisconnected');
   expect(restarts.everything).toBe(0);
-  expect(restarts.nothing).toBeGreaterThan(19);
+  expect(restarts.nothing).toBeGreaterThan(YEARS - 1);
   if (!isOutside) expect(restarts.certificate).toBe(0);
 });

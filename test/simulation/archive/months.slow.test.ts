@@ -1,10 +1,13 @@
 // Random operator actions and destination faults over simulated months. MONTHS_SEEDS=1-50 runs more of them.
 import { expect, test } from 'vitest';
+import { isFullRun } from '../../../node/src/platform/testing/variants.ts';
 import { checkListedPoints, checkSilentChoices, checkStatus } from './months/invariants.ts';
 import { DAY_MS, Site } from './months/site.ts';
 import { STEPS, passDays } from './months/steps.ts';
 
-const [FIRST = 1, LAST = FIRST] = (process.env['MONTHS_SEEDS'] ?? '5-6').split('-').map(Number);
+const [FIRST = 1, LAST = FIRST] = (process.env['MONTHS_SEEDS'] ?? (isFullRun ? '5-6' : '5'))
+  .split('-')
+  .map(Number);
 const SEEDS = Array.from({ length: LAST - FIRST + 1 }, (_, i) => FIRST + i);
 
 async function check(site: Site): Promise<void> {

@@ -1,6 +1,7 @@
 // Tests the handling of slow and stalled disks in simulated time, with random cluster sizes, delays
 // and loads.
 import { expect, test } from 'vitest';
+import { variants } from '../../../node/src/platform/testing/variants.ts';
 import { pause, utf8FromText } from '../../../node/src/base/index.ts';
 import { PutRequest } from '../../../node/src/wire/gen/rpc.ts';
 import { quietCluster } from '../testing/quiet-cluster.ts';
@@ -8,7 +9,7 @@ import { SimRandom } from '../world/random.ts';
 import { Scheduler } from '../world/scheduler.ts';
 import type { Host } from './host.ts';
 
-const SEEDS = [1, 2, 3, 4, 5, 6];
+const SEEDS = variants([1, 2, 3, 4, 5, 6]);
 const RECOVERY_MS = 10_000;
 const FAST_PUT_MS = 100;
 

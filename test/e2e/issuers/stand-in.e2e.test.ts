@@ -12,9 +12,9 @@ import {
   type CertificateSpec,
 } from '../../../node/src/reconcile/testing/cert-manager.ts';
 import { MemoryApi } from '../../../node/src/reconcile/testing/memory-api.ts';
-import { caIssuer, type ControlPlane } from './control-plane.ts';
-
-const namespace = 'stand-in';
+import type { Namespace } from '../cluster/namespace.ts';
+import { scenario } from '../scenario.ts';
+import { caIssuer, resource, startCertManager, untilIssued } from './cert-manager.ts';
 
 interface World {
   /** Without a spec, deletes the Certificate. */
@@ -25,12 +25,12 @@ interface World {
   settle(): Promise<void>;
 }
 
-export async function compareStandIn(plane: ControlPlane): Promise<void> {
-  await plane.server.kubectl(['create', 'namespace', namespace]);
-  const selfSigned = { ...caIssuer('selfsigned'), spec: { selfSigned: {} } };
-  await plane.apply(namespace, selfSigned, caIssuer('ca'), caIssuer('other'));
-  assert.deepEqual(await historyOf(standIn()), await historyOf(real(plane)));
-}
+scenario('compare cert-manager and its stand-in', { all: ['helm'] }, async ({ namespace }) => {
+  await startCertManager();
+  const selfSigned = resource('Issuer', 'selfsigned', { selfSigned: {} });
+  await namespace.apply(selfSigned, caIssuer('ca'), caIssuer('other'));
+  assert.deepEqual(await historyOf(standIn()), await historyOf(real(namespace)));
+});
 
 async function historyOf(world: World): Promise<string[]> {
   const secretTemplate = { labels: { app: 'test' } };
@@ -107,31 +107,25 @@ function standIn(): World {
         data ? api.put(SECRETS, { metadata, data }) : api.remove(SECRETS, name),
       );
     },
-    read: (name) => api.find(SECRETS, { namespace, name }),
+    read: (name) => api.find(SECRETS, { namespace: '', name }),
     settle: () => certManager.issue(new Date()),
   };
 }
 
-function real(plane: ControlPlane): World {
-  const { api } = plane;
+function real(namespace: Namespace): World {
   return {
     declare: (name, spec) => {
-      if (spec === undefined) return api.delete(CERTIFICATES, { namespace, name });
-      const rotationPolicy = spec.isCA === true ? 'Never' : 'Always';
-      const full = { ...spec, privateKey: { algorithm: 'ECDSA', size: 256, rotationPolicy } };
-      return api.apply(CERTIFICATES, { metadata: { namespace, name }, spec: full });
+      if (spec === undefined) return namespace.run('delete', 'certificate', name);
+      const privateKey = { algorithm: 'ECDSA', rotationPolicy: spec.isCA ? 'Never' : 'Always' };
+      return namespace.apply(resource('Certificate', name, { ...spec, privateKey }));
     },
     write: async (name, data) => {
-      if (data === undefined) return api.delete(SECRETS, { namespace, name });
-      const before = await api.find(SECRETS, { namespace, name });
-      if (before !== undefined) return api.replace(SECRETS, { ...before, data });
-      return api.create(SECRETS, { metadata: { namespace, name }, data });
+      if (data === undefined) return namespace.run('delete', 'secret', name, '--wait=false');
+      await namespace.try(['create', 'secret', 'generic', name]);
+      return namespace.run('patch', 'secret', name, `-p=${JSON.stringify({ data })}`);
     },
-    read: (name) => api.find(SECRETS, { namespace, name }),
-    settle: async () => {
-      // Nothing shows that the controllers have seen a change of a Secret.
-      await sleep(3000);
-      await plane.untilIssued(namespace);
-    },
+    read: (name) => namespace.get('secret', name),
+    // Nothing shows that the controllers have seen a change of a Secret.
+    settle: () => sleep(3000).then(() => untilIssued(namespace)),
   };
 }
