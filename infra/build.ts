@@ -14,11 +14,9 @@ const COMMON: BuildOptions = {
   platform: 'node',
   target: 'node20',
   packages: 'external',
-  // Pulumi serializes function source and shows line numbers in errors.
+  // docker-cli.ts stores the text of its functions, and stack traces refer to the bundle.
   keepNames: false,
   minify: false,
-  sourcemap: 'inline',
-  sourcesContent: false,
   logLevel: 'warning',
 };
 

@@ -13,6 +13,8 @@ export async function runCompiled(name) {
     record: at('infra/dist/programs.current'),
   };
   unlessCurrent(step, () => execFileSync(at('images/npm/run.sh'), ['infra/build.ts']));
+  // The SDK takes a stack trace for each resource, and would parse the source map of every file in it.
+  Error.prepareStackTrace = undefined;
   const program = await import(pathToFileURL(at(`infra/dist/${name}.mjs`)).href);
   return program.default();
 }

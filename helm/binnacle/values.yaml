@@ -98,6 +98,9 @@ tls:
   # In a rotation, keep trusting the old CA until no client has used it for this many minutes. With
   # 0, it is retired after the grace period, and its clients are disconnected.
   oldCaIdleMinutes: 0
+  # A deployment finishes as soon as the new CA is in use, if the old CA has signed it and stays
+  # trusted for its clients (oldCaIdleMinutes). Otherwise it also waits for the grace period.
+  rotateInBackground: false
   # Members trust only the intermediate CA that signs their certificates, and not the other CAs
   # under its root.
   pinIssuer: false

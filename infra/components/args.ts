@@ -232,6 +232,12 @@ export interface TlsArgs {
    */
   oldCaIdleMinutes?: Input<number>;
   /**
+   * A deployment finishes as soon as the new CA is in use, if the old CA has signed it and
+   * stays trusted for its clients (oldCaIdleMinutes). Otherwise it also waits for the grace
+   * period. Default: false.
+   */
+  rotateInBackground?: Input<boolean>;
+  /**
    * Members trust only the intermediate CA that signs their certificates, and not the other CAs
    * under its root. Default: false.
    */

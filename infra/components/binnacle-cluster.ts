@@ -17,6 +17,7 @@ import { leftoverHooks, ownedBy } from './leftovers.ts';
 import { declareMembers } from './members.ts';
 import { Monitoring } from './monitoring.ts';
 import { canAwaitMembers } from './needed-objects.ts';
+import { reportNotices } from './notices.ts';
 import {
   DELETE_FIRST,
   DISPOSABLE,
@@ -125,6 +126,8 @@ export class BinnacleCluster extends pulumi.ComponentResource {
       derive(certificateRevisionOf),
     );
     this.jobName = reconciler.jobName;
+    const place = pulumi.all([this.namespace, this.statefulSetName, this.jobName]);
+    place.apply(([where, named]) => reportNotices(where, named, this, account));
     this.registerOutputs({
       jobName: this.jobName,
       certificateRevision: this.certificateRevision,

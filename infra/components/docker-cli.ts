@@ -1,7 +1,7 @@
 // Dynamic resources that build, push and load the image with the docker command. Unlike Pulumi's Docker
 // provider, they follow the user's Docker context without storing it, and need a daemon only for a new image.
 //
-// Pulumi serializes these functions into the state and runs them in another process, so they must not use imports.
+// The text of these functions is stored in the state and runs in another process, so they may use only each other.
 import * as pulumi from '@pulumi/pulumi';
 
 interface Build {
@@ -23,8 +23,8 @@ interface Load extends Build {
   readonly cluster: string;
 }
 
-const DENIED = /denied|unauthorized|no basic auth|authentication|forbidden/i;
-const ABSENT = /not found|(manifest|name) unknown|does not exist/i;
+const isDenied = (text: string) =>
+  /denied|unauthorized|no basic auth|authentication|forbidden/i.test(text);
 
 /** Resolves to stdout, or to the last lines of the error. */
 function run(program: string, args: readonly string[], input = '') {
@@ -93,7 +93,8 @@ async function digestInRegistry(inputs: Publication): Promise<string | undefined
   const { ok, text } = await transfer(inputs, ['pull', `--platform=${platform}`, image]);
   if (ok && digestIn(text) !== undefined) return digestIn(text);
   // Several registries deny access to a repository that does not exist yet.
-  if (!ok && (ABSENT.test(text) || DENIED.test(text))) return undefined;
+  if (!ok && (/not found|(manifest|name) unknown|does not exist/i.test(text) || isDenied(text)))
+    return undefined;
   throw new Error(`Cannot check whether the registry ${registry} has ${image}: ${text}`);
 }
 
@@ -110,7 +111,7 @@ async function pushUnlessPresent(inputs: Publication): Promise<string> {
   const { ok, text } = await transfer(inputs, ['push', image]);
   const digest = (ok ? digestIn(text) : undefined) ?? (await digestInRegistry(inputs));
   if (digest !== undefined) return digest;
-  if (!DENIED.test(text)) throw new Error(`Cannot push ${image}: ${text}`);
+  if (!isDenied(text)) throw new Error(`Cannot push ${image}: ${text}`);
   const fix =
     password === undefined ? `Run \`docker login ${registry}\`` : 'Set username and password';
   throw new Error(
@@ -128,16 +129,29 @@ async function publish(inputs: Publication) {
   return { id: image, outs: { image, reference, commit: (ok && text) || 'unknown' } };
 }
 
-const publisher: pulumi.dynamic.ResourceProvider<Publication, { readonly image?: string }> = {
+const publisher = (): pulumi.dynamic.ResourceProvider<
+  Publication,
+  { readonly image?: string }
+> => ({
   create: (inputs) => publish(inputs),
   update: (_id, _olds, news) => publish(news),
   // Credentials can change at every run.
   diff: (_id, olds, news) => Promise.resolve({ changes: olds.image !== news.image }),
-};
+});
+
+/**
+ * The input from which Pulumi loads a dynamic provider. `pulumi.dynamic.Resource` would create it with
+ * the TypeScript compiler and the debugger, which takes seconds in every run.
+ */
+function providerInput(provider: () => object, ...own: ((...args: never[]) => unknown)[]) {
+  const functions = [run, daemonArchitecture, buildUnlessPresent, ...own];
+  const lines = functions.map((each) => `const ${each.name} = ${String(each)};`);
+  return { __provider: [...lines, `exports.handler = ${String(provider)};`].join('\n') };
+}
 
 export type Args<T> = { readonly [Key in keyof T]: pulumi.Input<NonNullable<T[Key]>> };
 
-export class BuiltImage extends pulumi.dynamic.Resource {
+export class BuiltImage extends pulumi.CustomResource {
   /** `repository@digest`, or `repository:tag` if it is not pushed. */
   declare readonly reference: pulumi.Output<string>;
   /** The commit that it was first built from. */
@@ -145,7 +159,9 @@ export class BuiltImage extends pulumi.dynamic.Resource {
 
   constructor(name: string, args: Args<Publication>, opts: pulumi.CustomResourceOptions) {
     const outputs = { reference: undefined, commit: undefined };
-    super(publisher, name, { ...args, ...outputs }, opts, 'binnacle', 'Image');
+    const helpers = [isDenied, transfer, digestIn, digestInRegistry, pushUnlessPresent, publish];
+    const inputs = { ...args, ...outputs, ...providerInput(publisher, ...helpers) };
+    super('pulumi-nodejs:dynamic/binnacle:Image', name, inputs, opts);
   }
 }
 
@@ -169,7 +185,7 @@ async function isMissingFromNodes({ image, cluster }: Load): Promise<boolean> {
   return false;
 }
 
-const loader: pulumi.dynamic.ResourceProvider<Load, Pick<Load, 'image' | 'cluster'>> = {
+const loader = (): pulumi.dynamic.ResourceProvider<Load, Pick<Load, 'image' | 'cluster'>> => ({
   create: (inputs) => load(inputs),
   update: (_id, _olds, news) => load(news),
   diff: async (_id, olds, news) => ({
@@ -178,11 +194,12 @@ const loader: pulumi.dynamic.ResourceProvider<Load, Pick<Load, 'image' | 'cluste
       olds.cluster !== news.cluster ||
       (await isMissingFromNodes(news)),
   }),
-};
+});
 
 /** An image in the nodes of a kind cluster. */
-export class LoadedImage extends pulumi.dynamic.Resource {
+export class LoadedImage extends pulumi.CustomResource {
   constructor(name: string, args: Args<Load>, opts: pulumi.CustomResourceOptions) {
-    super(loader, name, { ...args }, opts, 'binnacle', 'LoadedImage');
+    const inputs = { ...args, ...providerInput(loader, load, isMissingFromNodes) };
+    super('pulumi-nodejs:dynamic/binnacle:LoadedImage', name, inputs, opts);
   }
 }

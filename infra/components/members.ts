@@ -3,7 +3,7 @@ import k8s from '@pulumi/kubernetes';
 import type * as pulumi from '@pulumi/pulumi';
 import { memberAccess } from '../objects/access.ts';
 import { disruptionBudget } from '../objects/disruption.ts';
-import type { Kit } from '../objects/index.ts';
+import type { Kit, Manifest } from '../objects/index.ts';
 import { hasBootstrap } from '../objects/kit-json.ts';
 import { egressPolicy, hasEgressPolicies, networkPolicy } from '../objects/network-policy.ts';
 import { bootstrappedStatefulSet } from '../objects/recovery.ts';
@@ -40,8 +40,9 @@ export function declareMembers(
       claim,
     );
 
-  // Pulumi waits for a Service's endpoints, which exist only once members are ready.
-  const endpoints = config.stopped ? SKIP_AWAIT : {};
+  // The members are ready by then, yet Pulumi would give their endpoints ten more seconds to settle.
+  const endpoints = ({ spec }: Manifest<'Service'>) =>
+    config.stopped || spec.type !== 'LoadBalancer' ? SKIP_AWAIT : {};
   const running = { ...opts, dependsOn: [sameVolumes(members, settings)] };
   new k8s.apps.v1.Deployment(`${name}-deployment-rollout`, from(rolloutGate, GATE_OPEN), {
     ...running,

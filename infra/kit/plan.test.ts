@@ -18,7 +18,7 @@ test('omits unchanged settings', () => {
 });
 
 test.each<[ClusterConfigInput, ClusterConfigInput, RegExp]>([
-  [{}, { tls: { caGeneration: 2 } }, /CA: generation 1 → 2; .*no restart or downtime/],
+  [{}, { tls: { caGeneration: 2 } }, /CA: generation 1 → 2; .*no restart; as after a leak/],
   [
     { tls: { mode: 'plain' } },
     { tls: { mode: 'mutual' } },

@@ -1,6 +1,6 @@
 // Summarizes how a configuration change affects the cluster. The engine shows the object-level
 // diff.
-import type { KitClient, KitFile } from '../../node/src/kubernetes/index.ts';
+import { rotationKindText, type KitClient, type KitFile } from '../../node/src/kubernetes/index.ts';
 import { canonicalJson } from '../objects/kit-json.ts';
 import { KitFileError } from '../../node/src/kubernetes/kit-reader.ts';
 
@@ -79,9 +79,9 @@ function tlsChanges(before: KitFile, after: KitFile): string[] {
     changes.push(
       `TLS: ${was.mode} → ${is.mode}, without downtime; members accept both during the change`,
     );
-  if (was.caGeneration !== is.caGeneration)
+  if (was.caGeneration < is.caGeneration)
     changes.push(
-      `CA: generation ${was.caGeneration} → ${is.caGeneration}; trust both CAs, reissue certificates, remove the old CA; no restart or downtime`,
+      `CA: generation ${was.caGeneration} → ${is.caGeneration}; trust both CAs, reissue certificates, remove the old CA; no restart${is.mode === 'mutual' ? `; ${rotationKindText(is.oldCaIdleMinutes ?? 0)}` : ''}`,
     );
   const [from, to] = [was.certificateGeneration ?? 1, is.certificateGeneration ?? 1];
   if (to > from)

@@ -67,6 +67,7 @@ function tlsOf(kit: Kit): KitTls {
     certificateLifetimeDays: tls.certificateLifetimeDays,
     clientGraceSeconds: tls.clientGraceSeconds,
     ...(tls.oldCaIdleMinutes > 0 && { oldCaIdleMinutes: tls.oldCaIdleMinutes }),
+    ...(tls.rotateInBackground && { rotateInBackground: true }),
     ...(tls.pinIssuer && { pinIssuer: true }),
     extraSans: tls.extraSans,
     serverSecret: serverTls,

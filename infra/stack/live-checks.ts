@@ -7,6 +7,12 @@ import { architectureIn } from '../../images/architecture.ts';
 import type { ClusterArgs } from '../components/args.ts';
 import { clientEntries } from '../../node/src/cluster-config/clients.ts';
 import { restartWarnings } from '../../node/src/cluster-config/tls.ts';
+import {
+  rotationKindText,
+  usedGeneration,
+  usedGenerationText,
+  type ObjectMeta,
+} from '../../node/src/kubernetes/index.ts';
 import type { StackSettings } from './keys.ts';
 import { kubeconfigFiles } from '../components/kubeconfig.ts';
 
@@ -29,11 +35,25 @@ export function checkClientNamespaces(settings: StackSettings): void {
   }
 }
 
-export function warnOfRestarts(settings: StackSettings): void {
+/** Says, in the preview too, what a change of the CA means for clients. */
+export function announceRotation(settings: StackSettings): void {
   const { name, tls } = settings.config;
-  const where = [`configmap/${name}-config`, `--namespace=${settings.namespace}`];
-  const kitJson = get(settings, ...where, '-o=jsonpath={.data.kit\\.json}')?.join(' ') ?? '';
+  const read = (suffix: string, path: string) =>
+    get(
+      settings,
+      `configmap/${name}-${suffix}`,
+      `--namespace=${settings.namespace}`,
+      `-o=jsonpath={${path}}`,
+    )?.join(' ');
+  const kitJson = read('config', '.data.kit\\.json') ?? '';
   for (const text of restartWarnings(kitJson, tls)) void pulumi.log.warn(text);
+  const isRaised = tls.caGeneration > Number(/"caGeneration":(\d+)/.exec(kitJson)?.[1]);
+  if (!isRaised) return;
+  const metadata = JSON.parse(read('tls', '.metadata') ?? '{}') as ObjectMeta;
+  const { used } = usedGeneration({ metadata }, 'tls.caGeneration');
+  if (tls.caGeneration <= used) void pulumi.log.warn(usedGenerationText('tls.caGeneration', used));
+  else if (tls.mode === 'mutual')
+    void pulumi.log.info(`tls.caGeneration: ${rotationKindText(tls.oldCaIdleMinutes)}`);
 }
 
 /**

@@ -4,8 +4,8 @@ import * as pulumi from '@pulumi/pulumi';
 import { BinnacleCluster, adoptRetained } from '../components/index.ts';
 import { rejection } from '../components/stop.ts';
 import { stackImage } from './image.ts';
-import { checkClientNamespaces, detectedPlatform, warnOfRestarts } from './live-checks.ts';
-import { progressReporter, reportNotices } from './progress.ts';
+import { checkClientNamespaces, detectedPlatform, announceRotation } from './live-checks.ts';
+import { progressReporter } from './progress.ts';
 import { sameSettings } from './same-settings.ts';
 import { readSettings } from './settings.ts';
 
@@ -31,7 +31,7 @@ async function declareStack(): Promise<Record<string, unknown>> {
   const settings = readSettings();
   const settingsId = await sameSettings(settings);
   checkClientNamespaces(settings);
-  warnOfRestarts(settings);
+  announceRotation(settings);
   const reportProgress = await progressReporter(settings);
   const { commit, image } = await stackImage(settings);
   const connection = {
@@ -59,7 +59,6 @@ async function declareStack(): Promise<Record<string, unknown>> {
     { provider, transformations: [adoptRetained(adopting)] },
   );
   reportProgress(cluster);
-  cluster.certificateRevision.apply(() => reportNotices(settings, cluster));
   return {
     ...Object.fromEntries(OUTPUTS.map((name) => [name, cluster[name]])),
     commit,

@@ -3,21 +3,22 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import * as pulumi from '@pulumi/pulumi';
 import {
-  conditionLine,
-  noticeLines,
+  isRolledOut,
   podProblemLines,
   podProblems,
   type PodProblem,
+  type StatefulSet,
   type Workload,
   type WorkloadEvent,
 } from '../../node/src/kubernetes/index.ts';
+import type { BinnacleCluster } from '../components/index.ts';
 import { isNodeProject } from '../components/host.ts';
 import { Kubectl } from '../../node/src/kubectl/kubectl.ts';
 import { selectorOf } from '../../node/src/kubectl/member-pod.ts';
 import { podProblemPrinter, readable } from '../../node/src/kubectl/pod-watch.ts';
 import { gatherReconcilerState } from '../../node/src/kubectl/reconciler-state.ts';
 import type { StackSettings } from './keys.ts';
-import { concerns, currentStep, isPermanent, runningJobs } from './steps.ts';
+import { concerns, currentStep, isPermanent, membersLine, runningJobs } from './steps.ts';
 
 const INTERVAL_MS = 3_000;
 
@@ -29,7 +30,7 @@ export async function progressReporter({
   context,
   namespace,
   config,
-}: StackSettings): Promise<(resource: pulumi.Resource) => void> {
+}: StackSettings): Promise<(cluster: BinnacleCluster) => void> {
   // The process of an inline program outlives the update.
   if (pulumi.runtime.isDryRun() || !isNodeProject()) return () => undefined;
   const kubectl = new Kubectl(context, namespace);
@@ -38,18 +39,30 @@ export async function progressReporter({
   // An interrupted update can leave a Job that is stuck, which must not fail this one.
   const earlier = new Set((await observe().catch(() => [])).map(({ metadata }) => metadata.uid));
 
+  let [shown, isDone] = ['', false];
+  const show = (line: string, resource: pulumi.Resource) =>
+    line !== shown && pulumi.log.info((shown = line), resource, undefined, true);
+
+  /** The last line stays on the screen, and the reconciler's status is a few seconds behind. */
+  async function finish(resource: pulumi.Resource): Promise<void> {
+    if (shown === '') return;
+    const set = await kubectl.get<StatefulSet>('statefulset', config.name);
+    isDone = set !== undefined && isRolledOut(set);
+    const count = set?.spec?.replicas;
+    if (isDone) await show(`${count} of ${count} members ready`, resource);
+  }
+
   async function report(resource: pulumi.Resource): Promise<void> {
     const warn = podProblemPrinter((line) => void pulumi.log.warn(line, resource));
-    let shown = '';
     // The timer does not keep the program running.
     while (await sleep(INTERVAL_MS, true, { ref: false })) {
       const workloads = (await observe()).filter(
         ({ kind, metadata }) => kind !== 'Job' || !earlier.has(metadata.uid),
       );
       const jobs = runningJobs(workloads);
-      const step = currentStep(jobs, await gatherReconcilerState(kubectl, config.name));
-      if (step !== shown) await pulumi.log.info(step || 'ready', resource, undefined, true);
-      shown = step;
+      const state = await gatherReconcilerState(kubectl, config.name);
+      const step = currentStep(jobs, state);
+      if (!isDone) await show(step || (shown && membersLine(state)), resource);
       if (step === '' && jobs.length === 0) continue;
       const events = await readable<WorkloadEvent>(kubectl, ['events']);
       const problems = podProblems(workloads, events, kubectl.command);
@@ -65,21 +78,12 @@ export async function progressReporter({
     }
   }
   // Diagnostics must not fail the update.
-  return (resource) => void report(resource).catch(() => undefined);
-}
-
-/** Lists what a rotation leaves for later, or for people to do. Never rejects. */
-export async function reportNotices(
-  { context, namespace, config }: StackSettings,
-  resource: pulumi.Resource,
-): Promise<void> {
-  if (!isNodeProject()) return;
-  const kubectl = new Kubectl(context, namespace);
-  const state = await gatherReconcilerState(kubectl, config.name).catch(() => undefined);
-  const found = state?.status?.conditions.find(({ type }) => type === 'Certificates');
-  if (found === undefined || state?.stale !== undefined) return;
-  const open = ['Deferred', 'Degraded'].includes(found.reason) ? [conditionLine(found)] : [];
-  for (const line of [...open, ...noticeLines(found)]) await pulumi.log.warn(line, resource);
+  return (cluster) => {
+    void report(cluster).catch(() => undefined);
+    pulumi
+      .all([cluster.endpoint, cluster.jobName])
+      .apply(() => finish(cluster).catch(() => undefined));
+  };
 }
 
 const isFatalTo = (job: Workload, problem: PodProblem) =>

@@ -29,10 +29,18 @@ export function currentStep(jobs: readonly Workload[], state: ReconcilerState | 
   if (check !== undefined)
     return `image: waiting for Job ${check.metadata.name} to pull and run it`;
   if (state?.stale !== undefined) return `waiting: ${state.stale}`;
+  if (state?.status?.conditions.every(({ reason }) => reason === 'Pending'))
+    return 'waiting for the reconciler';
   return (state?.status?.conditions ?? [])
     .filter(({ reason }) => reason !== 'UpToDate' && reason !== 'Deferred')
     .flatMap((one) => [conditionLine(one), ...noticeLines(one)])
     .join(' · ');
+}
+
+/** For the time between steps. It claims only what the reconciler has checked. */
+export function membersLine(state: ReconcilerState | undefined): string {
+  const members = state?.status?.conditions.find(({ type }) => type === 'Members');
+  return members === undefined ? 'waiting for the reconciler' : conditionLine(members);
 }
 
 const REJECTED_PULL =

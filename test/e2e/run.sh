@@ -24,6 +24,10 @@ cache=${BINNACLE_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/binnacle}
 mkdir -p "$cache/e2e"
 # The tests never see the user's clusters.
 export KUBECONFIG=$cache/e2e/kubeconfig PATH=$PWD/node_modules/.bin:$PATH:$cache/docker-registry/usr/bin E2E=1
+if [ "${1:-}" = --times ]; then
+  test/compat/install.sh "$(sed -n '1s/ .*//p' test/compat/releases.txt)" >/dev/null
+  exec .ci/with-tools node test/e2e/deployment-times.ts
+fi
 # Most files have scenarios only with --all, so Vitest itself must accept a run without tests.
 .ci/with-tools vitest run --project e2e --passWithNoTests "${selection[@]}" | tee "$cache/e2e/last-run.txt"
 grep -aq 'Tests.* passed' "$cache/e2e/last-run.txt" && exit

@@ -1,6 +1,5 @@
 // Declares a scenario: one Vitest test for each installer, each in a namespace of its own.
 // The tests of a file run two at a time, because they spend much of it waiting.
-import assert from 'node:assert/strict';
 import { inspect } from 'node:util';
 import { afterAll, test, type TestOptions } from 'vitest';
 import { isFullRun } from '../../node/src/platform/testing/variants.ts';
@@ -70,14 +69,4 @@ export function repeatableTest(
       throw error;
     });
   });
-}
-
-/** Marks a check that fails because of an open bug. The scenario fails once the check passes. */
-export async function expectedFailure(bug: string, check: () => unknown): Promise<void> {
-  await assert.rejects(
-    async () => check(),
-    assert.AssertionError,
-    `remove expectedFailure: ${bug}`,
-  );
-  print(`  expected failure: ${bug}`);
 }

@@ -256,6 +256,7 @@ const ENTRIES = new Map([
   ['test/conformance/robustness/run.ts', 'npm run test:robustness'],
   ['test/fuzz/run.ts', 'npm run fuzz'],
   ['test/fuzz/planted/target.ts', 'test/fuzz/engine/engine.integration.test.ts, by path'],
+  ['test/e2e/deployment-times.ts', 'npm run bench:deploy'],
   ['test/image/run.ts', '.ci/run'],
   ['test/kubernetes/run.ts', '.ci/run'],
   ['test/kubernetes/encryption-at-rest.ts', 'docs/tasks/security.md'],

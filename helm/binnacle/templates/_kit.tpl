@@ -31,6 +31,7 @@
 {{- $_ := set $kit.tls "certificateGeneration" (int $tls.certificateGeneration) }}
 {{- end }}
 {{- with int $tls.oldCaIdleMinutes }}{{ $_ := set $kit.tls "oldCaIdleMinutes" . }}{{ end }}
+{{- if $tls.rotateInBackground }}{{ $_ := set $kit.tls "rotateInBackground" true }}{{ end }}
 {{- if $tls.pinIssuer }}{{ $_ := set $kit.tls "pinIssuer" true }}{{ end }}
 {{- if eq $tls.issuer "cert-manager" }}{{ $_ := set $kit.tls "certManager" (pick $tls.certManager "issuerName" "issuerKind") }}{{ end }}
 {{- if include "binnacle.hasProvidedSecrets" . }}{{ $_ := set $kit.tls "provided" $tls.provided }}{{ end }}

@@ -36,8 +36,11 @@ To troubleshoot:
   kubectl -n {{ $ns }} get secret {{ $secret }} -o go-template='{{ "{{range $k, $v := .data}}{{$k}}: {{len $v}} bytes{{\"\\n\"}}{{end}}" }}'
   kubectl -n {{ $ns }} get secret {{ $secret }} -o go-template='{{ "{{index .data \"ca.crt\" | base64decode}}" }}' > ca.crt
 {{- if include "binnacle.managesCa" . }}
+{{- $next := include "binnacle.usedGeneration" (list . "tls.caGeneration") | splitList " " | first | max .Values.tls.caGeneration | add1 }}
 To rotate the CA without downtime:
-  {{ $upgrade }} --set tls.caGeneration={{ add 1 .Values.tls.caGeneration }}
+  {{ $upgrade }} --set tls.caGeneration={{ $next }},tls.oldCaIdleMinutes=60
+After a leak, to disconnect the clients of the old CA instead of waiting for them:
+  {{ $upgrade }} --set tls.caGeneration={{ $next }},tls.oldCaIdleMinutes=0
 {{- end }}
 {{- end }}
 {{- if eq .Values.service.type "NodePort" }}
@@ -62,6 +65,7 @@ Backups run on the schedule {{ .Values.backup.schedule }} (UTC). To take one now
 Backups are disabled. To take a verified backup to a volume every six hours:
   {{ $upgrade }} --set backup.enabled=true
 {{- end }}
+{{- include "binnacle.generationNotes" . }}
 {{- with include "binnacle.warnings" . | fromJsonArray }}
 
 Warnings:

@@ -162,6 +162,7 @@ const SINGLE: readonly Input[] = [
       certificateLifetimeDays: 10,
       clientGraceSeconds: 5,
       oldCaIdleMinutes: 30,
+      rotateInBackground: true,
       pinIssuer: true,
     },
     monitoring: { serviceMonitor: { enabled: true } },

@@ -18,6 +18,8 @@ export type ArgsOf<Of extends Manifest> = Pick<Of, 'kind'> & {
   readonly [Field in Exclude<keyof Of, 'apiVersion' | 'kind'>]: pulumi.Output<Mutable<Of[Field]>>;
 };
 
+type Annotations = Readonly<Record<string, string>>;
+
 export interface Settings {
   /** Accurate for the keys that determine which resources exist. Outputs are replaced by defaults. */
   readonly config: ClusterConfig;
@@ -34,7 +36,7 @@ export interface Settings {
    */
   readonly from: <Of extends Manifest>(
     builder: (kit: Kit) => Of,
-    annotations?: Readonly<Record<string, string>>,
+    annotations?: Annotations | ((object: Of) => Annotations),
   ) => ArgsOf<Of>;
 }
 
@@ -59,7 +61,7 @@ export function settingsOf(
     sources: pulumi.output(args).apply((): pulumi.Resource[] => []),
     derive,
     from<Of extends Manifest>(builder: (kit: Kit) => Of, annotations = {}) {
-      const build = (kit: Kit) => annotated(builder(kit), { ...OVERRIDE, ...annotations });
+      const build = (kit: Kit) => annotated(builder(kit), annotations);
       const outline = build({ config, namespace: 'default', managedBy: 'Pulumi' });
       const { apiVersion: _, kind, ...fields } = outline;
       const outputs = (Object.keys(fields) as (keyof Of)[]).map((field) => [
@@ -86,7 +88,11 @@ function evaluate<T>(
   return (isSecret ? pulumi.secret(value) : pulumi.output(value)) as pulumi.Output<T>; // an unknown has every type
 }
 
-function annotated<Of extends Manifest>(object: Of, added: Readonly<Record<string, string>>): Of {
-  const annotations = { ...object.metadata.annotations, ...added };
+function annotated<Of extends Manifest>(
+  object: Of,
+  added: Annotations | ((object: Of) => Annotations),
+): Of {
+  const own = typeof added === 'function' ? added(object) : added;
+  const annotations = { ...object.metadata.annotations, ...OVERRIDE, ...own };
   return { ...object, metadata: { ...object.metadata, annotations } };
 }

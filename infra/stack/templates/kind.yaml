@@ -18,3 +18,4 @@ config:
     enabled: true
   binnacle:tls:
     oldCaIdleMinutes: 60
+    rotateInBackground: true

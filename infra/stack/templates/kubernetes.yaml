@@ -5,3 +5,4 @@ config:
     enabled: true
   binnacle:tls:
     oldCaIdleMinutes: 60
+    rotateInBackground: true

@@ -91,6 +91,8 @@ export interface Manifest {
   readonly archive?: BaseLink;
   /** A base backup that was taken because the archive had stopped being restorable. */
   readonly isRepair?: boolean;
+  /** The scheduled job was started by hand. It is listed as `manual`. */
+  readonly isManual?: boolean;
   /** It was saved to a volume from which backups are deleted early when space runs out. */
   readonly prunesWhenFull?: boolean;
   /** The numbers of its amendments, in ascending order. They come from the listing, and are not stored. */

@@ -33,6 +33,7 @@ export interface RunOptions {
   readonly prunesWhenFull?: boolean;
   /** Copies the database even though the last copies were in vain. */
   readonly isForced?: boolean;
+  readonly isManual?: boolean;
   readonly status: StatusSink;
   readonly note: (line: string) => void;
 }
@@ -99,7 +100,10 @@ async function work(
   await destination.prepare();
   await makeRoom();
   if (!options.isForced) await requireUsefulCopy(options, destination, key);
-  const marks = prunesWhenFull ? { prunesWhenFull } : {};
+  const marks = {
+    ...(prunesWhenFull && { prunesWhenFull }),
+    ...(options.isManual && { isManual: true }),
+  };
   const receipt = new Receipt();
   let backup = await save(access, destination, {
     reason: 'scheduled',

@@ -40,7 +40,7 @@ export interface SaveOptions {
   /** `manual`, `scheduled`, `archive`, `imported` or `before-restore`. */
   readonly reason: string;
   readonly restore?: Manifest['restore'];
-  readonly marks?: Pick<Manifest, 'isRepair' | 'prunesWhenFull'>;
+  readonly marks?: Pick<Manifest, 'isRepair' | 'isManual' | 'prunesWhenFull'>;
   /** Encrypts the data before it leaves this process. */
   readonly key?: SealingKey | undefined;
   readonly note?: (line: string) => void;

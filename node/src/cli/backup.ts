@@ -41,6 +41,7 @@ import {
   keyOf,
   kitFile,
   ownerOf,
+  isStartedByHand,
   prunesWhenFull,
   retentionOf,
 } from './backup/settings.ts';
@@ -259,6 +260,7 @@ async function runSchedule(given: string, flags: Flags, accepts = false): Promis
       verify: !flags.bool('skip-verify') && kit?.backup?.verify !== false,
       accepts,
       prunesWhenFull: prunesWhenFull(url, kit),
+      isManual: isStartedByHand(kit),
       isForced: flags.bool('force'),
       status,
       note,

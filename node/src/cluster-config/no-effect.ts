@@ -53,7 +53,14 @@ export const NO_EFFECT: readonly Rule[] = [
     text: 'unless tls.mode is mutual',
   },
   {
-    keys: under('tls', 'extraSans', 'trustBundle.name', 'pinIssuer'),
+    keys: under(
+      'tls',
+      'caGeneration',
+      'certificateGeneration',
+      'extraSans',
+      'trustBundle.name',
+      'pinIssuer',
+    ),
     when: { 'tls.mode': ['plain'] },
     text: 'with tls.mode: plain',
   },

@@ -125,6 +125,11 @@ export const tls = section({
     .describe(
       'In a rotation, keep trusting the old CA until no client has used it for this many minutes. With 0, it is retired after the grace period, and its clients are disconnected.',
     ),
+  rotateInBackground: flag()
+    .default(false)
+    .describe(
+      'A deployment finishes as soon as the new CA is in use, if the old CA has signed it and stays trusted for its clients (oldCaIdleMinutes). Otherwise it also waits for the grace period.',
+    ),
   pinIssuer: flag()
     .default(false)
     .describe(

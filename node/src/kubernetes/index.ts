@@ -51,3 +51,4 @@ export { runTimeMetadata } from './run-time-objects.ts';
 export * from './types.ts';
 export * from './volume-marks.ts';
 export * from './volume-placement.ts';
+export * from './generations.ts';

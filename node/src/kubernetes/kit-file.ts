@@ -79,6 +79,8 @@ export interface KitTls extends KitSecrets {
   readonly clientGraceSeconds?: number;
   /** An old CA stays trusted until no client has used it for this long. */
   readonly oldCaIdleMinutes?: number;
+  /** Deployments do not wait for the grace period of a rotation that disconnects nobody. */
+  readonly rotateInBackground?: boolean;
   /** Members trust the CA that signed their certificate, and none above it. */
   readonly pinIssuer?: boolean;
 }

@@ -40,6 +40,7 @@ const tls: z.ZodType<KitTls> = z.object({
     .exactOptional(),
   clientGraceSeconds: integerFrom(0).exactOptional(),
   oldCaIdleMinutes: integerFrom(0).exactOptional(),
+  rotateInBackground: z.boolean().exactOptional(),
   pinIssuer: z.boolean().exactOptional(),
 });
 

@@ -8,6 +8,9 @@ export const statusConfigMap = (cluster: string): string => `${cluster}-status`;
 /** Every condition is checked at least every three minutes. */
 export const STALE_STATUS_MS = 5 * 60_000;
 
+/** The message of every condition, from a reconciler's shutdown until its successor has started. */
+export const RECONCILER_STOPPED = 'the reconciler has stopped, and no new one has started yet';
+
 export const CONDITION_TYPES = [
   'Members',
   'Rollout',

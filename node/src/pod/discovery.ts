@@ -1,5 +1,5 @@
 // Observes, decides and acts in a loop until the member can start (see decide.ts).
-import { formatId, type MemberId, messageOf, pause } from '../base/index.ts';
+import { formatId, isEtcdError, type MemberId, messageOf, pause } from '../base/index.ts';
 import type { ClusterMember } from '../apply/index.ts';
 import {
   type ClusterRecord,
@@ -83,7 +83,10 @@ export class Discovery {
       reporter.setSubject(gathered.wanted?.reference);
       return stopped.aborted ? undefined : await this.act(gathered, disk);
     } catch (error) {
-      const reason = messageOf(error);
+      // Only one member is a learner at a time.
+      const reason = isEtcdError(error, 'TooManyLearners')
+        ? 'waiting for its turn to join'
+        : messageOf(error);
       this.problem = reason;
       reporter.waiting(error instanceof KubernetesError ? 'ApiServer' : 'Retrying', reason);
       return undefined;

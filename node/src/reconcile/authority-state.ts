@@ -14,7 +14,7 @@ export interface AuthorityState {
    * The issuing CA. If its key is lost (''), nothing can be issued until the next CA replaces it.
    */
   readonly current: Pair;
-  /** Whether the newest CA was created only because of its predecessor's age. */
+  /** Whether the newest CA only replaces one that was old or lost, without a request. */
   readonly isAutomatic?: boolean | undefined;
   /** Set from the start of a rotation until every member and client trusts it. */
   readonly next?: { readonly pair: Pair; readonly generation: number };

@@ -4,10 +4,11 @@ import { act } from './act.ts';
 import { probeIntervalMs, validityOf } from './certificate-report.ts';
 import { ClientGrace, graceMs, type GraceDeps } from './client-grace.ts';
 import { shortfalls, type Reports } from './gates.ts';
+import { recordGenerations, tlsGenerations } from './generations.ts';
 import { leafFingerprint } from './certificates.ts';
 import { ROLES, probeSecret } from './names.ts';
 import { observe, type Snapshot } from './objects.ts';
-import { awaitClients, cutOffText, outdatedLines } from './old-clients.ts';
+import { awaitClients, cutOffText, keptForClients, outdatedLines } from './old-clients.ts';
 import { plan } from './plan.ts';
 import { queryAll, refresh } from './pods.ts';
 import type { Action, PlanInput, Step } from './step.ts';
@@ -102,7 +103,10 @@ export class CertificateTask implements Task {
       : new Map();
     const outcome = await this.take(kit, snapshot, step, reports);
     const earlier = now().getTime() < this.leftOver.untilMs ? this.leftOver.notices : [];
-    const notices = step.notice === undefined ? earlier : [step.notice];
+    const ignored = outcome.hasActed
+      ? []
+      : await recordGenerations(api, kit, tlsGenerations(kit, snapshot.observed));
+    const notices = [...(step.notice === undefined ? earlier : [step.notice]), ...ignored];
     const outdatedClients = outcome.reason === 'Progressing' ? [] : outdatedLines(reports);
     return {
       ...outcome,
@@ -127,6 +131,7 @@ export class CertificateTask implements Task {
     if (action.kind === 'set-policy' && gate && snapshot.statefulSet?.spec?.replicas === 0)
       return STOPPED;
     const obstacle = await this.obstacleTo(kit, replicas, step, reports);
+    if (obstacle?.hasKnownEnd && step.inBackground) return keptForClients(step.inBackground);
     if (obstacle !== undefined) return this.wait(kit, obstacle, action);
     const waiting =
       clients && awaitClients(clients, reports, replicas, this.timer.elapsedMs('clients'));

@@ -28,7 +28,7 @@ export function textOf(action: Action, kit: KitFile): string {
     case 'reinstate':
       return `reinstate the retired CA ${action.cas}`;
     case 'begin-rotation':
-      return `CA rotation 1/3, trust both: add CA ${action.cas}`;
+      return `CA rotation 1/3, trust both: add CA ${action.cas}${action.ending ?? ''}`;
     case 'activate-ca':
       return `CA rotation 2/3, reissue: switch to CA ${action.cas}`;
     case 'end-rotation':
@@ -56,7 +56,10 @@ export function eventOf(action: Action, kit: KitFile): EventText | undefined {
     case 'create-authority':
       return event('CaCreated', `created the cluster CA in Secret ${kit.name}-ca`);
     case 'begin-rotation':
-      return event('RotationStarted', `CA rotation started: the new CA is ${action.cas}`);
+      return event(
+        'RotationStarted',
+        `CA rotation started: the new CA is ${action.cas}${action.ending ?? ''}`,
+      );
     case 'activate-ca':
       return event(
         'TrustWidened',

@@ -42,13 +42,18 @@ export function awaitClients(
   askedMs: number,
 ): Outcome | undefined {
   const seen = membersOf(reports).map(({ clients }) => clients);
-  if (askedMs < RECONNECT_MS && seen.some((one) => one?.oldCaIdleMs === 0))
+  // A client that has just disconnected may come back with its old certificate.
+  const wasUsed = seen.some((one) => one !== undefined && one.oldCaIdleMs < askedMs + RECONNECT_MS);
+  if (askedMs < RECONNECT_MS && wasUsed)
     return progressing('CA rotation 2/3, waiting until clients have reconnected');
   if (idleMs === 0) return undefined;
   if (replicas === 0) return STOPPED;
   // A member that is down, or older than 0.6, cannot tell.
   const isIdle = seen.every((one) => one !== undefined && one.oldCaIdleMs >= idleMs);
-  if (isIdle && seen.length >= replicas) return undefined;
+  return isIdle && seen.length >= replicas ? undefined : keptForClients({ idleMs, until });
+}
+
+export function keptForClients({ idleMs, until }: ClientWait): Outcome {
   return deferred(
     `CA rotation 2/3, the new CA is in use, and the old one stays trusted until no client has used it for ${ageText(idleMs)}, or until it expires at ${until.toISOString()}`,
   );

@@ -22,11 +22,13 @@ export function plan(input: PlanInput): Step {
   if (!observed.isPolicySaved) return { action: { kind: 'set-policy', from: policy, policy } };
   const isInUse = policy.accept !== 'plain';
   const step = isInUse || target.accept !== 'plain' ? planCertificates(input, isInUse) : undefined;
+  const next = nextPolicy(policy, target);
+  // A change of the TLS mode follows the grace period, and is not applied until then.
+  if (step?.inBackground && next) return { ...step, inBackground: undefined };
   // Clients can take months, so everything else comes first.
   const isDeferred = (step?.clients?.idleMs ?? 0) > 0;
   // Members need not load unused certificates, but all of them must have stopped using TLS first.
   if (step && !isDeferred) return isInUse ? step : gated(step, policyGate(observed, policy));
-  const next = nextPolicy(policy, target);
   const gate = policyGate(observed, policy);
   if (next !== undefined) {
     const action = { kind: 'set-policy', from: policy, policy: next } as const;
@@ -92,10 +94,13 @@ function policyGate(observed: Observed, policy: Policy): MemberConditions {
  * TLS or plaintext is turned off.
  */
 function clientsMoved(
-  { observed, clientGraceMs }: PlanInput,
+  { kit, observed, clientGraceMs }: PlanInput,
   next: Policy,
 ): Pick<Step, 'notBefore'> {
   const { policy, policyWrittenAt, leaves } = observed;
+  // Declared clients get their certificates only now, which starts their grace period.
+  if (policy?.accept === 'server' && next.accept === 'mutual' && kit.clients)
+    return { notBefore: new Date(0) };
   if (policy?.accept !== 'both') return {};
   const closes = next.accept !== 'both';
   const written = closes

@@ -22,6 +22,11 @@ import {
 /** For an automatic rotation, unless tls.oldCaIdleMinutes is set. It covers clients that connect daily. */
 const AUTOMATIC_IDLE_MINUTES = 25 * 60;
 
+export function idleMinutesOf({ kit: { tls }, observed }: PlanInput): number {
+  const isAutomatic = tls.issuer === 'self' && observed.authority?.isAutomatic;
+  return tls.oldCaIdleMinutes || (isAutomatic ? AUTOMATIC_IDLE_MINUTES : 0);
+}
+
 function oldSigners(rotation: Rotation): Signer[] {
   const isFinal = ({ ca, role, stage }: Signer) => {
     // Members trust an active CA, so the root that only clients keep must not stay one.
@@ -47,8 +52,8 @@ export function planRemoval(rotation: Rotation): Step | undefined {
   );
   const notBefore = afterGrace(rotation);
   if (used.length === 0) return { gate, notBefore, notice, action };
-  const isAutomatic = kit.tls.issuer === 'self' && observed.authority?.isAutomatic;
-  const idleMs = 60_000 * (kit.tls.oldCaIdleMinutes || (isAutomatic ? AUTOMATIC_IDLE_MINUTES : 0));
+  const idleMs = 60_000 * idleMinutesOf(rotation);
+  const until = new Date(Math.max(...used.map(({ ca }) => endMs(ca))));
   const clients = isLinked || idleMs === 0 ? 'reconnect' : 'report';
   if (used.some((one) => one.clients !== clients)) {
     const signers = trust.signers.map((one): Signer =>
@@ -58,11 +63,13 @@ export function planRemoval(rotation: Rotation): Step | undefined {
     return {
       gate,
       ...(used.some((one) => !one.clients) && { notBefore }),
+      ...(kit.tls.rotateInBackground &&
+        isLinked &&
+        idleMs > 0 && { inBackground: { idleMs, until } }),
       notice,
       action: announce,
     };
   }
-  const until = new Date(Math.max(...used.map(({ ca }) => endMs(ca))));
   return {
     gate: { ...gate, oldCas: oldCasOf(trust).oldCas },
     clients: { idleMs, until },

@@ -31,7 +31,7 @@ export function recorded(
   kind: Extract<Action, { trust: Trust }>['kind'],
   trust: Trust,
   changed: readonly Signer[],
-): Action {
+): Extract<Action, { trust: Trust }> {
   const cas = namesOf(changed.map(({ ca }) => ca));
   return { kind, trust: { ...trust, serial: trust.serial + 1 }, cas };
 }

@@ -5,6 +5,7 @@
 //   2 reissue     write the certificates that it signed  gate: members present them; clients had time, and reconnected
 //   3 remove old  remove the old CA, and retire it
 import type { X509Certificate } from 'node:crypto';
+import { rotationKindText } from '../kubernetes/index.ts';
 import { bundleOf } from '../pki/index.ts';
 import { hasCa, newestCopies } from './certificates.ts';
 import { restartNotice } from './certificate-report.ts';
@@ -14,7 +15,7 @@ import { keepsOldClients, linksFrom, planLink } from './links.ts';
 import { ROLES, type Role } from './names.ts';
 import type { PlanInput, Step } from './step.ts';
 import { areActive, isRetired, signerOf, type Signer } from './trust.ts';
-import { planRemoval, planRetired, planReturn } from './retirement.ts';
+import { idleMinutesOf, planRemoval, planRetired, planReturn } from './retirement.ts';
 import {
   afterGrace,
   finalCas,
@@ -36,7 +37,10 @@ export function planRotation(input: PlanInput, offer: Offer, isInUse: boolean): 
   // The first policy is written after the Secrets, and records their CAs.
   if (added.length > 0 && observed.policy !== undefined) {
     const isRotation = added.some(({ stage }) => stage === 'pending');
-    return { action: recorded(isRotation ? 'begin-rotation' : 'record-ca', trust, added) };
+    const action = recorded(isRotation ? 'begin-rotation' : 'record-ca', trust, added);
+    const ending =
+      input.kit.tls.mode === 'mutual' ? `; ${rotationKindText(idleMinutesOf(input))}` : '';
+    return { action: { ...action, ending } };
   }
   const link = planLink(input, offer);
   if (link !== undefined) return { action: link };

@@ -18,6 +18,8 @@ export interface Observed {
   readonly isPolicySaved: boolean;
   /** When the reconciler last wrote the policy. */
   readonly policyWrittenAt?: Date;
+  /** The highest tls.caGeneration that is recorded as applied. */
+  readonly usedCaGeneration: number;
   /** The start of the ID of a retired CA that the operator wants to use again, or ''. */
   readonly reinstated: string;
   /**
@@ -91,6 +93,8 @@ export type Action =
         | 'reinstate';
       readonly trust: Trust;
       readonly cas: string;
+      /** For `begin-rotation`: how it ends for clients. */
+      readonly ending?: string;
     }
   | {
       readonly kind: 'write-leaf';
@@ -128,6 +132,8 @@ export interface Step {
   readonly notBefore?: Date;
   /** Applies once the gate is met. */
   readonly clients?: ClientWait;
+  /** Set if nobody needs to watch the grace period: the wait that follows it. */
+  readonly inBackground?: ClientWait | undefined;
   /** What people must do because of this step. */
   readonly notice?: string | undefined;
   readonly action: Action;

@@ -18,6 +18,19 @@ const FAULTS = {
 } as const;
 
 export function quorumFindings(seen: Observation): Finding[] {
+  const findings = voterFindings(seen);
+  // A pod with an empty volume is reachable, but waits for a quorum before it joins.
+  const waiting = seen.endpoints.filter(({ report }) =>
+    report?.states.some(({ code }) => code === 'loading'),
+  );
+  const isAdvised = findings.some(({ advice }) => advice.includes('`binnacle recover`'));
+  if (waiting.length === 0 || quorumServes(seen) || isAdvised) return findings;
+  const what = 'no quorum was found, and a member without data cannot start until there is one';
+  const advice = `wait if the members are loading their data. ${recovery('the disks of most members are')}`;
+  return [...findings, { severity: 'warning', what, advice }];
+}
+
+function voterFindings(seen: Observation): Finding[] {
   const voters = votersOf(seen);
   // A rejected request says nothing about quorum.
   const isRejected = seen.endpoints.some((one) => one.needsLogin || one.audit?.isBlocking);

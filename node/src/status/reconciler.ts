@@ -3,6 +3,7 @@ import { ageText } from '../base/index.ts';
 import {
   CONFIG_MAPS,
   KubernetesApi,
+  RECONCILER_STOPPED,
   STALE_STATUS_MS,
   STATUS_KEY,
   conditionLine,
@@ -28,6 +29,7 @@ export function staleness(
   configuration = status?.observedConfiguration,
 ): string | undefined {
   if (status === undefined) return 'the reconciler has published no status';
+  if (status.conditions[0]?.message === RECONCILER_STOPPED) return RECONCILER_STOPPED;
   const ageMs = statusAgeMs(status, nowMs);
   if (ageMs > STALE_STATUS_MS)
     return `the reconciler has not checked the cluster for ${ageText(ageMs)}`;
@@ -50,7 +52,11 @@ export function reconcilerFindings(
   // The members themselves report the outdated clients.
   const notices = conditions
     .flatMap((one) => noticeLines({ ...one, outdatedClients: [] }))
-    .map((what): Finding => ({ severity: 'note', what, advice: 'nothing, if that is done' }));
+    .map((what): Finding => ({
+      severity: 'note',
+      what,
+      advice: 'nothing, if that is done or not needed',
+    }));
   const open = conditions.flatMap((condition): Finding | [] => {
     const what = conditionLine(condition);
     if (needsAttention(condition))

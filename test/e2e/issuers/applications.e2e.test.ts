@@ -58,6 +58,7 @@ scenario('rotate under libraries that never reload', { all: ['helm'] }, async (d
   }));
   await db.install({
     members: 1,
+    tls: { rotateInBackground: false },
     clients: Object.fromEntries(names.map((name) => [name, { permissions }])),
   });
   using store = db.members.connect();

@@ -128,3 +128,20 @@ scenario('keep a client working through rotations and mistakes', { all: ['helm']
     assert.notEqual(secret.entry('tls.crt'), before);
   }
 });
+
+scenario(
+  "keep a client's Secret complete while TLS is turned off",
+  { all: ['helm'] },
+  async (db) => {
+    await db.install({ members: 1, clients: { shop: declared('shop') } });
+    const secret = await db.mount('binnacle-shop');
+    // The bystanders have no password.
+    await db.configure({ tls: { mode: 'plain' } });
+    await db.installer.deploy();
+    const withTls = secret.versions.filter((each) =>
+      each['ETCDCTL_ENDPOINTS']!.startsWith('https'),
+    );
+    assert.ok(withTls.length > 1 && withTls.every((each) => each['tls.crt'] && each['ca.crt']));
+    assert.equal(await ctlInPod(db.namespace, 'binnacle-shop', 'put', '/shop/a', 'x'), 'OK');
+  },
+);

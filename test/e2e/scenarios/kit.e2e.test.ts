@@ -27,6 +27,7 @@ scenario(
     await replaceCertificates(db, { certificateGeneration: 2 }, command('rotate', '--leaf-only'));
     await rotateCa(db, command('rotate'));
     await restore(db, await backUp(db, () => kit.run('backup')), () => kit.run('restore', '--yes'));
+    assert.match(await db.plugin('backup', 'list'), /manual/);
     await db.uninstall();
     await db.configure({
       clients: { shop: { namespace: 'missing', permissions: [{ prefix: '/shop/' }] } },

@@ -10,7 +10,7 @@ import { coreObject } from '../cluster/kubectl.ts';
 import { TEAM } from '../cluster/policies.ts';
 import { LIMIT_MS, print } from '../commands.ts';
 import { Pulumi, UP } from '../installers/pulumi.ts';
-import { expectedFailure, scenario } from '../scenario.ts';
+import { scenario } from '../scenario.ts';
 import { assertRejected, rotateCa, TENANT_CONTAINER } from '../store/operations.ts';
 import type { Store } from '../store/store.ts';
 
@@ -50,6 +50,7 @@ scenario(
     });
     await db.install({}, { by: () => fromReadme(db, 'pulumi up', '--yes') });
     assert.match(db.output, /docker:index:Image image/);
+    assert.doesNotMatch(db.output, /BinnacleCluster binnacle .* ready$/m);
 
     // By default, lifecycle.e2e.test.ts makes the same changes.
     if (isFullRun) {
@@ -61,12 +62,9 @@ scenario(
       await rotateCa(db, {
         by: () => fromReadme(db, 'pulumi config set --path tls.caGeneration', '--yes'),
       });
-      assert.match(db.output, /CA rotation 2\/3, waiting until clients have had time/);
-      assert.match(db.output, /warning: .*the old one stays trusted until no client has used it/);
+      assert.match(db.output, /the old one stays trusted until no client has used it/);
       assert.equal(await namespace.field('pdb/binnacle', '.spec.maxUnavailable'), '1');
-      await expectedFailure('a healthy update prints warnings', () =>
-        assert.doesNotMatch(db.output, /ExperimentalWarning|scaled to 0/),
-      );
+      assert.doesNotMatch(db.output, /ExperimentalWarning/);
 
       const scale =
         'cd ..; unset PULUMI_CONFIG_PASSPHRASE; npm run kit -- scale 3 --yes --target kind';

@@ -21,7 +21,7 @@ const DEFAULTS: Config = {
   resources: { requests: { cpu: '50m', memory: '128Mi' }, limits: { memory: '1Gi' } },
   storage: { size: '2Gi', quota: '128MiB', labels: TEAM },
   // The bystanders see a changed Secret at once, whereas a kubelet takes up to 90 s.
-  tls: { clientGraceSeconds: 1, oldCaIdleMinutes: 60 },
+  tls: { clientGraceSeconds: 1, oldCaIdleMinutes: 60, rotateInBackground: true },
   backup: { enabled: false },
 };
 
@@ -81,8 +81,11 @@ export class Store<Tool extends Installer = Installer> extends AsyncDisposableSt
     if (this.#version === undefined) await this.useVersion('current');
     this.config = merged(this.config, change);
     const version = this.#version!;
-    const unknown = version < '0.6.0' ? { tls: { oldCaIdleMinutes: undefined } } : {};
-    await this.installer.configure(merged(this.config, unknown), version);
+    const unknown = {
+      ...(version < '0.6.0' && { oldCaIdleMinutes: undefined }),
+      ...(version < '0.7.0' && { rotateInBackground: undefined }),
+    };
+    await this.installer.configure(merged(this.config, { tls: unknown }), version);
   }
 
   async install(config: Config = {}, effects: Effects = {}): Promise<void> {

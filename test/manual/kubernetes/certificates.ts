@@ -26,6 +26,7 @@ export const certificates: Scenario = {
       'provide-a-login-for-jobs-and-tools',
       'change-the-tls-mode',
       'rotate-the-ca/2',
+      'after-a-leak',
       'rotate-only-the-leaf-certificates',
       'retired-cas',
     ],
@@ -55,6 +56,8 @@ export const certificates: Scenario = {
       await db.apply({ apiVersion: 'v1', kind: 'Secret', metadata: { name: `own-${role}` }, data });
     }
     const rotation = reader.start('rotate-the-ca/2');
+    await until('the new CA', () => assert.match(rotation.log, /the new CA is in use/));
+    await reader.follow('after-a-leak');
     await until('the rotation', async () => {
       assert.match(rotation.log, /CA rotation 3\/3/);
       assert.ok(!atob(await entry('ca')).includes(oldCa), 'the old CA is no longer trusted');

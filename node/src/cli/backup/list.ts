@@ -134,7 +134,7 @@ export function printBackups(
     `${ownerText(backup.cluster)}/${backup.member.name} (${backup.member.role})`,
     backup.encryption === null ? 'no' : backup.encryption.keyId,
     stateOf(backup, incomplete.get(backup.name)),
-    backup.reason,
+    backup.isManual ? 'manual' : backup.reason,
   ]);
   printTable(flags, { headers, rows, json: backups });
 }

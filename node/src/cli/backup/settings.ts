@@ -202,3 +202,9 @@ export function destinationArgument([given]: readonly string[]): string {
     throw new UsageError('the destination is empty: specify a directory or the URL of a bucket');
   return given ?? '';
 }
+
+/** A CronJob names its Jobs after the minute that they are scheduled for. */
+export function isStartedByHand(kit: KitFile | undefined): boolean {
+  const pod = kit && process.env['POD_NAME'];
+  return pod ? !/-backup-\d{8}-\w{5}$/.test(pod) : process.stdin.isTTY;
+}

@@ -30,6 +30,7 @@ import { ROOT } from './store.ts';
 
 export interface ClientWorld extends Pick<TaskDeps, 'now' | 'print' | 'emitEvent'> {
   readonly api: ClientApi;
+  readonly query?: TaskDeps['query'];
   /** Replaces the address of the client Service. */
   readonly endpoint?: string;
 }
@@ -117,7 +118,7 @@ export class ClientJob {
         account: accountOf(client, user, seed),
         successor: successors.get(client),
       }));
-    const result = await writeSecrets(api, kit, targets, now());
+    const result = await writeSecrets(this.world, kit, targets, now());
     for (const message of result.written) {
       print(message);
       await emitEvent({ reason: 'ClientSecretWritten', message });

@@ -44,6 +44,8 @@ export interface SecretTarget {
 export interface ContentsInput extends SecretTarget {
   readonly kit: KitFile;
   readonly policy: Policy;
+  /** The policies that members run with, which follow `policy` after a moment. */
+  readonly loaded: readonly Policy[];
   readonly observed: Observed;
   /** The Secret's current entries. */
   readonly held: Readonly<Record<string, string>>;
@@ -75,13 +77,15 @@ export const usesPasswords = ({ tls }: KitFile, { accept }: Policy): boolean =>
 
 /** @throws ClientProblem */
 export async function contentsOf(input: ContentsInput): Promise<Contents> {
-  const { kit, client, account, policy, observed } = input;
+  const { kit, client, account, policy, loaded, observed } = input;
   let ca: string | undefined;
   let own: OwnCertificate | undefined;
   if (policy.accept !== 'plain') {
     ca = bundleOf(readableCertificates(observed.leaves.client?.bundle));
     if (ca === '') throw new ClientProblem(`Secret ${kit.tls.clientSecret} has no CA yet`);
     if (kit.tls.mode === 'mutual' || policy.accept === 'mutual') own = await certificateOf(input);
+    else if (policy.accept === 'both' || loaded.some(({ accept }) => accept === 'mutual'))
+      own = { pair: heldPair(input), follows: input.follows };
   }
   // An existing Secret still gets the CAs. A new one is not created, so that the client's pods wait.
   if (own?.problem !== undefined && Object.keys(input.held).length === 0) throw own.problem;
@@ -89,7 +93,7 @@ export async function contentsOf(input: ContentsInput): Promise<Contents> {
     endpoints: endpointOf(kit, policy),
     ca,
     ...own?.pair,
-    logsIn: usesPasswords(kit, policy),
+    logsIn: usesPasswords(kit, policy) || loaded.some(({ accept }) => accept === 'server'),
   };
   const texts = Object.fromEntries(secretEntries(client.secret, account, connection));
   return {
@@ -134,13 +138,16 @@ export interface OwnCertificate {
   readonly awaited?: string;
 }
 
+function heldPair({ held, client: { secret } }: ContentsInput): Pair | undefined {
+  const [certificate, key] = [held[secret.keys.certificate], held[secret.keys.key]];
+  return certificate === undefined || key === undefined ? undefined : { certificate, key };
+}
+
 async function certificateOf(input: ContentsInput): Promise<OwnCertificate> {
   const { issuer, certificateLifetimeDays: lifetimeDays } = input.kit.tls;
   const commonName = input.account.user;
   const wanted: WantedLeaf = { commonName, subjectNames: [], usages: ['client'], lifetimeDays };
-  const { keys } = input.client.secret;
-  const [certificate, key] = [input.held[keys.certificate], input.held[keys.key]];
-  const pair = certificate === undefined || key === undefined ? undefined : { certificate, key };
+  const pair = heldPair(input);
   if (issuer === 'self') return selfIssued(input, pair, wanted);
   if (issuer === 'cert-manager') return input.request(pair, wanted);
   // The previous issuer's certificate is kept for as long as it works.

@@ -14,6 +14,7 @@ import {
 } from '../../kubernetes/index.ts';
 import { base64 } from '../act.ts';
 import { WRITTEN_AT, observe, textsOf, writtenAt, type Api, type ClientApi } from '../objects.ts';
+import { queryAll, type QueryMember } from '../pods.ts';
 import { updateMetadata } from '../relabel.ts';
 import { problemText, type Problem } from './accounts.ts';
 import { requestCertificate } from './cert-manager.ts';
@@ -31,7 +32,7 @@ export interface SecretsResult {
 
 /** @throws KubernetesError if the API server is unavailable, or another run wrote a Secret first */
 export async function writeSecrets(
-  api: ClientApi,
+  { api, query }: { readonly api: ClientApi; readonly query?: QueryMember },
   kit: KitFile,
   targets: readonly SecretTarget[],
   now: Date,
@@ -52,12 +53,14 @@ export async function writeSecrets(
   const { observed } = await observe(api, kit, now);
   const { policy } = observed;
   if (policy === undefined) return result;
+  const reports = query ? (await queryAll(api, kit, observed.replicas, query)).values() : [];
+  const loaded = [...reports].flatMap((one) => (typeof one === 'string' ? [] : (one.policy ?? [])));
   // Concurrently, because a webhook that is down can delay a write for 30 seconds.
   const writes = [...found].map(([target, before]) =>
     attempt(target, async () => {
       const held = before === undefined ? {} : textsOf(before);
       const follows = before?.metadata.annotations?.[FOLLOWS] ?? '';
-      const input = { ...target, kit, policy, observed, held, follows, now };
+      const input = { ...target, kit, policy, loaded, observed, held, follows, now };
       const contents = await contentsOf({
         ...input,
         request: (pair, wanted) => requestCertificate(api, input, pair, wanted),

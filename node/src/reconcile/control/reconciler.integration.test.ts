@@ -103,6 +103,15 @@ it('serves a Job, which fails with a blocked task while the others finish', asyn
   expect(status()?.reconciler).toBe('first');
 });
 
+it('withdraws its status when it stops, unlike a Job', async () => {
+  const stop = start('first');
+  await soon(() => reasonOf('Certificates') === 'UpToDate');
+  await stop();
+  expect(status()?.conditions.filter((one) => one.status !== 'Unknown')).toEqual([]);
+  await run('job');
+  expect(reasonOf('Certificates')).toBe('UpToDate');
+});
+
 it('takes a Lease only when it has expired or was released', async () => {
   const renewTime = new Date(Date.now() - 31_000).toISOString();
   server.put('/apis/coordination.k8s.io/v1/namespaces/c/leases', {

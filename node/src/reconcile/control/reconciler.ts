@@ -12,7 +12,7 @@ import { kitConfigMap } from '../names.ts';
 import { readConfiguration } from '../objects.ts';
 import type { Task, TaskDeps, TaskOptions } from '../task.ts';
 import { relabel } from '../relabel.ts';
-import { StatusBoard, type Basis } from './status-board.ts';
+import { StatusBoard, withdrawn, type Basis } from './status-board.ts';
 import { FIRST_REQUEST, readStatus } from './status-store.ts';
 import { TaskRunner, untilDue } from './task-runner.ts';
 import { Wakeup, Watches, sleepUnlessAborted } from './wakeup.ts';
@@ -139,6 +139,15 @@ export class Reconciler {
       await this.publisher.wait(problem === '' ? PUBLISH_IDLE_MS : PUBLISH_RETRY_MS);
       await sleepUnlessAborted(DEBOUNCE_MS, this.signal);
     }
+    if (!this.options.trustsMounted)
+      await this.withdraw().catch((error: unknown) => this.deps.print(messageOf(error)));
+  }
+
+  /** An upgrade stops this process first, and the next one may never start. */
+  private async withdraw(): Promise<void> {
+    const stored = await readStatus(this.deps.api, this.options.mounted);
+    if (stored.status?.reconciler === this.options.identity)
+      await stored.write({ status: withdrawn(stored.status, this.deps.now()) });
   }
 
   private async relabel(): Promise<void> {

@@ -1,6 +1,7 @@
 // Combines the tasks' latest outcomes into one status. An outcome counts only for what its step has seen.
 import {
   CONDITION_TYPES,
+  RECONCILER_STOPPED,
   type ConditionType,
   type ReconcilerStatus,
   type StatusCondition,
@@ -57,4 +58,11 @@ export class StatusBoard {
       }),
     };
   }
+}
+
+export function withdrawn(last: ReconcilerStatus, now: Date): ReconcilerStatus {
+  const unknown = { status: 'Unknown', reason: 'Pending', message: RECONCILER_STOPPED } as const;
+  const lastTransitionTime = now.toISOString();
+  const conditions = CONDITION_TYPES.map((type) => ({ type, ...unknown, lastTransitionTime }));
+  return { ...last, observedRequest: 0, conditions };
 }

@@ -10,6 +10,7 @@ import { areActive, isRetired, signerOf } from '../trust.ts';
 import { reasonToReissue, type Offer } from './offer.ts';
 
 const AGED = 'the CA is in the last third of its lifetime';
+const RAISED = 'tls.caGeneration changed';
 
 const casOf = (pair: Pair | undefined) => readableCertificates(pair?.certificate).slice(0, 1);
 
@@ -49,15 +50,26 @@ function replaceLost(input: PlanInput): Action {
   return createNext(input, current, 'the key of the trusted CA is not available');
 }
 
-function createNext({ kit, observed }: PlanInput, current: Pair, reason: string): Action {
+/** Whether the operator wants a trusted CA replaced, by this configuration or in a rotation under way. */
+function isRequested({ kit: { tls }, observed }: PlanInput): boolean {
+  const signers = observed.trust.signers.filter(({ stage }) => stage !== 'removed');
+  const oldest = Math.min(...signers.map(({ generation }) => generation));
+  return (
+    tls.caGeneration > Math.max(oldest, observed.usedCaGeneration) ||
+    signers.some(({ issuer, generation }) => issuer !== 'self' || generation > oldest)
+  );
+}
+
+function createNext(input: PlanInput, current: Pair, reason: string): Action {
+  const { kit, observed } = input;
   const { authority, trust } = observed;
   const numbers = trust.signers.map(({ ca }) => Number(/ CA (\d+)$/m.exec(ca.subject)?.[1] ?? 0));
   return {
     kind: 'create-next-authority',
     current,
     number: Math.max(authority?.number ?? 1, ...numbers),
-    generation: Math.max(kit.tls.caGeneration, authority?.generation ?? 1),
-    isAutomatic: reason === AGED,
+    generation: Math.max(kit.tls.caGeneration, authority?.generation ?? observed.usedCaGeneration),
+    isAutomatic: reason === AGED || !(reason.startsWith(RAISED) || isRequested(input)),
     reason,
   };
 }
@@ -75,6 +87,6 @@ function reasonToRotate(
   if (!isKnown && trust.signers.length > 0)
     return 'the certificates in use were issued by a CA that is not in the CA Secret';
   if (kit.tls.caGeneration > generation)
-    return `tls.caGeneration changed from ${generation} to ${kit.tls.caGeneration}`;
+    return `${RAISED} from ${generation} to ${kit.tls.caGeneration}`;
   return isDue(ca, now) ? AGED : undefined;
 }

@@ -1,4 +1,6 @@
 // The task for the membership. Members join and leave on their own, so it mostly reports.
+import { MAX_MEMBERS, PERSISTENT_VOLUME_CLAIMS } from '../../kubernetes/index.ts';
+import { claimName } from '../names.ts';
 import {
   WaitTimer,
   deferred,
@@ -11,7 +13,7 @@ import {
   type TaskDeps,
   type TaskOptions,
 } from '../task.ts';
-import { obstaclesAmong, surplusMembers } from '../volumes/health.ts';
+import { obstaclesAmong, surplusMembers, viewsOf } from '../volumes/health.ts';
 import { observeCluster, type ClusterState } from '../volumes/observe.ts';
 import { admitPinnedMembers } from './pinned-members.ts';
 
@@ -24,7 +26,7 @@ export function membersTask(deps: TaskDeps, { gateTimeoutMs }: TaskOptions): Tas
       if (state === undefined) return deferred(`waiting until StatefulSet ${kit.name} exists`);
       const pods = state.members.map(({ pod }) => pod);
       await admitPinnedMembers(deps, kit, state.set, pods);
-      const outcome = assess(state);
+      const outcome = assess(state, await quorumRemedy(deps, state));
       const isCopying = obstaclesAmong(state.members, state).some((one) => one.isCopying);
       if (outcome.reason !== 'Progressing' || isCopying) timer.reset();
       return timer.elapsedMs(outcome.reason) > gateTimeoutMs ? failed(outcome.message) : outcome;
@@ -32,7 +34,19 @@ export function membersTask(deps: TaskDeps, { gateTimeoutMs }: TaskOptions): Tas
   };
 }
 
-function assess(state: ClusterState): Outcome {
+/** Members need a quorum to leave, so those that were scaled away without one still count. */
+async function quorumRemedy({ api }: TaskDeps, { kit, members }: ClusterState): Promise<string> {
+  if (viewsOf(members).length > 0 || members.some(({ report }) => typeof report === 'string'))
+    return '';
+  const hasClaim = (ordinal: number) =>
+    api.find(PERSISTENT_VOLUME_CLAIMS, { namespace: kit.namespace, name: claimName(kit, ordinal) });
+  let before = members.length;
+  while (before < MAX_MEMBERS && (await hasClaim(before))) before++;
+  if (before === members.length) return '';
+  return `. There is no quorum. If members was lowered while the cluster was stopped, set it back to ${before}, and lower it once the cluster is healthy`;
+}
+
+function assess(state: ClusterState, remedy: string): Outcome {
   const { kit, set, members } = state;
   const wanted = kit.stopped === true ? 0 : kit.members;
   if (members.length !== wanted)
@@ -42,7 +56,7 @@ function assess(state: ClusterState): Outcome {
   if (wanted > 0 && state.awaitsRestore) return deferred('waiting until a backup is restored');
   const causes = obstaclesAmong(members, state).map(({ text }) => text);
   const working = `${wanted - causes.length} of ${wanted} healthy`;
-  if (causes.length > 0) return progressing(`${working}: ${causes.join('; ')}`);
+  if (causes.length > 0) return progressing(`${working}: ${causes.join('; ')}${remedy}`);
   if (surplusMembers(members) > 0 || (set.status?.replicas ?? 0) > wanted)
     return progressing(waitingText('the surplus members have stopped', []));
   return upToDate(wanted === 0 ? 'stopped' : working);

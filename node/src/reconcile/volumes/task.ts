@@ -1,5 +1,6 @@
 // The task for the members' volumes: it expands them, and replaces them.
-import { EVENTS, type KitFile } from '../../kubernetes/index.ts';
+import { EVENTS, storageGenerationOf, type KitFile } from '../../kubernetes/index.ts';
+import { recordGenerations } from '../generations.ts';
 import {
   STOPPED,
   WaitTimer,
@@ -74,7 +75,19 @@ export class VolumeTask implements Task {
     if (growth.expanding.length > 0)
       return deferred(waitingText('the storage driver has expanded them', growth.expanding));
     const warnings = [...growth.warnings, growth.classWarning ?? []].flat();
-    return upToDate(warnings.join('; ') || 'as configured');
+    const used = Math.min(
+      ...state.members.flatMap(({ claim }) => (claim ? storageGenerationOf(claim) : [])),
+    );
+    const generation = {
+      setting: 'storage.generation',
+      configured: kit.storage.generation,
+      used,
+    } as const;
+    const notices = used < Infinity ? await recordGenerations(api, kit, [generation]) : [];
+    return {
+      ...upToDate(warnings.join('; ') || 'as configured'),
+      ...(notices.length > 0 && { notices }),
+    };
   }
 
   /** Returns undefined if no volume is being replaced. */
