@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
+import type { Provenance } from '../lib/provenance.ts';
 import { FAILED, type Figures } from '../lib/statistics.ts';
-import { failureCells, failureSection, mainFailures } from './failures.ts';
+import { failureCells, failureSection } from './failures.ts';
 
 const GOOD = { failedRequests: 0, slowRequests: 20, eventDelayMs: 300, brokenWatches: 0 };
 const etcd = { failedRequests: 9, slowRequests: 600, eventDelayMs: 15_000, brokenWatches: 1 };
@@ -17,12 +18,19 @@ test.each([
 test('the text says how many rounds the figures are from', () => {
   const once = row(GOOD);
   const thrice = { ...once, rounds: [...once.rounds, ...once.rounds, ...once.rounds] };
-  expect(mainFailures([once])[0]).toContain('in a single round');
-  expect(mainFailures([thrice])[0]).toContain('the median of 3 rounds');
+  expect(failureSection([once])[1]).toContain('in a single round');
+  expect(failureSection([thrice])[1]).toContain('the median of 3 rounds');
 });
 
-test('the README has only the main rows, and nothing is shown that was not measured', () => {
-  expect(mainFailures([row(GOOD)]).join()).toContain('follower cut | 0 / 20 | 9 / 600 |');
-  expect(mainFailures([row(GOOD, 'failure-local-link')])).toEqual([]);
+test('rows of an earlier run have their own table', () => {
+  const earlier = { ...row(GOOD), origin: { commit: '0123456789ab' } as Provenance };
+  expect(failureSection([earlier, row(GOOD, 'failure-all-leader-killed')]).slice(3)).toEqual([
+    expect.not.stringContaining('01234567'),
+    'Measured on an earlier commit:',
+    expect.stringContaining('01234567'),
+  ]);
+});
+
+test('nothing is shown that was not measured', () => {
   expect(failureSection([row(GOOD, 'put')])).toEqual([]);
 });

@@ -1,21 +1,13 @@
-/** The failure table, for the results page and the README. */
+/** The failure table, for the results page. */
 import { FAILURE_CASES, type FailureCase } from '../failures/cases.ts';
 import { SLOW_MS } from '../failures/load.ts';
 import { hasFailed, median } from '../lib/statistics.ts';
-import { asMarkdown, type Row } from '../lib/table.ts';
+import type { Row } from '../lib/table.ts';
 import type { Server } from '../lib/workload.ts';
-import { withUnit } from './finding.ts';
+import { tablesByRun, withUnit } from './finding.ts';
 
 const SERVERS = ['ours', 'etcd'] as const;
 const HEAD = ['Fault', 'Endpoints', 'Binnacle', 'etcd'];
-const MAIN = [
-  'leader-killed',
-  'link',
-  'follower-disk',
-  'leader-disk',
-  'leader-isolated',
-  'leader-off',
-];
 
 function summaryOf(rows: readonly Row[]): string {
   const measured = rows.filter(({ name }) => FAILURE_CASES.some((one) => one.name === name));
@@ -26,9 +18,6 @@ function summaryOf(rows: readonly Row[]): string {
     `Each cell counts the requests that **failed / took longer than ${SLOW_MS} ms**, ${source}.`,
   ].join('\n');
 }
-
-export const isMainFailure = ({ name }: Row): boolean =>
-  MAIN.some((main) => name === `failure-all-${main}`);
 
 const medianOf = ({ rounds }: Row, server: Server, figure: string): number =>
   median(rounds.flatMap((round) => round[server][figure] ?? []));
@@ -60,18 +49,15 @@ function cellsOf({ title, endpoints }: FailureCase, row: Row): string[] {
 }
 
 export function failureSection(rows: readonly Row[]): string[] {
-  const cells = failureCells(rows);
-  if (cells.length === 1) return [];
+  if (failureCells(rows).length === 1) return [];
   const details = [
     'The API server has all three endpoints, or only that of its local member, as with kubeadm. The watch columns show the longest delay of an event, and how',
     'often the watch broke. No server can save a write that is in flight to a killed member, or a request that is sent to a host without power.',
   ];
-  return ['## When one member fails', summaryOf(rows), details.join('\n'), asMarkdown(cells, 2)];
-}
-
-export function mainFailures(rows: readonly Row[]): string[] {
-  const cells = failureCells(rows.filter(isMainFailure)).map((line) =>
-    line.slice(0, HEAD.length).toSpliced(1, 1),
-  );
-  return cells.length === 1 ? [] : [summaryOf(rows), asMarkdown(cells)];
+  return [
+    '## When one member fails',
+    summaryOf(rows),
+    details.join('\n'),
+    ...tablesByRun(rows, failureCells),
+  ];
 }

@@ -1,6 +1,6 @@
 /** One published figure of one workload, on both servers. */
 import { compare, median, type Comparison, type Round } from '../lib/statistics.ts';
-import { number, type Row } from '../lib/table.ts';
+import { asMarkdown, number, type Row } from '../lib/table.ts';
 import type { Server } from '../lib/workload.ts';
 import { ENTRIES, type Entry, type Measure } from './published.ts';
 
@@ -8,6 +8,7 @@ export interface Finding {
   readonly entry: Entry;
   /** The entry's title, followed by the commit if an earlier run measured it. */
   readonly title: string;
+  readonly origin: Row['origin'];
   readonly measure: Measure;
   /** The rounds in which both servers have the figure. */
   readonly rounds: readonly Round[];
@@ -34,6 +35,7 @@ export function findingOf(rows: readonly Row[], name: string, figure: string): F
   return {
     entry,
     title: origin === undefined ? entry.title : `${entry.title} (${origin.commit.slice(0, 8)})`,
+    origin,
     measure,
     rounds: all.filter(({ ours, etcd }) => figure in ours && figure in etcd),
     comparison: comparison && { ...comparison, ratio: ratioAsShown(figure, comparison) },
@@ -51,6 +53,22 @@ export function findingsOf(rows: readonly Row[], entries: readonly Entry[]): Fin
   return entries.flatMap(({ name, measures }) =>
     measures.map(({ figure }) => findingOf(rows, name, figure)),
   );
+}
+
+/**
+ * One table for the latest run, and another for what earlier runs measured.
+ * @param cellsOf returns the head, followed by the lines
+ */
+export function tablesByRun<T extends { readonly origin?: Row['origin'] }>(
+  items: readonly T[],
+  cellsOf: (items: readonly T[]) => string[][],
+): string[] {
+  const latest = cellsOf(items.filter(({ origin }) => origin === undefined));
+  const earlier = cellsOf(items.filter(({ origin }) => origin !== undefined));
+  return [
+    ...(latest.length > 1 ? [asMarkdown(latest, 2)] : []),
+    ...(earlier.length > 1 ? ['Measured on an earlier commit:', asMarkdown(earlier, 2)] : []),
+  ];
 }
 
 /** The cells Binnacle, etcd and Ratio. */

@@ -2,9 +2,9 @@
 import type { Provenance } from '../lib/provenance.ts';
 import type { Results } from '../lib/results.ts';
 import { compare, hasFailed, isMeasured } from '../lib/statistics.ts';
-import { asMarkdown, type Row } from '../lib/table.ts';
+import type { Row } from '../lib/table.ts';
 import { failureSection } from './failures.ts';
-import { findingsOf, shortRatio, valueCells, type Finding } from './finding.ts';
+import { findingsOf, shortRatio, tablesByRun, valueCells, type Finding } from './finding.ts';
 import { ENTRIES, SECTIONS, type Entry } from './published.ts';
 
 /** Smaller differences count as a tie. */
@@ -25,7 +25,10 @@ export function page(results: Results): string {
     ...SECTIONS.flatMap(({ title, text, entries }) => [
       `## ${title}`,
       text,
-      asMarkdown([[...HEAD, 'Range', 'Rounds'], ...findingsOf(rows, entries).map(detailCells)], 2),
+      ...tablesByRun(findingsOf(rows, entries), (some) => [
+        [...HEAD, 'Range', 'Rounds'],
+        ...some.map(detailCells),
+      ]),
     ]),
   ];
   return `${paragraphs.join('\n\n')}\n`;
@@ -124,7 +127,7 @@ function etcdWins(findings: readonly Finding[]): string[] {
   if (wins.length === 0) return [summary];
   return [
     `${summary} These are etcd’s, starting with the largest difference:`,
-    asMarkdown([HEAD, ...wins.map(findingCells)], 2),
+    ...tablesByRun(wins, (some) => [HEAD, ...some.map(findingCells)]),
   ];
 }
 

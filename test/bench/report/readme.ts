@@ -2,7 +2,6 @@
 import type { Results } from '../lib/results.ts';
 import { asMarkdown } from '../lib/table.ts';
 import { findingOf } from './finding.ts';
-import { isMainFailure, mainFailures } from './failures.ts';
 import { findingCells, HEAD, originsOf, warningsOf } from './page.ts';
 
 const BEGIN = '<!-- Start of the figures that `npm run bench` generates. Do not edit. -->';
@@ -12,6 +11,7 @@ const FIGURES = [
   ['apiserver-500-nodes-3m', 'cpuMillicores'],
   ['apiserver-500-nodes-3m', 'residentBytes'],
   ['apiserver-500-nodes-3m', 'p50Ms'],
+  ['apiserver-500-nodes-3m', 'p99Ms'],
   ['apiserver-failover-3m', 'gapMs'],
   ['apiserver-start-range-1m', 'peakBytes'],
   ['put-256b-3m-mtls-100c', 'perSecond'],
@@ -32,13 +32,8 @@ export function withFigures(readme: string, results: Results): string {
     BEGIN,
     ...warningsOf(results),
     asMarkdown([HEAD, ...measured.map(findingCells)], 2),
-    ...mainFailures(rows),
     `Binnacle ${versions.binnacle} (commit ${commit})${apiServer} and etcd ${versions.etcd}, on ${machine}.`,
-    ...originsOf(
-      rows.filter(
-        (row) => isMainFailure(row) || measured.some(({ entry }) => entry.name === row.name),
-      ),
-    ),
+    ...originsOf(rows.filter((row) => measured.some(({ entry }) => entry.name === row.name))),
   ];
   return `${readme.slice(0, from)}${block.join('\n\n')}\n\n${readme.slice(to)}`;
 }
