@@ -5,6 +5,7 @@ import { testCluster, type Cluster } from './cluster.ts';
 import { packAddon, sizeOf, testHostNode, writeManifest } from './host.ts';
 import { testClient, testComponent } from './imports.ts';
 import { runOrFail, type Project } from './project.ts';
+import { testRecipes } from './recipes.ts';
 import { testFailedDownloads, testFirstRun, testLibatomic } from './runtime.ts';
 
 const CLIENT_LIMIT_BYTES = 10_000_000;
@@ -25,6 +26,7 @@ export async function testArchive(
   await testLibatomic(report, project);
   await testCluster(report, project, async (cluster) => {
     await testClient(report, project, cluster);
+    await testRecipes(report, project);
     await use?.(cluster);
   });
   await testComponent(report, project);

@@ -135,6 +135,7 @@ export const ERRORS = {
 } satisfies Record<string, ErrorRow>;
 
 /** The name of one of etcd's errors, such as `Compacted`. */
+/** One of the codes under [Errors](#errors), such as `Compacted`. */
 export type ErrorCode = keyof typeof ERRORS;
 
 /** One of etcd's predefined errors. Match on `code`; `message` is etcd's text. */

@@ -2,6 +2,7 @@
 import type { Method } from '../wire/codec.ts';
 import { Permission, PermissionType, UserAddOptions } from '../wire/gen/auth.ts';
 import { AuthService } from '../wire/gen/rpc.ts';
+import { check, checkOptions } from './arguments.ts';
 import { keyRange, type Bytes, type KeySelector } from './keys.ts';
 import type { CallOptions } from './options.ts';
 import { headerOf, type Header } from './results.ts';
@@ -81,7 +82,8 @@ export class AuthClient {
   }
 
   /** @throws EtcdError UserNotFound, RoleNotGranted */
-  revokeRole(user: string, role: string, options?: CallOptions): Promise<Header> {
+  async revokeRole(user: string, role: string, options?: CallOptions): Promise<Header> {
+    check({ user });
     return this.#change(AuthService.userRevokeRole, { name: user, role }, options);
   }
 
@@ -134,6 +136,8 @@ export class AuthClient {
     key: Bytes,
     options: KeySelector & CallOptions = {},
   ): Promise<Header> {
+    check({ role, access });
+    checkOptions(options);
     const perm = Permission.create({ permType: TYPES[access], ...keyRange(key, options) });
     return this.#change(AuthService.roleGrantPermission, { name: role, perm }, options);
   }
@@ -148,6 +152,7 @@ export class AuthClient {
     key: Bytes,
     options: KeySelector & CallOptions = {},
   ): Promise<Header> {
+    checkOptions(options);
     const request = { role, ...keyRange(key, options) };
     return this.#change(AuthService.roleRevokePermission, request, options);
   }

@@ -1,5 +1,6 @@
 // The client's entry point: one object per cluster.
 import { concatBytes } from '../base/bytes.ts';
+import { check, checkOptions } from './arguments.ts';
 import { ArchiveClient } from './archive.ts';
 import { AuthClient } from './auth.ts';
 import { ClusterClient } from './cluster.ts';
@@ -8,9 +9,11 @@ import { toBytes, type Bytes } from './keys.ts';
 import { KvClient } from './kv.ts';
 import { LeaseClient } from './lease.ts';
 import { MaintenanceClient } from './maintenance.ts';
+import { Mirror, type MirrorOptions } from './mirror.ts';
 import { Namespace } from './namespace.ts';
-import type { ClientOptions } from './options.ts';
+import { CLIENT_OPTIONS, TLS_OPTIONS, type CallOptions, type ClientOptions } from './options.ts';
 import { Session, type SessionOptions } from './session.ts';
+import { Transaction } from './transaction.ts';
 import { Transport } from './transport.ts';
 import { WatchHub } from './watch-hub.ts';
 import { UsageClient } from './usage.ts';
@@ -24,6 +27,9 @@ class Shared {
   syncTimer: ReturnType<typeof setInterval> | undefined;
 
   constructor(options: ClientOptions) {
+    check({ endpoints: options?.endpoints });
+    checkOptions(options, CLIENT_OPTIONS);
+    checkOptions(options.tls ?? {}, TLS_OPTIONS);
     this.transport = new Transport(options);
     this.watches = new WatchHub(this.transport);
     this.keeper = new KeepAliver(this.transport);
@@ -95,6 +101,7 @@ export class Client extends KvClient implements Disposable {
 
   /** Replaces the endpoints. Watches and leases switch to the new ones. */
   setEndpoints(endpoints: readonly string[]): void {
+    check({ endpoints });
     this.#shared.transport.pool.update(endpoints);
   }
 
@@ -114,6 +121,7 @@ export class Client extends KvClient implements Disposable {
    * await jobs.put('1', 'new'); // jobs/1
    */
   namespace(prefix: Bytes): Client {
+    check({ keyPrefix: prefix });
     return new Client(new Scope(this.#shared, concatBytes([this.#scope.prefix, toBytes(prefix)])));
   }
 
@@ -130,6 +138,35 @@ export class Client extends KvClient implements Disposable {
    */
   requestProgress(): void {
     this.#shared.watches.requestProgress();
+  }
+
+  /**
+   * Runs `work` as a serializable transaction, and returns its result. After a conflict, `work` runs
+   * again, so it must have no other effects. The timeout covers all runs. Servers limit a transaction to
+   * 128 reads and 128 writes by default.
+   * @throws what `work` throws, ConditionFailedError, or UnknownOutcomeError. Only after the last may
+   * something have been written.
+   */
+  async transaction<T>(
+    work: (tx: Transaction) => T | Promise<T>,
+    options: CallOptions = {},
+  ): Promise<T> {
+    check({ work });
+    checkOptions(options, []);
+    const timeoutMs = options.timeoutMs ?? this.#shared.transport.timeoutMs;
+    return Transaction.run(this, work, { ...options, timeoutMs });
+  }
+
+  /** Reads all keys with a prefix, and keeps that copy up to date. */
+  async mirror<T = string>(prefix: Bytes, options: MirrorOptions<T> = {}): Promise<Mirror<T>> {
+    check({ keyPrefix: prefix });
+    checkOptions(options, ['schema']);
+    const source = {
+      client: this,
+      transport: this.#shared.transport,
+      namespace: this.#scope.namespace,
+    };
+    return Mirror.open(source, prefix, options);
   }
 
   /** Opens a session for locks and elections. */

@@ -8,6 +8,7 @@ import {
   MemberUpdateRequest,
   type Member as WireMember,
 } from '../wire/gen/rpc.ts';
+import { checkOptions } from './arguments.ts';
 import type { CallOptions } from './options.ts';
 import { headerOf, type Header } from './results.ts';
 import type { Transport } from './transport.ts';
@@ -51,6 +52,7 @@ export class ClusterClient {
   async list(
     options: CallOptions & { readonly serializable?: boolean } = {},
   ): Promise<MembersResult> {
+    checkOptions(options);
     const request = MemberListRequest.create({ linearizable: options.serializable !== true });
     const call = { ...options, retry: 'repeatable' } as const;
     return membersOf(await this.#transport.unary(ClusterService.memberList, request, call));

@@ -18,3 +18,6 @@ export function connectReason(details: string): string {
   const ofTls = /^[0-9A-F]+:error:[0-9A-F]+:SSL routines:[^:]*:([^:]+):/.exec(text)?.[1];
   return ofTls === undefined ? withoutAdvice(text) : `TLS: ${ofTls}`;
 }
+
+/** Whether a reason points to the settings, and not to a member that is down. */
+export const isTlsReason = (reason: string): boolean => /^TLS: |certificate|altnames/i.test(reason);

@@ -1,4 +1,7 @@
 // Leader election between sessions, compatible with etcd's client and its Election service.
+import type { Compare } from '../wire/gen/rpc.ts';
+import { onAbort } from './abort.ts';
+import { check } from './arguments.ts';
 import type { Bytes } from './keys.ts';
 import type { CallOptions } from './options.ts';
 import type { KeyValue } from './results.ts';
@@ -23,6 +26,10 @@ export interface Leadership {
   readonly revision: number;
   /** Aborted when the session ends and leadership is lost. */
   readonly signal: AbortSignal;
+  /** Aborted when this leadership ends for any reason: the session ends, it resigns, or its key is deleted. */
+  readonly ended: AbortSignal;
+  /** Returns a transaction condition that holds only while this is the leader. */
+  isHeld(): Compare;
   /**
    * Updates the leader's value without a new election.
    * @throws NotLeaderError
@@ -39,6 +46,7 @@ export class Election {
 
   /** @param name the same name as in etcdctl elect and etcd's concurrency.NewElection */
   constructor(session: Session, name: string) {
+    check({ session });
     this.#session = session;
     this.#prefix = `${name}/`;
   }
@@ -77,16 +85,26 @@ export class Election {
     const { client, lease, signal } = this.#session;
     const { key, createRevision } = entry;
     const isMine = compare.createRevision(key, '=', createRevision);
+    const ended = new AbortController();
+    const end = (reason: unknown = signal.reason ?? new NotLeaderError()) => ended.abort(reason);
+    onAbort(ended.signal, onAbort(signal, end));
+    // A leader that may no longer watch its key must stop too.
+    entry.untilGone().then(end, end);
     return {
       key,
       revision: createRevision,
       signal,
+      ended: ended.signal,
+      isHeld: () => isMine,
       async proclaim(value, options) {
         const put = op.put(key, value, { lease: lease.id });
         const result = await client.txn().if(isMine).thenDo(put).commit(options);
-        if (!result.succeeded) throw new NotLeaderError();
+        if (result.succeeded) return;
+        end();
+        entry.forget();
+        throw new NotLeaderError();
       },
-      resign: entry.leave,
+      resign: (options) => (end(), entry.leave(options)),
     };
   }
 }

@@ -2,6 +2,7 @@
 import { Client as GrpcClient, connectivityState, credentials } from '@grpc/grpc-js';
 import { GrpcStatus, StatusError } from '../base/errors.ts';
 import { NameResolver } from '../platform/dns/resolver.ts';
+import { check } from './arguments.ts';
 import { connectReason } from './connect-reason.ts';
 import { parseEndpoint } from './endpoint-url.ts';
 import { isServiceError } from './errors.ts';
@@ -176,9 +177,20 @@ export class EndpointPool {
       const endpoint = wanted === undefined ? this.readyNow() : wanted.isReady && wanted;
       if (endpoint) return endpoint;
       const waited = wanted === undefined ? this.#endpoints : [wanted];
-      if (Date.now() >= deadlineMs) throw await unreachable(waited);
+      if (Date.now() >= deadlineMs)
+        throw unreachable(waited, await Promise.all(waited.map((one) => one.reason())));
       await unlessAborted(Promise.race(waited.map((one) => one.change(deadlineMs))), signal);
     }
+  }
+
+  /** Why no endpoint is ready, if that is so. */
+  async problem(accepts?: (reason: string) => boolean): Promise<StatusError | undefined> {
+    const endpoints = this.#endpoints;
+    if (this.#closed || endpoints.some(({ isReady }) => isReady)) return undefined;
+    const reasons = await Promise.all(endpoints.map((endpoint) => endpoint.reason()));
+    return accepts === undefined || reasons.some(accepts)
+      ? unreachable(endpoints, reasons)
+      : undefined;
   }
 
   close(): void {
@@ -187,6 +199,7 @@ export class EndpointPool {
   }
 
   #at(url: string): Endpoint {
+    check({ endpoint: url });
     const known = this.#endpoints.find((endpoint) => endpoint.url === url) ?? this.#others.get(url);
     if (known !== undefined) return known;
     const endpoint = this.#open(url);
@@ -203,10 +216,8 @@ export class EndpointPool {
   }
 }
 
-async function unreachable(endpoints: readonly Endpoint[]): Promise<StatusError> {
-  const reasons = await Promise.all(
-    endpoints.map(async (endpoint) => `${endpoint.url}: ${await endpoint.reason()}`),
-  );
+function unreachable(endpoints: readonly Endpoint[], found: readonly string[]): StatusError {
+  const reasons = endpoints.map(({ url }, index) => `${url}: ${found[index]}`);
   const text = `No connection established to any endpoint in time (${reasons.join('; ')}): context deadline exceeded`;
   return new StatusError(GrpcStatus.Unavailable, text);
 }

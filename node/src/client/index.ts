@@ -1,22 +1,4 @@
 // The typed client for Binnacle and etcd.
-//
-//   import { Client, compare, op } from '@binnacle/node/client';
-//
-//   const client = new Client({ endpoints: ['https://127.0.0.1:2379'], tls: { caFile, certFile, keyFile } });
-//   await client.put('greeting', 'hello');
-//   console.log((await client.get('greeting'))?.text());
-//
-//   const result = await client.txn()
-//     .if(compare.value('greeting', '=', 'hello'))
-//     .thenDo(op.put('greeting', 'good day'), op.get('name'))
-//     .elseDo(op.get('greeting'))
-//     .commit();
-//   if (result.succeeded) console.log(result.results[1].kvs.length);
-//
-//   for await (const { events } of client.watch('jobs/', { prefix: true, prevKv: true })) {
-//     for (const { type, kv } of events) console.log(type, kv.keyText(), kv.text());
-//   }
-//   client.close();
 import '../base/disposal.ts';
 export { EtcdError, GrpcStatus, isEtcdError, StatusError, type ErrorCode } from '../base/errors.ts';
 export { ArchiveClient, type ArchiveStatus } from './archive.ts';
@@ -65,3 +47,6 @@ export {
   type WatchOptions,
   type WatchResponse,
 } from './watch.ts';
+export { Mirror, type MirrorChange, type MirrorEvents, type MirrorOptions } from './mirror.ts';
+export { InvalidValueError, type Schema } from './schema.ts';
+export { ConditionFailedError, Transaction, UnknownOutcomeError } from './transaction.ts';

@@ -1,6 +1,7 @@
 // Key, value and range conversions.
 import { copyBytes, type KeyRange } from '../base/bytes.ts';
 import { EMPTY_BYTES, utf8FromText } from '../base/text.ts';
+import { check } from './arguments.ts';
 
 /** A key or value. Strings are encoded as UTF-8. */
 export type Bytes = string | Uint8Array;
@@ -17,12 +18,10 @@ export interface KeySelector {
 
 const ZERO = new Uint8Array([0]);
 
-/** @throws TypeError for other types, which untyped callers can pass */
-export function toBytes(bytes: Bytes): Uint8Array {
-  if (typeof bytes === 'string') return utf8FromText(bytes);
-  if (ArrayBuffer.isView(bytes)) return bytes;
-  throw new TypeError(`keys and values must be strings or bytes, not ${typeof bytes}: see json()`);
-}
+export const SELECTORS = ['prefix', 'rangeEnd', 'fromKey'];
+
+export const toBytes = (bytes: Bytes): Uint8Array =>
+  typeof bytes === 'string' ? utf8FromText(bytes) : bytes;
 
 /**
  * Serializes a value as JSON for use as a key's value. `KeyValue.json` parses it.
@@ -32,15 +31,17 @@ export function toBytes(bytes: Bytes): Uint8Array {
  */
 export function json(value: unknown): string {
   const text: string | undefined = JSON.stringify(value);
-  if (text === undefined) throw new TypeError(`cannot serialize ${typeof value} as JSON`);
+  if (text === undefined)
+    throw new TypeError(`cannot serialize a value of type ${typeof value} as JSON`);
   return text;
 }
 
 /** @throws TypeError if more than one selector is set */
 export function keyRange(key: Bytes, selector: KeySelector = {}): KeyRange {
+  check({ key, ...(selector.rangeEnd !== undefined && { rangeEnd: selector.rangeEnd }) });
   const start = toBytes(key);
   const { prefix = false, fromKey = false, rangeEnd } = selector;
-  if (Number(prefix) + Number(fromKey) + Number(rangeEnd !== undefined) > 1) {
+  if ([prefix, fromKey, rangeEnd !== undefined].filter(Boolean).length > 1) {
     throw new TypeError('set only one of prefix, rangeEnd and fromKey');
   }
   if (rangeEnd !== undefined) return { key: start, rangeEnd: toBytes(rangeEnd) };

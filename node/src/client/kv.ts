@@ -2,11 +2,13 @@
 import { keyAfter } from '../base/bytes.ts';
 import { GrpcStatus, StatusError } from '../base/errors.ts';
 import { CompactionRequest, KVService } from '../wire/gen/rpc.ts';
+import { checkOptions } from './arguments.ts';
 import { keyRange, type Bytes, type KeySelector } from './keys.ts';
 import type { CallOptions } from './options.ts';
 import {
   deleteRequest,
   putRequest,
+  RANGE_OPTIONS,
   rangeRequest,
   type DeleteOptions,
   type GetOptions,
@@ -68,6 +70,12 @@ export class KvClient {
    * @throws EtcdError Compacted if that revision is compacted before the last page
    */
   async *getAll(key: Bytes, options: GetAllOptions = {}): AsyncGenerator<KeyValue, void, void> {
+    for await (const { kvs } of this.pages(key, options)) yield* kvs;
+  }
+
+  /** Like `getAll`, a page at a time. There is at least one, and each has the revision that was read. */
+  async *pages(key: Bytes, options: GetAllOptions = {}): AsyncGenerator<RangeResult, void, void> {
+    checkOptions(options, [...RANGE_OPTIONS, 'pageSize']);
     const { pageSize = 1_000, prefix: _p, fromKey: _f, ...rest } = options;
     if (!(pageSize > 0)) throw new RangeError('pageSize must be a positive number');
     const { rangeEnd } = keyRange(key, options);
@@ -81,10 +89,10 @@ export class KvClient {
         limit: pageSize,
         ...(single ? {} : { rangeEnd }),
       });
-      yield* page.kvs;
+      if (revision <= 0) revision = page.revision;
+      yield { ...page, revision };
       const last = page.kvs.at(-1);
       if (!page.more || last === undefined) return;
-      if (revision === 0) revision = page.revision;
       from = keyAfter(last.key);
     }
   }
@@ -123,6 +131,7 @@ export class KvClient {
     revision: number,
     options: CallOptions & { readonly physical?: boolean } = {},
   ): Promise<Header> {
+    checkOptions(options, ['physical']);
     if (!Number.isSafeInteger(revision)) {
       throw new StatusError(GrpcStatus.InvalidArgument, 'the revision must be an integer');
     }

@@ -9,6 +9,7 @@ import {
   LeaseService,
   LeaseTimeToLiveRequest,
 } from '../wire/gen/rpc.ts';
+import { check, checkOptions } from './arguments.ts';
 import { LeaseLostError } from './errors.ts';
 import { KeepAliver, type KeptLease } from './keep-alive.ts';
 import type { CallOptions } from './options.ts';
@@ -144,8 +145,10 @@ export class LeaseClient {
     ttlSeconds: number,
     options: CallOptions & { readonly id?: bigint },
   ): Promise<Confirmed> {
-    const chosen = options.id !== undefined && options.id !== 0n;
-    const id = chosen ? BigInt(options.id) : randomId();
+    checkOptions(options);
+    check({ ttlSeconds, ...(!Number.isInteger(options.id ?? 0) && { id: options.id }) });
+    const chosen = (options.id ?? 0n) !== 0n;
+    const id = chosen ? BigInt(options.id!) : randomId();
     const request = LeaseGrantRequest.create({ ttl: ttlSeconds, id });
     const attempts = { count: 0, sentMs: 0, mayHaveRun: false };
     const retry = chosen ? 'once' : 'repeatable';
@@ -214,6 +217,7 @@ export class LeaseClient {
     lease: LeaseRef,
     options: CallOptions & { readonly keys?: boolean } = {},
   ): Promise<TimeToLiveResult> {
+    checkOptions(options);
     const keys = options.keys ?? false;
     const request = LeaseTimeToLiveRequest.create({ id: leaseIdOf(lease), keys });
     const call = { ...options, retry: 'repeatable' } as const;
@@ -247,6 +251,7 @@ async function renewOnce(
   id: bigint,
   options: CallOptions,
 ): Promise<Confirmed> {
+  checkOptions(options, []);
   const keeper = new KeepAliver(transport);
   const { signal } = options;
   signal?.throwIfAborted();

@@ -1,4 +1,5 @@
 // Mutual exclusion between tasks and sessions, compatible with etcd's client and its Lock service.
+import { check } from './arguments.ts';
 import type { CallOptions } from './options.ts';
 import type { QueueEntry } from './wait-queues.ts';
 import type { Session } from './session.ts';
@@ -34,6 +35,7 @@ export class Mutex {
 
   /** @param name the same name as in etcdctl lock and etcd's concurrency.NewMutex */
   constructor(session: Session, name: string) {
+    check({ session });
     this.#session = session;
     this.#prefix = `${name}/`;
   }

@@ -15,6 +15,7 @@ import {
   type AlarmResponse,
   type SnapshotResponse,
 } from '../wire/gen/rpc.ts';
+import { checkOptions } from './arguments.ts';
 import { toClientError } from './errors.ts';
 import type { CallOptions } from './options.ts';
 import { headerOf, type Header } from './results.ts';
@@ -98,6 +99,7 @@ export class MaintenanceClient {
     endpoint: string,
     options: MemberCallOptions & { readonly revision?: number } = {},
   ): Promise<HashResult> {
+    checkOptions(options);
     const request = HashKVRequest.create({ revision: options.revision ?? 0 });
     const call = { ...options, endpoint, retry: 'repeatable' } as const;
     const response = await this.#transport.unary(MaintenanceService.hashKV, request, call);
@@ -118,6 +120,7 @@ export class MaintenanceClient {
    * @throws StatusError DataLoss if the checksum does not match
    */
   async *snapshot(options: SnapshotOptions = {}): AsyncGenerator<Uint8Array, void, void> {
+    checkOptions(options);
     const request = SnapshotRequest.create();
     const { signal } = options;
     const stream = await this.#transport.serverStream(
@@ -154,6 +157,7 @@ export class MaintenanceClient {
    * leader
    */
   async moveLeader(targetId: bigint, options: CallOptions = {}): Promise<void> {
+    checkOptions(options);
     const endpoint = options.endpoint ?? (await this.leaderEndpoint(options));
     const call = { ...options, endpoint, retry: 'once' } as const;
     const request = MoveLeaderRequest.create({ targetId });
@@ -166,6 +170,7 @@ export class MaintenanceClient {
    * there is none
    */
   async leaderEndpoint(options: MemberCallOptions = {}): Promise<string> {
+    checkOptions(options);
     for (const endpoint of this.#transport.pool.urls) {
       const status = await this.status(endpoint, { timeoutMs: 2_000, ...options }).catch(
         () => undefined,
@@ -193,6 +198,7 @@ export class MaintenanceClient {
    * types.
    */
   async disarm(alarm: Partial<Alarm> = {}, options: CallOptions = {}): Promise<Alarm[]> {
+    if (alarm === null) throw new TypeError('alarm must be an object');
     const { memberId = 0n, alarm: kind = 'none' } = alarm;
     return (await this.#alarm(AlarmAction.DEACTIVATE, { memberId, alarm: kind }, options)).alarms;
   }

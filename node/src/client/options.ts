@@ -103,6 +103,16 @@ export interface CallOptions {
   readonly endpoint?: string;
 }
 
+export const CLIENT_OPTIONS = [
+  ...['endpoints', 'tls', 'user', 'password', 'token', 'channelOptions', 'proxyFor'],
+  ...['keepAliveTimeMs', 'keepAliveTimeoutMs', 'syncIntervalMs', 'connectTimeoutMs'],
+  'maxReconnectDelayMs',
+];
+export const TLS_OPTIONS = [
+  ...['load', 'caFile', 'ca', 'certFile', 'cert', 'keyFile', 'key'],
+  ...['serverName', 'insecureSkipVerify'],
+];
+
 export const DEFAULT_TIMEOUT_MS = 10_000;
 const FIRST_RECONNECT_DELAY_MS = 50;
 

@@ -6,13 +6,15 @@ import {
   SortOrder,
   SortTarget,
 } from '../wire/gen/rpc.ts';
-import { keyRange, toBytes, type Bytes, type KeySelector } from './keys.ts';
+import { check, checkOptions } from './arguments.ts';
+import { keyRange, SELECTORS, toBytes, type Bytes, type KeySelector } from './keys.ts';
 
 /** A lease or its ID. */
 export type LeaseRef = bigint | { readonly id: bigint };
 
 export function leaseIdOf(lease: LeaseRef): bigint {
-  return typeof lease === 'object' ? lease.id : lease;
+  check({ lease });
+  return BigInt(typeof lease === 'object' ? lease.id : lease);
 }
 
 export interface GetOptions {
@@ -71,7 +73,14 @@ const TARGETS = {
   value: SortTarget.VALUE,
 } as const;
 
+export const RANGE_OPTIONS = [
+  ...SELECTORS,
+  ...['revision', 'serializable', 'limit', 'sort', 'keysOnly', 'countOnly'],
+  ...['minModRevision', 'maxModRevision', 'minCreateRevision', 'maxCreateRevision'],
+];
+
 export function rangeRequest(key: Bytes, options: RangeOptions = {}): RangeRequest {
+  checkOptions(options, RANGE_OPTIONS);
   const request = RangeRequest.create(keyRange(key, options));
   request.limit = options.limit ?? 0;
   request.revision = options.revision ?? 0;
@@ -93,6 +102,8 @@ export function rangeRequest(key: Bytes, options: RangeOptions = {}): RangeReque
 }
 
 export function putRequest(key: Bytes, value: Bytes, options: PutOptions = {}): PutRequest {
+  check({ key, value });
+  checkOptions(options, ['lease', 'prevKv', 'ignoreValue', 'ignoreLease']);
   return PutRequest.create({
     key: toBytes(key),
     value: toBytes(value),
@@ -104,6 +115,7 @@ export function putRequest(key: Bytes, value: Bytes, options: PutOptions = {}): 
 }
 
 export function deleteRequest(key: Bytes, options: DeleteOptions = {}): DeleteRangeRequest {
+  checkOptions(options, [...SELECTORS, 'prevKv']);
   return DeleteRangeRequest.create({
     ...keyRange(key, options),
     prevKv: options.prevKv ?? false,

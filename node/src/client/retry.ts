@@ -93,7 +93,7 @@ export async function unlessAborted<T>(
   promise: Promise<T>,
   signal: AbortSignal | undefined,
 ): Promise<T> {
-  if (signal === undefined) return promise;
+  if (!signal) return promise;
   let unsubscribe = (): void => {};
   const aborted = new Promise<never>((_, reject) => {
     const abort = () => reject(signal.reason as Error);

@@ -1,4 +1,5 @@
 // A session is a lease that represents a live client. Locks and elections build on it.
+import { checkOptions } from './arguments.ts';
 import type { Client } from './client.ts';
 import type { Lease } from './lease.ts';
 import type { CallOptions } from './options.ts';
@@ -33,6 +34,7 @@ export class Session implements AsyncDisposable {
   }
 
   static async open(client: Client, options: SessionOptions = {}): Promise<Session> {
+    checkOptions(options, ['ttl']);
     const lease = await client.leases.hold(options.ttl ?? DEFAULT_TTL_SECONDS, options);
     return new Session(client, lease);
   }

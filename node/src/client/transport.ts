@@ -8,6 +8,7 @@ import {
 import { GrpcStatus } from '../base/errors.ts';
 import { isNotConnected } from '../base/resend.ts';
 import { decode, encode, type Codec, type Method } from '../wire/codec.ts';
+import { check, checkOptions } from './arguments.ts';
 import { EndpointPool, type Endpoint } from './endpoints.ts';
 import { statusOf, toClientError } from './errors.ts';
 import { DEFAULT_TIMEOUT_MS, type CallOptions, type ClientOptions } from './options.ts';
@@ -20,7 +21,7 @@ import {
   type RetryPolicy,
 } from './retry.ts';
 import { TokenSource } from './token.ts';
-import { onAbort } from './abort.ts';
+import { MAX_TIMER_MS, onAbort } from './abort.ts';
 
 /** If a call's token is rejected this many times, another refresh will not help. */
 const MAX_TOKEN_REFRESHES = 3;
@@ -54,6 +55,8 @@ export interface Caller {
 export class Transport implements Caller {
   readonly pool: EndpointPool;
   readonly #tokens: TokenSource;
+  readonly #closing = new AbortController();
+  readonly closed: AbortSignal = this.#closing.signal;
   /** The default call timeout. */
   readonly timeoutMs: number;
 
@@ -65,7 +68,13 @@ export class Transport implements Caller {
     );
   }
 
-  unary<Req, Res>(method: Method<Req, Res>, request: Req, options: UnaryOptions): Promise<Res> {
+  async unary<Req, Res>(
+    method: Method<Req, Res>,
+    request: Req,
+    options: UnaryOptions,
+  ): Promise<Res> {
+    checkOptions(options);
+    check(request as object); // a message, whose fields are named like the arguments
     return this.#attempts(method, request, this.#deadline(options), options, true);
   }
 
@@ -75,6 +84,7 @@ export class Transport implements Caller {
     request: Req,
     options: CallOptions,
   ): Promise<ClientReadableStream<Res>> {
+    checkOptions(options);
     const deadlineMs = this.#deadline(options);
     const endpoint = await this.pool.ready(deadlineMs, options.signal, options.endpoint);
     const token = await unlessAborted(this.#tokens.current(deadlineMs), options.signal);
@@ -116,6 +126,7 @@ export class Transport implements Caller {
   }
 
   close(): void {
+    this.#closing.abort();
     this.pool.close();
   }
 
@@ -205,7 +216,10 @@ function callOnce<Req, Res>(
 }
 
 function grpcOptions(deadlineMs: number): GrpcCallOptions {
-  return Number.isFinite(deadlineMs) ? { deadline: deadlineMs } : {};
+  // grpc-js cannot encode a distant deadline, and throws where nothing can catch it.
+  return Number.isFinite(deadlineMs) && deadlineMs - Date.now() <= MAX_TIMER_MS
+    ? { deadline: deadlineMs }
+    : {};
 }
 
 function metadataWith(token: string | undefined): Metadata {

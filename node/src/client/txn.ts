@@ -10,7 +10,8 @@ import {
   type ResponseOp,
   type TxnResponse,
 } from '../wire/gen/rpc.ts';
-import { keyRange, toBytes, type Bytes, type KeySelector } from './keys.ts';
+import { check, checkOptions } from './arguments.ts';
+import { keyRange, SELECTORS, toBytes, type Bytes, type KeySelector } from './keys.ts';
 import type { CallOptions } from './options.ts';
 import {
   deleteRequest,
@@ -73,6 +74,7 @@ export const op = {
   txn<Then extends readonly Op<unknown>[], Else extends readonly Op<unknown>[]>(
     txn: Txn<Then, Else>,
   ): Op<TxnResult<Then, Else>> {
+    check({ txn });
     const request = RequestOp.create({ requestTxn: txn.request() });
     return { request, read: (response) => txn.read(expected(response.responseTxn)) };
   },
@@ -94,20 +96,24 @@ const RELATIONS = {
  */
 export const compare = {
   /** A key that does not exist has version 0. */
-  version: (key: Bytes, is: Relation, version: number, keys?: KeySelector): Compare =>
-    condition(key, is, keys, { target: CompareTarget.VERSION, version }),
+  version: (key: Bytes, relation: Relation, version: number, keys?: KeySelector): Compare =>
+    condition(key, relation, keys, { target: CompareTarget.VERSION, version }),
   /** A key that does not exist has createRevision 0. */
-  createRevision: (key: Bytes, is: Relation, createRevision: number, keys?: KeySelector): Compare =>
-    condition(key, is, keys, { target: CompareTarget.CREATE, createRevision }),
+  createRevision: (
+    key: Bytes,
+    relation: Relation,
+    createRevision: number,
+    keys?: KeySelector,
+  ): Compare => condition(key, relation, keys, { target: CompareTarget.CREATE, createRevision }),
   /** A key that does not exist has modRevision 0. */
-  modRevision: (key: Bytes, is: Relation, modRevision: number, keys?: KeySelector): Compare =>
-    condition(key, is, keys, { target: CompareTarget.MOD, modRevision }),
+  modRevision: (key: Bytes, relation: Relation, modRevision: number, keys?: KeySelector): Compare =>
+    condition(key, relation, keys, { target: CompareTarget.MOD, modRevision }),
   /** Always false for a key that does not exist, regardless of the operator. */
-  value: (key: Bytes, is: Relation, value: Bytes, keys?: KeySelector): Compare =>
-    condition(key, is, keys, { target: CompareTarget.VALUE, value: toBytes(value) }),
+  value: (key: Bytes, relation: Relation, value: Bytes, keys?: KeySelector): Compare =>
+    condition(key, relation, keys, { target: CompareTarget.VALUE, value: toBytes(value) }),
   /** A key without a lease has lease 0n. */
-  lease: (key: Bytes, is: Relation, lease: LeaseRef, keys?: KeySelector): Compare =>
-    condition(key, is, keys, { target: CompareTarget.LEASE, lease: leaseIdOf(lease) }),
+  lease: (key: Bytes, relation: Relation, lease: LeaseRef, keys?: KeySelector): Compare =>
+    condition(key, relation, keys, { target: CompareTarget.LEASE, lease: leaseIdOf(lease) }),
   exists: (key: Bytes): Compare => compare.version(key, '>', 0),
   missing: (key: Bytes): Compare => compare.version(key, '=', 0),
 };
@@ -135,17 +141,20 @@ export class Txn<
 
   /** Adds conditions. A transaction without conditions always succeeds. */
   if(...conditions: readonly Compare[]): Txn<Then, Else> {
+    check({ conditions });
     const all = [...this.#conditions, ...conditions];
     return new Txn(this.#calls, all, this.#then, this.#else);
   }
 
   /** Sets the operations to run if all conditions hold, replacing any set earlier. */
   thenDo<const Ops extends readonly Op<unknown>[]>(...ops: Ops): Txn<Ops, Else> {
+    check({ ops });
     return new Txn(this.#calls, this.#conditions, ops, this.#else);
   }
 
   /** Sets the operations to run if any condition fails, replacing any set earlier. */
   elseDo<const Ops extends readonly Op<unknown>[]>(...ops: Ops): Txn<Then, Ops> {
+    check({ ops });
     return new Txn(this.#calls, this.#conditions, this.#then, ops);
   }
 
@@ -184,9 +193,11 @@ export class Txn<
 function condition(
   key: Bytes,
   relation: Relation,
-  keys: KeySelector | undefined,
+  keys: KeySelector = {},
   init: Partial<Compare>,
 ): Compare {
+  check({ relation, ...init });
+  checkOptions(keys, SELECTORS);
   return Compare.create({ ...keyRange(key, keys), result: RELATIONS[relation], ...init });
 }
 

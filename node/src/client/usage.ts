@@ -1,6 +1,7 @@
 // Storage and load by prefix and by client. This is a Binnacle extension that etcd does not
 // support.
 import { UsageRequest, UsageService } from '../wire/gen/usage.ts';
+import { checkOptions } from './arguments.ts';
 import type { MemberCallOptions } from './maintenance.ts';
 import { headerOf, type Header } from './results.ts';
 import type { Transport } from './transport.ts';
@@ -77,6 +78,7 @@ export class UsageClient {
    * @throws StatusError Unimplemented if the member runs etcd
    */
   async report(endpoint: string, options: UsageOptions = {}): Promise<UsageResult> {
+    checkOptions(options);
     const request = UsageRequest.create({ limit: options.limit ?? 0 });
     const call = { ...options, endpoint, retry: 'repeatable' } as const;
     const response = await this.#transport.unary(UsageService.report, request, call);

@@ -1,9 +1,10 @@
 // The wait queues of locks and elections. Each session has one key per queue, and keys are served
 // in order of creation.
-import { GrpcStatus, StatusError } from '../base/errors.ts';
-import { onAbort } from './abort.ts';
+import { GrpcStatus } from '../base/errors.ts';
+import { check, checkOptions, warn } from './arguments.ts';
+import { deadlineExceeded, within } from './abort.ts';
 import type { Client } from './client.ts';
-import { WatchCompactedError } from './errors.ts';
+import { statusOf, WatchCompactedError } from './errors.ts';
 import type { Bytes } from './keys.ts';
 import type { Lease } from './lease.ts';
 import { LocalTurns } from './local-turns.ts';
@@ -21,7 +22,9 @@ import { compare, op } from './txn.ts';
 const PUTS_HELD_MS: readonly number[] = [8_000, 106_000];
 /** A call that gives up waits this long for its key to be deleted. The deletion then continues. */
 const GIVE_UP_MS = 1_000;
-const MAX_TIMER_MS = 2 ** 31 - 1;
+/** Most locks are released sooner, and then need no watch. */
+const WATCH_HOLDER_AFTER_MS = 250;
+const WARN_AFTER_MS = 60_000;
 
 /** A session's entry in a queue: its key, and the revision that determines its position. */
 export interface QueueEntry {
@@ -31,6 +34,10 @@ export interface QueueEntry {
   readonly isFirst: boolean;
   /** Deletes the key. If the call times out or is canceled, that continues in the background. */
   readonly leave: (options?: CallOptions) => Promise<void>;
+  /** Watches the key, and settles once it is deleted or left, or the session has ended. */
+  readonly untilGone: () => Promise<void>;
+  /** Passes the turn on, because the key no longer exists. */
+  readonly forget: () => void;
 }
 
 /**
@@ -42,6 +49,8 @@ export class WaitQueues {
   readonly #client: Client;
   readonly #lease: Lease;
   readonly #turns = new LocalTurns();
+  /** By key: the entry of the task that has the turn. */
+  readonly #entries = new Map<string, QueueEntry>();
   /** Keys that a delayed put may still create, with a token for the latest put. */
   readonly #latePuts = new Map<string, symbol>();
   readonly #putsHeldMs: readonly number[];
@@ -55,6 +64,8 @@ export class WaitQueues {
 
   /** Joins the queue under `prefix`, and waits until the entry is its head. */
   acquire(prefix: string, value: Bytes, options: CallOptions): Promise<QueueEntry> {
+    check({ value });
+    checkOptions(options, []);
     return within(options, this.#lease.signal, async (signal) => {
       const entry = await this.#join(prefix, value, { ...options, signal });
       if (entry.isFirst) return entry;
@@ -73,6 +84,10 @@ export class WaitQueues {
 
   /** Joins the queue only if it is empty. */
   async tryAcquire(prefix: string, options: CallOptions): Promise<QueueEntry | undefined> {
+    checkOptions(options, []);
+    const held = this.#entries.get(this.#keyOf(prefix));
+    if (held && (await this.#client.get(held.key, options))?.createRevision !== held.createRevision)
+      held.forget();
     if (this.#turns.isTaken(this.#keyOf(prefix))) return undefined;
     const entry = await within(options, this.#lease.signal, (signal) =>
       this.#join(prefix, '', { ...options, signal }),
@@ -92,21 +107,68 @@ export class WaitQueues {
     options: CallOptions & { readonly signal: AbortSignal },
   ): Promise<QueueEntry> {
     const key = this.#keyOf(prefix);
-    const passTurn = await this.#turns.take(key, options.signal);
+    const passTurn = await this.#takeTurn(key, options.signal);
     try {
-      const { createRevision, isFirst } = await this.#create(prefix, value, options);
-      const leave = ({ timeoutMs = DEFAULT_TIMEOUT_MS, signal, ...route }: CallOptions = {}) => {
-        const deleted = this.#persist(() => this.#delete(key, createRevision, route));
-        const wait = (ended: AbortSignal) => unlessAborted(deleted, ended);
-        return within({ timeoutMs }, signal, wait).finally(passTurn);
-      };
-      return { key, createRevision, isFirst, leave };
+      const created = await this.#create(prefix, value, options);
+      const entry = { key, ...created, ...this.#endings(key, created.createRevision, passTurn) };
+      this.#entries.set(key, entry);
+      return entry;
     } catch (error) {
       passTurn();
       // If the session has ended, its keys are deleted with its lease.
       void this.#clearLatePut(key).catch(() => undefined);
       throw error;
     }
+  }
+
+  /** The task that has the turn may have lost its key, and never release it. */
+  async #takeTurn(key: string, signal: AbortSignal): Promise<() => void> {
+    if (!this.#turns.isTaken(key)) return this.#turns.take(key, signal);
+    const cause = `the same session holds or awaits ${key}, and locks and elections are not reentrant`;
+    const watch = setInterval(
+      () =>
+        void this.#entries
+          .get(key)
+          ?.untilGone()
+          .catch(() => {}),
+      WATCH_HOLDER_AFTER_MS,
+    );
+    const warning = setTimeout(warn, WARN_AFTER_MS, `waiting for over a minute: ${cause}`);
+    try {
+      return await this.#turns.take(key, signal);
+    } catch (error) {
+      throw statusOf(error) === GrpcStatus.DeadlineExceeded ? deadlineExceeded(cause) : error;
+    } finally {
+      clearInterval(watch);
+      clearTimeout(warning);
+    }
+  }
+
+  #endings(key: string, createRevision: number, passTurn: () => void) {
+    const left = new AbortController();
+    let gone: Promise<void> | undefined;
+    const forget = (): void => {
+      if (this.#entries.get(key)?.forget === forget) this.#entries.delete(key);
+      left.abort();
+      passTurn();
+    };
+    const leave = ({ timeoutMs = DEFAULT_TIMEOUT_MS, signal, ...route }: CallOptions = {}) => {
+      const deleted = this.#persist(() => this.#delete(key, createRevision, route));
+      return within({ timeoutMs }, signal, (ended) => unlessAborted(deleted, ended)).finally(
+        forget,
+      );
+    };
+    const follow = (signal: AbortSignal) =>
+      this.#persist(async () => {
+        const own = {
+          minCreateRevision: createRevision,
+          maxCreateRevision: createRevision,
+          signal,
+        };
+        for await (const kv of track(this.#client, key, own, true)) if (!kv) return forget();
+      });
+    const untilGone = () => (gone ??= within({ signal: left.signal }, this.#lease.signal, follow));
+    return { leave, forget, untilGone };
   }
 
   async #create(prefix: string, value: Bytes, options: CallOptions) {
@@ -178,28 +240,6 @@ export class WaitQueues {
 
 const giveUp = (entry: QueueEntry): Promise<void> =>
   entry.leave({ timeoutMs: GIVE_UP_MS }).catch(() => undefined);
-
-/** Runs `work` with a signal that is aborted at the timeout, or along with either other signal. */
-async function within<T>(
-  { timeoutMs = Infinity, signal }: CallOptions,
-  other: AbortSignal | undefined,
-  work: (signal: AbortSignal) => Promise<T>,
-): Promise<T> {
-  const ended = new AbortController();
-  const expire = (): void =>
-    ended.abort(new StatusError(GrpcStatus.DeadlineExceeded, 'context deadline exceeded'));
-  const timer = timeoutMs > MAX_TIMER_MS ? undefined : setTimeout(expire, timeoutMs);
-  const subscriptions = [signal, other].map((source) => {
-    if (source?.aborted === true) ended.abort(source.reason);
-    return onAbort(source, () => ended.abort(source?.reason));
-  });
-  try {
-    return await work(ended.signal);
-  } finally {
-    clearTimeout(timer);
-    for (const unsubscribe of subscriptions) unsubscribe();
-  }
-}
 
 /**
  * A live query for one key of a queue. Yields the selected key, or undefined if there is none, and

@@ -9,17 +9,23 @@ import {
   WatchService,
   type WatchResponse as WireResponse,
 } from '../wire/gen/rpc.ts';
+import { checkOptions } from './arguments.ts';
 import { errorFromCancelReason, toClientError, WatchCompactedError } from './errors.ts';
-import type { Bytes } from './keys.ts';
+import { SELECTORS, type Bytes } from './keys.ts';
 import type { Namespace } from './namespace.ts';
 import { backoffMs, isTokenError, mayReopen, pause } from './retry.ts';
 import type { Transport } from './transport.ts';
 import { Watch, type WatchListener, type WatchOptions } from './watch.ts';
 import { Watcher } from './watcher.ts';
-import { onAbort } from './abort.ts';
+import { deadlineExceeded, MAX_TIMER_MS, onAbort } from './abort.ts';
+import { isTlsReason } from './connect-reason.ts';
 
 const NO_WATCH = -1n;
 const MAX_TOKEN_REFRESHES = 3;
+const OPTIONS = [
+  ...[...SELECTORS, 'startRevision', 'prevKv', 'noPut', 'noDelete'],
+  ...['progressNotify', 'fragment', 'maxBufferedEvents'],
+];
 
 type Call = ClientDuplexStream<WatchRequest, WireResponse>;
 
@@ -39,12 +45,17 @@ export class WatchHub {
   #failures = 0;
   #tokenRefreshes = 0;
   #progressWanted = false;
+  #hasConnected = false;
+  readonly #resumes: boolean;
 
-  constructor(transport: Transport) {
+  constructor(transport: Transport, { resumes = true } = {}) {
+    this.#resumes = resumes;
     this.#transport = transport;
   }
 
   watch(key: Bytes, options: WatchOptions, listener?: WatchListener, namespace?: Namespace): Watch {
+    checkOptions(options, OPTIONS);
+    checkOptions({ listener }, ['listener']);
     options.signal?.throwIfAborted();
     const watcher = new Watcher(key, options, namespace);
     const control = {
@@ -61,7 +72,26 @@ export class WatchHub {
     }
     this.#watchers.add(watcher);
     this.#start(watcher);
+    if (options.timeoutMs !== undefined || !this.#hasConnected) this.#limit(watcher, options);
     return watch;
+  }
+
+  /** Programs may start a watch before the members are up, so by default it waits for them. */
+  #limit(watcher: Watcher, { timeoutMs }: WatchOptions): void {
+    const delayMs = timeoutMs ?? this.#transport.timeoutMs;
+    if (!(delayMs <= MAX_TIMER_MS)) return;
+    let isCreated = false;
+    const expire = async (): Promise<void> => {
+      const { pool } = this.#transport;
+      const error =
+        timeoutMs === undefined
+          ? await pool.problem(isTlsReason)
+          : ((await pool.problem()) ?? deadlineExceeded());
+      if (error !== undefined && !isCreated) this.#remove(watcher, error);
+    };
+    const timer = setInterval(() => void expire(), delayMs);
+    const stop = () => ((isCreated = true), clearInterval(timer));
+    watcher.created.then(stop, stop);
   }
 
   /**
@@ -97,6 +127,7 @@ export class WatchHub {
       if (this.#failures > 1) await pause(backoffMs(this.#failures - 1), signal);
       const { call, endpoint } = await this.#transport.openStream(WatchService.watch, signal);
       this.#call = call;
+      this.#hasConnected = true;
       call.on('data', (response: WireResponse) => {
         if (this.#call === call) this.#receive(call, response);
       });
@@ -135,7 +166,7 @@ export class WatchHub {
     if (this.#stop.signal.aborted) return;
     this.#failures++;
     if (isTokenError(error) && this.#mayRefreshToken()) return;
-    if (mayReopen(error, this.#transport.pool.size)) return;
+    if (this.#resumes && mayReopen(error, this.#transport.pool.size)) return;
     for (const watcher of [...this.#watchers]) this.#remove(watcher, error);
   }
 

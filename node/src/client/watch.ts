@@ -22,6 +22,11 @@ export interface WatchOptions extends KeySelector {
   readonly progressNotify?: boolean;
   /** Lets the server split large responses, which the client reassembles. Default: true. */
   readonly fragment?: boolean;
+  /**
+   * Fails the watch if it is not established within this time. By default, it waits for members that are
+   * down, and fails after the client's `timeoutMs` only if the TLS settings are wrong.
+   */
+  readonly timeoutMs?: number;
   /** Cancels the watch and ends the iteration. */
   readonly signal?: AbortSignal;
   /**
@@ -113,7 +118,7 @@ export class Watch implements AsyncIterable<WatchResponse>, Disposable {
     created.catch(() => undefined); // an iterating caller gets the error from the iterator
     this.#control = control;
     this.#maxBuffered = options.maxBufferedEvents ?? DEFAULT_MAX_BUFFERED_EVENTS;
-    this.#listener = listener;
+    this.#listener = listener ?? undefined;
   }
 
   /** Ends the watch. Responses that have already arrived can still be iterated. */

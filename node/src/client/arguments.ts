@@ -1,0 +1,117 @@
+// Checks the arguments of public methods, by name: a name has the same type wherever it appears. A value
+// that cannot be encoded would otherwise break the stream that it shares with other calls.
+import { inspect } from 'node:util';
+
+type Test = (value: unknown) => boolean;
+/** Released programs may pass a value that `isTolerated`, so it only causes a warning. */
+type Rule = readonly [expected: string, isValid: Test, isTolerated?: Test];
+
+const fieldOf = (value: unknown, name: string): unknown => Reflect.get(Object(value), name);
+const isText: Test = (value) => typeof value === 'string';
+const isNumeric: Test = (value) => ['number', 'string', 'boolean'].includes(typeof value);
+const isId: Test = (value) =>
+  typeof value === 'bigint' || (typeof value === 'string' && /^(-?\d*|0x[\da-f]+)$/i.test(value));
+const has =
+  (name: string, type = 'function'): Test =>
+  (value) =>
+    typeof fieldOf(value, name) === type;
+const listOf =
+  (test: Test): Test =>
+  (value) =>
+    Array.isArray(value) && value.every(test);
+const oneOf = (...names: unknown[]): Rule => [
+  `one of ${names.join(' ')}`,
+  (value) => names.includes(value),
+];
+const [, isSortTarget] = oneOf('key', 'version', 'create', 'mod', 'value');
+
+const RULES = new Map(
+  Object.entries<Rule>({
+    'key value rangeEnd keyPrefix': [
+      'a string or bytes: see json()',
+      (value) => isText(value) || ArrayBuffer.isView(value),
+    ],
+    'name user role password endpoint': ['a string', isText],
+    'endpoints peerUrls': ['a list of URLs', listOf(isText)],
+    [`revision startRevision createRevision modRevision version limit pageSize ttl ttlSeconds
+      minModRevision maxModRevision minCreateRevision maxCreateRevision`]: [
+      'a finite number',
+      (value) => isNumeric(value) && Math.abs(Number(value)) <= 2 ** 63,
+    ],
+    [`timeoutMs keepAliveTimeMs keepAliveTimeoutMs syncIntervalMs connectTimeoutMs maxReconnectDelayMs
+      maxBufferedEvents`]: [
+      'a number',
+      (value) => typeof value === 'number' && !Number.isNaN(value),
+      isNumeric,
+    ],
+    [`prefix fromKey serializable keysOnly countOnly prevKv ignoreValue ignoreLease physical keys noPut
+      noDelete progressNotify fragment skipHashCheck`]: [
+      'a boolean',
+      (value) => typeof value === 'boolean',
+      () => true,
+    ],
+    'id memberId targetId': ['a bigint', isId],
+    lease: ['a lease, or its ID as a bigint', (value) => isId(value) || isId(fieldOf(value, 'id'))],
+    sort: [
+      "like { by: 'key' }, or by version, create, mod or value",
+      (value) => !value || isSortTarget(fieldOf(value, 'by')),
+    ],
+    relation: oneOf('=', '!=', '<', '>'),
+    access: oneOf('read', 'write', 'readwrite'),
+    signal: ['an AbortSignal', has('addEventListener')],
+    listener: [
+      'an object with the method events',
+      has('events'),
+      (value) => has('progress')(value) || has('end')(value),
+    ],
+    conditions: ['built with compare', listOf(has('result', 'number'))],
+    ops: ['built with op', listOf(has('request', 'object'))],
+    txn: ['the result of client.txn()', has('request')],
+    session: ['the result of await client.session()', has('lease', 'object')],
+    schema: ["a Standard Schema, such as zod's", has('~standard', 'object')],
+    work: ['a function', (value) => typeof value === 'function'],
+  }).flatMap(([names, rule]) => names.split(/\s+/).map((name) => [name, rule] as const)),
+);
+
+const CALL_OPTIONS = ['timeoutMs', 'signal', 'endpoint'];
+const INTERNAL_OPTIONS = ['retry', 'attempts'];
+const MAX_WARNINGS = 100;
+const warned = new Set<string>();
+
+/** Prints each message once. */
+export function warn(message: string): void {
+  if (warned.has(message) || warned.size >= MAX_WARNINGS) return;
+  warned.add(message);
+  process.emitWarning(message, 'BinnacleWarning');
+}
+
+function checkValue(name: string, value: unknown): void {
+  const rule = RULES.get(name);
+  if (rule === undefined || rule[1](value)) return;
+  const isShown = (isNumeric(value) && name !== 'password' && name !== 'value') || value === null;
+  const message = `${name} is ${isShown ? inspect(value, { maxStringLength: 40 }) : `of type ${typeof value}`}, but must be ${rule[0]}`;
+  if (rule[2]?.(value) === true) warn(message);
+  else throw new TypeError(message);
+}
+
+/** @throws TypeError that names the argument */
+export function check(named: object): void {
+  for (const name in named) checkValue(name, fieldOf(named, name));
+}
+
+/**
+ * Warns of unknown options. Those of CallOptions are always known.
+ * @param known by default, the options of any method
+ * @throws TypeError that names the option
+ */
+export function checkOptions(options: object | null, known?: readonly string[]): void {
+  if (options === null || Array.isArray(options)) throw new TypeError('options must be an object');
+  if (typeof options !== 'object') return warn(`options of type ${typeof options} are ignored`);
+  for (const name in options) {
+    const value = fieldOf(options, name);
+    if (value === undefined || value === null) continue;
+    if (CALL_OPTIONS.includes(name) || known?.includes(name)) checkValue(name, value);
+    else if (known !== undefined || !(RULES.has(name) || INTERNAL_OPTIONS.includes(name)))
+      warn(`the unknown option ${JSON.stringify(name)} is ignored`);
+  }
+}
