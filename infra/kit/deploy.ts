@@ -6,6 +6,8 @@ import { join } from 'node:path';
 import { warningsOf } from '../../node/src/cluster-config/index.ts';
 import { clientEntries } from '../../node/src/cluster-config/clients.ts';
 import { quotaSteps } from '../../node/src/cluster-config/sizing.ts';
+import { gatherReconcilerState } from '../../node/src/kubectl/reconciler-state.ts';
+import { noticeLines } from '../../node/src/kubernetes/index.ts';
 import { Problem } from '../../node/src/terminal/problem.ts';
 import { paint } from '../../node/src/terminal/paint.ts';
 import { kitFileOf } from '../objects/kit-json.ts';
@@ -174,4 +176,6 @@ async function followTo({ kubectl, settings, print }: Deployment): Promise<void>
     print,
     quotaSteps: quotaSteps(settings.config),
   });
+  const { status } = (await gatherReconcilerState(kubectl, name)) ?? {};
+  for (const line of status?.conditions.flatMap(noticeLines) ?? []) print(line);
 }

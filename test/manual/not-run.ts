@@ -19,6 +19,7 @@ export const NOT_RUN: Readonly<Record<string, readonly string[]>> = {
   'runs the tests themselves': ['README#quick-start/3'],
   'needs packed archives, a Git host and a registry; the package phase tests the installations': [
     'README#install',
+    'recipes#typescript-recipes',
     'install#install-binnacle',
     'install#install-with-pnpm-or-yarn',
     'install#install-only-the-client',
