@@ -76,6 +76,8 @@ export interface Operator {
   /** Returns whether to proceed. */
   confirm(cluster: string): Promise<boolean>;
   note(line: string): void;
+  /** Runs work that must clean up when it is interrupted. */
+  interruptible<T>(work: (signal: AbortSignal) => Promise<T>): Promise<T>;
   onKeysWritten(done: number, total: number): void;
 }
 

@@ -199,6 +199,7 @@ export class Installation {
         onCatalog: ignore,
         showPlan: ignore,
         note: ignore,
+        interruptible: (work) => work(new AbortController().signal),
         onKeysWritten: ignore,
         confirm: async () => {
           await beforeConfirming?.();

@@ -1,16 +1,21 @@
 // Prints the plan and the outcome of a restore, and prompts for its confirmation.
 import { createInterface } from 'node:readline/promises';
-import { bytesFromLatin1, durationText } from '../../base/index.ts';
+import { bytesFromLatin1, durationText, messageOf } from '../../base/index.ts';
 import { PLAN_FORMAT_VARIABLE, planLine } from '../../kubernetes/plan-line.ts';
 import type { Operator, Outcome, Plan } from '../../recovery/index.ts';
 import { displayed } from '../backup/archive-flags.ts';
 import { checkZone } from '../backup/time.ts';
-import { UsageError } from '../../terminal/errors.ts';
+import { ExitError, UsageError } from '../../terminal/errors.ts';
 import type { Flags } from '../../terminal/flags.ts';
 import { counter, note } from '../../terminal/progress.ts';
 import { lostPlanText, newClusterPlanText, planText } from './plan-text.ts';
 import { countText, pointName, rowsText, selectionFlags, stateRows } from './point-text.ts';
 import { prefixPlanText } from './prefix-text.ts';
+import { wasIgnored } from '../../platform/process/signals.ts';
+
+const EXIT_SIGINT = 130;
+/** npm forwards the Ctrl-C that the terminal already delivered. */
+const SIGNAL_ECHO_MS = 1000;
 
 export function terminalOperator(flags: Flags, hasTime: boolean, formerName?: string): Operator {
   return {
@@ -31,8 +36,27 @@ export function terminalOperator(flags: Flags, hasTime: boolean, formerName?: st
     confirm: (cluster) =>
       isConfirmed(cluster, flags.text('yes') === formerName ? cluster : flags.text('yes')),
     note,
+    interruptible,
     onKeysWritten: counter('restored keys'),
   };
+}
+
+async function interruptible<T>(work: (signal: AbortSignal) => Promise<T>): Promise<T> {
+  const controller = new AbortController();
+  let firstMs: number | undefined;
+  const interrupt = (): void => {
+    firstMs ??= Date.now();
+    if (Date.now() - firstMs > SIGNAL_ECHO_MS) process.exit(EXIT_SIGINT);
+    controller.abort(new Error('the restore was interrupted'));
+  };
+  if (!wasIgnored('SIGINT')) process.on('SIGINT', interrupt);
+  try {
+    return await work(controller.signal);
+  } catch (error) {
+    throw controller.signal.aborted ? new ExitError(EXIT_SIGINT, messageOf(error)) : error;
+  } finally {
+    if (!controller.signal.aborted) process.off('SIGINT', interrupt);
+  }
 }
 
 function textOf(plan: Plan, flags: Flags): string {

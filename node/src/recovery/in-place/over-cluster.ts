@@ -95,17 +95,20 @@ async function planAndRestore(
   if (restore.isPlanOnly) return { kind: 'planned' };
   if (!(await operator.confirm(access.name))) return { kind: 'declined' };
   const plan = await proposal.prepare();
-  const report = await restoreInPlace(plan, {
-    access,
-    destination: source.destination,
-    key: source.key,
-    snapshot,
-    checkCurrent: () => requireNoRevocation(access, cluster.current),
-    space: cluster.space,
-    isSafe: empty === undefined && cluster.takesSafetyBackup,
-    record: record && ((restored) => record.write(restored, point.backup.name)),
-    note: (line) => operator.note(line),
-  });
+  const report = await operator.interruptible((signal) =>
+    restoreInPlace(plan, {
+      signal,
+      access,
+      destination: source.destination,
+      key: source.key,
+      snapshot,
+      checkCurrent: () => requireNoRevocation(access, cluster.current),
+      space: cluster.space,
+      isSafe: empty === undefined && cluster.takesSafetyBackup,
+      record: record && ((restored) => record.write(restored, point.backup.name)),
+      note: (line) => operator.note(line),
+    }),
+  );
   return { kind: 'in-place', point, state, report, generation: plan.generation };
 }
 

@@ -28,6 +28,7 @@ export interface SafetyOptions {
   readonly destination: Destination;
   readonly key: SealingKey | undefined;
   readonly space?: SafetySpace;
+  readonly signal?: AbortSignal;
   readonly note: (line: string) => void;
 }
 
@@ -52,7 +53,7 @@ export async function saveForSafety(
   );
   try {
     for (let attempt = 1; ; attempt++) {
-      const backup = await inTime(
+      const saving = inTime(
         save(access, destination, {
           reason: SAFETY_REASON,
           restore: { clusterId: restoredClusterId, isUndo: plan.backup.reason === SAFETY_REASON },
@@ -62,6 +63,7 @@ export async function saveForSafety(
           minAppliedIndex: held.appliedIndex,
         }),
       );
+      const backup = await unlessAborted(saving, options.signal);
       if (held.unheld.length === 0 || (await isNewest(plan, backup))) {
         note(`the current state is saved in ${backup.name}`);
         return held;
@@ -77,6 +79,15 @@ export async function saveForSafety(
       { cause: error },
     );
   }
+}
+
+/** Stops waiting for the work, which ends with the process. */
+export function unlessAborted<T>(work: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
+  return new Promise((resolve, reject) => {
+    work.then(resolve, reject);
+    signal?.throwIfAborted();
+    signal?.addEventListener('abort', () => reject(signal.reason));
+  });
 }
 
 async function isNewest({ participants }: RestorePlan, { content }: Manifest): Promise<boolean> {

@@ -124,7 +124,7 @@ const recorded: InPlaceOptions['record'] = ({ generation, clusterId }) => {
     return Promise.resolve();
   });
 };
-const restore = (record = recorded) =>
+const restore = (record = recorded, more: Partial<InPlaceOptions> = {}) =>
   restoreInPlace(plan, {
     access: ACCESS,
     destination,
@@ -134,6 +134,7 @@ const restore = (record = recorded) =>
     commitTimeoutMs: 300,
     servingTimeoutMs: 300,
     note: () => {},
+    ...more,
   });
 const lastAsked = () => peers.map(({ asked }) => asked.at(-1));
 
@@ -202,4 +203,29 @@ test("a lost commit response is resolved from the member's state", async () => {
   expect(peers.map(({ asked }) => asked.filter((one) => one.startsWith('POST')).length)).toEqual([
     1, 1,
   ]);
+});
+
+test('an interruption before the commit is reported, and drops the staged data', async () => {
+  const controller = new AbortController();
+  const checkCurrent = async () => controller.abort(new Error('Ctrl-C'));
+  const more = {
+    signal: controller.signal,
+    checkCurrent,
+    note: (line: string) => events.push(line),
+  };
+  await expect(restore(recorded, more)).rejects.toThrow('nothing has changed: Ctrl-C');
+  expect(events.at(-1)).toContain('interrupted: cancelling');
+  expect(lastAsked()).toEqual(['DELETE /binnacle/restore/2', 'DELETE /binnacle/restore/2']);
+});
+
+test('an interruption during the commit does not stop it', async () => {
+  const controller = new AbortController();
+  for (const peer of peers)
+    peer.onCommit = (response) => {
+      controller.abort();
+      reply(response, 200, {});
+    };
+  const more = { signal: controller.signal, note: (line: string) => events.push(line) };
+  await expect(restore(recorded, more)).rejects.toThrow('the restore was committed');
+  expect(events.at(-1)).toContain('cannot be cancelled');
 });

@@ -13,7 +13,7 @@ import type { HeldWrites } from './held-writes.ts';
 import { slowReadMs, type Staged, type Survey } from '../peer-port.ts';
 import type { SnapshotFile } from '../point-in-time/restored-state.ts';
 import type { Participant, RestorePlan } from './plan.ts';
-import { saveForSafety, type SafetySpace } from './safety-backup.ts';
+import { saveForSafety, unlessAborted, type SafetySpace } from './safety-backup.ts';
 import { surveyMembers } from '../../backup/source.ts';
 
 const COMMIT_TIMEOUT_MS = 30_000;
@@ -44,6 +44,8 @@ export interface InPlaceOptions {
   /** Holds writes and takes a safety backup first. Without it, concurrent writes are lost. */
   readonly isSafe?: boolean;
   readonly space?: SafetySpace;
+  /** Cancels the restore, unless the commit has begun. */
+  readonly signal?: AbortSignal;
   /** How long to retry the commit on an unreachable member. Default: 30 s. */
   readonly commitTimeoutMs?: number;
   /** How long to wait for the cluster to serve again. Default: 60 s. */
@@ -65,12 +67,17 @@ export async function restoreInPlace(
   let undo: Undo | undefined;
   let held: HeldWrites | undefined;
   let staged: Staged;
+  const { signal, note } = options;
+  let reaction = 'cancelling the restore and resuming writes';
+  signal?.addEventListener('abort', () => note(`interrupted: ${reaction}`));
   try {
-    staged = await stageAll(plan, options);
+    staged = await unlessAborted(stageAll(plan, options), signal);
     await options.checkCurrent?.();
     if (options.isSafe === true) held = await saveForSafety(plan, staged.clusterId, options);
     await requireSameMembers(plan);
     await held?.confirm();
+    signal?.throwIfAborted();
+    reaction = 'the commit has begun and cannot be cancelled; waiting for it to finish';
     undo = await options.record?.(staged);
   } catch (error) {
     // If the request was recorded after all, the members may need their staged data.
