@@ -17,6 +17,10 @@ export const LOCAL: Program = {
   })),
 };
 
+/** The image does not read cluster.yaml. */
+export const localBackups = async () => undefined;
+export const localFindings = async () => [];
+
 async function refuse(): Promise<void> {
   process.stderr.write(
     'binnacle up, status, stop and env manage a local development cluster and are not available in the image.\n' +

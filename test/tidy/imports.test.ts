@@ -203,7 +203,16 @@ const DIRECTORIES: Record<string, readonly string[]> = {
   'test/walk': ['client'],
   'test/transcripts': ['base', 'wire', 'storage'],
   'node/proto': ['console'],
-  'node/reference': ['cli', 'terminal', 'base', 'wire', 'policy', 'server', 'pod'],
+  'node/reference': [
+    'cli',
+    'cluster-config',
+    'terminal',
+    'base',
+    'wire',
+    'policy',
+    'server',
+    'pod',
+  ],
   '.': [],
 };
 

@@ -29,6 +29,7 @@ import type { KitFile } from '../kubernetes/index.ts';
 import { SOURCE_CLUSTER, archiveSource, sourceOwnerOf } from './backup/archive-flags.ts';
 import { CHANGES_FLAGS, printChanges } from './backup/changes.ts';
 import { printBackups, printCatalog } from './backup/list.ts';
+import { withLocalBackups } from './backup/local-defaults.ts';
 import {
   CLUSTER_FLAGS,
   KEY_FILE,
@@ -91,7 +92,7 @@ const COMMANDS: readonly Command[] = [
         'Size of the snapshot on standard input, to free space for it on a full backup volume.',
       ),
     ],
-    run: (args, flags) => runSave(destinationArgument(args), flags),
+    run: atDestination(runSave, 'save'),
   },
   {
     name: 'run',
@@ -99,7 +100,7 @@ const COMMANDS: readonly Command[] = [
     summary: 'Save, verify and prune backups, and record the result (for scheduled jobs)',
     examples: ['binnacle backup run /var/backups/binnacle --keep 14 --keep-days 3'],
     flags: RUN_FLAGS,
-    run: (args, flags) => runSchedule(destinationArgument(args), flags),
+    run: atDestination(runSchedule, 'save'),
   },
   {
     name: 'accept',
@@ -109,7 +110,7 @@ const COMMANDS: readonly Command[] = [
       "Takes a backup as `run` does. From then on, restores select the new cluster by default, and the earlier cluster's backups expire.",
     examples: ['binnacle backup accept /var/backups/binnacle'],
     flags: RUN_FLAGS,
-    run: (args, flags) => runSchedule(destinationArgument(args), flags, true),
+    run: atDestination((given, flags) => runSchedule(given, flags, true), 'save'),
   },
   {
     name: 'list',
@@ -126,7 +127,7 @@ const COMMANDS: readonly Command[] = [
       SOURCE_CLUSTER,
       KEY_FILE,
     ],
-    run: (args, flags) => runList(destinationArgument(args), flags),
+    run: atDestination(runList),
   },
   {
     name: 'changes',
@@ -137,7 +138,7 @@ const COMMANDS: readonly Command[] = [
       'binnacle backup changes /var/backups/binnacle --kubernetes-namespace shop --since 2026-11-21T07:00:00Z --until 2026-11-21T08:00:00Z',
     ],
     flags: CHANGES_FLAGS,
-    run: (args, flags) => runChanges(destinationArgument(args), flags),
+    run: atDestination(runChanges),
   },
   {
     name: 'verify',
@@ -155,7 +156,7 @@ const COMMANDS: readonly Command[] = [
       SOURCE_CLUSTER,
       KEY_FILE,
     ],
-    run: (args, flags) => runVerify(destinationArgument(args), flags),
+    run: atDestination(runVerify),
   },
   {
     name: 'prune',
@@ -166,7 +167,7 @@ const COMMANDS: readonly Command[] = [
       ...RETENTION_FLAGS,
       boolFlag('dry-run', 'Print what would be deleted without deleting it.'),
     ],
-    run: (args, flags) => runPrune(destinationArgument(args), flags),
+    run: atDestination(runPrune),
   },
   {
     name: 'export',
@@ -183,7 +184,8 @@ const COMMANDS: readonly Command[] = [
       ...choiceFlags('at-revision'),
       KEY_FILE,
     ],
-    run: (args, flags) => runExport(destinationArgument(args), flags),
+    run: (args, flags) =>
+      args.length === 0 ? runExport('', flags) : atDestination(runExport)(args, flags),
   },
 ];
 
@@ -195,6 +197,14 @@ export const BACKUP: Program = {
   environmentPrefix: 'ETCDCTL_',
   commands: COMMANDS,
 };
+
+function atDestination(
+  work: (given: string, flags: Flags) => Promise<void>,
+  use?: 'save',
+): Command['run'] {
+  return async (args, flags) =>
+    work(...(await withLocalBackups(destinationArgument(args), flags, use)));
+}
 
 async function withDestination<T>(
   given: string,

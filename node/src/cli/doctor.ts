@@ -3,14 +3,14 @@ import { printableLines } from '../base/index.ts';
 import { exactly } from '../terminal/commands.ts';
 import { boolFlag, textFlag, type FlagSpec, type Flags } from '../terminal/flags.ts';
 import { localDefaults } from './local-cluster.ts';
-import { formatOf } from '../terminal/output.ts';
+import { JSON_OUT, formatOf } from '../terminal/output.ts';
 import { ownMember } from './kubeadm/defaults.ts';
 import { GLOBAL_FLAGS, endpointsOf, tlsOf, withClient } from './ctl/session.ts';
 import { localCluster } from '../cluster-access/local-cluster.ts';
 import { readClientState } from '../kubernetes/client-state.ts';
 import { workingDirectory } from '../platform/process/invocation.ts';
 import { TLS_DIR_VARIABLE } from './ctl/pod-access.ts';
-import { clientFinding, clientStatuses, type ClientStatus } from '../status/clients.ts';
+import { clientFinding, clientStatuses } from '../status/clients.ts';
 import type { Observation } from '../status/observation.ts';
 import { diagnose } from '../status/diagnose.ts';
 import { memberNotes } from '../status/member-notes.ts';
@@ -20,6 +20,7 @@ import { podStartFinding } from './doctor/pod-start.ts';
 import { ownReconcilerFindings } from '../status/reconciler.ts';
 import { report } from '../status/report.ts';
 import type { Program } from '../terminal/program.ts';
+import type { Finding } from '../status/finding.ts';
 
 export const BACKUP_STATUS_FILE = textFlag(
   'backup-status-file',
@@ -33,6 +34,7 @@ const FLAGS: readonly FlagSpec[] = [
     "Skip the comparison of the members' data, which reads each member's whole database.",
   ),
   BACKUP_STATUS_FILE,
+  JSON_OUT,
 ];
 
 export const DOCTOR: Program = {
@@ -70,16 +72,16 @@ export async function connectionOf(flags: Flags): Promise<Connection> {
 }
 
 async function examine(flags: Flags): Promise<void> {
-  const format = formatOf(flags);
+  const format = flags.bool('json') ? 'json' : formatOf(flags);
   const seen = await observe(await connectionOf(flags), {
     withHash: !flags.bool('skip-hash'),
     backupStatusFile: flags.text('backup-status-file'),
   });
   const migration = await observeMigration(flags, seen);
   const waiting = await podStartFinding(process.env);
-  const clients = (await declaredClients(flags, seen)).map(clientFinding);
+  const declared = await declaredFindings(flags, seen);
   const reconciler = flags.isGiven('endpoints') ? [] : await ownReconcilerFindings();
-  const reported = [...clients, ...reconciler];
+  const reported = [...declared, ...reconciler];
   const ready = reported.filter(({ severity }) => severity === 'note');
   const findings = [
     ...(waiting === undefined ? [] : [waiting]),
@@ -97,14 +99,18 @@ async function examine(flags: Flags): Promise<void> {
 }
 
 /** Known only for the pod's own cluster, or the local one. */
-async function declaredClients(
+async function declaredFindings(
   flags: Flags,
   { endpoints, nowMs }: Observation,
-): Promise<ClientStatus[]> {
+): Promise<Finding[]> {
   const local = await localCluster(workingDirectory());
   const isLocal = endpoints.some(({ endpoint }) => local?.endpoints.includes(endpoint));
   const directory = isLocal
     ? local?.stateDir
     : !flags.isGiven('endpoints') && process.env[TLS_DIR_VARIABLE];
-  return directory ? clientStatuses(readClientState(directory), nowMs) : [];
+  const clients = directory ? clientStatuses(readClientState(directory), nowMs) : [];
+  const edits = isLocal
+    ? await (await import('./local-commands.ts')).localFindings(workingDirectory())
+    : [];
+  return [...edits, ...clients.map(clientFinding)];
 }

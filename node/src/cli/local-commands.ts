@@ -1,5 +1,6 @@
 // The commands that the image leaves out: `up`, `status`, `stop` and `env`, which manage the cluster
 // in the current directory, and `kubectl` and `static-pods`.
+import { join } from 'node:path';
 import { messageOf, printableLines } from '../base/index.ts';
 import { rejectFlags } from '../terminal/arguments.ts';
 import { exactly, type Command, type Program } from '../terminal/commands.ts';
@@ -13,8 +14,16 @@ import { Problem } from '../terminal/problem.ts';
 import { runCluster } from '../local/run.ts';
 import { showStatus } from '../local/status.ts';
 import { stopCluster } from '../local/stop.ts';
+import { ownLocation, unusedBackupSettings } from '../local/backup-location.ts';
+import { readConfigStatus } from '../local/config-status.ts';
+import { parseLocalConfig } from '../local/config-watch.ts';
+import { readTextFile } from '../platform/user-files.ts';
+import type { Finding } from '../status/finding.ts';
 
-const JSON_FLAG = boolFlag('json', 'Print the endpoints, certificate files and members as JSON.');
+const JSON_FLAG = boolFlag(
+  'json',
+  'Print the endpoints, certificate files, members and the state of cluster.yaml as JSON.',
+);
 
 /** Exit codes: 0 on success, 1 on failure or if the cluster is not running, 2 for a usage error. */
 export const LOCAL: Program = {
@@ -89,6 +98,28 @@ export const LOCAL: Program = {
     },
   ],
 };
+
+/** For `backup` and `restore`. */
+export async function localBackups(directory: string) {
+  const paths = new Paths(directory);
+  const config = parseLocalConfig(await readTextFile(paths.configFile, 'configuration'));
+  const { retention, verify } = config.backup;
+  const flags = {
+    keep: `${retention.count}`,
+    'keep-days': `${retention.days}`,
+    'skip-verify': `${!verify}`,
+    'status-file': join(paths.root, 'backup-status.json'),
+  };
+  return { ...ownLocation(paths, config), flags, notes: unusedBackupSettings(paths, config) };
+}
+
+/** For `doctor`. */
+export async function localFindings(directory: string): Promise<Finding[]> {
+  const found = await readConfigStatus(new Paths(directory));
+  if (found?.state !== 'rejected') return [];
+  const what = `the last edit of cluster.yaml was rejected: ${found.details.join('; ')}`;
+  return [{ severity: 'warning', what, advice: 'correct the file, or the next start will fail' }];
+}
 
 async function up(paths: Paths, flags: Flags): Promise<void> {
   const [action, ...others] = ['stop', 'status', 'detach'].filter((name) => flags.bool(name));

@@ -1,4 +1,5 @@
 // `binnacle restore`: turns the command line into a request for recovery/restore.ts, and prints the outcome.
+import { existsSync } from 'node:fs';
 import { openDestination } from '../backup/index.ts';
 import { restore } from '../recovery/index.ts';
 import {
@@ -25,6 +26,8 @@ import { boolFlag, intFlag, textFlag, type FlagSpec, type Flags } from '../termi
 import { restoreDefaults } from './kubeadm/defaults.ts';
 import { POLICY_FLAGS, checkUndo, modeOf, targetOf } from './restore/target.ts';
 import { printOutcome, terminalOperator } from './restore/terminal.ts';
+import { withLocalBackups } from './backup/local-defaults.ts';
+import { UsageError } from '../terminal/errors.ts';
 
 /** The value from etcd's disaster recovery guide: more than a week at 1,500 writes per second. */
 const DEFAULT_BUMP = '1000000000';
@@ -33,7 +36,11 @@ const DEFAULT_BUMP = '1000000000';
 const OUTAGE_MS = 60_000;
 
 export const RESTORE_FLAGS: readonly FlagSpec[] = [
-  textFlag('from', '', 'Backup location: a directory, or an s3://, azure:// or gs:// URL.'),
+  textFlag(
+    'from',
+    '',
+    'Backup location: a directory, or an s3://, azure:// or gs:// URL. Defaults to that of the local cluster in the current directory.',
+  ),
   boolFlag(
     'latest',
     'Restore the latest archived point or, without an archive, the newest verified backup. This is the default.',
@@ -122,14 +129,21 @@ export const RESTORE: Program = {
   ],
 };
 
-async function runRestore(args: readonly string[], flags: Flags): Promise<void> {
+async function runRestore(args: readonly string[], typed: Flags): Promise<void> {
+  const [name = ''] = args;
+  const isPath = name.includes('/') || (!/^\d{8}T/.test(name) && existsSync(name));
+  if (isPath && !typed.isGiven('from'))
+    throw new UsageError(`${name} is a location, not the name of a backup; use --from ${name}`);
+  // An unset shell variable must not select the default location.
+  const isEmpty = typed.isGiven('from') && typed.text('from') === '';
+  const [from, flags] = isEmpty ? ['', typed] : await withLocalBackups(typed.text('from'), typed);
   const wanted = choiceOf(flags, 'revision', args);
   if (wanted.name !== undefined) rejectFlags(flags, ['timeline'], 'with a backup name');
   if (flags.bool('undo')) checkUndo(args, flags);
   const mode = modeOf(flags);
   const kit = await kitFile();
   const key = await keyOf(flags, kit);
-  const url = destinationOf(flags.text('from'), kit);
+  const url = destinationOf(from, kit);
   const destination = watchedDestination(await openDestination(url, OUTAGE_MS));
   try {
     const target = await targetOf(mode, flags, kit);

@@ -17,6 +17,7 @@ import { GLOBAL_FLAGS } from './ctl/session.ts';
 import { Members, type MemberReport } from './top/members.ts';
 import { reportJson } from './top/json.ts';
 import { View } from './top/view.ts';
+import { JSON_OUT } from '../terminal/output.ts';
 
 const FLAGS: readonly FlagSpec[] = [
   boolFlag(
@@ -30,6 +31,7 @@ const FLAGS: readonly FlagSpec[] = [
   ),
   textFlag('sort', '', 'Initial sort column, for example size, writes/s or cpu.'),
   intFlag('limit', '20', 'Maximum rows per table with --once. 0 means no limit.'),
+  JSON_OUT,
 ];
 
 export const TOP: Program = {
@@ -63,7 +65,7 @@ export const TOP: Program = {
 };
 
 async function show(flags: Flags, members: Members): Promise<void> {
-  const format = formatOf(flags);
+  const format = flags.bool('json') ? 'json' : formatOf(flags);
   if (format !== 'simple' && format !== 'json' && format !== 'table')
     throw new UnsupportedError(
       `this command has no ${format} output; omit --write-out, or see --help`,

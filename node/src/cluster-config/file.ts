@@ -5,6 +5,7 @@ import { messageOf, withLineFeeds } from '../base/index.ts';
 import { blamingSpaces } from '../server-flags/yaml-text.ts';
 import { checkConfig, type ClusterConfig } from './index.ts';
 import { problemsOf } from './problems.ts';
+import { LOCAL_KEYS, localEffectOf } from './local-keys.ts';
 
 /** The initial cluster.yaml: the keys that apply to a local cluster, with their defaults. */
 export const CLUSTER_TEMPLATE = `# The cluster that \`npm start\` runs. You can edit this file while the cluster is running: changes apply when you save.
@@ -18,6 +19,8 @@ members: 3
 
 tls:
   mode: mutual # clients and members present certificates; "plain" disables TLS. Cannot be changed later.
+  caGeneration: 1 # raise it to rotate the CA while the cluster serves
+  certificateGeneration: 1 # raise it to reissue all certificates with new keys
   caLifetimeDays: 3650
   certificateLifetimeDays: 365 # renewed without a restart when a third of the lifetime remains
   extraSans: [] # additional names and addresses for the member certificates, such as [etcd.example.com, 10.0.0.5]
@@ -58,41 +61,16 @@ export class ConfigFileError extends Error {
   }
 }
 
-/** Keys that also apply to a local cluster. */
-const LOCAL_KEYS = [
-  'name',
-  'members',
-  'local',
-  'autoCompaction',
-  'extraFlags',
-  'storage.quota',
-  'tls.mode',
-  'audit',
-  'tls.extraSans',
-  'tls.caLifetimeDays',
-  'tls.certificateLifetimeDays',
-  'backup.continuous',
-  'backup.archive',
-  'backup.destination',
-  'backup.encryption',
-  'bootstrap',
-  'clients',
-];
-
 /** The keys in a valid file that apply only to Kubernetes. */
 export function keysForKubernetes(text: string): string[] {
-  const keysOf = (value: unknown): string[] =>
-    Object.entries(value ?? {}).flatMap(([key, each]) => ((each ?? null) === null ? [] : [key]));
-  const content = parseDocument(withLineFeeds(text), { logLevel: 'error' }).toJS() as Record<
-    string,
-    unknown
-  >; // already validated
-  const written = keysOf(content).flatMap((section) =>
-    LOCAL_KEYS.some((key) => key.startsWith(`${section}.`))
-      ? keysOf(content[section]).map((key) => `${section}.${key}`)
-      : [section],
-  );
-  return written.filter((key) => !LOCAL_KEYS.includes(key));
+  const within = (section: unknown, prefix: string): string[] =>
+    Object.entries(section ?? {}).flatMap(([name, value]) => {
+      const key = prefix + name;
+      const hasLocal = Object.keys(LOCAL_KEYS).some((own) => own.startsWith(`${key}.`));
+      if (value !== null && !hasLocal && !localEffectOf(key)) return [key];
+      return typeof value === 'object' ? within(value, `${key}.`) : [];
+    });
+  return within(parseDocument(withLineFeeds(text), { logLevel: 'error' }).toJS(), '');
 }
 
 /**
@@ -112,6 +90,12 @@ function configOf(text: string, path: string): ClusterConfig {
     logLevel: 'error',
   });
   if (document.errors.length > 0) {
+    // One tab causes several errors, most of which do not mention it.
+    const tab = withLineFeeds(text).search(/^ *\t[ \t]*[^\s#]/m);
+    if (tab >= 0)
+      throw new ConfigFileError([
+        `${path}:${lines.linePos(tab).line}:1: is not valid YAML: the line is indented with a tab; use spaces`,
+      ]);
     throw new ConfigFileError(
       document.errors.map((error) => {
         const { line, col } = lines.linePos(error.pos[0]);
@@ -152,8 +136,14 @@ function explain(
     const value: unknown = issue.code === 'unrecognized_keys' ? undefined : document.getIn(at);
     const shown = value === undefined || isMap(value) ? '' : ` (got ${JSON.stringify(value)})`;
     const name = at.length === 0 ? 'the file' : at.join('.');
-    return `${path}${positionOf(document, lines, at)}: ${name}: ${message}${shown}`;
+    return `${path}${positionOf(document, lines, at)}: ${name}: ${message}${shown}${isQuoted(issue, value) ? '; remove the quotes, which make it a string' : ''}`;
   });
+}
+
+function isQuoted(issue: z.core.$ZodIssue, value: unknown): boolean {
+  if (issue.code !== 'invalid_type' || typeof value !== 'string') return false;
+  if (issue.expected === 'boolean') return /^(true|false)$/.test(value);
+  return issue.expected === 'number' && /^\d+$/.test(value);
 }
 
 /** `:line:column` of a key, or of its nearest ancestor that appears in the file. */

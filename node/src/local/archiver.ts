@@ -9,6 +9,8 @@ import { SERVER, type Paths } from './paths.ts';
 import { ARCHIVER } from './run-file.ts';
 
 const COMMAND_TIMEOUT_MS = 15_000;
+/** Longer than the pause between two restarts. */
+const FAILURE_SHOWN_MS = 30_000;
 
 /**
  * Runs `binnacle` for the cluster of the current directory.
@@ -32,6 +34,7 @@ export class Archiver {
   /** Empty while archiving is off. */
   private args: readonly string[] = [];
   private isStopped = false;
+  private failure = { text: '', untilMs: 0 };
 
   constructor(paths: Paths, notices: Notices, onChange: () => void) {
     this.paths = paths;
@@ -42,11 +45,17 @@ export class Archiver {
       logFile: paths.logFile(ARCHIVER),
       notices,
       onChange,
+      onFailure: (text) => (this.failure = { text, untilMs: Date.now() + FAILURE_SHOWN_MS }),
     });
   }
 
   get pid(): number | undefined {
     return this.process.pid;
+  }
+
+  /** A recent failure with the current settings, or ''. */
+  get problem(): string {
+    return Date.now() < this.failure.untilMs ? this.failure.text : '';
   }
 
   /** Starts, restarts or stops the process to match the configuration. */
@@ -58,6 +67,7 @@ export class Archiver {
     if (args.join('\n') === this.args.join('\n')) return;
     await this.process.stop();
     this.args = args;
+    this.failure.untilMs = 0;
     if (this.isStopped) return;
     if (continuous) this.process.start();
     // If this fails, members stop keeping the log when the archiver's hold time expires.

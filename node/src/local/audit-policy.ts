@@ -1,5 +1,8 @@
 // The audit policy of a local cluster.
 import type { AuditPolicy } from '../server-flags/audit-policy.ts';
+import type { ClusterConfig } from '../cluster-config/index.ts';
+import { PRIVATE_MODE, writeAtomically } from './files.ts';
+import type { Paths } from './paths.ts';
 
 /**
  * The supervisor polls each member's status every second, so status requests are logged only if a
@@ -8,4 +11,11 @@ import type { AuditPolicy } from '../server-flags/audit-policy.ts';
 export function localAuditPolicy(policy: AuditPolicy): AuditPolicy {
   if (policy.rules.some(({ verbs }) => verbs?.includes('status'))) return policy;
   return { rules: [{ level: 'none', verbs: ['status'] }, ...policy.rules] };
+}
+
+/** Members reload the file automatically. */
+export function writeAuditPolicy(paths: Paths, { audit }: ClusterConfig): void {
+  if (audit.path === '') return;
+  const text = JSON.stringify(localAuditPolicy(audit.policy), undefined, 2);
+  writeAtomically(paths.auditPolicy, `${text}\n`, PRIVATE_MODE);
 }

@@ -1,5 +1,5 @@
 // Where a local cluster's backups are stored, from the same keys that the chart has.
-import { dirname, join, resolve } from 'node:path';
+import { join } from 'node:path';
 import { urlOf } from '../backup/destinations/urls.ts';
 import type { BackupLocation } from '../recovery/bootstrap-from/source.ts';
 import type { ClusterConfig } from '../cluster-config/index.ts';
@@ -32,6 +32,10 @@ export function unusedBackupSettings(paths: Paths, config: ClusterConfig): strin
     notes.push(
       'backups are not encrypted, because a local cluster cannot read backup.encryption.secret. Set backup.encryption.keyFile',
     );
+  if (/^[~$]|:\/\//.test(destination.path) && url.endsWith(join('/', destination.path, '.')))
+    notes.push(
+      `backup.destination.path: ${destination.path} is taken literally, as the directory ${url}. To use another place, move any backups there and set its absolute path, or the kind of its bucket`,
+    );
   return notes;
 }
 
@@ -47,11 +51,10 @@ function locationOf(
   destination: DestinationConfig,
   { cluster, encryption: { keyFile } }: { cluster: string; encryption: Encryption },
 ): BackupLocation {
-  const base = dirname(paths.configFile);
   const place = destinationOf(destination, cluster, join(paths.root, 'backups'));
   return {
-    url: place.kind === 'volume' ? resolve(base, place.path) : urlOf(place),
-    keyFile: keyFile === '' ? '' : resolve(base, keyFile),
+    url: place.kind === 'volume' ? paths.resolve(place.path) : urlOf(place),
+    keyFile: keyFile === '' ? '' : paths.resolve(keyFile),
   };
 }
 

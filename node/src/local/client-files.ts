@@ -1,12 +1,15 @@
 // The directory of a declared client, .binnacle/clients/NAME. It has the entries of its Secret on Kubernetes.
 import * as fs from 'node:fs';
 import { join } from 'node:path';
+import { kitClientsOf } from '../cluster-config/clients.ts';
+import type { ClusterConfig } from '../cluster-config/index.ts';
 import type { KitClient } from '../kubernetes/index.ts';
 import { issueLeaf, readAuthority, reasonToIssue, type Pair } from '../pki/index.ts';
 import { secretEntries, type Account } from '../reconcile/index.ts';
-import { PRIVATE_MODE, readIfThere, writeAtomically } from './files.ts';
+import { PRIVATE_MODE, readIfThere, writeChanged } from './files.ts';
 import type { ClientConnection } from './member-flags.ts';
 import type { Paths } from './paths.ts';
+import { digestOf, readRotations } from './rotation-file.ts';
 
 export interface ClientFiles {
   readonly paths: Paths;
@@ -14,7 +17,7 @@ export interface ClientFiles {
   readonly access: ClientConnection;
   readonly client: KitClient;
   readonly account: Account;
-  readonly lifetimeDays: number;
+  readonly config: ClusterConfig;
 }
 
 export async function writeClientFiles(wanted: ClientFiles): Promise<void> {
@@ -28,11 +31,17 @@ export async function writeClientFiles(wanted: ClientFiles): Promise<void> {
     logsIn: ca === undefined,
   });
   fs.mkdirSync(directory, { recursive: true, mode: 0o700 });
-  for (const [name, text] of files) {
-    const path = join(directory, name);
-    if (readIfThere(path) !== text) writeAtomically(path, text, PRIVATE_MODE);
-  }
+  writeChanged([...files].map(([name, text]) => [join(directory, name), text, PRIVATE_MODE]));
   removeOthers(directory, [...files.keys()]);
+}
+
+/** What the declared clients that have a certificate find in their directories. */
+export function clientCertificates(paths: Paths, config: ClusterConfig) {
+  return kitClientsOf(config).flatMap(({ name, secret: { keys } }) => {
+    const read = (file: string) => readIfThere(join(paths.clientDir(name), file));
+    const certificate = read(keys.certificate);
+    return certificate ? [{ name, ca: read(keys.ca), digest: digestOf(certificate) }] : [];
+  });
 }
 
 export function removeOthers(directory: string, kept: readonly string[]): void {
@@ -41,7 +50,8 @@ export function removeOthers(directory: string, kept: readonly string[]): void {
 }
 
 async function certificateOf(files: ClientFiles, ca: string): Promise<Pair> {
-  const { paths, client, account, lifetimeDays } = files;
+  const { paths, client, account, config } = files;
+  const lifetimeDays = config.tls.certificateLifetimeDays;
   const { keys } = client.secret;
   const read = (name: string) => readIfThere(join(paths.clientDir(client.name), name)) ?? '';
   const found = { certificate: read(keys.certificate), key: read(keys.key) };
@@ -50,6 +60,8 @@ async function certificateOf(files: ClientFiles, ca: string): Promise<Pair> {
   const usages = ['client'] as const;
   const wanted = { commonName: account.user, subjectNames: [], usages, lifetimeDays };
   const now = new Date();
-  const isDue = reasonToIssue(found, [authority.certificate], wanted, now) !== undefined;
+  const isDue =
+    readRotations(paths, config).outdated.includes(digestOf(found.certificate)) ||
+    reasonToIssue(found, [authority.certificate], wanted, now) !== undefined;
   return isDue ? issueLeaf(authority, wanted, now) : found;
 }

@@ -22,7 +22,7 @@ import type { ClusterConfig } from '../cluster-config/index.ts';
 import { clientWarnings } from '../cluster-config/client-checks.ts';
 import { kitClientsOf } from '../cluster-config/clients.ts';
 import { removeOthers, writeClientFiles } from './client-files.ts';
-import { PRIVATE_MODE, readIfThere, writeAtomically } from './files.ts';
+import { PRIVATE_MODE, readIfThere, writeAtomically, writeChanged } from './files.ts';
 import { accessTo, clientOptionsOf } from './member-flags.ts';
 import type { Notices } from './notices.ts';
 import type { Paths } from './paths.ts';
@@ -41,6 +41,7 @@ export class LocalClients {
   private password: string | undefined;
   private readonly keeper = new AccountKeeper();
   private config: ClusterConfig | undefined;
+  private synced: ClusterConfig | undefined;
   private running: Promise<void> | undefined;
   private nextMs = 0;
   private shown = '';
@@ -68,6 +69,16 @@ export class LocalClients {
     return this.running;
   }
 
+  /** Makes the next poll start a pass. */
+  refresh(): void {
+    this.nextMs = 0;
+  }
+
+  /** Why the clients do not match the configuration yet, or ''. */
+  pending(config: ClusterConfig): string {
+    return config === this.synced ? this.shown : 'updating the clients';
+  }
+
   stop(): void {
     this.isStopped = true;
     this.keeper.close();
@@ -75,6 +86,7 @@ export class LocalClients {
 
   private finish(problem: string, pauseMs: number): void {
     if (problem !== '' && problem !== this.shown && !this.isStopped) this.notices.error(problem);
+    this.synced = this.config;
     this.shown = problem;
     this.nextMs = Date.now() + pauseMs;
   }
@@ -129,21 +141,18 @@ export class LocalClients {
       },
     });
     const users = new Map(Object.entries(result.state.users));
-    const lifetimeDays = config.tls.certificateLifetimeDays;
     for (const client of clients) {
       const user = users.get(client.name);
       if (user === undefined) continue;
       const account = accountOf(client, user, seed);
-      await writeClientFiles({ client, account, paths, access, lifetimeDays });
+      await writeClientFiles({ client, account, paths, access, config });
     }
     removeOthers(paths.clients, [...users.keys()]);
     return result;
   }
 
   private save(state: ClientState): void {
-    const text = `${writeClientState(state)}\n`;
-    const { clientState } = this.paths;
-    if (readIfThere(clientState) !== text) writeAtomically(clientState, text, PRIVATE_MODE);
+    writeChanged([[this.paths.clientState, `${writeClientState(state)}\n`, PRIVATE_MODE]]);
   }
 }
 

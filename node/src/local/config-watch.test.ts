@@ -6,6 +6,7 @@ import { clusterSchema } from '../cluster-config/index.ts';
 import { ConfigWatch, conflictsWithState } from './config-watch.ts';
 import { Notices } from './notices.ts';
 import { newState } from './state.ts';
+import { Paths } from './paths.ts';
 
 const FIVE = 'members: 5\n';
 const state = newState(clusterSchema.parse({ members: 5 }), 'token');
@@ -21,7 +22,7 @@ beforeEach(() => {
   heard = [];
   const notices = new Notices();
   notices.add({ notice: (level, text) => heard.push(`${level}: ${text}`) });
-  watch = new ConfigWatch(file, FIVE, notices);
+  watch = new ConfigWatch(new Paths(directory), FIVE, clusterSchema.parse({ members: 5 }), notices);
 });
 afterEach(() => fs.rmSync(directory, { recursive: true }));
 
@@ -91,4 +92,17 @@ it('reports invalid bytes once, with the line', () => {
   fs.writeFileSync(file, 'members: 3\n# Müller\n', 'latin1');
   expect([look(), look(), look()]).toEqual([undefined, undefined, undefined]);
   expect(heard).toEqual([expect.stringMatching(/cluster\.yaml: line 2 .*Windows-1252/)]);
+});
+
+it.each([
+  ['extraFlags: [--max-txn-opz=1]', /:2: extraFlags: .*did you mean --max-txn-ops/],
+  ['extraFlags: [--max-txn-ops=many]', /:2: extraFlags: .*many/],
+  ['tls:\n  mode: mutual\n\tcaGeneration: 2', /^cluster.yaml:4:1: .*with a tab; use spaces$/],
+  ['local: {clientPort: "2379"}', /local.clientPort: .*remove the quotes/],
+])('rejects %j with its cause, until it is corrected', (line, cause) => {
+  fs.writeFileSync(file, FIVE + line);
+  expect([look(), look(), look()]).toEqual([undefined, undefined, undefined]);
+  expect(watch.rejection).toMatch(cause);
+  fs.writeFileSync(file, FIVE);
+  expect([look(), look(), watch.rejection]).toEqual([undefined, 5, '']);
 });

@@ -7,6 +7,10 @@ import { localBackupProblems } from './backup-location.ts';
 import { readConfigIfThere } from './files.ts';
 import type { Notices } from './notices.ts';
 import { fixedChanges, type ClusterState } from './state.ts';
+import { ConfigError, buildConfig, collectFlags } from '../server-flags/index.ts';
+import { configNotes } from './config-status.ts';
+import { memberFlags } from './member-flags.ts';
+import type { Paths } from './paths.ts';
 
 /** The file name used in messages. */
 export const CONFIG_NAME = 'cluster.yaml';
@@ -40,27 +44,55 @@ export function conflictsWithState(
   return isCut ? [missing, ...fixed] : fixed;
 }
 
+/** @throws ConfigFileError if a member would reject its command line */
+export function checkFlags(
+  paths: Paths,
+  text: string,
+  state: ClusterState,
+  config: ClusterConfig,
+): void {
+  if (config.extraFlags.length === 0) return;
+  try {
+    for (const member of state.members.filter(({ phase }) => phase === 'member'))
+      buildConfig(
+        collectFlags({ argv: memberFlags(paths, config, state, member), environment: {} }),
+      );
+  } catch (error) {
+    if (!(error instanceof ConfigError)) throw error;
+    const line = lineOfKey(text, ['extraFlags']);
+    throw new ConfigFileError([`${CONFIG_NAME}:${line}: extraFlags: ${error.message}`]);
+  }
+}
+
 export class ConfigWatch {
-  private readonly path: string;
-  private readonly notices: Notices;
+  /** The last valid configuration. */
+  config: ClusterConfig;
+  /** Its settings that have no effect. */
+  notes: string[] = [];
   /** The last content that was processed, valid or not. */
-  private settled: string;
+  settled: string;
+  /** Why that content is not in use, or ''. */
+  rejection = '';
+  private readonly paths: Paths;
+  private readonly notices: Notices;
   /** The content at the last poll, or undefined if the file was missing. */
   private seen: string | undefined;
   /** The error from the last poll, or ''. */
   private problem = '';
 
-  constructor(path: string, text: string, notices: Notices) {
-    this.path = path;
+  constructor(paths: Paths, text: string, config: ClusterConfig, notices: Notices) {
+    this.paths = paths;
     this.notices = notices;
-    this.settled = text;
-    this.seen = text;
+    this.config = config;
+    this.settled = this.seen = text;
+    this.accept(config);
   }
 
   /** Returns the new configuration once, after a change has been stable for two polls. */
   poll(state: ClusterState): ClusterConfig | undefined {
+    const before = this.settled;
     try {
-      const text = readConfigIfThere(this.path);
+      const text = readConfigIfThere(this.paths.configFile);
       const isStable = text === this.seen;
       this.seen = text;
       this.problem = '';
@@ -69,14 +101,24 @@ export class ConfigWatch {
       const config = parseLocalConfig(text);
       const problems = conflictsWithState(text, state, config);
       if (problems.length > 0) throw new Error(problems.join('\n'));
+      checkFlags(this.paths, text, state, config);
+      this.accept(config);
       return config;
     } catch (error) {
       const reason = messageOf(error);
+      if (this.settled !== before) this.rejection = reason;
       // An unreadable file fails on every poll, so report each error once.
       if (reason === this.problem) return undefined;
       this.problem = reason;
       this.notices.error(`${reason}\nThe cluster keeps running with its previous configuration.`);
       return undefined;
     }
+  }
+
+  private accept(config: ClusterConfig): void {
+    this.notes = configNotes(this.paths, this.settled, config, this.config);
+    for (const note of this.notes) this.notices.info(`${CONFIG_NAME}: ${note}`);
+    this.config = config;
+    this.rejection = '';
   }
 }

@@ -1,9 +1,11 @@
 // Atomic writes and reads of small files.
 import * as fs from 'node:fs';
+import { dirname } from 'node:path';
 import { ifMissing } from '../base/index.ts';
 import { readTextFileSync } from '../platform/user-files.ts';
+import { syncDirectory, writeAtomically } from '../platform/atomic-file.ts';
 
-export { syncDirectory, writeAtomically } from '../platform/atomic-file.ts';
+export { syncDirectory, writeAtomically };
 
 /** For private keys and other owner-only files. */
 export const PRIVATE_MODE = 0o600;
@@ -15,6 +17,14 @@ export function readIfThere(path: string): string | undefined {
   } catch (error) {
     return ifMissing(error);
   }
+}
+
+/** Renames the files in direct succession, because a key and its certificate must match. */
+export function writeChanged(files: readonly [path: string, text: string, mode: number][]): void {
+  const changed = files.filter(([path, text]) => readIfThere(path) !== text);
+  for (const [path, text, mode] of changed) writeAtomically(`${path}.new`, text, mode);
+  for (const [path] of changed) fs.renameSync(`${path}.new`, path);
+  for (const directory of new Set(changed.map(([path]) => dirname(path)))) syncDirectory(directory);
 }
 
 /** Reads cluster.yaml in any supported encoding. Returns undefined if it does not exist. */

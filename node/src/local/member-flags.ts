@@ -107,7 +107,9 @@ export function settingFlags(paths: Paths, config: ClusterConfig, name: string):
     compaction.retention,
     `--data-check=${config.storage.dataCheck}`,
     ...auditFlags({ ...config.audit, path: auditLogOf(config, name) }, paths.auditPolicy),
-    ...config.extraFlags,
+    ...config.extraFlags.map((flag) =>
+      flag.replace(/(?<=[=,])~\/[^,]*/g, (path) => paths.resolve(path)),
+    ),
   ];
 }
 

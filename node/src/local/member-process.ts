@@ -22,6 +22,8 @@ export interface MemberProcessOptions {
   readonly notices: Notices;
   /** Called when the process starts or exits. */
   readonly onChange: () => void;
+  /** Called when the process exits unexpectedly, unless it was killed. */
+  readonly onFailure: (text: string) => void;
 }
 
 export class MemberProcess {
@@ -122,6 +124,7 @@ export class MemberProcess {
     const error = logStart === undefined ? undefined : lastErrorIn(logFile, logStart);
     const reason = error === undefined ? '' : `; last error: ${error}`;
     notices.warn(`${name} ${how}; restarting in ${pauseMs / 1000} s${reason}`);
+    if (how.startsWith('exited')) this.options.onFailure(`${name} ${how}${reason}`);
     this.retry = setTimeout(() => this.start(), pauseMs);
   }
 }

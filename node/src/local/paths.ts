@@ -1,5 +1,7 @@
 // Paths of a local cluster, relative to the directory in which it was started.
-import { join } from 'node:path';
+import { existsSync } from 'node:fs';
+import { homedir } from 'node:os';
+import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 /** Relative to this file, or to its bundle in dist/server. */
@@ -48,6 +50,15 @@ export class Paths {
     this.removed = join(this.root, 'removed');
   }
 
+  /** A path in cluster.yaml. Version 0.6 took `~` literally, so files it stored there stay in use. */
+  resolve(typed: string): string {
+    const literal = resolve(dirname(this.configFile), typed);
+    const home = /^(~|\$HOME|\$\{HOME\})(\/|$)/.exec(typed)?.[0];
+    return !home || existsSync(literal)
+      ? literal
+      : resolve(homedir(), `./${typed.slice(home.length)}`);
+  }
+
   clientDir(client: string): string {
     return join(this.clients, client);
   }
@@ -59,6 +70,10 @@ export class Paths {
   /** `name` is a member name or `supervisor`. */
   logFile(name: string): string {
     return join(this.logs, `${name}.log`);
+  }
+
+  get rotationFile(): string {
+    return join(this.pki, 'rotation.json');
   }
 
   get caFile(): string {

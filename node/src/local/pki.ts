@@ -3,6 +3,7 @@
 import * as fs from 'node:fs';
 import { messageOf } from '../base/index.ts';
 import {
+  bundleOf,
   createAuthority,
   isDue,
   isNotYetValid,
@@ -15,9 +16,11 @@ import {
   type WantedLeaf,
 } from '../pki/index.ts';
 import type { ClusterConfig } from '../cluster-config/index.ts';
-import { PRIVATE_MODE, PUBLIC_MODE, readIfThere, writeAtomically } from './files.ts';
+import { PRIVATE_MODE, PUBLIC_MODE, readIfThere, writeAtomically, writeChanged } from './files.ts';
 import type { Paths } from './paths.ts';
 import { Problem } from '../terminal/problem.ts';
+import { hasCa, readableCertificates } from '../reconcile/certificates.ts';
+import { digestOf, readRotations, writeRotations } from './rotation-file.ts';
 
 /** With authentication enabled, the common name is the user name. */
 const CLIENT_NAME = 'root';
@@ -47,14 +50,29 @@ export async function ensureCertificates(options: PkiOptions): Promise<string[]>
   const { paths, now } = options;
   fs.mkdirSync(paths.pki, { recursive: true, mode: 0o700 });
   const report: string[] = [];
-  const authority = await ensureAuthority(options, report);
+  const rotations = readRotations(paths, options.config);
+  if (rotations.underWay) writePair(paths, 'ca', rotations.underWay.ca);
+  // No member could confirm a step with an expired CA, so it is renewed and the rotation restarts.
+  const [signer] = readableCertificates(rotations.underWay?.ca.certificate);
+  if (signer !== undefined && signer.validToDate < now) {
+    rotations.underWay = undefined;
+    rotations.outdated = [];
+    rotations.caGeneration--;
+  }
+  writeRotations(paths, rotations);
+  const authority = await (rotations.underWay
+    ? readAuthority(rotations.underWay.ca)
+    : ensureAuthority(options, report));
+  const links = readableCertificates(rotations.links).filter((link) => link.validToDate > now);
   for (const wanted of wantedFiles(options)) {
     const found = readPair(paths, wanted.file);
-    const reason = reasonToIssue(found, [authority.certificate], wanted, now);
+    const reason = rotations.outdated.includes(digestOf(found?.certificate))
+      ? 'rotation'
+      : reasonToIssue(found, [authority.certificate], wanted, now);
     if (reason === undefined) continue;
-    const leaf = await issueLeaf(authority, wanted, now);
-    writeAtomically(paths.keyFile(wanted.file), leaf.key, PRIVATE_MODE);
-    writeAtomically(paths.certFile(wanted.file), leaf.certificate, PUBLIC_MODE);
+    const { certificate, key } = await issueLeaf(authority, wanted, now);
+    const chain = wanted.file !== CLIENT && hasCa(links, authority.certificate) ? links : [];
+    writePair(paths, wanted.file, { certificate: certificate + bundleOf(chain), key });
     report.push(`issued the certificate for ${wanted.file} (${reason})`);
   }
   return report;
@@ -106,8 +124,7 @@ async function ensureAuthority(options: PkiOptions, report: string[]): Promise<A
     );
   }
   const created = await createAuthority(`CN=${config.name} CA, O=Binnacle`, terms);
-  writeAtomically(paths.caKeyFile, created.key, PRIVATE_MODE);
-  writeAtomically(paths.caFile, created.certificate, PUBLIC_MODE);
+  writePair(paths, 'ca', created);
   report.push('CA created');
   return readAuthority(created);
 }
@@ -127,4 +144,11 @@ function readPair(paths: Paths, file: string): Pair | undefined {
   const certificate = readIfThere(paths.certFile(file));
   const key = readIfThere(paths.keyFile(file));
   return certificate === undefined || key === undefined ? undefined : { certificate, key };
+}
+
+function writePair(paths: Paths, file: string, { certificate, key }: Pair): void {
+  writeChanged([
+    [paths.keyFile(file), key, PRIVATE_MODE],
+    [paths.certFile(file), certificate, PUBLIC_MODE],
+  ]);
 }

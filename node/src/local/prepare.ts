@@ -1,13 +1,13 @@
 // All checks and setup that must succeed before the first member starts.
 import { randomBytes } from 'node:crypto';
 import * as fs from 'node:fs';
-import { basename } from 'node:path';
+import { basename, join } from 'node:path';
 import { messageOf } from '../base/index.ts';
 import { LockedError, realWorld, commandLineFor } from '../platform/index.ts';
 import type { ClusterConfig } from '../cluster-config/index.ts';
-import { CLUSTER_TEMPLATE, keysForKubernetes } from '../cluster-config/file.ts';
+import { CLUSTER_TEMPLATE } from '../cluster-config/file.ts';
 import { bootstrapCluster, needsBootstrap } from './restore-before-start.ts';
-import { CONFIG_NAME, conflictsWithState, parseLocalConfig } from './config-watch.ts';
+import { CONFIG_NAME, checkFlags, conflictsWithState, parseLocalConfig } from './config-watch.ts';
 import { PUBLIC_MODE, readConfigIfThere, writeAtomically } from './files.ts';
 import type { Notices } from './notices.ts';
 import type { Paths } from './paths.ts';
@@ -32,14 +32,11 @@ export interface Prepared {
 export async function prepare(paths: Paths, notices: Notices): Promise<Prepared> {
   const configText = ensureConfigFile(paths, notices);
   const config = parseLocalConfig(configText);
-  const foreign = keysForKubernetes(configText);
-  if (foreign.length > 0)
-    notices.info(
-      `${CONFIG_NAME}: ${foreign.join(', ')}: for Kubernetes only; ignored in a local cluster`,
-    );
   fs.mkdirSync(paths.root, { recursive: true, mode: 0o700 });
   const lock = await takeLock(paths);
   try {
+    const ignoreFile = join(paths.root, '.gitignore');
+    if (!fs.existsSync(ignoreFile)) writeAtomically(ignoreFile, '*\n', PUBLIC_MODE);
     const found = readState(paths);
     const isRestored = needsBootstrap(paths, config, found);
     if (found !== undefined) {
@@ -51,6 +48,7 @@ export async function prepare(paths: Paths, notices: Notices): Promise<Prepared>
     await stopOrphans(paths, notices);
     const token = `${config.name}-${randomBytes(4).toString('hex')}`;
     const state = found === undefined || isRestored ? newState(config, token) : found;
+    checkFlags(paths, configText, state, config);
     await checkPorts(state, state.members);
     for (const directory of [paths.members, paths.logs])
       fs.mkdirSync(directory, { recursive: true, mode: 0o700 });
@@ -64,15 +62,15 @@ export async function prepare(paths: Paths, notices: Notices): Promise<Prepared>
   }
 }
 
-/** Issues any certificates that are due. Returns true if files changed. */
+/** Issues any certificates that are due. */
 export async function issueCertificates(
   paths: Paths,
   notices: Notices,
   config: ClusterConfig,
   state: ClusterState,
   exists: boolean,
-): Promise<boolean> {
-  if (state.tls === 'plain') return false;
+): Promise<void> {
+  if (state.tls === 'plain') return;
   const members = state.members.map((member) => member.name);
   // Deleting the directory is how a user requests a new CA.
   const hasPki = exists && fs.existsSync(paths.pki);
@@ -85,7 +83,6 @@ export async function issueCertificates(
   });
   if (!exists && issued.length > 0) notices.done('CA and certificates issued in .binnacle/pki');
   else for (const line of issued) notices.done(line);
-  return issued.length > 0;
 }
 
 /**

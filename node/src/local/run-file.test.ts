@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { expect, it, vi } from 'vitest';
 import { realWorld } from '../platform/index.ts';
 import { Paths } from './paths.ts';
-import { stopProcesses, isAlive, runningSupervisor } from './run-file.ts';
+import { stopProcesses, isAlive, runningMembers, runningSupervisor } from './run-file.ts';
 
 const isLinux = process.platform === 'linux';
 if (!isLinux) console.log(`skipped: zombies are told apart on Linux only`);
@@ -69,6 +69,23 @@ it.skipIf(!isLinux)('finds the supervisor by its lock when the file is lost', as
     expect(await runningSupervisor(paths, undefined)).toBe(supervisor.pid);
   } finally {
     supervisor.kill();
+    rmSync(directory, { recursive: true });
+  }
+});
+
+it.skipIf(!isLinux)('finds only its own members after .binnacle was deleted', async () => {
+  const directory = mkdtempSync(join(tmpdir(), 'binnacle-run-file-'));
+  const paths = new Paths(directory);
+  const start = (name: string, cwd: string, dataDir = paths.dataDir(name)) => {
+    const flags = `--name ${name} --data-dir ${dataDir} --listen-client-urls url --data-check=true`;
+    return spawn('sh', ['-c', 'read line', 'binnacle', flags], { cwd });
+  };
+  const all = [start('m1', directory), start('m2', tmpdir()), start('m3', directory, '/other/m3')];
+  try {
+    await Promise.all(all.map((child) => once(child, 'spawn')));
+    expect([...runningMembers(paths, undefined)]).toEqual([['m1', all[0]!.pid]]);
+  } finally {
+    for (const child of all) child.kill();
     rmSync(directory, { recursive: true });
   }
 });

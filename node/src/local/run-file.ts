@@ -1,5 +1,6 @@
 // Tracks the cluster's processes, for `status`, `stop` and a start after the supervisor was killed.
 import { execFileSync } from 'node:child_process';
+import { dirname } from 'node:path';
 import * as fs from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { z } from 'zod';
@@ -8,17 +9,31 @@ import { LockedError, realWorld } from '../platform/index.ts';
 import { PRIVATE_MODE, readIfThere, writeAtomically } from './files.ts';
 import type { Paths } from './paths.ts';
 
+const configStatus = z.object({
+  state: z.enum(['applied', 'applying', 'rejected']),
+  /** Why it was rejected, and what is left to do. */
+  details: z.array(z.string()),
+  /** The settings that have no effect. */
+  notes: z.array(z.string()),
+});
+export type ConfigStatus = z.output<typeof configStatus>;
+
 const runSchema = z.object({
   supervisorPid: z.int(),
   detached: z.boolean(),
   startedAt: z.string(),
   /** Running members by name. */
   pids: z.record(z.string(), z.int()),
+  configuration: configStatus.optional(),
+  /** Of the cluster.yaml that `configuration` describes. */
+  configDigest: z.string().optional(),
 });
 
 /** Matches a supervisor run from source, from the installed package, or detached by version 0.1. */
 const SUPERVISOR_COMMAND =
   /(?:^|\/)(?:(?:cli\/main\.ts|binnacle(?:\.mjs|\.ts)?) up(?: --supervise|(?! --))|local\/main\.ts --supervise)/;
+
+const MEMBER_COMMAND = / --name (m\d) --data-dir (.+) --listen-client-urls .* --data-check=/;
 
 /** The archiver's name among `pids`. */
 export const ARCHIVER = 'archive';
@@ -100,10 +115,32 @@ export async function runningSupervisor(
  * Running members by name. The command line must contain our data directory, to rule out PID reuse.
  */
 export function runningMembers(paths: Paths, run: RunState | undefined): Map<string, number> {
-  const known = Object.entries(run?.pids ?? {});
+  const known = run === undefined ? unrecordedMembers(paths) : Object.entries(run.pids);
   const isOurs = (name: string, command: string): boolean =>
     name === ARCHIVER ? ARCHIVER_COMMAND.test(command) : command.includes(paths.dataDir(name));
   return new Map(known.filter(([name, pid]) => isAlive(pid) && isOurs(name, commandOf(pid))));
+}
+
+/** Finds the members after .binnacle was deleted. Linux only. */
+function unrecordedMembers(paths: Paths): [string, number][] {
+  const here = identityOf(dirname(paths.root));
+  const pids = here && process.platform === 'linux' ? fs.readdirSync('/proc').map(Number) : [];
+  return pids.flatMap((pid): [string, number][] => {
+    // In a container, the same path can be another directory.
+    if (identityOf(`/proc/${pid}/cwd`) !== here) return [];
+    const [, name = '', dataDir] = MEMBER_COMMAND.exec(commandOf(pid)) ?? [];
+    return dataDir === paths.dataDir(name) ? [[name, pid]] : [];
+  });
+}
+
+/** The device and inode of a file, if it is accessible. */
+export function identityOf(path: string): string | undefined {
+  try {
+    const { dev, ino } = fs.statSync(path, { bigint: true });
+    return `${dev}:${ino}`;
+  } catch {
+    return undefined;
+  }
 }
 
 /** Sends SIGTERM, then SIGKILL after the grace period. */

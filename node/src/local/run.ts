@@ -1,5 +1,7 @@
 // `npm start`: starts the cluster, displays its status and stops it on a signal.
 import { WriteStream } from 'node:tty';
+import { existsSync } from 'node:fs';
+import { relative } from 'node:path';
 import { stackOf } from '../base/index.ts';
 import { wasIgnored } from '../platform/process/signals.ts';
 import { accessTo } from './member-flags.ts';
@@ -11,8 +13,10 @@ import { prepare } from './prepare.ts';
 import { Screen } from './screen.ts';
 import { Supervisor } from './supervisor.ts';
 import { renderTable } from './table.ts';
+import { identityOf } from './run-file.ts';
 
 const POLL_INTERVAL_MS = 1000;
+const DIRECTORY_INTERVAL_MS = 250;
 const SIGNAL_ECHO_MS = 1000;
 const FOOTER = [
   'Ctrl-C to stop · edit `members` in cluster.yaml to scale · logs in .binnacle/logs',
@@ -56,7 +60,8 @@ export async function runCluster(paths: Paths, options: RunOptions): Promise<voi
     }
     await end.reached;
     display.end();
-    notices.done('all members have stopped; their data is kept in .binnacle');
+    const kept = supervisor.hasDirectory ? '; their data is kept in .binnacle' : '';
+    notices.done(`all members have stopped${kept}`);
   } finally {
     screen?.close();
   }
@@ -98,7 +103,21 @@ function endOf(supervisor: Supervisor, notices: Notices): End {
   process.on('SIGTERM', () => stop('SIGTERM'));
   if (!wasIgnored('SIGHUP')) process.on('SIGHUP', () => stop('SIGHUP'));
   process.on('uncaughtException', fail);
+  whenDeleted(supervisor.paths, () => {
+    supervisor.hasDirectory = false;
+    if (!supervisor.isStopping) stop('.binnacle was deleted');
+  });
   return { reached, fail };
+}
+
+/** The members would keep their ports, and acknowledge writes to files that no longer exist. */
+function whenDeleted({ lockFile, stateFile }: Paths, react: () => void): void {
+  // Relative paths stay valid when the project's directory is renamed.
+  const [lock, state] = [relative('.', lockFile), relative('.', stateFile)];
+  const held = identityOf(lock);
+  setInterval(() => {
+    if (identityOf(lock) !== held && !existsSync(state)) react();
+  }, DIRECTORY_INTERVAL_MS).unref();
 }
 
 /**

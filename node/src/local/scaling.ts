@@ -55,6 +55,8 @@ async function execute(host: ScalingHost, step: Step, leader: string): Promise<v
       const member = newMember(state, step.ordinal, 'joining');
       await checkPorts(state, [member]);
       moveToRemoved(host, member.name);
+      // The key of an earlier member of this name may have missed a rotation.
+      fs.rmSync(paths.keyFile(member.name), { force: true });
       state.members.push(member);
       writeState(paths, state);
       notices.info(`${member.name} is joining as a learner`);

@@ -5,6 +5,7 @@ import { commandLineFor } from '../platform/index.ts';
 import { readClientState } from '../kubernetes/client-state.ts';
 import { clientStatuses } from '../status/clients.ts';
 import { localArchiveState } from './archiver.ts';
+import { readConfigStatus } from './config-status.ts';
 import { parseLocalConfig } from './config-watch.ts';
 import { readConfigIfThere } from './files.ts';
 import { shellLines } from './hints.ts';
@@ -45,13 +46,18 @@ export async function showStatus(paths: Paths, asJson: boolean): Promise<boolean
     supervisor !== undefined && isArchiving(paths) ? await localArchiveState() : undefined;
   const clients =
     supervisor === undefined ? [] : clientStatuses(readClientState(paths.root), Date.now());
+  const configuration = await readConfigStatus(paths);
   if (asJson)
     process.stdout.write(
-      `${JSON.stringify({ ...jsonStatus(paths, state, views), archive, ...(clients.length > 0 && { clients }) }, undefined, 2)}\n`,
+      `${JSON.stringify({ ...jsonStatus(paths, state, views), configuration, archive, ...(clients.length > 0 && { clients }) }, undefined, 2)}\n`,
     );
   else {
     const uptimeMs = startedAt === undefined ? undefined : Date.now() - Date.parse(startedAt);
     printTable(state, views, uptimeMs, supervisor);
+    if (configuration !== undefined) {
+      const lines = [configuration.state, ...configuration.details, ...configuration.notes];
+      process.stdout.write(`cluster.yaml: ${lines.map((line) => printable(line)).join('\n  ')}\n`);
+    }
     if (archive !== undefined) process.stdout.write(`archive: ${archive.summary}\n`);
     for (const { summary } of clients) process.stdout.write(`client ${printable(summary)}\n`);
     if (supervisor !== undefined)

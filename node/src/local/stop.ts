@@ -40,5 +40,7 @@ export async function stopCluster(paths: Paths): Promise<void> {
   await stopProcesses([...left.values()], ORPHAN_GRACE_MS);
   removeRun(paths);
   const names = [...left.keys()].join(', ');
-  process.stdout.write(`Stopped ${names}, left running by an interrupted run.\n`);
+  process.stdout.write(
+    `Stopped ${names}, left running by ${run ? 'an interrupted run' : 'a run whose files were deleted'}.\n`,
+  );
 }

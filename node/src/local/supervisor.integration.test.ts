@@ -82,10 +82,10 @@ it('restarts a member only for settings that affect it', async () => {
     fs.writeFileSync(paths.configFile, JSON.stringify({ ...config, ...changes }));
   const storage = { size: '20Gi', class: 'fast' }; // of volumes on Kubernetes
   edit({ storage });
-  const takenOver = 'info: cluster.yaml changed; applying the new configuration';
+  const takenOver = 'info: cluster.yaml changed';
   await vi.waitFor(() => expect(heard).toContain(takenOver), WAIT_MS);
   await sleep(500); // it would come with the next look
-  expect(heard).toEqual([takenOver]);
+  expect(heard).toEqual([expect.stringContaining('storage.class: for Kubernetes'), takenOver]);
   edit({ storage, extraFlags: ['--heartbeat-interval=123'] });
   await vi.waitFor(() => expect(heard).toContain('info: restarting m1 with the new settings'), {
     timeout: WAIT_MS,

@@ -5,17 +5,19 @@ import { messageOf } from '../base/index.ts';
 import { commandLineFor } from '../platform/index.ts';
 import type { ClusterConfig } from '../cluster-config/index.ts';
 import { Archiver } from './archiver.ts';
-import { localAuditPolicy } from './audit-policy.ts';
+import { writeAuditPolicy } from './audit-policy.ts';
 import { LocalClients } from './clients.ts';
 import { ConfigWatch } from './config-watch.ts';
-import { PRIVATE_MODE, writeAtomically } from './files.ts';
-import { memberFlags, settingFlags } from './member-flags.ts';
+import { memberFlags } from './member-flags.ts';
 import { MemberProcess } from './member-process.ts';
+import { MemberSettings } from './member-settings.ts';
 import type { Notices } from './notices.ts';
 import { Observer, type MemberView, type ProcessView } from './observer.ts';
 import type { Paths } from './paths.ts';
 import { issueCertificates, type Prepared } from './prepare.ts';
-import { ARCHIVER, removeRun, writeRun } from './run-file.ts';
+import { digestOf } from './rotation-file.ts';
+import { rotateOnce } from './rotation.ts';
+import { ARCHIVER, removeRun, writeRun, type ConfigStatus } from './run-file.ts';
 import { scaleOnce, type ScalingHost } from './scaling.ts';
 import { writeState, type ClusterState, type MemberState } from './state.ts';
 
@@ -41,21 +43,23 @@ export class Supervisor implements ScalingHost {
   readonly observer: Observer;
   readonly state: ClusterState;
   readonly startedAt = new Date();
-  private config: ClusterConfig;
+  config: ClusterConfig;
+  /** False once .binnacle was deleted. A new one may belong to another supervisor. */
+  hasDirectory = true;
   private readonly lock: Prepared['lock'];
   private readonly watch: ConfigWatch;
   private readonly archiver: Archiver;
   private readonly clients: LocalClients;
   private readonly detached: boolean;
   private readonly processes = new Map<string, MemberProcess>();
-  /** The mutable flags that each member was started with. */
-  private readonly settings = new Map<string, string>();
+  private readonly settings: MemberSettings;
   private readonly stopping = new AbortController();
-  /** False while run.json is out of date. */
-  private isNoted = true;
+  /** What run.json contains, or undefined after a failed write. */
+  private noted: string | undefined = '';
+  private certificateWork: string | undefined = 'checking the certificates';
   private lastScaleProblem = '';
   private nextScaleMs = 0;
-  private nextCertificatesMs = Date.now() + CERTIFICATE_INTERVAL_MS;
+  private nextCertificatesMs = 0;
 
   constructor(options: SupervisorOptions) {
     const { paths, prepared, notices, detached } = options;
@@ -68,7 +72,8 @@ export class Supervisor implements ScalingHost {
     this.observer = new Observer(paths);
     this.archiver = new Archiver(paths, notices, () => this.noteProcesses());
     this.clients = new LocalClients(paths, notices, () => this.observer.forget());
-    this.watch = new ConfigWatch(paths.configFile, prepared.configText, notices);
+    this.watch = new ConfigWatch(paths, prepared.configText, this.config, notices);
+    this.settings = new MemberSettings(paths, this.config);
   }
 
   get desired(): number {
@@ -84,7 +89,7 @@ export class Supervisor implements ScalingHost {
    * stopped first. Does not wait for joining or leaving members, which `run` handles.
    */
   async start(): Promise<boolean> {
-    this.writeAuditPolicy();
+    writeAuditPolicy(this.paths, this.config);
     for (const member of this.state.members) if (this.mayStart(member)) this.launch(member);
     const awaited = this.state.members.filter((member) => member.phase === 'member');
     const begun = Date.now();
@@ -123,20 +128,22 @@ export class Supervisor implements ScalingHost {
   /** Runs until `stop`. */
   async run(): Promise<void> {
     while (!this.isStopping) {
-      if (!this.isNoted) this.noteProcesses();
       const config = this.watch.poll(this.state);
-      if (config !== undefined) await this.applyConfig(config);
+      if (config !== undefined) this.applyConfig(config);
       await this.archiver.configure(this.config);
       // Not awaited, so that a cluster without quorum can still be repaired.
       void this.clients.poll(this.config, this.state);
       if (Date.now() >= this.nextCertificatesMs) await this.renew();
+      if (!this.isStopping) this.noteProcesses();
       if (Date.now() >= this.nextScaleMs) await this.maintain();
       await this.pause(CONFIG_INTERVAL_MS);
     }
   }
 
   poll(withRates: boolean): Promise<MemberView[]> {
-    return this.observer.poll(this.state, (name) => this.processView(name), withRates);
+    return this.settings.observe(() =>
+      this.observer.poll(this.state, (name) => this.processView(name), withRates),
+    );
   }
 
   /** Stops all members and releases the lock. A second call kills any that are still running. */
@@ -152,7 +159,7 @@ export class Supervisor implements ScalingHost {
     await this.archiver.stop();
     await Promise.all([...this.processes.values()].map((process) => process.stop()));
     this.observer.forget();
-    removeRun(this.paths);
+    if (this.hasDirectory) removeRun(this.paths);
     await this.lock.release();
   }
 
@@ -177,7 +184,6 @@ export class Supervisor implements ScalingHost {
   async stopMember(name: string): Promise<void> {
     await this.processes.get(name)?.stop();
     this.processes.delete(name);
-    this.settings.delete(name);
   }
 
   /**
@@ -196,12 +202,17 @@ export class Supervisor implements ScalingHost {
       new MemberProcess({
         name: member.name,
         flags: () => {
-          this.settings.set(member.name, this.settingsOf(member.name));
-          return memberFlags(paths, this.config, this.state, member);
+          this.settings.noteStart(member.name);
+          return memberFlags(paths, this.settings.wanted, this.state, member);
         },
         logFile: paths.logFile(member.name),
         notices,
         onChange: () => this.noteProcesses(),
+        onFailure: (text) => {
+          if (!this.settings.fallBack(member.name)) return;
+          this.watch.rejection = `cluster.yaml: with the new settings, ${text}\nThe members keep their previous extraFlags, audit, storage and autoCompaction settings.`;
+          notices.error(this.watch.rejection);
+        },
       });
     this.processes.set(member.name, process);
     if (process.pid === undefined) process.start();
@@ -213,18 +224,47 @@ export class Supervisor implements ScalingHost {
     for (const [name, { pid }] of this.processes) if (pid !== undefined) pids[name] = pid;
     if (this.archiver.pid !== undefined) pids[ARCHIVER] = this.archiver.pid;
     const startedAt = this.startedAt.toISOString();
-    const run = { supervisorPid: process.pid, detached: this.detached, startedAt, pids };
+    const run = {
+      supervisorPid: process.pid,
+      detached: this.detached,
+      startedAt,
+      pids,
+      configuration: this.configStatus(),
+      configDigest: digestOf(this.watch.settled),
+    };
+    if (!this.hasDirectory || JSON.stringify(run) === this.noted) return;
     try {
       writeRun(this.paths, run);
-      this.isNoted = true;
+      this.noted = JSON.stringify(run);
     } catch (error) {
-      if (this.isNoted)
+      if (this.noted !== undefined)
         this.notices.warn(
           `failed to write .binnacle/run.json; retrying: ${messageOf(error)}. ` +
             `Until it succeeds, \`${commandLineFor('up --status')}\` may show running members as stopped.`,
         );
-      this.isNoted = false;
+      this.noted = undefined;
     }
+  }
+
+  private configStatus(): ConfigStatus {
+    const { rejection, notes } = this.watch;
+    const details = [
+      rejection,
+      this.isScaling ? `scaling to ${this.desired} members\n${this.lastScaleProblem}` : '',
+      ...this.state.members
+        .filter(({ name }) => !this.settings.isConfirmed(name))
+        .map(({ name }) => `waiting for ${name} to respond with the current settings`),
+      this.certificateWork ?? '',
+      this.clients.pending(this.config),
+      this.archiver.problem,
+    ].flatMap((text) => text.split('\n').filter(Boolean));
+    const state = details.length > 0 ? 'applying' : 'applied';
+    return { state: rejection === '' ? state : 'rejected', details, notes };
+  }
+
+  private get isScaling(): boolean {
+    const { members } = this.state;
+    return members.length !== this.desired || members.some(({ phase }) => phase !== 'member');
   }
 
   private processView(name: string): ProcessView {
@@ -233,31 +273,26 @@ export class Supervisor implements ScalingHost {
     return { pid, isWaiting, isStopping };
   }
 
-  private async applyConfig(config: ClusterConfig): Promise<void> {
+  private applyConfig(config: ClusterConfig): void {
     const before = this.config;
-    this.config = config;
-    this.nextScaleMs = 0;
-    this.writeAuditPolicy();
+    this.config = this.settings.wanted = config;
+    this.nextScaleMs = this.nextCertificatesMs = 0;
+    writeAuditPolicy(this.paths, this.config);
     if (config.members !== before.members)
       this.notices.info(`cluster.yaml: members ${before.members} → ${config.members}`);
-    else this.notices.info('cluster.yaml changed; applying the new configuration');
-    await this.renew();
+    else this.notices.info('cluster.yaml changed');
   }
 
-  /** Renews certificates that are due. Members reload them automatically. */
+  /** Renews and rotates certificates. Members reload them automatically. */
   private async renew(): Promise<void> {
-    this.nextCertificatesMs = Date.now() + CERTIFICATE_INTERVAL_MS;
     try {
-      const changed = await issueCertificates(
-        this.paths,
-        this.notices,
-        this.config,
-        this.state,
-        true,
-      );
-      if (changed) this.observer.forget();
+      this.certificateWork = await rotateOnce(this);
+      if (this.certificateWork !== undefined) this.clients.refresh();
+      else this.nextCertificatesMs = Date.now() + CERTIFICATE_INTERVAL_MS;
     } catch (error) {
-      this.notices.error(messageOf(error));
+      if (messageOf(error) !== this.certificateWork) this.notices.error(messageOf(error));
+      this.certificateWork = messageOf(error);
+      this.nextCertificatesMs = Date.now() + RETRY_INTERVAL_MS;
     }
   }
 
@@ -275,11 +310,8 @@ export class Supervisor implements ScalingHost {
 
   /** Reports once why a change is delayed. */
   private explain(problem: string): void {
-    const isUnderWay =
-      this.state.members.length !== this.desired ||
-      this.state.members.some((member) => member.phase !== 'member');
     // It is normal for a learner to be catching up.
-    const isExpected = problem.includes('in sync with leader') || !isUnderWay;
+    const isExpected = problem.includes('in sync with leader') || !this.isScaling;
     if (isExpected || problem === this.lastScaleProblem || this.isStopping) return;
     this.lastScaleProblem = problem;
     this.notices.warn(`membership change failed; retrying: ${problem}`);
@@ -288,7 +320,7 @@ export class Supervisor implements ScalingHost {
   /** Restarts one member that has outdated settings, the leader last. */
   private async restartOne(): Promise<boolean> {
     const views = await this.poll(false);
-    const due = views.filter((view) => this.settings.get(view.name) !== this.settingsOf(view.name));
+    const due = views.filter((view) => this.settings.isOutdated(view.name));
     // Wait until the previously restarted member is back.
     if (views.some((view) => view.status === undefined || view.status.leader === 0n))
       return due.length > 0;
@@ -299,18 +331,6 @@ export class Supervisor implements ScalingHost {
     await process.stop();
     if (!this.isStopping) process.start();
     return true;
-  }
-
-  private settingsOf(name: string): string {
-    return JSON.stringify(settingFlags(this.paths, this.config, name));
-  }
-
-  /** Members reload the file automatically. */
-  private writeAuditPolicy(): void {
-    const { path, policy } = this.config.audit;
-    if (path === '') return;
-    const text = JSON.stringify(localAuditPolicy(policy), undefined, 2);
-    writeAtomically(this.paths.auditPolicy, `${text}\n`, PRIVATE_MODE);
   }
 
   private async pause(milliseconds: number): Promise<void> {

@@ -1,6 +1,6 @@
 // Prints rows in the format selected by -w.
 import { printable } from '../base/index.ts';
-import type { FlagSpec, Flags } from './flags.ts';
+import { boolFlag, type FlagSpec, type Flags } from './flags.ts';
 import { drawTable, simpleRow } from './table.ts';
 
 export type Format = 'simple' | 'json' | 'table';
@@ -14,6 +14,8 @@ export const WRITE_OUT: FlagSpec = {
   usage: 'Output format: simple, json or table.',
   choices: ['simple', 'json', 'table'],
 };
+
+export const JSON_OUT = boolFlag('json', 'Print JSON, like --write-out=json.');
 
 export function formatOf(flags: Flags): Format {
   return flags.choice('write-out', ['simple', 'json', 'table']);

@@ -110,11 +110,14 @@ async function withLocalName(given: ClusterAccess, flags: Flags): Promise<Cluste
   if (flags.text('cluster-name') !== '') return given;
   const [, ofCa] = /^(.*\/)\.binnacle\/pki\/ca\.crt$/.exec(flags.text('cacert')) ?? [];
   const local = await localCluster(ofCa ?? workingDirectory()).catch(() => undefined);
-  const address = (url: string): string => url.replace(/^\w+:\/\//, '');
-  // Some, because the cluster may have been scaled since.
-  if (!local?.endpoints.some((url) => given.endpoints.map(address).includes(address(url))))
-    return given;
+  if (local === undefined || !hasEndpointOf(local, given.endpoints)) return given;
   return { ...given, name: local.name, formerName: given.name };
+}
+
+/** One is enough, because the cluster may have been scaled since the endpoints were set. */
+export function hasEndpointOf(cluster: ClusterAccess, endpoints: readonly string[]): boolean {
+  const address = (url: string): string => url.replace(/^\w+:\/\//, '');
+  return cluster.endpoints.some((url) => endpoints.map(address).includes(address(url)));
 }
 
 function givenCluster(flags: Flags, endpoints: readonly string[]): ClusterAccess {
@@ -156,7 +159,8 @@ export async function keyOf(
   kit: KitFile | undefined,
 ): Promise<SealingKey | undefined> {
   const given = flags.all('encryption-key-file').filter((path) => path !== '');
-  const [path = kit?.backup?.encryptionKeyFile ?? nodeBackup()?.keyFile ?? '', ...more] = given;
+  const local = flags.isGiven(KEY_FILE.name) ? '' : flags.text(KEY_FILE.name);
+  const [path = kit?.backup?.encryptionKeyFile ?? nodeBackup()?.keyFile ?? local, ...more] = given;
   return path === '' ? undefined : readKeyFile(path, ...more);
 }
 
