@@ -30,11 +30,16 @@ export async function runLocally(args: Arguments, screen: Screen): Promise<numbe
     case 'down':
       return binnacle(args, ['up', '--stop'], screen);
     case 'scale':
-      return scale(args, screen);
-    case 'rotate':
-      throw new Problem(
-        'rotate applies only to the kind and kubernetes targets; a local cluster renews its certificates automatically.',
-      );
+      return edit(args, screen, 'members', configHere().members, args.members);
+    case 'rotate': {
+      const [{ tls }, key] = [
+        configHere(),
+        args.isLeafOnly ? 'certificateGeneration' : 'caGeneration',
+      ] as const;
+      if (tls.mode === 'plain')
+        throw new Problem('There is no certificate to rotate: tls.mode is plain.');
+      return edit(args, screen, `tls.${key}`, tls[key], tls[key] + 1);
+    }
     case 'backup':
       return binnacle(args, backupLine(args), screen);
     case 'restore': {
@@ -77,17 +82,14 @@ function configHere(): ClusterConfig {
   return existsSync(CONFIG_NAME) ? parseLocalConfig(fileHere().text) : clusterSchema.parse({});
 }
 
-function scale(args: Arguments, screen: Screen): number {
+function edit(args: Arguments, screen: Screen, key: string, before: number, after: number): number {
   const file = fileHere();
-  const before = configHere().members;
-  file.set('members', args.members);
+  file.set(key, after);
   parseLocalConfig(file.text);
-  screen.line(`${CONFIG_NAME}  members: ${before} → ${args.members}`);
+  screen.line(`${CONFIG_NAME}  ${key}: ${before} → ${after}`);
   if (args.isPlanOnly) return 0;
   file.save();
-  screen.line(
-    'A running cluster applies the change immediately, one member at a time. Next: npm run kit -- status',
-  );
+  screen.line('A running cluster applies the change immediately. Next: npm run kit -- status');
   return 0;
 }
 

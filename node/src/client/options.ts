@@ -104,13 +104,29 @@ export interface CallOptions {
 }
 
 export const CLIENT_OPTIONS = [
-  ...['endpoints', 'tls', 'user', 'password', 'token', 'channelOptions', 'proxyFor'],
-  ...['keepAliveTimeMs', 'keepAliveTimeoutMs', 'syncIntervalMs', 'connectTimeoutMs'],
+  'endpoints',
+  'tls',
+  'user',
+  'password',
+  'token',
+  'channelOptions',
+  'proxyFor',
+  'keepAliveTimeMs',
+  'keepAliveTimeoutMs',
+  'syncIntervalMs',
+  'connectTimeoutMs',
   'maxReconnectDelayMs',
 ];
 export const TLS_OPTIONS = [
-  ...['load', 'caFile', 'ca', 'certFile', 'cert', 'keyFile', 'key'],
-  ...['serverName', 'insecureSkipVerify'],
+  'load',
+  'caFile',
+  'ca',
+  'certFile',
+  'cert',
+  'keyFile',
+  'key',
+  'serverName',
+  'insecureSkipVerify',
 ];
 
 export const DEFAULT_TIMEOUT_MS = 10_000;

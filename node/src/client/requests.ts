@@ -75,8 +75,16 @@ const TARGETS = {
 
 export const RANGE_OPTIONS = [
   ...SELECTORS,
-  ...['revision', 'serializable', 'limit', 'sort', 'keysOnly', 'countOnly'],
-  ...['minModRevision', 'maxModRevision', 'minCreateRevision', 'maxCreateRevision'],
+  'revision',
+  'serializable',
+  'limit',
+  'sort',
+  'keysOnly',
+  'countOnly',
+  'minModRevision',
+  'maxModRevision',
+  'minCreateRevision',
+  'maxCreateRevision',
 ];
 
 export function rangeRequest(key: Bytes, options: RangeOptions = {}): RangeRequest {

@@ -23,8 +23,14 @@ import { isTlsReason } from './connect-reason.ts';
 const NO_WATCH = -1n;
 const MAX_TOKEN_REFRESHES = 3;
 const OPTIONS = [
-  ...[...SELECTORS, 'startRevision', 'prevKv', 'noPut', 'noDelete'],
-  ...['progressNotify', 'fragment', 'maxBufferedEvents'],
+  ...SELECTORS,
+  'startRevision',
+  'prevKv',
+  'noPut',
+  'noDelete',
+  'progressNotify',
+  'fragment',
+  'maxBufferedEvents',
 ];
 
 type Call = ClientDuplexStream<WatchRequest, WireResponse>;

@@ -88,23 +88,19 @@ async function settle(target: object, result: any): Promise<void> {
 test('an odd argument works or is named, and harms no other call', async () => {
   using _ = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
   const valid: Record<string, unknown> = {
-    ...{
-      revision: 1,
-      version: 1,
-      ttl: 60,
-      lease: 5n,
-      id: 5n,
-      relation: '=',
-      access: 'read',
-      alarm: {},
-    },
-    ...{
-      endpoint: cluster.endpoints[0],
-      peerUrls: ['invalid'],
-      schema: z.any(),
-      work() {},
-      listener: { events() {} },
-    },
+    revision: 1,
+    version: 1,
+    ttl: 60,
+    lease: 5n,
+    id: 5n,
+    relation: '=',
+    access: 'read',
+    alarm: {},
+    endpoint: cluster.endpoints[0],
+    peerUrls: ['invalid'],
+    schema: z.any(),
+    work() {},
+    listener: { events() {} },
   };
   const session = await client.session();
   const listener = { events: vi.fn(), resumed: vi.fn(), end: vi.fn() };
