@@ -15,7 +15,7 @@ import { recordBootstrapped, type StartPlan } from './join.ts';
 import { prepareShutdown } from './shutdown.ts';
 import { memberEndpoints } from './member-routes.ts';
 import { becomeVoter } from './promotion.ts';
-import { Reconciler } from './reconciler.ts';
+import { MembershipSync } from './membership-sync.ts';
 import { type DataMark, isAbandoned, isUnrecorded } from '../kubernetes/index.ts';
 
 const RETRY_MS = 1_000;
@@ -36,7 +36,7 @@ export interface MemberInstanceDeps extends DiscoveryDeps {
 export class MemberInstance {
   private readonly deps: MemberInstanceDeps;
   private readonly running: RunningMember;
-  private readonly reconciler: Reconciler;
+  private readonly membershipSync: MembershipSync;
   private readonly stopping: AbortController;
   private readonly isRemoved: () => boolean;
 
@@ -51,7 +51,7 @@ export class MemberInstance {
     this.running = running;
     this.stopping = stopping;
     this.isRemoved = isRemoved;
-    this.reconciler = new Reconciler({
+    this.membershipSync = new MembershipSync({
       ...deps,
       member: running.member,
       generation,
@@ -142,7 +142,7 @@ export class MemberInstance {
   /** Stops without notifying the cluster, because another instance follows. */
   async halt(): Promise<void> {
     this.stopping.abort();
-    this.reconciler.stop();
+    this.membershipSync.stop();
     // No leadership transfer: it already happened, or a restore is replacing every member's data.
     await this.running.stop(false);
   }
@@ -150,7 +150,7 @@ export class MemberInstance {
   private startBackgroundTasks(): void {
     const { logger, volume } = this.deps;
     const { member } = this.running;
-    this.reconciler.start();
+    this.membershipSync.start();
     this.registerMetrics();
     becomeVoter(member, this.deps, () => this.stopping.signal.aborted)
       .then(() => (this.stopping.signal.aborted ? undefined : volume.dropOld()))

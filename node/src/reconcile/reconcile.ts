@@ -12,7 +12,7 @@ import { backupTask } from './backup-task.ts';
 import { CertificateTask, leavesToRetire } from './certificate-task.ts';
 import { ClientJob } from './clients/job.ts';
 import { ClientTask } from './clients/task.ts';
-import type { ReconcilerDeps, Tasks } from './control/reconciler.ts';
+import type { ControlLoopDeps, Tasks } from './control/control-loop.ts';
 import { runForever, runOnce, type RunOptions } from './control/run.ts';
 import { membersTask } from './members/members-task.ts';
 import { RolloutTask } from './members/rollout-task.ts';
@@ -59,7 +59,7 @@ export async function reconcile(
   options: ReconcileOptions,
 ): Promise<void> {
   const { print, watch = false, dryRun = false } = options;
-  const deps: ReconcilerDeps = {
+  const deps: ControlLoopDeps = {
     api,
     query: queryOverHttp,
     queryPod: queryPodOverHttp,

@@ -13,7 +13,7 @@ import {
 } from '../../kubernetes/index.ts';
 import { ReconcileError } from '../task.ts';
 import { ReconcilerLease } from './lease.ts';
-import { Reconciler, type ReconcilerDeps, type ReconcilerOptions } from './reconciler.ts';
+import { ControlLoop, type ControlLoopDeps, type ControlLoopOptions } from './control-loop.ts';
 import { readStatus } from './status-store.ts';
 import { sleepUnlessAborted } from './wakeup.ts';
 
@@ -21,14 +21,14 @@ const POLL_MS = 1_000;
 /** Deployment tools wait for the members themselves, and may change them only after the Job. */
 const AWAITED: readonly ConditionType[] = ['Certificates', 'Clients', 'Volumes', 'Backups'];
 
-export interface RunOptions extends Omit<ReconcilerOptions, 'trustsMounted'> {
+export interface RunOptions extends Omit<ControlLoopOptions, 'trustsMounted'> {
   readonly signal: AbortSignal;
   /** For the commands of a chart before 0.6, whose Role does not include the Lease. */
   readonly isLeaseOptional: boolean;
 }
 
 /** Resolves when the signal is aborted. */
-export async function runForever(deps: ReconcilerDeps, options: RunOptions): Promise<void> {
+export async function runForever(deps: ControlLoopDeps, options: RunOptions): Promise<void> {
   let shown = '';
   while (!options.signal.aborted) {
     const state = await lead(deps, { ...options, trustsMounted: false }).then(
@@ -45,7 +45,7 @@ export async function runForever(deps: ReconcilerDeps, options: RunOptions): Pro
  * Requests a new check and waits for its result. Whenever no reconciler holds the Lease, it does the work.
  * @throws ReconcileError if a condition has failed; KubernetesError
  */
-export async function runOnce(deps: ReconcilerDeps, options: RunOptions): Promise<void> {
+export async function runOnce(deps: ControlLoopDeps, options: RunOptions): Promise<void> {
   const finished = new AbortController();
   const signal = AbortSignal.any([options.signal, finished.signal]);
   let failures = ['interrupted before the configuration was applied'];
@@ -68,12 +68,12 @@ export async function runOnce(deps: ReconcilerDeps, options: RunOptions): Promis
  * Reconciles until the signal is aborted or the Lease is lost.
  * @returns false if another process has it
  */
-async function lead(deps: ReconcilerDeps, options: RunOptions & ReconcilerOptions) {
+async function lead(deps: ControlLoopDeps, options: RunOptions & ControlLoopOptions) {
   const lease = new ReconcilerLease(deps.api, options.mounted, options.identity);
   const work = (signal: AbortSignal) => {
     // Each watch listens to it.
     setMaxListeners(0, signal);
-    return new Reconciler(deps, options, signal).run();
+    return new ControlLoop(deps, options, signal).run();
   };
   const isHeld = await lease.acquire().catch((error: unknown) => {
     if (!options.isLeaseOptional || !isKubernetesError(error, 'Forbidden')) throw error;
@@ -84,7 +84,7 @@ async function lead(deps: ReconcilerDeps, options: RunOptions & ReconcilerOption
 }
 
 /** Returns a function that reads another reconciler's status once, and prints what has changed. */
-function follower({ api, now, print }: ReconcilerDeps, options: RunOptions): () => Promise<void> {
+function follower({ api, now, print }: ControlLoopDeps, options: RunOptions): () => Promise<void> {
   const startedMs = now().getTime();
   let serial = Infinity;
   let shown: string[] = [];

@@ -27,7 +27,7 @@ export type Tasks = Record<
   (deps: TaskDeps, mounted: KitFile, options: TaskOptions) => Task
 >;
 
-export interface ReconcilerOptions extends TaskOptions {
+export interface ControlLoopOptions extends TaskOptions {
   readonly tasks: Tasks;
   readonly mounted: KitFile;
   readonly identity: string;
@@ -37,14 +37,14 @@ export interface ReconcilerOptions extends TaskOptions {
   readonly onStatus: (status: ReconcilerStatus) => void;
 }
 
-export type ReconcilerDeps = TaskDeps & { readonly api: KubernetesApi };
+export type ControlLoopDeps = TaskDeps & { readonly api: KubernetesApi };
 
 const failureTo = (action: string) => (error: unknown) =>
   `failed to ${action}, retrying: ${messageOf(error)}`;
 
-export class Reconciler {
-  private readonly deps: ReconcilerDeps;
-  private readonly options: ReconcilerOptions;
+export class ControlLoop {
+  private readonly deps: ControlLoopDeps;
+  private readonly options: ControlLoopOptions;
   private readonly signal: AbortSignal;
   private readonly watches: Watches;
   private readonly board: StatusBoard;
@@ -56,7 +56,7 @@ export class Reconciler {
   /** A configuration whose common metadata has not been applied yet. */
   private unlabelled: KitFile | undefined;
 
-  constructor(deps: ReconcilerDeps, options: ReconcilerOptions, signal: AbortSignal) {
+  constructor(deps: ControlLoopDeps, options: ControlLoopOptions, signal: AbortSignal) {
     this.deps = deps;
     this.options = options;
     this.signal = signal;

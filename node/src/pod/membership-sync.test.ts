@@ -8,7 +8,7 @@ import { FakeApi } from '../kubernetes/testing/fake-api.ts';
 import { realWorld } from '../platform/index.ts';
 import { MemoryBackend } from '../storage/mvcc/testing/memory-backend.ts';
 import { podsOf } from './pods.ts';
-import { Reconciler } from './reconciler.ts';
+import { MembershipSync } from './membership-sync.ts';
 import type { PeerState } from './situation.ts';
 
 const SILENT: PeerState = { kind: 'unreachable', reason: 'EHOSTUNREACH' };
@@ -17,7 +17,7 @@ const INTERVAL_MS = 10_000;
 let fake: FakeApi;
 let api: KubernetesApi;
 let clock: FakeClock;
-let reconciler: Reconciler;
+let membershipSync: MembershipSync;
 /** What pod 1, the learner, says. */
 let state: PeerState;
 let looks: number;
@@ -46,7 +46,7 @@ beforeEach(async () => {
       peerUrls: [`http://${pods.hostOf(i)}:2380`],
       clientUrls: [],
     });
-  reconciler = new Reconciler({
+  membershipSync = new MembershipSync({
     member: {
       membership,
       world: { ...realWorld(), clock },
@@ -79,10 +79,10 @@ beforeEach(async () => {
     onRestart: () => {},
     warn: async () => {},
   });
-  reconciler.start();
+  membershipSync.start();
 });
 afterEach(async () => {
-  reconciler.stop();
+  membershipSync.stop();
   api.close();
   await fake.stop();
 });

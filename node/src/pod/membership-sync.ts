@@ -20,14 +20,14 @@ const MAX_LAG_ENTRIES = 1_000;
  */
 const LEARNER_TIMEOUT_MS = 60_000;
 
-export interface ReconcilerDeps extends ClusterStateSyncDeps {
-  readonly member: ReconciledMember;
+export interface MembershipSyncDeps extends ClusterStateSyncDeps {
+  readonly member: SyncedMember;
   readonly api: KubernetesApi;
   readonly pods: Pods;
   readonly client: Pick<PeerClient, 'survey' | 'membership' | 'stateOf'>;
 }
 
-type ReconciledMember = Pick<
+type SyncedMember = Pick<
   Member,
   | 'membership'
   | 'world'
@@ -41,15 +41,15 @@ type ReconciledMember = Pick<
   | 'promoteMember'
 >;
 
-export class Reconciler {
-  private readonly deps: ReconcilerDeps;
+export class MembershipSync {
+  private readonly deps: MembershipSyncDeps;
   private readonly record: ClusterStateSync;
   /** When each unreachable learner was first noticed. */
   private readonly unreachableLearners = new Map<MemberId, number>();
   private timer: Timer | undefined;
   private stopped = false;
 
-  constructor(deps: ReconcilerDeps) {
+  constructor(deps: MembershipSyncDeps) {
     this.deps = deps;
     const onRestart = (reason: string): void => {
       if (!this.stopped) deps.onRestart(reason);
