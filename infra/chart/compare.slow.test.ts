@@ -1,7 +1,7 @@
 // The chart renders the objects that the Pulumi program makes.
 import { describe, expect, it } from 'vitest';
 import { clusterSchema } from '../../node/src/cluster-config/index.ts';
-import { kitObjects, type KubernetesObject } from '../objects/index.ts';
+import { clusterObjects, type KubernetesObject } from '../objects/index.ts';
 import { needsHelm, NAMESPACE, template } from './testing/helm.ts';
 import { configurations, unusedKeys } from './testing/matrix.ts';
 
@@ -39,7 +39,7 @@ describe.concurrent('helm template', () => {
     async ([, input], test) => {
       needsHelm(test);
       const config = clusterSchema.parse({ ...input, name: 'binnacle' });
-      const expected = kitObjects(config, { namespace: NAMESPACE, managedBy: 'Helm' });
+      const expected = clusterObjects(config, { namespace: NAMESPACE, managedBy: 'Helm' });
       const rendered = await template(input);
       expect(byName(rendered)).toEqual(byName(expected));
       expect(rendered).toHaveLength(expected.length);

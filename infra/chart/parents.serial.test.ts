@@ -91,7 +91,7 @@ const find = (objects: readonly KubernetesObject[], kind: string, name: string) 
   objects.find((each) => each.kind === kind && each.metadata.name === name);
 
 /** The mode in which members serve, as the reconciler reads it. */
-function kitOf(objects: readonly KubernetesObject[], name: string) {
+function kitFileOf(objects: readonly KubernetesObject[], name: string) {
   const config = find(objects, 'ConfigMap', `${name}-config`) as { data?: Record<string, string> };
   return JSON.parse(config.data?.['kit.json'] ?? '{}') as object;
 }
@@ -107,7 +107,7 @@ describe.concurrent.each([
     expect(find(objects, 'Service', 'my-etcd')).toMatchObject({
       spec: { ports: [{ port: 2379 }] },
     });
-    expect(kitOf(objects, 'my-etcd')).toMatchObject({ members: 3, tls: { mode: 'plain' } });
+    expect(kitFileOf(objects, 'my-etcd')).toMatchObject({ members: 3, tls: { mode: 'plain' } });
     const members = JSON.stringify(find(objects, 'StatefulSet', 'my-etcd'));
     expect(members).toContain(`"image":"localhost/binnacle:${VERSION}"`);
     expect(members).toContain(`--auto-compaction-retention=${retention}`);
@@ -126,7 +126,7 @@ describe.concurrent.each([
       autoCompaction: { mode: 'none' },
       image: { registry: 'registry.example.com' },
     });
-    expect(kitOf(objects, 'my-etcd')).toMatchObject({ members: 5, tls: { mode: 'mutual' } });
+    expect(kitFileOf(objects, 'my-etcd')).toMatchObject({ members: 5, tls: { mode: 'mutual' } });
     const members = JSON.stringify(find(objects, 'StatefulSet', 'my-etcd'));
     expect(members).toContain(`"image":"registry.example.com/binnacle:${VERSION}"`);
     expect(members).toContain('--auto-compaction-retention=0');
@@ -167,5 +167,5 @@ it('gives Milvus the quota that it requests', async (test) => {
 it('enables TLS when APISIX does', async (test) => {
   needsHelm(test);
   const objects = await render(APISIX, { auth: { tls: { enabled: true, existingSecret: 'x' } } });
-  expect(kitOf(objects, 'my-etcd')).toMatchObject({ tls: { mode: 'mutual' } });
+  expect(kitFileOf(objects, 'my-etcd')).toMatchObject({ tls: { mode: 'mutual' } });
 });

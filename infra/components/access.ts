@@ -2,7 +2,7 @@
 import k8s from '@pulumi/kubernetes';
 import type * as pulumi from '@pulumi/pulumi';
 import type { Access } from '../objects/access.ts';
-import type { Kit } from '../objects/index.ts';
+import type { ClusterSetup } from '../objects/index.ts';
 import { DISPOSABLE } from './provider-options.ts';
 import type { Settings } from './settings/index.ts';
 
@@ -10,12 +10,12 @@ export function declareAccess(
   name: string,
   job: 'reconcile' | 'backup',
   { from, sources }: Settings,
-  access: (kit: Kit) => Access,
+  access: (setup: ClusterSetup) => Access,
   parent: pulumi.Resource,
 ): pulumi.Resource[] {
-  const account = from((kit) => access(kit).account);
-  const role = from((kit) => access(kit).role);
-  const binding = from((kit) => access(kit).binding);
+  const account = from((setup) => access(setup).account);
+  const role = from((setup) => access(setup).role);
+  const binding = from((setup) => access(setup).binding);
   const opts = { parent, dependsOn: sources, ...DISPOSABLE };
   return [
     new k8s.core.v1.ServiceAccount(`${name}-service-account-${job}`, account, opts),

@@ -43,8 +43,8 @@ export class Backup extends pulumi.ComponentResource {
     super('binnacle:index:Backup', name, {}, opts);
     const { config, derive } = settings;
     if (config.backup.enabled || hasBootstrap(config)) declareBackups(name, settings, this);
-    this.cronJobName = derive((kit) => namesOf(kit).backup);
-    this.statusConfigMapName = derive((kit) => namesOf(kit).backupStatus);
+    this.cronJobName = derive((setup) => namesOf(setup).backup);
+    this.statusConfigMapName = derive((setup) => namesOf(setup).backupStatus);
     this.registerOutputs({
       cronJobName: this.cronJobName,
       statusConfigMapName: this.statusConfigMapName,
@@ -81,7 +81,7 @@ function declareBackups(name: string, settings: Settings, parent: pulumi.Resourc
     warnOfClass(
       claim,
       'backup.destination.volume.class',
-      derive((kit) => kit.config.backup.destination.volume.class),
+      derive((setup) => setup.config.backup.destination.volume.class),
       claim.spec,
     );
     needed.push(claim);

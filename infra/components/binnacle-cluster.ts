@@ -4,7 +4,7 @@ import * as pulumi from '@pulumi/pulumi';
 import { CLIENT_PORT, podHosts, serviceHost } from '../../node/src/kubernetes/addresses.ts';
 import { warningsOf } from '../../node/src/cluster-config/index.ts';
 import { memberAccess } from '../objects/access.ts';
-import type { Kit } from '../objects/index.ts';
+import type { ClusterSetup } from '../objects/index.ts';
 import { imageCheckJob } from '../objects/jobs.ts';
 import { certificateRevisionOf, hasBootstrap, kitConfigMap } from '../objects/kit-json.ts';
 import { imageOf, namesOf, releaseOf } from '../objects/names.ts';
@@ -86,7 +86,7 @@ export class BinnacleCluster extends pulumi.ComponentResource {
     const settings = settingsOf(cluster, namespace);
     super('binnacle:index:BinnacleCluster', name, {}, opts);
     const { config, derive, from } = settings;
-    derive((kit) => warningsOf(kit.config)).apply((texts) => {
+    derive((setup) => warningsOf(setup.config)).apply((texts) => {
       for (const text of texts) void pulumi.log.warn(text, this);
     });
 
@@ -110,15 +110,15 @@ export class BinnacleCluster extends pulumi.ComponentResource {
     const whenReady = <T>(value: pulumi.OutputInstance<T>) =>
       canWait.apply((can) => (can ? dependingOn(service, value) : value));
     // Members wait for provided certificates, which a program may issue for these addresses.
-    const address = <T>(of: (kit: Kit) => T) =>
+    const address = <T>(of: (setup: ClusterSetup) => T) =>
       config.tls.issuer === 'provided' ? derive(of) : whenReady<T>(derive(of));
     this.endpoint = address(endpointOf);
     this.memberEndpoints = address(memberEndpointsOf);
     this.namespace = settings.namespace;
     this.image = derive(imageOf);
-    this.statefulSetName = derive((kit) => namesOf(kit).statefulSet);
-    this.serviceName = derive((kit) => namesOf(kit).client);
-    this.clientSecretName = derive((kit) => kit.config.tls.mode).apply((mode) =>
+    this.statefulSetName = derive((setup) => namesOf(setup).statefulSet);
+    this.serviceName = derive((setup) => namesOf(setup).client);
+    this.clientSecretName = derive((setup) => setup.config.tls.mode).apply((mode) =>
       mode === 'plain' ? pulumi.output('') : whenReady(reconciler.clientSecretName),
     );
     this.clientSecretNames = reconciler.clientSecretNames;
@@ -157,7 +157,7 @@ function declareChecks(
   const isValid = pulumi.output(validAndUnique(parent, settings, () => account).then(() => true));
   const account: k8s.core.v1.ServiceAccount = new k8s.core.v1.ServiceAccount(
     `${name}-service-account`,
-    settings.from((kit) => withStorageLabel(memberAccess(kit, false).account, settings)),
+    settings.from((setup) => withStorageLabel(memberAccess(setup, false).account, settings)),
     {
       parent,
       dependsOn: isValid.apply(() => settings.sources),
@@ -189,12 +189,13 @@ function withPlainImage(args: BinnacleClusterArgs): BinnacleClusterArgs {
   return { ...args, image: { repository, tag, digest } };
 }
 
-const scheme = ({ config }: Kit): string => (config.tls.mode === 'plain' ? 'http' : 'https');
+const scheme = ({ config }: ClusterSetup): string =>
+  config.tls.mode === 'plain' ? 'http' : 'https';
 
-const endpointOf = (kit: Kit): string =>
-  `${scheme(kit)}://${serviceHost(releaseOf(kit))}:${CLIENT_PORT}`;
+const endpointOf = (setup: ClusterSetup): string =>
+  `${scheme(setup)}://${serviceHost(releaseOf(setup))}:${CLIENT_PORT}`;
 
-const memberEndpointsOf = (kit: Kit): string[] =>
-  podHosts(releaseOf(kit), kit.config.members).map(
-    (host) => `${scheme(kit)}://${host}:${CLIENT_PORT}`,
+const memberEndpointsOf = (setup: ClusterSetup): string[] =>
+  podHosts(releaseOf(setup), setup.config.members).map(
+    (host) => `${scheme(setup)}://${host}:${CLIENT_PORT}`,
   );

@@ -2,7 +2,7 @@ import * as pulumi from '@pulumi/pulumi';
 import { describe, expect, it } from 'vitest';
 import { configurations } from '../chart/testing/matrix.ts';
 import { clusterSchema } from '../../node/src/cluster-config/index.ts';
-import { kitObjects } from '../objects/index.ts';
+import { clusterObjects } from '../objects/index.ts';
 import { STORAGE_LABEL } from './existing.ts';
 import { JOB_ANNOTATION } from './job-name.ts';
 import { BinnacleCluster, readClientCredentials, type BinnacleClusterArgs } from './index.ts';
@@ -30,7 +30,7 @@ const nameOf = ({ inputs }: Registration): string => (inputs['metadata'] as { na
 /** Those of the chart's tests that are the first to add or omit an object. */
 function distinctConfigurations() {
   const keysOf = (input: object) =>
-    kitObjects(clusterSchema.parse({ ...input, name: 'x' }), {
+    clusterObjects(clusterSchema.parse({ ...input, name: 'x' }), {
       namespace: 'x',
       managedBy: 'Pulumi',
     }).map(({ kind, metadata }) => `${kind} ${metadata.name.replace(/-[0-9a-f]{8}$/, '')}`);
@@ -76,7 +76,7 @@ describe('BinnacleCluster', () => {
     const captured = await capture(() => {
       new BinnacleCluster('db', { ...args, namespace: 'shop', verifyImage: false });
     });
-    const expected = kitObjects(clusterSchema.parse(input), {
+    const expected = clusterObjects(clusterSchema.parse(input), {
       namespace: 'shop',
       managedBy: 'Pulumi',
     });

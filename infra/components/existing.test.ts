@@ -3,7 +3,7 @@ import kubernetes from '@pulumi/kubernetes';
 import * as pulumi from '@pulumi/pulumi';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { clusterSchema, type ClusterConfigInput } from '../../node/src/cluster-config/index.ts';
-import { kitObjects, type KubernetesObject } from '../objects/index.ts';
+import { clusterObjects, type KubernetesObject } from '../objects/index.ts';
 import { BinnacleCluster, type BinnacleClusterArgs } from './index.ts';
 import { capture, type CaptureOptions } from './testing/capture.ts';
 
@@ -120,13 +120,13 @@ const FIXED: Readonly<Record<string, readonly string[]>> = {
 };
 
 function fixedOf(input: ClusterConfigInput): Record<string, unknown> {
-  const kit = {
+  const setup = {
     config: clusterSchema.parse(input),
     namespace: 'shop',
     managedBy: 'Pulumi',
   } as const;
   return Object.fromEntries(
-    kitObjects(kit.config, kit)
+    clusterObjects(setup.config, setup)
       .filter(({ kind }) => kind in FIXED)
       .map(({ kind, metadata, spec }: KubernetesObject) => [
         `${kind} ${metadata.name}`,

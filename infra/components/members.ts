@@ -3,7 +3,7 @@ import k8s from '@pulumi/kubernetes';
 import type * as pulumi from '@pulumi/pulumi';
 import { memberAccess } from '../objects/access.ts';
 import { disruptionBudget } from '../objects/disruption.ts';
-import type { Kit, Manifest } from '../objects/index.ts';
+import type { ClusterSetup, Manifest } from '../objects/index.ts';
 import { hasBootstrap } from '../objects/kit-json.ts';
 import { egressPolicy, hasEgressPolicies, networkPolicy } from '../objects/network-policy.ts';
 import { bootstrappedStatefulSet } from '../objects/recovery.ts';
@@ -36,7 +36,7 @@ export function declareMembers(
     warnOfClass(
       members,
       'storage.class',
-      derive((kit) => kit.config.storage.class),
+      derive((setup) => setup.config.storage.class),
       claim,
     );
 
@@ -62,7 +62,7 @@ function declarePrerequisites(
   opts: pulumi.CustomResourceOptions,
 ): pulumi.Resource[] {
   const optional = { ...opts, ...DISPOSABLE };
-  const access = (known: Kit) => memberAccess(known, hasBootstrap(config));
+  const access = (known: ClusterSetup) => memberAccess(known, hasBootstrap(config));
   const needed: pulumi.Resource[] = [
     new k8s.rbac.v1.Role(
       `${name}-role`,

@@ -3,7 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import * as pulumi from '@pulumi/pulumi';
 import { kitClientsOf } from '../../node/src/cluster-config/clients.ts';
-import type { Kit } from '../objects/index.ts';
+import type { ClusterSetup } from '../objects/index.ts';
 import { hasBootstrap } from '../objects/kit-json.ts';
 import { namesOf } from '../objects/names.ts';
 import { bootstrapDeployment } from '../objects/recovery.ts';
@@ -65,11 +65,11 @@ export function canAwaitMembers(
   return Promise.race([ready, check()]);
 }
 
-function neededObjects(kit: Kit): Needed[] {
-  const { config, policy, ca, serverTls, peerTls, clientTls, login } = namesOf(kit);
-  const ofClients = kitClientsOf(kit.config).map(({ secret }) => secret.name);
+function neededObjects(setup: ClusterSetup): Needed[] {
+  const { config, policy, ca, serverTls, peerTls, clientTls, login } = namesOf(setup);
+  const ofClients = kitClientsOf(setup.config).map(({ secret }) => secret.name);
   const own = [config, policy, ca, serverTls, peerTls, clientTls, login, ...ofClients];
-  const pods = [memberTemplate(kit), hasBootstrap(kit.config) && bootstrapDeployment(kit)];
+  const pods = [memberTemplate(setup), hasBootstrap(setup.config) && bootstrapDeployment(setup)];
   return referencesIn(pods).filter(({ name }) => !own.includes(name));
 }
 

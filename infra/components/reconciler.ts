@@ -13,7 +13,7 @@ import {
   selfSignedIssuer,
 } from '../objects/certificates.ts';
 import { clientAccess } from '../objects/clients.ts';
-import type { Kit, Manifest } from '../objects/index.ts';
+import type { ClusterSetup, Manifest } from '../objects/index.ts';
 import { reconcileCronJob, reconcileJob, reconcilerDeployment } from '../objects/reconciler.ts';
 import { namesOf } from '../objects/names.ts';
 import { declareAccess } from './access.ts';
@@ -107,25 +107,28 @@ export function declareReconciler(name: string, settings: Settings, parent: pulu
   // The Secret names wait for the Job without depending on it. Otherwise, when the provider
   // recreates a failed Job, Pulumi would first delete every workload that mounts a Secret.
   // A preview hides the name of a Secret that does not exist yet, so that programs do not try to read it.
-  const secretName = (reader: pulumi.CustomResource, nameOf: (kit: Kit) => string) =>
+  const secretName = (reader: pulumi.CustomResource, nameOf: (setup: ClusterSetup) => string) =>
     after([job], derive(nameOf)).apply((known) => unlessNew(reader, known));
   const ofClients = clients.map(
     ({ client, role }, index) =>
-      [client, secretName(role, (kit) => kitClientsOf(kit.config)[index]!.secret.name)] as const,
+      [
+        client,
+        secretName(role, (setup) => kitClientsOf(setup.config)[index]!.secret.name),
+      ] as const,
   );
   return {
-    clientSecretName: secretName(cronJob, (kit) => namesOf(kit).clientTls),
+    clientSecretName: secretName(cronJob, (setup) => namesOf(setup).clientTls),
     clientSecretNames: after([job], settings.namespace).apply(() =>
       pulumi.output(Object.fromEntries(ofClients)),
     ),
-    serverSecretName: secretName(cronJob, (kit) => namesOf(kit).serverTls),
+    serverSecretName: secretName(cronJob, (setup) => namesOf(setup).serverTls),
     jobName: pulumi.all([job.metadata, job.id]).apply(([metadata]) => metadata.name),
   };
 }
 
 function declareClient(name: string, client: string, { from }: Settings, parent: pulumi.Resource) {
-  const role = from((kit) => clientAccess(kit, client).role);
-  const binding = from((kit) => clientAccess(kit, client).binding);
+  const role = from((setup) => clientAccess(setup, client).role);
+  const binding = from((setup) => clientAccess(setup, client).binding);
   const opts = { parent, ...DISPOSABLE };
   return {
     client,
@@ -139,7 +142,10 @@ function declareCertificates(
   { config, from }: Settings,
   parent: pulumi.Resource,
 ): pulumi.Resource[] {
-  const declare = (id: string, builder: (kit: Kit) => Manifest<'Issuer' | 'Certificate'>) =>
+  const declare = (
+    id: string,
+    builder: (setup: ClusterSetup) => Manifest<'Issuer' | 'Certificate'>,
+  ) =>
     new k8s.apiextensions.CustomResource(
       `${name}-${id}`,
       { apiVersion: 'cert-manager.io/v1', ...from(builder) },
@@ -153,10 +159,10 @@ function declareCertificates(
   return [
     ...(config.tls.certManager.issuerName === '' ? ownCa() : []),
     ...CERTIFICATE_ROLES.map((role) =>
-      declare(`certificate-${role}-tls`, (kit) => roleCertificate(kit, role)),
+      declare(`certificate-${role}-tls`, (setup) => roleCertificate(setup, role)),
     ),
     ...certifiedClients(config).map((client) =>
-      declare(`certificate-client-${client}-tls`, (kit) => clientCertificate(kit, client)),
+      declare(`certificate-client-${client}-tls`, (setup) => clientCertificate(setup, client)),
     ),
   ];
 }

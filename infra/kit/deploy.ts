@@ -13,7 +13,7 @@ import { paint } from '../../node/src/terminal/paint.ts';
 import { kitFileOf } from '../objects/kit-json.ts';
 import { hasController } from '../objects/types.ts';
 import type { Arguments } from './arguments.ts';
-import { ENGINES, EXIT_MISSING, deploymentOf, kitOf, wantedFile } from './deployment.ts';
+import { ENGINES, EXIT_MISSING, deploymentOf, setupOf, wantedFile } from './deployment.ts';
 import type { Deployment, Engine } from './engine.ts';
 import { follow, showingPodProblems } from './follow.ts';
 import { buildImage, loadImage, planImage } from './image.ts';
@@ -102,7 +102,7 @@ async function explain(
     notes.push('Pulumi is not installed or not logged in, so the objects are applied with kubectl');
   for (const note of notes) screen.line(`note: ${note}`);
   screen.line(`${paint(config.name, 'bold', screen.color)}  ${place.text}\n`);
-  const summary = summarizeChange(deployed, kitFileOf(kitOf(settings)), kept);
+  const summary = summarizeChange(deployed, kitFileOf(setupOf(settings)), kept);
   if (isNewKind)
     summary.push(
       `kind cluster ${build.kindCluster} will be created (worker nodes: ${build.kindWorkers})`,

@@ -4,7 +4,7 @@ import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { managesCa } from '../../node/src/cluster-config/tls.ts';
 import { Problem } from '../../node/src/terminal/problem.ts';
-import { kitObjects, type Kit } from '../objects/index.ts';
+import { clusterObjects, type ClusterSetup } from '../objects/index.ts';
 import { createSettingsFiles } from '../stack/templates.ts';
 import type { Arguments } from './arguments.ts';
 import type { Deployment, Engine } from './engine.ts';
@@ -100,7 +100,7 @@ function refuseRotation({ config: { tls } }: Settings, isLeafOnly: boolean): voi
     );
 }
 
-export const kitOf = ({ config, namespace }: Settings): Kit => ({
+export const setupOf = ({ config, namespace }: Settings): ClusterSetup => ({
   config,
   namespace,
   managedBy: 'Pulumi',
@@ -113,7 +113,7 @@ export function deploymentOf(
   { kubectl }: Place,
   screen: Screen,
 ): Deployment {
-  const wanted = kitObjects(settings.config, kitOf(settings));
+  const wanted = clusterObjects(settings.config, setupOf(settings));
   const print = (line: string): void => screen.line(`  ${line}`);
   return { settings, settingsPath: path, stack, kubectl, wanted, print };
 }

@@ -1,6 +1,6 @@
 // `status`, `backup` and `restore` for `npm run kit` on Kubernetes.
 import { Problem } from '../../node/src/terminal/problem.ts';
-import { kitObjects } from '../objects/index.ts';
+import { clusterObjects } from '../objects/index.ts';
 import { namesOf } from '../objects/names.ts';
 import type { Arguments } from './arguments.ts';
 import {
@@ -54,7 +54,7 @@ export async function restore(args: Arguments, screen: Screen): Promise<number> 
 }
 
 function requireBackups({ config, namespace }: Settings): void {
-  const hasBackups = kitObjects(config, { namespace, managedBy: 'Pulumi' }).some(
+  const hasBackups = clusterObjects(config, { namespace, managedBy: 'Pulumi' }).some(
     ({ kind, metadata }) => kind === 'CronJob' && metadata.name === `${config.name}-backup`,
   );
   if (!hasBackups)

@@ -8,7 +8,7 @@ import { hasProvidedSecrets } from './kit-json.ts';
 import { metadataOf, namesOf } from './names.ts';
 import { rolloutGateName } from './stateful-set.ts';
 import type { Manifest, PolicyRule } from './manifest.ts';
-import type { Kit } from './types.ts';
+import type { ClusterSetup } from './types.ts';
 
 export const RBAC = 'rbac.authorization.k8s.io';
 
@@ -36,12 +36,12 @@ const ordinals = Array.from({ length: SPARE_ORDINAL + 1 }, (_, ordinal) => ordin
  * Members drive rollouts, look up their peers' addresses and zones, check whether their volume is being
  * replaced, and maintain the cluster state ConfigMap.
  */
-function memberRules(kit: Kit): PolicyRule[] {
-  const { statefulSet, record, status } = namesOf(kit);
+function memberRules(setup: ClusterSetup): PolicyRule[] {
+  const { statefulSet, record, status } = namesOf(setup);
   const pods = ordinals.map((ordinal) => `${statefulSet}-${ordinal}`);
   return [
     rule('apps', 'statefulsets', ['get', 'patch'], [statefulSet]),
-    rule('apps', 'deployments', ['get', 'patch'], [rolloutGateName(kit)]),
+    rule('apps', 'deployments', ['get', 'patch'], [rolloutGateName(setup)]),
     rule('', 'pods', ['get', 'delete'], pods),
     rule('', 'persistentvolumeclaims', ['get'], pods.map(claimOfPod)),
     rule('discovery.k8s.io', 'endpointslices', ['list']),
@@ -56,15 +56,15 @@ function memberRules(kit: Kit): PolicyRule[] {
  * The reconciler reads the configuration, issues certificates, writes the TLS policy, triggers mount
  * refreshes, and expands and replaces volumes.
  */
-function reconcileRules(kit: Kit): PolicyRule[] {
+function reconcileRules(setup: ClusterSetup): PolicyRule[] {
   const { statefulSet, headless, config, record, policy, status, backupStatus, reconciler } =
-    namesOf(kit);
-  const { ca, serverTls, peerTls, clientTls } = namesOf(kit);
+    namesOf(setup);
+  const { ca, serverTls, peerTls, clientTls } = namesOf(setup);
   const pods = ordinals.map((ordinal) => `${statefulSet}-${ordinal}`);
-  const builtInCa = kit.config.tls.issuer === 'self' ? [ca] : [];
+  const builtInCa = setup.config.tls.issuer === 'self' ? [ca] : [];
   return [
     rule('apps', 'statefulsets', ['get', 'watch', 'patch'], [statefulSet]),
-    rule('apps', 'deployments', ['get', 'patch'], [rolloutGateName(kit)]),
+    rule('apps', 'deployments', ['get', 'patch'], [rolloutGateName(setup)]),
     rule('coordination.k8s.io', 'leases', ['create']),
     rule('coordination.k8s.io', 'leases', ['get', 'update'], [reconciler]),
     rule('', 'pods', ['get', 'patch', 'delete'], pods),
@@ -76,8 +76,8 @@ function reconcileRules(kit: Kit): PolicyRule[] {
     rule('', 'secrets', ['create']),
     rule('', 'secrets', ['get', 'watch', 'update'], [...builtInCa, serverTls, peerTls, clientTls]),
     rule('', 'secrets', ['get', 'watch', 'update'], [`${ca}-copy`]),
-    ...issuerRules(kit),
-    ...clientRules(kit),
+    ...issuerRules(setup),
+    ...clientRules(setup),
     rule('', 'configmaps', ['create']),
     rule('', 'configmaps', ['get', 'watch'], [config, record, backupStatus]),
     rule('', 'configmaps', ['get', 'watch', 'update'], [policy, `${policy}-copy`, status]),
@@ -87,9 +87,9 @@ function reconcileRules(kit: Kit): PolicyRule[] {
 }
 
 /** The reconciler reads what the issuer supplies. It deletes a Secret of cert-manager to have it reissued. */
-function issuerRules(kit: Kit): PolicyRule[] {
-  const { name, tls } = kit.config;
-  const { ca, issued } = namesOf(kit);
+function issuerRules(setup: ClusterSetup): PolicyRule[] {
+  const { name, tls } = setup.config;
+  const { ca, issued } = namesOf(setup);
   const { name: bundle, kind } = tls.trustBundle;
   const rules =
     bundle === '' ? [] : [rule('', `${kind.toLowerCase()}s`, ['get', 'watch'], [bundle])];
@@ -98,7 +98,7 @@ function issuerRules(kit: Kit): PolicyRule[] {
     rules.push(rule('', 'secrets', ['get', 'watch'], [serverSecret, peerSecret, clientSecret]));
   }
   if (tls.issuer !== 'cert-manager') return rules;
-  const clients = clientEntries(kit.config).map(([client]) => client);
+  const clients = clientEntries(setup.config).map(([client]) => client);
   const deployed = clients.map((client) => issuedSecretName(name, client));
   const copies = clients.map((client) => reissuedSecretName(name, client));
   const own = [...(managesCa(tls) ? [ca] : []), ...Object.values(issued)];
@@ -113,19 +113,19 @@ function issuerRules(kit: Kit): PolicyRule[] {
 }
 
 /** The reconciler reads the login and the seed of generated passwords. */
-function clientRules(kit: Kit): PolicyRule[] {
-  const { login, clients } = namesOf(kit);
-  if (hasClients(kit.config)) return [rule('', 'secrets', ['get', 'watch'], [login, clients])];
+function clientRules(setup: ClusterSetup): PolicyRule[] {
+  const { login, clients } = namesOf(setup);
+  if (hasClients(setup.config)) return [rule('', 'secrets', ['get', 'watch'], [login, clients])];
   // Without mutual TLS, the reconciler needs the login to remove the last client.
-  return kit.config.tls.mode === 'mutual' ? [] : [rule('', 'secrets', ['get', 'watch'], [login])];
+  return setup.config.tls.mode === 'mutual' ? [] : [rule('', 'secrets', ['get', 'watch'], [login])];
 }
 
 /**
  * The job records the latest backup, its verification and the backup that the cluster was restored
  * from.
  */
-function backupRules(kit: Kit): PolicyRule[] {
-  const { statefulSet, record, backupStatus } = namesOf(kit);
+function backupRules(setup: ClusterSetup): PolicyRule[] {
+  const { statefulSet, record, backupStatus } = namesOf(setup);
   return [
     rule('apps', 'statefulsets', ['get'], [statefulSet]),
     rule('', 'configmaps', ['create']),
@@ -136,24 +136,24 @@ function backupRules(kit: Kit): PolicyRule[] {
 }
 
 /** Members start the bootstrap Deployment, and it stops itself. */
-function bootstrapRules(kit: Kit, hasBootstrap: boolean): PolicyRule[] {
+function bootstrapRules(setup: ClusterSetup, hasBootstrap: boolean): PolicyRule[] {
   return hasBootstrap
-    ? [rule('apps', 'deployments/scale', ['patch'], [namesOf(kit).bootstrap])]
+    ? [rule('apps', 'deployments/scale', ['patch'], [namesOf(setup).bootstrap])]
     : [];
 }
 
-export function memberAccess(kit: Kit, hasBootstrap: boolean): Access {
-  const rules = [...memberRules(kit), ...bootstrapRules(kit, hasBootstrap)];
-  return account(kit, namesOf(kit).members, 'member', rules);
+export function memberAccess(setup: ClusterSetup, hasBootstrap: boolean): Access {
+  const rules = [...memberRules(setup), ...bootstrapRules(setup, hasBootstrap)];
+  return account(setup, namesOf(setup).members, 'member', rules);
 }
 
-export function reconcileAccess(kit: Kit): Access {
-  return account(kit, namesOf(kit).reconcile, 'reconcile', reconcileRules(kit));
+export function reconcileAccess(setup: ClusterSetup): Access {
+  return account(setup, namesOf(setup).reconcile, 'reconcile', reconcileRules(setup));
 }
 
-export function backupAccess(kit: Kit, hasBootstrap: boolean): Access {
-  const rules = [...backupRules(kit), ...bootstrapRules(kit, hasBootstrap)];
-  return account(kit, namesOf(kit).backup, 'backup', rules);
+export function backupAccess(setup: ClusterSetup, hasBootstrap: boolean): Access {
+  const rules = [...backupRules(setup), ...bootstrapRules(setup, hasBootstrap)];
+  return account(setup, namesOf(setup).backup, 'backup', rules);
 }
 
 /** A ServiceAccount, Role and RoleBinding with the same name. */
@@ -164,13 +164,13 @@ export interface Access {
 }
 
 function account(
-  kit: Kit,
+  setup: ClusterSetup,
   name: string,
   component: 'member' | 'reconcile' | 'backup',
   rules: readonly PolicyRule[],
 ): Access {
-  const metadata = metadataOf(kit, name, component);
-  const { serviceAccount } = kit.config;
+  const metadata = metadataOf(setup, name, component);
+  const { serviceAccount } = setup.config;
   const annotations = {
     ...serviceAccount.annotations,
     ...serviceAccount[`${component}Annotations`],
@@ -179,7 +179,7 @@ function account(
     account: {
       apiVersion: 'v1',
       kind: 'ServiceAccount',
-      metadata: metadataOf(kit, name, component, annotations),
+      metadata: metadataOf(setup, name, component, annotations),
       automountServiceAccountToken: false,
     },
     role: { apiVersion: `${RBAC}/v1`, kind: 'Role', metadata, rules },
@@ -188,7 +188,7 @@ function account(
       kind: 'RoleBinding',
       metadata,
       roleRef: { apiGroup: RBAC, kind: 'Role', name },
-      subjects: [{ kind: 'ServiceAccount', name, namespace: kit.namespace }],
+      subjects: [{ kind: 'ServiceAccount', name, namespace: setup.namespace }],
     },
   };
 }

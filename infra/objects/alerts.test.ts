@@ -6,17 +6,17 @@ import { createAuthority, isDue } from '../../node/src/pki/index.ts';
 import { clusterSchema } from '../../node/src/cluster-config/index.ts';
 import { alertsOf, ruleOf } from './alerts.ts';
 import { dashboard } from './dashboard.ts';
-import type { Kit } from './types.ts';
+import type { ClusterSetup } from './types.ts';
 
 const at = (path: string): string => fileURLToPath(new URL(path, import.meta.url));
 const text = (path: string): string => fs.readFileSync(at(path), 'utf8');
 
-const kit: Kit = {
+const setup: ClusterSetup = {
   config: clusterSchema.parse({ backup: { enabled: true, continuous: true } }),
   namespace: 'shop',
   managedBy: 'Pulumi',
 };
-const alerts = alertsOf(kit);
+const alerts = alertsOf(setup);
 const HOUR_MS = 3_600_000;
 
 /** The metrics of members, Prometheus and the kubelets. */
@@ -47,7 +47,7 @@ describe('alerts', () => {
   );
 
   it('link to their runbooks, also with the first release’s default', () => {
-    const { runbookBase } = kit.config.monitoring.prometheusRule;
+    const { runbookBase } = setup.config.monitoring.prometheusRule;
     for (const alert of alerts) {
       const { runbook } = ruleOf(alert, runbookBase).annotations;
       expect(fs.existsSync(at(`../../${runbook}`)), runbook).toBe(true);
@@ -70,7 +70,7 @@ describe('alerts', () => {
 
   it('are omitted for disabled features', () => {
     const config = clusterSchema.parse({ tls: { mode: 'plain' } });
-    const names = alertsOf({ ...kit, config }).map(({ runbook }) => runbook);
+    const names = alertsOf({ ...setup, config }).map(({ runbook }) => runbook);
     expect(names).not.toContain('certificate-near-expiry');
     expect(names).not.toContain('backup-not-verified');
     expect(names).not.toContain('archive-lag');
@@ -122,7 +122,7 @@ describe('alerts', () => {
     'do not fire for %i-day certificates that a daily Job renews',
     async (certificateLifetimeDays) => {
       const config = clusterSchema.parse({ tls: { certificateLifetimeDays } });
-      const alert = alertsOf({ ...kit, config }).find(({ needs }) => needs === 'tls')!;
+      const alert = alertsOf({ ...setup, config }).find(({ needs }) => needs === 'tls')!;
       expect(alert.for).toBe('1h');
       const alertMs = Number(alert.expr.split(' < ')[1]) * 1000 - HOUR_MS;
 

@@ -2,7 +2,7 @@
 import type { ClusterConfig } from '../../node/src/cluster-config/index.ts';
 import { STALE_STATUS_MS } from '../../node/src/kubernetes/reconciler-status.ts';
 import type { AlertRule } from './manifest.ts';
-import type { Kit } from './types.ts';
+import type { ClusterSetup } from './types.ts';
 
 type Tls = ClusterConfig['tls'];
 
@@ -296,7 +296,7 @@ function certificateSeconds({ certificateLifetimeDays, caLifetimeDays }: Tls): n
   return (Math.min(MAX_LIFETIME_DAYS, certificateLifetimeDays, caLifetimeDays) * 24 * 3600) / 12;
 }
 
-export function alertsOf({ config, namespace }: Kit): Alert[] {
+export function alertsOf({ config, namespace }: ClusterSetup): Alert[] {
   const { name, members, tls, backup } = config;
   const params: AlertParams = {
     namespace,

@@ -3,7 +3,7 @@
 import { expect, it } from 'vitest';
 import { configurations } from '../chart/testing/matrix.ts';
 import { clusterSchema, type ClusterConfigInput } from '../../node/src/cluster-config/index.ts';
-import { kitObjects } from './index.ts';
+import { clusterObjects } from './index.ts';
 
 /** List → fields, as Kubernetes' OpenAPI has them (x-kubernetes-list-map-keys). */
 const KEYS: Readonly<Record<string, readonly string[]>> = {
@@ -33,7 +33,7 @@ function repeated(value: unknown, path: string): string[] {
 }
 
 const repeatedIn = (input: ClusterConfigInput): string[] =>
-  kitObjects(clusterSchema.parse(input), { namespace: 'x', managedBy: 'Pulumi' }).flatMap(
+  clusterObjects(clusterSchema.parse(input), { namespace: 'x', managedBy: 'Pulumi' }).flatMap(
     (object) => repeated(object, object.kind),
   );
 

@@ -8,7 +8,7 @@ import {
 import { backupClaim, backupCronJob } from './jobs.ts';
 import { kitFileOf } from './kit-json.ts';
 import { archiveDeployment, bootstrapDeployment } from './recovery.ts';
-import type { Kit } from './types.ts';
+import type { ClusterSetup } from './types.ts';
 
 const DISK = 'ephemeral-storage';
 const azure = { account: 'example', container: 'backups' };
@@ -22,7 +22,7 @@ const PRODUCTION = {
   bootstrap,
 };
 
-const kitOf = (input: ClusterConfigInput): Kit => ({
+const setupOf = (input: ClusterConfigInput): ClusterSetup => ({
   config: clusterSchema.parse(input),
   namespace: 'shop',
   managedBy: 'Pulumi',
@@ -30,9 +30,9 @@ const kitOf = (input: ClusterConfigInput): Kit => ({
 
 /** Of the backup Job, the archiver and the bootstrap Deployment. */
 function templatesOf(input: ClusterConfigInput) {
-  const kit = kitOf(input);
-  const job = backupCronJob(kit).spec.jobTemplate.spec!;
-  return [job, archiveDeployment(kit).spec, bootstrapDeployment(kit).spec].map(
+  const setup = setupOf(input);
+  const job = backupCronJob(setup).spec.jobTemplate.spec!;
+  return [job, archiveDeployment(setup).spec, bootstrapDeployment(setup).spec].map(
     ({ template }) => template,
   );
 }
@@ -66,7 +66,7 @@ describe('backup pods', () => {
     const small = { [DISK]: '1Gi' };
     const input = { backup, resources: { requests: small, limits: small } };
     expect(resourcesOf(input)[0]).toMatchObject({ requests: small, limits: { [DISK]: '2560Mi' } });
-    expect(warningsOf(kitOf(input).config)).toEqual([
+    expect(warningsOf(setupOf(input).config)).toEqual([
       expect.stringContaining('limits.ephemeral-storage: 1Gi is raised to 2560Mi'),
       expect.stringContaining('requests.ephemeral-storage: 1Gi is used as set'),
     ]);
@@ -87,16 +87,18 @@ describe('backup pods', () => {
 
 describe('the default backup volume', () => {
   it('keeps its size with any quota, because an existing claim may be impossible to expand', () => {
-    const kit = kitOf({ backup: { enabled: true }, storage: PRODUCTION.storage });
-    expect(quantityValue(backupClaim(kit).spec.resources!.requests!['storage']!)).toBe(
+    const setup = setupOf({ backup: { enabled: true }, storage: PRODUCTION.storage });
+    expect(quantityValue(backupClaim(setup).spec.resources!.requests!['storage']!)).toBe(
       10 * 2 ** 30,
     );
-    expect(warningsOf(kit.config)).toEqual([expect.stringContaining('too small for two backups')]);
+    expect(warningsOf(setup.config)).toEqual([
+      expect.stringContaining('too small for two backups'),
+    ]);
   });
 
   it('is the only destination that is pruned when it is full', () => {
     const prunes = (destination: object) =>
-      kitFileOf(kitOf({ backup: { enabled: true, destination } })).backup?.pruneWhenFull;
+      kitFileOf(setupOf({ backup: { enabled: true, destination } })).backup?.pruneWhenFull;
     expect(prunes({})).toBe(true);
     expect(prunes({ volume: { existingClaim: 'shared' } })).toBeUndefined();
   });

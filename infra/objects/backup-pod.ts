@@ -22,7 +22,7 @@ import {
 import { withoutEmpty } from '../../node/src/kubernetes/without-empty.ts';
 import { resourcesOf } from '../../node/src/cluster-config/sizing.ts';
 import type { PodSpec, Volume, VolumeMount } from './manifest.ts';
-import type { Kit } from './types.ts';
+import type { ClusterSetup } from './types.ts';
 
 const CLIENT_TLS_DIR = '/etc/binnacle/client';
 
@@ -38,11 +38,11 @@ interface BackupPodOptions {
 }
 
 export function backupPodSpec(
-  kit: Kit,
+  setup: ClusterSetup,
   { name, args, source, mounted = [] }: BackupPodOptions,
 ): PodSpec {
-  const names = namesOf(kit);
-  const { enabled, destination, encryption } = kit.config.backup;
+  const names = namesOf(setup);
+  const { enabled, destination, encryption } = setup.config.backup;
   const claimName = destination.volume.existingClaim || names.backup;
   const tls = projected('tls', [
     certificateSource(names.peerTls, 'peer'),
@@ -56,7 +56,7 @@ export function backupPodSpec(
     credentialsOf(source, 'bootstrap'),
   ];
   const all: Mounted[] = [
-    [kitVolume(kit), mount('kit', KIT_DIR)],
+    [kitVolume(setup), mount('kit', KIT_DIR)],
     [{ name: 'client', secret: client }, mount('client', CLIENT_TLS_DIR)],
     [tls, mount('tls', TLS_DIR)],
     ...(enabled && destination.kind === 'volume'
@@ -70,15 +70,15 @@ export function backupPodSpec(
   ];
   const variables = credentials.flatMap((each) => each.variables);
   const envFrom = credentials.flatMap((each) => each.envFrom);
-  const resources = resourcesOf(backupResources(kit.config, name === 'archive'));
-  const main = container(kit, name, {
+  const resources = resourcesOf(backupResources(setup.config, name === 'archive'));
+  const main = container(setup, name, {
     args,
     variables: [KIT_ENV, env('BINNACLE_TLS_DIR', TLS_DIR), ...variables],
     mounts: all.map(([, where]) => where),
   });
   return {
     ...podSpec(
-      kit,
+      setup,
       names.backup,
       all.map(([volume]) => volume),
     ),

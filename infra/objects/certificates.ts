@@ -6,7 +6,7 @@ import { runTimeMetadata } from '../../node/src/kubernetes/run-time-objects.ts';
 import { clientEntries } from '../../node/src/cluster-config/clients.ts';
 import { metadataOf, namesOf, releaseOf } from './names.ts';
 import type { CertificateSpec, IssuerSpec, Manifest } from './manifest.ts';
-import type { Kit } from './types.ts';
+import type { ClusterSetup } from './types.ts';
 import { isIP } from 'node:net';
 
 const API_VERSION = 'cert-manager.io/v1';
@@ -16,11 +16,11 @@ const HOURS_PER_DAY = 24;
 export const CERTIFICATE_ROLES = ['server', 'peer', 'client', 'probe'] as const;
 
 export function roleCertificate(
-  kit: Kit,
+  setup: ClusterSetup,
   role: (typeof CERTIFICATE_ROLES)[number],
 ): Manifest<'Certificate'> {
-  const { name, tls } = kit.config;
-  const release = releaseOf(kit);
+  const { name, tls } = setup.config;
+  const release = releaseOf(setup);
   const server = {
     commonName: `${name}-server`,
     hosts: [...serverNames(release), ...tls.extraSans],
@@ -28,29 +28,29 @@ export function roleCertificate(
   const peer = { commonName: `${name}-peer`, hosts: peerNames(release) };
   // The issuer's policy already allows the server's subject.
   const subjects = { server, peer, client: { commonName: 'root', hosts: [] }, probe: server };
-  return leaf(kit, `${name}-${role}-tls`, namesOf(kit).issued[role], subjects[role]);
+  return leaf(setup, `${name}-${role}-tls`, namesOf(setup).issued[role], subjects[role]);
 }
 
 /** The declared clients that get a certificate. */
-export const certifiedClients = (config: Kit['config']): string[] =>
+export const certifiedClients = (config: ClusterSetup['config']): string[] =>
   config.tls.mode === 'mutual' ? clientEntries(config).map(([client]) => client) : [];
 
 /** Issued here, where the issuer is. The reconciler copies it to the client's Secret. */
-export function clientCertificate(kit: Kit, client: string): Manifest<'Certificate'> {
-  const commonName = clientUser(client, kit.config.clients[client]!.credentialGeneration);
-  const secret = issuedSecretName(kit.config.name, client);
-  return leaf(kit, secret, secret, { commonName, hosts: [] });
+export function clientCertificate(setup: ClusterSetup, client: string): Manifest<'Certificate'> {
+  const commonName = clientUser(client, setup.config.clients[client]!.credentialGeneration);
+  const secret = issuedSecretName(setup.config.name, client);
+  return leaf(setup, secret, secret, { commonName, hosts: [] });
 }
 
 function leaf(
-  kit: Kit,
+  setup: ClusterSetup,
   name: string,
   secretName: string,
   { commonName, hosts }: { readonly commonName: string; readonly hosts: readonly string[] },
 ): Manifest<'Certificate'> {
-  const { certManager, certificateLifetimeDays } = kit.config.tls;
+  const { certManager, certificateLifetimeDays } = setup.config.tls;
   const { issuerName, issuerKind, issuerGroup } = certManager;
-  return certificate(kit, name, 'Always', {
+  return certificate(setup, name, 'Always', {
     secretName,
     ...lifetime(certificateLifetimeDays),
     commonName,
@@ -58,34 +58,34 @@ function leaf(
     usages: ['digital signature', ...(hosts.length > 0 ? ['server auth'] : []), 'client auth'],
     issuerRef:
       issuerName === ''
-        ? { name: namesOf(kit).ca, kind: 'Issuer', group: 'cert-manager.io' }
+        ? { name: namesOf(setup).ca, kind: 'Issuer', group: 'cert-manager.io' }
         : { name: issuerName, kind: issuerKind, group: issuerGroup },
   });
 }
 
 // Without tls.certManager.issuerName: a self-signed CA, and an Issuer that signs with it.
 
-export const selfSignedIssuer = (kit: Kit): Manifest<'Issuer'> =>
-  issuer(kit, `${namesOf(kit).ca}-selfsigned`, { selfSigned: {} });
+export const selfSignedIssuer = (setup: ClusterSetup): Manifest<'Issuer'> =>
+  issuer(setup, `${namesOf(setup).ca}-selfsigned`, { selfSigned: {} });
 
 /** Keeps the key on renewal. For a new one, the reconciler deletes the Secret. */
-export function caCertificate(kit: Kit): Manifest<'Certificate'> {
-  const { ca } = namesOf(kit);
-  return certificate(kit, ca, 'Never', {
+export function caCertificate(setup: ClusterSetup): Manifest<'Certificate'> {
+  const { ca } = namesOf(setup);
+  return certificate(setup, ca, 'Never', {
     secretName: ca,
-    ...lifetime(kit.config.tls.caLifetimeDays),
-    commonName: `${kit.config.name} CA`,
+    ...lifetime(setup.config.tls.caLifetimeDays),
+    commonName: `${setup.config.name} CA`,
     isCA: true,
     usages: ['cert sign', 'crl sign', 'digital signature'],
     issuerRef: { name: `${ca}-selfsigned`, kind: 'Issuer', group: 'cert-manager.io' },
   });
 }
 
-export const caIssuer = (kit: Kit): Manifest<'Issuer'> =>
-  issuer(kit, namesOf(kit).ca, { ca: { secretName: namesOf(kit).ca } });
+export const caIssuer = (setup: ClusterSetup): Manifest<'Issuer'> =>
+  issuer(setup, namesOf(setup).ca, { ca: { secretName: namesOf(setup).ca } });
 
-function issuer(kit: Kit, name: string, spec: IssuerSpec): Manifest<'Issuer'> {
-  return { apiVersion: API_VERSION, kind: 'Issuer', metadata: metadataOf(kit, name), spec };
+function issuer(setup: ClusterSetup, name: string, spec: IssuerSpec): Manifest<'Issuer'> {
+  return { apiVersion: API_VERSION, kind: 'Issuer', metadata: metadataOf(setup, name), spec };
 }
 
 /** Renews when a third of the lifetime remains, like the built-in CA. */
@@ -104,26 +104,26 @@ function subjectNames(names: readonly string[]): Pick<CertificateSpec, 'dnsNames
 }
 
 function certificate(
-  kit: Kit,
+  setup: ClusterSetup,
   name: string,
   rotationPolicy: 'Always' | 'Never',
   spec: Omit<CertificateSpec, 'secretTemplate' | 'privateKey'>,
 ): Manifest<'Certificate'> {
-  const algorithm = spec.isCA ? 'ECDSA' : kit.config.tls.certManager.keyAlgorithm;
+  const algorithm = spec.isCA ? 'ECDSA' : setup.config.tls.certManager.keyAlgorithm;
   return {
     apiVersion: API_VERSION,
     kind: 'Certificate',
-    metadata: metadataOf(kit, name),
+    metadata: metadataOf(setup, name),
     spec: {
       ...spec,
-      secretTemplate: secretTemplate(kit.config),
+      secretTemplate: secretTemplate(setup.config),
       privateKey: { algorithm, size: algorithm === 'RSA' ? 2048 : 256, rotationPolicy },
     },
   };
 }
 
 /** cert-manager rejects its own annotations here. */
-function secretTemplate({ name, commonLabels: labels, commonAnnotations }: Kit['config']) {
+function secretTemplate({ name, commonLabels: labels, commonAnnotations }: ClusterSetup['config']) {
   const allowed = Object.entries(commonAnnotations).filter(
     ([key]) => !key.startsWith('cert-manager.io/'),
   );

@@ -5,14 +5,14 @@ import { clientEntries, kitClientsOf } from '../../node/src/cluster-config/clien
 import { RBAC, rule, type Access } from './access.ts';
 import { metadataOf, namesOf, releaseOf } from './names.ts';
 import type { NetworkPeer } from './manifest.ts';
-import type { Kit } from './types.ts';
+import type { ClusterSetup } from './types.ts';
 
 /** In the client's namespace, a Role for its Secret and nothing else. */
-export function clientAccess(kit: Kit, clientName: string): Omit<Access, 'account'> {
-  const client = kitClientsOf(kit.config).find((each) => each.name === clientName)!;
-  const name = clientRoleName(releaseOf(kit), client);
-  const namespace = client.namespace || kit.namespace;
-  const metadata = { ...metadataOf(kit, name, 'clients'), namespace };
+export function clientAccess(setup: ClusterSetup, clientName: string): Omit<Access, 'account'> {
+  const client = kitClientsOf(setup.config).find((each) => each.name === clientName)!;
+  const name = clientRoleName(releaseOf(setup), client);
+  const namespace = client.namespace || setup.namespace;
+  const metadata = { ...metadataOf(setup, name, 'clients'), namespace };
   const rules = [
     // `create` is restricted by name too, because the reconciler creates the Secret by server-side apply.
     rule('', 'secrets', ['get', 'watch', 'create', 'update', 'patch'], [client.secret.name]),
@@ -26,14 +26,14 @@ export function clientAccess(kit: Kit, clientName: string): Omit<Access, 'accoun
       metadata,
       roleRef: { apiGroup: RBAC, kind: 'Role', name },
       subjects: [
-        { kind: 'ServiceAccount', name: namesOf(kit).reconcile, namespace: kit.namespace },
+        { kind: 'ServiceAccount', name: namesOf(setup).reconcile, namespace: setup.namespace },
       ],
     },
   };
 }
 
 /** NetworkPolicy peers that select the clients' pods. */
-export function clientPeers({ config, namespace }: Kit): NetworkPeer[] {
+export function clientPeers({ config, namespace }: ClusterSetup): NetworkPeer[] {
   return clientEntries(config).map(([, { namespace: own, podLabels }]) => ({
     namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': own || namespace } },
     ...(Object.keys(podLabels).length > 0 && { podSelector: { matchLabels: podLabels } }),

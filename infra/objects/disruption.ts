@@ -2,18 +2,18 @@
 import { metadataOf, namesOf, selectorOf } from './names.ts';
 import { withoutEmpty } from '../../node/src/kubernetes/without-empty.ts';
 import type { Manifest } from './manifest.ts';
-import type { Kit } from './types.ts';
+import type { ClusterSetup } from './types.ts';
 
-export function disruptionBudget(kit: Kit): Manifest<'PodDisruptionBudget'> {
-  const { maxUnavailable, unhealthyPodEvictionPolicy } = kit.config.disruptionBudget;
+export function disruptionBudget(setup: ClusterSetup): Manifest<'PodDisruptionBudget'> {
+  const { maxUnavailable, unhealthyPodEvictionPolicy } = setup.config.disruptionBudget;
   return {
     apiVersion: 'policy/v1',
     kind: 'PodDisruptionBudget',
-    metadata: metadataOf(kit, namesOf(kit).members),
+    metadata: metadataOf(setup, namesOf(setup).members),
     spec: {
       maxUnavailable,
       ...withoutEmpty({ unhealthyPodEvictionPolicy }),
-      selector: { matchLabels: selectorOf(kit, 'member') },
+      selector: { matchLabels: selectorOf(setup, 'member') },
     },
   };
 }

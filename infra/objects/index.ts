@@ -28,13 +28,13 @@ import { archiveDeployment, bootstrapDeployment, bootstrappedStatefulSet } from 
 import { rolloutGate } from './rollout-gate.ts';
 import { clientService, headlessService, memberService } from './services.ts';
 import { statefulSet } from './stateful-set.ts';
-import type { Deployment, Kit } from './types.ts';
+import type { Deployment, ClusterSetup } from './types.ts';
 
 export type { Manifest } from './manifest.ts';
-export type { Deployment, JsonObject, Kit, KubernetesObject } from './types.ts';
+export type { Deployment, JsonObject, ClusterSetup, KubernetesObject } from './types.ts';
 
 /** A pure function of the configuration. */
-export function kitObjects(config: ClusterConfig, deployment: Deployment): Manifest[] {
+export function clusterObjects(config: ClusterConfig, deployment: Deployment): Manifest[] {
   return [members, reconciler, backups, monitoring].flatMap((part) =>
     part({ config, ...deployment }),
   );
@@ -42,67 +42,67 @@ export function kitObjects(config: ClusterConfig, deployment: Deployment): Manif
 
 const all = ({ account, role, binding }: Access): Manifest[] => [account, role, binding];
 
-function members(kit: Kit): Manifest[] {
-  const { config } = kit;
+function members(setup: ClusterSetup): Manifest[] {
+  const { config } = setup;
   const isBootstrapped = hasBootstrap(config);
   const addressed = config.memberServices.enabled ? config.members : 0;
   return [
-    ...all(memberAccess(kit, isBootstrapped)),
-    kitConfigMap(kit),
-    headlessService(kit),
-    ...(config.networkPolicy.enabled ? [networkPolicy(kit)] : []),
-    ...(hasEgressPolicies(config) ? [egressPolicy(kit)] : []),
-    ...(config.disruptionBudget.enabled ? [disruptionBudget(kit)] : []),
-    isBootstrapped ? bootstrappedStatefulSet(kit) : statefulSet(kit),
-    rolloutGate(kit),
-    clientService(kit),
-    ...Array.from({ length: addressed }, (_, ordinal) => memberService(kit, ordinal)),
+    ...all(memberAccess(setup, isBootstrapped)),
+    kitConfigMap(setup),
+    headlessService(setup),
+    ...(config.networkPolicy.enabled ? [networkPolicy(setup)] : []),
+    ...(hasEgressPolicies(config) ? [egressPolicy(setup)] : []),
+    ...(config.disruptionBudget.enabled ? [disruptionBudget(setup)] : []),
+    isBootstrapped ? bootstrappedStatefulSet(setup) : statefulSet(setup),
+    rolloutGate(setup),
+    clientService(setup),
+    ...Array.from({ length: addressed }, (_, ordinal) => memberService(setup, ordinal)),
   ];
 }
 
-function reconciler(kit: Kit): Manifest[] {
-  const { config } = kit;
+function reconciler(setup: ClusterSetup): Manifest[] {
+  const { config } = setup;
   return [
-    ...all(reconcileAccess(kit)),
-    ...(config.tls.issuer === 'cert-manager' ? certManagerObjects(kit) : []),
-    ...clientEntries(config).flatMap(([client]) => Object.values(clientAccess(kit, client))),
-    reconcilerDeployment(kit),
-    reconcileJob(kit),
-    reconcileCronJob(kit),
+    ...all(reconcileAccess(setup)),
+    ...(config.tls.issuer === 'cert-manager' ? certManagerObjects(setup) : []),
+    ...clientEntries(config).flatMap(([client]) => Object.values(clientAccess(setup, client))),
+    reconcilerDeployment(setup),
+    reconcileJob(setup),
+    reconcileCronJob(setup),
   ];
 }
 
-function certManagerObjects(kit: Kit): Manifest[] {
-  const hasOwnCa = kit.config.tls.certManager.issuerName === '';
+function certManagerObjects(setup: ClusterSetup): Manifest[] {
+  const hasOwnCa = setup.config.tls.certManager.issuerName === '';
   return [
-    ...(hasOwnCa ? [selfSignedIssuer(kit), caCertificate(kit), caIssuer(kit)] : []),
-    ...CERTIFICATE_ROLES.map((role) => roleCertificate(kit, role)),
-    ...certifiedClients(kit.config).map((client) => clientCertificate(kit, client)),
+    ...(hasOwnCa ? [selfSignedIssuer(setup), caCertificate(setup), caIssuer(setup)] : []),
+    ...CERTIFICATE_ROLES.map((role) => roleCertificate(setup, role)),
+    ...certifiedClients(setup.config).map((client) => clientCertificate(setup, client)),
   ];
 }
 
-function backups(kit: Kit): Manifest[] {
-  const { backup } = kit.config;
-  const isBootstrapped = hasBootstrap(kit.config);
+function backups(setup: ClusterSetup): Manifest[] {
+  const { backup } = setup.config;
+  const isBootstrapped = hasBootstrap(setup.config);
   if (!backup.enabled && !isBootstrapped) return [];
   return [
-    ...all(backupAccess(kit, isBootstrapped)),
-    ...(hasEgressPolicies(kit.config) ? [destinationPolicy(kit)] : []),
+    ...all(backupAccess(setup, isBootstrapped)),
+    ...(hasEgressPolicies(setup.config) ? [destinationPolicy(setup)] : []),
     ...(backup.enabled && hasOwnBackupClaim(backup)
-      ? [backupClaim(kit), backupBindingJob(kit)]
+      ? [backupClaim(setup), backupBindingJob(setup)]
       : []),
-    ...(backup.enabled ? [backupCronJob(kit)] : []),
-    ...(backup.enabled && backup.continuous ? [archiveDeployment(kit)] : []),
-    ...(isBootstrapped ? [bootstrapDeployment(kit)] : []),
+    ...(backup.enabled ? [backupCronJob(setup)] : []),
+    ...(backup.enabled && backup.continuous ? [archiveDeployment(setup)] : []),
+    ...(isBootstrapped ? [bootstrapDeployment(setup)] : []),
   ];
 }
 
-function monitoring(kit: Kit): Manifest[] {
-  const wanted = kit.config.monitoring;
+function monitoring(setup: ClusterSetup): Manifest[] {
+  const wanted = setup.config.monitoring;
   const isScraped = wanted.serviceMonitor.enabled || wanted.scrapedOtherwise;
   return [
-    ...(wanted.serviceMonitor.enabled ? [serviceMonitor(kit)] : []),
-    ...(isScraped && wanted.prometheusRule.enabled ? [prometheusRule(kit)] : []),
-    ...(isScraped && wanted.dashboard.enabled ? [dashboardConfigMap(kit)] : []),
+    ...(wanted.serviceMonitor.enabled ? [serviceMonitor(setup)] : []),
+    ...(isScraped && wanted.prometheusRule.enabled ? [prometheusRule(setup)] : []),
+    ...(isScraped && wanted.dashboard.enabled ? [dashboardConfigMap(setup)] : []),
   ];
 }

@@ -8,7 +8,7 @@ import { container, cronSpec, podTemplate, mount, podSpec } from './pods.ts';
 import { withoutEmpty } from '../../node/src/kubernetes/without-empty.ts';
 import { quotaSteps, resourcesOf } from '../../node/src/cluster-config/sizing.ts';
 import type { JobSpec, Manifest, Metadata, PodSpec } from './manifest.ts';
-import type { Kit } from './types.ts';
+import type { ClusterSetup } from './types.ts';
 
 const FAILED_BACKUPS_KEPT = 3;
 /** A backup that runs longer than this for each step of the quota is considered stuck. */
@@ -45,22 +45,22 @@ export function withJobName(unnamed: Manifest<'Job'>, name: string): Manifest<'J
   };
 }
 
-export function backupCronJob(kit: Kit): Manifest<'CronJob'> {
-  const { backup } = kit.config;
+export function backupCronJob(setup: ClusterSetup): Manifest<'CronJob'> {
+  const { backup } = setup.config;
   return {
     apiVersion: 'batch/v1',
     kind: 'CronJob',
-    metadata: metadataOf(kit, namesOf(kit).backup, 'backup'),
+    metadata: metadataOf(setup, namesOf(setup).backup, 'backup'),
     spec: {
-      ...(kit.config.stopped && { suspend: true }),
+      ...(setup.config.stopped && { suspend: true }),
       ...cronSpec(backup.schedule, FAILED_BACKUPS_KEPT, 'Forbid', {
         backoffLimit: 3,
-        activeDeadlineSeconds: BACKUP_DEADLINE_SECONDS * quotaSteps(kit.config, BACKUP_STEP_GIB),
+        activeDeadlineSeconds: BACKUP_DEADLINE_SECONDS * quotaSteps(setup.config, BACKUP_STEP_GIB),
         template: podTemplate(
-          kit,
+          setup,
           'backup',
           {
-            ...backupPodSpec(kit, { name: 'backup', args: ['backup', 'run'] }),
+            ...backupPodSpec(setup, { name: 'backup', args: ['backup', 'run'] }),
             restartPolicy: 'OnFailure',
           },
           { labels: identityLabels(backup) },
@@ -71,12 +71,12 @@ export function backupCronJob(kit: Kit): Manifest<'CronJob'> {
 }
 
 /** The backup volume, unless existingClaim is set. It is retained when the cluster is deleted. */
-export function backupClaim(kit: Kit): Manifest<'PersistentVolumeClaim'> {
-  const { size, class: storageClassName } = kit.config.backup.destination.volume;
+export function backupClaim(setup: ClusterSetup): Manifest<'PersistentVolumeClaim'> {
+  const { size, class: storageClassName } = setup.config.backup.destination.volume;
   return {
     apiVersion: 'v1',
     kind: 'PersistentVolumeClaim',
-    metadata: metadataOf(kit, namesOf(kit).backup, 'backup', OUTLIVES_RELEASE),
+    metadata: metadataOf(setup, namesOf(setup).backup, 'backup', OUTLIVES_RELEASE),
     spec: {
       accessModes: ['ReadWriteOnce'],
       ...withoutEmpty({ storageClassName }),
@@ -90,38 +90,38 @@ export function backupClaim(kit: Kit): Manifest<'PersistentVolumeClaim'> {
  * which would otherwise be the first backup, hours later. `helm --wait`, Flux and Argo CD would
  * time out waiting for it.
  */
-export function backupBindingJob(kit: Kit): Manifest<'Job'> {
-  const { backup } = namesOf(kit);
+export function backupBindingJob(setup: ClusterSetup): Manifest<'Job'> {
+  const { backup } = namesOf(setup);
   const volume = { name: 'backup', persistentVolumeClaim: { claimName: backup } };
-  const template = podTemplate(kit, 'backup', {
-    ...podSpec(kit, backup, [volume]),
+  const template = podTemplate(setup, 'backup', {
+    ...podSpec(setup, backup, [volume]),
     restartPolicy: 'OnFailure',
     containers: [
       {
-        ...container(kit, 'bind', {
+        ...container(setup, 'bind', {
           args: ['--version'],
           variables: [],
           mounts: [mount('backup', BACKUP_VOLUME_PATH)],
         }),
-        ...resourcesOf(kit.config.reconcile.resources),
+        ...resourcesOf(setup.config.reconcile.resources),
       },
     ],
   });
-  return job(metadataOf(kit, `${backup}-bind`, 'backup'), { template });
+  return job(metadataOf(setup, `${backup}-bind`, 'backup'), { template });
 }
 
 /** Runs the image once. It fails if the members' nodes cannot pull or execute it. */
-export function imageCheckJob(kit: Kit): Manifest<'Job'> {
-  const { name, placement, reconcile } = kit.config;
+export function imageCheckJob(setup: ClusterSetup): Manifest<'Job'> {
+  const { name, placement, reconcile } = setup.config;
   const { nodeAffinity } = placement.affinity as NonNullable<PodSpec['affinity']>;
-  const check = container(kit, 'check', { args: ['--version'], variables: [], mounts: [] });
-  const template = podTemplate(kit, 'image-check', {
-    ...podSpec(kit, namesOf(kit).members, []),
+  const check = container(setup, 'check', { args: ['--version'], variables: [], mounts: [] });
+  const template = podTemplate(setup, 'image-check', {
+    ...podSpec(setup, namesOf(setup).members, []),
     ...(nodeAffinity && { affinity: { nodeAffinity } }),
     automountServiceAccountToken: false,
     restartPolicy: 'Never',
     containers: [{ ...check, ...resourcesOf(reconcile.resources) }],
   });
   const spec = { backoffLimit: 1, activeDeadlineSeconds: IMAGE_CHECK_DEADLINE_SECONDS, template };
-  return job(metadataOf(kit, `${name}-image`, 'image-check'), spec);
+  return job(metadataOf(setup, `${name}-image`, 'image-check'), spec);
 }

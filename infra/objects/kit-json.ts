@@ -7,7 +7,7 @@ import { configurationId } from '../../node/src/kubernetes/reconciler-status.ts'
 import { commonOf, metadataOf, namesOf } from './names.ts';
 import { withoutEmpty } from '../../node/src/kubernetes/without-empty.ts';
 import type { Manifest } from './manifest.ts';
-import type { Kit } from './types.ts';
+import type { ClusterSetup } from './types.ts';
 import { destinationOf } from '../../node/src/cluster-config/destination.ts';
 
 export const BACKUP_VOLUME_PATH = '/backup';
@@ -18,9 +18,9 @@ export const BOOTSTRAP_KEY_DIR = '/etc/binnacle/bootstrap-key';
 /** Members reload this file when it changes. It is written as JSON, which is valid YAML. */
 export const AUDIT_POLICY = 'audit-policy.yaml';
 
-export function kitFileOf(kit: Kit): KitFile {
-  const { config, namespace } = kit;
-  const common = commonOf(kit);
+export function kitFileOf(setup: ClusterSetup): KitFile {
+  const { config, namespace } = setup;
+  const common = commonOf(setup);
   return {
     name: config.name,
     namespace,
@@ -28,10 +28,10 @@ export function kitFileOf(kit: Kit): KitFile {
     members: config.members,
     ...(config.stopped && { stopped: true }),
     ...(common && { common }),
-    tls: tlsOf(kit),
+    tls: tlsOf(setup),
     storage: storageOf(config.storage),
-    backup: config.backup.enabled ? backupOf(kit) : null,
-    ...(hasBootstrap(config) && { bootstrap: bootstrapOf(kit) }),
+    backup: config.backup.enabled ? backupOf(setup) : null,
+    ...(hasBootstrap(config) && { bootstrap: bootstrapOf(setup) }),
     ...(hasClients(config) && { clients: kitClientsOf(config) }),
   };
 }
@@ -46,7 +46,7 @@ function storageOf(storage: ClusterConfig['storage']): KitFile['storage'] {
 export const hasProvidedSecrets = ({ issuer, provided }: ClusterConfig['tls']): boolean =>
   issuer === 'provided' && !Object.values(provided).includes('');
 
-export function certificateRevisionOf({ config: { tls } }: Kit): string {
+export function certificateRevisionOf({ config: { tls } }: ClusterSetup): string {
   const { mode, issuer, caGeneration, certificateGeneration, certificateLifetimeDays } = tls;
   const source = [issuer, tls.certManager.issuerName, tls.provided.clientSecret];
   return configurationId(
@@ -54,9 +54,9 @@ export function certificateRevisionOf({ config: { tls } }: Kit): string {
   );
 }
 
-function tlsOf(kit: Kit): KitTls {
-  const { tls } = kit.config;
-  const { serverTls, peerTls, clientTls } = namesOf(kit);
+function tlsOf(setup: ClusterSetup): KitTls {
+  const { tls } = setup.config;
+  const { serverTls, peerTls, clientTls } = namesOf(setup);
   const { issuerName, issuerKind } = tls.certManager;
   return {
     mode: tls.mode,
@@ -79,7 +79,7 @@ function tlsOf(kit: Kit): KitTls {
   };
 }
 
-function backupOf({ config, namespace }: Kit): KitBackup {
+function backupOf({ config, namespace }: ClusterSetup): KitBackup {
   const { destination, retention, encryption, verify, waitForRestore } = config.backup;
   return {
     destination: destinationOf(destination, `${namespace}/${config.name}`, BACKUP_VOLUME_PATH),
@@ -100,19 +100,19 @@ export const hasBootstrap = ({ bootstrap }: ClusterConfig): boolean =>
   bootstrap.from.destination.kind !== 'none';
 
 /** The claim that only the bootstrap pod mounts; '' for none. A pod must not mount one claim as two volumes. */
-export function bootstrapClaimOf(kit: Kit): string {
-  const { existingClaim } = kit.config.bootstrap.from.destination.volume;
-  const { enabled, destination } = kit.config.backup;
-  const own = destination.volume.existingClaim || namesOf(kit).backup;
+export function bootstrapClaimOf(setup: ClusterSetup): string {
+  const { existingClaim } = setup.config.bootstrap.from.destination.volume;
+  const { enabled, destination } = setup.config.backup;
+  const own = destination.volume.existingClaim || namesOf(setup).backup;
   return enabled && destination.kind === 'volume' && existingClaim === own ? '' : existingClaim;
 }
 
-function bootstrapOf(kit: Kit): KitBootstrap {
-  const { backup, bootstrap, name } = kit.config;
+function bootstrapOf(setup: ClusterSetup): KitBootstrap {
+  const { backup, bootstrap, name } = setup.config;
   const { destination, encryption, cluster, ...point } = bootstrap.from;
   const isOwn = destination.kind === 'backup';
-  const source = cluster || `${kit.namespace}/${name}`;
-  const volumePath = bootstrapClaimOf(kit) === '' ? BACKUP_VOLUME_PATH : BOOTSTRAP_VOLUME_PATH;
+  const source = cluster || `${setup.namespace}/${name}`;
+  const volumePath = bootstrapClaimOf(setup) === '' ? BACKUP_VOLUME_PATH : BOOTSTRAP_VOLUME_PATH;
   return {
     ...point,
     destination: destinationOf(isOwn ? backup.destination : destination, source, volumePath),
@@ -147,16 +147,16 @@ export function jobHash(...parts: readonly object[]): string {
   return createHash('sha256').update(text).digest('hex').slice(0, 8);
 }
 
-export function kitConfigMap(kit: Kit): Manifest<'ConfigMap'> {
+export function kitConfigMap(setup: ClusterSetup): Manifest<'ConfigMap'> {
   return {
     apiVersion: 'v1',
     kind: 'ConfigMap',
-    metadata: metadataOf(kit, namesOf(kit).config),
+    metadata: metadataOf(setup, namesOf(setup).config),
     data: {
-      ...(kit.config.audit.path === ''
+      ...(setup.config.audit.path === ''
         ? {}
-        : { [AUDIT_POLICY]: canonicalJson(kit.config.audit.policy) }),
-      'kit.json': canonicalJson(kitFileOf(kit)),
+        : { [AUDIT_POLICY]: canonicalJson(setup.config.audit.policy) }),
+      'kit.json': canonicalJson(kitFileOf(setup)),
     },
   };
 }

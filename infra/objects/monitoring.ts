@@ -5,12 +5,16 @@ import { dashboard } from './dashboard.ts';
 import { canonicalJson } from './kit-json.ts';
 import { metadataOf, namesOf } from './names.ts';
 import type { Manifest, Metadata, Relabeling } from './manifest.ts';
-import type { Kit } from './types.ts';
+import type { ClusterSetup } from './types.ts';
 
 const API_VERSION = 'monitoring.coreos.com/v1';
 
-function labelled(kit: Kit, name: string, labels: Readonly<Record<string, string>>): Metadata {
-  const metadata = metadataOf(kit, name);
+function labelled(
+  setup: ClusterSetup,
+  name: string,
+  labels: Readonly<Record<string, string>>,
+): Metadata {
+  const metadata = metadataOf(setup, name);
   return { ...metadata, labels: { ...metadata.labels, ...labels } };
 }
 
@@ -18,17 +22,17 @@ function labelled(kit: Kit, name: string, labels: Readonly<Record<string, string
  * Scrapes through the headless Service, which includes members that are not ready. The Service is
  * matched by name, because Argo CD can overwrite the `instance` label with the Application name.
  */
-export function serviceMonitor(kit: Kit): Manifest<'ServiceMonitor'> {
-  const { interval, labels } = kit.config.monitoring.serviceMonitor;
-  const names = namesOf(kit);
+export function serviceMonitor(setup: ClusterSetup): Manifest<'ServiceMonitor'> {
+  const { interval, labels } = setup.config.monitoring.serviceMonitor;
+  const names = namesOf(setup);
   const relabelings: Relabeling[] = [
     { action: 'keep', sourceLabels: ['__meta_kubernetes_service_name'], regex: names.headless },
-    { targetLabel: 'job', replacement: kit.config.name },
+    { targetLabel: 'job', replacement: setup.config.name },
   ];
   return {
     apiVersion: API_VERSION,
     kind: 'ServiceMonitor',
-    metadata: labelled(kit, names.members, labels),
+    metadata: labelled(setup, names.members, labels),
     spec: {
       selector: { matchLabels: { 'app.kubernetes.io/name': 'binnacle' } },
       endpoints: [{ port: 'metrics', path: '/metrics', interval, relabelings }],
@@ -36,17 +40,17 @@ export function serviceMonitor(kit: Kit): Manifest<'ServiceMonitor'> {
   };
 }
 
-export function prometheusRule(kit: Kit): Manifest<'PrometheusRule'> {
-  const { labels, runbookBase } = kit.config.monitoring.prometheusRule;
+export function prometheusRule(setup: ClusterSetup): Manifest<'PrometheusRule'> {
+  const { labels, runbookBase } = setup.config.monitoring.prometheusRule;
   return {
     apiVersion: API_VERSION,
     kind: 'PrometheusRule',
-    metadata: labelled(kit, namesOf(kit).members, labels),
+    metadata: labelled(setup, namesOf(setup).members, labels),
     spec: {
       groups: [
         {
-          name: `${kit.namespace}-${kit.config.name}`,
-          rules: alertsOf(kit).map((alert) => ruleOf(alert, runbookBase)),
+          name: `${setup.namespace}-${setup.config.name}`,
+          rules: alertsOf(setup).map((alert) => ruleOf(alert, runbookBase)),
         },
       ],
     },
@@ -56,16 +60,16 @@ export function prometheusRule(kit: Kit): Manifest<'PrometheusRule'> {
 /** The label that the Grafana sidecar selects by default. */
 const SIDECAR_LABEL = { grafana_dashboard: '1' };
 
-export function dashboardConfigMap(kit: Kit): Manifest<'ConfigMap'> {
-  const { labels } = kit.config.monitoring.dashboard;
-  const { namespace } = kit;
-  const { name } = kit.config;
+export function dashboardConfigMap(setup: ClusterSetup): Manifest<'ConfigMap'> {
+  const { labels } = setup.config.monitoring.dashboard;
+  const { namespace } = setup;
+  const { name } = setup.config;
   const place = `${namespace}-${name}`;
   const uid = `binnacle-${createHash('sha256').update(place).digest('hex').slice(0, 12)}`;
   return {
     apiVersion: 'v1',
     kind: 'ConfigMap',
-    metadata: labelled(kit, namesOf(kit).dashboard, { ...SIDECAR_LABEL, ...labels }),
+    metadata: labelled(setup, namesOf(setup).dashboard, { ...SIDECAR_LABEL, ...labels }),
     // The sidecar writes all ConfigMaps to one directory, so the file name must be unique.
     data: { [`binnacle-${place}.json`]: canonicalJson(dashboard({ namespace, name, uid })) },
   };

@@ -6,7 +6,7 @@ import type { Release } from '../../node/src/kubernetes/index.ts';
 import type { CommonMetadata } from '../../node/src/kubernetes/run-time-objects.ts';
 import { withoutEmpty } from '../../node/src/kubernetes/without-empty.ts';
 import type { Metadata } from './manifest.ts';
-import type { Kit } from './types.ts';
+import type { ClusterSetup } from './types.ts';
 
 /** `member` also covers objects that serve the whole cluster. */
 export type Component =
@@ -21,13 +21,13 @@ export type Component =
   | 'image-check';
 
 /** The values that determine member addresses. */
-export const releaseOf = ({ config: { name, tls }, namespace }: Kit): Release => ({
+export const releaseOf = ({ config: { name, tls }, namespace }: ClusterSetup): Release => ({
   name,
   namespace,
   clusterDomain: tls.clusterDomain,
 });
 
-export function namesOf({ config: { name, tls } }: Kit) {
+export function namesOf({ config: { name, tls } }: ClusterSetup) {
   const provided = tls.issuer === 'provided' ? Object.values(tls.provided) : [];
   // The reconciler writes the Secrets that pods mount, so they must not be the user's.
   const mounted = (role: string): string =>
@@ -66,7 +66,7 @@ export function namesOf({ config: { name, tls } }: Kit) {
 }
 
 /** Pod selector. Must never change, because a StatefulSet's selector is immutable. */
-export function selectorOf({ config }: Kit, component: Component): Record<string, string> {
+export function selectorOf({ config }: ClusterSetup, component: Component): Record<string, string> {
   return {
     'app.kubernetes.io/name': 'binnacle',
     'app.kubernetes.io/instance': config.name,
@@ -75,34 +75,34 @@ export function selectorOf({ config }: Kit, component: Component): Record<string
 }
 
 /** Omits the version label, so that upgrading only the kit does not restart members. */
-export function podLabels(kit: Kit, component: Component): Record<string, string> {
+export function podLabels(setup: ClusterSetup, component: Component): Record<string, string> {
   return {
-    ...kit.config.commonLabels,
-    ...selectorOf(kit, component),
+    ...setup.config.commonLabels,
+    ...selectorOf(setup, component),
     'app.kubernetes.io/part-of': 'binnacle',
   };
 }
 
 export function metadataOf(
-  kit: Kit,
+  setup: ClusterSetup,
   name: string,
   component: Component = 'member',
   annotations: Metadata['annotations'] = {},
 ): Metadata {
   return {
     name,
-    namespace: kit.namespace,
+    namespace: setup.namespace,
     labels: {
-      ...podLabels(kit, component),
-      'app.kubernetes.io/managed-by': kit.managedBy,
+      ...podLabels(setup, component),
+      'app.kubernetes.io/managed-by': setup.managedBy,
       'app.kubernetes.io/version': VERSION,
     },
-    ...withoutEmpty({ annotations: { ...kit.config.commonAnnotations, ...annotations } }),
+    ...withoutEmpty({ annotations: { ...setup.config.commonAnnotations, ...annotations } }),
   };
 }
 
 /** For the objects that are created at run time. Undefined if there is none. */
-export function commonOf({ config }: Kit): CommonMetadata | undefined {
+export function commonOf({ config }: ClusterSetup): CommonMetadata | undefined {
   const common = withoutEmpty({
     labels: config.commonLabels,
     annotations: config.commonAnnotations,
@@ -126,7 +126,7 @@ export function repositoryOf({
 }
 
 /** The full image reference. A digest takes precedence over the tag. */
-export function imageOf({ config: { image } }: Kit): string {
+export function imageOf({ config: { image } }: ClusterSetup): string {
   const { tag, digest } = image;
   const name = repositoryOf(image);
   return digest === '' ? `${name}:${tag === '' ? VERSION : tag}` : `${name}@${digest}`;

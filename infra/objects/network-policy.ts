@@ -4,7 +4,7 @@ import { clientPeers } from './clients.ts';
 import { kitFileOf } from './kit-json.ts';
 import { metadataOf, namesOf, selectorOf } from './names.ts';
 import type { Manifest, NetworkPeer, NetworkPort } from './manifest.ts';
-import type { Kit } from './types.ts';
+import type { ClusterSetup } from './types.ts';
 
 type Spec = Manifest<'NetworkPolicy'>['spec'];
 type Rules = NonNullable<Spec['egress']>;
@@ -24,55 +24,57 @@ const CREDENTIALS: Rules[number] = {
   ports: on(80, 988),
 };
 
-const ownLabels = ({ config }: Kit) => ({
+const ownLabels = ({ config }: ClusterSetup) => ({
   'app.kubernetes.io/name': 'binnacle',
   'app.kubernetes.io/instance': config.name,
 });
 
-const ownPods = (kit: Kit): NetworkPeer => ({ podSelector: { matchLabels: ownLabels(kit) } });
+const ownPods = (setup: ClusterSetup): NetworkPeer => ({
+  podSelector: { matchLabels: ownLabels(setup) },
+});
 
-const egressOf = (kit: Kit): Rules => [
-  { to: [ownPods(kit)] },
+const egressOf = (setup: ClusterSetup): Rules => [
+  { to: [ownPods(setup)] },
   { ports: NEEDED },
-  ...kit.config.networkPolicy.egress,
+  ...setup.config.networkPolicy.egress,
 ];
 
 function policy(metadata: Manifest['metadata'], spec: Spec): Manifest<'NetworkPolicy'> {
   return { apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', metadata, spec };
 }
 
-export function networkPolicy(kit: Kit): Manifest<'NetworkPolicy'> {
-  const { clients, egress } = kit.config.networkPolicy;
+export function networkPolicy(setup: ClusterSetup): Manifest<'NetworkPolicy'> {
+  const { clients, egress } = setup.config.networkPolicy;
   const isClosed = egress.length > 0;
-  return policy(metadataOf(kit, namesOf(kit).members), {
-    podSelector: { matchLabels: selectorOf(kit, 'member') },
+  return policy(metadataOf(setup, namesOf(setup).members), {
+    podSelector: { matchLabels: selectorOf(setup, 'member') },
     policyTypes: isClosed ? ['Ingress', 'Egress'] : ['Ingress'],
     ingress: [
-      { from: [ownPods(kit)], ports: on(PEER_PORT) },
+      { from: [ownPods(setup)], ports: on(PEER_PORT) },
       clients.length === 0
         ? { ports: on(CLIENT_PORT) }
-        : { from: [ownPods(kit), ...clients, ...clientPeers(kit)], ports: on(CLIENT_PORT) },
+        : { from: [ownPods(setup), ...clients, ...clientPeers(setup)], ports: on(CLIENT_PORT) },
       { ports: on(PROBE_PORT) },
     ],
-    ...(isClosed && { egress: egressOf(kit) }),
+    ...(isClosed && { egress: egressOf(setup) }),
   });
 }
 
-export const hasEgressPolicies = ({ networkPolicy: wanted }: Kit['config']): boolean =>
+export const hasEgressPolicies = ({ networkPolicy: wanted }: ClusterSetup['config']): boolean =>
   wanted.enabled && wanted.defaultDeny;
 
 /** The connections that every pod opens. */
-export function egressPolicy(kit: Kit): Manifest<'NetworkPolicy'> {
-  return policy(metadataOf(kit, `${kit.config.name}-egress`), {
-    podSelector: { matchLabels: ownLabels(kit) },
+export function egressPolicy(setup: ClusterSetup): Manifest<'NetworkPolicy'> {
+  return policy(metadataOf(setup, `${setup.config.name}-egress`), {
+    podSelector: { matchLabels: ownLabels(setup) },
     policyTypes: ['Egress'],
-    egress: egressOf(kit),
+    egress: egressOf(setup),
   });
 }
 
 /** The way to the backup destinations, which members do not need. */
-export function destinationPolicy(kit: Kit): Manifest<'NetworkPolicy'> {
-  const { backup, bootstrap } = kitFileOf(kit);
+export function destinationPolicy(setup: ClusterSetup): Manifest<'NetworkPolicy'> {
+  const { backup, bootstrap } = kitFileOf(setup);
   const ports = [backup?.destination, bootstrap?.destination].flatMap((destination) => {
     const endpoint =
       destination !== undefined && 'endpoint' in destination ? destination.endpoint : '';
@@ -81,9 +83,9 @@ export function destinationPolicy(kit: Kit): Manifest<'NetworkPolicy'> {
     return Number(port || (protocol === 'http:' ? 80 : 443));
   });
   const values = ['backup', 'archive', 'bootstrap'];
-  return policy(metadataOf(kit, namesOf(kit).backup, 'backup'), {
+  return policy(metadataOf(setup, namesOf(setup).backup, 'backup'), {
     podSelector: {
-      matchLabels: ownLabels(kit),
+      matchLabels: ownLabels(setup),
       matchExpressions: [{ key: 'app.kubernetes.io/component', operator: 'In', values }],
     },
     policyTypes: ['Egress'],

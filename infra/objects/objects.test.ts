@@ -5,7 +5,7 @@ import {
   type ClusterConfigInput,
   VERSION,
 } from '../../node/src/cluster-config/index.ts';
-import { kitObjects, type JsonObject, type KubernetesObject } from './index.ts';
+import { clusterObjects, type JsonObject, type KubernetesObject } from './index.ts';
 import { canonicalJson } from './kit-json.ts';
 
 const DEPLOYMENT = { namespace: 'shop', managedBy: 'Pulumi' } as const;
@@ -15,7 +15,7 @@ const S3: ClusterConfigInput['backup'] = {
 };
 
 const render = (input: ClusterConfigInput = {}): KubernetesObject[] =>
-  kitObjects(clusterSchema.parse(input), DEPLOYMENT);
+  clusterObjects(clusterSchema.parse(input), DEPLOYMENT);
 
 function only(objects: readonly KubernetesObject[], kind: string, suffix = ''): KubernetesObject {
   const found = objects.filter(
@@ -373,7 +373,7 @@ describe('the StatefulSet', () => {
 });
 
 describe('kit.json', () => {
-  const kitOf = (input: ClusterConfigInput) => {
+  const kitFileOf = (input: ClusterConfigInput) => {
     const { data } = only(render(input), 'ConfigMap', '-config') as unknown as {
       data: Record<string, string>;
     };
@@ -381,18 +381,18 @@ describe('kit.json', () => {
   };
 
   it('is what the jobs read', () => {
-    expect(kitOf({ members: 5, tls: { extraSans: ['a.example'] } })).toMatchObject({
+    expect(kitFileOf({ members: 5, tls: { extraSans: ['a.example'] } })).toMatchObject({
       name: 'binnacle',
       namespace: 'shop',
       members: 5,
       tls: { mode: 'mutual', extraSans: ['a.example'], peerSecret: 'binnacle-peer-tls' },
       backup: null,
     });
-    expect(kitOf({ backup: { ...S3, encryption: { secret: 'k' } } }).backup).toMatchObject({
+    expect(kitFileOf({ backup: { ...S3, encryption: { secret: 'k' } } }).backup).toMatchObject({
       destination: { kind: 's3', bucket: 'backups', prefix: 'shop/binnacle/' },
       encryptionKeyFile: '/etc/binnacle/backup-key/key',
     });
-    expect(kitOf({ backup: { enabled: true } }).backup?.destination).toEqual({
+    expect(kitFileOf({ backup: { enabled: true } }).backup?.destination).toEqual({
       kind: 'volume',
       path: '/backup',
     });

@@ -10,7 +10,7 @@ import { selectorOf } from './names.ts';
 import { verbatim } from './pods.ts';
 import { withoutEmpty } from '../../node/src/kubernetes/without-empty.ts';
 import type { PodSpec, SpreadConstraint } from './manifest.ts';
-import type { Kit } from './types.ts';
+import type { ClusterSetup } from './types.ts';
 
 type Affinity = NonNullable<PodSpec['affinity']>;
 type Selector = NonNullable<SpreadConstraint['labelSelector']>;
@@ -18,17 +18,19 @@ type Selector = NonNullable<SpreadConstraint['labelSelector']>;
 /** The fewest domains with which the loss of one leaves a majority. */
 const MIN_DOMAINS = 3;
 
-export function memberPlacement(kit: Kit): Pick<PodSpec, 'affinity' | 'topologySpreadConstraints'> {
-  const { topologySpreadConstraints: own, affinity } = kit.config.placement;
-  const constraints = own.length > 0 ? verbatim<SpreadConstraint>(own) : usualConstraints(kit);
+export function memberPlacement(
+  setup: ClusterSetup,
+): Pick<PodSpec, 'affinity' | 'topologySpreadConstraints'> {
+  const { topologySpreadConstraints: own, affinity } = setup.config.placement;
+  const constraints = own.length > 0 ? verbatim<SpreadConstraint>(own) : usualConstraints(setup);
   // Autopilot rejects anti-affinity in pods that request less than 500m of CPU. Its nodes all have zones.
-  const hasAntiAffinity = own.length === 0 && kit.config.platform !== 'gke-autopilot';
+  const hasAntiAffinity = own.length === 0 && setup.config.platform !== 'gke-autopilot';
   return {
-    ...withoutEmpty({ affinity: hasAntiAffinity ? withAntiAffinity(kit, affinity) : affinity }),
+    ...withoutEmpty({ affinity: hasAntiAffinity ? withAntiAffinity(setup, affinity) : affinity }),
     topologySpreadConstraints: constraints.map((each) => ({
       ...each,
       labelSelector: ignoring(
-        each.labelSelector ?? members(kit),
+        each.labelSelector ?? members(setup),
         SPARE_LABEL,
         ...(each.whenUnsatisfiable === 'DoNotSchedule' ? [SPREAD_EXEMPT_LABEL] : []),
       ),
@@ -36,15 +38,15 @@ export function memberPlacement(kit: Kit): Pick<PodSpec, 'affinity' | 'topologyS
   };
 }
 
-const members = (kit: Kit): Selector => ({ matchLabels: selectorOf(kit, 'member') });
+const members = (setup: ClusterSetup): Selector => ({ matchLabels: selectorOf(setup, 'member') });
 
-const topologyKeysOf = ({ config }: Kit): string[] => [
+const topologyKeysOf = ({ config }: ClusterSetup): string[] => [
   ...new Set([config.placement.topologyKey, ZONE_LABEL, NODE_LABEL]),
 ];
 
-function usualConstraints(kit: Kit): SpreadConstraint[] {
-  const { topologyKey: chosen, whenUnsatisfiable } = kit.config.placement;
-  return topologyKeysOf(kit).map((topologyKey) => {
+function usualConstraints(setup: ClusterSetup): SpreadConstraint[] {
+  const { topologyKey: chosen, whenUnsatisfiable } = setup.config.placement;
+  return topologyKeysOf(setup).map((topologyKey) => {
     if (topologyKey !== chosen || whenUnsatisfiable !== 'DoNotSchedule')
       return { maxSkew: 1, topologyKey, whenUnsatisfiable: 'ScheduleAnyway' };
     // With fewer domains than this, each takes one member. The member count would restart the members when it changes.
@@ -57,9 +59,9 @@ function usualConstraints(kit: Kit): SpreadConstraint[] {
  * The scheduler ignores all soft constraints on a node that lacks the label of one, such as the zone.
  * Anti-affinity has no such rule. It also keeps free capacity from outweighing the zone.
  */
-function withAntiAffinity(kit: Kit, affinity: Affinity): Affinity {
-  const labelSelector = ignoring(members(kit), SPARE_LABEL);
-  const terms = topologyKeysOf(kit).map((topologyKey) => ({
+function withAntiAffinity(setup: ClusterSetup, affinity: Affinity): Affinity {
+  const labelSelector = ignoring(members(setup), SPARE_LABEL);
+  const terms = topologyKeysOf(setup).map((topologyKey) => ({
     weight: topologyKey === NODE_LABEL ? 10 : 100,
     podAffinityTerm: { topologyKey, labelSelector },
   }));

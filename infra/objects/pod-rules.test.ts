@@ -6,13 +6,13 @@ import {
   type ClusterConfig,
   type ClusterConfigInput,
 } from '../../node/src/cluster-config/index.ts';
-import { kitObjects, type Manifest } from './index.ts';
+import { clusterObjects, type Manifest } from './index.ts';
 import { imageCheckJob } from './jobs.ts';
 import type { PodTemplate } from './manifest.ts';
 import { imageOf } from './names.ts';
 import { denyAll, isAllowed, type Endpoint } from './testing/network-policies.ts';
 
-const kitOf = (config: ClusterConfig) => ({
+const setupOf = (config: ClusterConfig) => ({
   config,
   namespace: 'shop',
   managedBy: 'Helm' as const,
@@ -29,7 +29,7 @@ function templateOf(object: Manifest): PodTemplate[] {
 function podsWith(change: (config: ClusterConfig) => Partial<ClusterConfig> = () => ({})) {
   return PARSED.flatMap(([title, parsed]) => {
     const config = { ...parsed, ...change(parsed) };
-    const objects = [...kitObjects(config, kitOf(config)), imageCheckJob(kitOf(config))];
+    const objects = [...clusterObjects(config, setupOf(config)), imageCheckJob(setupOf(config))];
     return objects.flatMap((object) =>
       templateOf(object).map(({ metadata, spec }) => ({
         where: `${object.kind} ${object.metadata.name} of ${title}`,
@@ -67,7 +67,7 @@ test.each<[string, (pod: Pod) => unknown]>([
       main.readinessProbe &&
       main.livenessProbe.httpGet?.path !== main.readinessProbe.httpGet?.path,
   ],
-  ['runs the configured image', ({ main, config }) => main.image === imageOf(kitOf(config))],
+  ['runs the configured image', ({ main, config }) => main.image === imageOf(setupOf(config))],
   [
     'has the pull secrets',
     ({ spec, config }) => config.image.pullSecrets.length === 0 || spec.imagePullSecrets,
@@ -162,7 +162,7 @@ test.each<[string, string, number, string, boolean]>([
     },
   };
   const config = clusterSchema.parse(input);
-  const own = kitObjects(config, kitOf(config)).filter((one) => one.kind === 'NetworkPolicy');
+  const own = clusterObjects(config, setupOf(config)).filter((one) => one.kind === 'NetworkPolicy');
   const at = (place: string): Endpoint => {
     const labels = {
       'app.kubernetes.io/name': 'binnacle',

@@ -19,7 +19,7 @@ import type {
   VolumeMount,
   VolumeProjection,
 } from './manifest.ts';
-import type { Kit } from './types.ts';
+import type { ClusterSetup } from './types.ts';
 import { withoutEmpty } from '../../node/src/kubernetes/without-empty.ts';
 
 /** The image's user. */
@@ -52,7 +52,7 @@ const POD_SECURITY: PodSecurityContext = {
   seccompProfile: { type: 'RuntimeDefault' },
 };
 
-function podSecurity({ config }: Kit): PodSecurityContext {
+function podSecurity({ config }: ClusterSetup): PodSecurityContext {
   const isFixed = config.podSecurityContext.fixedUser && config.platform !== 'openshift';
   return { ...POD_SECURITY, ...(isFixed ? FIXED_USER : {}) };
 }
@@ -83,9 +83,9 @@ export function env(name: string, value: string): EnvVar {
 
 export const KIT_ENV = env('BINNACLE_KIT_FILE', `${KIT_DIR}/kit.json`);
 
-export const kitVolume = (kit: Kit): Volume => ({
+export const kitVolume = (setup: ClusterSetup): Volume => ({
   name: 'kit',
-  configMap: { name: namesOf(kit).config },
+  configMap: { name: namesOf(setup).config },
 });
 
 function fieldEnv(name: string, fieldPath: string): EnvVar {
@@ -108,16 +108,16 @@ function withoutRepeats(variables: readonly EnvVar[]): EnvVar[] {
 
 /** A pod spec without its containers. */
 export function podSpec(
-  kit: Kit,
+  setup: ClusterSetup,
   serviceAccountName: string,
   volumes: readonly Volume[],
 ): Omit<PodSpec, 'containers'> {
-  const { image, placement, extraVolumes } = kit.config;
+  const { image, placement, extraVolumes } = setup.config;
   return {
     serviceAccountName,
     automountServiceAccountToken: true,
     enableServiceLinks: false,
-    securityContext: podSecurity(kit),
+    securityContext: podSecurity(setup),
     ...withoutEmpty({
       // Server-side apply rejects duplicate names.
       imagePullSecrets: [
@@ -153,24 +153,24 @@ export function probe(path: string, timing: Probe): Probe {
 }
 
 /** A container of a job or Deployment. Verifying a backup can keep the process busy for a while. */
-export function container(kit: Kit, name: string, options: ContainerOptions): Container {
+export function container(setup: ClusterSetup, name: string, options: ContainerOptions): Container {
   const variables = [env('BINNACLE_PROBE_PORT', `${PROBE_PORT}`), ...options.variables];
   return {
-    ...containerWithoutProbes(kit, name, { ...options, variables }),
+    ...containerWithoutProbes(setup, name, { ...options, variables }),
     livenessProbe: probe('live', { periodSeconds: 30, failureThreshold: 20, timeoutSeconds: 10 }),
     readinessProbe: probe('ready', { periodSeconds: 5, failureThreshold: 12, timeoutSeconds: 5 }),
   };
 }
 
 export function containerWithoutProbes(
-  kit: Kit,
+  setup: ClusterSetup,
   name: string,
   { args, variables, mounts }: ContainerOptions,
 ): Container {
-  const { image, extraEnv, extraVolumeMounts } = kit.config;
+  const { image, extraEnv, extraVolumeMounts } = setup.config;
   return {
     name,
-    image: imageOf(kit),
+    image: imageOf(setup),
     imagePullPolicy: image.pullPolicy,
     args,
     env: withoutRepeats([...verbatim<EnvVar>(extraEnv), ...POD_ENV, ...variables]),
@@ -224,13 +224,13 @@ export const mount = (name: string, mountPath: string, isReadOnly = true): Volum
 const EVICTABLE = { 'cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes': 'tmp' };
 
 export function podTemplate(
-  kit: Kit,
+  setup: ClusterSetup,
   component: Component,
   spec: PodSpec,
   own: Partial<Pick<Metadata, 'labels' | 'annotations'>> = {},
 ): PodTemplate {
-  const labels = { ...podLabels(kit, component), ...own.labels };
-  const annotations = { ...EVICTABLE, ...kit.config.podAnnotations, ...own.annotations };
+  const labels = { ...podLabels(setup, component), ...own.labels };
+  const annotations = { ...EVICTABLE, ...setup.config.podAnnotations, ...own.annotations };
   return { metadata: { labels, annotations }, spec };
 }
 

@@ -16,53 +16,53 @@ import {
 } from './pods.ts';
 import { memberTemplate } from './stateful-set.ts';
 import type { JobSpec, Manifest, PodSpec } from './manifest.ts';
-import type { Kit } from './types.ts';
+import type { ClusterSetup } from './types.ts';
 
-function reconcilePodSpec(kit: Kit, args: readonly string[]): PodSpec {
+function reconcilePodSpec(setup: ClusterSetup, args: readonly string[]): PodSpec {
   const options = { args, variables: [KIT_ENV], mounts: [mount('kit', KIT_DIR)] };
-  const resources = resourcesOf(kit.config.reconcile.resources);
+  const resources = resourcesOf(setup.config.reconcile.resources);
   return {
-    ...podSpec(kit, namesOf(kit).reconcile, [kitVolume(kit)]),
-    containers: [{ ...container(kit, 'reconcile', options), ...resources }],
+    ...podSpec(setup, namesOf(setup).reconcile, [kitVolume(setup)]),
+    containers: [{ ...container(setup, 'reconcile', options), ...resources }],
   };
 }
 
-export function reconcilerDeployment(kit: Kit): Manifest<'Deployment'> {
-  const pod = leavingFailedNodes(reconcilePodSpec(kit, ['reconcile', '--watch']));
+export function reconcilerDeployment(setup: ClusterSetup): Manifest<'Deployment'> {
+  const pod = leavingFailedNodes(reconcilePodSpec(setup, ['reconcile', '--watch']));
   return {
     apiVersion: 'apps/v1',
     kind: 'Deployment',
-    metadata: metadataOf(kit, namesOf(kit).reconciler, 'reconciler'),
+    metadata: metadataOf(setup, namesOf(setup).reconciler, 'reconciler'),
     spec: {
       replicas: 1,
       // A second pod may not fit a ResourceQuota, and Recreate would wait for a pod on a failed node.
       strategy: { type: 'RollingUpdate', rollingUpdate: { maxSurge: 0, maxUnavailable: 1 } },
-      selector: { matchLabels: selectorOf(kit, 'reconciler') },
-      template: podTemplate(kit, 'reconciler', pod),
+      selector: { matchLabels: selectorOf(setup, 'reconciler') },
+      template: podTemplate(setup, 'reconciler', pod),
     },
   };
 }
 
-const jobSpec = (kit: Kit): JobSpec => ({
+const jobSpec = (setup: ClusterSetup): JobSpec => ({
   backoffLimit: 20,
-  template: podTemplate(kit, 'reconcile', {
-    ...reconcilePodSpec(kit, ['reconcile']),
+  template: podTemplate(setup, 'reconcile', {
+    ...reconcilePodSpec(setup, ['reconcile']),
     restartPolicy: 'OnFailure',
   }),
 });
 
 /** Completes when the configuration is applied. Each change gives it a new name. */
-export function reconcileJob(kit: Kit): Manifest<'Job'> {
-  const metadata = metadataOf(kit, namesOf(kit).reconcile, 'reconcile');
-  return job(metadata, jobSpec(kit), kitFileOf(kit), memberTemplate(kit));
+export function reconcileJob(setup: ClusterSetup): Manifest<'Job'> {
+  const metadata = metadataOf(setup, namesOf(setup).reconcile, 'reconcile');
+  return job(metadata, jobSpec(setup), kitFileOf(setup), memberTemplate(setup));
 }
 
 /** It is safe to interrupt, so `Replace` keeps a stuck run from blocking later ones. */
-export function reconcileCronJob(kit: Kit): Manifest<'CronJob'> {
+export function reconcileCronJob(setup: ClusterSetup): Manifest<'CronJob'> {
   return {
     apiVersion: 'batch/v1',
     kind: 'CronJob',
-    metadata: metadataOf(kit, namesOf(kit).reconcile, 'reconcile'),
-    spec: cronSpec(kit.config.tls.renewal.schedule, 1, 'Replace', jobSpec(kit)),
+    metadata: metadataOf(setup, namesOf(setup).reconcile, 'reconcile'),
+    spec: cronSpec(setup.config.tls.renewal.schedule, 1, 'Replace', jobSpec(setup)),
   };
 }

@@ -14,36 +14,36 @@ import { metadataOf, namesOf, selectorOf } from './names.ts';
 import { leavingFailedNodes, podTemplate } from './pods.ts';
 import { statefulSet } from './stateful-set.ts';
 import type { DeploymentSpec, Manifest, PodSpec } from './manifest.ts';
-import type { Kit } from './types.ts';
+import type { ClusterSetup } from './types.ts';
 
 /** Restarts the pod when the settings that it reads from kit.json change. */
 const SETTINGS_CHECKSUM = 'binnacle.dev/settings-checksum';
 
-export function archiveDeployment(kit: Kit): Manifest<'Deployment'> {
-  const { interval, recoveryWindow } = kit.config.backup.archive;
+export function archiveDeployment(setup: ClusterSetup): Manifest<'Deployment'> {
+  const { interval, recoveryWindow } = setup.config.backup.archive;
   const args = ['archive', `--interval=${interval}`, `--window=${recoveryWindow}`];
-  const pod = backupPodSpec(kit, { name: 'archive', args });
-  return deployment(kit, 'archive', {
+  const pod = backupPodSpec(setup, { name: 'archive', args });
+  return deployment(setup, 'archive', {
     pod: leavingFailedNodes(pod),
     // Two archivers may overlap, so a rolling update leaves no pause.
-    spec: { replicas: kit.config.stopped ? 0 : 1 },
-    settings: { backup: kitFileOf(kit).backup },
+    spec: { replicas: setup.config.stopped ? 0 : 1 },
+    settings: { backup: kitFileOf(setup).backup },
   });
 }
 
-export function bootstrapDeployment(kit: Kit): Manifest<'Deployment'> {
-  const { destination, encryption } = kit.config.bootstrap.from;
-  const { backup, bootstrap } = kitFileOf(kit);
-  const pod = backupPodSpec(kit, {
+export function bootstrapDeployment(setup: ClusterSetup): Manifest<'Deployment'> {
+  const { destination, encryption } = setup.config.bootstrap.from;
+  const { backup, bootstrap } = kitFileOf(setup);
+  const pod = backupPodSpec(setup, {
     name: 'bootstrap',
     args: ['bootstrap'],
     source: destination,
     mounted: [
-      ...claimAt('bootstrap', bootstrapClaimOf(kit), BOOTSTRAP_VOLUME_PATH, true),
+      ...claimAt('bootstrap', bootstrapClaimOf(setup), BOOTSTRAP_VOLUME_PATH, true),
       ...secretAt('bootstrap-key', encryption.secret, BOOTSTRAP_KEY_DIR),
     ],
   });
-  return deployment(kit, 'bootstrap', {
+  return deployment(setup, 'bootstrap', {
     pod,
     // No replicas: it starts with one pod and scales itself to zero (node/src/kubernetes/bootstrap-deployment.ts).
     spec: { strategy: { type: 'Recreate' } },
@@ -52,28 +52,31 @@ export function bootstrapDeployment(kit: Kit): Manifest<'Deployment'> {
 }
 
 /** Members read the annotation, which is not part of their pod template. */
-export function bootstrappedStatefulSet(kit: Kit): Manifest<'StatefulSet'> {
-  const set = statefulSet(kit);
-  const annotations = { ...set.metadata.annotations, [BOOTSTRAP_MEMBERS]: `${kit.config.members}` };
+export function bootstrappedStatefulSet(setup: ClusterSetup): Manifest<'StatefulSet'> {
+  const set = statefulSet(setup);
+  const annotations = {
+    ...set.metadata.annotations,
+    [BOOTSTRAP_MEMBERS]: `${setup.config.members}`,
+  };
   return { ...set, metadata: { ...set.metadata, annotations } };
 }
 
 function deployment(
-  kit: Kit,
+  setup: ClusterSetup,
   component: 'archive' | 'bootstrap',
   { pod, spec, settings }: { pod: PodSpec; spec: Partial<DeploymentSpec>; settings: object },
 ): Manifest<'Deployment'> {
   const annotations = { [SETTINGS_CHECKSUM]: jobHash(settings) };
-  const source = component === 'bootstrap' ? kit.config.bootstrap.from.destination : undefined;
-  const labels = identityLabels(kit.config.backup, source);
+  const source = component === 'bootstrap' ? setup.config.bootstrap.from.destination : undefined;
+  const labels = identityLabels(setup.config.backup, source);
   return {
     apiVersion: 'apps/v1',
     kind: 'Deployment',
-    metadata: metadataOf(kit, namesOf(kit)[component], component),
+    metadata: metadataOf(setup, namesOf(setup)[component], component),
     spec: {
       ...spec,
-      selector: { matchLabels: selectorOf(kit, component) },
-      template: podTemplate(kit, component, pod, { labels, annotations }),
+      selector: { matchLabels: selectorOf(setup, component) },
+      template: podTemplate(setup, component, pod, { labels, annotations }),
     },
   };
 }

@@ -6,31 +6,31 @@ import { container, podSpec, podTemplate } from './pods.ts';
 import { resourcesOf } from '../../node/src/cluster-config/sizing.ts';
 import { rolloutGateName } from './stateful-set.ts';
 import type { Manifest, PodSpec } from './manifest.ts';
-import type { Kit } from './types.ts';
+import type { ClusterSetup } from './types.ts';
 
 /** After this time kstatus and Argo CD report the rollout as failed. */
 const DEADLINE_SECONDS = 2_400;
 
-export function rolloutGate(kit: Kit): Manifest<'Deployment'> {
-  const name = rolloutGateName(kit);
+export function rolloutGate(setup: ClusterSetup): Manifest<'Deployment'> {
+  const name = rolloutGateName(setup);
   const labels = { [ROLLOUT_GATE]: name };
   // It never runs, but must pass admission like any other pod.
-  const gate = container(kit, 'gate', { args: ['--version'], variables: [], mounts: [] });
+  const gate = container(setup, 'gate', { args: ['--version'], variables: [], mounts: [] });
   const pod: PodSpec = {
-    ...podSpec(kit, namesOf(kit).members, []),
+    ...podSpec(setup, namesOf(setup).members, []),
     schedulingGates: [{ name: 'binnacle.dev/rollout' }],
-    containers: [{ ...gate, ...resourcesOf(kit.config.reconcile.resources) }],
+    containers: [{ ...gate, ...resourcesOf(setup.config.reconcile.resources) }],
   };
   return {
     apiVersion: 'apps/v1',
     kind: 'Deployment',
-    metadata: metadataOf(kit, name, 'rollout'),
+    metadata: metadataOf(setup, name, 'rollout'),
     spec: {
       // `replicas` is omitted, so it defaults to 1 and scaling to zero does not count as drift.
       progressDeadlineSeconds: DEADLINE_SECONDS,
       strategy: { type: 'Recreate' },
-      selector: { matchLabels: { ...selectorOf(kit, 'rollout'), ...labels } },
-      template: podTemplate(kit, 'rollout', pod, { labels }),
+      selector: { matchLabels: { ...selectorOf(setup, 'rollout'), ...labels } },
+      template: podTemplate(setup, 'rollout', pod, { labels }),
     },
   };
 }

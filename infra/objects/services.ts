@@ -3,7 +3,7 @@ import { CLIENT_PORT, PEER_PORT, PROBE_PORT } from '../../node/src/kubernetes/ad
 import { metadataOf, namesOf, selectorOf } from './names.ts';
 import { withoutEmpty } from '../../node/src/kubernetes/without-empty.ts';
 import type { Manifest, ServicePort } from './manifest.ts';
-import type { Kit } from './types.ts';
+import type { ClusterSetup } from './types.ts';
 
 const servicePort = (name: string, port: number, more: Partial<ServicePort> = {}): ServicePort => ({
   name,
@@ -14,20 +14,20 @@ const servicePort = (name: string, port: number, more: Partial<ServicePort> = {}
 });
 
 /** DNS names for members, including unready ones, which need them to become ready. */
-export function headlessService(kit: Kit): Manifest<'Service'> {
+export function headlessService(setup: ClusterSetup): Manifest<'Service'> {
   return {
     apiVersion: 'v1',
     kind: 'Service',
-    metadata: metadataOf(kit, namesOf(kit).headless),
+    metadata: metadataOf(setup, namesOf(setup).headless),
     spec: {
       clusterIP: 'None',
       publishNotReadyAddresses: true,
-      selector: selectorOf(kit, 'member'),
+      selector: selectorOf(setup, 'member'),
       ports: [
         servicePort(
           'client',
           CLIENT_PORT,
-          withoutEmpty({ appProtocol: kit.config.service.appProtocol }),
+          withoutEmpty({ appProtocol: setup.config.service.appProtocol }),
         ),
         servicePort('peer', PEER_PORT),
         servicePort('metrics', PROBE_PORT),
@@ -37,16 +37,16 @@ export function headlessService(kit: Kit): Manifest<'Service'> {
 }
 
 /** A single client address that routes to ready members. */
-export function clientService(kit: Kit): Manifest<'Service'> {
-  const { type, annotations, nodePort, appProtocol, ...others } = kit.config.service;
+export function clientService(setup: ClusterSetup): Manifest<'Service'> {
+  const { type, annotations, nodePort, appProtocol, ...others } = setup.config.service;
   const more = withoutEmpty({ nodePort, appProtocol });
   return {
     apiVersion: 'v1',
     kind: 'Service',
-    metadata: metadataOf(kit, namesOf(kit).client, 'member', annotations),
+    metadata: metadataOf(setup, namesOf(setup).client, 'member', annotations),
     spec: {
       type,
-      selector: selectorOf(kit, 'member'),
+      selector: selectorOf(setup, 'member'),
       ports: [servicePort('client', CLIENT_PORT, more)],
       ...withoutEmpty(others),
     },
@@ -54,9 +54,9 @@ export function clientService(kit: Kit): Manifest<'Service'> {
 }
 
 /** One address per member, so that clients outside Kubernetes can fail over between members. */
-export function memberService(kit: Kit, ordinal: number): Manifest<'Service'> {
-  const { type, annotations } = kit.config.memberServices;
-  const pod = `${namesOf(kit).statefulSet}-${ordinal}`;
+export function memberService(setup: ClusterSetup, ordinal: number): Manifest<'Service'> {
+  const { type, annotations } = setup.config.memberServices;
+  const pod = `${namesOf(setup).statefulSet}-${ordinal}`;
   const named = Object.entries(annotations).map(([key, value]): [string, string] => [
     key,
     value.replaceAll('%POD%', pod),
@@ -64,17 +64,17 @@ export function memberService(kit: Kit, ordinal: number): Manifest<'Service'> {
   return {
     apiVersion: 'v1',
     kind: 'Service',
-    metadata: metadataOf(kit, pod, 'member', Object.fromEntries(named)),
+    metadata: metadataOf(setup, pod, 'member', Object.fromEntries(named)),
     spec: {
       type,
       // Clients do their own load balancing, so an address must reach only its own member.
       externalTrafficPolicy: 'Local',
-      selector: { ...selectorOf(kit, 'member'), 'statefulset.kubernetes.io/pod-name': pod },
+      selector: { ...selectorOf(setup, 'member'), 'statefulset.kubernetes.io/pod-name': pod },
       ports: [
         servicePort(
           'client',
           CLIENT_PORT,
-          withoutEmpty({ appProtocol: kit.config.service.appProtocol }),
+          withoutEmpty({ appProtocol: setup.config.service.appProtocol }),
         ),
       ],
     },

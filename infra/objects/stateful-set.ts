@@ -33,7 +33,7 @@ import type {
   PodTemplate,
   Volume,
 } from './manifest.ts';
-import type { Kit } from './types.ts';
+import type { ClusterSetup } from './types.ts';
 
 const DATA_DIR = '/var/lib/binnacle';
 const AUDIT_DIR = '/etc/binnacle/audit';
@@ -41,18 +41,18 @@ const BACKUP_STATUS_DIR = '/etc/binnacle/backup';
 /** Time for a member to leave the cluster or transfer leadership before it exits. */
 const GRACE_SECONDS = 60;
 
-export function statefulSet(kit: Kit): Manifest<'StatefulSet'> {
-  const { config } = kit;
+export function statefulSet(setup: ClusterSetup): Manifest<'StatefulSet'> {
+  const { config } = setup;
   const { generation } = config.storage;
-  const names = namesOf(kit);
-  const common = commonOf(kit);
+  const names = namesOf(setup);
+  const common = commonOf(setup);
   return {
     apiVersion: 'apps/v1',
     kind: 'StatefulSet',
-    metadata: metadataOf(kit, names.statefulSet, 'member', {
+    metadata: metadataOf(setup, names.statefulSet, 'member', {
       ...(common && { [COMMON_METADATA]: canonicalJson(common) }),
-      ...reloaderExclusions(kit),
-      [ROLLOUT_GATE]: rolloutGateName(kit),
+      ...reloaderExclusions(setup),
+      [ROLLOUT_GATE]: rolloutGateName(setup),
       ...(generation > 1 && { [STORAGE_GENERATION]: `${generation}` }),
       // Tells the chart that the memory is as configured (templates/_memory.tpl).
       ...(quotaSteps(config) > 1 && { 'binnacle.dev/kept-memory': 'none' }),
@@ -66,16 +66,16 @@ export function statefulSet(kit: Kit): Manifest<'StatefulSet'> {
       // time (node/src/pod/rollout).
       updateStrategy: { type: 'RollingUpdate', rollingUpdate: { partition: HELD_PARTITION } },
       persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Retain', whenScaled: 'Retain' },
-      selector: { matchLabels: selectorOf(kit, 'member') },
-      template: memberTemplate(kit),
-      ...(config.storage.ephemeral ? {} : { volumeClaimTemplates: [claimTemplate(kit)] }),
+      selector: { matchLabels: selectorOf(setup, 'member') },
+      template: memberTemplate(setup),
+      ...(config.storage.ephemeral ? {} : { volumeClaimTemplates: [claimTemplate(setup)] }),
     },
   };
 }
 
 /** Members reload these objects while they run, so Reloader need not restart them. */
-function reloaderExclusions(kit: Kit): Record<string, string> {
-  const { config, policy, backupStatus, serverTls, peerTls, clientTls, login } = namesOf(kit);
+function reloaderExclusions(setup: ClusterSetup): Record<string, string> {
+  const { config, policy, backupStatus, serverTls, peerTls, clientTls, login } = namesOf(setup);
   const configMaps = [config, policy, `${policy}-copy`, backupStatus];
   return {
     'configmaps.exclude.reloader.stakater.com/reload': configMaps.join(),
@@ -83,16 +83,16 @@ function reloaderExclusions(kit: Kit): Record<string, string> {
   };
 }
 
-export const memberTemplate = (kit: Kit): PodTemplate =>
-  podTemplate(kit, 'member', memberSpec(kit));
+export const memberTemplate = (setup: ClusterSetup): PodTemplate =>
+  podTemplate(setup, 'member', memberSpec(setup));
 
 /** Each pod template has its own gate, which is created unready. */
-export const rolloutGateName = (kit: Kit): string =>
-  `${kit.config.name}-rollout-${jobHash(memberTemplate(kit))}`;
+export const rolloutGateName = (setup: ClusterSetup): string =>
+  `${setup.config.name}-rollout-${jobHash(memberTemplate(setup))}`;
 
-function memberSpec(kit: Kit): PodSpec {
-  const { audit, storage, sidecars, initContainers } = kit.config;
-  const names = namesOf(kit);
+function memberSpec(setup: ClusterSetup): PodSpec {
+  const { audit, storage, sidecars, initContainers } = setup.config;
+  const names = namesOf(setup);
   const volumes = [
     projected('tls', [
       certificateSource(names.serverTls, 'server'),
@@ -106,11 +106,11 @@ function memberSpec(kit: Kit): PodSpec {
     ...(storage.ephemeral ? [{ name: 'data', emptyDir: { sizeLimit: storage.size } }] : []),
   ];
   return {
-    ...podSpec(kit, names.members, volumes),
+    ...podSpec(setup, names.members, volumes),
     terminationGracePeriodSeconds: GRACE_SECONDS,
-    ...memberPlacement(kit),
+    ...memberPlacement(setup),
     ...withoutEmpty({ initContainers: verbatim<Container>(initContainers) }),
-    containers: [memberContainer(kit), ...verbatim<Container>(sidecars)],
+    containers: [memberContainer(setup), ...verbatim<Container>(sidecars)],
   };
 }
 
@@ -119,29 +119,29 @@ function auditPolicyVolume(name: string): Volume {
   return { name: 'audit', configMap: { name, items: [{ key: AUDIT_POLICY, path: AUDIT_POLICY }] } };
 }
 
-function memberContainer(kit: Kit): Container {
+function memberContainer(setup: ClusterSetup): Container {
   const port = (name: string, containerPort: number) => ({ name, containerPort, protocol: 'TCP' });
   return {
-    ...containerWithoutProbes(kit, 'binnacle', {
-      args: memberArgs(kit),
+    ...containerWithoutProbes(setup, 'binnacle', {
+      args: memberArgs(setup),
       variables: [env('BINNACLE_TLS_DIR', TLS_DIR)],
       mounts: [
         mount('data', DATA_DIR, false),
         mount('tls', TLS_DIR),
         mount('backup-status', BACKUP_STATUS_DIR),
-        ...(kit.config.audit.path === '' ? [] : [mount('audit', AUDIT_DIR)]),
+        ...(setup.config.audit.path === '' ? [] : [mount('audit', AUDIT_DIR)]),
       ],
     }),
     ports: [port('client', CLIENT_PORT), port('peer', PEER_PORT), port('metrics', PROBE_PORT)],
     ...resourcesOf(
-      kit.config.storage.ephemeral
-        ? withDisk(kit.config, kit.config.storage.size)
-        : memberResources(kit.config),
+      setup.config.storage.ephemeral
+        ? withDisk(setup.config, setup.config.storage.size)
+        : memberResources(setup.config),
     ),
     // Allow 30 minutes per step to join or receive certificates. A restart would not help.
     startupProbe: probe('startup', {
       periodSeconds: 2,
-      failureThreshold: 900 * quotaSteps(kit.config),
+      failureThreshold: 900 * quotaSteps(setup.config),
       timeoutSeconds: 2,
     }),
     livenessProbe: probe('live', { periodSeconds: 10, failureThreshold: 6, timeoutSeconds: 5 }),
@@ -149,9 +149,9 @@ function memberContainer(kit: Kit): Container {
   };
 }
 
-function memberArgs(kit: Kit): string[] {
-  const { config } = kit;
-  const names = namesOf(kit);
+function memberArgs(setup: ClusterSetup): string[] {
+  const { config } = setup;
+  const names = namesOf(setup);
   const compaction = compactionFlags(config);
   return [
     '--discovery-mode=kubernetes',
@@ -172,15 +172,15 @@ function memberArgs(kit: Kit): string[] {
 }
 
 /** The template is immutable, so the reconciler expands and replaces volumes. */
-function claimTemplate(kit: Kit): ClaimTemplate {
-  const { size, templateSize, templateClass, labels, annotations } = kit.config.storage;
-  const storageClassName = templateClass ?? kit.config.storage.class;
+function claimTemplate(setup: ClusterSetup): ClaimTemplate {
+  const { size, templateSize, templateClass, labels, annotations } = setup.config.storage;
+  const storageClassName = templateClass ?? setup.config.storage.class;
   return {
     apiVersion: 'v1',
     kind: 'PersistentVolumeClaim',
     metadata: {
       name: 'data',
-      labels: { ...labels, ...selectorOf(kit, 'member') },
+      labels: { ...labels, ...selectorOf(setup, 'member') },
       annotations: { ...annotations, ...OUTLIVES_RELEASE },
     },
     spec: {

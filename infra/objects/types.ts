@@ -24,7 +24,7 @@ export interface Deployment {
 }
 
 /** The input to every object builder in this directory. */
-export interface Kit extends Deployment {
+export interface ClusterSetup extends Deployment {
   readonly config: ClusterConfig;
 }
 

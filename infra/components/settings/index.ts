@@ -5,7 +5,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import * as pulumi from '@pulumi/pulumi';
 import type { ClusterConfig } from '../../../node/src/cluster-config/index.ts';
-import type { Kit, Manifest } from '../../objects/index.ts';
+import type { ClusterSetup, Manifest } from '../../objects/index.ts';
 import type { ClusterArgs } from '../args.ts';
 import { plainConfig, resolve, type Resolved } from './resolve.ts';
 import { withUnknowns } from './samples.ts';
@@ -28,14 +28,14 @@ export interface Settings {
   /** For `dependsOn`: the resources that the arguments come from. */
   readonly sources: pulumi.Output<pulumi.Resource[]>;
   /** The result is unknown or secret only if a setting that affects it is. */
-  readonly derive: <T>(compute: (kit: Kit) => T) => pulumi.Output<T>;
+  readonly derive: <T>(compute: (setup: ClusterSetup) => T) => pulumi.Output<T>;
   /**
    * The arguments for the object that `builder` returns. An unknown setting makes only the values
    * that it affects unknown.
    * @param annotations instructions for the Kubernetes provider
    */
   readonly from: <Of extends Manifest>(
-    builder: (kit: Kit) => Of,
+    builder: (setup: ClusterSetup) => Of,
     annotations?: Annotations | ((object: Of) => Annotations),
   ) => ArgsOf<Of>;
 }
@@ -57,16 +57,16 @@ export function settingsOf(
     resolved.apply((all) => evaluate(all, compute, () => pulumi.unknown));
   return {
     config,
-    namespace: derive((kit) => kit.namespace),
+    namespace: derive((setup) => setup.namespace),
     sources: pulumi.output(args).apply((): pulumi.Resource[] => []),
     derive,
-    from<Of extends Manifest>(builder: (kit: Kit) => Of, annotations = {}) {
-      const build = (kit: Kit) => annotated(builder(kit), annotations);
+    from<Of extends Manifest>(builder: (setup: ClusterSetup) => Of, annotations = {}) {
+      const build = (setup: ClusterSetup) => annotated(builder(setup), annotations);
       const outline = build({ config, namespace: 'default', managedBy: 'Pulumi' });
       const { apiVersion: _, kind, ...fields } = outline;
       const outputs = (Object.keys(fields) as (keyof Of)[]).map((field) => [
         field,
-        resolved.apply((all) => evaluate(all, (kit) => build(kit)[field], withUnknowns)),
+        resolved.apply((all) => evaluate(all, (setup) => build(setup)[field], withUnknowns)),
       ]);
       return { kind, ...Object.fromEntries(outputs) } as ArgsOf<Of>;
     },
@@ -75,12 +75,12 @@ export function settingsOf(
 
 /** @param merge returns what stands for results that differ */
 function evaluate<T>(
-  { kit, unknownVariants, secretVariants }: Resolved,
-  compute: (kit: Kit) => T,
+  { setup, unknownVariants, secretVariants }: Resolved,
+  compute: (setup: ClusterSetup) => T,
   merge: (results: T[]) => unknown,
 ): pulumi.Output<T> {
-  const result = compute(kit);
-  const othersIn = (variants: readonly Kit[]) =>
+  const result = compute(setup);
+  const othersIn = (variants: readonly ClusterSetup[]) =>
     variants.map(compute).filter((other) => !isDeepStrictEqual(other, result));
   const others = othersIn(unknownVariants);
   const value = others.length === 0 ? result : merge([result, ...others]);

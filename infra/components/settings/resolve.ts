@@ -9,7 +9,7 @@ import {
 } from '../../../node/src/cluster-config/index.ts';
 import { problemsOf } from '../../../node/src/cluster-config/problems.ts';
 import { clusterShape } from '../../../node/src/cluster-config/shape.ts';
-import { kitObjects, type Kit } from '../../objects/index.ts';
+import { clusterObjects, type ClusterSetup } from '../../objects/index.ts';
 import type { ClusterArgs } from '../args.ts';
 import { knownValue } from '../known-value.ts';
 import { stopDeployment } from '../stop.ts';
@@ -18,11 +18,11 @@ import { samplesAt, settingsAt } from './samples.ts';
 
 export interface Resolved {
   /** Unknown settings have a sample value. */
-  readonly kit: Kit;
-  /** Copies of `kit`, each with another value for one unknown setting. */
-  readonly unknownVariants: readonly Kit[];
+  readonly setup: ClusterSetup;
+  /** Copies of `setup`, each with another value for one unknown setting. */
+  readonly unknownVariants: readonly ClusterSetup[];
   /** The same for the secret settings. */
-  readonly secretVariants: readonly Kit[];
+  readonly secretVariants: readonly ClusterSetup[];
 }
 
 /** @throws pulumi.InputPropertiesError */
@@ -76,13 +76,13 @@ export async function resolve(
     });
   if (selecting.length > 0) return stopDeployment(mustBePlain(selecting));
 
-  const kit: Kit = { config, namespace, managedBy: 'Pulumi' };
-  const variantsAt = (path: Path): Kit[] =>
+  const setup: ClusterSetup = { config, namespace, managedBy: 'Pulumi' };
+  const variantsAt = (path: Path): ClusterSetup[] =>
     samplesAt(path)
-      .map((value) => withValueAt(kit, ['config', ...path], value))
+      .map((value) => withValueAt(setup, ['config', ...path], value))
       .filter((variant) => hasSameResources(config, variant.config));
   return {
-    kit,
+    setup,
     unknownVariants: unknowns.flatMap(variantsAt),
     secretVariants: secrets.flatMap(variantsAt),
   };
@@ -93,7 +93,7 @@ const hasSameResources = (one: ClusterConfig, other: ClusterConfig): boolean =>
 
 /** The objects, without the variable ends of their names, and the settings that select resource options. */
 function resourcesOf(config: ClusterConfig): unknown[] {
-  const objects = kitObjects(config, { namespace: 'default', managedBy: 'Pulumi' });
+  const objects = clusterObjects(config, { namespace: 'default', managedBy: 'Pulumi' });
   return [
     objects.map(({ kind, metadata }) => [kind, metadata.name.replace(/:.*|-[0-9a-f]{8}$/, '')]),
     config.stopped,

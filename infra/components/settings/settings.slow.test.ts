@@ -4,7 +4,7 @@ import * as pulumi from '@pulumi/pulumi';
 import { expect, test } from 'vitest';
 import { checkKubernetesConfig, clusterShape } from '../../../node/src/cluster-config/index.ts';
 import { configurations } from '../../chart/testing/matrix.ts';
-import { kitObjects, type Kit } from '../../objects/index.ts';
+import { clusterObjects, type ClusterSetup } from '../../objects/index.ts';
 import { statefulSet } from '../../objects/stateful-set.ts';
 import type { ClusterArgs } from '../args.ts';
 import { knownValue } from '../known-value.ts';
@@ -31,9 +31,9 @@ for (const input of [...configurations().map(([, each]) => each), clusterShape.p
       cases.set(path.join('.'), [path, input as ClusterArgs]);
 
 async function declared(args: ClusterArgs) {
-  const { spec, all } = settingsOf(args, 'db').from((kit: Kit) => ({
-    ...statefulSet(kit),
-    all: kitObjects(kit.config, kit),
+  const { spec, all } = settingsOf(args, 'db').from((setup: ClusterSetup) => ({
+    ...statefulSet(setup),
+    all: clusterObjects(setup.config, setup),
   }));
   return {
     members: (await knownValue(spec))!,
@@ -90,7 +90,7 @@ test.each([...cases])('%s', async (_, [path, args]) => {
     const without = checkKubernetesConfig(withValueAt(args, path, undefined), 'db');
     const deployment = { namespace: 'db', managedBy: 'Pulumi' } as const;
     const matters =
-      without.success && !isDeepStrictEqual(kitObjects(without.data, deployment), plain.all);
+      without.success && !isDeepStrictEqual(clusterObjects(without.data, deployment), plain.all);
     if (matters) expect(isSecret, form).toBe(form === 'secret');
   }
 });

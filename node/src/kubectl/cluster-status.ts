@@ -10,7 +10,7 @@ import { jsonRecordIn } from '../platform/json-record.ts';
 import { clientStatuses } from '../status/clients.ts';
 import { storedBackupStatus } from '../wire/backup-status.ts';
 import { gatherArchiveState } from './archive-state.ts';
-import { DAMAGED, type KitNames, type MemberRow, type StatusModel } from './status-model.ts';
+import { DAMAGED, type StatusSources, type MemberRow, type StatusModel } from './status-model.ts';
 import type { Kubectl } from './kubectl.ts';
 import { reachablePod } from './member-pod.ts';
 import type { PrintedPod, PrintedSet } from './objects.ts';
@@ -40,7 +40,7 @@ const recordOf = <T>(schema: z.ZodType<T>, text: string | undefined) =>
 /** Returns undefined if the cluster does not exist. */
 export async function gatherStatus(
   kubectl: Kubectl,
-  names: KitNames,
+  names: StatusSources,
 ): Promise<StatusModel | undefined> {
   const set = await kubectl.get<PrintedSet>('statefulset', names.statefulSet);
   if (set === undefined) return undefined;

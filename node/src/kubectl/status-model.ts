@@ -5,7 +5,7 @@ import type { ArchiveState } from '../status/archive-state.ts';
 import type { ReconcilerState } from './reconciler-state.ts';
 
 /** The objects that status is read from, and the cluster's label selector. */
-export interface KitNames {
+export interface StatusSources {
   readonly statefulSet: string;
   readonly policy: string;
   readonly serverTls: string;

@@ -19,7 +19,7 @@ const STAGES = ['begin-rotation', 'activate-ca', 'end-rotation'];
 
 /** Describes the CA in use to the planner, as its generation 1. The next step replaces it. */
 export async function adoptCa(config: ClusterConfig, ca: Pair, links: string, now: Date) {
-  const kit = kitOf(config, 1);
+  const kit = kitFileOf(config, 1);
   const current = { ...ca, certificate: bundleOf(certificatesOf(ca.certificate).slice(0, 1)) };
   const secret = (name: string, texts: Record<string, string>) => ({
     [name]: JSON.stringify({ metadata: { name }, data: base64(texts) }),
@@ -37,7 +37,7 @@ export async function adoptCa(config: ClusterConfig, ca: Pair, links: string, no
  * @returns undefined if the rotation is complete
  */
 export const nextCaStep = (config: ClusterConfig, rotation: CaRotation, now: Date) =>
-  advance(kitOf(config, 2), rotation, now);
+  advance(kitFileOf(config, 2), rotation, now);
 
 async function advance(kit: KitFile, from: CaRotation, now: Date): Promise<CaRotation | undefined> {
   const objects = { ...from.objects };
@@ -77,7 +77,10 @@ function apiOver(objects: Record<string, string>): Api {
   };
 }
 
-const kitOf = ({ name, members, tls, storage }: ClusterConfig, caGeneration: number): KitFile => ({
+const kitFileOf = (
+  { name, members, tls, storage }: ClusterConfig,
+  caGeneration: number,
+): KitFile => ({
   name,
   namespace: 'local',
   clusterDomain: 'local',

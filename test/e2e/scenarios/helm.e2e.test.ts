@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { hash } from 'node:crypto';
 import { configurations } from '../../../infra/chart/testing/matrix.ts';
-import { kitObjects } from '../../../infra/objects/index.ts';
+import { clusterObjects } from '../../../infra/objects/index.ts';
 import { clusterSchema } from '../../../node/src/cluster-config/index.ts';
 import { imageTag } from '../cluster/images.ts';
 import type { Pod } from '../cluster/kubectl.ts';
@@ -100,7 +100,7 @@ scenario(
     );
     const objects = [...configurations()]
       .flatMap(([, input]) =>
-        kitObjects(clusterSchema.parse(input), {
+        clusterObjects(clusterSchema.parse(input), {
           namespace: namespace.namespace,
           managedBy: 'Helm',
         }),
