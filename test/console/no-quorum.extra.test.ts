@@ -55,6 +55,7 @@ describe.skipIf(missingBrowser !== undefined)('without a quorum', () => {
     await page.click('Health');
     await page.sees('quorum is lost: 1 of 3 voting members are reachable');
     await page.sees('restart m2, m3');
+    await page.sees(/Leader changes\s+\d+ since start/);
     expect(await page.text()).not.toMatch(GRPC_INTERNALS);
   });
 });

@@ -1,0 +1,36 @@
+import { expect, test } from 'vitest';
+import { memberNotes } from '../status/member-notes.ts';
+import { endpointOf, seen } from '../status/testing.ts';
+import { showStatusOf } from './cluster-operations.ts';
+import { Kubectl } from './kubectl.ts';
+import { terminal } from './screen.ts';
+
+/** Three Ready pods, of which `responding` appear in the output of `binnacle doctor`. */
+function kubectlWith(replicas: number, responding: readonly number[]): Kubectl {
+  const status = { phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }] };
+  const items = [1, 2, 3].map((i) => ({ metadata: { name: `m${i}` }, spec: {}, status }));
+  const outputOf = (args: readonly string[]): object | undefined => {
+    if (args.includes('doctor'))
+      return memberNotes(seen({ endpoints: responding.map((i) => endpointOf(i)) }));
+    if (args.includes('-l')) return { items: args[1] === 'pods' ? items : [] };
+    if (args[1] === 'statefulset')
+      return { metadata: {}, spec: { replicas, template: { spec: { containers: [] } } } };
+    return args.includes('--ignore-not-found') || args.includes('name') ? undefined : { items: [] };
+  };
+  const kubectl = new Kubectl('', 'shop');
+  kubectl.try = (args) =>
+    Promise.resolve({ code: 0, stdout: JSON.stringify(outputOf(args)) ?? '', stderr: '' });
+  return kubectl;
+}
+
+test.each([
+  [0, 'all members respond', 3, [1, 2, 3], /m3 .*follower/],
+  [1, 'the member in a Ready pod does not respond', 3, [1, 2], /m3 .*unreachable/],
+  [1, 'pods are missing', 5, [1, 2, 3], /To diagnose the problem/],
+])('status exits with status %i if %s', async (code, _, replicas, responding, text) => {
+  const lines: string[] = [];
+  const target = { name: 'db', kubectl: kubectlWith(replicas, responding), commandLine: String };
+  const screen = { ...terminal, color: false, line: (line = '') => void lines.push(line) };
+  expect(await showStatusOf(target, screen)).toBe(code);
+  expect(lines.join('\n')).toMatch(text);
+});
