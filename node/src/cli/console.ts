@@ -62,7 +62,7 @@ async function serve(flags: Flags): Promise<void> {
     version: BINNACLE_VERSION,
     user: userOf(options),
     usage: usageOf(members),
-    examine: (comparesContents) => examine(flags, options, comparesContents),
+    examine: (comparesContents) => examine(flags, comparesContents),
   });
   process.stdout.write(
     `Binnacle console: ${console.url}\n` +
@@ -103,12 +103,9 @@ function usageOf(members: Members): () => Promise<CountedUsage | undefined> {
   };
 }
 
-async function examine(flags: Flags, options: ClientOptions, withHash: boolean): Promise<Health> {
+async function examine(flags: Flags, withHash: boolean): Promise<Health> {
   const backupStatusFile = flags.text('backup-status-file');
-  return healthOf(
-    await observe(await connectionOf(flags), { withHash, backupStatusFile }),
-    options.tls,
-  );
+  return healthOf(await observe(await connectionOf(flags), { withHash, backupStatusFile }));
 }
 
 /** The effective user: the login name, or the certificate's common name. */

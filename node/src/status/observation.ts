@@ -26,6 +26,7 @@ export interface EndpointObservation {
   /** The request was rejected because credentials were missing or invalid. */
   readonly needsLogin?: boolean;
   readonly binnacleVersion?: string | undefined;
+  readonly leaderChanges?: number | undefined;
   /** Set while the member cannot write its audit log. */
   readonly audit?: AuditFailure | undefined;
   readonly brokenLinks?: readonly BrokenLink[];

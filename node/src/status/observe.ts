@@ -12,6 +12,7 @@ import {
   dataCheckIn,
   diskProblemIn,
   rejectionsIn,
+  samplesIn,
 } from '../client/metrics-text.ts';
 import { serverNameOf } from '../platform/x509/trust.ts';
 import { observeBackup, observeNode } from './backups.ts';
@@ -160,6 +161,7 @@ async function observeEndpoint(
     ...handshake,
     progress: statusFromMetrics(metrics),
     binnacleVersion: binnacleVersionIn(metrics),
+    leaderChanges: samplesIn(metrics, 'etcd_server_leader_changes_seen_total')[0]?.value,
     certificates: certificatesIn(metrics),
     audit: auditFailureIn(metrics),
     brokenLinks: brokenLinksIn(metrics),

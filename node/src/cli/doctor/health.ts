@@ -1,24 +1,19 @@
 // Converts an observation into the console's health view: the findings and one row per member.
 import { formatId } from '../../base/index.ts';
 import { archiveSummary } from '../../client/archive-summary.ts';
-import type { Member, TlsOptions } from '../../client/index.ts';
+import type { Member } from '../../client/index.ts';
 import type { Health, MemberHealth } from '../../console/index.ts';
-import { readMetric } from '../../client/member-pages.ts';
 import { diagnose } from '../../status/diagnose.ts';
 import { roleOf } from '../../status/member-notes.ts';
 import type { EndpointObservation, Observation } from '../../status/observation.ts';
 import { responds } from '../../status/rejections.ts';
 
-const LEADER_CHANGES = 'etcd_server_leader_changes_seen_total';
-const METRICS_TIMEOUT_MS = 2_000;
-
-export async function healthOf(seen: Observation, tls: TlsOptions | undefined): Promise<Health> {
+export function healthOf(seen: Observation): Health {
   const { archive, backup, hasQuorum, endpoints } = seen;
-  const members = await Promise.all(endpoints.map((one) => memberOf(one, seen, tls)));
   return {
     hasQuorum,
     findings: diagnose(seen),
-    members,
+    members: endpoints.map((one) => memberOf(one, seen)),
     ...(archive !== undefined && { archive: archiveSummary(archive) }),
     ...(backup !== undefined && {
       backup: {
@@ -29,12 +24,8 @@ export async function healthOf(seen: Observation, tls: TlsOptions | undefined): 
   };
 }
 
-async function memberOf(
-  one: EndpointObservation,
-  { endpoints, members }: Observation,
-  tls: TlsOptions | undefined,
-): Promise<MemberHealth> {
-  const { endpoint, status, error, tookMs, certificate } = one;
+function memberOf(one: EndpointObservation, { endpoints, members }: Observation): MemberHealth {
+  const { endpoint, status, error, tookMs, certificate, leaderChanges } = one;
   const isIts = ({ id, clientUrls }: Member): boolean =>
     status === undefined ? clientUrls.includes(endpoint) : id === status.header.memberId;
   const member = members.find(isIts);
@@ -50,9 +41,6 @@ async function memberOf(
       ...shown,
     };
   const furthest = Math.max(...endpoints.map((each) => each.status?.raftAppliedIndex ?? 0));
-  const leaderChanges = await readMetric(LEADER_CHANGES, endpoint, tls, METRICS_TIMEOUT_MS).catch(
-    () => undefined,
-  );
   return {
     ...about,
     role: roleOf(status),
