@@ -30,8 +30,6 @@ export interface RpcServerOptions {
   readonly headroomBytes?: () => number;
   /** What calls may hold even without headroom. Default: a share of the process's memory. */
   readonly heldBytes?: number;
-  /** Maximum header list size, as defined in RFC 9113 section 6.5.2. Default 64 KiB. */
-  readonly maxHeaderListBytes?: number;
   /** Whose share of the connections this server uses. Default: `client`. */
   readonly port?: PortKind;
   /** Default: the budget of the process. */
@@ -52,9 +50,4 @@ export interface RpcServerOptions {
   /** --warning-unary-request-duration: slower calls are logged. Default: disabled. */
   readonly warningUnaryRequestMs?: number;
   readonly slowCallFields?: SlowCallFields;
-  /**
-   * A handler threw an unexpected error, which has been logged and returned. The callback may
-   * terminate the process.
-   */
-  readonly onUnexpectedError?: (error: unknown) => void;
 }

@@ -68,6 +68,8 @@ interface AcceptedSocket {
 }
 
 const PREFACE_TIMEOUT_MS = 30_000;
+/** As defined in RFC 9113 section 6.5.2. */
+const MAX_HEADER_LIST_BYTES = 64 * 1024;
 /** TCP keepalive as in etcd. */
 const SOCKET_OPTIONS = { noDelay: true, keepAlive: true, keepAliveInitialDelay: 30_000 } as const;
 
@@ -104,7 +106,6 @@ export class RpcServer {
       maxMessageBytes: options.maxRequestBytes + grpcOverheadBytes,
       observer: observerOf(options),
       clientOf: options.clientOf,
-      onUnexpectedError: options.onUnexpectedError,
     };
     this.dispatcher = new Dispatcher(environment);
     const router = new HttpRouter(options, {
@@ -133,7 +134,7 @@ export class RpcServer {
       readScheduler: new FairScheduler(options.clock),
       streamWindowBytes: 64 * 1024,
       connectionWindowBytes: 4 * 1024 * 1024,
-      maxHeaderListBytes: options.maxHeaderListBytes ?? 64 * 1024,
+      maxHeaderListBytes: MAX_HEADER_LIST_BYTES,
       // gRPC clients queue their calls above this limit.
       maxConcurrentStreams: maxConcurrentStreams === 0 ? 0xffff_ffff : maxConcurrentStreams,
       pauseBytes: 1024 * 1024,

@@ -106,7 +106,6 @@ export class H2Server {
       maxMessageBytes: 2000,
       observer: undefined,
       before: undefined,
-      onUnexpectedError: undefined,
     };
     const dispatcher = new Dispatcher(environment);
     for (const entry of METHODS) dispatcher.register(entry);

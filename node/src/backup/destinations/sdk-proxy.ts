@@ -7,10 +7,10 @@ import { BackupError } from '../errors.ts';
 const METADATA_HOSTS = ['169.254.169.254', 'metadata.google.internal', 'metadata.google.internal.'];
 
 /** @throws BackupError Destination if the variable is not a valid proxy URL */
-export function proxyOf(url: string, env = process.env): ProxySetting | undefined {
+export function proxyOf(url: string): ProxySetting | undefined {
   const { protocol, hostname, port } = new URL(url);
   try {
-    return proxyFor({ protocol, hostname, port: Number(port) || undefined }, env);
+    return proxyFor({ protocol, hostname, port: Number(port) || undefined }, process.env);
   } catch (error) {
     throw new BackupError('Destination', messageOf(error));
   }
@@ -23,13 +23,13 @@ export function proxyOf(url: string, env = process.env): ProxySetting | undefine
 export function prepareProxy(
   endpoint: string,
   loginUrls: readonly string[],
-  env = process.env,
 ): ProxySetting | undefined {
+  const { env } = process;
   if (!Object.keys(env).some((name) => /^(https?|all)_proxy$/i.test(name))) return undefined;
   const direct = new Set((env['no_proxy'] || env['NO_PROXY'] || '').split(/[\s,]+/));
-  const own = proxyOf(endpoint, env);
+  const own = proxyOf(endpoint);
   for (const url of [endpoint, ...loginUrls]) {
-    const proxy = proxyOf(url, env);
+    const proxy = proxyOf(url);
     if (proxy === undefined) direct.add(new URL(url).hostname);
     // The SDKs prefer upper case, and require a scheme.
     else env[proxy.variable.toUpperCase()] = proxy.url.href;

@@ -58,10 +58,10 @@ export async function restoreDefaults(flags: Flags): Promise<Defaults> {
 }
 
 /** The node's destination. Also points its SDK at the node's credentials, unless the user has set others. */
-export function nodeDestination(environment = process.env): string | undefined {
+export function nodeDestination(): string | undefined {
   const { destination, credentialsFile } = nodeBackup() ?? {};
   // With a directory as the destination, the file serves commands that are given an S3 URL.
   const variable = CREDENTIALS_FILE_VARIABLES[serviceOf(destination ?? '') ?? 's3'];
-  if (credentialsFile !== undefined) environment[variable] ??= credentialsFile;
+  if (credentialsFile !== undefined) process.env[variable] ??= credentialsFile;
   return destination;
 }

@@ -47,7 +47,6 @@ function connect(handler: UnaryHandler<unknown, unknown>): Connected {
     logger: SILENT_LOGGER,
     maxMessageBytes: 2 * 1024 * 1024,
     observer: undefined,
-    onUnexpectedError: undefined,
   });
   dispatcher.register(method(PATH, 'unary', handler));
   const options: ConnectionOptions = {

@@ -54,11 +54,6 @@ export interface CallEnvironment {
   readonly observer: CallObserver | undefined;
   /** Undefined disables per-client accounting. */
   readonly clientOf?: ClientOf | undefined;
-  /**
-   * A handler threw something other than EtcdError or StatusError. The error has already been
-   * logged and returned.
-   */
-  readonly onUnexpectedError: ((error: unknown) => void) | undefined;
 }
 
 /** Reports a handler error that indicates a bug. */
@@ -67,5 +62,4 @@ export function reportUnexpected(environment: CallEnvironment, path: string, err
     method: path,
     error: stackOf(error),
   });
-  environment.onUnexpectedError?.(error);
 }
