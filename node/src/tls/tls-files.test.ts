@@ -81,6 +81,9 @@ async function servedSerial(files: TlsFiles): Promise<string> {
 const serialOf = (certFile: string): string =>
   new X509Certificate(fs.readFileSync(certFile)).serialNumber;
 
+const nextReload = (files: TlsFiles): Promise<void> =>
+  new Promise((resolve) => files.onReload(resolve));
+
 const pause = (): Promise<void> => new Promise((resolve) => setTimeout(resolve, 80));
 
 test('a self-signed pair is created once, lists its hosts, and works', async () => {
@@ -124,7 +127,6 @@ test('a replaced pair is used for new connections, and listeners are notified', 
   fs.copyFileSync(second.keyFile, first.keyFile);
   await eventually('the reload', () => reloads === 1);
   expect(await servedSerial(files)).toBe(serialOf(second.certFile));
-  expect(files.clientPem().cert?.equals(fs.readFileSync(second.certFile))).toBe(true);
   await pause();
   expect(reloads).toBe(1);
   expect(warnings).toEqual([]);
@@ -140,13 +142,9 @@ test('half a pair keeps the old one, with one warning, until the other half come
   await pause();
   expect(warnings).toHaveLength(1);
   expect(String(warnings[0]?.fields?.['error'])).toContain('does not match the certificate');
-  const shown = new X509Certificate(files.clientPem().cert ?? '').serialNumber;
-  expect(shown).toBe(before);
+  expect(await servedSerial(files)).toBe(before);
   fs.copyFileSync(second.keyFile, first.keyFile);
-  await eventually(
-    'the reload',
-    () => files.clientPem().key?.equals(fs.readFileSync(second.keyFile)) === true,
-  );
+  await nextReload(files);
   expect(await servedSerial(files)).toBe(serialOf(second.certFile));
 });
 
@@ -179,10 +177,8 @@ test('a swapped symbolic link, as Kubernetes mounts Secrets, is followed', async
   const files = watch(join(directory, 'cert.pem'), join(directory, 'key.pem'));
   fs.symlinkSync('..2', join(directory, '..data_tmp'));
   fs.renameSync(join(directory, '..data_tmp'), join(directory, '..data'));
-  await eventually(
-    'the reload',
-    () => files.clientPem().key?.equals(fs.readFileSync(second.keyFile)) === true,
-  );
+  await nextReload(files);
+  expect(await servedSerial(files)).toBe(serialOf(second.certFile));
   expect(warnings).toEqual([]);
 });
 

@@ -85,17 +85,6 @@ export class TlsFiles {
     return this.contexts.revocationOf?.(shown);
   }
 
-  /** The PEM inputs of `clientContext`, for libraries that build their own context. */
-  clientPem(): { ca: Buffer | undefined; cert: Buffer | undefined; key: Buffer | undefined } {
-    const { certFile, keyFile, clientCertFile, clientKeyFile, trustedCaFile } = this.options;
-    const own = clientCertFile !== undefined && clientCertFile !== '';
-    return {
-      ca: this.contents.get(trustedCaFile ?? ''),
-      cert: this.contents.get(own ? clientCertFile : certFile),
-      key: this.contents.get(own ? (clientKeyFile ?? '') : keyFile),
-    };
-  }
-
   trustedCas(): X509Certificate[] {
     return trustedCasOf(this.options, this.contents);
   }
