@@ -15,3 +15,4 @@ export * from './lease.ts';
 export * from './lock.ts';
 export { recipe, waiterKey } from './lock-queue.ts';
 export * from './watch.ts';
+export { requiresLeader } from './watch-call-end.ts';

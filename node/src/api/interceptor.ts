@@ -94,7 +94,7 @@ async function responseAfter(wait: Promise<void>, response: unknown): Promise<un
   return response;
 }
 
-async function observeError(error: unknown, observer: CallObserver): Promise<never> {
+export async function observeError(error: unknown, observer: CallObserver): Promise<never> {
   await observer.failed(error);
   throw error;
 }

@@ -6,7 +6,7 @@ import { DISK, databaseDisk } from './sizing.ts';
 /** A key and what is wrong with it. */
 export type KeyProblem = readonly [path: string, message: string];
 
-const when = (isWrong: boolean, path: string, message: string): KeyProblem[] =>
+export const when = (isWrong: boolean, path: string, message: string): KeyProblem[] =>
   isWrong ? [[path, message]] : [];
 
 /** Wherever the cluster runs. */

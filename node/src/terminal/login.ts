@@ -33,8 +33,17 @@ export async function loginOf(flags: Flags): Promise<Login> {
   if (given !== '' && token !== '')
     throw new UsageError('--user and --auth-jwt-token are mutually exclusive');
   if (token !== '') return { token };
+  return passwordLogin(given, password, 'Password: ');
+}
+
+/** @param given NAME or NAME:PASSWORD, or '' for no login */
+export async function passwordLogin(
+  given: string,
+  password: string,
+  prompt: string,
+): Promise<Login> {
   if (given === '') return {};
   if (password !== '') return { user: given, password };
   const [user = '', inline] = splitOnce(given, ':');
-  return { user, password: inline ?? (await promptPassword('Password: ')) };
+  return { user, password: inline ?? (await promptPassword(prompt)) };
 }

@@ -1,14 +1,13 @@
 // make-mirror: copies keys to another cluster, then replicates their changes until interrupted.
-import { Client, type ClientOptions, type Login } from '../../client/index.ts';
+import { Client, type ClientOptions } from '../../client/index.ts';
 import { exactly, type Command } from '../../terminal/commands.ts';
 import { UsageError } from '../../terminal/errors.ts';
 import { boolFlag, intFlag, textFlag, type Flags } from '../../terminal/flags.ts';
-import { promptPassword } from '../../terminal/password.ts';
+import { passwordLogin } from '../../terminal/login.ts';
 import { print } from './format.ts';
 import { stopRequest } from './interruption.ts';
 import { Mirror, type Rename } from './mirror-copy.ts';
 import { limitsOf, tlsFiles, withClient } from './session.ts';
-import { splitOnce } from '../../base/text.ts';
 
 const PROGRESS_INTERVAL_MS = 30_000;
 
@@ -88,18 +87,11 @@ function renaming(flags: Flags): Rename {
 async function destinationOptions(flags: Flags, endpoint: string): Promise<ClientOptions> {
   const files = tlsFiles(['dest-cacert', 'dest-cert', 'dest-key'], flags);
   const tls = files ?? (flags.bool('dest-insecure-transport') ? undefined : {});
+  const [user, password] = [flags.text('dest-user'), flags.text('dest-password')];
   return {
     endpoints: [endpoint],
     ...limitsOf(flags),
     ...(tls && { tls }),
-    ...(await destinationLogin(flags)),
+    ...(await passwordLogin(user, password, 'Destination Password: ')),
   };
-}
-
-async function destinationLogin(flags: Flags): Promise<Login> {
-  const [given, password] = [flags.text('dest-user'), flags.text('dest-password')];
-  if (given === '') return {};
-  if (password !== '') return { user: given, password };
-  const [user = '', inline] = splitOnce(given, ':');
-  return { user, password: inline ?? (await promptPassword('Destination Password: ')) };
 }

@@ -3,6 +3,7 @@
 import type { CallContext } from '../../base/index.ts';
 import {
   interceptMethod,
+  observeError,
   type AccessControl,
   type CallObserver,
   type Registration,
@@ -84,16 +85,11 @@ function admit(
     if (!(admission instanceof Promise)) return combined(admission, record);
     return admission.then(
       (one) => combined(one, record),
-      (error: unknown) => rejected(error, record),
+      (error: unknown) => observeError(error, record),
     );
   } catch (error) {
-    return rejected(error, record);
+    return observeError(error, record);
   }
-}
-
-async function rejected(error: unknown, record: CallObserver): Promise<never> {
-  await record.failed(error);
-  throw error;
 }
 
 /** Only the audit record can make a call wait. */

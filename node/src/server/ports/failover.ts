@@ -1,7 +1,7 @@
 // Sends clients to another member while this one cannot serve, by failing their calls with
 // NOT_CONNECTED. This applies only to the clients in known-clients.ts. All other calls wait and time
 // out as in etcd. See docs/reference/failures.md.
-import { interceptMethod, type Registration } from '../../api/index.ts';
+import { interceptMethod, requiresLeader, type Registration } from '../../api/index.ts';
 import {
   crc32c,
   EtcdError,
@@ -192,7 +192,6 @@ export class Failover {
 }
 
 const notConnected = (): Error => new StatusError(GrpcStatus.Unavailable, NOT_CONNECTED);
-const requiresLeader = (call: CallContext): boolean => call.header('hasleader') === 'true';
 
 /** A keepalive stream that does not require a leader carries a single renewal (KeepAliveOnce). */
 function isLongLived(call: CallContext): boolean {

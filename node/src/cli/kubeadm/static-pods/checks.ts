@@ -1,7 +1,7 @@
 // Settings that cannot work in a static pod, which has no Secrets, ConfigMaps or claims.
 import { posix } from 'node:path';
 import type { ClusterConfig } from '../../../cluster-config/index.ts';
-import type { KeyProblem } from '../../../cluster-config/backup-checks.ts';
+import { when, type KeyProblem } from '../../../cluster-config/backup-checks.ts';
 import { agentFlags, isWithin } from './manifest.ts';
 
 /** Mounting the node's directory here would hide the image's own files, or the pod's temporary directory. */
@@ -21,9 +21,6 @@ const CREDENTIAL_FORMATS = {
   azure: 'as NAME=VALUE lines',
   gcs: 'as a service account key in JSON',
 };
-
-const when = (isWrong: boolean, path: string, message: string): KeyProblem[] =>
-  isWrong ? [[path, message]] : [];
 
 export function staticPodProblems(config: ClusterConfig): KeyProblem[] {
   const { enabled, destination, encryption } = config.backup;
