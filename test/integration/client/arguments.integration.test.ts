@@ -1,4 +1,5 @@
 // Odd values for every public method: a call works or names its argument, and harms no other call.
+import { Readable } from 'node:stream';
 import { inspect } from 'node:util';
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
@@ -76,13 +77,23 @@ const signatures = (session: api.Session): [object, string][] => [
 ];
 
 /** Sends what a method has built, and ends what it has started. */
-async function settle(target: object, result: any): Promise<void> {
-  if (target === compare) await client.txn().if(result).commit();
-  else if (target === op) await client.txn().thenDo(result).commit();
+async function settle(target: object, result: unknown): Promise<void> {
+  const { next, commit, resign, release, close } = (result ?? {}) as Partial<
+    Record<string, () => unknown>
+  >;
+  if (target === compare)
+    await client
+      .txn()
+      .if(result as never)
+      .commit();
+  else if (target === op)
+    await client
+      .txn()
+      .thenDo(result as never)
+      .commit();
   else if (result instanceof api.Watch) await result.created.finally(() => result.cancel());
-  else if (result?.next) await Array.fromAsync(result);
-  else if (!(result instanceof Client))
-    await (result?.commit ?? result?.resign ?? result?.release ?? result?.close)?.call(result);
+  else if (next) await Readable.from(result as AsyncIterable<unknown>).toArray();
+  else if (!(result instanceof Client)) await (commit ?? resign ?? release ?? close)?.call(result);
 }
 
 test('an odd argument works or is named, and harms no other call', async () => {

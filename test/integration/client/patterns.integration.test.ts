@@ -132,7 +132,7 @@ describe.each([
       const { kvs } = await client.range(prefix, { rangeEnd: `${prefix}9`, revision });
       return new Map(kvs.map((kv) => [kv.keyText(), kv.json<number>()]));
     };
-    const sum = (map: Map<string, number>) => map.values().reduce((a, b) => a + b);
+    const sum = (map: Map<string, number>) => [...map.values()].reduce((a, b) => a + b);
     for (const [revision, state] of states)
       expect([state, sum(state)]).toEqual([await read('bank/', revision), 0]);
     expect(replayed).toEqual(await read('bank/'));
