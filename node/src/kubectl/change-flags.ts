@@ -50,7 +50,7 @@ export const RESTORE_FLAGS: readonly FlagSpec[] = [
   textFlag(
     'time',
     '',
-    'Restore the state at this time (RFC 3339 with a zone); without an archive, the last backup before it.',
+    'Restore the state at this time (RFC 3339 with a zone) or this long ago, such as 10m; without an archive, the last backup before it.',
   ),
   textFlag(
     'revision',
