@@ -1,6 +1,10 @@
 // Extracts a readable cause from the connection errors of grpc-js and OpenSSL.
+import { once } from 'node:events';
+import { connect } from 'node:tls';
 import { withoutAdvice } from '../base/index.ts';
+import { parseEndpoint } from './endpoint-url.ts';
 
+const HANDSHAKE_MS = 2_000;
 const CLOSED =
   'the connection was closed before it was ready: the endpoint may use http:// although the member requires TLS, ' +
   'or the member may have rejected the client certificate (see its log)';
@@ -20,4 +24,16 @@ export function connectReason(details: string): string {
 }
 
 /** Whether a reason points to the settings, and not to a member that is down. */
-export const isTlsReason = (reason: string): boolean => /^TLS: |certificate|altnames/i.test(reason);
+export async function isTlsReason(reason: string, url: string): Promise<boolean> {
+  if (reason !== CLOSED) return /^TLS: |certificate|altnames/i.test(reason);
+  // A port forwarder also closes connections while its member starts, but completes no handshake.
+  const { target, host, isSocket } = parseEndpoint(url, true);
+  const address = isSocket ? { path: target } : { host, port: Number(target.split(':').at(-1)) };
+  const socket = connect({ ...address, rejectUnauthorized: false }).on('error', () => {});
+  return once(socket, 'secureConnect', { signal: AbortSignal.timeout(HANDSHAKE_MS) })
+    .then(
+      () => true,
+      () => false,
+    )
+    .finally(() => socket.destroy());
+}

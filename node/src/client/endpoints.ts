@@ -3,7 +3,7 @@ import { Client as GrpcClient, connectivityState, credentials } from '@grpc/grpc
 import { GrpcStatus, StatusError } from '../base/errors.ts';
 import { NameResolver } from '../platform/dns/resolver.ts';
 import { check } from './arguments.ts';
-import { connectReason } from './connect-reason.ts';
+import { connectReason, type isTlsReason } from './connect-reason.ts';
 import { parseEndpoint } from './endpoint-url.ts';
 import { isServiceError } from './errors.ts';
 import { resolvedBy } from './name-resolution.ts';
@@ -184,11 +184,14 @@ export class EndpointPool {
   }
 
   /** Why no endpoint is ready, if that is so. */
-  async problem(accepts?: (reason: string) => boolean): Promise<StatusError | undefined> {
+  async problem(accepts?: typeof isTlsReason): Promise<StatusError | undefined> {
     const endpoints = this.#endpoints;
     if (this.#closed || endpoints.some(({ isReady }) => isReady)) return undefined;
     const reasons = await Promise.all(endpoints.map((endpoint) => endpoint.reason()));
-    return accepts === undefined || reasons.some(accepts)
+    const accepted = endpoints.map(
+      async ({ url }, index) => accepts?.(reasons[index]!, url) ?? true,
+    );
+    return (await Promise.all(accepted)).includes(true)
       ? unreachable(endpoints, reasons)
       : undefined;
   }

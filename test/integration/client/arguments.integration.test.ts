@@ -2,12 +2,13 @@
 import { Readable } from 'node:stream';
 import { inspect } from 'node:util';
 import fc from 'fast-check';
-import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { z } from 'zod';
 import * as api from '../../../node/src/client/index.ts';
 import { unlessAborted } from '../../../node/src/client/retry.ts';
 import { sleep } from '../../../node/src/platform/testing/waiting.ts';
 import { startCluster, type TestCluster } from '../../support/cluster.ts';
+import { startCuttingProxy } from '../../support/cutting-proxy.ts';
 
 const { Client, compare, op } = api;
 const ODD = [undefined, null, NaN, Infinity, -1, 1.5, 1e30, 7n, '', '>=', true, {}, [1], () => {}];
@@ -179,10 +180,17 @@ test('a watch fails with wrong TLS settings, but waits for a member that is down
     await expect(wrong.watch('a').created).rejects.toThrow('certificate');
   }
   await cluster.member(0).kill();
-  using early = new Client({ endpoints, tls: clientTls!, timeoutMs: 200 });
+  const proxy = await startCuttingProxy(Number(new URL(endpoints[0]!).port));
+  onTestFinished(() => proxy.close());
+  using early = new Client({
+    endpoints: [...endpoints, `http://127.0.0.1:${proxy.port}`],
+    tls: clientTls!,
+    timeoutMs: 200,
+  });
   const { created } = early.watch('a');
   await expect(early.watch('a', { timeoutMs: 300 }).created).rejects.toThrow('deadline exceeded');
   await sleep(200);
+  early.setEndpoints(endpoints);
   cluster.member(0).start();
   expect(await created).toBeGreaterThan(0);
 });
