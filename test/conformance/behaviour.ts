@@ -49,6 +49,9 @@ const SETTINGS: Record<string, string[]> = {
   TestHTTPLivezReadyzHandler: ['ETCD_BACKEND_BATCH_INTERVAL=10ms'],
 };
 
+/** They measure time, and fail on a busy machine. */
+const ALONE = /^Test(WatchDelay|CtlV3ConsistentMemberList|CtlV3AuthCertCNWithWithConcurrent)/;
+
 /** The longest tests start first. */
 const longest = [
   'TestDowngradeUpgrade2InClusterOf3',
@@ -124,7 +127,7 @@ async function runAll(suite: Suite, tests: readonly string[]): Promise<Map<strin
   const isolated = (await run('unshare', ['--net', 'true']).catch(() => undefined))?.code === 0;
   const workers = isolated ? Number(process.env['BEHAVIOUR_WORKERS'] ?? 2) : 1;
   console.log(`  ${tests.length} tests, ${workers} at a time; logs: ${directory}`);
-  const queue = [...tests];
+  const queue = tests.filter((test) => !ALONE.test(test));
   const results = new Map<string, TestResult>();
   const runTest = async (test: string, isAgain = false): Promise<void> => {
     const began = Date.now();
@@ -143,6 +146,7 @@ async function runAll(suite: Suite, tests: readonly string[]): Promise<Map<strin
     }
   };
   await Promise.all(Array.from({ length: workers }, work));
+  for (const test of tests) if (ALONE.test(test)) await runTest(test);
   // The suite's timeouts, such as 10 s to start three members, assume an otherwise idle machine.
   const late = [...results].filter(([, { ranOutOfTime }]) => ranOutOfTime).map(([test]) => test);
   if (late.length <= MAX_LATE_TESTS) for (const test of late) await runTest(test, true);
