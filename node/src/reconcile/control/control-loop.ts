@@ -85,7 +85,7 @@ export class ControlLoop {
     const deps = { ...this.deps, api: this.watches.apiFor(wakeup) };
     const task = options.tasks[type](deps, options.mounted, options);
     const runner = new TaskRunner(type, deps, options);
-    let [seen, hasActed] = ['', false];
+    let seen = '';
     while (!signal.aborted) {
       let { basis } = this;
       const reissue = [...options.reissue, ...this.request.reissue];
@@ -98,11 +98,10 @@ export class ControlLoop {
       });
       this.board.record(type, basis, outcome, deps.now());
       this.publisher.wake();
-      // The other tasks check again after a series of changes, because their requests would slow each one.
-      if (hasActed && !outcome.hasActed) this.wakeTasks();
-      hasActed = outcome.hasActed === true;
-      if (hasActed) this.changes++;
-      else {
+      if (outcome.hasActed === true) {
+        this.changes++;
+        this.wakeTasks();
+      } else {
         await untilDue(task, outcome, wakeup);
         await sleepUnlessAborted(DEBOUNCE_MS, signal);
       }
