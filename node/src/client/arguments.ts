@@ -24,13 +24,11 @@ const oneOf = (...names: unknown[]): Rule => [
   (value) => names.includes(value),
 ];
 const [, isSortTarget] = oneOf('key', 'version', 'create', 'mod', 'value');
+const BYTES: Rule = ['strings or bytes', (value) => isText(value) || ArrayBuffer.isView(value)];
 
 const RULES = new Map(
   Object.entries<Rule>({
-    'key value rangeEnd keyPrefix': [
-      'a string or bytes: see json()',
-      (value) => isText(value) || ArrayBuffer.isView(value),
-    ],
+    'key value rangeEnd keyPrefix': BYTES,
     'name user role password endpoint': ['a string', isText],
     'endpoints peerUrls': ['a list of URLs', listOf(isText)],
     [`revision startRevision createRevision modRevision version limit pageSize ttl ttlSeconds
@@ -88,7 +86,11 @@ export function warn(message: string): void {
 function checkValue(name: string, value: unknown): void {
   const rule = RULES.get(name);
   if (rule === undefined || rule[1](value)) return;
-  const isShown = (isNumeric(value) && name !== 'password' && name !== 'value') || value === null;
+  if (rule === BYTES)
+    throw new TypeError(
+      `${name}: keys and values must be ${rule[0]}, not ${typeof value}: see json()`,
+    );
+  const isShown = (isNumeric(value) && name !== 'password') || value === null;
   const message = `${name} is ${isShown ? inspect(value, { maxStringLength: 40 }) : `of type ${typeof value}`}, but must be ${rule[0]}`;
   if (rule[2]?.(value) === true) warn(message);
   else throw new TypeError(message);

@@ -31,8 +31,7 @@ export const toBytes = (bytes: Bytes): Uint8Array =>
  */
 export function json(value: unknown): string {
   const text: string | undefined = JSON.stringify(value);
-  if (text === undefined)
-    throw new TypeError(`cannot serialize a value of type ${typeof value} as JSON`);
+  if (text === undefined) throw new TypeError(`cannot serialize ${typeof value} as JSON`);
   return text;
 }
 
