@@ -1,5 +1,6 @@
 // Objects are deleted and rolled back, and the store is restored, in random order between configuration
 // changes. After every step, before the job has seen it, every credential that was ever issued is tried.
+import { X509Certificate } from 'node:crypto';
 import fc from 'fast-check';
 import { expect } from 'vitest';
 import {
@@ -14,6 +15,7 @@ import {
   type Resource,
 } from '../../../node/src/kubernetes/index.ts';
 import { sleep } from '../../../node/src/platform/testing/waiting.ts';
+import { readableCertificates } from '../../../node/src/reconcile/certificates.ts';
 import { testClient } from '../../../node/src/reconcile/testing/kit.ts';
 import { GRANT_LEASE, attempt, logIn, read } from './attempt.ts';
 import { Installation, type Entries } from './installation.ts';
@@ -54,6 +56,8 @@ class Story {
   private readonly valid = new Map<string, Entries>();
   private readonly revoked: Entries[] = [];
   private root: Entries = {};
+  /** Those whose CA has not been retired. */
+  private readonly roots = new Set<Entries>();
   private isRevoking = false;
   private readonly steps: string[] = [];
 
@@ -136,6 +140,7 @@ class Story {
       expect(await cluster.reconcile()).toEqual([]);
       return this.settle();
     }
+    if (this.roots.size > 1) await this.retireLostCa();
     this.keepVersions();
     if (client === undefined) return;
     const held = cluster.credentialsOf('shop');
@@ -182,10 +187,32 @@ class Story {
     await this.cluster.deploy({}, client ? [client] : []);
   }
 
+  /** A CA that was only lost keeps its clients, until the operator requests a rotation. */
+  private async retireLostCa(): Promise<void> {
+    const { cluster } = this;
+    const told = this.steps.join(', ');
+    expect(told).toMatch(/(delete|roll back) ca$/);
+    for (const held of this.roots)
+      expect(await attempt(this.url, held, [GRANT_LEASE]), told).toEqual(['allowed']);
+    const { tls, clients = [] } = cluster.kit;
+    await cluster.deploy({ caGeneration: tls.caGeneration + 1 }, clients);
+    await cluster.reconcile();
+    this.noteRevocations();
+    expect(this.roots.size, told).toBe(1);
+    await this.expectClosed();
+  }
+
   private noteRevocations(): void {
     const root = this.cluster.secret('client-tls');
-    if (root['ca.crt'] !== this.root['ca.crt']) this.revoked.push(this.root);
+    if (root['ca.crt'] !== this.root['ca.crt']) this.roots.add(root);
     this.root = root;
+    const trusted = readableCertificates(root['ca.crt']);
+    for (const held of this.roots) {
+      const certificate = new X509Certificate(held['tls.crt']!);
+      if (trusted.some((ca) => certificate.verify(ca.publicKey))) continue;
+      this.roots.delete(held);
+      this.revoked.push(held);
+    }
     if (!this.isRevoking) return;
     this.revoked.push(...this.valid.values());
     this.valid.clear();

@@ -114,7 +114,7 @@ async function backUp(story: Story): Promise<void> {
   }
   assert.match(await reader.follow('back-up-a-cluster'), /^verified \S+ in/m);
   const checked = await reader.follow('check-what-can-be-restored');
-  assert.match(checked, / scheduled$/m);
+  assert.match(checked, / manual$/m);
   assert.equal(checked.includes('Verified timeline'), isArchiving);
   assert.match(await reader.follow('delete-old-backups'), /would delete 0 backups/);
 
