@@ -33,10 +33,12 @@ export interface OpenedFiles {
   readonly clusterId: ClusterId;
   readonly localId: MemberId;
   readonly files: SnapshotFiles;
+  /** `report` is called for each damaged page that is found in any backend of the member. */
   readonly damage: { report?: (error: Error) => void };
-  /** The last entry in the database at startup. */
+  /** The last entry in the database at startup. After a power failure, the log may lack it. */
   readonly stored: EntryId;
   readonly snapshotIndex: number;
+  /** All members known from the disk, the bootstrap plan or the command that starts this member. */
   readonly members: readonly ClusterMember[];
 }
 

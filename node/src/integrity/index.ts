@@ -1,5 +1,5 @@
 // The checks that stop or repair a member whose disk, history or data is wrong.
-export type { PeerHash } from './deps.ts';
+export type { OpenedFiles, PeerHash } from './deps.ts';
 export { CorruptionCheck } from './corruption-check.ts';
 export { Integrity, type DataCheckHooks } from './data-check/integrity.ts';
 export { registerDataCheckMetrics } from './data-check/metrics.ts';

@@ -1,14 +1,12 @@
 // Opens a member from its data directory. Shared by real and simulated processes.
 import { join } from 'node:path';
-import { formatId, pause, type Logger, type World } from '../base/index.ts';
-import type { ClusterMember } from '../apply/index.ts';
+import { formatId, pause } from '../base/index.ts';
 import { openOrRebuild, assertNotDiverged, LandmarkFile } from '../integrity/index.ts';
 import { signedTokensOf } from './member/client-identity.ts';
-import { bootstrap } from './data-dir/open-data-dir.ts';
+import { bootstrap, type DataDirOptions } from './data-dir/open-data-dir.ts';
 import type { Bootstrapped, MemberDeps } from './member/member-deps.ts';
-import { dataPaths, memberIdOf, type Discover, type ServerConfig } from '../server-flags/index.ts';
+import { dataPaths, memberIdOf, type Discover } from '../server-flags/index.ts';
 import { clusterFromSrv } from './data-dir/discovery-srv.ts';
-import type { BootstrapPlan } from './data-dir/bootstrap-plan.ts';
 import { Member } from './member/member.ts';
 import type { MemberObservers } from './member/observers.ts';
 import { attributesOf } from './tls/own-urls.ts';
@@ -26,25 +24,12 @@ export interface MemberExitHooks {
   readonly onRemoved: () => void;
 }
 
-export interface OpenMemberOptions {
-  readonly config: ServerConfig;
-  readonly world: World;
-  readonly logger: Logger;
+export interface OpenMemberOptions extends DataDirOptions {
   readonly end: MemberExitHooks;
   readonly calls: PeerCalls;
-  /** The initial members, if the caller already knows them. */
-  readonly bootstrapPlan?: BootstrapPlan | undefined;
-  /** Running members that may have joined after this disk was last written. */
-  readonly knownPeers?: readonly ClusterMember[] | undefined;
   readonly discover?: Discover | undefined;
   readonly onDamaged?: ((reason: string) => void) | undefined;
   readonly onRebuilt?: ((reason: string) => void) | undefined;
-  readonly onWalSync: (durationMs: number) => void;
-  readonly onCommit?: ((durationMs: number) => void) | undefined;
-  /** The WAL segment size. Defaults to etcd's. */
-  readonly walSegmentBytes?: number | undefined;
-  /** The database size from which an index checkpoint is kept. */
-  readonly checkpointFromBytes?: number | undefined;
   readonly raftLimits?: MemberDeps['raftLimits'];
 }
 
@@ -100,16 +85,11 @@ async function openData(
   const { config, world, logger, end, calls } = options;
   const common = { config, world, logger, onFatal: end.onFatal };
   const boot = await bootstrap({
-    ...common,
+    ...options,
+    onFatal: end.onFatal,
     onOpened,
-    bootstrapPlan: options.bootstrapPlan,
-    knownPeers: options.knownPeers,
     peerGet: (url, route) => calls.get(url, route),
     initialCluster: () => initialClusterOf(options),
-    onWalSync: options.onWalSync,
-    onCommit: options.onCommit,
-    walSegmentBytes: options.walSegmentBytes,
-    checkpointFromBytes: options.checkpointFromBytes,
   });
   const { membership, consistentIndex, log } = boot;
   const state = await StateMachine.open(boot.backend, {

@@ -15,7 +15,7 @@ import { realWorld, notifyServiceManager } from '../platform/index.ts';
 import { Wal } from '../storage/index.ts';
 import { registerArchiveMetrics } from './archive/metrics.ts';
 import { archiveService } from './archive/service.ts';
-import { Usage, usageObservers, type Audit, type UsageObservers } from '../policy/index.ts';
+import { Usage, usageObservers, type Audit } from '../policy/index.ts';
 import { prepareProfiles, registerBackupMetrics, type Tracing } from '../diagnostics/index.ts';
 import type { Bootstrapped } from './member/member-deps.ts';
 import { defragmentAtStart } from './background/defragment-at-start.ts';
@@ -269,19 +269,7 @@ function watchTlsPolicy(
 }
 
 /** The components that are created before anything starts or listens. */
-interface Components {
-  readonly member: Member;
-  readonly tasks: BackgroundTasks;
-  readonly calls: PeerCalls;
-  readonly metrics: Metrics;
-  readonly transport: PeerTransport;
-  readonly router: Router;
-  readonly forUsage: UsageObservers;
-  readonly tracing: Tracing | undefined;
-  readonly audit: Audit | undefined;
-  /** The lock on the data directory. */
-  readonly lock: { release(): Promise<void> };
-}
+type Components = Awaited<ReturnType<typeof openComponents>>;
 
 interface StartArgs {
   readonly config: ServerConfig;
@@ -293,7 +281,7 @@ interface StartArgs {
   readonly onCopyReady: () => void;
 }
 
-async function openComponents(args: StartArgs): Promise<Components> {
+async function openComponents(args: StartArgs) {
   const { config, logger, end, certificates, extras } = args;
   const world = realWorld();
   await assertPortsFree(allListenUrls(config));
@@ -404,7 +392,7 @@ interface TransportDeps extends StartArgs {
   readonly tls: ReturnType<typeof peerTlsOf>;
 }
 
-function connectPeers(deps: TransportDeps): Pick<Components, 'transport' | 'router'> {
+function connectPeers(deps: TransportDeps): { transport: PeerTransport; router: Router } {
   const { member, boot, metrics, audit, certificates, tls, end, extras } = deps;
   const { config, logger, world } = member;
   // Pods also use these endpoints to recognize the leader's version.

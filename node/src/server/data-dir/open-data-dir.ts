@@ -41,7 +41,7 @@ import { adoptV2Store } from '../migration/v2-store.ts';
 /** A smaller database is read in about a second, even from a slow volume. */
 const CHECKPOINT_FROM_BYTES = 128 * 1024 * 1024;
 
-export interface BootstrapOptions {
+export interface DataDirOptions {
   readonly config: ServerConfig;
   readonly world: World;
   readonly logger: Logger;
@@ -49,19 +49,22 @@ export interface BootstrapOptions {
   readonly bootstrapPlan?: BootstrapPlan | undefined;
   /** Running members that may have joined after this disk was last written. */
   readonly knownPeers?: readonly ClusterMember[] | undefined;
-  readonly peerGet: PeerGet;
-  /** Returns `--initial-cluster` or the result of discovery. */
-  readonly initialCluster: () => Promise<string>;
-  readonly onFatal: (error: unknown) => void;
   readonly onWalSync: (durationMs: number) => void;
   /** Called after each backend commit. */
   readonly onCommit?: ((durationMs: number) => void) | undefined;
-  /** Receives a function for each opened file, which closes it if the start fails later. */
-  readonly onOpened?: ((close: () => Promise<void>) => void) | undefined;
   /** Defaults to etcd's segment size. */
   readonly walSegmentBytes?: number | undefined;
   /** The database size from which an index checkpoint is kept. */
   readonly checkpointFromBytes?: number | undefined;
+}
+
+export interface BootstrapOptions extends DataDirOptions {
+  readonly peerGet: PeerGet;
+  /** Returns `--initial-cluster` or the result of discovery. */
+  readonly initialCluster: () => Promise<string>;
+  readonly onFatal: (error: unknown) => void;
+  /** Receives a function for each opened file, which closes it if the start fails later. */
+  readonly onOpened?: ((close: () => Promise<void>) => void) | undefined;
 }
 
 /**

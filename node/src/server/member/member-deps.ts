@@ -1,47 +1,36 @@
 // The dependencies of a member.
-import type { ClusterId, Logger, MemberId, World } from '../../base/index.ts';
+import type { Logger, MemberId, World } from '../../base/index.ts';
 import type { SignedTokens } from '../../api/index.ts';
 import type { ClusterMember, Membership, ConsistentIndex } from '../../apply/index.ts';
-import type { EntryId, Limits, Log } from '../../raft/index.ts';
+import type { Limits, Log } from '../../raft/index.ts';
 import type { HardState } from '../../wire/gen/raft.ts';
-import type { Backend, SnapshotFiles, Wal } from '../../storage/index.ts';
-import type { DataPaths, ServerConfig } from '../../server-flags/index.ts';
+import type { Backend, Wal } from '../../storage/index.ts';
+import type { ServerConfig } from '../../server-flags/index.ts';
 import type { MemberObservers } from './observers.ts';
 import type { StateMachine } from './state-machine.ts';
-import type { LandmarkFile } from '../../integrity/index.ts';
+import type { LandmarkFile, OpenedFiles } from '../../integrity/index.ts';
 import type { PeerCalls } from '../peer-api/peer-calls.ts';
 
 /** What `data-dir/open-data-dir.ts` loaded from disk or created. */
-export interface Bootstrapped {
-  readonly paths: DataPaths;
-  readonly clusterId: ClusterId;
-  readonly localId: MemberId;
+export interface Bootstrapped extends OpenedFiles {
   readonly wal: Wal;
   /**
    * Resolves once the whole log is known to be durable. Nothing in it may be exposed to clients or
    * peers before then.
    */
   readonly logConfirmed: Promise<void>;
-  readonly files: SnapshotFiles;
   readonly backend: Backend;
   readonly openBackend: () => Promise<Backend>;
-  /** `report` is called for each damaged page that is found in any of these backends. */
-  readonly damage: { report?: (error: Error) => void };
   readonly consistentIndex: ConsistentIndex;
   readonly membership: Membership;
   readonly log: Log;
   /** As it was at startup. */
   readonly hardState: HardState;
-  readonly snapshotIndex: number;
   /** The last entry that is in both the backend and the log. Raft resumes after it. */
   readonly appliedIndex: number;
   readonly appliedTerm: number;
-  /** The last entry in the backend at startup. After a power failure, the log may lack it. */
-  readonly stored: EntryId;
   /** The initial members, if this start bootstraps a new cluster. */
   readonly peers: readonly ClusterMember[];
-  /** All members known from the disk, the bootstrap plan or the command that starts this member. */
-  readonly members: readonly ClusterMember[];
   /** The members of the existing cluster, if this start joins one. */
   readonly remotes: readonly ClusterMember[];
 }
