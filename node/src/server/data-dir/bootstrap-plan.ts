@@ -52,10 +52,9 @@ export async function planNewCluster(
 ): Promise<BootstrapPlan> {
   const { clusterId, local, members } = plannedCluster(config, initialCluster);
   await assertAdvertised(config, local, initialCluster, find);
-  const others = members.filter((member) => member !== local).flatMap((member) => member.peerUrls);
   // Query every peer, because a lagging one may not know this member yet.
   const responses = await Promise.all(
-    others.map((url) => fetchMembers([url], get, logger, 'debug')),
+    otherUrls(members, local).map((url) => fetchMembers(url, get, logger, 'debug')),
   );
   const isKnown = responses.some((running) =>
     running?.members.some((member) => member.id === local.id && member.clientUrls.length > 0),
@@ -80,8 +79,19 @@ export function plannedCluster(
   plan: ClusterPlan,
   initialCluster: string,
 ): { clusterId: ClusterId; local: ClusterMember; members: ClusterMember[] } {
-  const members = configuredMembers(plan, initialCluster);
-  const local = localMember(plan, members, initialCluster);
+  const members = [...parseInitialCluster(initialCluster)].map(([name, peerUrls]) => ({
+    id: memberIdOf(peerUrls, plan.initialClusterToken),
+    peerUrls,
+    isLearner: false,
+    name,
+    clientUrls: [],
+  }));
+  const local = members.find((member) => member.name === plan.name);
+  if (local === undefined) {
+    throw new ConfigError(
+      `--name=${plan.name} is not listed in --initial-cluster=${initialCluster}; use one of its names, or add this member to it`,
+    );
+  }
   return { clusterId: clusterIdOf(members.map((member) => member.id)), local, members };
 }
 
@@ -97,12 +107,8 @@ export async function planJoin(
   find = findAddress,
 ): Promise<BootstrapPlan> {
   const { local, members: configured } = plannedCluster(config, initialCluster);
-  const others = configured
-    .filter((member) => member !== local)
-    .flatMap((member) => member.peerUrls);
-  const responses = await Promise.all(
-    others.map((url) => fetchMembers([url], get, logger, 'warn')),
-  );
+  const others = otherUrls(configured, local);
+  const responses = await Promise.all(others.map((url) => fetchMembers(url, get, logger, 'warn')));
   const running = mostCommon(responses);
   if (running === undefined) {
     throw new ConfigError(
@@ -126,29 +132,8 @@ export async function planJoin(
 
 const asPlain = (url: string): string => url.replace(/^(http|unix)s:/, '$1:');
 
-function configuredMembers(config: ClusterPlan, initialCluster: string): ClusterMember[] {
-  return [...parseInitialCluster(initialCluster)].map(([name, peerUrls]) => ({
-    id: memberIdOf(peerUrls, config.initialClusterToken),
-    peerUrls,
-    isLearner: false,
-    name,
-    clientUrls: [],
-  }));
-}
-
-function localMember(
-  config: ClusterPlan,
-  members: readonly ClusterMember[],
-  initialCluster: string,
-): ClusterMember {
-  const local = members.find((member) => member.name === config.name);
-  if (local === undefined) {
-    throw new ConfigError(
-      `--name=${config.name} is not listed in --initial-cluster=${initialCluster}; use one of its names, or add this member to it`,
-    );
-  }
-  return local;
-}
+const otherUrls = (members: readonly ClusterMember[], local: ClusterMember): string[] =>
+  members.filter((member) => member !== local).flatMap((member) => member.peerUrls);
 
 /**
  * Checks that the advertised peer URLs match those that the other members have for this one.
@@ -172,23 +157,21 @@ interface RunningCluster {
   readonly members: readonly ClusterMember[];
 }
 
-/** Fetches the member list from the first of `urls` that responds. */
+/** Undefined if the peer is unreachable. */
 async function fetchMembers(
-  urls: readonly string[],
+  url: string,
   get: PeerGet,
   logger: Logger,
   level: 'debug' | 'warn',
 ): Promise<RunningCluster | undefined> {
-  for (const url of urls) {
-    try {
-      const { body, clusterId } = await get(url, PEER_ROUTES.members);
-      if (clusterId !== undefined) return { clusterId, members: membersFromJson(body) };
-    } catch (error) {
-      logger[level]('failed to get the member list from a peer', {
-        address: url,
-        error: messageOf(error),
-      });
-    }
+  try {
+    const { body, clusterId } = await get(url, PEER_ROUTES.members);
+    if (clusterId !== undefined) return { clusterId, members: membersFromJson(body) };
+  } catch (error) {
+    logger[level]('failed to get the member list from a peer', {
+      address: url,
+      error: messageOf(error),
+    });
   }
   return undefined;
 }
@@ -201,18 +184,11 @@ async function fetchMembers(
 function mostCommon(
   responses: readonly (RunningCluster | undefined)[],
 ): RunningCluster | undefined {
-  const tally = new Map<string, { readonly running: RunningCluster; count: number }>();
-  for (const running of responses) {
-    if (running === undefined) continue;
-    const ids = running.members.map(({ id }) => id).sort();
-    const key = [running.clusterId, ...ids].join(' ');
-    const same = tally.get(key);
-    if (same === undefined) tally.set(key, { running, count: 1 });
-    else same.count++;
-  }
-  const [first, ...others] = tally.values();
-  return others.reduce((most, one) => (one.count > (most?.count ?? 0) ? one : most), first)
-    ?.running;
+  const clusters = responses.filter((running) => running !== undefined);
+  const groups = Map.groupBy(clusters, ({ clusterId, members }) =>
+    [clusterId, ...members.map(({ id }) => id).sort()].join(' '),
+  );
+  return [...groups.values()].sort((a, b) => b.length - a.length)[0]?.[0];
 }
 
 /**
