@@ -2,11 +2,7 @@
 // members. etcd discards entries after the recorded commit index. Binnacle keeps the whole log,
 // because its last entries may have been acknowledged before this member recorded their commit.
 import { formatId, type Disk, type Logger, type MemberId } from '../../base/index.ts';
-import {
-  bytesFromMemberChange,
-  memberChangeFromBytes,
-  type Membership,
-} from '../../apply/index.ts';
+import { memberChangeFromBytes, type Membership } from '../../apply/index.ts';
 import type { EntryId } from '../../raft/index.ts';
 import { SnapshotFiles, type Wal } from '../../storage/index.ts';
 import { decode, encode } from '../../wire/index.ts';
@@ -19,6 +15,7 @@ import {
 } from '../../wire/gen/raft.ts';
 import { ConfigError, type DataPaths } from '../../server-flags/index.ts';
 import { forgetHistory, startLogAtDatabase, type StoredLog } from '../../integrity/index.ts';
+import { confChangeOf } from '../member/member-change.ts';
 
 const RESTORE_DATABASE =
   'run binnacle util snapshot restore member/snap/db --skip-hash-check with a different data directory';
@@ -96,18 +93,13 @@ function changesToSingleMember(
     );
   }
   const others = [...isLearner.keys()].filter((id) => id !== localId);
-  return [...asVoter(localId, isLearner.get(localId)), ...others.map(removalOf)];
+  const removals = others.map((id) => confChangeOf({ verb: 'remove', id }));
+  return [...asVoter(localId, isLearner.get(localId)), ...removals];
 }
 
 /** @param isLearner undefined if the member is not in the member list */
 function asVoter(id: MemberId, isLearner: boolean | undefined): ConfChange[] {
   if (isLearner === false) return [];
-  const peerUrls = isLearner === undefined ? ['http://localhost:2380'] : [];
-  const member = { id, peerUrls, isLearner: false, name: '', clientUrls: [] };
-  const context = bytesFromMemberChange({ member, isPromote: isLearner !== undefined });
-  return [ConfChange.create({ type: ConfChangeType.ConfChangeAddNode, nodeId: id, context })];
-}
-
-function removalOf(nodeId: MemberId): ConfChange {
-  return ConfChange.create({ type: ConfChangeType.ConfChangeRemoveNode, nodeId });
+  if (isLearner === true) return [confChangeOf({ verb: 'promote', id })];
+  return [confChangeOf({ verb: 'add', id, peerUrls: ['http://localhost:2380'] })];
 }

@@ -1,24 +1,17 @@
 // Creates a member's replica, and the components around it, from the flags and the data directory.
-import { confStateOf, jsonFromMember, type ClusterMember } from '../../apply/index.ts';
-import { utf8FromText } from '../../base/index.ts';
+import { confStateOf } from '../../apply/index.ts';
 import { StaleDiskCheck } from '../../integrity/index.ts';
 import { Timekeeper, type LeaseClock, type TimekeeperDeps } from '../../lease/index.ts';
 import { Replica, type ReplicaHost } from '../../raft/index.ts';
 import type { BackendSnapshot } from '../../storage/index.ts';
-import { encode } from '../../wire/index.ts';
-import {
-  ConfChange,
-  ConfChangeType,
-  Entry,
-  EntryType,
-  type ConfState,
-} from '../../wire/gen/raft.ts';
+import type { ConfState } from '../../wire/gen/raft.ts';
 import { dataPaths } from '../../server-flags/index.ts';
 import { Progress } from '../progress/progress.ts';
 import { CatchUp } from './catch-up.ts';
 import type { DiskMonitor } from './disk-monitor.ts';
 import type { Leadership } from './leadership.ts';
 import { LinearizableReads } from './linearizable-read.ts';
+import { bootstrapEntry } from './member-change.ts';
 import type { MemberDeps } from './member-deps.ts';
 import type { Peers } from './peers.ts';
 import type { RequestIds, Waiters } from './proposals.ts';
@@ -71,16 +64,6 @@ export function newReplica(
   if (boot.peers.length > 0) replica.bootstrap(boot.peers.map(bootstrapEntry));
   if (config.initialElectionTickAdvance) replica.hastenFirstElection();
   return replica;
-}
-
-function bootstrapEntry(member: ClusterMember, at: number): Entry {
-  const change = ConfChange.create({
-    type: ConfChangeType.ConfChangeAddNode,
-    nodeId: member.id,
-    context: utf8FromText(jsonFromMember(member)),
-  });
-  const data = encode(ConfChange, change);
-  return Entry.create({ type: EntryType.EntryConfChange, term: 1, index: at + 1, data });
 }
 
 export function newStaleDiskCheck(

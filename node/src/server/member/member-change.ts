@@ -5,9 +5,11 @@ import {
   memberChangeFromBytes,
   quorumOf,
   type Membership,
+  type ClusterMember,
 } from '../../apply/index.ts';
 import { utf8FromText, type MemberId } from '../../base/index.ts';
-import { ConfChange, ConfChangeType } from '../../wire/gen/raft.ts';
+import { ConfChange, ConfChangeType, Entry, EntryType } from '../../wire/gen/raft.ts';
+import { encode } from '../../wire/index.ts';
 
 export interface MemberChange {
   readonly verb: 'add' | 'promote' | 'update' | 'remove';
@@ -37,6 +39,17 @@ export function confChangeOf({
     change.context = bytesFromMemberChange({ member, isPromote: verb === 'promote' });
   }
   return change;
+}
+
+/** The entry that adds the member at position `at` of a new cluster. */
+export function bootstrapEntry(member: ClusterMember, at: number): Entry {
+  const change = ConfChange.create({
+    type: ConfChangeType.ConfChangeAddNode,
+    nodeId: member.id,
+    context: utf8FromText(jsonFromMember(member)),
+  });
+  const data = encode(ConfChange, change);
+  return Entry.create({ type: EntryType.EntryConfChange, term: 1, index: at + 1, data });
 }
 
 /** The inverse of `confChangeOf`, without the URLs. */

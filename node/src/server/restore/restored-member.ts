@@ -1,25 +1,13 @@
 // Turns a restored database file into a member of a new cluster.
 import { EMPTY_BYTES, assert, utf8FromText, type Logger, type World } from '../../base/index.ts';
-import {
-  Membership,
-  jsonFromMember,
-  type ClusterMember,
-  ConsistentIndex,
-} from '../../apply/index.ts';
-import { Backend, SnapshotFiles, Wal, type Bucket } from '../../storage/index.ts';
+import { Membership, type ClusterMember, ConsistentIndex } from '../../apply/index.ts';
+import { Backend, SnapshotFiles, Wal, revisionBytes, type Bucket } from '../../storage/index.ts';
 import { encode } from '../../wire/index.ts';
 import { Metadata } from '../../wire/gen/etcdserver.ts';
-import {
-  ConfChange,
-  ConfChangeType,
-  ConfState,
-  EntryType,
-  HardState,
-  Snapshot,
-  type Entry,
-} from '../../wire/gen/raft.ts';
+import { ConfState, HardState, Snapshot, type Entry } from '../../wire/gen/raft.ts';
 import type { plannedCluster } from '../data-dir/bootstrap-plan.ts';
 import type { DataPaths } from '../../server-flags/index.ts';
+import { bootstrapEntry } from '../member/member-change.ts';
 
 export interface RestoreWorld {
   readonly world: World;
@@ -59,19 +47,7 @@ interface Start {
 
 function startOf(members: readonly ClusterMember[]): Start {
   const sorted = [...members].sort((a, b) => (a.id < b.id ? -1 : 1));
-  const entries = sorted.map((member, i): Entry => {
-    const change = ConfChange.create({
-      type: ConfChangeType.ConfChangeAddNode,
-      nodeId: member.id,
-      context: utf8FromText(jsonFromMember(member)),
-    });
-    return {
-      type: EntryType.EntryConfChange,
-      term: TERM,
-      index: i + 1,
-      data: encode(ConfChange, change),
-    };
-  });
+  const entries = sorted.map(bootstrapEntry);
   const confState = ConfState.create({ voters: sorted.map((member) => member.id) });
   return { entries, confState, commitIndex: entries.length };
 }
@@ -110,7 +86,8 @@ function clear(bucket: Bucket): void {
  * contents.
  */
 function markCompacted(backend: Backend, revision: number): void {
-  const bumped = revisionKey(revision);
+  assert(Number.isSafeInteger(revision), 'a revision is an integer');
+  const bumped = revisionBytes(revision, 0);
   // etcd's marker: a revision entry that belongs to no key.
   backend.bucket('key').put(bumped, EMPTY_BYTES);
   backend.bucket('meta').put(SCHEDULED_COMPACTION_KEY, bumped);
@@ -124,7 +101,7 @@ function markCompacted(backend: Backend, revision: number): void {
 function newestRevision(keys: Bucket): number {
   const firstFrom = (revision: number): number | undefined => {
     let found: number | undefined;
-    const from = revisionKey(revision).subarray(0, REVISION_BYTES);
+    const from = revisionBytes(revision, 0).subarray(0, REVISION_BYTES);
     keys.forEach(from, undefined, (key) => {
       found = Number(new DataView(key.buffer, key.byteOffset, REVISION_BYTES).getBigUint64(0));
       return false;
@@ -140,15 +117,6 @@ function newestRevision(keys: Bucket): number {
     else newest = found;
   }
   return newest;
-}
-
-/** Encodes the 8-byte revision, `_`, and a sub-revision of 0. */
-function revisionKey(revision: number): Uint8Array {
-  assert(Number.isSafeInteger(revision), 'a revision is an integer');
-  const key = new Uint8Array(17);
-  new DataView(key.buffer).setBigUint64(0, BigInt(revision));
-  key[8] = '_'.charCodeAt(0);
-  return key;
 }
 
 async function writeLog(
