@@ -1,6 +1,5 @@
 // What the rest of a member does when its state machine has applied an entry.
 import { confStateOf, type Applied } from '../../apply/index.ts';
-import type { MemberId } from '../../base/index.ts';
 import type { Timekeeper } from '../../lease/index.ts';
 import type { Replica } from '../../raft/index.ts';
 import type { ConfState } from '../../wire/gen/raft.ts';
@@ -51,16 +50,8 @@ export class ApplyEffects implements StateEvents {
     this.wake();
   }
 
-  peerAdded(id: MemberId, peerUrls: readonly string[]): void {
-    this.member.peers.transport?.addPeer(id, peerUrls);
-  }
-
-  peerUpdated(id: MemberId, peerUrls: readonly string[]): void {
-    this.member.peers.transport?.updatePeer(id, peerUrls);
-  }
-
-  peerRemoved(id: MemberId): void {
-    this.member.peers.transport?.removePeer(id);
+  get transport() {
+    return this.member.peers.transport;
   }
 
   selfRemoved(): void {

@@ -1,29 +1,16 @@
 // Serves a lagging follower from the leader's log files once memory has dropped the entries. Under
 // a steady load, a follower of a large database would otherwise need one snapshot after another.
-import { formatId, type Logger, type MemberId, type World } from '../../base/index.ts';
-import type { Log } from '../../raft/index.ts';
+import { formatId, type MemberId } from '../../base/index.ts';
+import type { Replica } from '../../raft/index.ts';
 import { CommittedReader } from '../../storage/index.ts';
 import type { Entry } from '../../wire/gen/raft.ts';
+import type { MemberDeps } from './member-deps.ts';
 
 const BATCH_BYTES = 1024 * 1024;
 /** A follower that has made no request for this long has caught up, or is down. */
 const IDLE_MS = 60_000;
 /** A snapshot of a smaller database costs no more than the log files do. */
 const LARGE_DATABASE_BYTES = 256 * 1024 * 1024;
-
-export interface CatchUpDeps {
-  readonly world: World;
-  readonly logger: Logger;
-  readonly walDir: string;
-  readonly memory: Log;
-  /** `--snapshot-catchup-entries` */
-  readonly catchUpEntries: number;
-  readonly databaseBytes: () => number;
-  /** The last entry that the follower has acknowledged, or 0. */
-  readonly matchOf: (id: MemberId) => number;
-  /** Called when the requested entries have been read. */
-  readonly resume: () => void;
-}
 
 interface Follower {
   readonly reader: CommittedReader;
@@ -38,11 +25,16 @@ interface Follower {
 export class CatchUp {
   /** The simulation lowers this. */
   largeDatabaseBytes = LARGE_DATABASE_BYTES;
-  private readonly deps: CatchUpDeps;
+  private readonly deps: MemberDeps;
+  private readonly replica: Replica;
+  private readonly resume: () => void;
   private readonly followers = new Map<MemberId, Follower>();
 
-  constructor(deps: CatchUpDeps) {
+  /** @param resume called when the requested entries have been read */
+  constructor(deps: MemberDeps, replica: Replica, resume: () => void) {
     this.deps = deps;
+    this.replica = replica;
+    this.resume = resume;
   }
 
   /** The oldest entry that the log files must keep, if any. */
@@ -51,7 +43,7 @@ export class CatchUp {
     for (const [id, { usedMs, isReceivingSnapshot }] of this.followers)
       if (!isReceivingSnapshot && nowMs - usedMs > IDLE_MS) this.followers.delete(id);
     const indexes = [...this.followers].map(([id, { oldestNeeded }]) =>
-      Math.max(oldestNeeded, this.deps.matchOf(id)),
+      Math.max(oldestNeeded, this.replica.matchOf(id)),
     );
     return indexes.length === 0 ? undefined : Math.min(...indexes);
   }
@@ -79,16 +71,17 @@ export class CatchUp {
   }
 
   private isWorthwhile(to: MemberId, index: number): boolean {
-    const { databaseBytes, matchOf, memory, catchUpEntries } = this.deps;
+    const { config, state } = this.deps;
+    const lag = this.replica.log.committed - index;
     // Large entries leave memory early. A snapshot would fail the writes that wait on the follower.
-    const isClose = matchOf(to) > 0 && memory.committed - index <= catchUpEntries;
-    return isClose || this.followers.has(to) || databaseBytes() >= this.largeDatabaseBytes;
+    const isClose = this.replica.matchOf(to) > 0 && lag <= config.snapshotCatchupEntries;
+    return isClose || this.followers.has(to) || state.backend.sizeBytes >= this.largeDatabaseBytes;
   }
 
   private add(to: MemberId, oldestNeeded: number): Follower {
-    const { world, walDir } = this.deps;
+    const { world, boot } = this.deps;
     const follower: Follower = {
-      reader: new CommittedReader(world.disk, walDir),
+      reader: new CommittedReader(world.disk, boot.paths.walDir),
       oldestNeeded,
       lastRead: 'none',
       usedMs: world.clock.monotonicMs(),
@@ -100,11 +93,11 @@ export class CatchUp {
   }
 
   private async read(to: MemberId, follower: Follower, index: number): Promise<void> {
-    const { memory, logger, resume } = this.deps;
+    const { logger } = this.deps;
     const fields = { to: formatId(to), 'from-index': index };
     follower.lastRead = 'reading';
     const entries = await follower.reader
-      .read(index, memory.base, BATCH_BYTES)
+      .read(index, this.replica.log.base, BATCH_BYTES)
       .catch((error: unknown) => {
         logger.warn('failed to read the log for a follower; sending a snapshot instead', {
           ...fields,
@@ -117,6 +110,6 @@ export class CatchUp {
       follower.hasStarted = true;
       logger.info('sending entries from the log files to a lagging follower', fields);
     }
-    resume();
+    this.resume();
   }
 }

@@ -4,12 +4,10 @@ import { memberChangeFromBytes, memberFromJson, type Membership } from '../../ap
 import { ConfChangeType, type ConfChange } from '../../wire/gen/raft.ts';
 import type { StateEvents } from './state-events.ts';
 
-type PeerEvents = Pick<StateEvents, 'peerAdded' | 'peerUpdated' | 'peerRemoved' | 'selfRemoved'>;
-
 export function changeMembers(
   membership: Membership,
   change: ConfChange,
-  events: PeerEvents,
+  events?: StateEvents,
 ): void {
   const isSelf = change.nodeId === membership.localId;
   switch (change.type) {
@@ -19,19 +17,19 @@ export function changeMembers(
       if (isPromote) membership.promote(member.id);
       else {
         membership.add(member);
-        if (!isSelf) events.peerAdded(member.id, member.peerUrls);
+        if (!isSelf) events?.transport?.addPeer(member.id, member.peerUrls);
       }
       return;
     }
     case ConfChangeType.ConfChangeRemoveNode:
       membership.remove(change.nodeId);
-      if (isSelf) events.selfRemoved();
-      else events.peerRemoved(change.nodeId);
+      if (isSelf) events?.selfRemoved();
+      else events?.transport?.removePeer(change.nodeId);
       return;
     default: {
       const { peerUrls } = memberFromJson(textFromUtf8(change.context) ?? '');
       membership.updatePeerUrls(change.nodeId, peerUrls);
-      if (!isSelf) events.peerUpdated(change.nodeId, peerUrls);
+      if (!isSelf) events?.transport?.updatePeer(change.nodeId, peerUrls);
     }
   }
 }

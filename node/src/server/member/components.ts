@@ -5,11 +5,9 @@ import { Timekeeper, type LeaseClock, type TimekeeperDeps } from '../../lease/in
 import { Replica, type ReplicaHost } from '../../raft/index.ts';
 import type { BackendSnapshot } from '../../storage/index.ts';
 import type { ConfState } from '../../wire/gen/raft.ts';
-import { dataPaths } from '../../server-flags/index.ts';
 import { Progress } from '../progress/progress.ts';
 import { CatchUp } from './catch-up.ts';
 import type { DiskMonitor } from './disk-monitor.ts';
-import type { Leadership } from './leadership.ts';
 import { LinearizableReads } from './linearizable-read.ts';
 import { bootstrapEntry } from './member-change.ts';
 import type { MemberDeps } from './member-deps.ts';
@@ -18,7 +16,6 @@ import type { RequestIds, Waiters } from './proposals.ts';
 import { Proposer } from './proposer.ts';
 import type { Reconfiguration } from './reconfiguration.ts';
 import type { ReplicaDriver } from './replica-driver.ts';
-import { SlowLeader } from './slow-leader.ts';
 import { Snapshots } from './snapshots.ts';
 import { UnappliedRevocations } from './unapplied-revocations.ts';
 
@@ -30,7 +27,6 @@ interface Owner {
   readonly replica: Replica;
   readonly waiters: Waiters;
   readonly disk: DiskMonitor;
-  readonly leadership: Leadership;
   readonly requestTimeoutMs: number;
   readonly peers: Peers;
   readonly catchUp: CatchUp;
@@ -140,18 +136,6 @@ export function newReads(
   });
 }
 
-export function newCatchUp(deps: MemberDeps, { replica }: Owner, resume: () => void): CatchUp {
-  return new CatchUp({
-    ...deps,
-    walDir: dataPaths(deps.config).walDir,
-    memory: replica.log,
-    catchUpEntries: deps.config.snapshotCatchupEntries,
-    databaseBytes: () => deps.state.backend.sizeBytes,
-    matchOf: (id) => replica.matchOf(id),
-    resume,
-  });
-}
-
 export function newSnapshots(
   deps: MemberDeps,
   member: Owner,
@@ -172,23 +156,6 @@ export function newSnapshots(
     },
     deps.boot.snapshotIndex,
   );
-}
-
-export function newSlowLeader(
-  { config, world, logger, state }: MemberDeps,
-  member: Owner,
-  isApplying: () => boolean,
-): SlowLeader {
-  return new SlowLeader({
-    clock: world.clock,
-    logger,
-    replica: member.replica,
-    disk: member.disk,
-    electionTimeoutMs: config.electionTimeoutMs,
-    isApplying,
-    commitAgeMs: () => state.backend.commitAgeMs,
-    transferTo: (target) => member.leadership.move(target),
-  });
 }
 
 export function newTimekeeper(

@@ -1,5 +1,6 @@
 // One member: it builds its components, starts and stops them, and passes each operation on to the
 // component that implements it.
+import { createHash } from 'node:crypto';
 import {
   EtcdError,
   resourceShares,
@@ -30,15 +31,13 @@ import type { Progress } from '../progress/progress.ts';
 import { StoppedPeers } from '../states/stopped-peers.ts';
 import { ApplyEffects } from './apply-effects.ts';
 import { ApplyWait } from './apply-wait.ts';
-import type { CatchUp } from './catch-up.ts';
+import { CatchUp } from './catch-up.ts';
 import { accessOf } from './client-identity.ts';
 import {
-  newCatchUp,
   newProgress,
   newProposer,
   newReads,
   newReplica,
-  newSlowLeader,
   newSnapshots,
   newStaleDiskCheck,
   newTimekeeper,
@@ -56,8 +55,7 @@ import type { Proposer } from './proposer.ts';
 import { QuorumContact } from './quorum-contact.ts';
 import { RaftLoop } from './raft-loop.ts';
 import { reconfigurationOf, type Reconfiguration } from './reconfiguration.ts';
-import { newSha256 } from './sha256.ts';
-import type { SlowLeader } from './slow-leader.ts';
+import { SlowLeader } from './slow-leader.ts';
 import type { Snapshots } from './snapshots.ts';
 import type { StateMachine } from './state-machine.ts';
 
@@ -70,7 +68,7 @@ export class Member implements MemberApi {
   readonly world: World;
   readonly maxRequestBytes: number;
   readonly maxTxnOps: number;
-  readonly newDigest = newSha256;
+  readonly newDigest = () => createHash('sha256');
 
   // The data, and access to it.
   readonly state: StateMachine;
@@ -146,13 +144,13 @@ export class Member implements MemberApi {
     const { driver, ticker, leaseClock } = this.loop;
     const { wake } = driver;
     this.effects = new ApplyEffects(deps, this, wake);
-    this.slowLeader = newSlowLeader(deps, this, () => driver.isApplying);
+    this.slowLeader = new SlowLeader(this, driver);
     this.progress = newProgress(deps, this, ids, driver);
     this.proposer = newProposer(deps, this, ids, wake);
     this.applyWait = new ApplyWait(clock, APPLY_TIMEOUT_MS);
     this.access = accessOf(deps, (index) => this.applyWait.until(index, state.appliedIndex));
     this.reads = newReads(deps, this, ids, wake);
-    this.catchUp = newCatchUp(deps, this, wake);
+    this.catchUp = new CatchUp(deps, replica, wake);
     this.snapshots = newSnapshots(deps, this, driver, () => this.effects.confState);
     this.reconfiguration = reconfigurationOf(deps, this);
     this.leadership = new Leadership(this, wake);

@@ -7,23 +7,19 @@ import { syncPeers } from './sync-peers.ts';
 
 export class Peers {
   private readonly deps: Pick<MemberDeps, 'boot' | 'state'>;
-  private connected: MemberTransport | undefined;
+  /** Undefined until the member starts. */
+  transport: MemberTransport | undefined;
 
   constructor(deps: Pick<MemberDeps, 'boot' | 'state'>) {
     this.deps = deps;
   }
 
-  /** Undefined until the member starts. */
-  get transport(): MemberTransport | undefined {
-    return this.connected;
-  }
-
   sendSnapshot(...snapshot: Parameters<MemberTransport['sendSnapshot']>) {
-    return present(this.connected, 'snapshots are sent only after start').sendSnapshot(...snapshot);
+    return present(this.transport, 'snapshots are sent only after start').sendSnapshot(...snapshot);
   }
 
   connect(transport: MemberTransport): void {
-    this.connected = transport;
+    this.transport = transport;
     for (const { id, peerUrls } of this.deps.boot.remotes) transport.addRemote(id, peerUrls);
     this.followMembers([]);
   }
@@ -31,16 +27,16 @@ export class Peers {
   /** Call when the whole member list has been replaced. */
   followMembers(before: readonly ClusterMember[]): void {
     const { boot, state } = this.deps;
-    const transport = present(this.connected, 'snapshots arrive only after start');
+    const transport = present(this.transport, 'snapshots arrive only after start');
     syncPeers(transport, boot.localId, before, state.membership.list());
   }
 
   canReach(id: MemberId): boolean {
-    return this.connected?.canSend(id) === true;
+    return this.transport?.canSend(id) === true;
   }
 
   /** The monotonic time since which the peer has been reachable, or 0 if it is unreachable. */
   activeSinceMs(id: MemberId): number {
-    return this.connected?.activeSince(id) ?? 0;
+    return this.transport?.activeSince(id) ?? 0;
   }
 }

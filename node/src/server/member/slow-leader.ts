@@ -2,9 +2,11 @@
 // needs one more follower for each commit. The leader replicates an entry while it syncs it. If
 // entries are repeatedly committed in a fraction of the time that its own syncs take, the other
 // members form a faster quorum. If all disks are slow or busy, they do not, and leadership stays.
-import { formatId, type Clock, type Logger, type MemberId } from '../../base/index.ts';
+import { formatId, type Clock, type MemberId } from '../../base/index.ts';
 import type { Replica } from '../../raft/index.ts';
 import { STALL_MS, type DiskMonitor } from './disk-monitor.ts';
+import type { MemberDeps } from './member-deps.ts';
+import type { ReplicaDriver } from './replica-driver.ts';
 
 /** How many times faster than the leader's sync each of the last commits must have been. */
 const MIN_SPEEDUP = 3;
@@ -14,38 +16,35 @@ const SLOW_ELECTIONS = 3;
 /** Limits flapping if leadership itself is what slows a disk down. */
 const COOLDOWN_MS = 60_000;
 
-export interface SlowLeaderDeps {
-  readonly clock: Clock;
-  readonly logger: Logger;
+interface SlowLeaderDeps extends Pick<MemberDeps, 'config' | 'world' | 'logger' | 'state'> {
   readonly replica: Replica;
   readonly disk: DiskMonitor;
-  readonly electionTimeoutMs: number;
-  /** Whether applying entries is waiting for the database. */
-  readonly isApplying: () => boolean;
-  /** The age of the database's commit in progress, or 0. */
-  readonly commitAgeMs: () => number;
   /** Resolves when `target` is the leader. */
-  readonly transferTo: (target: MemberId) => Promise<void>;
+  moveLeader(target: MemberId): Promise<void>;
 }
 
 export class SlowLeader {
   transfers = 0;
   private readonly deps: SlowLeaderDeps;
+  private readonly driver: ReplicaDriver;
+  private readonly clock: Clock;
   /** The durations of the last timed commits, oldest first. */
   private readonly commitsMs: number[] = [];
   private timed: { readonly index: number; readonly sinceMs: number } | undefined;
   private isTransferring = false;
   private lastTransferMs: number | undefined;
 
-  constructor(deps: SlowLeaderDeps) {
+  constructor(deps: SlowLeaderDeps, driver: ReplicaDriver) {
     this.deps = deps;
+    this.driver = driver;
+    this.clock = deps.world.clock;
   }
 
   /** Call whenever the log or its commit index may have moved. It times one entry at a time. */
   observe(): void {
-    const { clock, replica } = this.deps;
+    const { replica } = this.deps;
     const { committed, lastIndex } = replica.log;
-    const { commitsMs, timed } = this;
+    const { clock, commitsMs, timed } = this;
     if (!replica.isLeader) {
       this.timed = undefined;
       return;
@@ -79,42 +78,43 @@ export class SlowLeader {
    * entries, but soon stops applying them, and cannot send snapshots.
    */
   private get isOnlyDatabaseStalled(): boolean {
-    const { disk, commitAgeMs, electionTimeoutMs } = this.deps;
+    const { disk, state, config } = this.deps;
     // A commit of the database takes two syncs.
-    const isStalled = commitAgeMs() >= 2 * STALL_MS;
-    return isStalled && disk.waitingMs < electionTimeoutMs && !this.isCoolingDown;
+    const isStalled = state.backend.commitAgeMs >= 2 * STALL_MS;
+    return isStalled && disk.waitingMs < config.electionTimeoutMs && !this.isCoolingDown;
   }
 
   private get isCoolingDown(): boolean {
-    const { lastTransferMs, deps } = this;
-    return lastTransferMs !== undefined && deps.clock.monotonicMs() - lastTransferMs < COOLDOWN_MS;
+    const { lastTransferMs, clock } = this;
+    return lastTransferMs !== undefined && clock.monotonicMs() - lastTransferMs < COOLDOWN_MS;
   }
 
   private get isWorthTransferring(): boolean {
-    const { disk, replica, electionTimeoutMs, isApplying } = this.deps;
-    const isBlocked = replica.status.isBacklogFull || isApplying();
-    if (disk.isStalled || (isBlocked && disk.waitingMs >= electionTimeoutMs)) return true;
+    const { disk, replica, config } = this.deps;
+    const isBlocked = replica.status.isBacklogFull || this.driver.isApplying;
+    if (disk.isStalled || (isBlocked && disk.waitingMs >= config.electionTimeoutMs)) return true;
     // Sending a snapshot loads the disk, and each new leader would have to start it again.
     if (replica.isTransferring || this.isCoolingDown) return false;
-    return disk.isSlow || disk.waitingMs >= SLOW_ELECTIONS * electionTimeoutMs;
+    return disk.isSlow || disk.waitingMs >= SLOW_ELECTIONS * config.electionTimeoutMs;
   }
 
   private get isQuorumFaster(): boolean {
-    const { clock, disk } = this.deps;
+    const { clock } = this;
+    const { disk } = this.deps;
     const pendingMs = this.timed === undefined ? [] : [clock.monotonicMs() - this.timed.sinceMs];
     const slowestMs = Math.max(...this.commitsMs, ...pendingMs);
     return MIN_SPEEDUP * slowestMs <= Math.max(disk.waitingMs, disk.lastSlowMs);
   }
 
   private async transfer(target: MemberId): Promise<void> {
-    const { clock, logger, transferTo } = this.deps;
+    const { logger } = this.deps;
     const fields = { 'transferee-member-id': formatId(target) };
     logger.warn('transferring leadership to a member with a faster disk', fields);
     this.isTransferring = true;
     try {
-      await transferTo(target);
+      await this.deps.moveLeader(target);
       this.transfers++;
-      this.lastTransferMs = clock.monotonicMs();
+      this.lastTransferMs = this.clock.monotonicMs();
     } catch (error) {
       logger.warn('failed to transfer leadership', { ...fields, error: String(error) });
     } finally {

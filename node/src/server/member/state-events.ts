@@ -1,13 +1,12 @@
 // Notifications from the state machine to the rest of the member as entries are applied.
 import type { Applied } from '../../apply/index.ts';
-import type { MemberId } from '../../base/index.ts';
 import type { ConfState } from '../../wire/gen/raft.ts';
+import type { MemberTransport } from './member-transport.ts';
 
 export interface StateEvents {
   membersChanged(members: ConfState): void;
-  peerAdded(id: MemberId, peerUrls: readonly string[]): void;
-  peerUpdated(id: MemberId, peerUrls: readonly string[]): void;
-  peerRemoved(id: MemberId): void;
+  /** Receives changes of peers. Undefined until the member starts. */
+  readonly transport: MemberTransport | undefined;
   /** This member was removed from the cluster and must stop. */
   selfRemoved(): void;
   /** The first entry of a term is committed, so its leader can serve reads. */

@@ -65,10 +65,6 @@ export class Metrics {
     return this.registry.metrics();
   }
 
-  get contentType(): string {
-    return this.registry.contentType;
-  }
-
   /** Registers the metrics of a member and its storage. */
   follow(member: Member, boot: Bootstrapped): void {
     this.localId = formatId(member.localId);

@@ -21,14 +21,6 @@ import {
 import { changeMembers } from '../member/change-members.ts';
 import { assertNoV2Keys } from './v2-keys.ts';
 
-const ignore = (): void => {};
-const NO_PEERS = {
-  peerAdded: ignore,
-  peerUpdated: ignore,
-  peerRemoved: ignore,
-  selfRemoved: ignore,
-};
-
 function usesV2Store({ clusterVersion = MIN_CLUSTER_VERSION }: Membership): boolean {
   return clusterVersion !== MIN_CLUSTER_VERSION && compareVersions(clusterVersion, '3.6.0') < 0;
 }
@@ -107,5 +99,5 @@ function replay(membership: Membership, { type, data }: Entry): void {
     if (error instanceof EtcdError) return;
     throw error;
   }
-  changeMembers(membership, change, NO_PEERS);
+  changeMembers(membership, change);
 }

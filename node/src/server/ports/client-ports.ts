@@ -213,7 +213,7 @@ export class ClientPorts {
     const [path = '', search = ''] = request.url.split('?', 2);
     if (path === '/metrics') {
       const text = await this.metricsPage.textFor(request);
-      responder.respond(200, { 'Content-Type': metrics.contentType }, text);
+      responder.respond(200, { 'Content-Type': metrics.registry.contentType }, text);
       return;
     }
     if (path === STATES_PATH) return respondWithStates(responder, await this.deps.states());
