@@ -1,16 +1,15 @@
 // Rate-limits repetitive log messages, such as those caused by a redialing peer or a port scanner.
 import type { Clock } from '../base/world.ts';
 
+const INTERVAL_MS = 10_000;
 const MAX_KINDS = 1_024;
 
 export class LogLimiter {
   private readonly clock: Clock;
-  private readonly intervalMs: number;
   private readonly kinds = new Map<string, { nextMs: number; suppressed: number }>();
 
-  constructor(clock: Clock, intervalMs = 10_000) {
+  constructor(clock: Clock) {
     this.clock = clock;
-    this.intervalMs = intervalMs;
   }
 
   /**
@@ -24,7 +23,7 @@ export class LogLimiter {
       return;
     }
     if (entry === undefined && this.kinds.size >= MAX_KINDS) this.kinds.clear();
-    this.kinds.set(kind, { nextMs: nowMs + this.intervalMs, suppressed: 0 });
+    this.kinds.set(kind, { nextMs: nowMs + INTERVAL_MS, suppressed: 0 });
     log(entry?.suppressed ?? 0);
   }
 }

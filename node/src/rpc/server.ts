@@ -43,18 +43,9 @@ export interface ListenOptions {
   /** Called for each new connection. Overrides `tls`. */
   readonly acceptance?: () => Acceptance;
   /**
-   * Serve only one protocol, for --listen-client-http-urls and --listen-metrics-urls. Default:
-   * both. `http/1.1` also closes HTTP/2 connections.
+   * For a port without gRPC methods. `http/1.1` also closes HTTP/2 connections.
    */
-  readonly only?: 'grpc' | 'http' | 'http/1.1';
-}
-
-export interface Listening {
-  readonly host: string | undefined;
-  readonly port: number | undefined;
-  readonly socketPath: string | undefined;
-  /** Stops listening, but keeps existing connections. */
-  close(): void;
+  readonly only?: 'http' | 'http/1.1';
 }
 
 /** The state of an accepted socket. */
@@ -89,7 +80,6 @@ export class RpcServer {
   private readonly firstHeads = new WeakMap<object, Stream['head']>();
   private closing = false;
   private noConnections: (() => void) | undefined;
-  private sentBytesBefore = 0;
 
   constructor(options: RpcServerOptions) {
     this.options = options;
@@ -142,7 +132,7 @@ export class RpcServer {
       keepaliveIntervalMs: options.keepaliveIntervalMs ?? 2 * 3600_000,
       keepaliveTimeoutMs: options.keepaliveTimeoutMs ?? 20_000,
       onRequest: (stream) => this.request(stream),
-      onClose: (connection) => this.connectionClosed(connection),
+      onClose: (connection) => this.connections.delete(connection),
     };
   }
 
@@ -167,18 +157,11 @@ export class RpcServer {
     for (const { peer, hold } of this.connections) yield { peer, heldBytes: hold.heldBytes };
   }
 
-  /** Bytes written to HTTP/2 clients so far. */
-  get sentBytes(): number {
-    let bytes = this.sentBytesBefore;
-    for (const connection of this.connections) bytes += connection.sender.sentBytes;
-    return bytes;
-  }
-
   /**
    * Starts listening. May be called for several addresses. Rejects with node:net's error, such as
    * EADDRINUSE.
    */
-  listen(options: ListenOptions): Promise<Listening> {
+  listen(options: ListenOptions): Promise<{ readonly port: number | undefined }> {
     const server = createServer(SOCKET_OPTIONS, (socket) => this.accepted(socket, options));
     const target =
       options.socketPath === undefined
@@ -194,19 +177,9 @@ export class RpcServer {
         this.listeners.add(server);
         const address = server.address();
         const tcp = typeof address === 'object' ? address : null;
-        resolve({
-          host: tcp?.address,
-          port: tcp?.port,
-          socketPath: options.socketPath,
-          close: () => this.closeListener(server),
-        });
+        resolve({ port: tcp?.port });
       });
     });
-  }
-
-  private closeListener(server: NetServer): void {
-    this.listeners.delete(server);
-    server.close();
   }
 
   private accepted(socket: Socket, options: ListenOptions): void {
@@ -245,8 +218,7 @@ export class RpcServer {
       (this.options.connectionBudget ?? connectionBudget).markPlain(socket);
     sniff(socket, this.clock, PREFACE_TIMEOUT_MS, (protocol, rest) => {
       if (protocol === 'http/1.1') {
-        if (entry.options.only === 'grpc') socket.destroy();
-        else entry.activity = this.http1.accept(socket, peer);
+        entry.activity = this.http1.accept(socket, peer);
         return;
       }
       if (entry.options.only === 'http/1.1') return void socket.destroy();
@@ -292,11 +264,6 @@ export class RpcServer {
     const isGrpc = stream.head.contentType?.startsWith('application/grpc') === true;
     if (isGrpc || this.http === undefined) this.dispatcher.dispatch(stream);
     else serveHttp2(stream, this.http, this.logger);
-  }
-
-  private connectionClosed(connection: Connection): void {
-    this.sentBytesBefore += connection.sender.sentBytes;
-    this.connections.delete(connection);
   }
 
   private socketClosed(socket: Socket): void {

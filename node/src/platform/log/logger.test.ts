@@ -33,12 +33,10 @@ test('a line has the keys of zap in its order, then the fields', () => {
   expect(JSON.parse(written[1] ?? '')).toMatchObject({ level: 'warn', msg: 'bare' });
 });
 
-test('the level can be changed, console format is separated by tabs, each output gets the line', () => {
+test('the level filters lines, console format is separated by tabs, each output gets the line', () => {
   const paths = [join(directory, 'a'), join(directory, 'b')];
-  const logger = createLogger({ level: 'error', outputs: paths, format: 'console' });
-  logger.info('hidden');
-  logger.level = 'debug';
-  expect(logger.level).toBe('debug');
+  createLogger({ level: 'error', outputs: paths, format: 'console' }).info('hidden');
+  const logger = createLogger({ level: 'debug', outputs: paths, format: 'console' });
   logger.debug('shown', { key: 'k' });
   logger.fatal('end');
   for (const path of paths) {

@@ -31,10 +31,7 @@ export interface LoggerOptions {
 
 /** The process-wide logger. */
 export interface RootLogger extends Logger {
-  /** Can be changed at run time. */
-  level: LogLevel;
-  /** These only log. The caller must exit. */
-  panic(message: string, fields?: LogFields): void;
+  /** It only logs. The caller must exit. */
   fatal(message: string, fields?: LogFields): void;
 }
 
@@ -50,23 +47,15 @@ interface Sink {
 const FRAMES_OF_LOGGER = 3;
 
 class ZapLogger implements RootLogger {
-  private threshold = 0;
+  private readonly threshold: number;
   private readonly format: LogFormat;
   private readonly sinks: readonly Sink[];
   private readonly sampler = new LogSampler();
 
   constructor(options: LoggerOptions) {
-    this.level = options.level;
+    this.threshold = LOG_LEVELS.indexOf(options.level);
     this.format = options.format;
     this.sinks = openSinks(options.outputs, options.rotation);
-  }
-
-  get level(): LogLevel {
-    return LOG_LEVELS[this.threshold] ?? 'info';
-  }
-
-  set level(level: LogLevel) {
-    this.threshold = LOG_LEVELS.indexOf(level);
   }
 
   debug(message: string, fields?: LogFields): void {
@@ -83,10 +72,6 @@ class ZapLogger implements RootLogger {
 
   error(message: string, fields?: LogFields): void {
     if (this.threshold <= 3) this.print('error', message, fields);
-  }
-
-  panic(message: string, fields?: LogFields): void {
-    if (this.threshold <= 5) this.print('panic', message, fields);
   }
 
   fatal(message: string, fields?: LogFields): void {

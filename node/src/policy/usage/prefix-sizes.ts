@@ -1,7 +1,7 @@
 // The stored size of a prefix. The key index maintains sums (storage/mvcc/key-index.ts), so any
 // prefix can be measured exactly at any time, with no separate counting at startup or after a
 // snapshot.
-import { latin1FromBytes, prefixEnd } from '../../base/index.ts';
+import { prefixEnd } from '../../base/index.ts';
 import type { MvccStore, StoredSize } from '../../storage/index.ts';
 
 export type SizedStore = Pick<MvccStore, 'sizeOf' | 'keysFrom'>;
@@ -11,10 +11,6 @@ export type SizedStore = Pick<MvccStore, 'sizeOf' | 'keysFrom'>;
  * equal on all members at the same applied index. `historyBytes` can differ, because members
  * compact independently.
  */
-export function sizeOfPrefix(
-  store: Pick<SizedStore, 'sizeOf'>,
-  prefix: Uint8Array | string,
-): StoredSize {
-  const text = typeof prefix === 'string' ? prefix : latin1FromBytes(prefix);
-  return store.sizeOf(text, prefixEnd(text));
+export function sizeOfPrefix(store: SizedStore, prefix: string): StoredSize {
+  return store.sizeOf(prefix, prefixEnd(prefix));
 }

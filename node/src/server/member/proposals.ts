@@ -101,7 +101,7 @@ export class Waiters {
   private readonly waiters = new IdMap<RequestId, Waiter>();
   private readonly clock: Clock;
   private readonly timeoutMs: number;
-  private readonly timeoutError: (startedMs: number) => Error;
+  private readonly timeoutError: () => Error;
   private timer: Timer | undefined;
   /**
    * While a restore has suspended writes (Proposer.suspend), unproposed requests do not time out.
@@ -110,7 +110,7 @@ export class Waiters {
   /** Number of abandoned requests: their outcome is unknown, or they never reached a log. */
   failed = 0;
 
-  constructor(clock: Clock, timeoutMs: number, timeoutError: (startedMs: number) => Error) {
+  constructor(clock: Clock, timeoutMs: number, timeoutError: () => Error) {
     this.clock = clock;
     this.timeoutMs = timeoutMs;
     this.timeoutError = timeoutError;
@@ -219,10 +219,7 @@ export class Waiters {
         return;
       }
       const wasAccepted = waiter.term !== UNPROPOSED;
-      this.reject(
-        waiter.id,
-        wasAccepted ? this.timeoutError(waiter.deadlineMs - this.timeoutMs) : neverAccepted(),
-      );
+      this.reject(waiter.id, wasAccepted ? this.timeoutError() : neverAccepted());
     }
   }
 }

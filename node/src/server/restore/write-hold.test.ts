@@ -14,7 +14,6 @@ beforeEach(() => {
     clock,
     logger: SILENT_LOGGER,
     writes: {
-      suspend: () => Promise.resolve(true),
       resume: () => events.push('resume'),
     },
     dropStaged: () => {

@@ -9,11 +9,7 @@ const UNDECIDED_MS = 5_000;
 export interface WriteHoldDeps {
   readonly clock: Clock;
   readonly logger: Logger;
-  readonly writes: {
-    /** Resolves with false if in-flight writes did not finish in time. */
-    suspend(limitMs: number): Promise<boolean>;
-    resume(): void;
-  };
+  readonly writes: { resume(): void };
   readonly dropStaged: () => Promise<void>;
 }
 

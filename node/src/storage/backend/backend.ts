@@ -9,7 +9,7 @@ import { Database } from './database.ts';
 import { Defragmentation } from './defragmentation.ts';
 import { PageFinder } from './finder.ts';
 import { DEFAULT_PAGE_BYTES } from './format.ts';
-import { type Ignores, hashBuckets } from './hash.ts';
+import { hashBuckets } from './hash.ts';
 import {
   BackendTimes,
   databaseOptions,
@@ -217,10 +217,10 @@ export class Backend {
   }
 
   /** etcd's Backend.Hash: CRC-32C over the names, keys and values of all buckets. Commits first. */
-  async hash(ignores?: Ignores): Promise<number> {
+  async hash(): Promise<number> {
     const snapshot = await this.copy();
     try {
-      return await hashBuckets(snapshot.store, snapshot.meta, this.world.clock, ignores);
+      return await hashBuckets(snapshot.store, snapshot.meta, this.world.clock);
     } finally {
       snapshot.close();
     }

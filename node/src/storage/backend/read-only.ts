@@ -3,7 +3,7 @@ import type { BackendWorld } from './options.ts';
 import type { RecordBucket } from './bucket.ts';
 import { Database } from './database.ts';
 import { PageSet } from './free-pages.ts';
-import { type Ignores, hashBuckets } from './hash.ts';
+import { hashBuckets } from './hash.ts';
 import type { Visit } from './tree.ts';
 
 const CACHE_BYTES = 16 * 1024 * 1024;
@@ -82,8 +82,8 @@ export class ReadOnlyBackend {
   }
 
   /** See Backend.hash. */
-  hash(ignores?: Ignores): Promise<number> {
-    return hashBuckets(this.database.store, this.database.meta, this.world.clock, ignores);
+  hash(): Promise<number> {
+    return hashBuckets(this.database.store, this.database.meta, this.world.clock);
   }
 
   close(): Promise<void> {
