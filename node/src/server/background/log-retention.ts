@@ -1,5 +1,5 @@
 // Keeps log files that the archive or a follower still needs, beyond --max-wals, for as long as the disk can afford them.
-import { parseSegmentName } from '../../storage/index.ts';
+import { parseSegmentName, fileSize } from '../../storage/index.ts';
 import { dataPaths } from '../../server-flags/index.ts';
 import type { Member } from '../member/member.ts';
 
@@ -31,7 +31,7 @@ export class LogRetention {
     const extra = first < 0 ? [] : names.slice(first, -config.maxWalFiles);
     const { walDir } = dataPaths(config);
     let bytes = 0;
-    for (const name of extra) bytes += await this.sizeOf(`${walDir}/${name}`);
+    for (const name of extra) bytes += await fileSize(world.disk, `${walDir}/${name}`);
     this.retainedBytes = bytes;
     if (extra.length === 0) return 0;
     const freeBytes = (await world.disk.availableBytes?.(walDir)) ?? Infinity;
@@ -43,12 +43,5 @@ export class LogRetention {
       'free-bytes': freeBytes,
     });
     return 0;
-  }
-
-  private async sizeOf(path: string): Promise<number> {
-    const file = await this.member.world.disk.open(path, 'read');
-    const size = file.size();
-    await file.close();
-    return size;
   }
 }

@@ -11,6 +11,7 @@ import {
   Wal,
   readNewestSnapshot,
   removeLog,
+  hasContent,
 } from '../../storage/index.ts';
 import { decode, encode } from '../../wire/index.ts';
 import { Metadata } from '../../wire/gen/etcdserver.ts';
@@ -230,13 +231,7 @@ async function adoptSnapshotDatabase(
       await disk.syncDirectory(paths.snapDir);
     }
   }
-  if (!(await disk.exists(paths.database))) return false;
-  const file = await disk.open(paths.database, 'read');
-  try {
-    return file.size() > 0;
-  } finally {
-    await file.close();
-  }
+  return hasContent(disk, paths.database);
 }
 
 async function openStores(

@@ -1,5 +1,5 @@
 // Like `bbolt check`: verifies that every page is valid and either free or reachable exactly once.
-import { messageOf } from '../../base/index.ts';
+import { messageOf, type Clock } from '../../base/index.ts';
 import type { BackendWorld } from './options.ts';
 import { Database } from './database.ts';
 import { FIRST_DATA_PAGE } from './format.ts';
@@ -19,7 +19,6 @@ const MAX_NAMED_LEAKS = 20;
  */
 export async function checkFile(world: BackendWorld, path: string): Promise<string[]> {
   const problems: string[] = [];
-  const yieldNow = (): Promise<void> => world.clock.yieldNow();
   const warn = (message: string, fields: Record<string, unknown>): void => {
     problems.push(
       `${path}: page ${String(fields['page'])}: ${message}: ${String(fields['cause'])}`,
@@ -37,7 +36,7 @@ export async function checkFile(world: BackendWorld, path: string): Promise<stri
   }
   try {
     const reached = new PageSet();
-    await walk(database, reached, problems, yieldNow);
+    await walk(database, reached, problems, world.clock);
     // Pages below a corrupt one are unreachable, so reporting them as leaks would only add noise.
     if (problems.length === 0) findLeaks(database, reached, problems);
   } finally {
@@ -50,14 +49,14 @@ async function walk(
   database: Database,
   reached: PageSet,
   problems: string[],
-  yieldNow: () => Promise<void>,
+  clock: Clock,
 ): Promise<void> {
   const { store, meta } = database;
   let seen = 0;
   const claimAll = async (pages: Iterable<Page>): Promise<void> => {
     for (const page of pages) {
       claim(store, reached, page);
-      if (++seen % SLICE_PAGES === 0) await yieldNow();
+      if (++seen % SLICE_PAGES === 0) await clock.yieldNow();
     }
   };
   const attempt = async (work: () => Promise<void>): Promise<void> => {

@@ -80,7 +80,6 @@ export class Database {
   private isClosing = false;
 
   private constructor(
-    file: DiskFile,
     store: PageStore,
     pages: FreePages,
     meta: Meta,
@@ -90,7 +89,7 @@ export class Database {
     this.pool = new MemoryPool(clock, PIECE_BYTES);
     this.valueMemory = new Slab(this.pool);
     this.pageMemory = new Slab(this.pool);
-    this.file = file;
+    this.file = store.file;
     this.store = store;
     this.pages = pages;
     this.meta = meta;
@@ -115,19 +114,12 @@ export class Database {
       const meta = readMeta(file, options.warn);
       const store = new PageStore(file, meta.pageBytes, meta.highWater, options.cacheBytes);
       const known = await options.knownFreePages?.(store, meta);
-      const yieldNow = () => options.clock.yieldNow();
       const list =
         meta.freelistId === undefined
-          ? { free: known ?? (await scanFreePages(store, meta, yieldNow)), pages: 0 }
+          ? { free: known ?? (await scanFreePages(store, meta, options.clock)), pages: 0 }
           : readFreelist(store, meta.freelistId);
-      const database = new Database(
-        file,
-        store,
-        new FreePages(list.free, meta.highWater),
-        meta,
-        list.pages,
-        options.clock,
-      );
+      const pages = new FreePages(list.free, meta.highWater);
+      const database = new Database(store, pages, meta, list.pages, options.clock);
       database.rootTree.rootPage();
       store.onDamage = options.onDamage;
       return database;

@@ -8,3 +8,4 @@ export { ReceivedFile, verifyFile } from './received-file.ts';
 export { DamagedFile, type KeyBounds, type Pair } from './damaged-file.ts';
 export { ReadOnlyBackend } from './read-only.ts';
 export type { Bucket, RecordBucket } from './bucket.ts';
+export { fileSize, hasContent } from './paths.ts';

@@ -7,15 +7,18 @@ export function temporaryPath(path: string): string {
 }
 
 export function directoryOf(path: string): string {
-  const slash = path.lastIndexOf('/');
+  const slash = path.replace(/\/+$/, '').lastIndexOf('/');
   return slash < 0 ? '.' : path.slice(0, Math.max(slash, 1));
 }
 
 /** As in bbolt, an empty file is treated as a new database. */
 export async function hasContent(disk: Disk, path: string): Promise<boolean> {
-  if (!(await disk.exists(path))) return false;
+  return (await disk.exists(path)) && (await fileSize(disk, path)) > 0;
+}
+
+export async function fileSize(disk: Disk, path: string): Promise<number> {
   const file = await disk.open(path, 'read');
   const size = file.size();
   await file.close();
-  return size > 0;
+  return size;
 }

@@ -42,11 +42,7 @@ export function bucketsOf(store: PageStore, meta: Meta): { name: string; tree: T
  * header of a leaf that is followed by an unclaimed page, which may be its overflow.
  * @throws BackendCorruptError if a page is referenced twice or a branch is corrupt
  */
-export async function scanFreePages(
-  store: PageStore,
-  meta: Meta,
-  yieldNow: () => Promise<void>,
-): Promise<PageSet> {
+export async function scanFreePages(store: PageStore, meta: Meta, clock: Clock): Promise<PageSet> {
   const reached = new PageSet();
   const leaves = new PageSet();
   let seen = 0;
@@ -61,10 +57,10 @@ export async function scanFreePages(
     for (const branch of branchesOf(store, root, depth, false)) {
       claim(store, reached, branch.page);
       if (branch.isLowest) claimLeaves(store, branch.page, reached, leaves);
-      if (++seen % SLICE_PAGES === 0) await yieldNow();
+      if (++seen % SLICE_PAGES === 0) await clock.yieldNow();
     }
   }
-  await claimOverflow(store, reached, leaves, yieldNow);
+  await claimOverflow(store, reached, leaves, clock);
   const free = new PageSet();
   for (let id = FIRST_DATA_PAGE; id < meta.highWater; id++) if (!reached.has(id)) free.add(id);
   return free;
@@ -134,14 +130,14 @@ async function claimOverflow(
   store: PageStore,
   reached: PageSet,
   leaves: PageSet,
-  yieldNow: () => Promise<void>,
+  clock: Clock,
 ): Promise<void> {
   let seen = 0;
   for (let id = FIRST_DATA_PAGE; id + 1 < store.highWater; id++) {
     if (!leaves.has(id) || reached.has(id + 1)) continue;
     const overflow = store.overflowOf(id);
     for (let i = 1; i <= overflow; i++) claimOne(store, reached, id + i);
-    if (++seen % SLICE_HEADERS === 0) await yieldNow();
+    if (++seen % SLICE_HEADERS === 0) await clock.yieldNow();
   }
 }
 

@@ -1,5 +1,5 @@
 // The store's state. A restore builds a new one and swaps it in.
-import { assert, bytesFromLatin1 } from '../../base/index.ts';
+import { assert, bytesFromLatin1, utf8FromText } from '../../base/index.ts';
 import { KeyValue } from '../../wire/gen/kv.ts';
 import { decode, Writer } from '../../wire/index.ts';
 import type { RecordWriter } from './index-records.ts';
@@ -15,8 +15,8 @@ import {
   writeRevision,
 } from './revision.ts';
 
-const META_SCHEDULED = new Uint8Array([...'scheduledCompactRev'].map((c) => c.charCodeAt(0)));
-const META_FINISHED = new Uint8Array([...'finishedCompactRev'].map((c) => c.charCodeAt(0)));
+const META_SCHEDULED = utf8FromText('scheduledCompactRev');
+const META_FINISHED = utf8FromText('finishedCompactRev');
 
 /** The revision of the last requested compaction in a `meta` bucket, or 0. */
 export function compactionIn(meta: Pick<Bucket, 'get'>): number {
@@ -99,18 +99,14 @@ export class StoreState {
   /** The encoded KeyValue of an index record, valid until the next write. */
   encodedOf(record: number): Uint8Array {
     const { pool } = this.index;
-    return this.encodedAt(pool.mainOf(record), pool.subOf(record));
+    const main = pool.mainOf(record);
+    const value = this.keys.get(writeRevision(this.lookup, main, pool.subOf(record)));
+    if (value === undefined) assert(false, `the backend has indexed revision ${main}`);
+    return value;
   }
 
   findWith(finder: Finder, main: number, sub: number): boolean {
     return finder.find(writeRevision(this.lookup, main, sub));
-  }
-
-  /** The revision must be in the index. */
-  encodedAt(main: number, sub: number): Uint8Array {
-    const value = this.keys.get(writeRevision(this.lookup, main, sub));
-    if (value === undefined) assert(false, `the backend has indexed revision ${main}`);
-    return value;
   }
 
   /** Returns a copy. */

@@ -19,10 +19,3 @@ export async function removeLog(disk: Disk, directory: string): Promise<void> {
   }
   await disk.syncDirectory(directory);
 }
-
-export function parentOf(directory: string): string {
-  const trimmed = directory.replace(/\/+$/, '');
-  const slash = trimmed.lastIndexOf('/');
-  if (slash === -1) return '.';
-  return slash === 0 ? '/' : trimmed.slice(0, slash);
-}

@@ -7,6 +7,7 @@ import type { Clock, Disk, DiskFile } from '../../base/world.ts';
 import { type Entry, HardState } from '../../wire/gen/raft.ts';
 import { Snapshot } from '../../wire/gen/record.ts';
 
+import { directoryOf } from '../backend/paths.ts';
 import {
   RecordType,
   type SegmentName,
@@ -14,7 +15,7 @@ import {
   segmentBytes,
   segmentName,
 } from './format.ts';
-import { parentOf, removeLeftovers } from './directory.ts';
+import { removeLeftovers } from './directory.ts';
 import { type Batch, BatchQueue, type SaveRequest } from './group-commit.ts';
 import { NextSegment } from './next-segment.ts';
 import { RecordEncoder } from './record-encoder.ts';
@@ -142,7 +143,7 @@ export class Wal {
     await wal.sync();
     await disk.rename(building, `${directory}/${first.name}`);
     await disk.syncDirectory(directory);
-    await disk.syncDirectory(parentOf(directory));
+    await disk.syncDirectory(directoryOf(directory));
     return wal;
   }
 
@@ -292,7 +293,7 @@ export class Wal {
     await rewrite(file, unsyncedFrom, position);
     await file.datasync();
     await this.disk.syncDirectory(this.directory);
-    await this.disk.syncDirectory(parentOf(this.directory));
+    await this.disk.syncDirectory(directoryOf(this.directory));
   }
 
   private async run(): Promise<void> {
