@@ -1,5 +1,5 @@
 // An in-process watch on one range, used by the lock and election services.
-import { EtcdError, type WatchId } from '../base/index.ts';
+import { EtcdError } from '../base/index.ts';
 import type { SharedEvent, WatchHub, WatchSink, WatchStream, Watcher } from '../watch/index.ts';
 
 /** Keys are latin1. Without `end`, only `key` is watched. */
@@ -80,7 +80,7 @@ export class WatchFeed implements WatchSink {
     return true;
   }
 
-  sendCompacted(_watchId: WatchId, _compactRevision: number): boolean {
+  sendCompacted(): boolean {
     this.compacted = true;
     this.onBatch?.();
     return true;

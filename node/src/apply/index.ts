@@ -13,7 +13,6 @@ export * from './range.ts';
 export * from './result-size.ts';
 export * from './store-view.ts';
 export { v2StoreIn } from './stored-members.ts';
-export { peerUrlsInV2Store } from './v2-store.ts';
 export * from './txn.ts';
 export * from './v2-content.ts';
 export * from './timestamp-entry.ts';

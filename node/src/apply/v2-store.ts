@@ -1,7 +1,7 @@
 // Encodes the membership in etcd's v2 store format. etcd 3.6 reads it from every snapshot and exits
 // if it is missing. 3.7 still writes it but no longer reads it.
-import { formatId, textFromUtf8, utf8FromText, type MemberId } from '../base/index.ts';
-import { isStarted, memberFromJson, type ClusterMember } from './member-json.ts';
+import { formatId, utf8FromText, type MemberId } from '../base/index.ts';
+import { isStarted, type ClusterMember } from './member-json.ts';
 
 export interface V2Node {
   readonly Path: string;
@@ -43,18 +43,6 @@ export function v2StoreOf(
   };
   const store = { Root: nodeOf('/', tree), CurrentIndex: 1, CurrentVersion: 2 };
   return utf8FromText(JSON.stringify(store));
-}
-
-/**
- * The peer URLs of all members in a v2 store.
- * @throws Error if it is not valid
- */
-export function peerUrlsInV2Store(bytes: Uint8Array): string[] {
-  const { Root } = JSON.parse(textFromUtf8(bytes) ?? '') as { Root: V2Node };
-  const members = Root.Children?.['0']?.Children?.['members']?.Children ?? {};
-  return Object.values(members).flatMap(
-    ({ Children }) => memberFromJson(Children?.['raftAttributes']?.Value ?? '{}').peerUrls,
-  );
 }
 
 /** A directory. String values are files. */

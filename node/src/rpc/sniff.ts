@@ -22,11 +22,10 @@ export function sniff(
     timer.cancel();
     socket.off('data', onData);
     socket.off('close', finish);
-    socket.off('error', onError);
-    socket.off('end', onEnd);
+    socket.off('error', onFailure);
+    socket.off('end', onFailure);
   };
-  const onError = (): void => void socket.destroy();
-  const onEnd = (): void => void socket.destroy();
+  const onFailure = (): void => void socket.destroy();
   const onData = (chunk: Buffer): void => {
     seen = seen.length === 0 ? chunk : Buffer.concat([seen, chunk]);
     const compared = Math.min(seen.length, CLIENT_PREFACE.length);
@@ -43,6 +42,6 @@ export function sniff(
   };
   socket.on('data', onData);
   socket.on('close', finish);
-  socket.on('error', onError);
-  socket.on('end', onEnd);
+  socket.on('error', onFailure);
+  socket.on('end', onFailure);
 }

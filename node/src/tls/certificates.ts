@@ -75,12 +75,9 @@ async function openSide(
   if (certFile === '') return undefined;
   return new TlsFiles(
     {
+      ...tls,
       certFile,
       keyFile,
-      clientCertFile: tls.clientCertFile,
-      clientKeyFile: tls.clientKeyFile,
-      trustedCaFile: tls.trustedCaFile,
-      crlFile: tls.crlFile,
       trustsMachine: side === 'peer' && tls.certFile !== '',
       settings: settingsOf(config),
     },

@@ -173,11 +173,7 @@ export class TlsFiles {
   }
 
   private isNew(contents: TlsContents): boolean {
-    return this.paths.some((path) => {
-      const before = this.contents.get(path);
-      const now = contents.get(path);
-      return before === undefined || now === undefined || !before.equals(now);
-    });
+    return [...contents].some(([path, now]) => this.contents.get(path)?.equals(now) !== true);
   }
 
   private warn(error: unknown): void {

@@ -52,7 +52,7 @@ export function pathsOf(paths: TlsPaths): string[] {
     paths.trustedCaFile,
     paths.crlFile,
   ];
-  return all.filter((path) => path !== undefined && path !== '') as string[]; // undefined was filtered out
+  return all.filter(isGiven);
 }
 
 /** Changes when a file is written or replaced, or its symlink is swapped (Kubernetes Secrets). */
@@ -109,7 +109,7 @@ function contextOf(certFile: string, options: SecureContextOptions): SecureConte
   try {
     return createTlsContext(options);
   } catch (error) {
-    const reason = textOf(error).replace(/^error:.*::/, '');
+    const reason = messageOf(error).replace(/^error:.*::/, '');
     const remedy = reason.includes('key too small')
       ? ': the certificate and its CA need RSA keys of at least 2048 bits or EC keys of at least 224 bits'
       : '';
@@ -160,7 +160,9 @@ function readPair(
   try {
     privateKey = createPrivateKey(key);
   } catch (error) {
-    throw new Error(`${keyFile} contains no valid private key: ${textOf(error)}`, { cause: error });
+    throw new Error(`${keyFile} contains no valid private key: ${messageOf(error)}`, {
+      cause: error,
+    });
   }
   if (leaf?.checkPrivateKey(privateKey) !== true)
     throw new Error(`the key in ${keyFile} does not match the certificate in ${certFile}`);
@@ -195,12 +197,8 @@ function parseCertificates(path: string, content: Buffer): X509Certificate[] {
     try {
       return new X509Certificate(pem);
     } catch (error) {
-      const reason = textOf(error);
+      const reason = messageOf(error);
       throw new Error(`${path} contains an invalid certificate: ${reason}`, { cause: error });
     }
   });
-}
-
-function textOf(error: unknown): string {
-  return messageOf(error);
 }

@@ -122,7 +122,8 @@ export class LiveTls {
       timer = this.clock.after(WAIT_LOG_INTERVAL_MS, log);
     };
     log();
-    const policy = await new Promise<TlsPolicy>((resolve) => this.onceActive(resolve));
+    const active = Promise.withResolvers<TlsPolicy>();
+    const policy = await active.promise.finally(this.onChange(active.resolve));
     timer?.cancel();
     return policy;
   }
@@ -133,13 +134,6 @@ export class LiveTls {
     this.listeners.clear();
     this.server.close();
     this.peer.close();
-  }
-
-  private onceActive(resolve: (policy: TlsPolicy) => void): void {
-    const stop = this.onChange((policy) => {
-      stop();
-      resolve(policy);
-    });
   }
 
   private readonly checkTrust = (trusted: readonly X509Certificate[]): void => {

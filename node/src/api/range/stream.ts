@@ -1,12 +1,7 @@
 // RangeStream: sends a range as a series of messages of bounded size, so that neither side holds all
 // of it. Keys are read in pages, and their stored bytes are copied into chunks as in read.ts.
 import { executeRange, sizeOfRange } from '../../apply/index.ts';
-import {
-  concatBytes,
-  type CallContext,
-  type ResponseStream,
-  type Steps,
-} from '../../base/index.ts';
+import { keyAfter, type CallContext, type ResponseStream, type Steps } from '../../base/index.ts';
 import type { EncodedSink } from '../../storage/index.ts';
 import { KeyValue } from '../../wire/gen/kv.ts';
 import {
@@ -82,7 +77,7 @@ function* readPages(
   let { key } = request;
   const add: EncodedSink['add'] = (encoded, following) => {
     sink.add(encoded, following);
-    if (following === 0) key = concatBytes([decode(KeyValue, encoded).key, Uint8Array.of(0)]);
+    if (following === 0) key = keyAfter(decode(KeyValue, encoded).key);
   };
   const wanted = request.limit > 0 ? request.limit : Infinity;
   for (let read = 0; ; read += PAGE_KEYS) {

@@ -1,6 +1,6 @@
 // Finds the members that a damaged one can copy a database from.
 import { dataPaths, parseInitialCluster, type ServerConfig } from '../../server-flags/index.ts';
-import { peerUrlsInV2Store, type ClusterMember } from '../../apply/index.ts';
+import { v2ContentOf, type ClusterMember } from '../../apply/index.ts';
 import type { Logger, World } from '../../base/index.ts';
 import { SnapshotFiles } from '../../storage/index.ts';
 import { surveyMembership } from '../files/disk-survey.ts';
@@ -45,6 +45,7 @@ export async function donorUrls(deps: DonorDeps, log: OwnLog, chosen: string): P
 function urlsAtSnapshot({ config, world, logger }: DonorDeps, log: OwnLog): Promise<string[]> {
   return new SnapshotFiles(world.disk, dataPaths(config).snapDir, logger)
     .load(log.start)
-    .then((snapshot) => (snapshot === undefined ? [] : peerUrlsInV2Store(snapshot.data)))
+    .then((snapshot) => (snapshot === undefined ? [] : v2ContentOf(snapshot.data).members))
+    .then((members) => members.flatMap(({ peerUrls }) => peerUrls))
     .catch(() => []);
 }

@@ -117,9 +117,6 @@ async function surveyDatabase(
 
 export function readMembership(backend: ReadOnlyBackend, ids: Ids, logger: Logger): Membership {
   const membership = new Membership({ ...ids, maxLearners: 1, logger });
-  membership.recover({
-    bucket: (name) => backend.bucket(name),
-    sizeBytes: backend.sizeBytes,
-  });
+  membership.recover(backend);
   return membership;
 }

@@ -1,7 +1,7 @@
 // The worker thread that hashes and compares passwords, one at a time.
 import { parentPort } from 'node:worker_threads';
 import { compareSync, genSaltSync, hashSync } from 'bcryptjs';
-import type { PasswordResponse, PasswordRequest } from './passwords.ts';
+import type { PasswordRequest } from './passwords.ts';
 
 function resultOf({ password, work }: PasswordRequest): string | boolean {
   if ('hash' in work) return matches(password, work.hash);
@@ -18,6 +18,5 @@ function matches(password: string, hash: string): boolean {
 }
 
 parentPort?.on('message', (question: PasswordRequest) => {
-  const response: PasswordResponse = { result: resultOf(question) };
-  parentPort?.postMessage(response);
+  parentPort?.postMessage(resultOf(question));
 });

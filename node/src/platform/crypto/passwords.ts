@@ -23,10 +23,6 @@ export interface PasswordRequest {
   readonly work: { readonly cost: number } | { readonly hash: string };
 }
 
-export interface PasswordResponse {
-  readonly result: string | boolean;
-}
-
 /** Leaves one CPU for the main thread. The count respects a container's CPU limit. */
 export const passwordThreads = (): number =>
   Math.max(1, Math.min(MAX_THREADS, availableParallelism() - 1));
@@ -121,7 +117,7 @@ function resultOf(worker: Worker, request: PasswordRequest): Promise<string | bo
     const failed = (cause: unknown): void =>
       reject(new Error('failed to process the password', { cause }));
     worker.once('error', failed).once('exit', failed);
-    worker.once('message', ({ result }: PasswordResponse) => {
+    worker.once('message', (result: string | boolean) => {
       worker.off('error', failed).off('exit', failed);
       resolve(result);
     });

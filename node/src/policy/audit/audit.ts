@@ -1,6 +1,6 @@
 // The audit log (--audit-log-path), which records the requests that the policy selects. Loaded only
 // if it is enabled.
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import type { Registry } from 'prom-client';
 import { formatId, messageOf, type KeyChanges } from '../../base/index.ts';
 import type { CallObserver } from '../../api/index.ts';
@@ -90,7 +90,8 @@ export class Audit {
             path: config.policyFile,
             clock,
             logger,
-            onChange: (text) => records.event('policy-changed', { policySha256: sha256(text) }),
+            onChange: (text) =>
+              records.event('policy-changed', { policySha256: hash('sha256', text) }),
           });
     const { output, place, torn } = await openOutput(deps, records);
     const droppedRecord = (count: number): string =>
@@ -191,5 +192,3 @@ const failStartup =
       cause: error,
     });
   };
-
-const sha256 = (text: string): string => createHash('sha256').update(text).digest('hex');

@@ -1,7 +1,7 @@
 // Writes the audit log to standard output. Each start begins a new chain, because the member cannot
 // read earlier output.
 import { write } from 'node:fs';
-import type { Clock } from '../../base/index.ts';
+import { pause, type Clock } from '../../base/index.ts';
 import { headLine, type Batch, type ChainPosition } from './chain.ts';
 import type { AuditOutput } from './log-file.ts';
 
@@ -37,7 +37,7 @@ export class StandardOutput implements AuditOutput {
       });
       if (typeof result === 'number') return result;
       if (result.code !== 'EAGAIN') throw result;
-      await new Promise<void>((resolve) => void this.clock.after(FULL_PIPE_MS, resolve));
+      await pause(this.clock, FULL_PIPE_MS);
     }
   }
 

@@ -20,7 +20,7 @@ export class SocketOutput implements JsonOutput {
   private readonly socket: WebSocket;
   private readonly hold: MemoryAccount;
   private readonly reservation: Reservation | undefined;
-  private waiters: (() => void)[] = [];
+  private readonly waiters: (() => void)[] = [];
 
   constructor(socket: WebSocket, hold: MemoryAccount, reservation?: Reservation) {
     this.reservation = reservation;
@@ -70,9 +70,7 @@ export class SocketOutput implements JsonOutput {
   }
 
   private wake(): void {
-    const { waiters } = this;
-    this.waiters = [];
-    for (const wake of waiters) wake();
+    for (const wake of this.waiters.splice(0)) wake();
   }
 }
 

@@ -70,11 +70,8 @@ export class RequestQueue<Req> implements AsyncIterable<Req>, AsyncIterator<Req,
   /** Ends the call and drops queued messages. If `canceled`, the reader gets an error. */
   cancel(canceled: boolean): void {
     this.messages = [];
-    this.ended = true;
-    this.error = canceled ? CANCELED : undefined;
-    const waiter = this.waiter;
-    this.waiter = undefined;
-    if (waiter !== undefined) this.finish(waiter);
+    this.ended = false; // a cancellation replaces an earlier end
+    this.end(canceled ? CANCELED : undefined);
   }
 
   next(): Promise<IteratorResult<Req, undefined>> {

@@ -196,7 +196,7 @@ export class Connection implements PausedConnection {
       code = ErrorCode.CompressionError;
       message = error.message;
     } else {
-      this.options.logger.error('failed to handle a client frame', { error: describe(error) });
+      this.options.logger.error('failed to handle a client frame', { error: stackOf(error) });
     }
     this.options.logger.debug('closing client connection', {
       'remote-addr': this.peer.remoteAddress,
@@ -343,8 +343,4 @@ const KEEPALIVE_PING = Buffer.alloc(8);
  */
 function overheadBytes(head: RequestHead): number {
   return CALL_BYTES + 2 * head.listBytes;
-}
-
-function describe(error: unknown): string {
-  return stackOf(error);
 }

@@ -43,7 +43,7 @@ class Exchange2 implements HttpRequest, HttpResponder, StreamSink {
   private started = false;
   private ended = false;
   private gone = false;
-  private wakeWriters: (() => void)[] = [];
+  private readonly wakeWriters: (() => void)[] = [];
   private closeCallbacks: (() => void)[] = [];
 
   constructor(stream: Stream) {
@@ -138,9 +138,7 @@ class Exchange2 implements HttpRequest, HttpResponder, StreamSink {
 
   flushed(): void {
     if (this.stream.queuedBytes > QUEUE_BYTES / 2) return;
-    const waiters = this.wakeWriters;
-    this.wakeWriters = [];
-    for (const wake of waiters) wake();
+    for (const wake of this.wakeWriters.splice(0)) wake();
   }
 
   // HttpResponder

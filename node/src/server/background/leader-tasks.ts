@@ -23,7 +23,7 @@ export class LeaderTasks {
   private readonly member: Member;
   private readonly probe: VersionProbe;
   private readonly logger: Logger;
-  private timers: Timer[] = [];
+  private readonly timers = new Map<unknown, Timer>();
   private stopped = false;
 
   constructor(member: Member, probe: VersionProbe) {
@@ -40,7 +40,7 @@ export class LeaderTasks {
 
   stop(): void {
     this.stopped = true;
-    for (const timer of this.timers) timer.cancel();
+    for (const timer of this.timers.values()) timer.cancel();
   }
 
   private watchFirstCommit(): void {
@@ -51,19 +51,13 @@ export class LeaderTasks {
   }
 
   private every(intervalMs: number, work: () => Promise<void>): void {
-    let timer: Timer;
-    const again = (): void => {
+    const run = (): void => {
       if (this.stopped) return;
       work()
         .catch((error: unknown) => this.warn(error))
-        .finally(() => set());
+        .finally(() => this.every(intervalMs, work));
     };
-    const set = (): void => {
-      this.timers = this.timers.filter((one) => one !== timer);
-      timer = atNextPeriod(this.member.world.clock, intervalMs, again);
-      this.timers.push(timer);
-    };
-    set();
+    this.timers.set(work, atNextPeriod(this.member.world.clock, intervalMs, run));
   }
 
   private warn(error: unknown): void {

@@ -30,7 +30,7 @@ export class ApplyEffects implements StateEvents {
   private readonly deps: MemberDeps;
   private readonly member: AffectedMember;
   private readonly wake: () => void;
-  private firstCommitListeners: (() => void)[] = [];
+  private readonly firstCommitListeners: (() => void)[] = [];
 
   constructor(deps: MemberDeps, member: AffectedMember, wake: () => void) {
     this.deps = deps;
@@ -67,9 +67,7 @@ export class ApplyEffects implements StateEvents {
     // revocations of that term have not been applied yet.
     if (replica.isLeader && term === replica.status.term)
       timekeeper.startTerm(this.deps.config.electionTimeoutMs);
-    const listeners = this.firstCommitListeners;
-    this.firstCommitListeners = [];
-    for (const listener of listeners) listener();
+    for (const listener of this.firstCommitListeners.splice(0)) listener();
   }
 
   isAwaited(requestId: bigint): boolean {

@@ -227,7 +227,7 @@ export class Waiters {
 // Clients resend a write after either of these errors (base/resend.ts). Use them only for a request
 // that is in no log and can no longer reach one.
 
-/** The error of a member that is about to restart. It makes the client resend the write. */
+/** The error of a member that cannot serve the request. It makes the client resend the write. */
 export function neverSent(): StatusError {
   return new StatusError(GrpcStatus.Unavailable, NOT_CONNECTED);
 }

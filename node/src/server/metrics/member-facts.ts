@@ -1,6 +1,7 @@
 // Metrics that report through labels: the member's ID, versions, peers and feature gates.
-import { Gauge, type Registry } from 'prom-client';
+import type { Registry } from 'prom-client';
 import { alarmName } from '../../api/index.ts';
+import { majorMinor } from '../../apply/index.ts';
 import { formatId } from '../../base/index.ts';
 import { BINNACLE_VERSION, ETCD_VERSION, type FeatureGates } from '../../server-flags/index.ts';
 import type { Member } from '../member/member.ts';
@@ -47,7 +48,7 @@ function versions({ membership }: Member): MemberFact[] {
       () => {
         const version = membership.clusterVersion;
         if (version === undefined) return [];
-        return [{ cluster_version: version.split('.').slice(0, 2).join('.') }];
+        return [{ cluster_version: majorMinor(version) }];
       },
     ],
   ];
@@ -82,14 +83,14 @@ function cluster({ localId, membership, state }: Member): MemberFact[] {
 }
 
 function registerFeatureGates(registry: Registry, gates: FeatureGates): void {
-  const gauge = new Gauge({
-    name: 'etcd_server_feature_enabled',
-    help: '1 if the feature gate is on, otherwise 0.',
-    labelNames: ['name', 'stage'],
-    registers: [registry],
-  });
-  for (const [gate, isEnabled] of Object.entries(gates))
-    gauge.set({ name: GATES[gate as keyof FeatureGates], stage: 'ALPHA' }, Number(isEnabled)); // Object.entries loses the key type
+  const names = Object.keys(gates) as (keyof FeatureGates)[]; // Object.keys loses the key type
+  registerGaugeVec(
+    registry,
+    'etcd_server_feature_enabled',
+    '1 if the feature gate is on, otherwise 0.',
+    ['name', 'stage'],
+    () => names.map((gate) => [{ name: GATES[gate], stage: 'ALPHA' }, Number(gates[gate])]),
+  );
 }
 
 function registerFailedPromotions(registry: Registry, { reconfiguration }: Member): void {

@@ -5,14 +5,11 @@ import { interceptMethod, requiresLeader, type Registration } from '../../api/in
 import {
   crc32c,
   EtcdError,
-  GrpcStatus,
   NO_MEMBER,
   pause,
-  StatusError,
   withoutPort,
   type CallContext,
 } from '../../base/index.ts';
-import { NOT_CONNECTED } from '../../base/resend.ts';
 import { isReadOnly, isSerializable } from '../../apply/index.ts';
 import {
   AuthService,
@@ -24,6 +21,7 @@ import {
 } from '../../wire/gen/rpc.ts';
 import { encode } from '../../wire/index.ts';
 import type { Member } from '../member/member.ts';
+import { neverSent } from '../member/proposals.ts';
 import { comesBack, knownClientOf } from './known-clients.ts';
 import { Returns } from './returns.ts';
 
@@ -80,7 +78,7 @@ export class Failover {
   /** Ends the selected streams if their clients reopen them. */
   reopenStreams(isSelected: (call: CallContext) => boolean): void {
     for (const [call, end] of this.streams)
-      if (isSelected(call) && comesBack(call)) end(notConnected());
+      if (isSelected(call) && comesBack(call)) end(neverSent());
   }
 
   private admit(
@@ -101,7 +99,7 @@ export class Failover {
     const isResuming =
       (isStream || call.path === AuthService.authenticate.path) && this.wasMovedRecently(call);
     if (this.reason === undefined) {
-      if (isResuming && lacksLeader) throw notConnected();
+      if (isResuming && lacksLeader) throw neverSent();
       return undefined;
     }
     const { count } = this.returns.arrived(this.clientOf(call) + call.path);
@@ -110,7 +108,7 @@ export class Failover {
       this.reconnect?.(new Set([call.remoteAddress]));
     if (lacksLeader && !isStream && !isResuming) throw new EtcdError('NoLeader');
     if (!isStream) return this.rejectAfter(call, this.delayMsOf(method, call, request));
-    if (count <= MAX_RETURNS || isResuming) throw notConnected();
+    if (count <= MAX_RETURNS || isResuming) throw neverSent();
     return undefined;
   }
 
@@ -150,7 +148,7 @@ export class Failover {
       if (call.canceled || this.lacksLeader(call)) break;
       if (this.reason === undefined) return undefined;
     }
-    throw notConnected();
+    throw neverSent();
   }
 
   private onBeat(reason: string | undefined): void {
@@ -170,7 +168,7 @@ export class Failover {
 
   private moveRunningCalls(): void {
     const addresses = new Set<string>();
-    this.member.abandonWaiting(notConnected(), (call) => {
+    this.member.abandonWaiting(neverSent(), (call) => {
       if (call === undefined || !comesBack(call) || RECIPES.test(call.path)) return false;
       addresses.add(call.remoteAddress);
       return true;
@@ -179,7 +177,7 @@ export class Failover {
       if (!comesBack(call)) continue;
       addresses.add(call.remoteAddress);
       this.moved.add(this.clientOf(call));
-      end(notConnected());
+      end(neverSent());
     }
     // The calls end in later microtasks, so their clients see this first.
     this.reconnect?.(addresses);
@@ -190,8 +188,6 @@ export class Failover {
     return this.reconnect === undefined ? remoteAddress : withoutPort(remoteAddress);
   }
 }
-
-const notConnected = (): Error => new StatusError(GrpcStatus.Unavailable, NOT_CONNECTED);
 
 /** A keepalive stream that does not require a leader carries a single renewal (KeepAliveOnce). */
 function isLongLived(call: CallContext): boolean {

@@ -1,5 +1,5 @@
 // Shares one expensive rendering of a text among concurrent requests.
-import type { Clock } from '../../base/index.ts';
+import { pause, type Clock } from '../../base/index.ts';
 
 /** After each rendering, wait this many times as long as it took. */
 const COOLDOWN_FACTOR = 9;
@@ -32,7 +32,7 @@ export class SharedText {
   private async makeNext(): Promise<string> {
     const { clock } = this;
     const cooldownMs = this.cooldownUntilMs - clock.monotonicMs();
-    if (cooldownMs > 0) await new Promise<void>((resolve) => clock.after(cooldownMs, resolve));
+    if (cooldownMs > 0) await pause(clock, cooldownMs);
     else await clock.yieldNow();
     this.next = undefined;
     const startMs = clock.monotonicMs();

@@ -78,14 +78,14 @@ export class OwnUrls {
   }
 
   private async run(): Promise<void> {
-    const { membership, localId } = this.member;
+    const { membership, localId, world } = this.member;
     const place = membership.list().findIndex((one) => one.id === localId);
-    await this.pause(place * STAGGER_MS);
+    await pause(world.clock, place * STAGGER_MS);
     for (let retryMs = FIRST_RETRY_MS; ; retryMs = Math.min(2 * retryMs, LAST_RETRY_MS)) {
       const step = this.stopped ? undefined : this.nextStep();
       if (step === undefined) return;
-      const done = await Promise.race([this.attempt(step), this.pause(ATTEMPT_MS)]);
-      if (done !== true) await this.pause(retryMs);
+      const done = await Promise.race([this.attempt(step), pause(world.clock, ATTEMPT_MS)]);
+      if (done !== true) await pause(world.clock, retryMs);
     }
   }
 
@@ -124,10 +124,6 @@ export class OwnUrls {
       });
       return false;
     }
-  }
-
-  private pause(delayMs: number): Promise<void> {
-    return pause(this.member.world.clock, delayMs);
   }
 }
 
