@@ -2,7 +2,7 @@
 // and tests use fakes.
 import type { Identity } from '../auth/index.ts';
 import type { CallContext, Clock, LeaseId, Logger, Random } from '../base/index.ts';
-import type { Timekeeper } from '../lease/index.ts';
+import type { Timekeeper, LeaseTimes } from '../lease/index.ts';
 import type { Watcher, WatchHub, WatchOptions } from '../watch/index.ts';
 
 export interface LeaderWatch {
@@ -42,13 +42,6 @@ export interface WatchDependencies extends LeaderWatch {
     options: WatchOptions,
     open: () => Watcher,
   ) => Watcher;
-}
-
-export interface LeaseTimes {
-  readonly ttl: number;
-  readonly grantedTtl: number;
-  /** Encoded as latin1. */
-  readonly keys: readonly string[];
 }
 
 export interface LeaseDependencies extends LeaderWatch {

@@ -44,15 +44,11 @@ export interface DatabaseCopy {
 
 export interface MemberApi {
   readonly membership: Membership;
-  readonly store: ReadView & {
-    hashKv: MvccStore['hashKv'];
-    hash(): Promise<number>;
-    openRange: MvccStore['openRange'];
-    encodedAt: MvccStore['encodedAt'];
-    count: MvccStore['count'];
-    sizeOf: MvccStore['sizeOf'];
-    readonly compactRevision: number;
-  };
+  readonly store: ReadView &
+    Pick<
+      MvccStore,
+      'hashKv' | 'hash' | 'openRange' | 'encodedAt' | 'count' | 'sizeOf' | 'compactRevision'
+    >;
   /** Why the member is not ready although reads may succeed; undefined if it is. */
   readonly progress: { readonly healthProblem: string | undefined };
   readonly leases: LeaseView;

@@ -21,37 +21,23 @@ export function unary<Req, Res>(
   method: Method<Req, Res> & { readonly kind: 'unary' },
   handler: UnaryHandler<Req, Res>,
 ): Registration {
-  // The server decodes requests with method.request, so the handler always receives a Req.
-  return {
-    kind: 'unary',
-    path: method.path,
-    method,
-    handler: handler as UnaryHandler<unknown, unknown>,
-  };
+  return erased(method, handler);
 }
 
 export function serverStream<Req, Res>(
   method: Method<Req, Res> & { readonly kind: 'serverStream' },
   handler: ServerStreamHandler<Req, Res>,
 ): Registration {
-  return {
-    kind: 'serverStream',
-    path: method.path,
-    method,
-    // As in unary; `responses` only carries a Res, which the server encodes with method.response.
-    handler: handler as ServerStreamHandler<unknown, unknown>,
-  };
+  return erased(method, handler);
 }
 
 export function bidi<Req, Res>(
   method: Method<Req, Res> & { readonly kind: 'bidiStream' },
   handler: BidiStreamHandler<Req, Res>,
 ): Registration {
-  return {
-    kind: 'bidiStream',
-    path: method.path,
-    method,
-    // As in serverStream; `requests` only yields what method.request decoded.
-    handler: handler as BidiStreamHandler<unknown, unknown>,
-  };
+  return erased(method, handler);
 }
+
+/** The server uses the method's codecs, so the handler always gets the types that it expects. */
+const erased = (method: Method<unknown, unknown>, handler: unknown) =>
+  ({ kind: method.kind, path: method.path, method, handler }) as Registration;

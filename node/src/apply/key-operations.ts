@@ -1,6 +1,6 @@
 // Reduces a request to the keys that it reads and writes. Permissions, limits, usage and the audit
 // log all work from this list.
-import { EMPTY_BYTES } from '../base/index.ts';
+import { EMPTY_BYTES, type KeyRange } from '../base/index.ts';
 import type { InternalRaftRequest } from '../wire/gen/raft-internal.ts';
 import type { DeleteRangeRequest, PutRequest, RequestOp, TxnRequest } from '../wire/gen/rpc.ts';
 
@@ -23,19 +23,14 @@ export interface KeyOperation {
   readonly isNested?: boolean;
 }
 
-interface Ranged {
-  readonly key: Uint8Array;
-  readonly rangeEnd: Uint8Array;
-}
-
 export const isWrite = ({ action }: KeyOperation): boolean =>
   action === 'put' || action === 'delete';
 
-export function getOperation({ key, rangeEnd }: Ranged): KeyOperation {
+export function getOperation({ key, rangeEnd }: KeyRange): KeyOperation {
   return { action: 'get', key, rangeEnd };
 }
 
-export function compareOperation({ key, rangeEnd }: Ranged): KeyOperation {
+export function compareOperation({ key, rangeEnd }: KeyRange): KeyOperation {
   return { action: 'compare', key, rangeEnd };
 }
 

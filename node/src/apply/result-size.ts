@@ -1,6 +1,6 @@
 // Estimates the memory that a member needs for the keys that a request returns. A short request can
 // return the whole database, and a transaction can return it many times over.
-import type { LeaseId } from '../base/index.ts';
+import type { LeaseId, KeyRange } from '../base/index.ts';
 import { keyRange, type MvccStore } from '../storage/index.ts';
 import type { InternalRaftRequest } from '../wire/gen/raft-internal.ts';
 import type {
@@ -21,7 +21,6 @@ export interface ResultSize {
 }
 
 type SizedStore = Pick<MvccStore, 'sizeOf' | 'count' | 'revision' | 'compactRevision'>;
-type Keys = Pick<RangeRequest, 'key' | 'rangeEnd'>;
 
 export const NO_RESULT: ResultSize = { heapBytes: 0, bufferBytes: 0 };
 /**
@@ -95,7 +94,7 @@ function sizeOfPut(store: SizedStore, put: PutRequest | undefined): ResultSize {
   return sizeOfDecoded(store, { key: put.key, rangeEnd: new Uint8Array(0) });
 }
 
-function sizeOfDecoded(store: SizedStore, range: Keys): ResultSize {
+function sizeOfDecoded(store: SizedStore, range: KeyRange): ResultSize {
   const { keys, bytesEach } = measure(store, range, 0);
   return { heapBytes: keys * KEY_VALUE_BYTES, bufferBytes: 2 * keys * bytesEach };
 }
@@ -106,7 +105,7 @@ function sizeOfDecoded(store: SizedStore, range: Keys): ResultSize {
  */
 function measure(
   store: SizedStore,
-  { key, rangeEnd }: Keys,
+  { key, rangeEnd }: KeyRange,
   revision: number,
 ): { keys: number; bytesEach: number } {
   const { from, to = `${from}\0` } = keyRange(key, rangeEnd);

@@ -52,11 +52,6 @@ export interface LeaseView {
   lookup(id: LeaseId): { readonly keys: Iterable<string>; readonly keyCount: number } | undefined;
 }
 
-/** A point-in-time copy of the backend. */
-export interface BackendCopy {
-  bucket(name: string): Pick<RecordBucket, 'get' | 'forEach'>;
-}
-
 export interface BackendView {
   readonly sizeBytes: number;
   bucket(name: string): RecordBucket;

@@ -7,19 +7,19 @@ import {
   utf8FromText,
   type MemberId,
 } from '../base/index.ts';
+import type { DatabaseCopy } from '../storage/index.ts';
 import { memberFromJson, type ClusterMember } from './member-json.ts';
 import { v2StoreOf } from './v2-store.ts';
-import type { BackendCopy } from './store-view.ts';
 
 export const CLUSTER_VERSION_KEY = utf8FromText('clusterVersion');
 
 /** The membership in a backend copy, in the v2 store format that etcd 3.6 needs. */
-export function v2StoreIn(copy: BackendCopy): Uint8Array {
+export function v2StoreIn(copy: DatabaseCopy): Uint8Array {
   const { members, removed, clusterVersion } = storedIn(copy);
   return v2StoreOf(byId(members.values()), removed, clusterVersion);
 }
 
-export function storedIn(backend: BackendCopy) {
+export function storedIn(backend: DatabaseCopy) {
   const members = new Map<MemberId, ClusterMember>();
   backend.bucket('members').forEach(EMPTY_BYTES, undefined, (key, value) => {
     const id = idFromKey(key);

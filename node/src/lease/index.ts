@@ -10,5 +10,6 @@ export {
   Timekeeper,
   type LeaseEnd,
   type LeaseJournal,
+  type LeaseTimes,
   type TimekeeperDeps,
 } from './timekeeper.ts';

@@ -3,21 +3,11 @@ import { assert } from '../base/assert.ts';
 import { bytesFromLatin1 } from '../base/bytes.ts';
 import type { LeaseId } from '../base/ids.ts';
 import { sortInSteps, type Steps } from '../base/steps.ts';
+import type { MvccStore } from '../storage/index.ts';
 import type { Lease } from './lease.ts';
 import type { LeaseTable } from './table.ts';
 
 const KEYS_PER_STEP = 200;
-
-/** The part of mvcc that a revocation needs. */
-export interface KeyDeleter {
-  beginWrite(): {
-    /** Deletes a single key if `rangeEnd` is undefined. */
-    deleteRange(key: Uint8Array, rangeEnd: Uint8Array | undefined): unknown;
-    /** Call before yielding to readers. */
-    pause(): void;
-    end(): void;
-  };
-}
 
 export interface LeaseStore {
   lookup(id: LeaseId): Lease | undefined;
@@ -38,7 +28,7 @@ export interface LeaseStore {
 }
 
 /** A revocation deletes all attached keys in one transaction, so watchers see a single revision. */
-export function leaseStoreOf(table: LeaseTable, store: KeyDeleter): LeaseStore {
+export function leaseStoreOf(table: LeaseTable, store: Pick<MvccStore, 'beginWrite'>): LeaseStore {
   const deleteKeys = (keys: readonly string[]): void => {
     assert(isAscending(keys), 'every member deletes the keys of a lease in the same order');
     const txn = store.beginWrite();

@@ -57,12 +57,12 @@ export interface LeaseJournal {
   ended(lease: Lease, keys: readonly string[], reason: LeaseEnd): void;
 }
 
-export interface LeaseTimeLeft {
+export interface LeaseTimes {
   /** Whole seconds until expiry. */
   readonly ttl: number;
   readonly grantedTtl: number;
   /** Attached keys as latin1, in byte order. Empty unless requested. */
-  readonly keys: string[];
+  readonly keys: readonly string[];
 }
 
 /** The new TTL in seconds. A log entry decides a `pending` renewal, and `renew` waits for it. */
@@ -152,7 +152,7 @@ export class Timekeeper implements LeaseObserver {
   }
 
   /** @throws EtcdError LeaseNotFound; LeaderChanged if this member does not lead */
-  async timeLeft(id: LeaseId, withKeys: boolean): Promise<LeaseTimeLeft> {
+  async timeLeft(id: LeaseId, withKeys: boolean): Promise<LeaseTimes> {
     await this.deps.member.caughtUp();
     if (this.countdown === undefined) throw new EtcdError('LeaderChanged');
     const lease = this.deps.table.mustFind(id);

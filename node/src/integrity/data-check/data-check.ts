@@ -20,7 +20,7 @@ const URGENT_WAIT_MS = 3_000;
 const URGENT_VALIDITY = 4;
 const MAX_SUSPECTS = 8;
 
-interface ComparisonHooks {
+export interface ComparisonHooks {
   readonly onNoMajority?: ((reason: string) => void) | undefined;
   readonly onFatal: (error: unknown) => void;
 }

@@ -1,16 +1,12 @@
 // Finds the members that a damaged one can copy a database from.
-import { dataPaths, parseInitialCluster, type ServerConfig } from '../../server-flags/index.ts';
+import { dataPaths, parseInitialCluster } from '../../server-flags/index.ts';
 import { v2ContentOf, type ClusterMember } from '../../apply/index.ts';
-import type { Logger, World } from '../../base/index.ts';
 import { SnapshotFiles } from '../../storage/index.ts';
 import { surveyMembership } from '../files/disk-survey.ts';
 import { membersOnDisk } from '../stale-disk-check/known-members.ts';
-import type { OwnLog } from './install.ts';
+import type { OwnLog, InstallDeps } from './install.ts';
 
-interface DonorDeps {
-  readonly config: ServerConfig;
-  readonly world: World;
-  readonly logger: Logger;
+export interface DonorDeps extends InstallDeps {
   /** Running members that may have joined after this disk was last written. */
   readonly knownPeers?: readonly ClusterMember[] | undefined;
 }

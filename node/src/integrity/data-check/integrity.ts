@@ -3,7 +3,7 @@
 import { EtcdError, GrpcStatus, StatusError, pause } from '../../base/index.ts';
 import type { CheckedMember, OpenedFiles, PeerQueries } from '../deps.ts';
 import type { Endpoint } from '../../peer/index.ts';
-import { DataCheck } from './data-check.ts';
+import { DataCheck, type ComparisonHooks } from './data-check.ts';
 import { dataCheckEndpoints } from './endpoints.ts';
 import { Repair } from './repair.ts';
 import { Scrubber } from './scrubber.ts';
@@ -13,12 +13,10 @@ const REFUSAL_DELAY_MS = 1_000;
 /** Limits how often leadership is transferred, because the next leader may be damaged too. */
 const STEP_DOWN_INTERVAL_MS = 10_000;
 
-export interface DataCheckHooks {
+export interface DataCheckHooks extends ComparisonHooks {
   readonly onDamaged?: ((reason: string) => void) | undefined;
   /** A copy is ready. The member must stop; its next start installs it. */
   readonly onCopyReady: () => void;
-  readonly onNoMajority?: ((reason: string) => void) | undefined;
-  readonly onFatal: (error: unknown) => void;
 }
 
 export class Integrity {

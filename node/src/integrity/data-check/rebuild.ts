@@ -1,26 +1,24 @@
 // Opens a member's data, and rebuilds the database first if it is damaged or an operator has
 // requested that. A running member is repaired by repair.ts.
 import { messageOf, pause } from '../../base/index.ts';
-import type { ClusterMember } from '../../apply/index.ts';
 import { SnapshotFiles, Wal, verifyFile } from '../../storage/index.ts';
 import { dataPaths } from '../../server-flags/index.ts';
 import { readLandmarks } from '../history/landmark-file.ts';
 import { landmarkOf, withEntries, type Landmark } from '../history/landmarks.ts';
 import type { PeerQueries } from '../deps.ts';
 import { isDamage, remedy } from './damage.ts';
-import { donorUrls } from './donors.ts';
+import { donorUrls, type DonorDeps } from './donors.ts';
 import { Download } from './download.ts';
-import { installCopy, readOwnLog, type InstallDeps, type OwnLog } from './install.ts';
+import { installCopy, readOwnLog, type OwnLog } from './install.ts';
 import { Quarantine, markerPath } from './quarantine.ts';
 
 /** After this many rounds the process exits, so that its supervisor reports the failure. */
 const ROUNDS = 10;
 const RETRY_MS = 2_000;
 
-export interface RebuildOptions extends InstallDeps {
+export interface RebuildOptions extends DonorDeps {
   readonly calls: PeerQueries;
   readonly onDamaged?: ((reason: string) => void) | undefined;
-  readonly knownPeers?: readonly ClusterMember[] | undefined;
 }
 
 /** The database cannot be used, and no other member has provided one. */

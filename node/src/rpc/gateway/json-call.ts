@@ -86,7 +86,7 @@ export class JsonCall implements CallContext, ResponseSink, ResponseStream<unkno
   async run(values: AsyncIterable<string>): Promise<void> {
     const { entry } = this;
     try {
-      if (entry.kind === 'clientStream' || entry.kind === 'bidiStream') {
+      if (entry.kind === 'bidiStream') {
         await entry.handler(this.requests(values), this, this);
         this.end();
         return;

@@ -1,6 +1,6 @@
 // A gRPC call on an HTTP/2 stream: assembles requests, runs the handler, and sends the responses
 // and status.
-import { messageOf } from '../../base/index.ts';
+import { messageOf, type BidiStreamHandler } from '../../base/index.ts';
 import { freeBytes } from '../../base/bytes.ts';
 import type { ClientCosts } from '../../base/client-costs.ts';
 import { deliverResult, type ResponseSink, type CallContext } from '../../base/call.ts';
@@ -83,7 +83,7 @@ export class GrpcCall
     this.reader = new MessageReader(this);
     this.client = environment.clientOf?.(this, stream.connection.peer);
     environment.observer?.started?.(entry.path, entry.kind, stream.head.clientVersion);
-    if (entry.kind === 'clientStream' || entry.kind === 'bidiStream') this.startBidi();
+    if (entry.kind === 'bidiStream') this.startBidi(entry.handler);
   }
 
   // CallContext
@@ -343,14 +343,11 @@ export class GrpcCall
     if (request !== undefined) freeBytes(request.bytes);
   }
 
-  private startBidi(): void {
-    const { entry } = this;
+  private startBidi(handler: BidiStreamHandler<unknown, unknown>): void {
     this.requests = new RequestQueue(this);
     this.started = true;
     try {
-      if (entry.kind === 'clientStream' || entry.kind === 'bidiStream') {
-        this.settleWith(entry.handler(this.requests, this, this));
-      }
+      this.settleWith(handler(this.requests, this, this));
     } catch (error) {
       this.failed(error);
     }

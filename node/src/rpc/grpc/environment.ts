@@ -22,10 +22,7 @@ export type MethodEntry = {
 } & (
   | { readonly kind: 'unary'; readonly handler: UnaryHandler<unknown, unknown> }
   | { readonly kind: 'serverStream'; readonly handler: ServerStreamHandler<unknown, unknown> }
-  | {
-      readonly kind: 'clientStream' | 'bidiStream';
-      readonly handler: BidiStreamHandler<unknown, unknown>;
-    }
+  | { readonly kind: 'bidiStream'; readonly handler: BidiStreamHandler<unknown, unknown> }
 );
 
 /** Metrics hooks. They are called synchronously and must be fast. */

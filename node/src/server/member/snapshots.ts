@@ -2,6 +2,7 @@
 // the leader.
 import { formatId, present, type Logger, type MemberId, type World } from '../../base/index.ts';
 import { v2StoreIn, positionIn } from '../../apply/index.ts';
+import type { OutgoingSnapshot } from '../../peer/index.ts';
 import type { Log } from '../../raft/index.ts';
 import {
   ReceivedFile,
@@ -60,11 +61,7 @@ export interface SnapshotsDeps {
    * Resolves with whether the snapshot was delivered. The transport has already reported the result
    * to raft.
    */
-  readonly send: (snapshot: {
-    message: Message;
-    database: AsyncIterable<Uint8Array>;
-    sizeBytes: number;
-  }) => Promise<boolean>;
+  readonly send: (snapshot: OutgoingSnapshot) => Promise<boolean>;
   readonly reportFailure: (to: MemberId) => void;
   readonly onFatal: (error: unknown) => void;
 }

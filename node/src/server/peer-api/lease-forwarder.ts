@@ -8,8 +8,7 @@ import {
   pause,
   type QueuedCaller,
 } from '../../base/index.ts';
-import { NotPrimaryError } from '../../lease/index.ts';
-import type { LeaseTimes } from '../../api/index.ts';
+import { NotPrimaryError, type LeaseTimes } from '../../lease/index.ts';
 import type { ClusterMember } from '../../apply/index.ts';
 import type { Member } from '../member/member.ts';
 import type { PeerCalls } from './peer-calls.ts';

@@ -1,7 +1,9 @@
 // The paths and the response that members use to coordinate defragmentation.
 
 export interface SpaceResponse {
+  /** The database file size, which the quota limits. */
   readonly sizeBytes: number;
+  /** The part that holds data. Only defragmentation reclaims the rest. */
   readonly inUseBytes: number;
   readonly isDefragmenting: boolean;
 }

@@ -1,10 +1,7 @@
 // The metrics of automatic defragmentation.
 import { Counter, type Registry } from 'prom-client';
 
-export interface SpaceCounters {
-  readonly defragmentations: Counter;
-  readonly recoveries: Counter;
-}
+export type SpaceCounters = Readonly<Record<'defragmentations' | 'recoveries', Counter>>;
 
 export function spaceCounters(registry: Registry): SpaceCounters {
   const registers = [registry];

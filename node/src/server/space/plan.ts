@@ -1,16 +1,12 @@
 // Chooses the leader's next step to reclaim space, as a pure function of the sizes that members
 // report.
 import type { MemberId } from '../../base/index.ts';
+import type { SpaceResponse } from './messages.ts';
 
 const MEGABYTE = 1024 * 1024;
 
-export interface MemberSpace {
+export interface MemberSpace extends SpaceResponse {
   readonly id: MemberId;
-  /** The database file size, which the quota limits. */
-  readonly sizeBytes: number;
-  /** The part that holds data. Only defragmentation reclaims the rest. */
-  readonly inUseBytes: number;
-  readonly isDefragmenting: boolean;
   /** Defragmentation was attempted too recently to try again. */
   readonly isTried: boolean;
 }

@@ -11,3 +11,4 @@ export { compactionIn } from './state.ts';
 export { keyRange } from './key-range.ts';
 export { isTombstone, mainOf, revisionBytes } from './revision.ts';
 export { revisionsInCheckpoint, type KeyRevision } from './index-records.ts';
+export type { DatabaseCopy } from './compare-copy.ts';
