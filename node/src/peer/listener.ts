@@ -35,78 +35,46 @@ export interface ListenerContext {
 
 type Accepts = 'plain' | 'both' | 'tls';
 
-export class PeerListener {
-  /** Includes the port that was actually bound. */
-  readonly url: string;
-  private readonly server: Server;
-  private readonly filter: ConnectionFilter;
-
-  private constructor(url: string, server: Server, filter: ConnectionFilter) {
-    this.url = url;
-    this.server = server;
-    this.filter = filter;
-  }
-
-  /**
-   * Binds `url`. Rejects with the system error, or if the URL requires TLS and no certificate is
-   * configured.
-   */
-  static async open(
-    url: string,
-    route: PeerRoute,
-    context: ListenerContext,
-  ): Promise<PeerListener> {
-    const parsed = new URL(url);
-    const { isSecure, socketPath } = destinationOf(parsed);
-    const { tls: peerTls } = context;
-    if (isSecure && peerTls === undefined) {
-      throw new Error(
-        `cannot listen on ${url} without a certificate; set --peer-cert-file and --peer-key-file`,
-      );
-    }
-    if (!isSecure && peerTls !== undefined && peerTls.accepts === undefined) {
-      context.logger.warn(
-        'the peer URL is http://, so the peer certificate and key are not used for it',
-        { 'peer-url': url },
-      );
-    }
-    const server = createServer(route);
-    const accepts = (): Accepts => peerTls?.accepts?.() ?? (isSecure ? 'tls' : 'plain');
-    const filter = new ConnectionFilter(
-      server,
-      accepts,
-      socketPath === undefined ? context : withoutSanCheck(context),
+/**
+ * Binds `url`. Rejects with the system error, or if the URL requires TLS and no certificate is
+ * configured.
+ */
+export async function listenForPeers(
+  url: string,
+  route: PeerRoute,
+  context: ListenerContext,
+): Promise<PeerListener> {
+  const parsed = new URL(url);
+  const { isSecure, socketPath } = destinationOf(parsed);
+  const { tls: peerTls } = context;
+  if (isSecure && peerTls === undefined) {
+    throw new Error(
+      `cannot listen on ${url} without a certificate; set --peer-cert-file and --peer-key-file`,
     );
-    const place = socketPath === undefined ? await listenAddress(parsed) : { path: socketPath };
-    await new Promise<void>((resolve, reject) => {
-      server.once('error', reject);
-      server.listen({ ...place, backlog: LISTEN_BACKLOG }, resolve);
-    });
-    const address = server.address();
-    if (typeof address === 'object' && address !== null) parsed.port = String(address.port);
-    const bound = parsed.href.replace(/\/$/, '');
-    context.logger.info('listening for peers', { address: bound });
-    return new PeerListener(bound, server, filter);
   }
-
-  /** If only TLS is accepted now, closes the plaintext connections that remain after `graceMs`. */
-  applyTlsMode(graceMs: number, clock: Clock): void {
-    this.filter.applyTlsMode(graceMs, clock);
+  if (!isSecure && peerTls !== undefined && peerTls.accepts === undefined) {
+    context.logger.warn(
+      'the peer URL is http://, so the peer certificate and key are not used for it',
+      { 'peer-url': url },
+    );
   }
-
-  /**
-   * Stops accepting connections, waits up to `graceMs` for running requests, then closes all
-   * connections.
-   */
-  async close(graceMs: number, clock: Clock): Promise<void> {
-    const closed = new Promise<void>((resolve) => this.server.close(() => resolve()));
-    this.server.closeIdleConnections();
-    const timer = clock.after(graceMs, () => {
-      this.filter.closeAll();
-    });
-    await closed;
-    timer.cancel();
-  }
+  const server = createServer(route);
+  const accepts = (): Accepts => peerTls?.accepts?.() ?? (isSecure ? 'tls' : 'plain');
+  const listener = new PeerListener(
+    server,
+    accepts,
+    socketPath === undefined ? context : withoutSanCheck(context),
+  );
+  const place = socketPath === undefined ? await listenAddress(parsed) : { path: socketPath };
+  await new Promise<void>((resolve, reject) => {
+    server.once('error', reject);
+    server.listen({ ...place, backlog: LISTEN_BACKLOG }, resolve);
+  });
+  const address = server.address();
+  if (typeof address === 'object' && address !== null) parsed.port = String(address.port);
+  listener.url = parsed.href.replace(/\/$/, '');
+  context.logger.info('listening for peers', { address: listener.url });
+  return listener;
 }
 
 /** A peer on a Unix socket has no address to check against its certificate. */
@@ -131,7 +99,10 @@ function createServer(route: PeerRoute): Server {
 }
 
 /** Intercepts new connections and passes them to the HTTP server once they are accepted. */
-class ConnectionFilter {
+export class PeerListener {
+  /** Includes the port that was actually bound. */
+  url = '';
+  private readonly server: Server;
   /** The value is true for TLS connections. */
   private readonly sockets = new Map<net.Socket, boolean>();
   /** By the socket that the HTTP server reads, which wraps the raw one for TLS. */
@@ -142,6 +113,7 @@ class ConnectionFilter {
   private readonly firstBytes: FirstBytes;
 
   constructor(server: Server, accepts: () => Accepts, context: ListenerContext) {
+    this.server = server;
     this.accepts = accepts;
     this.context = context;
     this.firstBytes = new FirstBytes(context.clock, TLS_HANDSHAKE_TIMEOUT_MS);
@@ -160,16 +132,24 @@ class ConnectionFilter {
     };
   }
 
-  applyTlsMode(graceMs: number, clock: Clock): void {
+  /** If only TLS is accepted now, closes the plaintext connections that remain after `graceMs`. */
+  applyTlsMode(graceMs: number): void {
     if (this.accepts() !== 'tls' || ![...this.sockets.values()].includes(false)) return;
-    clock.after(graceMs, () => {
+    this.context.clock.after(graceMs, () => {
       if (this.accepts() !== 'tls') return;
       for (const [socket, isTls] of this.sockets) if (!isTls) socket.destroy();
     });
   }
 
-  closeAll(): void {
-    for (const socket of this.sockets.keys()) socket.destroy();
+  /** Stops accepting connections, waits up to `graceMs` for running requests, then closes all. */
+  async close(graceMs: number): Promise<void> {
+    const closed = new Promise<void>((resolve) => this.server.close(() => resolve()));
+    this.server.closeIdleConnections();
+    const timer = this.context.clock.after(graceMs, () => {
+      for (const socket of this.sockets.keys()) socket.destroy();
+    });
+    await closed;
+    timer.cancel();
   }
 
   private accept(raw: net.Socket): void {

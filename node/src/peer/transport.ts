@@ -3,7 +3,7 @@ import { atNextPeriod, formatId, type MemberId, type Timer } from '../base/index
 import type { Message } from '../wire/gen/raft.ts';
 import { Channel } from './channel.ts';
 import { newContext, type TransportContext } from './context.ts';
-import { PeerListener } from './listener.ts';
+import { listenForPeers, type PeerListener } from './listener.ts';
 import type { OutgoingSnapshot, PeerTransportOptions } from './options.ts';
 import { Routes } from './routes.ts';
 import type { DirectTransport } from './routing/deps.ts';
@@ -35,7 +35,7 @@ export class PeerTransport implements DirectTransport {
   /** Listens on each URL; port 0 selects a free port. Returns the URLs with the bound ports. */
   async listen(urls: readonly string[]): Promise<string[]> {
     for (const url of urls)
-      this.listeners.push(await PeerListener.open(url, this.routes.serve, this.context));
+      this.listeners.push(await listenForPeers(url, this.routes.serve, this.context));
     return this.listeners.map(({ url }) => url);
   }
 
@@ -99,7 +99,7 @@ export class PeerTransport implements DirectTransport {
    */
   applyTlsMode(graceMs: number): void {
     for (const channel of this.channels.values()) channel.redial();
-    for (const listener of this.listeners) listener.applyTlsMode(graceMs, this.context.clock);
+    for (const listener of this.listeners) listener.applyTlsMode(graceMs);
   }
 
   /** Call after the certificates change. No message is lost. */
@@ -128,12 +128,11 @@ export class PeerTransport implements DirectTransport {
 
   /** Closes all connections, waiting up to `graceMs` for running requests. */
   async stop(graceMs = 1_000): Promise<void> {
-    const { agent, clock } = this.context;
     this.stopped = true;
     this.timer?.cancel();
     for (const id of this.channels.keys()) this.removePeer(id);
-    agent.close();
-    await Promise.all(this.listeners.map((listener) => listener.close(graceMs, clock)));
+    this.context.agent.close();
+    await Promise.all(this.listeners.map((listener) => listener.close(graceMs)));
   }
 
   private open(id: MemberId, urls: readonly string[]): Channel | undefined {
