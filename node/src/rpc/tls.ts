@@ -23,8 +23,6 @@ export interface TlsOptions {
    * (--client-crl-file).
    */
   readonly revocationOf?: (shown: X509Certificate) => string | undefined;
-  /** --client-cert-allowed-cn: when not empty, the common name must be one of these. */
-  readonly allowedCommonNames?: readonly string[];
   /** --client-cert-allowed-hostname: when not empty, the certificate must be valid for one of these hosts. */
   readonly allowedHostnames?: readonly string[];
   /** Called for each client whose certificate was accepted. It may destroy the socket. */
@@ -181,17 +179,11 @@ function revocationRefusal(
   return shown === undefined ? 'tls: cannot verify the client certificate' : revocationOf(shown);
 }
 
-function nameRefusal(
-  socket: TLSSocket,
-  { allowedCommonNames = [], allowedHostnames = [] }: TlsOptions,
-): string | undefined {
-  if (allowedCommonNames.length === 0 && allowedHostnames.length === 0) return undefined;
-  const refusal = 'client certificate authentication failed';
-  if (allowedCommonNames.length > 0 && !allowedCommonNames.includes(commonNameOf(socket) ?? ''))
-    return refusal;
+function nameRefusal(socket: TLSSocket, { allowedHostnames = [] }: TlsOptions): string | undefined {
   if (allowedHostnames.length === 0) return undefined;
   const names = parseNames(socket.getPeerCertificate().subjectaltname);
-  return allowedHostnames.some((name) => matchesHost(names, name)) ? undefined : refusal;
+  const isAllowed = allowedHostnames.some((name) => matchesHost(names, name));
+  return isAllowed ? undefined : 'client certificate authentication failed';
 }
 
 /**

@@ -280,7 +280,7 @@ test.each([
   ['a certificate of a stranger', 'stranger', {}, 'unknown ca'],
   ['a certificate that has ended', 'expired', {}, 'certificate expired'],
   ['a revoked certificate', 'client', { revocationOf: () => 'revoked' }, 'certificate revoked'],
-  ['a name that is not allowed', 'client', { allowedCommonNames: ['bob'] }, 'bad certificate'],
+  ['a name that is not allowed', 'client', { allowedHostnames: ['bob'] }, 'bad certificate'],
 ] as const)('a client with %s is told so', async (_name, who, options, alert) => {
   newServer();
   const port = await listen(tlsOptions(options));
@@ -303,8 +303,7 @@ test.each([
 });
 
 test.each([
-  [{ allowedCommonNames: ['bob'] }, false],
-  [{ allowedCommonNames: ['bob', 'alice'] }, true],
+  [{ allowedHostnames: ['other.test', 'client.test'] }, true],
   [{ allowedHostnames: ['other.test'] }, false],
   [{ allowedHostnames: ['client.test'] }, true],
 ])('allowed names %j: %s', async (options, allowed) => {
