@@ -20,8 +20,6 @@ export interface ReadView {
 
 /** A write transaction: all of its changes share one revision. */
 export interface WriteView extends ReadView {
-  /** Number of changes so far. */
-  readonly changeCount: number;
   /** Returns the revision of the change. */
   put(key: Uint8Array, value: Uint8Array, lease: LeaseId): number;
   deleteRange(

@@ -59,11 +59,6 @@ export class FrameReader {
     this.sink = sink;
   }
 
-  /** Memory retained between reads. */
-  get heldBytes(): number {
-    return this.partial === undefined ? 0 : this.partial.length;
-  }
-
   /**
    * Reads from `from` until the chunk ends or `framesLeft` frames have started. Returns the offset
    * to resume at.

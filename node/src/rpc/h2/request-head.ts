@@ -9,7 +9,6 @@ export interface RequestHead {
   readonly malformed: string | undefined;
   readonly method: string;
   readonly path: string;
-  readonly scheme: string;
   /** `:authority`, falling back to `host`. */
   readonly authority: string | undefined;
   readonly contentType: string | undefined;
@@ -82,7 +81,6 @@ function readHead({ fields, listBytes }: HeaderList): RequestHead {
     ...rest,
     method: method ?? '',
     path: path ?? '',
-    scheme: scheme ?? '',
     authority,
     fields,
     listBytes,

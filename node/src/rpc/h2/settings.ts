@@ -15,7 +15,6 @@ import {
 export class PeerSettings {
   initialWindowBytes = DEFAULT_WINDOW_BYTES;
   headerTableBytes = 4096;
-  maxHeaderListBytes = Infinity;
 
   /**
    * Reads the payload of a SETTINGS frame.
@@ -54,11 +53,8 @@ export class PeerSettings {
           throw new ConnectionError(ErrorCode.ProtocolError, 'MAX_FRAME_SIZE out of range');
         }
         break;
-      case SettingId.MaxHeaderListSize:
-        this.maxHeaderListBytes = value;
-        break;
       default:
-      // Unknown settings are ignored (section 6.5.2).
+      // Other settings are ignored (section 6.5.2).
     }
   }
 }

@@ -16,10 +16,6 @@ export class DynamicTable {
     this.maxSize = capacity;
   }
 
-  get length(): number {
-    return this.count;
-  }
-
   /** Index 0 is the newest field. */
   get(index: number): HeaderField | undefined {
     if (index >= this.count) return undefined;

@@ -30,7 +30,6 @@ function unwritable(store: Store): Store {
     roughCount: (key, rangeEnd) => store.roughCount(key, rangeEnd),
     compact: (revision) => store.compact(revision),
     beginWrite: () => view,
-    changeCount: 0,
     put() {
       throw new NextRevision();
     },

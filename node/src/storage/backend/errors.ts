@@ -19,11 +19,8 @@ export class BackendCorruptError extends DataLossError {
 
 /** The file is valid, but uses a bbolt feature that etcd never does. */
 export class BackendUnsupportedError extends Error {
-  readonly path: string;
-
   constructor(path: string, what: string) {
     super(`${path}: ${what}; etcd never writes such a file, so it is not a member database`);
     this.name = 'BackendUnsupportedError';
-    this.path = path;
   }
 }

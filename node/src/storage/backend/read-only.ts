@@ -50,11 +50,6 @@ export class ReadOnlyBackend {
     return this.database.sizeInUseBytes;
   }
 
-  /** Transaction ID of the latest commit. */
-  get txid(): number {
-    return this.database.meta.txid;
-  }
-
   bucketNames(): string[] {
     return this.database.bucketNames();
   }

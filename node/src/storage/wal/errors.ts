@@ -25,8 +25,6 @@ export class WalCorruptError extends Error {
 
 /** The WAL's files are intact, but some are missing or they do not match the snapshot. */
 export class WalMismatchError extends Error {
-  readonly directory: string;
-
   constructor(directory: string, reason: string) {
     super(
       `write-ahead log in ${directory} is incomplete or mismatched: ${reason}. ` +
@@ -34,6 +32,5 @@ export class WalMismatchError extends Error {
         'data directory',
     );
     this.name = 'WalMismatchError';
-    this.directory = directory;
   }
 }
