@@ -17,10 +17,7 @@ export const INVALID_WATCH_ID: WatchId = -1n;
 
 /** A watch request was rejected. `message` is etcd's text. */
 export class WatchRejectedError extends Error {
-  constructor(message: string) {
-    super(message);
-    this.name = 'WatchRejectedError';
-  }
+  override readonly name = 'WatchRejectedError';
 }
 
 /** The part of the hub that a stream needs. */

@@ -7,10 +7,7 @@ import { FRAME_LIMIT_BYTES } from '../limits.ts';
 
 /** The peer sent an invalid raft stream. The connection is closed and redialed. */
 export class StreamFormatError extends Error {
-  constructor(message: string) {
-    super(message);
-    this.name = 'StreamFormatError';
-  }
+  override readonly name = 'StreamFormatError';
 }
 
 export abstract class FrameDecoder {

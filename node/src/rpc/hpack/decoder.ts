@@ -10,10 +10,7 @@ import { type HeaderField, STATIC_LENGTH, STATIC_TABLE, headerField } from './st
  * (COMPRESSION_ERROR).
  */
 export class HpackError extends Error {
-  constructor(message: string) {
-    super(message);
-    this.name = 'HpackError';
-  }
+  override readonly name = 'HpackError';
 }
 
 /** A block's fields in order. If `tooLarge` is set, the fields beyond the limit were dropped. */

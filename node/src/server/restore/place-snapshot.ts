@@ -5,10 +5,7 @@ import { checkFile } from '../../storage/index.ts';
 
 /** The snapshot is corrupt or incomplete. */
 export class SnapshotError extends Error {
-  constructor(message: string) {
-    super(message);
-    this.name = 'SnapshotError';
-  }
+  override readonly name = 'SnapshotError';
 }
 
 export interface SnapshotStream extends AsyncIterable<Uint8Array> {
