@@ -1,8 +1,11 @@
 // An open file on the real disk. It uses a raw descriptor to avoid the overhead of FileHandle.
 import * as fs from 'node:fs';
+import { promisify } from 'node:util';
 import { asError } from '../base/index.ts';
 import type { DiskFile } from '../base/world.ts';
 import { eventLoopLoad } from './load.ts';
+
+const read = promisify(fs.read);
 
 const UNRESPONSIVE_MS = 50;
 let runningChanges = 0;
@@ -141,16 +144,10 @@ export class RealFile implements DiskFile {
   async readAtAsync(target: Uint8Array, position: number): Promise<number> {
     let done = 0;
     while (done < target.length) {
-      const from = done;
-      const count = await new Promise<number>((resolve, reject) => {
-        const length = target.length - from;
-        fs.read(this.descriptor, target, from, length, position + from, (error, bytesRead) => {
-          if (error === null) resolve(bytesRead);
-          else reject(error);
-        });
-      });
-      if (count === 0) break;
-      done += count;
+      const length = target.length - done;
+      const { bytesRead } = await read(this.descriptor, target, done, length, position + done);
+      if (bytesRead === 0) break;
+      done += bytesRead;
     }
     return done;
   }

@@ -2,6 +2,7 @@
 // without.
 import { present } from '../base/assert.ts';
 import { DataLossError } from '../base/errors.ts';
+import { EMPTY_BYTES } from '../base/text.ts';
 import { Event, EventType, type KeyValue } from '../wire/gen/kv.ts';
 import { Writer, delimitedSize } from '../wire/writer.ts';
 import type { WatchableStore } from './store.ts';
@@ -12,7 +13,6 @@ const EVENTS_TAG = 90;
 const PREVIOUS_TAG = 26;
 /** The size of a single-event WatchResponse, excluding the key and value. */
 const RESPONSE_BYTES = 64;
-const NOTHING = new Uint8Array(0);
 
 export class SharedEvent {
   readonly type: number;
@@ -54,22 +54,22 @@ export class SharedEvent {
    */
   encoded(prevKv: boolean): Uint8Array {
     if (prevKv) return (this.withPrevious ??= this.encodeWithPrevious());
-    return (this.plain ??= this.encode(NOTHING));
+    return (this.plain ??= this.encode(EMPTY_BYTES));
   }
 
   /** Like `encoded`, without caching. */
   encodeUncached(prevKv: boolean): Uint8Array {
-    return prevKv ? this.encodeWithPrevious() : this.encode(NOTHING);
+    return prevKv ? this.encodeWithPrevious() : this.encode(EMPTY_BYTES);
   }
 
   private encodeWithPrevious(): Uint8Array {
     const isCreation = !this.isDelete && this.kv.createRevision === this.kv.modRevision;
-    if (isCreation) return this.encode(NOTHING);
+    if (isCreation) return this.encode(EMPTY_BYTES);
     try {
-      return this.encode(this.store.encodedAt(this.kv.key, this.kv.modRevision - 1) ?? NOTHING);
+      return this.encode(this.store.encodedAt(this.kv.key, this.kv.modRevision - 1) ?? EMPTY_BYTES);
     } catch (error) {
       // Clients already handle a missing prev_kv: kube-apiserver lists the objects again.
-      if (error instanceof DataLossError) return this.encode(NOTHING);
+      if (error instanceof DataLossError) return this.encode(EMPTY_BYTES);
       throw error;
     }
   }

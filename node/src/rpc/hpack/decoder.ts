@@ -1,5 +1,6 @@
 // Decodes header blocks (RFC 7541). Almost every block from a busy client consists only of table
 // references; those are cached by their bytes and cost one lookup.
+import { latin1FromRange } from '../../base/bytes.ts';
 import { EMPTY_BYTES } from '../../base/text.ts';
 import { DynamicTable } from './dynamic-table.ts';
 import { huffmanDecode } from './huffman.ts';
@@ -132,7 +133,7 @@ export class HpackDecoder {
     const end = start + length;
     if (end > this.end) throw new HpackError('string runs past the block');
     this.position = end;
-    if (!huffman) return latin1(this.bytes, start, end);
+    if (!huffman) return latin1FromRange(this.bytes, start, end);
     const text = huffmanDecode(this.bytes, start, end);
     if (text === undefined) throw new HpackError('invalid Huffman code');
     return text;
@@ -149,8 +150,4 @@ function blockKey(bytes: Uint8Array, start: number, end: number): string {
   let key = '';
   for (let i = start; i < end; i++) key += String.fromCharCode(bytes[i] as number); // i < end
   return key;
-}
-
-function latin1(bytes: Uint8Array, start: number, end: number): string {
-  return Buffer.from(bytes.buffer, bytes.byteOffset + start, end - start).toString('latin1');
 }
