@@ -8,6 +8,7 @@ import {
   type CallContext,
 } from '../base/index.ts';
 import { executeRange, type ReadView } from '../apply/index.ts';
+import { withResolvers } from '../base/resolvers.ts';
 import type { WatchHub } from '../watch/index.ts';
 import { RangeRequest, SortOrder, SortTarget } from '../wire/gen/rpc.ts';
 import { WatchFeed } from './watch-feed.ts';
@@ -46,7 +47,7 @@ export class WaitingRoom {
    */
   async wait(call: CallContext, prefix: string, revision: number): Promise<void> {
     const line: Line = this.lines.get(prefix) ?? { prefix, waiters: new Map() };
-    const waiter = Promise.withResolvers<void>();
+    const waiter = withResolvers();
     this.lines.set(prefix, line);
     line.waiters.set(waiter, revision);
     const release = call.onCancel(() => waiter.reject(new EtcdError('Canceled')));

@@ -1,4 +1,7 @@
-import { expect, test } from 'vitest';
+import { once } from 'node:events';
+import { request, type IncomingMessage } from 'node:http';
+import { json } from 'node:stream/consumers';
+import { expect, onTestFinished, test } from 'vitest';
 import { Client, compare, Election, isEtcdError, Mutex, op } from '../client/index.ts';
 import { TestServer } from './index.ts';
 
@@ -68,4 +71,19 @@ test('locks and leadership end with their session, including through `await usin
     expect(await client.count('', { prefix: true })).toBe(2);
   }
   expect(await client.count('', { prefix: true })).toBe(0);
+});
+
+test('the lock service waits without Promise.withResolvers, which Node 20 lacks', async () => {
+  const original: unknown = Reflect.get(Promise, 'withResolvers');
+  Reflect.set(Promise, 'withResolvers', undefined);
+  onTestFinished(() => void Reflect.set(Promise, 'withResolvers', original));
+  await using server = await TestServer.start();
+  using client = new Client({ endpoints: [server.endpoint] });
+  await client.put('lock/owner', '');
+  const call = request(`${server.endpoint}/v3/lock/lock`, { method: 'POST' });
+  const responded = once(call.end(JSON.stringify({ name: btoa('lock') })), 'response');
+  await expect.poll(() => client.count('lock/', { prefix: true })).toBe(2);
+  await client.delete('lock/owner');
+  const [response] = (await responded) as [IncomingMessage];
+  expect(await json(response)).toHaveProperty('key');
 });

@@ -25,7 +25,8 @@ const SPARED = 32;
 
 /** Returns between 1 and `count` of the connections, which are given oldest first. */
 export function chooseVictims<T extends Candidate>(all: readonly T[], count: number): T[] {
-  const { unused = [], idle = [] } = Object.groupBy(all, (one) => one.activity());
+  const unused = all.filter((one) => one.activity() === 'unused');
+  const idle = all.filter((one) => one.activity() === 'idle');
   const isLeak = ({ length }: readonly T[]): boolean => length >= all.length * LEAK_PART;
   // A handshake takes several round trips, during which a flood brings many more than SPARED.
   if (isLeak(unused)) return beforeNewest(ofLargestHost(unused, unused), Infinity, count);

@@ -1,5 +1,6 @@
 // The memory that one call may use: first for its request, and then for its response.
 import type { Backpressure } from '../../base/call.ts';
+import { withResolvers } from '../../base/resolvers.ts';
 import { CALL_BYTES, type MemoryAccount } from './account.ts';
 
 /** A lock can wait indefinitely, so it must not hold what the queue expects to get back. */
@@ -30,7 +31,7 @@ export class Reservation implements Backpressure {
     this.missingBytes = Math.ceil(bytes) - this.bytes;
     if (this.waiter === undefined && !budget.tryGrant(this)) {
       this.countUpload(-1);
-      this.waiter = Promise.withResolvers();
+      this.waiter = withResolvers();
       budget.enqueue(this);
     }
     return this.waiter?.promise;
