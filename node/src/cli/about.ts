@@ -17,8 +17,7 @@ export const ABOUT: Program = {
       name: 'version',
       summary: 'Print the Binnacle version and the etcd version that it implements',
       examples: ['binnacle version'],
-      run: async (args) => {
-        exactly(args, 'version');
+      run: async () => {
         process.stdout.write(versionText());
       },
     },

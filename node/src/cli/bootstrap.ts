@@ -14,7 +14,7 @@ import {
 import { kitFile } from './backup/settings.ts';
 import { runRestore } from '../recovery/bootstrap-from/run-restore.ts';
 import { bootstrapSource } from '../recovery/bootstrap-from/source.ts';
-import { exactly, type Program } from '../terminal/commands.ts';
+import type { Program } from '../terminal/commands.ts';
 import { UsageError } from '../terminal/errors.ts';
 
 const POLL_MS = 1_000;
@@ -32,8 +32,7 @@ export const BOOTSTRAP: Program = {
       summary: 'Restore bootstrap.from when a cluster on Kubernetes has no data',
       description: 'The chart and the Pulumi component run this in Deployment NAME-bootstrap.',
       examples: ['binnacle bootstrap'],
-      run: async (args) => {
-        exactly(args, 'bootstrap');
+      run: async () => {
         const kit = await kitFile();
         if (kit?.bootstrap === undefined)
           throw new UsageError(

@@ -5,7 +5,7 @@ import { Client, type ClientOptions } from '../client/index.ts';
 import { keyText, startConsole, type CountedUsage, type Health } from '../console/index.ts';
 import { readPemFileSync } from '../platform/index.ts';
 import { BINNACLE_VERSION } from '../server-flags/version.ts';
-import { exactly, type Program } from '../terminal/commands.ts';
+import type { Program } from '../terminal/commands.ts';
 import { boolFlag, intFlag, type FlagSpec, type Flags } from '../terminal/flags.ts';
 import { localDefaults } from './local-cluster.ts';
 import { GLOBAL_FLAGS, clientOptions } from './ctl/session.ts';
@@ -42,10 +42,7 @@ export const CONSOLE: Program = {
         '# Allow changes, and listen on a fixed port\nbinnacle console --write --port 8080',
       ],
       flags: FLAGS,
-      run: (args, flags) => {
-        exactly(args, 'console');
-        return serve(flags);
-      },
+      run: (_, flags) => serve(flags),
     },
   ],
 };

@@ -1,6 +1,5 @@
 // `binnacle doctor`: diagnoses a cluster and suggests fixes. It is read-only.
 import { printableLines } from '../base/index.ts';
-import { exactly } from '../terminal/commands.ts';
 import { boolFlag, textFlag, type FlagSpec, type Flags } from '../terminal/flags.ts';
 import { localDefaults } from './local-cluster.ts';
 import { JSON_OUT, formatOf } from '../terminal/output.ts';
@@ -54,10 +53,7 @@ export const DOCTOR: Program = {
         'binnacle doctor --endpoints https://10.0.0.1:2379 --cacert ca.crt -w json',
       ],
       flags: FLAGS,
-      run: (args, flags) => {
-        exactly(args, 'doctor');
-        return examine(flags);
-      },
+      run: (_, flags) => examine(flags),
     },
   ],
 };

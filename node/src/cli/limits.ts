@@ -71,10 +71,7 @@ export const LIMITS: Program = {
       name: 'limits list',
       summary: 'List all limits',
       examples: ['binnacle limits list -w table'],
-      run: (args, flags) => {
-        exactly(args, 'limits list');
-        return list(flags);
-      },
+      run: (_, flags) => list(flags),
     },
     {
       name: 'limits delete',

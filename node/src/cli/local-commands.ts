@@ -3,7 +3,7 @@
 import { join } from 'node:path';
 import { messageOf, printableLines } from '../base/index.ts';
 import { rejectFlags } from '../terminal/arguments.ts';
-import { exactly, type Command, type Program } from '../terminal/commands.ts';
+import type { Command, Program } from '../terminal/commands.ts';
 import { boolFlag, textFlag, type Flags } from '../terminal/flags.ts';
 import { ConfigFileError } from '../cluster-config/file.ts';
 import { STATIC_PODS } from './kubeadm/static-pods/command.ts';
@@ -47,7 +47,7 @@ export const LOCAL: Program = {
         { ...boolFlag('supervise', 'Run as the background process of --detach.'), isHidden: true },
       ],
       survivesClosedOutput: true,
-      run: here('up', up),
+      run: here(up),
     },
     {
       name: 'status',
@@ -55,7 +55,7 @@ export const LOCAL: Program = {
       description: 'Exits with status 1 if the cluster is not running.',
       examples: ['binnacle status', 'binnacle status --json'],
       flags: [JSON_FLAG],
-      run: here('status', status),
+      run: here(status),
     },
     {
       name: 'env',
@@ -76,7 +76,7 @@ export const LOCAL: Program = {
           choices: ['sh', 'bash', 'zsh', 'fish'],
         },
       ],
-      run: here('env', async (...given) => printEnvironment(...given)),
+      run: here(async (...given) => printEnvironment(...given)),
     },
     {
       name: 'kubectl',
@@ -94,7 +94,7 @@ export const LOCAL: Program = {
       name: 'stop',
       summary: 'Stop the local cluster and keep its data',
       examples: ['binnacle stop'],
-      run: here('stop', stopCluster),
+      run: here(stopCluster),
     },
   ],
 };
@@ -137,9 +137,8 @@ async function status(paths: Paths, flags: Flags): Promise<void> {
 }
 
 /** Runs a command in the current directory. User errors are printed without a stack trace. */
-function here(name: string, run: (paths: Paths, flags: Flags) => Promise<void>): Command['run'] {
-  return async (args, flags) => {
-    exactly(args, name);
+function here(run: (paths: Paths, flags: Flags) => Promise<void>): Command['run'] {
+  return async (_, flags) => {
     try {
       await run(new Paths(process.cwd()), flags);
     } catch (error) {

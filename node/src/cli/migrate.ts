@@ -2,7 +2,7 @@
 import { majorMinor } from '../apply/index.ts';
 import { formatId, printable } from '../base/index.ts';
 import type { MigrationResponse } from '../wire/gen/migration.ts';
-import { exactly, type Program } from '../terminal/commands.ts';
+import type { Program } from '../terminal/commands.ts';
 import type { Flags } from '../terminal/flags.ts';
 import { localDefaults } from './local-cluster.ts';
 import { formatOf, jsonText } from '../terminal/output.ts';
@@ -23,7 +23,7 @@ export const MIGRATE: Program = {
       name: 'status',
       summary: 'Show the cluster version, and whether a rollback to etcd is possible',
       examples: ['binnacle migrate status', 'binnacle migrate status -w json'],
-      run: (args, flags) => run('status', args, flags),
+      run: (_, flags) => run('status', flags),
     },
     {
       name: 'finalize',
@@ -31,13 +31,12 @@ export const MIGRATE: Program = {
       description:
         'Run it once, against any member. All members must be reachable, and none may run an older etcd. With authentication enabled, it requires root.',
       examples: ['binnacle migrate finalize'],
-      run: (args, flags) => run('finalize', args, flags),
+      run: (_, flags) => run('finalize', flags),
     },
   ],
 };
 
-async function run(method: 'status' | 'finalize', args: readonly string[], flags: Flags) {
-  exactly(args, method);
+async function run(method: 'status' | 'finalize', flags: Flags) {
   const format = formatOf(flags);
   const status = await callMigration(flags, method, await endpointsOf(flags));
   if (status === undefined) {

@@ -3,7 +3,7 @@ import { KubernetesApi, isInProgress, type ReconcilerStatus } from '../kubernete
 import { readKitFile } from '../kubernetes/kit-reader.ts';
 import { reconcile } from '../reconcile/index.ts';
 import { rejectFlags } from '../terminal/arguments.ts';
-import { exactly, type Program } from '../terminal/commands.ts';
+import type { Program } from '../terminal/commands.ts';
 import { boolFlag, durationFlag, type Flags } from '../terminal/flags.ts';
 import { jobProbes } from './job-probes.ts';
 
@@ -48,8 +48,7 @@ export const RECONCILE: Program = {
           'Reissue the server, peer and client certificates without replacing the CA.',
         ),
       ],
-      run: (args, flags) => {
-        exactly(args, 'reconcile');
+      run: (_, flags) => {
         for (const flag of ['watch', 'watch-clients'])
           if (flags.bool(flag))
             rejectFlags(flags, ['once', 'dry-run', 'reissue'], `with --${flag}`);

@@ -1,7 +1,7 @@
 // `binnacle top`: shows storage and load by prefix and by client. It is read-only.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { printableLines } from '../base/index.ts';
-import { exactly, type Program } from '../terminal/commands.ts';
+import type { Program } from '../terminal/commands.ts';
 import { UnsupportedError, UsageError } from '../terminal/errors.ts';
 import {
   boolFlag,
@@ -51,8 +51,7 @@ export const TOP: Program = {
         '# Print the prefixes with the most writes\nbinnacle top --once --sort writes/s',
       ],
       flags: FLAGS,
-      run: async (args, flags) => {
-        exactly(args, 'top');
+      run: async (_, flags) => {
         const members = new Members(flags);
         try {
           await show(flags, members);

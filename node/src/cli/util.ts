@@ -104,10 +104,7 @@ const COMMANDS: readonly Command[] = [
     summary: 'Defragment a database to reclaim unused space',
     examples: ['binnacle util defrag --data-dir /var/lib/binnacle'],
     flags: [textFlag('data-dir', '', 'Path to the data directory of a stopped member.')],
-    run: async (args, flags) => {
-      exactly(args, 'defrag');
-      await runDefragment(flags.text('data-dir'));
-    },
+    run: (_, flags) => runDefragment(flags.text('data-dir')),
   },
   {
     name: 'wal dump',

@@ -2,7 +2,7 @@
 import { isEtcdError } from '../../client/index.ts';
 import type { Transport } from '../../client/transport.ts';
 import { AuthService } from '../../wire/gen/rpc.ts';
-import { exactly, type Command } from '../../terminal/commands.ts';
+import type { Command } from '../../terminal/commands.ts';
 import type { Flags } from '../../terminal/flags.ts';
 import { inFormats, printResponse, print } from './format.ts';
 import { unaryCall, withTransport } from './session.ts';
@@ -12,8 +12,7 @@ export const AUTH_COMMANDS: readonly Command[] = [
     name: 'auth enable',
     summary: 'Enable authentication',
     examples: ['binnacle ctl auth enable'],
-    run: async (args, flags) => {
-      exactly(args, 'auth enable');
+    run: async (_, flags) => {
       await withTransport(flags, enable);
       print('Authentication Enabled\n');
     },
@@ -22,8 +21,7 @@ export const AUTH_COMMANDS: readonly Command[] = [
     name: 'auth disable',
     summary: 'Disable authentication',
     examples: ['binnacle ctl auth disable --user root'],
-    run: async (args, flags) => {
-      exactly(args, 'auth disable');
+    run: async (_, flags) => {
       await unaryCall(flags, AuthService.authDisable, {});
       print('Authentication Disabled\n');
     },
@@ -51,8 +49,7 @@ async function enable(transport: Transport): Promise<void> {
   }
 }
 
-async function status(args: readonly string[], flags: Flags): Promise<void> {
-  exactly(args, 'auth status');
+async function status(_: readonly string[], flags: Flags): Promise<void> {
   const { authStatus } = AuthService;
   const response = await unaryCall(flags, authStatus, {}, 'repeatable');
   const { enabled, authRevision } = response;

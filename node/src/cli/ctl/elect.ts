@@ -19,9 +19,8 @@ export const ELECT_COMMANDS: readonly Command[] = [
   },
 ];
 
-async function elect(args: readonly string[], flags: Flags): Promise<void> {
-  const [name, proposal, ...more] = args;
-  if (name === undefined || more.length > 0)
+async function elect([name, proposal]: readonly string[], flags: Flags): Promise<void> {
+  if (name === undefined)
     throw new UsageError(
       'elect needs <election-name> <proposal> to campaign, or --listen <election-name> to observe',
     );

@@ -8,7 +8,7 @@ import {
   type StatusResponse,
 } from '../../wire/gen/rpc.ts';
 import type { Method } from '../../wire/index.ts';
-import { exactly, type Command } from '../../terminal/commands.ts';
+import type { Command } from '../../terminal/commands.ts';
 import { boolFlag, intFlag, type Flags } from '../../terminal/flags.ts';
 import { simpleRow } from '../../terminal/table.ts';
 import { alarmName, hashFields, healthFields, statusFields } from './fields.ts';
@@ -91,8 +91,7 @@ function query<Request, Response>(
   return transport.unary(method, method.request.create(request), { retry: 'repeatable' });
 }
 
-async function status(args: readonly string[], flags: Flags): Promise<void> {
-  exactly(args, 'endpoint status');
+async function status(_: readonly string[], flags: Flags): Promise<void> {
   const method = MaintenanceService.status;
   const responses = await queryAll(flags, 'get the status', method, {});
   const rows = responses.map(({ endpoint, response }) => statusRow(endpoint, response));
@@ -159,8 +158,7 @@ interface Health {
   readonly error: string;
 }
 
-async function health(args: readonly string[], flags: Flags): Promise<void> {
-  exactly(args, 'endpoint health');
+async function health(_: readonly string[], flags: Flags): Promise<void> {
   const endpoints = await chosenEndpoints(flags);
   await loginOnce(flags); // so that the password prompt is not counted as latency
   const results = await Promise.all(endpoints.map((endpoint) => healthOf(flags, endpoint)));
@@ -221,8 +219,7 @@ async function healthOf(flags: Flags, endpoint: string): Promise<Health> {
   }
 }
 
-async function hashKv(args: readonly string[], flags: Flags): Promise<void> {
-  exactly(args, 'endpoint hashkv');
+async function hashKv(_: readonly string[], flags: Flags): Promise<void> {
   const method = MaintenanceService.hashKV;
   const request = { revision: flags.number('rev') };
   const responses = await queryAll(flags, 'get the hash', method, request);

@@ -129,8 +129,7 @@ function timeToLiveText(response: LeaseTimeToLiveResponse, withKeys: boolean): s
   return `${lease} granted with TTL(${grantedTtl}s), remaining(${ttl}s)${attached}`;
 }
 
-async function list(args: readonly string[], flags: Flags): Promise<void> {
-  exactly(args, 'lease list');
+async function list(_: readonly string[], flags: Flags): Promise<void> {
   const { header, leases } = await unaryCall(
     flags,
     LeaseService.leaseLeases,

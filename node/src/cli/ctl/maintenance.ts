@@ -53,13 +53,13 @@ export const MAINTENANCE_COMMANDS: readonly Command[] = [
     name: 'alarm list',
     summary: 'List all alarms',
     examples: ['binnacle ctl alarm list'],
-    run: inFormats(ALARM_FORMATS, (args, flags) => alarms('list', args, flags)),
+    run: inFormats(ALARM_FORMATS, (_, flags) => alarms('list', flags)),
   },
   {
     name: 'alarm disarm',
     summary: 'Disarm all alarms',
     examples: ['binnacle ctl alarm disarm'],
-    run: inFormats(ALARM_FORMATS, (args, flags) => alarms('disarm', args, flags)),
+    run: inFormats(ALARM_FORMATS, (_, flags) => alarms('disarm', flags)),
   },
   {
     name: 'move-leader',
@@ -131,8 +131,7 @@ async function download(
   }
 }
 
-async function defragment(args: readonly string[], flags: Flags): Promise<void> {
-  exactly(args, 'defrag');
+async function defragment(_: readonly string[], flags: Flags): Promise<void> {
   for (const endpoint of await chosenEndpoints(flags)) {
     const startedMs = performance.now();
     const took = (): string => `took ${durationText(performance.now() - startedMs)}`;
@@ -157,12 +156,7 @@ async function defragmentOne(maintenance: MaintenanceClient, endpoint: string): 
   await maintenance.defragment(endpoint);
 }
 
-async function alarms(
-  action: 'list' | 'disarm',
-  args: readonly string[],
-  flags: Flags,
-): Promise<void> {
-  exactly(args, `alarm ${action}`);
+async function alarms(action: 'list' | 'disarm', flags: Flags): Promise<void> {
   const method = MaintenanceService.alarm;
   const response = await unaryCall(flags, method, { action: AlarmAction.GET }, 'repeatable');
   if (action === 'disarm') {

@@ -66,11 +66,7 @@ export const MEMBER_COMMANDS: readonly Command[] = [
 ];
 
 async function add(args: readonly string[], flags: Flags): Promise<void> {
-  const [name = '', ...more] = args;
-  const misplaced = more.find((one) => /^https?:/i.test(one));
-  if (misplaced !== undefined)
-    throw new UsageError(`member add takes only a name; pass the URL as --peer-urls=${misplaced}`);
-  exactly(args, 'member add', '<name>');
+  const [name = ''] = exactly(args, 'member add', '<name>');
   const request = { peerUrls: peerUrls(flags), isLearner: flags.bool('learner') };
   const response = await unaryCall(flags, ClusterService.memberAdd, request);
   printResponse(flags, {
@@ -99,8 +95,7 @@ function printAdded(name: string, { member, members, header }: MemberAddResponse
 
 const clusterOf = (header: ResponseHeader | undefined): string => formatId(header?.clusterId ?? 0n);
 
-async function list(args: readonly string[], flags: Flags): Promise<void> {
-  exactly(args, 'member list');
+async function list(_: readonly string[], flags: Flags): Promise<void> {
   const request = { linearizable: !isSerializable(flags) };
   const response = await unaryCall(flags, ClusterService.memberList, request, 'repeatable');
   const rows = response.members.map((member) => [

@@ -106,8 +106,7 @@ function rangeText({ key, rangeEnd }: KeyRange): string {
 const endText = (rangeEnd: Uint8Array): string =>
   equalBytes(rangeEnd, Uint8Array.of(0)) ? '<open ended>' : `${escapedFromBytes(rangeEnd)})`;
 
-async function list(args: readonly string[], flags: Flags): Promise<void> {
-  exactly(args, 'role list');
+async function list(_: readonly string[], flags: Flags): Promise<void> {
   const response = await unaryCall(flags, AuthService.roleList, {}, 'repeatable');
   const { header, roles } = response;
   printResponse(flags, {

@@ -2,7 +2,7 @@
 // success requests and failure requests.
 import { compare, type Relation } from '../../client/index.ts';
 import { KVService, RequestOp, TxnRequest, TxnResponse, type Compare } from '../../wire/gen/rpc.ts';
-import { exactly, type Command } from '../../terminal/commands.ts';
+import type { Command } from '../../terminal/commands.ts';
 import { InputError, UsageError } from '../../terminal/errors.ts';
 import { boolFlag, parseLine, type FlagSpec, type Flags } from '../../terminal/flags.ts';
 import { txnFields } from './fields.ts';
@@ -34,8 +34,7 @@ export const TXN_COMMANDS: readonly Command[] = [
   },
 ];
 
-async function txn(args: readonly string[], flags: Flags): Promise<void> {
-  exactly(args, 'txn');
+async function txn(_: readonly string[], flags: Flags): Promise<void> {
   const request = await readTransaction(flags.bool('interactive'));
   const response = await unaryCall(flags, KVService.txn, request);
   printResponse(flags, {

@@ -147,8 +147,7 @@ async function getDetails(name: string, flags: Flags): Promise<void> {
   }
 }
 
-async function list(args: readonly string[], flags: Flags): Promise<void> {
-  exactly(args, 'user list');
+async function list(_: readonly string[], flags: Flags): Promise<void> {
   const response = await unaryCall(flags, AuthService.userList, {}, 'repeatable');
   printResponse(flags, {
     message: [AuthService.userList.response, response],

@@ -1,6 +1,6 @@
 // version: prints the lines of etcd's tool first, for scripts that parse them.
 import { BINNACLE_VERSION, ETCD_VERSION } from '../../server-flags/version.ts';
-import { exactly, type Command } from '../../terminal/commands.ts';
+import type { Command } from '../../terminal/commands.ts';
 import { print } from './format.ts';
 
 export function versionCommand(tool: 'etcdctl' | 'etcdutl', program: string): Command {
@@ -8,8 +8,7 @@ export function versionCommand(tool: 'etcdctl' | 'etcdutl', program: string): Co
     name: 'version',
     summary: `Print the compatible ${tool} version and the Binnacle version`,
     examples: [`${program} version`],
-    run: (args) => {
-      exactly(args, 'version');
+    run: () => {
       const api = ETCD_VERSION.split('.').slice(0, 2).join('.');
       print(
         `${tool} version: ${ETCD_VERSION}\nAPI version: ${api}\nBinnacle version: ${BINNACLE_VERSION}\n`,

@@ -2,7 +2,7 @@
 import { kubeadmMember } from '../../kubeadm/member.ts';
 import { mountProblem } from '../../kubeadm/mount.ts';
 import { nodeBackup } from '../../kubeadm/backup-settings.ts';
-import { exactly, type Program } from '../../terminal/commands.ts';
+import type { Program } from '../../terminal/commands.ts';
 import { boolFlag, type Flags } from '../../terminal/flags.ts';
 import { LOGIN_FLAGS, loginOf } from '../../terminal/login.ts';
 import { note } from '../../terminal/progress.ts';
@@ -38,8 +38,7 @@ export const RECOVER_NODE: Program = {
   ],
 };
 
-async function run(args: readonly string[], flags: Flags): Promise<void> {
-  exactly(args, 'recover-node');
+async function run(_: readonly string[], flags: Flags): Promise<void> {
   const member = kubeadmMember();
   if (member === undefined)
     throw new Error(
