@@ -23,11 +23,11 @@ import {
   keyOf,
   kitFile,
 } from './backup/settings.ts';
-import type { Program } from '../terminal/commands.ts';
 import { UsageError } from '../terminal/errors.ts';
 import { boolFlag, durationFlag, intFlag, type Flags } from '../terminal/flags.ts';
 import { loginOf } from '../terminal/login.ts';
 import { WRITE_OUT, formatOf, jsonText } from '../terminal/output.ts';
+import { soleCommand } from '../terminal/program.ts';
 import { podAccess } from './ctl/pod-access.ts';
 
 const DAY_MS = 24 * 3_600_000;
@@ -51,46 +51,39 @@ const FLAGS = [
   boolFlag('disable', 'Turn archiving off in the cluster and exit. Stop the archiver first.'),
 ];
 
-export const ARCHIVE: Program = {
-  name: 'binnacle',
-  summary: 'Archive the log continuously for point-in-time recovery.',
-  flags: [...CLUSTER_FLAGS, WRITE_OUT],
-  environmentPrefix: 'ETCDCTL_',
-  commands: [
-    {
-      name: 'archive',
-      parameters: '[destination]',
-      summary: 'Archive the log continuously to a directory or a bucket',
-      description:
-        'Takes a base backup if there is none, then uploads new log entries at every interval until it is stopped.',
-      examples: [
-        'binnacle archive /backups',
-        "# Lose at most one second, and keep 30 days\nbinnacle archive 's3://bucket/shop' --interval=500ms --window=30d",
-        'binnacle archive /backups --base-backup',
-        'binnacle archive --status',
-      ],
-      flags: FLAGS,
-      survivesClosedOutput: true,
-      run: async (args, flags) => {
-        const given = destinationArgument(args);
-        const modes = ['status', 'disable', 'base-backup'].filter((name) => flags.bool(name));
-        if (modes.length > 1) throw new UsageError(`use either --${modes.join(' or --')}`);
-        const mode = modes.find((name) => name !== 'base-backup');
-        if (mode !== undefined && given !== '') {
-          throw new UsageError(`--${mode} queries the cluster and takes no destination`);
-        }
-        const kit = await kitFile();
-        if (mode === undefined) return archive(given, flags, kit);
-        const client = await clientOf(flags, kit);
-        try {
-          await (mode === 'status' ? printStatus(client, flags) : disable(client));
-        } finally {
-          client.close();
-        }
-      },
-    },
+export const ARCHIVE = soleCommand({
+  name: 'archive',
+  parameters: '[destination]',
+  summary: 'Archive the log continuously to a directory or a bucket',
+  description:
+    'Takes a base backup if there is none, then uploads new log entries at every interval until it is stopped.',
+  examples: [
+    'binnacle archive /backups',
+    "# Lose at most one second, and keep 30 days\nbinnacle archive 's3://bucket/shop' --interval=500ms --window=30d",
+    'binnacle archive /backups --base-backup',
+    'binnacle archive --status',
   ],
-};
+  flags: FLAGS,
+  survivesClosedOutput: true,
+  globals: { flags: [...CLUSTER_FLAGS, WRITE_OUT], environmentPrefix: 'ETCDCTL_' },
+  run: async (args, flags) => {
+    const given = destinationArgument(args);
+    const modes = ['status', 'disable', 'base-backup'].filter((name) => flags.bool(name));
+    if (modes.length > 1) throw new UsageError(`use either --${modes.join(' or --')}`);
+    const mode = modes.find((name) => name !== 'base-backup');
+    if (mode !== undefined && given !== '') {
+      throw new UsageError(`--${mode} queries the cluster and takes no destination`);
+    }
+    const kit = await kitFile();
+    if (mode === undefined) return archive(given, flags, kit);
+    const client = await clientOf(flags, kit);
+    try {
+      await (mode === 'status' ? printStatus(client, flags) : disable(client));
+    } finally {
+      client.close();
+    }
+  },
+});
 
 function note(line: string): void {
   process.stderr.write(`${new Date().toISOString()} ${printable(line)}\n`);

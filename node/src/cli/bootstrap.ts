@@ -14,35 +14,28 @@ import {
 import { kitFile } from './backup/settings.ts';
 import { runRestore } from '../recovery/bootstrap-from/run-restore.ts';
 import { bootstrapSource } from '../recovery/bootstrap-from/source.ts';
-import type { Program } from '../terminal/commands.ts';
 import { UsageError } from '../terminal/errors.ts';
+import { soleCommand } from '../terminal/program.ts';
 
 const POLL_MS = 1_000;
 const LONGEST_RETRY_MS = 30_000;
 /** On a new installation the members request the restore within this time, which saves starting a second pod. */
 const FIRST_REQUEST_MS = 60_000;
 
-export const BOOTSTRAP: Program = {
-  name: 'binnacle',
-  summary: '',
-  flags: [],
-  commands: [
-    {
-      name: 'bootstrap',
-      summary: 'Restore bootstrap.from when a cluster on Kubernetes has no data',
-      description: 'The chart and the Pulumi component run this in Deployment NAME-bootstrap.',
-      examples: ['binnacle bootstrap'],
-      run: async () => {
-        const kit = await kitFile();
-        if (kit?.bootstrap === undefined)
-          throw new UsageError(
-            'binnacle bootstrap only runs in the pod that the kit creates: set bootstrap.from in the chart values, the Pulumi component or cluster.yaml',
-          );
-        await serve(kit, kit.bootstrap);
-      },
-    },
-  ],
-};
+export const BOOTSTRAP = soleCommand({
+  name: 'bootstrap',
+  summary: 'Restore bootstrap.from when a cluster on Kubernetes has no data',
+  description: 'The chart and the Pulumi component run this in Deployment NAME-bootstrap.',
+  examples: ['binnacle bootstrap'],
+  run: async () => {
+    const kit = await kitFile();
+    if (kit?.bootstrap === undefined)
+      throw new UsageError(
+        'binnacle bootstrap only runs in the pod that the kit creates: set bootstrap.from in the chart values, the Pulumi component or cluster.yaml',
+      );
+    await serve(kit, kit.bootstrap);
+  },
+});
 
 function print(line: string): void {
   process.stdout.write(`${line}\n`);

@@ -5,13 +5,12 @@ import { Client, type ClientOptions } from '../client/index.ts';
 import { keyText, startConsole, type CountedUsage, type Health } from '../console/index.ts';
 import { readPemFileSync } from '../platform/index.ts';
 import { BINNACLE_VERSION } from '../server-flags/version.ts';
-import type { Program } from '../terminal/commands.ts';
 import { boolFlag, intFlag, type FlagSpec, type Flags } from '../terminal/flags.ts';
-import { localDefaults } from './local-cluster.ts';
-import { GLOBAL_FLAGS, clientOptions } from './ctl/session.ts';
+import { CLIENT_GLOBALS, clientOptions } from './ctl/session.ts';
 import { BACKUP_STATUS_FILE, connectionOf } from './doctor.ts';
 import { healthOf } from './doctor/health.ts';
 import { observe } from '../status/observe.ts';
+import { soleCommand } from '../terminal/program.ts';
 import { Members, type MemberReport } from './top/members.ts';
 import { prefixRows } from './top/rows.ts';
 
@@ -25,27 +24,19 @@ const FLAGS: readonly FlagSpec[] = [
   { ...boolFlag('until-input-ends', 'Exit when standard input is closed.'), isHidden: true },
 ];
 
-export const CONSOLE: Program = {
-  name: 'binnacle',
-  summary: 'Start a local web console for a cluster.',
-  flags: GLOBAL_FLAGS,
-  environmentPrefix: 'ETCDCTL_',
-  defaults: localDefaults,
-  commands: [
-    {
-      name: 'console',
-      summary: 'Start a local web console for keys, usage, live changes, leases and health',
-      description:
-        'The console listens only on 127.0.0.1 and has the permissions of the user who starts it. Press Ctrl-C to stop it.',
-      examples: [
-        'binnacle console',
-        '# Allow changes, and listen on a fixed port\nbinnacle console --write --port 8080',
-      ],
-      flags: FLAGS,
-      run: (_, flags) => serve(flags),
-    },
+export const CONSOLE = soleCommand({
+  name: 'console',
+  summary: 'Start a local web console for keys, usage, live changes, leases and health',
+  description:
+    'The console listens only on 127.0.0.1 and has the permissions of the user who starts it. Press Ctrl-C to stop it.',
+  examples: [
+    'binnacle console',
+    '# Allow changes, and listen on a fixed port\nbinnacle console --write --port 8080',
   ],
-};
+  flags: FLAGS,
+  globals: CLIENT_GLOBALS,
+  run: (_, flags) => serve(flags),
+});
 
 async function serve(flags: Flags): Promise<void> {
   const options = await clientOptions(flags);

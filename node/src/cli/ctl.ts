@@ -1,48 +1,45 @@
 // `binnacle ctl`: etcdctl's commands, with the same names and output.
 import './ctl/grpc-trace.ts';
 import type { Program } from '../terminal/commands.ts';
-import { localDefaults } from './local-cluster.ts';
 import { AUTH_COMMANDS } from './ctl/auth.ts';
 import { CHECK_COMMANDS } from './ctl/check.ts';
 import { DOWNGRADE_COMMANDS } from './ctl/downgrade.ts';
-import { ELECT_COMMANDS } from './ctl/elect.ts';
+import { ELECT_COMMAND } from './ctl/elect.ts';
 import { ENDPOINT_COMMANDS } from './ctl/endpoint.ts';
 import { KV_COMMANDS } from './ctl/kv.ts';
 import { LEASE_COMMANDS } from './ctl/lease.ts';
-import { LOCK_COMMANDS } from './ctl/lock.ts';
+import { LOCK_COMMAND } from './ctl/lock.ts';
 import { MAINTENANCE_COMMANDS } from './ctl/maintenance.ts';
 import { MEMBER_COMMANDS } from './ctl/member.ts';
-import { MIRROR_COMMANDS } from './ctl/mirror.ts';
+import { MIRROR_COMMAND } from './ctl/mirror.ts';
 import { ROLE_COMMANDS } from './ctl/role.ts';
-import { GLOBAL_FLAGS } from './ctl/session.ts';
-import { TXN_COMMANDS } from './ctl/txn.ts';
+import { CLIENT_GLOBALS } from './ctl/session.ts';
+import { TXN_COMMAND } from './ctl/txn.ts';
 import { USER_COMMANDS } from './ctl/user.ts';
 import { versionCommand } from './ctl/version.ts';
-import { WATCH_COMMANDS, WATCH_VARIABLES } from './ctl/watch.ts';
+import { WATCH_COMMAND, WATCH_VARIABLES } from './ctl/watch.ts';
 
 export const CTL: Program = {
   name: 'binnacle ctl',
   summary: 'An etcdctl-compatible command-line client for Binnacle and etcd.',
-  flags: GLOBAL_FLAGS,
-  environmentPrefix: 'ETCDCTL_',
+  ...CLIENT_GLOBALS,
   formerVariables: ['ETCDCTL_API', ...Object.values(WATCH_VARIABLES)],
-  defaults: localDefaults,
   commands: [
     ...KV_COMMANDS,
-    ...TXN_COMMANDS,
-    ...WATCH_COMMANDS,
+    TXN_COMMAND,
+    WATCH_COMMAND,
     ...LEASE_COMMANDS,
     ...MEMBER_COMMANDS,
     ...ENDPOINT_COMMANDS,
     ...MAINTENANCE_COMMANDS,
     ...DOWNGRADE_COMMANDS,
-    ...LOCK_COMMANDS,
-    ...ELECT_COMMANDS,
+    LOCK_COMMAND,
+    ELECT_COMMAND,
     ...AUTH_COMMANDS,
     ...USER_COMMANDS,
     ...ROLE_COMMANDS,
     ...CHECK_COMMANDS,
-    ...MIRROR_COMMANDS,
+    MIRROR_COMMAND,
     versionCommand('etcdctl', 'binnacle ctl'),
   ],
 };

@@ -1,10 +1,9 @@
 // `binnacle doctor`: diagnoses a cluster and suggests fixes. It is read-only.
 import { printableLines } from '../base/index.ts';
 import { boolFlag, textFlag, type FlagSpec, type Flags } from '../terminal/flags.ts';
-import { localDefaults } from './local-cluster.ts';
 import { JSON_OUT, formatOf } from '../terminal/output.ts';
 import { ownMember } from './kubeadm/defaults.ts';
-import { GLOBAL_FLAGS, endpointsOf, tlsOf, withClient } from './ctl/session.ts';
+import { CLIENT_GLOBALS, endpointsOf, tlsOf, withClient } from './ctl/session.ts';
 import { localCluster } from '../cluster-access/local-cluster.ts';
 import { readClientState } from '../kubernetes/client-state.ts';
 import { workingDirectory } from '../platform/process/invocation.ts';
@@ -18,7 +17,7 @@ import { observe, type Connection } from '../status/observe.ts';
 import { podStartFinding } from './doctor/pod-start.ts';
 import { ownReconcilerFindings } from '../status/reconciler.ts';
 import { report } from '../status/report.ts';
-import type { Program } from '../terminal/program.ts';
+import { soleCommand } from '../terminal/program.ts';
 import type { Finding } from '../status/finding.ts';
 
 export const BACKUP_STATUS_FILE = textFlag(
@@ -36,27 +35,19 @@ const FLAGS: readonly FlagSpec[] = [
   JSON_OUT,
 ];
 
-export const DOCTOR: Program = {
-  name: 'binnacle',
-  summary: 'Diagnose problems in a cluster and suggest fixes.',
-  flags: GLOBAL_FLAGS,
-  environmentPrefix: 'ETCDCTL_',
-  defaults: localDefaults,
-  commands: [
-    {
-      name: 'doctor',
-      summary: 'Diagnose problems in a cluster and suggest fixes',
-      description:
-        'The command is read-only. It exits with status 1 if it finds a warning or a critical problem.',
-      examples: [
-        'binnacle doctor',
-        'binnacle doctor --endpoints https://10.0.0.1:2379 --cacert ca.crt -w json',
-      ],
-      flags: FLAGS,
-      run: (_, flags) => examine(flags),
-    },
+export const DOCTOR = soleCommand({
+  name: 'doctor',
+  summary: 'Diagnose problems in a cluster and suggest fixes',
+  description:
+    'The command is read-only. It exits with status 1 if it finds a warning or a critical problem.',
+  examples: [
+    'binnacle doctor',
+    'binnacle doctor --endpoints https://10.0.0.1:2379 --cacert ca.crt -w json',
   ],
-};
+  flags: FLAGS,
+  globals: CLIENT_GLOBALS,
+  run: (_, flags) => examine(flags),
+});
 
 export async function connectionOf(flags: Flags): Promise<Connection> {
   return {

@@ -19,10 +19,9 @@ import { compare, op, type Client, type KeyValue } from '../client/index.ts';
 import { exactly, type Program } from '../terminal/commands.ts';
 import { UsageError } from '../terminal/errors.ts';
 import { textFlag, type FlagSpec, type Flags } from '../terminal/flags.ts';
-import { localDefaults } from './local-cluster.ts';
 import { WRITE_OUT, formatOf } from '../terminal/output.ts';
 import { drawTable } from '../terminal/table.ts';
-import { GLOBAL_FLAGS, withClient } from './ctl/session.ts';
+import { CLIENT_GLOBALS, GLOBAL_FLAGS, withClient } from './ctl/session.ts';
 
 const FLAG_NAMES: Readonly<Record<LimitName, string>> = {
   requestsPerSecond: 'requests-per-second',
@@ -49,9 +48,8 @@ const SUBJECT = '<user|certificate|prefix> <name>';
 export const LIMITS: Program = {
   name: 'binnacle',
   summary: 'Manage rate limits and quotas for users, client certificates and key prefixes.',
+  ...CLIENT_GLOBALS,
   flags: GLOBAL_FLAGS.map((flag) => (flag.name === WRITE_OUT.name ? WRITE_OUT : flag)),
-  environmentPrefix: 'ETCDCTL_',
-  defaults: localDefaults,
   commands: [
     {
       name: 'limits set',

@@ -4,10 +4,9 @@ import { formatId, printable } from '../base/index.ts';
 import type { MigrationResponse } from '../wire/gen/migration.ts';
 import type { Program } from '../terminal/commands.ts';
 import type { Flags } from '../terminal/flags.ts';
-import { localDefaults } from './local-cluster.ts';
 import { formatOf, jsonText } from '../terminal/output.ts';
 import { drawTable } from '../terminal/table.ts';
-import { GLOBAL_FLAGS, endpointsOf } from './ctl/session.ts';
+import { CLIENT_GLOBALS, endpointsOf } from './ctl/session.ts';
 import { callMigration } from './migrate/call.ts';
 import { migrationState, migrationSummary } from './migrate/state.ts';
 
@@ -15,9 +14,7 @@ export const MIGRATE: Program = {
   name: 'binnacle migrate',
   summary:
     'Members that run with --keep-cluster-version keep the cluster version of the etcd that they replaced, so that it can start on their data again.',
-  flags: GLOBAL_FLAGS,
-  environmentPrefix: 'ETCDCTL_',
-  defaults: localDefaults,
+  ...CLIENT_GLOBALS,
   commands: [
     {
       name: 'status',

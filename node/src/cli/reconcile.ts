@@ -3,8 +3,8 @@ import { KubernetesApi, isInProgress, type ReconcilerStatus } from '../kubernete
 import { readKitFile } from '../kubernetes/kit-reader.ts';
 import { reconcile } from '../reconcile/index.ts';
 import { rejectFlags } from '../terminal/arguments.ts';
-import type { Program } from '../terminal/commands.ts';
 import { boolFlag, durationFlag, type Flags } from '../terminal/flags.ts';
+import { soleCommand } from '../terminal/program.ts';
 import { jobProbes } from './job-probes.ts';
 
 const SHUTDOWN_MS = 5_000;
@@ -14,49 +14,43 @@ const DEFAULT_KIT_FILE = '/etc/binnacle/kit/kit.json';
  * Reads $BINNACLE_KIT_FILE. $BINNACLE_GATE_TIMEOUT and $BINNACLE_CLIENT_GRACE set the corresponding
  * flags.
  */
-export const RECONCILE: Program = {
-  name: 'binnacle',
-  summary: '',
+export const RECONCILE = soleCommand({
+  name: 'reconcile',
+  summary: "Reconcile a release's certificates, TLS policy, clients and volumes with its kit.json",
+  description:
+    'By default, it requests a check from the running reconciler and waits for the result. If no reconciler runs, it does the work itself.',
+  examples: ['binnacle reconcile --dry-run'],
   flags: [
-    durationFlag(
-      'gate-timeout',
-      '5m',
-      'Time to wait for the members to load the changes of each step.',
-    ),
-    durationFlag(
-      'client-grace',
-      '90s',
-      'Time allowed for kubelets to deliver an updated Secret to clients. A CA rotation waits 30 seconds longer than this between steps.',
+    boolFlag('once', 'Run once and exit. This is the default.'),
+    boolFlag('watch', 'Run as the reconciler until stopped.'),
+    boolFlag('watch-clients', 'Like --watch, but also runs without permission for the Lease.'),
+    boolFlag('dry-run', 'Print the next step without performing it.'),
+    boolFlag(
+      'reissue',
+      'Reissue the server, peer and client certificates without replacing the CA.',
     ),
   ],
-  environmentPrefix: 'BINNACLE_',
-  commands: [
-    {
-      name: 'reconcile',
-      summary:
-        "Reconcile a release's certificates, TLS policy, clients and volumes with its kit.json",
-      description:
-        'By default, it requests a check from the running reconciler and waits for the result. If no reconciler runs, it does the work itself.',
-      examples: ['binnacle reconcile --dry-run'],
-      flags: [
-        boolFlag('once', 'Run once and exit. This is the default.'),
-        boolFlag('watch', 'Run as the reconciler until stopped.'),
-        boolFlag('watch-clients', 'Like --watch, but also runs without permission for the Lease.'),
-        boolFlag('dry-run', 'Print the next step without performing it.'),
-        boolFlag(
-          'reissue',
-          'Reissue the server, peer and client certificates without replacing the CA.',
-        ),
-      ],
-      run: (_, flags) => {
-        for (const flag of ['watch', 'watch-clients'])
-          if (flags.bool(flag))
-            rejectFlags(flags, ['once', 'dry-run', 'reissue'], `with --${flag}`);
-        return run(flags);
-      },
-    },
-  ],
-};
+  globals: {
+    flags: [
+      durationFlag(
+        'gate-timeout',
+        '5m',
+        'Time to wait for the members to load the changes of each step.',
+      ),
+      durationFlag(
+        'client-grace',
+        '90s',
+        'Time allowed for kubelets to deliver an updated Secret to clients. A CA rotation waits 30 seconds longer than this between steps.',
+      ),
+    ],
+    environmentPrefix: 'BINNACLE_',
+  },
+  run: (_, flags) => {
+    for (const flag of ['watch', 'watch-clients'])
+      if (flags.bool(flag)) rejectFlags(flags, ['once', 'dry-run', 'reissue'], `with --${flag}`);
+    return run(flags);
+  },
+});
 
 async function run(flags: Flags): Promise<void> {
   const kit = await readKitFile(

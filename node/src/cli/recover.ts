@@ -20,12 +20,12 @@ import {
   type RecoveryPlan,
 } from '../recovery/index.ts';
 import type { DiskSurvey } from '../server/index.ts';
-import type { Program } from '../terminal/commands.ts';
 import { UsageError } from '../terminal/errors.ts';
 import { boolFlag, listFlag, textFlag, type FlagSpec, type Flags } from '../terminal/flags.ts';
 import { drawTable } from '../terminal/table.ts';
 import { podContext } from './recover/pod-context.ts';
 import { tool } from '../recovery/offline/world.ts';
+import { soleCommand } from '../terminal/program.ts';
 
 const FLAGS: readonly FlagSpec[] = [
   listFlag('data-dirs', '', 'Comma-separated data directories of the surviving members.'),
@@ -38,26 +38,19 @@ const FLAGS: readonly FlagSpec[] = [
   textFlag('yes', '', 'Skip the confirmation prompt. The value must be the cluster ID.'),
 ];
 
-export const RECOVER: Program = {
-  name: 'binnacle',
-  summary: 'Recover from permanent quorum loss.',
-  flags: [],
-  commands: [
-    {
-      name: 'recover',
-      parameters: '[data-dir…]',
-      summary: 'Recover from permanent quorum loss using the newest surviving disk',
-      examples: [
-        '# Compare the surviving disks\nbinnacle recover --survey /var/lib/m1 /var/lib/m2',
-        '# Recover from the newest one\nbinnacle recover /var/lib/m1 /var/lib/m2',
-      ],
-      description:
-        'Reads the data directories of stopped members (in a member pod, it queries the other pods instead), shows which one is newest and what would be lost, and prompts before changing anything. If a quorum of members can still be started, start them instead, which loses no data.',
-      flags: FLAGS,
-      run: (args, flags) => recover([...flags.list('data-dirs'), ...args], flags),
-    },
+export const RECOVER = soleCommand({
+  name: 'recover',
+  parameters: '[data-dir…]',
+  summary: 'Recover from permanent quorum loss using the newest surviving disk',
+  examples: [
+    '# Compare the surviving disks\nbinnacle recover --survey /var/lib/m1 /var/lib/m2',
+    '# Recover from the newest one\nbinnacle recover /var/lib/m1 /var/lib/m2',
   ],
-};
+  description:
+    'Reads the data directories of stopped members (in a member pod, it queries the other pods instead), shows which one is newest and what would be lost, and prompts before changing anything. If a quorum of members can still be started, start them instead, which loses no data.',
+  flags: FLAGS,
+  run: (args, flags) => recover([...flags.list('data-dirs'), ...args], flags),
+});
 
 async function recover(dataDirs: readonly string[], flags: Flags): Promise<void> {
   const place = podContext(process.env);

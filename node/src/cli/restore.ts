@@ -21,13 +21,13 @@ import {
 } from './backup/settings.ts';
 import { watchedDestination } from './backup/watched-destination.ts';
 import { rejectFlags } from '../terminal/arguments.ts';
-import type { Program } from '../terminal/commands.ts';
 import { boolFlag, intFlag, textFlag, type FlagSpec, type Flags } from '../terminal/flags.ts';
 import { restoreDefaults } from './kubeadm/defaults.ts';
 import { POLICY_FLAGS, checkUndo, modeOf, targetOf } from './restore/target.ts';
 import { printOutcome, terminalOperator } from './restore/terminal.ts';
 import { withLocalBackups } from './backup/local-defaults.ts';
 import { UsageError } from '../terminal/errors.ts';
+import { soleCommand } from '../terminal/program.ts';
 
 /** The value from etcd's disaster recovery guide: more than a week at 1,500 writes per second. */
 const DEFAULT_BUMP = '1000000000';
@@ -104,30 +104,22 @@ export const RESTORE_FLAGS: readonly FlagSpec[] = [
   textFlag('member', '', 'Restore only this member of the new cluster, directly into --data-dir.'),
 ];
 
-export const RESTORE: Program = {
-  name: 'binnacle',
-  summary: 'Restore a backup.',
-  flags: CLUSTER_FLAGS,
-  environmentPrefix: 'ETCDCTL_',
-  defaults: restoreDefaults,
-  commands: [
-    {
-      name: 'restore',
-      parameters: '[NAME]',
-      summary: 'Restore a backup or a point in time: into a new cluster, in place, or by prefix',
-      examples: [
-        '# Show what restoring the latest point would change\nbinnacle restore --from /var/backups/binnacle --plan',
-        '# Restore over the running cluster\nbinnacle restore --from /var/backups/binnacle --in-place',
-        '# Return the whole cluster to a point in time\nbinnacle restore --from /var/backups/binnacle --time 2026-11-21T07:00:00Z --in-place',
-        '# Undo that restore\nbinnacle restore --from /var/backups/binnacle --undo',
-        '# Restore only some keys\nbinnacle restore --from /var/backups/binnacle --time 2026-11-21T07:00:00Z --prefix /config/',
-        '# Restore into the data directory of a new cluster\nbinnacle restore --from /var/backups/binnacle --data-dir /var/lib/binnacle',
-      ],
-      flags: RESTORE_FLAGS,
-      run: (args, flags) => runRestore(args, flags),
-    },
+export const RESTORE = soleCommand({
+  name: 'restore',
+  parameters: '[NAME]',
+  summary: 'Restore a backup or a point in time: into a new cluster, in place, or by prefix',
+  examples: [
+    '# Show what restoring the latest point would change\nbinnacle restore --from /var/backups/binnacle --plan',
+    '# Restore over the running cluster\nbinnacle restore --from /var/backups/binnacle --in-place',
+    '# Return the whole cluster to a point in time\nbinnacle restore --from /var/backups/binnacle --time 2026-11-21T07:00:00Z --in-place',
+    '# Undo that restore\nbinnacle restore --from /var/backups/binnacle --undo',
+    '# Restore only some keys\nbinnacle restore --from /var/backups/binnacle --time 2026-11-21T07:00:00Z --prefix /config/',
+    '# Restore into the data directory of a new cluster\nbinnacle restore --from /var/backups/binnacle --data-dir /var/lib/binnacle',
   ],
-};
+  flags: RESTORE_FLAGS,
+  globals: { flags: CLUSTER_FLAGS, environmentPrefix: 'ETCDCTL_', defaults: restoreDefaults },
+  run: (args, flags) => runRestore(args, flags),
+});
 
 async function runRestore(args: readonly string[], typed: Flags): Promise<void> {
   const [name = ''] = args;

@@ -1,7 +1,6 @@
 // `binnacle top`: shows storage and load by prefix and by client. It is read-only.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { printableLines } from '../base/index.ts';
-import type { Program } from '../terminal/commands.ts';
 import { UnsupportedError, UsageError } from '../terminal/errors.ts';
 import {
   boolFlag,
@@ -11,13 +10,13 @@ import {
   type FlagSpec,
   type Flags,
 } from '../terminal/flags.ts';
-import { localDefaults } from './local-cluster.ts';
 import { formatOf } from './ctl/format.ts';
-import { GLOBAL_FLAGS } from './ctl/session.ts';
+import { CLIENT_GLOBALS } from './ctl/session.ts';
 import { Members, type MemberReport } from './top/members.ts';
 import { reportJson } from './top/json.ts';
 import { View } from './top/view.ts';
 import { JSON_OUT } from '../terminal/output.ts';
+import { soleCommand } from '../terminal/program.ts';
 
 const FLAGS: readonly FlagSpec[] = [
   boolFlag(
@@ -34,34 +33,26 @@ const FLAGS: readonly FlagSpec[] = [
   JSON_OUT,
 ];
 
-export const TOP: Program = {
-  name: 'binnacle',
-  summary: 'Show storage and request load by key prefix and by client.',
-  flags: GLOBAL_FLAGS,
-  environmentPrefix: 'ETCDCTL_',
-  defaults: localDefaults,
-  commands: [
-    {
-      name: 'top',
-      summary: 'Show storage and request load by key prefix and by client',
-      description:
-        'In the live view, Tab switches between prefixes and clients, and a letter key sorts by its column.',
-      examples: [
-        'binnacle top',
-        '# Print the prefixes with the most writes\nbinnacle top --once --sort writes/s',
-      ],
-      flags: FLAGS,
-      run: async (_, flags) => {
-        const members = new Members(flags);
-        try {
-          await show(flags, members);
-        } finally {
-          members.close();
-        }
-      },
-    },
+export const TOP = soleCommand({
+  name: 'top',
+  summary: 'Show storage and request load by key prefix and by client',
+  description:
+    'In the live view, Tab switches between prefixes and clients, and a letter key sorts by its column.',
+  examples: [
+    'binnacle top',
+    '# Print the prefixes with the most writes\nbinnacle top --once --sort writes/s',
   ],
-};
+  flags: FLAGS,
+  globals: CLIENT_GLOBALS,
+  run: async (_, flags) => {
+    const members = new Members(flags);
+    try {
+      await show(flags, members);
+    } finally {
+      members.close();
+    }
+  },
+});
 
 async function show(flags: Flags, members: Members): Promise<void> {
   const format = flags.bool('json') ? 'json' : formatOf(flags);

@@ -50,3 +50,11 @@ export interface Program {
   /** Exit code for usage errors. Defaults to 128, as in etcd's tools. */
   readonly usageExitCode?: number;
 }
+
+/** The flags and settings that a program applies to all of its commands. */
+export type Globals = Omit<Program, 'name' | 'summary' | 'commands'>;
+
+/** The program of a `binnacle` command that has no subcommands. */
+export function soleCommand({ globals, ...command }: Command & { globals?: Globals }): Program {
+  return { name: 'binnacle', summary: command.summary, flags: [], ...globals, commands: [command] };
+}

@@ -8,16 +8,14 @@ import { inFormats } from './format.ts';
 import { showRange } from './kv.ts';
 import { withTenure } from './tenure.ts';
 
-export const ELECT_COMMANDS: readonly Command[] = [
-  {
-    name: 'elect',
-    parameters: '<election-name> [proposal]',
-    summary: 'Campaign in a leader election and hold leadership until interrupted',
-    examples: ['binnacle ctl elect scheduler node-1', 'binnacle ctl elect --listen scheduler'],
-    flags: [{ ...boolFlag('listen', 'Observe the election without taking part.'), short: 'l' }],
-    run: inFormats(['json', 'fields', 'protobuf'], elect),
-  },
-];
+export const ELECT_COMMAND: Command = {
+  name: 'elect',
+  parameters: '<election-name> [proposal]',
+  summary: 'Campaign in a leader election and hold leadership until interrupted',
+  examples: ['binnacle ctl elect scheduler node-1', 'binnacle ctl elect --listen scheduler'],
+  flags: [{ ...boolFlag('listen', 'Observe the election without taking part.'), short: 'l' }],
+  run: inFormats(['json', 'fields', 'protobuf'], elect),
+};
 
 async function elect([name, proposal]: readonly string[], flags: Flags): Promise<void> {
   if (name === undefined)

@@ -7,22 +7,20 @@ import { runChild } from './child.ts';
 import { inFormats } from './format.ts';
 import { withTenure } from './tenure.ts';
 
-export const LOCK_COMMANDS: readonly Command[] = [
-  {
-    name: 'lock',
-    parameters: '<lockname> [command arguments…]',
-    summary: 'Acquire a named lock and hold it until interrupted or until a command exits',
-    examples: ['binnacle ctl lock deploy ./deploy.sh'],
-    flags: [
-      intFlag(
-        'ttl',
-        '10',
-        'Session TTL in seconds. The lock is released if its holder is unreachable for this long.',
-      ),
-    ],
-    run: inFormats(['json', 'fields', 'protobuf'], lock),
-  },
-];
+export const LOCK_COMMAND: Command = {
+  name: 'lock',
+  parameters: '<lockname> [command arguments…]',
+  summary: 'Acquire a named lock and hold it until interrupted or until a command exits',
+  examples: ['binnacle ctl lock deploy ./deploy.sh'],
+  flags: [
+    intFlag(
+      'ttl',
+      '10',
+      'Session TTL in seconds. The lock is released if its holder is unreachable for this long.',
+    ),
+  ],
+  run: inFormats(['json', 'fields', 'protobuf'], lock),
+};
 
 async function lock(args: readonly string[], flags: Flags): Promise<void> {
   const [name, ...command] = args;

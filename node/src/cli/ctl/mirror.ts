@@ -11,46 +11,44 @@ import { limitsOf, tlsFiles, withClient } from './session.ts';
 
 const PROGRESS_INTERVAL_MS = 30_000;
 
-export const MIRROR_COMMANDS: readonly Command[] = [
-  {
-    name: 'make-mirror',
-    parameters: '<destination>',
-    summary: 'Continuously mirror keys to another cluster',
-    examples: ['binnacle ctl make-mirror --prefix /config/ 10.0.1.1:2379'],
-    flags: [
-      textFlag('prefix', '', 'Mirror only keys with this prefix.'),
-      intFlag('rev', '0', 'Skip the initial copy and mirror changes starting at this revision.'),
-      intFlag(
-        'max-txn-ops',
-        '128',
-        'Maximum number of operations per transaction at the destination.',
+export const MIRROR_COMMAND: Command = {
+  name: 'make-mirror',
+  parameters: '<destination>',
+  summary: 'Continuously mirror keys to another cluster',
+  examples: ['binnacle ctl make-mirror --prefix /config/ 10.0.1.1:2379'],
+  flags: [
+    textFlag('prefix', '', 'Mirror only keys with this prefix.'),
+    intFlag('rev', '0', 'Skip the initial copy and mirror changes starting at this revision.'),
+    intFlag(
+      'max-txn-ops',
+      '128',
+      'Maximum number of operations per transaction at the destination.',
+    ),
+    textFlag('dest-prefix', '', 'Replace --prefix with this prefix at the destination.'),
+    boolFlag('no-dest-prefix', 'Remove --prefix from the keys at the destination.'),
+    textFlag('dest-cert', '', 'Path to the client TLS certificate file for the destination.'),
+    textFlag('dest-key', '', 'Path to the client TLS key file for the destination.'),
+    textFlag(
+      'dest-cacert',
+      '',
+      "Path to the CA bundle used to verify the destination's certificate.",
+    ),
+    {
+      ...boolFlag(
+        'dest-insecure-transport',
+        'Connect without TLS if the destination has no scheme.',
       ),
-      textFlag('dest-prefix', '', 'Replace --prefix with this prefix at the destination.'),
-      boolFlag('no-dest-prefix', 'Remove --prefix from the keys at the destination.'),
-      textFlag('dest-cert', '', 'Path to the client TLS certificate file for the destination.'),
-      textFlag('dest-key', '', 'Path to the client TLS key file for the destination.'),
-      textFlag(
-        'dest-cacert',
-        '',
-        "Path to the CA bundle used to verify the destination's certificate.",
-      ),
-      {
-        ...boolFlag(
-          'dest-insecure-transport',
-          'Connect without TLS if the destination has no scheme.',
-        ),
-        fallback: 'true',
-      },
-      textFlag('dest-user', '', 'User name at the destination, as NAME or NAME:PASSWORD.'),
-      textFlag(
-        'dest-password',
-        '',
-        'Password at the destination. If set, --dest-user must contain only the name.',
-      ),
-    ],
-    run: makeMirror,
-  },
-];
+      fallback: 'true',
+    },
+    textFlag('dest-user', '', 'User name at the destination, as NAME or NAME:PASSWORD.'),
+    textFlag(
+      'dest-password',
+      '',
+      'Password at the destination. If set, --dest-user must contain only the name.',
+    ),
+  ],
+  run: makeMirror,
+};
 
 async function makeMirror(args: readonly string[], flags: Flags): Promise<void> {
   const [endpoint = ''] = exactly(args, 'make-mirror', '<destination>');

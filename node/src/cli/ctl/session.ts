@@ -18,6 +18,8 @@ import {
 import { LOGIN_FLAGS, loginOf } from '../../terminal/login.ts';
 import { hasEtcdName } from '../../platform/process/identity.ts';
 import { grpcProxyFor } from '../../platform/proxy-settings.ts';
+import type { Globals } from '../../terminal/program.ts';
+import { localDefaults } from '../local-cluster.ts';
 import { DEBUG, printSettings } from './debug.ts';
 import { DISCOVERY_FLAGS, discoveredEndpoints, discoveredServerName } from './discovery.ts';
 import { FORMAT_FLAGS, formatOf } from './format.ts';
@@ -60,6 +62,13 @@ export const GLOBAL_FLAGS: readonly FlagSpec[] = [
   ...FORMAT_FLAGS,
   DEBUG,
 ];
+
+/** For every command that connects as etcdctl does. */
+export const CLIENT_GLOBALS: Globals = {
+  flags: GLOBAL_FLAGS,
+  environmentPrefix: 'ETCDCTL_',
+  defaults: localDefaults,
+};
 
 /** Returns undefined outside a pod, or if the flags select other endpoints. */
 function podOf(flags: Flags): PodAccess | undefined {

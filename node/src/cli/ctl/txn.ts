@@ -22,17 +22,15 @@ import { inputLines } from './standard-input.ts';
 import { unquoted } from './unquoted.ts';
 import { wordsOf } from './words.ts';
 
-export const TXN_COMMANDS: readonly Command[] = [
-  {
-    name: 'txn',
-    summary: 'Run a transaction read from standard input',
-    description:
-      'The input has three parts, each terminated by an empty line: the comparisons, the requests to run if all comparisons succeed, and the requests to run otherwise.',
-    examples: ['binnacle ctl txn --interactive'],
-    flags: [{ ...boolFlag('interactive', 'Prompt for each of the three parts.'), short: 'i' }],
-    run: inFormats(['json', 'fields', 'protobuf'], txn),
-  },
-];
+export const TXN_COMMAND: Command = {
+  name: 'txn',
+  summary: 'Run a transaction read from standard input',
+  description:
+    'The input has three parts, each terminated by an empty line: the comparisons, the requests to run if all comparisons succeed, and the requests to run otherwise.',
+  examples: ['binnacle ctl txn --interactive'],
+  flags: [{ ...boolFlag('interactive', 'Prompt for each of the three parts.'), short: 'i' }],
+  run: inFormats(['json', 'fields', 'protobuf'], txn),
+};
 
 async function txn(_: readonly string[], flags: Flags): Promise<void> {
   const request = await readTransaction(flags.bool('interactive'));

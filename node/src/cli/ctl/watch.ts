@@ -30,29 +30,27 @@ export const WATCH_VARIABLES = {
   rangeEnd: 'ETCDCTL_WATCH_RANGE_END',
 } as const;
 
-export const WATCH_COMMANDS: readonly Command[] = [
-  {
-    name: 'watch',
-    takesBytes: true,
-    parameters: '[key] [range_end] [-- command arguments…]',
-    summary: 'Watch a key or a range of keys, optionally running a command for each event',
-    examples: [
-      'binnacle ctl watch /config/ --prefix',
-      'binnacle ctl watch /config/color -- ./reload.sh',
-    ],
-    flags: [
-      ...WATCH_FLAGS,
-      {
-        ...boolFlag(
-          'interactive',
-          'Read commands from standard input: `watch [flags] <key> …` or `progress`.',
-        ),
-        short: 'i',
-      },
-    ],
-    run: inFormats(['json', 'fields', 'protobuf'], watch),
-  },
-];
+export const WATCH_COMMAND: Command = {
+  name: 'watch',
+  takesBytes: true,
+  parameters: '[key] [range_end] [-- command arguments…]',
+  summary: 'Watch a key or a range of keys, optionally running a command for each event',
+  examples: [
+    'binnacle ctl watch /config/ --prefix',
+    'binnacle ctl watch /config/color -- ./reload.sh',
+  ],
+  flags: [
+    ...WATCH_FLAGS,
+    {
+      ...boolFlag(
+        'interactive',
+        'Read commands from standard input: `watch [flags] <key> …` or `progress`.',
+      ),
+      short: 'i',
+    },
+  ],
+  run: inFormats(['json', 'fields', 'protobuf'], watch),
+};
 
 /** One watch, from the command line or from a line in interactive mode. */
 interface WatchSpec {

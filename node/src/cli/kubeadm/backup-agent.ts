@@ -5,10 +5,10 @@ import { STATUS_FILE } from '../../kubeadm/backup-settings.ts';
 import { parseSchedule } from '../../kubernetes/schedule.ts';
 import { printable } from '../../base/index.ts';
 import { RETENTION_FLAGS, destinationOf } from '../backup/settings.ts';
-import type { Program } from '../../terminal/commands.ts';
 import { UsageError } from '../../terminal/errors.ts';
 import { boolFlag, durationFlag, textFlag, type Flags } from '../../terminal/flags.ts';
 import { LOGIN_FLAGS, loginOf } from '../../terminal/login.ts';
+import { soleCommand } from '../../terminal/program.ts';
 import { nodeCluster } from './defaults.ts';
 
 const FLAGS = [
@@ -24,24 +24,20 @@ const FLAGS = [
   durationFlag('window', '7d', 'Keep every point of this period restorable.'),
 ];
 
-export const BACKUP_AGENT: Program = {
-  name: 'binnacle',
-  summary: 'Back up the member of a control plane node.',
-  // Hidden, because only the environment also reaches the commands that the agent runs.
-  flags: LOGIN_FLAGS.map((spec) => ({ ...spec, isHidden: true })),
-  environmentPrefix: 'ETCDCTL_',
-  commands: [
-    {
-      name: 'backup-agent',
-      summary: 'Take backups and archive the log on a control plane node (run by a static pod)',
-      description: '`binnacle static-pods` generates the manifest that runs this command.',
-      examples: ['binnacle backup-agent --destination /mnt/backups --continuous'],
-      flags: FLAGS,
-      survivesClosedOutput: true,
-      run: (_, flags) => run(flags),
-    },
-  ],
-};
+export const BACKUP_AGENT = soleCommand({
+  name: 'backup-agent',
+  summary: 'Take backups and archive the log on a control plane node (run by a static pod)',
+  description: '`binnacle static-pods` generates the manifest that runs this command.',
+  examples: ['binnacle backup-agent --destination /mnt/backups --continuous'],
+  flags: FLAGS,
+  survivesClosedOutput: true,
+  globals: {
+    // Hidden, because only the environment also reaches the commands that the agent runs.
+    flags: LOGIN_FLAGS.map((spec) => ({ ...spec, isHidden: true })),
+    environmentPrefix: 'ETCDCTL_',
+  },
+  run: (_, flags) => run(flags),
+});
 
 async function run(flags: Flags): Promise<void> {
   const schedule = parseSchedule(flags.text('schedule'));

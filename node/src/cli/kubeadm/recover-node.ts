@@ -2,41 +2,34 @@
 import { kubeadmMember } from '../../kubeadm/member.ts';
 import { mountProblem } from '../../kubeadm/mount.ts';
 import { nodeBackup } from '../../kubeadm/backup-settings.ts';
-import type { Program } from '../../terminal/commands.ts';
 import { boolFlag, type Flags } from '../../terminal/flags.ts';
 import { LOGIN_FLAGS, loginOf } from '../../terminal/login.ts';
 import { note } from '../../terminal/progress.ts';
 import { runRestore } from '../../recovery/bootstrap-from/run-restore.ts';
 import { recoverNode } from './recovery.ts';
 import { readStates } from '../../client/member-pages.ts';
+import { soleCommand } from '../../terminal/program.ts';
 import { RESTORE_FLAGS } from '../restore.ts';
 
 const PASSED = ['from', 'name', 'time', 'revision', 'timeline', 'allow-unverified'];
 const TIMEOUT_MS = 5_000;
 
-export const RECOVER_NODE: Program = {
-  name: 'binnacle',
-  summary: 'Recover a control plane node.',
-  flags: LOGIN_FLAGS,
-  environmentPrefix: 'ETCDCTL_',
-  commands: [
-    {
-      name: 'recover-node',
-      summary: 'Rejoin or restore the member of a control plane node that has lost its data',
-      description:
-        'If the other members have a quorum, the member rejoins them. If no member has data, the latest backup or archived point is restored. The command overwrites no data, and can be repeated.',
-      examples: ['binnacle recover-node'],
-      flags: [
-        boolFlag(
-          'force',
-          'Continue without a quorum. Members that are unreachable must never start with their old data again.',
-        ),
-        ...RESTORE_FLAGS.filter(({ name }) => PASSED.includes(name)),
-      ],
-      run,
-    },
+export const RECOVER_NODE = soleCommand({
+  name: 'recover-node',
+  summary: 'Rejoin or restore the member of a control plane node that has lost its data',
+  description:
+    'If the other members have a quorum, the member rejoins them. If no member has data, the latest backup or archived point is restored. The command overwrites no data, and can be repeated.',
+  examples: ['binnacle recover-node'],
+  flags: [
+    boolFlag(
+      'force',
+      'Continue without a quorum. Members that are unreachable must never start with their old data again.',
+    ),
+    ...RESTORE_FLAGS.filter(({ name }) => PASSED.includes(name)),
   ],
-};
+  globals: { flags: LOGIN_FLAGS, environmentPrefix: 'ETCDCTL_' },
+  run,
+});
 
 async function run(_: readonly string[], flags: Flags): Promise<void> {
   const member = kubeadmMember();

@@ -10,28 +10,20 @@ import { observe, type Connection } from '../../status/observe.ts';
 import { findingLines } from '../../status/report.ts';
 import { nodeDefaults, ownMember } from './defaults.ts';
 import { accessOf, CLUSTER_FLAGS } from '../backup/settings.ts';
-import type { Program } from '../../terminal/commands.ts';
 import { boolFlag, type Flags } from '../../terminal/flags.ts';
 import { jsonText } from '../../terminal/output.ts';
+import { soleCommand } from '../../terminal/program.ts';
 import { drawTable } from '../../terminal/table.ts';
 
-export const NODE_STATUS: Program = {
-  name: 'binnacle',
-  summary: "Show the control plane's members.",
-  flags: CLUSTER_FLAGS,
-  environmentPrefix: 'ETCDCTL_',
-  usageExitCode: 2,
-  commands: [
-    {
-      name: 'status',
-      summary: "Show the control plane's members, the archive and the last backup",
-      description: 'Exits with status 1 if a member is unreachable or has no leader.',
-      examples: ['binnacle status', 'binnacle status --json'],
-      flags: [boolFlag('json', 'Print the status as JSON.')],
-      run: (_, flags) => printStatus(flags),
-    },
-  ],
-};
+export const NODE_STATUS = soleCommand({
+  name: 'status',
+  summary: "Show the control plane's members, the archive and the last backup",
+  description: 'Exits with status 1 if a member is unreachable or has no leader.',
+  examples: ['binnacle status', 'binnacle status --json'],
+  flags: [boolFlag('json', 'Print the status as JSON.')],
+  globals: { flags: CLUSTER_FLAGS, environmentPrefix: 'ETCDCTL_', usageExitCode: 2 },
+  run: (_, flags) => printStatus(flags),
+});
 
 async function printStatus(flags: Flags): Promise<void> {
   const access = await accessOf(flags, undefined);
