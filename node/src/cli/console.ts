@@ -2,14 +2,13 @@
 import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
 import { Client, type ClientOptions } from '../client/index.ts';
-import { keyText, startConsole, type CountedUsage, type Health } from '../console/index.ts';
+import { keyText, startConsole, type CountedUsage } from '../console/index.ts';
 import { readPemFileSync } from '../platform/index.ts';
 import { BINNACLE_VERSION } from '../server-flags/version.ts';
 import { boolFlag, intFlag, type FlagSpec, type Flags } from '../terminal/flags.ts';
 import { CLIENT_GLOBALS, clientOptions } from './ctl/session.ts';
-import { BACKUP_STATUS_FILE, connectionOf } from './doctor.ts';
+import { BACKUP_STATUS_FILE, observeCluster } from './doctor.ts';
 import { healthOf } from './doctor/health.ts';
-import { observe } from '../status/observe.ts';
 import { soleCommand } from '../terminal/program.ts';
 import { Members, type MemberReport } from './top/members.ts';
 import { prefixRows } from './top/rows.ts';
@@ -50,7 +49,7 @@ async function serve(flags: Flags): Promise<void> {
     version: BINNACLE_VERSION,
     user: userOf(options),
     usage: usageOf(members),
-    examine: (comparesContents) => examine(flags, comparesContents),
+    examine: async (comparesContents) => healthOf(await observeCluster(flags, comparesContents)),
   });
   process.stdout.write(
     `Binnacle console: ${console.url}\n` +
@@ -89,11 +88,6 @@ function usageOf(members: Members): () => Promise<CountedUsage | undefined> {
       })),
     };
   };
-}
-
-async function examine(flags: Flags, withHash: boolean): Promise<Health> {
-  const backupStatusFile = flags.text('backup-status-file');
-  return healthOf(await observe(await connectionOf(flags), { withHash, backupStatusFile }));
 }
 
 /** The effective user: the login name, or the certificate's common name. */

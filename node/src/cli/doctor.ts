@@ -49,21 +49,20 @@ export const DOCTOR = soleCommand({
   run: (_, flags) => examine(flags),
 });
 
-export async function connectionOf(flags: Flags): Promise<Connection> {
-  return {
+/** What `doctor` and the console report on. */
+export async function observeCluster(flags: Flags, withHash: boolean): Promise<Observation> {
+  const cluster: Connection = {
     endpoints: await endpointsOf(flags),
     tls: tlsOf(flags),
     node: ownMember(flags),
     withClient: (work, endpoints) => withClient(flags, work, endpoints),
   };
+  return observe(cluster, { withHash, backupStatusFile: flags.text('backup-status-file') });
 }
 
 async function examine(flags: Flags): Promise<void> {
   const format = flags.bool('json') ? 'json' : formatOf(flags);
-  const seen = await observe(await connectionOf(flags), {
-    withHash: !flags.bool('skip-hash'),
-    backupStatusFile: flags.text('backup-status-file'),
-  });
+  const seen = await observeCluster(flags, !flags.bool('skip-hash'));
   const migration = await observeMigration(flags, seen);
   const waiting = await podStartFinding(process.env);
   const declared = await declaredFindings(flags, seen);

@@ -92,10 +92,10 @@ export interface MemberHealth {
   /** `up`: the member rejects the status request, for example because of missing credentials. */
   readonly role: 'leader' | 'follower' | 'learner' | 'no leader' | 'up' | 'unreachable';
   /** Why there is no status. */
-  readonly error?: string;
+  readonly error?: string | undefined;
   readonly version?: string;
   /** Absent for a member that runs etcd. */
-  readonly binnacleVersion?: string;
+  readonly binnacleVersion?: string | undefined;
   readonly revision?: number;
   /** Number of applied entries by which it trails the most advanced member. */
   readonly behind?: number;
@@ -104,8 +104,8 @@ export interface MemberHealth {
   readonly quotaBytes?: number;
   readonly tookMs?: number;
   /** Since the member started; absent if its metrics are unavailable. */
-  readonly leaderChanges?: number;
-  readonly certificate?: { readonly subject: string; readonly notAfterMs: number };
+  readonly leaderChanges?: number | undefined;
+  readonly certificate?: { readonly subject: string; readonly notAfterMs: number } | undefined;
 }
 
 export interface Health {
@@ -118,9 +118,10 @@ export interface Health {
   }[];
   readonly members: readonly MemberHealth[];
   /** Absent if no backup job reports a status. */
-  readonly backup?: { readonly lastVerifiedMs?: number; readonly lastError?: string };
+  readonly backup:
+    { lastVerifiedMs: number | undefined; lastError: string | undefined } | undefined;
   /** The lag of the continuous archive, as text. Absent while archiving is off. */
-  readonly archive?: string;
+  readonly archive?: string | undefined;
 }
 
 /** One change to a key. For a deletion, only the key and revision are meaningful. */

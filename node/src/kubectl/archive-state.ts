@@ -14,6 +14,5 @@ export async function gatherArchiveState(
   const found = await kubectl.try(['get', 'deployment', `${cluster}-archive`, '-o', 'name']);
   if (found.stdout.trim() === '') return undefined;
   if (pod === undefined) return archiveStateOf('');
-  const command = ['exec', pod, '-c', 'binnacle', '--', 'binnacle', ...ARCHIVE_STATUS_ARGS];
-  return archiveStateOf((await kubectl.try(command)).stdout);
+  return archiveStateOf((await kubectl.tryInPod(pod, ARCHIVE_STATUS_ARGS)).stdout);
 }

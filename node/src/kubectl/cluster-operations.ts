@@ -27,13 +27,7 @@ export interface Target {
 /** @returns the exit code, which is 1 if members are missing */
 export async function showStatusOf(target: Target, screen: Screen): Promise<number> {
   const { name, kubectl, serverTls = `${name}-server-tls`, commandLine } = target;
-  const model = await gatherStatus(kubectl, {
-    statefulSet: name,
-    policy: `${name}-tls`,
-    serverTls,
-    backupStatus: `${name}-backup-status`,
-    selector: selectorOf(name),
-  });
+  const model = await gatherStatus(kubectl, name, serverTls);
   if (model === undefined) {
     screen.line(
       `Cluster ${name} not found in namespace ${kubectl.namespace}. To create it: ${commandLine('up')}`,

@@ -10,9 +10,9 @@ import { jsonRecordIn } from '../platform/json-record.ts';
 import { clientStatuses } from '../status/clients.ts';
 import { storedBackupStatus } from '../wire/backup-status.ts';
 import { gatherArchiveState } from './archive-state.ts';
-import { DAMAGED, type StatusSources, type MemberRow, type StatusModel } from './status-model.ts';
+import { DAMAGED, type MemberRow, type StatusModel } from './status-model.ts';
 import type { Kubectl } from './kubectl.ts';
-import { reachablePod } from './member-pod.ts';
+import { reachablePod, selectorOf } from './member-pod.ts';
 import type { PrintedPod, PrintedSet } from './objects.ts';
 import { gatherReconcilerState } from './reconciler-state.ts';
 
@@ -40,53 +40,50 @@ const recordOf = <T>(schema: z.ZodType<T>, text: string | undefined) =>
 /** Returns undefined if the cluster does not exist. */
 export async function gatherStatus(
   kubectl: Kubectl,
-  names: StatusSources,
+  name: string,
+  serverTls: string,
 ): Promise<StatusModel | undefined> {
-  const set = await kubectl.get<PrintedSet>('statefulset', names.statefulSet);
+  const set = await kubectl.get<PrintedSet>('statefulset', name);
   if (set === undefined) return undefined;
-  const reachable = await reachablePod(kubectl, names.statefulSet);
-  const [pods, findings, reconciler, policy, clients, certificate, backup, archive] =
-    await Promise.all([
-      kubectl.list<PrintedPod>('pods', `${names.selector},app.kubernetes.io/component=member`),
-      askMembers(kubectl, reachable),
-      gatherReconcilerState(kubectl, names.statefulSet),
-      readData(kubectl, 'configmap', names.policy, 'policy.json'),
-      readData(kubectl, 'configmap', names.policy, CLIENT_STATE_FILE),
-      readData(kubectl, 'secret', names.serverTls, 'tls.crt'),
-      readData(kubectl, 'configmap', names.backupStatus, 'status.json'),
-      gatherArchiveState(kubectl, names.statefulSet, reachable),
-    ]);
+  const reachable = await reachablePod(kubectl, name);
+  const [pods, findings, reconciler, tls, secret, backup, archive] = await Promise.all([
+    kubectl.list<PrintedPod>('pods', `${selectorOf(name)},app.kubernetes.io/component=member`),
+    askMembers(kubectl, reachable),
+    gatherReconcilerState(kubectl, name),
+    readData(kubectl, 'configmap', `${name}-tls`),
+    readData(kubectl, 'secret', serverTls),
+    readData(kubectl, 'configmap', `${name}-backup-status`),
+    gatherArchiveState(kubectl, name, reachable),
+  ]);
   // Not every user may list them.
   const zones = zonesOf(
-    await kubectl
-      .list<EndpointSlice>('endpointslices', memberSlices(names.statefulSet))
-      .catch(() => []),
+    await kubectl.list<EndpointSlice>('endpointslices', memberSlices(name)).catch(() => []),
   );
+  const clients = tls[CLIENT_STATE_FILE];
   const responses = findings.flatMap(({ member }) => member ?? []);
   return {
-    name: names.statefulSet,
+    name,
     image: set.spec.template.spec.containers[0]?.image ?? '',
     desired: set.spec.replicas,
     members: pods
       .map((pod) => ({ ...memberRow(pod, responses), zone: zones.get(pod.metadata.name) ?? '' }))
       .sort((a, b) => (a.name < b.name ? -1 : 1)),
     alarms: findings.flatMap(({ severity, what }) => (severity === 'critical' ? what : [])),
-    policy: recordOf(storedPolicy, policy),
-    certificateNotAfter: notAfter(certificate),
+    policy: recordOf(storedPolicy, tls['policy.json']),
+    certificateNotAfter: notAfter(Buffer.from(secret['tls.crt'] ?? '', 'base64').toString()),
     reconciler,
     archive,
     ...(clients !== undefined && {
       clients: clientStatuses(parseClientState(clients), Date.now()),
     }),
-    backup: recordOf(storedBackupStatus, backup),
+    backup: recordOf(storedBackupStatus, backup['status.json']),
   };
 }
 
 /** The members are reachable only inside the cluster, so their status is collected in one of the pods. */
 async function askMembers(kubectl: Kubectl, pod: string | undefined): Promise<Reported[]> {
   if (pod === undefined) return [];
-  const command = ['binnacle', 'doctor', '--skip-hash', '-w', 'json'];
-  const { stdout } = await kubectl.try(['exec', pod, '-c', 'binnacle', '--', ...command]);
+  const { stdout } = await kubectl.tryInPod(pod, ['doctor', '--skip-hash', '-w', 'json']);
   return jsonRecordIn(z.array(reported), stdout) ?? [];
 }
 
@@ -122,23 +119,16 @@ function memberRow(
   };
 }
 
-/** Also returns undefined if access is denied. */
-async function readData(
-  kubectl: Kubectl,
-  kind: 'configmap' | 'secret',
-  name: string,
-  key: string,
-): Promise<string | undefined> {
+/** Empty if the object does not exist, or access is denied. */
+async function readData(kubectl: Kubectl, kind: 'configmap' | 'secret', name: string) {
   const { code, stdout } = await kubectl.try(['get', kind, name, '-o', 'json']);
-  if (code !== 0) return undefined;
-  const value = (JSON.parse(stdout) as { data?: Record<string, string> }).data?.[key];
-  if (value === undefined) return undefined;
-  return kind === 'secret' ? Buffer.from(value, 'base64').toString() : value;
+  if (code !== 0) return {};
+  return (JSON.parse(stdout) as { data?: Record<string, string> }).data ?? {};
 }
 
-function notAfter(pem: string | undefined): Date | undefined {
+function notAfter(pem: string): Date | undefined {
   try {
-    const chain = (pem?.match(PEM_CERTIFICATE) ?? []).map((one) => new X509Certificate(one));
+    const chain = (pem.match(PEM_CERTIFICATE) ?? []).map((one) => new X509Certificate(one));
     return firstToExpire(pathOf(chain, []))?.validToDate;
   } catch {
     return undefined;

@@ -47,8 +47,7 @@ export async function runDoctor(
         : `\`${kubectl.command} describe pods -l ${selectorOf(name)}\``,
     });
   } else {
-    const command = ['exec', pod, '-c', 'binnacle', '--', 'binnacle', 'doctor', ...args];
-    const { code, stdout, stderr } = await kubectl.try(command);
+    const { code, stdout, stderr } = await kubectl.tryInPod(pod, ['doctor', ...args]);
     process.stderr.write(stderr.replace(/^command terminated with exit code \d+\n/m, ''));
     // A usage error.
     if (code > 1) return code;

@@ -95,6 +95,11 @@ export class Kubectl {
     return finish('kubectl', this.line(args), input);
   }
 
+  /** Runs `binnacle` in a member pod. */
+  tryInPod(pod: string, args: readonly string[]): Promise<Finished> {
+    return this.try(['exec', pod, '-c', 'binnacle', '--', 'binnacle', ...args]);
+  }
+
   /**
    * Returns stdout.
    * @throws Problem with kubectl's error message

@@ -4,15 +4,6 @@ import type { ClientStatus } from '../status/clients.ts';
 import type { ArchiveState } from '../status/archive-state.ts';
 import type { ReconcilerState } from './reconciler-state.ts';
 
-/** The objects that status is read from, and the cluster's label selector. */
-export interface StatusSources {
-  readonly statefulSet: string;
-  readonly policy: string;
-  readonly serverTls: string;
-  readonly backupStatus: string;
-  readonly selector: string;
-}
-
 export interface MemberRow {
   readonly name: string;
   readonly node: string;

@@ -1,11 +1,10 @@
 // Polls the members for their status.
 import { Client } from '../client/index.ts';
-import { readMetrics } from '../client/member-pages.ts';
-import { binnacleVersionIn } from '../client/metrics-text.ts';
+import { binnacleVersionIn, samplesIn } from '../client/metrics-text.ts';
 import { roleOf, type RaftRole } from '../status/member-notes.ts';
 import type { StatusResponse } from '../wire/gen/rpc.ts';
 import { accessTo, clientOptionsOf, clientUrl, peerUrl } from './member-flags.ts';
-import { pollMember, type PolledMember } from '../status/poll.ts';
+import { pollMember } from '../status/poll.ts';
 import type { Paths } from './paths.ts';
 import type { ClusterState, MemberState } from './state.ts';
 
@@ -30,8 +29,8 @@ export interface MemberView {
 }
 
 export interface ProcessView {
-  readonly pid: number | undefined;
-  readonly isWaiting: boolean;
+  readonly pid?: number | undefined;
+  readonly isWaiting?: boolean;
   readonly isStopping?: boolean;
 }
 
@@ -109,14 +108,8 @@ export class Observer {
 
   private async query(state: ClusterState, member: MemberState, withMetrics: boolean) {
     try {
-      const url = clientUrl(state, member);
-      const { maintenance } = this.client(state, member.name);
       const { tls } = clientOptionsOf(accessTo(this.paths, state));
-      const polled: PolledMember = {
-        status: (timeoutMs) => maintenance.status(url, { timeoutMs }),
-        metrics: (timeoutMs) => readMetrics(url, tls, timeoutMs),
-      };
-      return await pollMember(member.name, polled, withMetrics);
+      return await pollMember(member.name, this.client(state, member.name), tls, withMetrics);
     } catch {
       return {}; // its certificates cannot be read
     }
@@ -139,14 +132,10 @@ export class Observer {
  * there are no counters.
  */
 export function countRequests(metrics: string): number | undefined {
-  let sum: number | undefined;
-  for (const line of metrics.split('\n')) {
-    if (!line.startsWith('grpc_server_handled_total{')) continue;
-    sum ??= 0;
-    if (line.includes('grpc_method="Status"')) continue;
-    sum += Number(line.slice(line.lastIndexOf(' ') + 1));
-  }
-  return sum;
+  const samples = samplesIn(metrics, 'grpc_server_handled_total');
+  if (samples.length === 0) return undefined;
+  const counted = samples.filter(({ labels }) => labels['grpc_method'] !== 'Status');
+  return counted.reduce((sum, { value }) => sum + value, 0);
 }
 
 function stateOf(

@@ -4,7 +4,7 @@ import { basename, join } from 'node:path';
 import { syncDirectory } from './files.ts';
 import { peerUrl } from './member-flags.ts';
 import type { Notices } from './notices.ts';
-import type { Observer } from './observer.ts';
+import type { MemberView, Observer } from './observer.ts';
 import type { Paths } from './paths.ts';
 import { nextStep, type Step } from './plan.ts';
 import { checkPorts } from './ports.ts';
@@ -17,6 +17,7 @@ export interface ScalingHost {
   readonly observer: Observer;
   readonly state: ClusterState;
   readonly desired: number;
+  poll(withRates: boolean): Promise<MemberView[]>;
   isRunning(name: string): boolean;
   startMember(member: MemberState): Promise<void>;
   /** Prevents a restart when a member exits because it was removed. */
@@ -31,14 +32,14 @@ export interface ScalingHost {
  */
 export async function scaleOnce(host: ScalingHost): Promise<boolean> {
   const { state, observer } = host;
-  const leader = await findLeader(host);
-  if (leader === undefined) throw new Error('the cluster has no leader');
+  const leader = (await host.poll(false)).find(({ role }) => role === 'leader');
+  if (leader?.status === undefined) throw new Error('the cluster has no leader');
   const { members: cluster } = await observer.client(state, leader.name).cluster.list();
   const step = nextStep({
     desired: host.desired,
     members: state.members,
     cluster,
-    leaderId: leader.id,
+    leaderId: leader.status.leader,
     peerUrlOf: (member) => peerUrl(state, member),
   });
   await execute(host, step, leader.name);
@@ -146,16 +147,4 @@ function setPhase(host: ScalingHost, member: MemberState, phase: MemberState['ph
 function countText(state: ClusterState): string {
   const count = state.members.length;
   return count === 1 ? '1 member' : `${count} members`;
-}
-
-async function findLeader(host: ScalingHost): Promise<{ name: string; id: bigint } | undefined> {
-  const { state, observer } = host;
-  const views = await observer.poll(
-    state,
-    (name) => ({ pid: host.isRunning(name) ? 1 : undefined, isWaiting: false }),
-    false,
-  );
-  const leader = views.find((view) => view.role === 'leader');
-  const id = leader?.status?.header?.memberId;
-  return leader === undefined || id === undefined ? undefined : { name: leader.name, id };
 }

@@ -33,8 +33,7 @@ export async function showStatus(paths: Paths, asJson: boolean): Promise<boolean
   const supervisor = await runningSupervisor(paths, run);
   const pids = runningMembers(paths, run);
   const observer = new Observer(paths);
-  const look = () =>
-    observer.poll(state, (name) => ({ pid: pids.get(name), isWaiting: false }), !asJson);
+  const look = () => observer.poll(state, (name) => ({ pid: pids.get(name) }), !asJson);
   let views = await look();
   if (!asJson && pids.size > 0) {
     await sleep(RATE_INTERVAL_MS); // a rate needs two readings

@@ -12,7 +12,7 @@ import { memberFlags } from './member-flags.ts';
 import { MemberProcess } from './member-process.ts';
 import { MemberSettings } from './member-settings.ts';
 import type { Notices } from './notices.ts';
-import { Observer, type MemberView, type ProcessView } from './observer.ts';
+import { Observer, type MemberView } from './observer.ts';
 import type { Paths } from './paths.ts';
 import { issueCertificates, type Prepared } from './prepare.ts';
 import { digestOf } from './rotation-file.ts';
@@ -142,7 +142,7 @@ export class Supervisor implements ScalingHost {
 
   poll(withRates: boolean): Promise<MemberView[]> {
     return this.settings.observe(() =>
-      this.observer.poll(this.state, (name) => this.processView(name), withRates),
+      this.observer.poll(this.state, (name) => this.processes.get(name) ?? {}, withRates),
     );
   }
 
@@ -265,12 +265,6 @@ export class Supervisor implements ScalingHost {
   private get isScaling(): boolean {
     const { members } = this.state;
     return members.length !== this.desired || members.some(({ phase }) => phase !== 'member');
-  }
-
-  private processView(name: string): ProcessView {
-    const process = this.processes.get(name);
-    const { pid, isWaiting = false, isStopping = false } = process ?? {};
-    return { pid, isWaiting, isStopping };
   }
 
   private applyConfig(config: ClusterConfig): void {

@@ -1,5 +1,7 @@
 // A member's status for a display that refreshes every second, over a connection that the caller keeps open.
 import { parseId } from '../base/index.ts';
+import type { Client, TlsOptions } from '../client/index.ts';
+import { readMetrics } from '../client/member-pages.ts';
 import { auditFailureIn, samplesIn } from '../client/metrics-text.ts';
 import { ResponseHeader, StatusResponse } from '../wire/gen/rpc.ts';
 
@@ -8,20 +10,18 @@ const SOME_LEADER = 2n ** 64n - 1n;
 
 const TIMEOUT_MS = 900;
 
-export interface PolledMember {
-  status(timeoutMs: number): Promise<StatusResponse>;
-  metrics(timeoutMs: number): Promise<string>;
-}
-
 /** Both are undefined if the member does not respond. */
 export async function pollMember(
   name: string,
-  member: PolledMember,
+  client: Client,
+  tls: TlsOptions | undefined,
   withMetrics: boolean,
 ): Promise<{ status?: StatusResponse | undefined; metrics?: string | undefined }> {
-  const reported = await member.status(TIMEOUT_MS).catch(() => undefined);
+  const [url = ''] = client.endpoints;
+  const call = { timeoutMs: TIMEOUT_MS };
+  const reported = await client.maintenance.status(url, call).catch(() => undefined);
   if (reported !== undefined && !withMetrics) return { status: reported };
-  const metrics = await member.metrics(TIMEOUT_MS).catch(() => undefined);
+  const metrics = await readMetrics(url, tls, TIMEOUT_MS).catch(() => undefined);
   const status = reported ?? statusFromMetrics(metrics ?? '');
   const audit = auditFailureIn(metrics ?? '');
   if (status === undefined || audit === undefined) return { status, metrics };

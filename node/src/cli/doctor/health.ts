@@ -14,13 +14,8 @@ export function healthOf(seen: Observation): Health {
     hasQuorum,
     findings: diagnose(seen),
     members: endpoints.map((one) => memberOf(one, seen)),
-    ...(archive !== undefined && { archive: archiveSummary(archive) }),
-    ...(backup !== undefined && {
-      backup: {
-        ...(backup.lastVerifiedMs !== undefined && { lastVerifiedMs: backup.lastVerifiedMs }),
-        ...(backup.lastError !== undefined && { lastError: backup.lastError }),
-      },
-    }),
+    archive: archive && archiveSummary(archive),
+    backup: backup && { lastVerifiedMs: backup.lastVerifiedMs, lastError: backup.lastError },
   };
 }
 
@@ -31,28 +26,22 @@ function memberOf(one: EndpointObservation, { endpoints, members }: Observation)
   const member = members.find(isIts);
   const id = member?.id ?? status?.header.memberId;
   const about = { id: id === undefined ? '' : formatId(id), name: member?.name ?? '', endpoint };
-  const { subject, notAfterMs } = certificate ?? {};
-  const shown = subject !== undefined && { certificate: { subject, notAfterMs: notAfterMs ?? 0 } };
+  const shown = certificate && { subject: certificate.subject, notAfterMs: certificate.notAfterMs };
   if (status === undefined)
-    return {
-      ...about,
-      role: responds(one) ? 'up' : 'unreachable',
-      ...(error !== undefined && { error }),
-      ...shown,
-    };
+    return { ...about, role: responds(one) ? 'up' : 'unreachable', error, certificate: shown };
   const furthest = Math.max(...endpoints.map((each) => each.status?.raftAppliedIndex ?? 0));
   return {
     ...about,
     role: roleOf(status),
     version: status.version,
-    ...(one.binnacleVersion !== undefined && { binnacleVersion: one.binnacleVersion }),
+    binnacleVersion: one.binnacleVersion,
     revision: status.header.revision,
     tookMs,
     behind: Math.max(0, furthest - status.raftAppliedIndex),
     dbBytes: status.dbSize,
     usedBytes: status.dbSizeInUse,
     quotaBytes: status.dbSizeQuota,
-    ...(leaderChanges !== undefined && { leaderChanges }),
-    ...shown,
+    leaderChanges,
+    certificate: shown,
   };
 }

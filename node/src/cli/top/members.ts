@@ -1,7 +1,9 @@
 // Collects usage reports from all members over persistent connections.
-import { formatId, messageOf } from '../../base/index.ts';
-import { Client, GrpcStatus, StatusError, isEtcdError } from '../../client/index.ts';
-import type { Member, UsageResult } from '../../client/index.ts';
+import { messageOf } from '../../base/index.ts';
+import { statusOf } from '../../client/errors.ts';
+import { Client, GrpcStatus, isEtcdError } from '../../client/index.ts';
+import type { UsageResult } from '../../client/index.ts';
+import { titleOf } from '../../status/names.ts';
 import type { Flags } from '../../terminal/flags.ts';
 import { whileReachable } from '../ctl/reachable.ts';
 import { clientOptions, endpointsOf } from '../ctl/session.ts';
@@ -13,14 +15,6 @@ export interface MemberReport {
   /** Undefined if the request failed; `problem` has the reason. */
   readonly report: UsageResult | undefined;
   readonly problem: string | undefined;
-}
-
-/** All members run etcd. */
-export class UsageUnsupportedError extends Error {
-  constructor() {
-    super('this cluster runs etcd, which does not track usage: only Binnacle members report it');
-    this.name = 'UsageUnsupportedError';
-  }
 }
 
 interface Target {
@@ -47,7 +41,7 @@ export class Members {
     this.flags = flags;
   }
 
-  /** @throws UsageUnsupportedError, an authentication error, or Error if no member responds */
+  /** @throws Error if no member returns a report */
   async reports(): Promise<MemberReport[]> {
     const isFirst = this.targets === undefined;
     this.targets ??= await this.list().catch((error: unknown) => {
@@ -77,15 +71,11 @@ export class Members {
   private async list(): Promise<Target[]> {
     const given = await endpointsOf(this.flags);
     const client = await this.clientOf(given);
-    const options = { serializable: true, timeoutMs: REQUEST_TIMEOUT_MS };
-    const { members } = await whileReachable(
-      (timeoutMs) => client.cluster.list({ serializable: true, timeoutMs }),
-      client.cluster.list(options),
-      REQUEST_TIMEOUT_MS,
-    );
+    const list = (timeoutMs: number) => client.cluster.list({ serializable: true, timeoutMs });
+    const { members } = await whileReachable(list, list(REQUEST_TIMEOUT_MS), REQUEST_TIMEOUT_MS);
     return members
       .filter(({ clientUrls }) => clientUrls.length > 0)
-      .map((member) => ({ name: nameOf(member), endpoints: member.clientUrls }));
+      .map((member) => ({ name: titleOf(member), endpoints: member.clientUrls }));
   }
 
   /**
@@ -133,10 +123,7 @@ export class Members {
   }
 }
 
-const nameOf = ({ name, id }: Member): string => name || formatId(id);
-
-const isUnsupported = (error: unknown): boolean =>
-  error instanceof StatusError && error.status === GrpcStatus.Unimplemented;
+const isUnsupported = (error: unknown): boolean => statusOf(error) === GrpcStatus.Unimplemented;
 
 function problemOf(error: unknown): string {
   if (isUnsupported(error)) return 'does not support usage reporting';
@@ -160,6 +147,9 @@ const authError = (error: unknown): Error =>
 function failureOf(responses: readonly QueryResult[]): Error {
   const refused = responses.find(({ error }) => isAuthError(error));
   if (refused !== undefined) return authError(refused.error);
-  if (responses.some(({ error }) => isUnsupported(error))) return new UsageUnsupportedError();
+  if (responses.some(({ error }) => isUnsupported(error)))
+    return new Error(
+      'this cluster runs etcd, which does not track usage: only Binnacle members report it',
+    );
   return new Error(responses.map(({ name, problem }) => `${name} ${problem}`).join('; '));
 }
