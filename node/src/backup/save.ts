@@ -55,7 +55,7 @@ export interface SaveOptions {
 }
 
 /**
- * Resolves when the backup is complete and durable at the destination.
+ * Tries one member at a time. Resolves when a copy is complete and durable at the destination.
  * @throws BackupError
  */
 export async function save(
@@ -64,21 +64,7 @@ export async function save(
   options: SaveOptions,
 ): Promise<Manifest> {
   await destination.prepare();
-  const client = openClient(access, { channelOptions: BULK_CHANNEL });
-  try {
-    return await saveFromAny(client, access, destination, options);
-  } finally {
-    client.close();
-  }
-}
-
-/** Tries one member at a time until a copy completes. */
-async function saveFromAny(
-  client: Client,
-  access: ClusterAccess,
-  destination: Destination,
-  options: SaveOptions,
-): Promise<Manifest> {
+  using client = openClient(access, { channelOptions: BULK_CHANNEL });
   const failed = new Set<bigint>();
   for (let attempt = 1; ; attempt++) {
     const members = await withProgress(await membersWith(client, options), access);

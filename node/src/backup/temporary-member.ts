@@ -170,7 +170,7 @@ async function start(
   const orphan = (): void => void child.kill('SIGKILL');
   process.prependOnceListener('exit', orphan); // must run before the directory is removed
   child.once('exit', () => process.removeListener('exit', orphan));
-  const client = new Client({ endpoints: [clientUrl], tls, maxReconnectDelayMs: 100 });
+  using client = new Client({ endpoints: [clientUrl], tls, maxReconnectDelayMs: 100 });
   try {
     const { size } = await stat(dataPaths({ dataDir, walDir: '' }).database);
     const deadline = Date.now() + START_TIMEOUT_MS + (size / 1e6) * START_MS_PER_MB;
@@ -196,8 +196,6 @@ async function start(
   } catch (error) {
     await end(child);
     throw error;
-  } finally {
-    client.close();
   }
 }
 

@@ -127,7 +127,7 @@ async function compareWithSource(
   manifest: Manifest,
   held: ContentMark,
 ): Promise<boolean> {
-  const client = openClient(source);
+  using client = openClient(source);
   try {
     const members = await withProgress(await surveyMembers(client), source);
     const member = members
@@ -146,8 +146,6 @@ async function compareWithSource(
     if (there.keys === held.keys && !isHashConclusive(there)) return false;
   } catch {
     return false;
-  } finally {
-    client.close();
   }
   throw new BackupError(
     'Damaged',

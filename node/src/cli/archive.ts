@@ -76,12 +76,8 @@ export const ARCHIVE = soleCommand({
     }
     const kit = await kitFile();
     if (mode === undefined) return archive(given, flags, kit);
-    const client = await clientOf(flags, kit);
-    try {
-      await (mode === 'status' ? printStatus(client, flags) : disable(client));
-    } finally {
-      client.close();
-    }
+    using client = await clientOf(flags, kit);
+    await (mode === 'status' ? printStatus(client, flags) : disable(client));
   },
 });
 

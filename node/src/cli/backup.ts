@@ -5,7 +5,6 @@ import {
   kubernetesStatus,
   loadArchive,
   loadCatalog,
-  openDestination,
   choose,
   importSnapshot,
   isOwnedBy,
@@ -18,14 +17,12 @@ import {
   statusFile,
   verify,
   withTemporaryMember,
-  type Destination,
   type Manifest,
 } from '../backup/index.ts';
 import { exportLines } from '../client/export.ts';
 import { openClient } from '../cluster-access/access.ts';
 import { nodeBackup } from '../kubeadm/backup-settings.ts';
 import { sizeText } from '../base/index.ts';
-import type { KitFile } from '../kubernetes/index.ts';
 import { SOURCE_CLUSTER, archiveSource, sourceOwnerOf } from './backup/archive-flags.ts';
 import { CHANGES_FLAGS, printChanges } from './backup/changes.ts';
 import { printBackups, printCatalog } from './backup/list.ts';
@@ -48,7 +45,7 @@ import {
 } from './backup/settings.ts';
 import { checkZone } from './backup/time.ts';
 import { concurrentBases, verifyArchive } from './backup/verify-archive.ts';
-import { watchedDestination } from './backup/watched-destination.ts';
+import { openWatched } from './backup/watched-destination.ts';
 import { backupSelector, rejectFlags } from '../terminal/arguments.ts';
 import type { Command, Program } from '../terminal/commands.ts';
 import { boolFlag, intFlag, textFlag, type Flags } from '../terminal/flags.ts';
@@ -206,46 +203,29 @@ function atDestination(
     work(...(await withLocalBackups(destinationArgument(args), flags, use)));
 }
 
-async function withDestination<T>(
-  given: string,
-  kit: KitFile | undefined,
-  work: (destination: Destination) => Promise<T>,
-): Promise<T> {
-  const destination = watchedDestination(await openDestination(destinationOf(given, kit)));
-  try {
-    return await work(destination);
-  } finally {
-    destination.close();
-  }
-}
-
 async function runSave(given: string, flags: Flags): Promise<void> {
   const kit = await kitFile();
   const access = await accessOf(flags, kit);
   const key = await keyOf(flags, kit);
-  await withDestination(given, kit, async (destination) => {
-    const file = flags.text('snapshot-file');
-    const reserve = async (databaseBytes: number): Promise<void> => {
-      const volume = {
-        prunesWhenFull: prunesWhenFull(destination.label, kit),
-        verifies: kit?.backup?.verify !== false,
-      };
-      await reserveSpace(destination, {
-        ...volume,
-        owner: kit ?? access,
-        databaseBytes,
-        key,
-        note,
-      });
-    };
-    if (file !== '')
-      await reserve(file === '-' ? flags.number('snapshot-bytes') : statSync(file).size);
-    const saved =
-      file === ''
-        ? await save(access, destination, { reason: 'manual', key, note, reserve })
-        : await importSnapshot(contentOf(file), access, destination, { key, note });
-    printBackups(flags, [saved]);
-  });
+  using destination = await openWatched(destinationOf(given, kit));
+  const file = flags.text('snapshot-file');
+  const reserve = async (databaseBytes: number): Promise<void> => {
+    await reserveSpace(destination, {
+      prunesWhenFull: prunesWhenFull(destination.label, kit),
+      verifies: kit?.backup?.verify !== false,
+      owner: kit ?? access,
+      databaseBytes,
+      key,
+      note,
+    });
+  };
+  if (file !== '')
+    await reserve(file === '-' ? flags.number('snapshot-bytes') : statSync(file).size);
+  const saved =
+    file === ''
+      ? await save(access, destination, { reason: 'manual', key, note, reserve })
+      : await importSnapshot(contentOf(file), access, destination, { key, note });
+  printBackups(flags, [saved]);
 }
 
 async function* contentOf(file: string): AsyncGenerator<Uint8Array> {
@@ -263,7 +243,7 @@ async function runSchedule(given: string, flags: Flags, accepts = false): Promis
   try {
     const { backup } = await run({
       access,
-      openDestination: async () => watchedDestination(await openDestination(url)),
+      openDestination: () => openWatched(url),
       destinationLabel: url,
       readKey: () => keyOf(flags, kit),
       retention: retentionOf(flags, kit),
@@ -283,12 +263,14 @@ async function runSchedule(given: string, flags: Flags, accepts = false): Promis
 
 async function runList(given: string, flags: Flags): Promise<void> {
   const kit = await kitFile();
-  await withDestination(given, kit, (destination) => printCatalog(destination, flags, kit));
+  using destination = await openWatched(destinationOf(given, kit));
+  await printCatalog(destination, flags, kit);
 }
 
 async function runChanges(given: string, flags: Flags): Promise<void> {
   const kit = await kitFile();
-  await withDestination(given, kit, (destination) => printChanges(destination, flags, kit));
+  using destination = await openWatched(destinationOf(given, kit));
+  await printChanges(destination, flags, kit);
 }
 
 async function runVerify(given: string, flags: Flags): Promise<void> {
@@ -296,50 +278,47 @@ async function runVerify(given: string, flags: Flags): Promise<void> {
   const name = backupSelector([], flags, ['name'])?.value;
   const kit = await kitFile();
   const key = await keyOf(flags, kit);
-  await withDestination(given, kit, async (destination) => {
-    const catalog = await loadArchive(destination, flags.bool('all') ? { sinceMs: -Infinity } : {});
-    const owner = sourceOwnerOf(flags) ?? ownerOf(flags, kit);
-    const choice = { ...(name === undefined ? {} : { name }), owner, allowUnverified: true };
-    const chosen = flags.bool('all')
-      ? catalog.backups
-          .filter(({ verified, failed }) => verified === null && failed === null)
-          .filter((backup) => owner === undefined || isOwnedBy(backup, owner))
-      : [
-          ...new Set([
-            choose(catalog, choice, destination.label),
-            ...(name === undefined ? concurrentBases(catalog, owner) : []),
-          ]),
-        ];
-    const verified: Manifest[] = [];
-    for (const one of chosen) verified.push(await verify(destination, one, { key }));
-    printBackups(flags, verified);
-    if (name === undefined)
-      await verifyArchive(archiveSource(destination, key), catalog, owner, flags);
-    const damaged = catalog.unreadable.filter(({ object }) => startedAtMs(object) > 0);
-    if (flags.bool('all') && damaged.length > 0)
-      throw new Error(
-        `${damaged.map(({ reason }) => reason).join('. ')}. Repair or delete each manifest`,
-      );
-  });
+  using destination = await openWatched(destinationOf(given, kit));
+  const catalog = await loadArchive(destination, flags.bool('all') ? { sinceMs: -Infinity } : {});
+  const owner = sourceOwnerOf(flags) ?? ownerOf(flags, kit);
+  const choice = { ...(name === undefined ? {} : { name }), owner, allowUnverified: true };
+  const chosen = flags.bool('all')
+    ? catalog.backups
+        .filter(({ verified, failed }) => verified === null && failed === null)
+        .filter((backup) => owner === undefined || isOwnedBy(backup, owner))
+    : [
+        ...new Set([
+          choose(catalog, choice, destination.label),
+          ...(name === undefined ? concurrentBases(catalog, owner) : []),
+        ]),
+      ];
+  const verified: Manifest[] = [];
+  for (const one of chosen) verified.push(await verify(destination, one, { key }));
+  printBackups(flags, verified);
+  if (name === undefined)
+    await verifyArchive(archiveSource(destination, key), catalog, owner, flags);
+  const damaged = catalog.unreadable.filter(({ object }) => startedAtMs(object) > 0);
+  if (flags.bool('all') && damaged.length > 0)
+    throw new Error(
+      `${damaged.map(({ reason }) => reason).join('. ')}. Repair or delete each manifest`,
+    );
 }
 
 async function runPrune(given: string, flags: Flags): Promise<void> {
   const kit = await kitFile();
-  await withDestination(given, kit, async (destination) => {
-    const dryRun = flags.bool('dry-run');
-    const owner = ownerOf(flags, kit);
-    const pruned = await prune(destination, retentionOf(flags, kit), { owner, dryRun });
-    const verb = dryRun ? 'would delete' : 'deleted';
-    for (const { name, data } of pruned.deleted) {
-      process.stdout.write(`${verb} ${name} (${sizeText(data.bytes)})\n`);
-    }
-    const { length } = pruned.kept.backups;
-    process.stdout.write(
-      `${verb} ${pruned.deleted.length} backups and ${pruned.leftovers} incomplete uploads; ${length} backups are kept\n`,
-    );
-    if (pruned.locked > 0)
-      note(`${pruned.locked} expired backups are kept until their locks expire`);
-  });
+  using destination = await openWatched(destinationOf(given, kit));
+  const dryRun = flags.bool('dry-run');
+  const owner = ownerOf(flags, kit);
+  const pruned = await prune(destination, retentionOf(flags, kit), { owner, dryRun });
+  const verb = dryRun ? 'would delete' : 'deleted';
+  for (const { name, data } of pruned.deleted) {
+    process.stdout.write(`${verb} ${name} (${sizeText(data.bytes)})\n`);
+  }
+  const { length } = pruned.kept.backups;
+  process.stdout.write(
+    `${verb} ${pruned.deleted.length} backups and ${pruned.leftovers} incomplete uploads; ${length} backups are kept\n`,
+  );
+  if (pruned.locked > 0) note(`${pruned.locked} expired backups are kept until their locks expire`);
 }
 
 async function runExport(given: string, flags: Flags): Promise<void> {
@@ -349,27 +328,22 @@ async function runExport(given: string, flags: Flags): Promise<void> {
   if (given === '') {
     const selectors = choiceFlags('at-revision').map(({ name }) => name);
     rejectFlags(flags, selectors, 'without a destination, which exports the running cluster');
-    const client = openClient(await accessOf(flags, kit));
-    try {
-      await writeLines(exportLines(client, options), output);
-    } finally {
-      client.close();
-    }
+    using client = openClient(await accessOf(flags, kit));
+    await writeLines(exportLines(client, options), output);
     return;
   }
   const key = await keyOf(flags, kit);
   if (flags.text('time') !== '') checkZone(flags, 'time', false);
-  await withDestination(given, kit, async (destination) => {
-    const backup = choose(
-      await loadCatalog(destination),
-      { ...choiceOf(flags, 'at-revision'), owner: ownerOf(flags, kit) },
-      destination.label,
-    );
-    const snapshot = readSnapshot(destination, backup, key);
-    await withTemporaryMember(snapshot, ({ client, endpoint }) =>
-      writeLines(exportLines(client, { ...options, endpoint }), output),
-    );
-  });
+  using destination = await openWatched(destinationOf(given, kit));
+  const backup = choose(
+    await loadCatalog(destination),
+    { ...choiceOf(flags, 'at-revision'), owner: ownerOf(flags, kit) },
+    destination.label,
+  );
+  const snapshot = readSnapshot(destination, backup, key);
+  await withTemporaryMember(snapshot, ({ client, endpoint }) =>
+    writeLines(exportLines(client, { ...options, endpoint }), output),
+  );
 }
 
 async function writeLines(lines: AsyncIterable<string>, output: string): Promise<void> {

@@ -1,6 +1,5 @@
 // `binnacle restore`: turns the command line into a request for recovery/restore.ts, and prints the outcome.
 import { existsSync } from 'node:fs';
-import { openDestination } from '../backup/index.ts';
 import { restore } from '../recovery/index.ts';
 import {
   SELECTION_FLAGS,
@@ -19,7 +18,7 @@ import {
   kitFile,
   ownerOf,
 } from './backup/settings.ts';
-import { watchedDestination } from './backup/watched-destination.ts';
+import { openWatched } from './backup/watched-destination.ts';
 import { rejectFlags } from '../terminal/arguments.ts';
 import { boolFlag, intFlag, textFlag, type FlagSpec, type Flags } from '../terminal/flags.ts';
 import { restoreDefaults } from './kubeadm/defaults.ts';
@@ -136,20 +135,16 @@ async function runRestore(args: readonly string[], typed: Flags): Promise<void> 
   const kit = await kitFile();
   const key = await keyOf(flags, kit);
   const url = destinationOf(from, kit);
-  const destination = watchedDestination(await openDestination(url, OUTAGE_MS));
-  try {
-    const target = await targetOf(mode, flags, kit);
-    const request = {
-      source: archiveSource(destination, key, flags.bool('allow-unverified')),
-      choice: { ...wanted, owner: sourceOwnerOf(flags), timeline: timelineOf(flags) },
-      owner: target.kind === 'new-cluster' ? ownerOf(flags, kit) : target.access,
-      target,
-      isPlanOnly: flags.bool('plan'),
-    };
-    const formerName = target.kind === 'new-cluster' ? undefined : target.access.formerName;
-    const operator = terminalOperator(flags, wanted.time !== undefined, formerName);
-    printOutcome(await restore(request, operator));
-  } finally {
-    destination.close();
-  }
+  using destination = await openWatched(url, OUTAGE_MS);
+  const target = await targetOf(mode, flags, kit);
+  const request = {
+    source: archiveSource(destination, key, flags.bool('allow-unverified')),
+    choice: { ...wanted, owner: sourceOwnerOf(flags), timeline: timelineOf(flags) },
+    owner: target.kind === 'new-cluster' ? ownerOf(flags, kit) : target.access,
+    target,
+    isPlanOnly: flags.bool('plan'),
+  };
+  const formerName = target.kind === 'new-cluster' ? undefined : target.access.formerName;
+  const operator = terminalOperator(flags, wanted.time !== undefined, formerName);
+  printOutcome(await restore(request, operator));
 }

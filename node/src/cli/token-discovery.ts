@@ -15,27 +15,23 @@ const LAST_RETRY_MS = 60_000;
  * cluster is already full
  */
 export const joinByToken: Discover = async (config, { id, self }, logger) => {
-  const client = clientOf(config);
+  using client = clientOf(config);
   const keys = `/_etcd/registry/${config.token}`;
   const own = `${keys}/members/${id}`;
-  try {
-    const size = await withRetry(logger, async () =>
-      sizeIn(await client.get(`${keys}/_config/size`)),
+  const size = await withRetry(logger, async () =>
+    sizeIn(await client.get(`${keys}/_config/size`)),
+  );
+  if (size === undefined)
+    throw new Error(
+      `the discovery service has no cluster ${config.token}: write the number of members to ${keys}/_config/size`,
     );
-    if (size === undefined)
-      throw new Error(
-        `the discovery service has no cluster ${config.token}: write the number of members to ${keys}/_config/size`,
-      );
-    const before = await withRetry(logger, () => membersAt(client, keys));
-    if (!before.members.some(({ key }) => key === own)) {
-      rejectIfFull(size, before.members.length, config.token);
-      await withRetry(logger, () => client.put(own, self));
-      logger.info('registered with the discovery service', { key: own, member: self });
-    }
-    return await whenComplete(client, keys, { own, size, token: config.token }, logger);
-  } finally {
-    client.close();
+  const before = await withRetry(logger, () => membersAt(client, keys));
+  if (!before.members.some(({ key }) => key === own)) {
+    rejectIfFull(size, before.members.length, config.token);
+    await withRetry(logger, () => client.put(own, self));
+    logger.info('registered with the discovery service', { key: own, member: self });
   }
+  return await whenComplete(client, keys, { own, size, token: config.token }, logger);
 };
 
 function clientOf(config: DiscoveryConfig): Client {

@@ -1,8 +1,9 @@
 // Wraps a destination to show the progress of long transfers in the terminal.
-import type { Destination } from '../../backup/index.ts';
+import { openDestination, type Destination } from '../../backup/index.ts';
 import { withProgress } from '../../terminal/progress.ts';
 
-export function watchedDestination(destination: Destination): Destination {
+export async function openWatched(url: string, outageMs = 0): Promise<Destination & Disposable> {
+  const destination = await openDestination(url, outageMs);
   /** Sizes from the listing, which always precedes reading a backup. */
   const sizes = new Map<string, number>();
   return {
@@ -34,5 +35,6 @@ export function watchedDestination(destination: Destination): Destination {
     remove: (name) => destination.remove(name),
     sweep: () => destination.sweep(),
     close: () => destination.close(),
+    [Symbol.dispose]: () => destination.close(),
   };
 }

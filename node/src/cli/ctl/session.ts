@@ -97,13 +97,9 @@ export async function withClient<T>(
   endpoints?: readonly string[],
   options: Pick<ClientOptions, 'channelOptions'> = {},
 ): Promise<T> {
-  const client = new Client({ ...(await clientOptions(flags, endpoints)), ...options });
-  try {
-    const list = (timeoutMs: number) => client.cluster.list({ serializable: true, timeoutMs });
-    return await whileReachable(list, work(client), reachableWithinMs(flags));
-  } finally {
-    client.close();
-  }
+  using client = new Client({ ...(await clientOptions(flags, endpoints)), ...options });
+  const list = (timeoutMs: number) => client.cluster.list({ serializable: true, timeoutMs });
+  return await whileReachable(list, work(client), reachableWithinMs(flags));
 }
 
 /** An explicit --command-timeout also applies to waiting for a member that is starting. */

@@ -131,14 +131,12 @@ async function leaderOf(
   participants: readonly Participant[],
   access: ClusterAccess,
 ): Promise<Participant | undefined> {
-  const client = openClient(access);
+  using client = openClient(access);
   try {
     const leader = (await surveyMembers(client)).find(({ role }) => role === 'leader');
     return participants.find(({ survey }) => BigInt(`0x${survey.memberId}`) === leader?.id);
   } catch {
     return undefined; // the hold responses identify the leader
-  } finally {
-    client.close();
   }
 }
 
@@ -151,13 +149,9 @@ async function transferLeadership(
 ): Promise<void> {
   const target = holding.find(({ participant }) => !participant.survey.isLearner);
   if (target === undefined) return;
-  const client = openClient(access);
-  try {
-    const leader = (await surveyMembers(client)).find(({ role }) => role === 'leader');
-    const id = BigInt(`0x${target.participant.survey.memberId}`);
-    if (leader !== undefined && leader.id !== id)
-      await client.maintenance.moveLeader(id, { endpoint: leader.endpoint });
-  } finally {
-    client.close();
-  }
+  using client = openClient(access);
+  const leader = (await surveyMembers(client)).find(({ role }) => role === 'leader');
+  const id = BigInt(`0x${target.participant.survey.memberId}`);
+  if (leader !== undefined && leader.id !== id)
+    await client.maintenance.moveLeader(id, { endpoint: leader.endpoint });
 }

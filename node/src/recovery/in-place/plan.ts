@@ -108,29 +108,25 @@ interface KnownMember {
 async function membersAndContent(
   access: ClusterAccess,
 ): Promise<{ members: KnownMember[]; now: RestorePlan['now'] }> {
-  const client = openClient(access);
-  try {
-    const responding = await surveyMembers(client);
-    const first = responding.toSorted((a, b) => b.appliedIndex - a.appliedIndex)[0];
-    if (first === undefined) throw new BackupError('Source', 'no member is reachable');
-    const { endpoint } = first;
-    // Use a serializable read, because the cluster may have lost quorum.
-    const { members } = await client.cluster.list({ endpoint, serializable: true });
-    const { revision } = first.status.header;
-    const all = { prefix: true, serializable: true, endpoint, timeoutMs: 60_000 };
-    const keys = await client.count('', all).catch((error: unknown) => {
-      if (isEtcdError(error, 'Corrupt')) return undefined;
-      throw error;
-    });
-    const known = members.map(({ id, name, peerUrls }) => ({
-      name: name || formatId(id),
-      peerUrls,
-    }));
-    known.sort((a, b) => (a.name < b.name ? -1 : 1));
-    return { members: known, now: { revision, keys } };
-  } finally {
-    client.close();
-  }
+  using client = openClient(access);
+  const responding = await surveyMembers(client);
+  const first = responding.toSorted((a, b) => b.appliedIndex - a.appliedIndex)[0];
+  if (first === undefined) throw new BackupError('Source', 'no member is reachable');
+  const { endpoint } = first;
+  // Use a serializable read, because the cluster may have lost quorum.
+  const { members } = await client.cluster.list({ endpoint, serializable: true });
+  const { revision } = first.status.header;
+  const all = { prefix: true, serializable: true, endpoint, timeoutMs: 60_000 };
+  const keys = await client.count('', all).catch((error: unknown) => {
+    if (isEtcdError(error, 'Corrupt')) return undefined;
+    throw error;
+  });
+  const known = members.map(({ id, name, peerUrls }) => ({
+    name: name || formatId(id),
+    peerUrls,
+  }));
+  known.sort((a, b) => (a.name < b.name ? -1 : 1));
+  return { members: known, now: { revision, keys } };
 }
 
 /** Returns the participant, or the reason it is unavailable. */

@@ -100,14 +100,10 @@ async function isDatabase(content: AsyncIterable<Buffer>): Promise<boolean> {
 
 async function formatOf(path: string): Promise<Format | undefined> {
   if (!(await stat(path)).isFile()) return undefined;
-  const file = await open(path, 'r');
-  try {
-    const { buffer } = await file.read(Buffer.alloc(HEAD_BYTES), 0, HEAD_BYTES, 0);
-    const formats = Object.keys(SIGNATURES) as Format[]; // Object.keys loses the key type
-    return formats.find((format) => matches(buffer, SIGNATURES[format]));
-  } finally {
-    await file.close();
-  }
+  await using file = await open(path, 'r');
+  const { buffer } = await file.read(Buffer.alloc(HEAD_BYTES), 0, HEAD_BYTES, 0);
+  const formats = Object.keys(SIGNATURES) as Format[]; // Object.keys loses the key type
+  return formats.find((format) => matches(buffer, SIGNATURES[format]));
 }
 
 function matches(head: Buffer, [offset, hex]: readonly [number, string]): boolean {

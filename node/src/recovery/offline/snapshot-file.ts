@@ -15,27 +15,23 @@ export async function readSnapshotFile(
   path: string,
   skipHashCheck: boolean,
 ): Promise<{ databaseBytes: number }> {
-  const file = await open(path, 'r');
-  try {
-    const { size } = await file.stat();
-    const hasDigest = size % SECTOR_BYTES === DIGEST_BYTES;
-    const databaseBytes = hasDigest ? size - DIGEST_BYTES : size;
-    if (skipHashCheck) return { databaseBytes };
-    if (!hasDigest) throw new Error('snapshot missing hash but --skip-hash-check=false');
-    const sha256 = createHash('sha256');
-    for await (const chunk of chunksOf(file, databaseBytes)) sha256.update(chunk);
-    const wanted = Buffer.alloc(DIGEST_BYTES);
-    await file.read(wanted, 0, DIGEST_BYTES, databaseBytes);
-    const actual = sha256.digest();
-    if (!actual.equals(wanted)) {
-      throw new Error(
-        `${path}: expected sha256 ${wanted.toString('hex')}, got ${actual.toString('hex')}`,
-      );
-    }
-    return { databaseBytes };
-  } finally {
-    await file.close();
+  await using file = await open(path, 'r');
+  const { size } = await file.stat();
+  const hasDigest = size % SECTOR_BYTES === DIGEST_BYTES;
+  const databaseBytes = hasDigest ? size - DIGEST_BYTES : size;
+  if (skipHashCheck) return { databaseBytes };
+  if (!hasDigest) throw new Error('snapshot missing hash but --skip-hash-check=false');
+  const sha256 = createHash('sha256');
+  for await (const chunk of chunksOf(file, databaseBytes)) sha256.update(chunk);
+  const wanted = Buffer.alloc(DIGEST_BYTES);
+  await file.read(wanted, 0, DIGEST_BYTES, databaseBytes);
+  const actual = sha256.digest();
+  if (!actual.equals(wanted)) {
+    throw new Error(
+      `${path}: expected sha256 ${wanted.toString('hex')}, got ${actual.toString('hex')}`,
+    );
   }
+  return { databaseBytes };
 }
 
 /** Passes the content through, and may show how much of it has been copied. */
@@ -51,25 +47,21 @@ export async function copyDatabase(
   to: string,
   withProgress: Progress = (content) => content,
 ): Promise<void> {
-  const source = await open(from, 'r');
+  await using source = await open(from, 'r');
+  const target = await open(to, 'wx', 0o600);
   try {
-    const target = await open(to, 'wx', 0o600);
-    try {
-      let position = 0;
-      const content = withProgress(chunksOf(source, databaseBytes), {
-        title: `copying ${from}`,
-        totalBytes: databaseBytes,
-      });
-      for await (const chunk of content) {
-        await target.write(chunk, 0, chunk.length, position);
-        position += chunk.length;
-      }
-      await target.sync();
-    } finally {
-      await target.close();
+    let position = 0;
+    const content = withProgress(chunksOf(source, databaseBytes), {
+      title: `copying ${from}`,
+      totalBytes: databaseBytes,
+    });
+    for await (const chunk of content) {
+      await target.write(chunk, 0, chunk.length, position);
+      position += chunk.length;
     }
+    await target.sync();
   } finally {
-    await source.close();
+    await target.close();
   }
 }
 

@@ -24,17 +24,13 @@ export async function withZipEntries<T>(
   path: string,
   work: (entries: readonly ZipEntry[]) => Promise<T>,
 ): Promise<T> {
-  const file = await open(path, 'r');
-  try {
-    const { size } = await file.stat();
-    const zip = await fromRandomAccessReaderPromise(new FileReader(file), size, OPTIONS).catch(
-      damaged,
-    );
-    if (zip.entryCount > MAX_ENTRIES) throw new Error('its list of files is too large');
-    return await work(await entriesOf(zip).catch(damaged));
-  } finally {
-    await file.close();
-  }
+  await using file = await open(path, 'r');
+  const { size } = await file.stat();
+  const zip = await fromRandomAccessReaderPromise(new FileReader(file), size, OPTIONS).catch(
+    damaged,
+  );
+  if (zip.entryCount > MAX_ENTRIES) throw new Error('its list of files is too large');
+  return await work(await entriesOf(zip).catch(damaged));
 }
 
 /** yauzl's own file reader throws an uncatchable error if a damaged ZIP64 offset is above 2⁵³. */

@@ -20,41 +20,37 @@ export async function restorePrefix(
 ): Promise<Outcome> {
   const { source, operator } = restore;
   const { access, selection, policy } = target;
-  const client = openClient(access);
-  try {
-    // A replay can take minutes, so fail first if the cluster is unreachable.
-    await surveyMembers(client);
-    const point = await pointFor(restore, choice, client, namespaceKeys(selection));
-    return await withStateAt(source, point, async (past): Promise<Outcome> => {
-      const difference = await differenceOf(past, client, selection);
-      const writes = keysToWrite(difference.keys, policy);
-      const warnings = [
-        ...point.warnings,
-        ...(await kubernetesWarnings(past, client, selection, writes)),
-      ];
-      const stopped = await reviewPlan(
-        { ...restore, point: { ...point, warnings } },
-        target,
-        difference,
-      );
-      if (stopped !== undefined) return stopped;
-      const report = await writeBack(past, client, difference.keys, {
-        ...policy,
-        onProgress: (done, total) => operator.onKeysWritten(done, total),
-      });
-      const written = writes.filter(({ key }) => !report.skipped.includes(key));
-      const collected = await rewriteCollected(client, written, (keys) =>
-        writeBack(past, client, keys, policy),
-      );
-      if (collected.length > 0)
-        throw new Error(
-          `${report.written} keys were restored, but Kubernetes keeps deleting these, probably because their owners are missing: ${printable(collected.join(', '))}. Add the owners with --prefix, and run the command again`,
-        );
-      return { kind: 'prefix', point: { ...point, revision: past.revision }, report, policy };
+  using client = openClient(access);
+  // A replay can take minutes, so fail first if the cluster is unreachable.
+  await surveyMembers(client);
+  const point = await pointFor(restore, choice, client, namespaceKeys(selection));
+  return await withStateAt(source, point, async (past): Promise<Outcome> => {
+    const difference = await differenceOf(past, client, selection);
+    const writes = keysToWrite(difference.keys, policy);
+    const warnings = [
+      ...point.warnings,
+      ...(await kubernetesWarnings(past, client, selection, writes)),
+    ];
+    const stopped = await reviewPlan(
+      { ...restore, point: { ...point, warnings } },
+      target,
+      difference,
+    );
+    if (stopped !== undefined) return stopped;
+    const report = await writeBack(past, client, difference.keys, {
+      ...policy,
+      onProgress: (done, total) => operator.onKeysWritten(done, total),
     });
-  } finally {
-    client.close();
-  }
+    const written = writes.filter(({ key }) => !report.skipped.includes(key));
+    const collected = await rewriteCollected(client, written, (keys) =>
+      writeBack(past, client, keys, policy),
+    );
+    if (collected.length > 0)
+      throw new Error(
+        `${report.written} keys were restored, but Kubernetes keeps deleting these, probably because their owners are missing: ${printable(collected.join(', '))}. Add the owners with --prefix, and run the command again`,
+      );
+    return { kind: 'prefix', point: { ...point, revision: past.revision }, report, policy };
+  });
 }
 
 /** The latest point is of no use for a namespace that has been deleted. */
