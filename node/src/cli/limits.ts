@@ -19,8 +19,7 @@ import { compare, op, type Client, type KeyValue } from '../client/index.ts';
 import { exactly, type Program } from '../terminal/commands.ts';
 import { UsageError } from '../terminal/errors.ts';
 import { textFlag, type FlagSpec, type Flags } from '../terminal/flags.ts';
-import { WRITE_OUT, formatOf } from '../terminal/output.ts';
-import { drawTable } from '../terminal/table.ts';
+import { WRITE_OUT, formatOf, printRows } from '../terminal/output.ts';
 import { CLIENT_GLOBALS, GLOBAL_FLAGS, withClient } from './ctl/session.ts';
 
 const FLAG_NAMES: Readonly<Record<LimitName, string>> = {
@@ -171,20 +170,15 @@ async function remove(subject: Subject, flags: Flags): Promise<void> {
 async function list(flags: Flags): Promise<void> {
   const format = formatOf(flags);
   const all = await withClient(flags, read);
-  if (format === 'json') {
-    const rows = all.map(({ subject, limits }) => ({ ...subject, ...limits }));
-    process.stdout.write(`${printable(JSON.stringify(rows))}\n`);
-    return;
-  }
-  if (format === 'table') {
+  if (format !== 'simple') {
+    const json = all.map(({ subject, limits }) => ({ ...subject, ...limits }));
     const headers = ['kind', 'name', ...Object.values(FLAG_NAMES)];
     const rows = all.map(({ subject: { kind, name }, limits }) => [
       kind,
       name,
       ...LIMIT_NAMES.map((limit) => String(limits[limit] ?? '')),
     ]);
-    process.stdout.write(drawTable(headers, rows));
-    return;
+    return printRows(flags, { headers, rows, json });
   }
   for (const { subject, limits } of all)
     process.stdout.write(`${textOf(subject)}: ${wordsOf(limits)}\n`);

@@ -61,10 +61,10 @@ export const repeatableFlag = (name: string, usage: string): FlagSpec => ({
   isRepeatable: true,
 });
 
-export const boolFlag = (name: string, usage: string): FlagSpec => ({
+export const boolFlag = (name: string, usage: string, fallback = false): FlagSpec => ({
   name,
   kind: 'bool',
-  fallback: 'false',
+  fallback: String(fallback),
   usage,
 });
 

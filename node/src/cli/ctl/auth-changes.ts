@@ -10,10 +10,7 @@ import { unaryCall } from './session.ts';
 /** Output formats that these commands support. */
 export const CHANGE_FORMATS = ['json', 'fields', 'protobuf'] as const;
 
-interface Change<Request, Response> {
-  readonly name: string;
-  readonly summary: string;
-  readonly examples: readonly string[];
+interface Change<Request, Response> extends Omit<Command, 'parameters' | 'run'> {
   /** One entry per argument. */
   readonly parameters: readonly string[];
   readonly method: Method<Request, Response>;
@@ -25,21 +22,16 @@ interface WithHeader {
   readonly header: ResponseHeader | undefined;
 }
 
-export function changeCommand<Request, Response extends WithHeader>({
-  name,
-  summary,
-  examples,
-  parameters,
-  ...change
-}: Change<Request, Response>): Command {
+export function changeCommand<Request, Response extends WithHeader>(
+  change: Change<Request, Response>,
+): Command {
+  const { parameters, method, request, text, ...command } = change;
   return {
-    name,
-    summary,
-    examples,
+    ...command,
     parameters: parameters.join(' '),
     run: inFormats(CHANGE_FORMATS, async (args, flags) => {
-      const given = exactly(args, name, ...parameters);
-      await makeChange(flags, change.method, change.request(...given), change.text(...given));
+      const given = exactly(args, command.name, ...parameters);
+      await makeChange(flags, method, request(...given), text(...given));
     }),
   };
 }

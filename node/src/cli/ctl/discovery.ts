@@ -9,10 +9,7 @@ export const DISCOVERY_FLAGS: readonly FlagSpec[] = [
     short: 'd',
   },
   textFlag('discovery-srv-name', '', 'Service name suffix to use in the SRV query.'),
-  {
-    ...boolFlag('insecure-discovery', 'Accept endpoints without TLS from SRV records.'),
-    fallback: 'true',
-  },
+  boolFlag('insecure-discovery', 'Accept endpoints without TLS from SRV records.', true),
 ];
 
 type Resolve = (

@@ -56,19 +56,14 @@ export async function chosenEndpoints(flags: Flags): Promise<string[]> {
   return [...new Set(members.flatMap((member) => member.clientUrls))];
 }
 
-interface EndpointResponse<Response> {
-  readonly endpoint: string;
-  readonly response: Response;
-}
-
 /** Queries every endpoint. Failures are printed and set the exit code, but do not stop the loop. */
 async function queryAll<Request, Response>(
   flags: Flags,
   what: string,
   method: Method<Request, Response>,
   request: Partial<Request>,
-): Promise<EndpointResponse<Response>[]> {
-  const responses: EndpointResponse<Response>[] = [];
+) {
+  const responses: { endpoint: string; response: Response }[] = [];
   for (const endpoint of await chosenEndpoints(flags)) {
     try {
       const call = (transport: Transport) => query(transport, method, request);

@@ -3,7 +3,7 @@ import { encode, type Codec } from '../../wire/index.ts';
 import type { Command } from '../../terminal/commands.ts';
 import { UnsupportedError } from '../../terminal/errors.ts';
 import { boolFlag, type FlagSpec, type Flags } from '../../terminal/flags.ts';
-import { WRITE_OUT, jsonText } from '../../terminal/output.ts';
+import { WRITE_OUT, jsonText, type Rows } from '../../terminal/output.ts';
 import { drawTable } from '../../terminal/table.ts';
 import { bytesFromEscaped } from '../../base/escaped-bytes.ts';
 import { messageJson } from './message-json.ts';
@@ -60,13 +60,8 @@ export interface Views<Message> {
   json?(): unknown;
   /** Lines of `"Name" : value`. */
   fields?(hex: boolean): readonly string[];
-  readonly table?: Table;
+  readonly table?: Omit<Rows, 'json'>;
   simple(): void;
-}
-
-interface Table {
-  readonly headers: readonly string[];
-  readonly rows: readonly (readonly string[])[];
 }
 
 export function printResponse<Message>(flags: Flags, views: Views<Message>): void {

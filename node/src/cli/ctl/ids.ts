@@ -1,4 +1,5 @@
 // Parses the hexadecimal IDs used on the command line.
+import { parseId } from '../../base/index.ts';
 import { UsageError } from '../../terminal/errors.ts';
 
 /** @throws UsageError */
@@ -14,10 +15,9 @@ export function leaseIdOf(text: string): bigint {
 
 /** @throws UsageError */
 export function memberIdOf(text: string): bigint {
-  if (!/^[0-9a-fA-F]{1,16}$/.test(text)) {
-    throw new UsageError(
-      `invalid member ID ${JSON.stringify(text)}: use the hexadecimal ID that "member list" prints`,
-    );
-  }
-  return BigInt(`0x${text}`);
+  const id = parseId(text);
+  if (id !== undefined) return id;
+  throw new UsageError(
+    `invalid member ID ${JSON.stringify(text)}: use the hexadecimal ID that "member list" prints`,
+  );
 }

@@ -1,5 +1,4 @@
 // get, put, del and compaction.
-import type { Client } from '../../client/index.ts';
 import { toClientError } from '../../client/errors.ts';
 import {
   KVService,
@@ -95,11 +94,6 @@ export function showRange(flags: Flags, response: RangeResponse, valueOnly = fal
     fields: (hex) => rangeFields(response, hex),
     simple: () => printRange(flags, response, valueOnly),
   });
-}
-
-/** Fetches a key in the form that `showRange` prints. */
-export async function getKey(client: Client, key: string): Promise<RangeResponse> {
-  return RangeResponse.create(await client.range(key));
 }
 
 /** Merges a streamed response into one. */

@@ -11,7 +11,7 @@ import { EXIT_BAD_CONNECTION, ExitError, UsageError } from '../../terminal/error
 import { boolFlag, type Flags } from '../../terminal/flags.ts';
 import { escapedFromBytes } from '../../base/escaped-bytes.ts';
 import { headerFields, leaseField, timeToLiveFields } from './fields.ts';
-import { formatOf, inFormats, printResponse, print } from './format.ts';
+import { formatOf, inFormats, print, printLines, printResponse } from './format.ts';
 import { leaseIdOf } from './ids.ts';
 import { stopRequest } from './interruption.ts';
 import { headerJson } from './message-json.ts';
@@ -144,9 +144,7 @@ async function list(_: readonly string[], flags: Flags): Promise<void> {
       ...leases.map(({ id }) => leaseField('ID', id, hex)),
     ],
     simple: () =>
-      print(
-        [`found ${leases.length} leases`, ...leases.map(({ id }) => leaseText(id)), ''].join('\n'),
-      ),
+      printLines([`found ${leases.length} leases`, ...leases.map(({ id }) => leaseText(id))]),
   });
 }
 

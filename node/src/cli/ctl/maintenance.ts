@@ -9,7 +9,7 @@ import {
   EtcdError,
   StatusError,
 } from '../../base/index.ts';
-import type { Client, MaintenanceClient } from '../../client/index.ts';
+import type { Client } from '../../client/index.ts';
 import { BULK_CHANNEL } from '../../client/options.ts';
 import type { Transport } from '../../client/transport.ts';
 import { AlarmAction, MaintenanceService, type AlarmMember } from '../../wire/gen/rpc.ts';
@@ -135,10 +135,13 @@ async function defragment(_: readonly string[], flags: Flags): Promise<void> {
   for (const endpoint of await chosenEndpoints(flags)) {
     const startedMs = performance.now();
     const took = (): string => `took ${durationText(performance.now() - startedMs)}`;
+    const work = async ({ maintenance }: Client): Promise<void> => {
+      // Defragmentation has no timeout, so first check that the member is reachable.
+      await maintenance.status(endpoint);
+      await maintenance.defragment(endpoint);
+    };
     try {
-      await withClient(flags, ({ maintenance }) => defragmentOne(maintenance, endpoint), [
-        endpoint,
-      ]);
+      await withClient(flags, work, [endpoint]);
       print(`Finished defragmenting etcd member[${endpoint}]. ${took()}\n`);
     } catch (error) {
       const reason = failureText(error);
@@ -148,12 +151,6 @@ async function defragment(_: readonly string[], flags: Flags): Promise<void> {
       process.exitCode = EXIT_ERROR;
     }
   }
-}
-
-async function defragmentOne(maintenance: MaintenanceClient, endpoint: string): Promise<void> {
-  // Defragmentation has no timeout, so first check that the member is reachable.
-  await maintenance.status(endpoint);
-  await maintenance.defragment(endpoint);
 }
 
 async function alarms(action: 'list' | 'disarm', flags: Flags): Promise<void> {

@@ -6,13 +6,13 @@ import {
   type MemberAddResponse,
   type ResponseHeader,
 } from '../../wire/gen/rpc.ts';
-import type { Codec } from '../../wire/index.ts';
+import type { Codec, Method } from '../../wire/index.ts';
 import { exactly, type Command } from '../../terminal/commands.ts';
 import { UsageError } from '../../terminal/errors.ts';
 import { boolFlag, textFlag, type FlagSpec, type Flags } from '../../terminal/flags.ts';
 import { simpleRow } from '../../terminal/table.ts';
 import { memberFields } from './fields.ts';
-import { inFormats, printResponse, print, type Views } from './format.ts';
+import { inFormats, print, printLines, printResponse, type Views } from './format.ts';
 import { memberIdOf } from './ids.ts';
 import { messageJson } from './message-json.ts';
 import { CONSISTENCY, isSerializable } from './requests.ts';
@@ -46,14 +46,14 @@ export const MEMBER_COMMANDS: readonly Command[] = [
     parameters: '<memberID>',
     summary: 'Promote a learner to a voting member',
     examples: ['binnacle ctl member promote 8e9e05c52164694d'],
-    run: inFormats(FORMATS, promote),
+    run: change('member promote', ClusterService.memberPromote, 'promoted in'),
   },
   {
     name: 'member remove',
     parameters: '<memberID>',
     summary: 'Remove a member permanently; its ID cannot rejoin',
     examples: ['binnacle ctl member remove 8e9e05c52164694d'],
-    run: inFormats(FORMATS, remove),
+    run: change('member remove', ClusterService.memberRemove, 'removed from'),
   },
   {
     name: 'member update',
@@ -61,7 +61,7 @@ export const MEMBER_COMMANDS: readonly Command[] = [
     summary: "Update a member's peer URLs",
     examples: ['binnacle ctl member update 8e9e05c52164694d --peer-urls https://10.0.0.5:2380'],
     flags: [PEER_URLS],
-    run: inFormats(FORMATS, update),
+    run: change('member update', ClusterService.memberUpdate, 'updated in', peerUrls),
   },
 ];
 
@@ -80,17 +80,14 @@ function printAdded(name: string, { member, members, header }: MemberAddResponse
   const cluster = members.flatMap((one) =>
     one.peerUrls.map((url) => `${one.id === member?.id ? name : one.name}=${url}`),
   );
-  print(
-    [
-      `Member ${formatId(member?.id ?? 0n)} added${asLearner}to cluster ${clusterOf(header)}`,
-      '',
-      `ETCD_NAME=${JSON.stringify(name)}`,
-      `ETCD_INITIAL_CLUSTER=${JSON.stringify(cluster.join(','))}`,
-      `ETCD_INITIAL_ADVERTISE_PEER_URLS=${JSON.stringify(member?.peerUrls.join(','))}`,
-      'ETCD_INITIAL_CLUSTER_STATE="existing"',
-      '',
-    ].join('\n'),
-  );
+  printLines([
+    `Member ${formatId(member?.id ?? 0n)} added${asLearner}to cluster ${clusterOf(header)}`,
+    '',
+    `ETCD_NAME=${JSON.stringify(name)}`,
+    `ETCD_INITIAL_CLUSTER=${JSON.stringify(cluster.join(','))}`,
+    `ETCD_INITIAL_ADVERTISE_PEER_URLS=${JSON.stringify(member?.peerUrls.join(','))}`,
+    'ETCD_INITIAL_CLUSTER_STATE="existing"',
+  ]);
 }
 
 const clusterOf = (header: ResponseHeader | undefined): string => formatId(header?.clusterId ?? 0n);
@@ -117,52 +114,25 @@ async function list(_: readonly string[], flags: Flags): Promise<void> {
   });
 }
 
-async function promote(args: readonly string[], flags: Flags): Promise<void> {
-  const id = memberIdOf(exactly(args, 'member promote', '<memberID>')[0] ?? '');
-  const { response } = ClusterService.memberPromote;
-  printChange(
-    flags,
-    id,
-    'promoted in',
-    response,
-    await unaryCall(flags, ClusterService.memberPromote, { id }),
-  );
-}
-
-async function remove(args: readonly string[], flags: Flags): Promise<void> {
-  const id = memberIdOf(exactly(args, 'member remove', '<memberID>')[0] ?? '');
-  const { response } = ClusterService.memberRemove;
-  printChange(
-    flags,
-    id,
-    'removed from',
-    response,
-    await unaryCall(flags, ClusterService.memberRemove, { id }),
-  );
-}
-
-async function update(args: readonly string[], flags: Flags): Promise<void> {
-  const id = memberIdOf(exactly(args, 'member update', '<memberID>')[0] ?? '');
-  const { memberUpdate } = ClusterService;
-  const response = await unaryCall(flags, memberUpdate, { id, peerUrls: peerUrls(flags) });
-  printChange(flags, id, 'updated in', memberUpdate.response, response);
-}
-
 interface Membership {
   readonly header: ResponseHeader | undefined;
   readonly members: readonly Member[];
 }
 
-function printChange<Response extends Membership>(
-  flags: Flags,
-  id: bigint,
+function change<Response extends Membership>(
+  name: string,
+  method: Method<{ id: bigint; peerUrls?: string[] }, Response>,
   what: string,
-  codec: Codec<Response>,
-  response: Response,
-): void {
-  printResponse(flags, {
-    ...views(flags, codec, response),
-    simple: () => print(`Member ${formatId(id)} ${what} cluster ${clusterOf(response.header)}\n`),
+  urlsOf?: (flags: Flags) => string[],
+): Command['run'] {
+  return inFormats(FORMATS, async (args, flags) => {
+    const id = memberIdOf(exactly(args, name, '<memberID>')[0] ?? '');
+    const request = urlsOf === undefined ? { id } : { id, peerUrls: urlsOf(flags) };
+    const response = await unaryCall(flags, method, request);
+    printResponse(flags, {
+      ...views(flags, method.response, response),
+      simple: () => print(`Member ${formatId(id)} ${what} cluster ${clusterOf(response.header)}\n`),
+    });
   });
 }
 

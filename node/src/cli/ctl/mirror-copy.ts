@@ -1,7 +1,7 @@
 // Copies keys, and then their changes, from one cluster to another.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { isEtcdError, latin1FromBytes, messageOf, prefixEnd } from '../../base/index.ts';
-import { op, type Client, type KeyValue, type WatchEvent } from '../../client/index.ts';
+import { isEtcdError, keyAfter, latin1FromBytes, messageOf } from '../../base/index.ts';
+import { op, prefixEnd, type Client, type KeyValue, type WatchEvent } from '../../client/index.ts';
 import { LIMITS_PREFIX, retryDelayMs } from '../../policy/limits/limit.ts';
 
 /** Number of keys per batch in the initial copy. */
@@ -48,10 +48,10 @@ export class Mirror {
       const remaining =
         last === undefined
           ? source.getAll(prefix, options)
-          : source.getAll(Buffer.concat([last, new Uint8Array(1)]), {
+          : source.getAll(keyAfter(last), {
               ...options,
               prefix: false,
-              rangeEnd: endOf(prefix),
+              rangeEnd: prefixEnd(Buffer.from(prefix)),
             });
       let page: KeyValue[] = [];
       for await (const pair of remaining) {
@@ -137,8 +137,3 @@ export class Mirror {
 }
 
 const isLimit = ({ key }: Change): boolean => latin1FromBytes(key).startsWith(LIMITS_PREFIX);
-
-function endOf(prefix: string): Uint8Array {
-  const end = prefixEnd(latin1FromBytes(Buffer.from(prefix)));
-  return end === '' ? new Uint8Array(1) : Buffer.from(end, 'latin1');
-}

@@ -33,13 +33,11 @@ export const MIRROR_COMMAND: Command = {
       '',
       "Path to the CA bundle used to verify the destination's certificate.",
     ),
-    {
-      ...boolFlag(
-        'dest-insecure-transport',
-        'Connect without TLS if the destination has no scheme.',
-      ),
-      fallback: 'true',
-    },
+    boolFlag(
+      'dest-insecure-transport',
+      'Connect without TLS if the destination has no scheme.',
+      true,
+    ),
     textFlag('dest-user', '', 'User name at the destination, as NAME or NAME:PASSWORD.'),
     textFlag(
       'dest-password',

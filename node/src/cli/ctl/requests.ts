@@ -82,22 +82,15 @@ const TARGETS = {
 export function getRequest(args: readonly Uint8Array[], flags: Flags): RangeRequest {
   const [keysOnly, countOnly] = [flags.bool('keys-only'), flags.bool('count-only')];
   if (keysOnly && countOnly) throw new UsageError('use only one of --keys-only and --count-only');
+  const range = { ...keyRangeOf('get', args, flags), ...sortOf(flags) };
+  const [minCreateRevision, maxCreateRevision] = between(flags, 'min-create-rev', 'max-create-rev');
+  const [minModRevision, maxModRevision] = between(flags, 'min-mod-rev', 'max-mod-rev');
   return RangeRequest.create({
-    ...keyRangeOf('get', args, flags),
-    ...sortOf(flags),
-    ...between(
-      flags,
-      'min-create-rev',
-      'max-create-rev',
-      (minCreateRevision, maxCreateRevision) => ({
-        minCreateRevision,
-        maxCreateRevision,
-      }),
-    ),
-    ...between(flags, 'min-mod-rev', 'max-mod-rev', (minModRevision, maxModRevision) => ({
-      minModRevision,
-      maxModRevision,
-    })),
+    ...range,
+    minCreateRevision,
+    maxCreateRevision,
+    minModRevision,
+    maxModRevision,
     limit: flags.number('limit'),
     revision: flags.number('rev'),
     serializable: isSerializable(flags),
@@ -135,16 +128,11 @@ function chosen<Value>(flags: Flags, name: string, values: Readonly<Record<strin
   );
 }
 
-function between<Bounds>(
-  flags: Flags,
-  least: string,
-  most: string,
-  named: (min: number, max: number) => Bounds,
-): Bounds {
+function between(flags: Flags, least: string, most: string): [min: number, max: number] {
   const [min, max] = [flags.number(least), flags.number(most)];
   if (max > 0 && min > max)
     throw new UnsupportedError(`--${least}=${min} is greater than --${most}=${max}`);
-  return named(min, max);
+  return [min, max];
 }
 
 /** @param standardInput reads the value if it is not an argument */

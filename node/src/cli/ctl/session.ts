@@ -39,10 +39,7 @@ export const GLOBAL_FLAGS: readonly FlagSpec[] = [
     'insecure-skip-tls-verify',
     'Skip server certificate verification. Use only for testing.',
   ),
-  {
-    ...boolFlag('insecure-transport', 'Connect without TLS to endpoints that have no scheme.'),
-    fallback: 'true',
-  },
+  boolFlag('insecure-transport', 'Connect without TLS to endpoints that have no scheme.', true),
   ...LOGIN_FLAGS,
   ...DISCOVERY_FLAGS,
   durationFlag('command-timeout', '5s', 'Timeout for short-running commands.'),

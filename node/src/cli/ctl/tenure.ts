@@ -1,8 +1,9 @@
 // What lock and elect share: a session that lasts as long as the command, and a key that it holds.
 import type { Client, Session } from '../../client/index.ts';
 import type { Flags } from '../../terminal/flags.ts';
+import { RangeResponse } from '../../wire/gen/rpc.ts';
 import { aborted, interruption } from './interruption.ts';
-import { getKey, showRange } from './kv.ts';
+import { showRange } from './kv.ts';
 import { withClient } from './session.ts';
 
 export interface Tenure {
@@ -30,7 +31,7 @@ export function withTenure(
   return withClient(flags, async (client) => {
     const session = await client.session(ttl > 0 ? { ttl } : {});
     const hold: Tenure['hold'] = async (key, what) => {
-      const response = await getKey(client, key);
+      const response = RangeResponse.create(await client.range(key));
       if (what === 'the lock' && response.kvs.length === 0)
         throw new Error(`lost ${what}, because the key ${key} was deleted`);
       showRange(flags, response);

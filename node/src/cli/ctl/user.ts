@@ -14,10 +14,11 @@ import { splitOnce } from '../../base/text.ts';
 
 const LIST_FORMATS = ['json', 'protobuf'] as const;
 
-const INTERACTIVE: FlagSpec = {
-  ...boolFlag('interactive', 'Prompt for the password. If false, read it from standard input.'),
-  fallback: 'true',
-};
+const INTERACTIVE: FlagSpec = boolFlag(
+  'interactive',
+  'Prompt for the password. If false, read it from standard input.',
+  true,
+);
 
 export const USER_COMMANDS: readonly Command[] = [
   {

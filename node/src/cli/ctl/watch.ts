@@ -157,8 +157,7 @@ async function follow(
  * command
  */
 async function watchLines(flags: Flags, client: Client, signal: AbortSignal): Promise<void> {
-  let fail: (error: unknown) => void = () => {};
-  const failed = new Promise<never>((_, reject) => (fail = reject));
+  const { promise: failed, reject: fail } = Promise.withResolvers<never>();
   const interrupted = new Promise<undefined>((resolve) =>
     signal.addEventListener('abort', () => resolve(undefined)),
   );

@@ -23,13 +23,11 @@ export async function callMigration(
         [endpoint],
       );
     } catch (error) {
-      if (hasStatus(error, GrpcStatus.FailedPrecondition)) throw error;
-      if (!hasStatus(error, GrpcStatus.Unimplemented)) errors.push(error);
+      const status = error instanceof StatusError ? error.status : undefined;
+      if (status === GrpcStatus.FailedPrecondition) throw error;
+      if (status !== GrpcStatus.Unimplemented) errors.push(error);
     }
   }
   if (errors.length > 0) throw errors[0];
   return undefined;
 }
-
-const hasStatus = (error: unknown, status: number): boolean =>
-  error instanceof StatusError && error.status === status;
