@@ -1,6 +1,5 @@
 // `binnacle recover`: shows which surviving disk is newest and what would be lost, and prompts before recovery/quorum turns that disk
 // into a single-member cluster.
-import { createInterface } from 'node:readline/promises';
 import { formatId, sizeText } from '../base/index.ts';
 import { keepOnlyMember } from '../cluster-access/local-cluster.ts';
 import { commandLineFor } from '../platform/index.ts';
@@ -25,6 +24,7 @@ import { boolFlag, listFlag, textFlag, type FlagSpec, type Flags } from '../term
 import { drawTable } from '../terminal/table.ts';
 import { podContext } from './recover/pod-context.ts';
 import { tool } from '../recovery/offline/world.ts';
+import { promptLine } from '../terminal/password.ts';
 import { soleCommand } from '../terminal/program.ts';
 
 const FLAGS: readonly FlagSpec[] = [
@@ -176,14 +176,11 @@ async function isConfirmed({ survivor }: RecoveryPlan, given: string): Promise<b
     if (given === wanted) return true;
     throw new UsageError(`--yes is ${given}, but the cluster ID is ${wanted}`);
   }
-  if (!process.stdin.isTTY)
-    throw new UsageError(
-      `cannot prompt for confirmation without a terminal: add --yes ${wanted} to continue`,
-    );
-  const terminal = createInterface({ input: process.stdin, output: process.stdout });
-  const typed = await terminal.question(`Type the cluster ID (${wanted}) to continue: `);
-  terminal.close();
-  return typed.trim() === wanted;
+  const typed = await promptLine(`Type the cluster ID (${wanted}) to continue: `);
+  if (typed !== undefined) return typed === wanted;
+  throw new UsageError(
+    `cannot prompt for confirmation without a terminal: add --yes ${wanted} to continue`,
+  );
 }
 
 const localNextText = (): string =>

@@ -12,7 +12,7 @@ import {
 } from '../terminal/flags.ts';
 import { formatOf } from './ctl/format.ts';
 import { CLIENT_GLOBALS } from './ctl/session.ts';
-import { Members, type MemberReport } from './top/members.ts';
+import { Members } from './top/members.ts';
 import { reportJson } from './top/json.ts';
 import { View } from './top/view.ts';
 import { JSON_OUT } from '../terminal/output.ts';
@@ -72,17 +72,8 @@ async function show(flags: Flags, members: Members): Promise<void> {
   }
   await sleep(intervalMs);
   const reports = await members.reports();
-  print(format === 'json', flags.number('limit'), view, reports, first);
-}
-
-function print(
-  isJson: boolean,
-  limit: number,
-  view: View,
-  reports: readonly MemberReport[],
-  former: readonly MemberReport[],
-): void {
-  view.take(reports, former);
-  const text = isJson ? reportJson(reports, former) : view.text(limit);
+  const limit = flags.number('limit');
+  view.take(reports, first);
+  const text = format === 'json' ? reportJson(reports, first) : view.text(limit);
   process.stdout.write(`${printableLines(text)}\n`);
 }

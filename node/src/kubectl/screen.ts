@@ -1,6 +1,6 @@
 // Terminal output and prompts.
-import { createInterface } from 'node:readline/promises';
 import { printableLines } from '../base/index.ts';
+import { promptLine } from '../terminal/password.ts';
 import { Problem } from '../terminal/problem.ts';
 
 export interface Screen {
@@ -20,15 +20,7 @@ const printableWithColors = (text: string): string =>
 export const terminal: Screen = {
   color: process.stdout.isTTY && (process.env['NO_COLOR'] ?? '') === '',
   line: (text = '') => process.stdout.write(`${printableWithColors(text)}\n`),
-  async ask(question) {
-    if (!process.stdin.isTTY) return undefined;
-    const lines = createInterface({ input: process.stdin, output: process.stdout });
-    try {
-      return (await lines.question(question)).trim();
-    } finally {
-      lines.close();
-    }
-  },
+  ask: promptLine,
 };
 
 /** @throws Problem if there is no terminal and --yes was not given */

@@ -9,6 +9,7 @@ import {
 } from '../kubernetes/index.ts';
 import { paint, type Paint } from '../terminal/paint.ts';
 import { ageText } from '../base/index.ts';
+import { alignedLines } from '../terminal/table.ts';
 import { DAMAGED, type MemberRow, type StatusModel } from './status-model.ts';
 
 /** A footer line and its style. */
@@ -29,24 +30,16 @@ const HEADERS = [
   'VERSION',
 ];
 /** Numeric columns are right-aligned. */
-const RIGHT = new Set([3, 4, 5]);
+const RIGHT = [3, 4, 5];
 
 export function statusLines(model: StatusModel, now: Date, color: boolean): string[] {
   const ready = model.members.filter(({ state }) => state === 'ready').length;
-  const rows = model.members.map(cellsOf);
-  const widths = HEADERS.map((header, i) =>
-    Math.max(header.length, ...rows.map((row) => row[i]!.length)),
-  );
-  const line = (cells: readonly string[]): string =>
-    `  ${cells
-      .map((cell, i) => (RIGHT.has(i) ? cell.padStart(widths[i]!) : cell.padEnd(widths[i]!)))
-      .join('   ')
-      .trimEnd()}`;
+  const [titles, ...rows] = alignedLines([HEADERS, ...model.members.map(cellsOf)], '   ', RIGHT);
   return [
     `${paint(model.name, 'bold', color)}  ${model.desired === 0 ? 'stopped' : `${ready} of ${model.desired} members ready`} · ${model.image}`,
     '',
-    paint(line(HEADERS), 'dim', color),
-    ...rows.map((row, i) => painted(line(row), model.members[i]!, color)),
+    paint(`  ${titles}`, 'dim', color),
+    ...rows.map((row, i) => painted(`  ${row}`, model.members[i]!, color)),
     '',
     ...upkeepLines(model, now).map(
       ([text, style]) => `  ${style === undefined ? text : paint(text, style, color)}`,

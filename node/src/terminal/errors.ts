@@ -14,10 +14,7 @@ const EXIT_BAD_ARGUMENTS = 128;
 
 /** The command line is invalid. */
 export class UsageError extends Error {
-  constructor(message: string) {
-    super(message);
-    this.name = 'UsageError';
-  }
+  override readonly name = 'UsageError';
 }
 
 /** A flag is unknown or has an invalid value. etcd's tools exit with status 1 for this. */
@@ -25,10 +22,7 @@ export class InvalidFlagError extends UsageError {}
 
 /** Standard input is invalid or incomplete. */
 export class InputError extends Error {
-  constructor(message: string) {
-    super(message);
-    this.name = 'InputError';
-  }
+  override readonly name = 'InputError';
 }
 
 /** A failure with a specific exit code. */

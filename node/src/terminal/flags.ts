@@ -4,6 +4,7 @@ import {
   FlagError,
   REPEAT_SEPARATOR,
   parseCommandLine,
+  type FlagSyntax,
   type ParsedCommandLine,
   wholeNumberHint,
 } from '../base/index.ts';
@@ -12,12 +13,7 @@ import { durationMs } from '../server-flags/duration.ts';
 import { integerOf } from '../server-flags/go-integer.ts';
 import { InvalidFlagError } from './errors.ts';
 
-export interface FlagSpec {
-  readonly name: string;
-  /** A single letter. */
-  readonly short?: string;
-  /** An alternative letter. */
-  readonly alias?: string;
+export interface FlagSpec extends FlagSyntax {
   /** A `bool` accepts a value only after `=`. */
   readonly kind: 'bool' | 'text';
   /** The value type shown in help. Defaults to `string` or `bool`, according to `kind`. */
@@ -28,10 +24,6 @@ export interface FlagSpec {
   readonly isHidden?: boolean;
   /** Values offered by shell completion. */
   readonly choices?: readonly string[];
-  /** Repeating the flag appends to its comma-separated value. */
-  readonly isList?: boolean;
-  /** May be repeated; see `Flags.all`. */
-  readonly isRepeatable?: boolean;
 }
 
 export const textFlag = (name: string, fallback: string, usage: string): FlagSpec => ({
@@ -145,12 +137,8 @@ export class Flags {
   }
 }
 
-export interface ParsedLine {
+export interface ParsedLine extends Omit<ParsedCommandLine, 'values'> {
   readonly flags: Flags;
-  /** The positional arguments. */
-  readonly words: readonly string[];
-  /** The positional arguments after `--`; undefined if there is no `--`. */
-  readonly afterDashes: readonly string[] | undefined;
 }
 
 /**

@@ -1,4 +1,4 @@
-// Password prompts.
+// Prompts for passwords and confirmations.
 import { createInterface } from 'node:readline/promises';
 import { Writable } from 'node:stream';
 import { UsageError } from './errors.ts';
@@ -34,4 +34,11 @@ export async function promptNewPassword(user: string): Promise<string> {
   const again = await promptPassword('Repeat the password: ');
   if (password !== again) throw new UsageError('the two passwords differ; run the command again');
   return password;
+}
+
+/** Returns the trimmed line, or undefined if standard input is not a terminal. */
+export async function promptLine(question: string): Promise<string | undefined> {
+  if (!process.stdin.isTTY) return undefined;
+  const lines = createInterface({ input: process.stdin, output: process.stdout });
+  return (await lines.question(question).finally(() => lines.close())).trim();
 }

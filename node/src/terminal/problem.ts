@@ -1,7 +1,4 @@
 /** An error that the user can fix. It is printed without a stack trace. */
 export class Problem extends Error {
-  constructor(message: string) {
-    super(message);
-    this.name = 'Problem';
-  }
+  override readonly name = 'Problem';
 }

@@ -34,3 +34,11 @@ function centred(text: string, width: number): string {
 export function simpleRow(cells: readonly string[]): string {
   return `${printable(cells.join(', '))}\n`;
 }
+
+/** Pads each column to its widest cell. The columns at the indexes in `right` are right-aligned. */
+export function alignedLines(rows: (readonly string[])[], gap: string, right: number[] = []) {
+  const widths = (rows[0] ?? []).map((_, i) => Math.max(...rows.map((row) => row[i]?.length ?? 0)));
+  const pad = (cell: string, i: number): string =>
+    right.includes(i) ? cell.padStart(widths[i]!) : cell.padEnd(widths[i]!);
+  return rows.map((row) => row.map(pad).join(gap).trimEnd());
+}

@@ -19,6 +19,7 @@ import type { KitFile } from '../../kubernetes/index.ts';
 import type { Flags } from '../../terminal/flags.ts';
 import { formatOf, printRows, type Rows } from '../../terminal/output.ts';
 import { note } from '../../terminal/progress.ts';
+import { alignedLines } from '../../terminal/table.ts';
 import { sourceOwnerOf } from './archive-flags.ts';
 import { boundOf } from './changes.ts';
 import { keyOf } from './settings.ts';
@@ -140,24 +141,13 @@ export function printBackups(
 }
 
 function printTable(flags: Flags, table: Rows): void {
-  if (formatOf(flags) === 'simple' && table.rows.length > 0)
-    process.stdout.write(printableLines(alignedText([table.headers, ...table.rows])));
-  else printRows(flags, table);
+  if (formatOf(flags) !== 'simple' || table.rows.length === 0) return printRows(flags, table);
+  const lines = alignedLines([table.headers, ...table.rows], '  ');
+  process.stdout.write(printableLines(`${lines.join('\n')}\n`));
 }
 
 function stateOf({ verified, failed }: Manifest, defect: string | undefined): string {
   if (defect !== undefined) return `FAILED: ${defect}`;
   if (failed !== null) return `FAILED: ${failed.reason}`;
   return verified === null ? 'not yet' : verified.at.replace(/\.\d+Z$/, 'Z');
-}
-
-function alignedText(rows: readonly (readonly string[])[]): string {
-  const widths = (rows[0] ?? []).map((_, i) =>
-    Math.max(...rows.map((row) => (row[i] ?? '').length)),
-  );
-  return rows
-    .map(
-      (row) => `${row.map((cell, i) => cell.padEnd(widths[i] ?? 0)).join('  ')}`.trimEnd() + '\n',
-    )
-    .join('');
 }

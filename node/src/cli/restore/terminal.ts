@@ -1,5 +1,4 @@
 // Prints the plan and the outcome of a restore, and prompts for its confirmation.
-import { createInterface } from 'node:readline/promises';
 import { bytesFromLatin1, durationText, messageOf } from '../../base/index.ts';
 import { PLAN_FORMAT_VARIABLE, planLine } from '../../kubernetes/plan-line.ts';
 import type { Operator, Outcome, Plan } from '../../recovery/index.ts';
@@ -12,6 +11,7 @@ import { lostPlanText, newClusterPlanText, planText } from './plan-text.ts';
 import { countText, pointName, rowsText, selectionFlags, stateRows } from './point-text.ts';
 import { prefixPlanText } from './prefix-text.ts';
 import { wasIgnored } from '../../platform/process/signals.ts';
+import { promptLine } from '../../terminal/password.ts';
 
 const EXIT_SIGINT = 130;
 /** npm forwards the Ctrl-C that the terminal already delivered. */
@@ -132,16 +132,9 @@ async function isConfirmed(cluster: string, yes: string): Promise<boolean> {
       `--yes=${yes} does not match the cluster name ${cluster}; nothing was changed`,
     );
   }
-  if (!process.stdin.isTTY) {
-    throw new UsageError(
-      `cannot prompt for confirmation without a terminal: confirm with --yes=${cluster}`,
-    );
-  }
-  const lines = createInterface({ input: process.stdin, output: process.stdout });
-  try {
-    const typed = await lines.question(`Type the cluster name (${cluster}) to restore: `);
-    return typed.trim() === cluster;
-  } finally {
-    lines.close();
-  }
+  const typed = await promptLine(`Type the cluster name (${cluster}) to restore: `);
+  if (typed !== undefined) return typed === cluster;
+  throw new UsageError(
+    `cannot prompt for confirmation without a terminal: confirm with --yes=${cluster}`,
+  );
 }

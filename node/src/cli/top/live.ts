@@ -1,4 +1,5 @@
 // The live table, drawn on the terminal's alternate screen.
+import { setTimeout as sleep } from 'node:timers/promises';
 import { styleText } from 'node:util';
 import { messageOf, printable } from '../../base/index.ts';
 import type { MemberReport, Members } from './members.ts';
@@ -22,12 +23,13 @@ export async function runLive(
   intervalMs: number,
 ): Promise<void> {
   const screen = new LiveScreen(view);
+  const { signal } = screen.quit;
   view.take(first, []);
   screen.open();
   try {
-    for (let former = first; !screen.isOver;) {
-      await screen.wait(intervalMs);
-      if (screen.isOver) return;
+    for (let former = first; !signal.aborted;) {
+      await sleep(intervalMs, undefined, { signal }).catch(() => {});
+      if (signal.aborted) return;
       try {
         const reports = await members.reports();
         view.take(reports, former);
@@ -44,13 +46,12 @@ export async function runLive(
 }
 
 class LiveScreen {
-  isOver = false;
+  readonly quit = new AbortController();
   /** Why the displayed data is stale. */
   problem: string | undefined;
   private readonly view: View;
   private showsClients = false;
   private from = 0;
-  private wake: () => void = () => {};
   private readonly onKey = (key: string): void => this.press(key);
   private readonly onResize = (): void => this.draw();
 
@@ -75,17 +76,6 @@ class LiveScreen {
     stdout.write(CLOSE);
   }
 
-  /** Returns early if the user quits. */
-  async wait(delayMs: number): Promise<void> {
-    await new Promise<void>((resolve) => {
-      const timer = setTimeout(resolve, delayMs);
-      this.wake = () => {
-        clearTimeout(timer);
-        resolve();
-      };
-    });
-  }
-
   draw(): void {
     const { columns, rows } = process.stdout;
     const table = this.showsClients ? this.view.clients : this.view.prefixes;
@@ -107,11 +97,7 @@ class LiveScreen {
 
   private press(key: string): void {
     const table = this.showsClients ? this.view.clients : this.view.prefixes;
-    if (END_KEYS.includes(key)) {
-      this.isOver = true;
-      this.wake();
-      return;
-    }
+    if (END_KEYS.includes(key)) return this.quit.abort();
     if (key === '\t') {
       this.showsClients = !this.showsClients;
       this.from = 0;
