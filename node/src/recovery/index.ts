@@ -1,6 +1,5 @@
 // The recovery module: restores, and recovery from quorum loss. Start reading at restore.ts.
 export { claimBootstrap } from './bootstrap-from.ts';
-export type { LostCluster } from './in-place/lost-cluster.ts';
 export type { RestorePlan } from './in-place/plan.ts';
 export { listChanges, type Change } from './point-in-time/changes.ts';
 export { findRestorePoint, scopeOf, type RestorePoint } from './point-in-time/restore-point.ts';
@@ -10,7 +9,7 @@ export {
   type RestoredState,
 } from './point-in-time/restored-state.ts';
 export { verifyTimeline } from './point-in-time/verify-archive.ts';
-export type { Difference, KeyDifference } from './prefix/difference.ts';
+export type { KeyDifference } from './prefix/difference.ts';
 export type { KeySelection } from './prefix/selection.ts';
 export {
   CONFLICT_POLICIES,
@@ -29,5 +28,5 @@ export {
 } from './quorum/in-pods.ts';
 export { planForDisks, recoverDisks, surveyDisks } from './quorum/on-disks.ts';
 export { titleOf, type RecoveryPlan } from './quorum/plan.ts';
-export type { Operator, Outcome, Plan, RestoreRequest } from './request.ts';
+export type { Operator, Outcome, Plan, PointAndState, RestoreRequest } from './request.ts';
 export { restore } from './restore.ts';

@@ -189,26 +189,25 @@ export class PeerPort {
 
   private async call<T>(route: Route, request: Partial<RouteRequest>): Promise<T> {
     try {
-      return (await this.attempt(route, request)) as T; // the response comes from a member and is trusted
+      const tls = new URL(this.url).protocol === 'https:' ? tlsOf(this.access) : undefined;
+      const response = await callUrl(
+        route,
+        this.url,
+        { timeoutMs: REQUEST_TIMEOUT_MS, ...request },
+        tls,
+      );
+      const body = textOf(response);
+      if (response.status === 200) return JSON.parse(body) as T; // a member's response is trusted
+      throw new RefusedError(
+        `${this.name} rejected the request: ${errorIn(body)}`,
+        response.status,
+      );
     } catch (error) {
       if (error instanceof BackupError) throw error;
       throw new BackupError('Member', `${this.name} (${this.url}): ${messageOf(error)}`, {
         cause: error,
       });
     }
-  }
-
-  private async attempt(route: Route, request: Partial<RouteRequest>): Promise<unknown> {
-    const tls = new URL(this.url).protocol === 'https:' ? tlsOf(this.access) : undefined;
-    const response = await callUrl(
-      route,
-      this.url,
-      { timeoutMs: REQUEST_TIMEOUT_MS, ...request },
-      tls,
-    );
-    const body = textOf(response);
-    if (response.status === 200) return JSON.parse(body);
-    throw new RefusedError(`${this.name} rejected the request: ${errorIn(body)}`, response.status);
   }
 }
 

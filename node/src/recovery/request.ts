@@ -5,6 +5,7 @@ import type { KitFile } from '../kubernetes/index.ts';
 import type { LostCluster } from './in-place/lost-cluster.ts';
 import type { RestorePlan } from './in-place/plan.ts';
 import type { InPlaceReport } from './in-place/stage-and-commit.ts';
+import type { NewCluster } from './new-cluster/data-dirs.ts';
 import type { PointChoice, RestorePoint } from './point-in-time/restore-point.ts';
 import type { AuthSummary, RestoredState } from './point-in-time/restored-state.ts';
 import type { Difference } from './prefix/difference.ts';
@@ -36,14 +37,8 @@ export interface InPlaceTarget {
   readonly requiresEmpty: boolean;
 }
 
-export interface NewClusterTarget {
+export interface NewClusterTarget extends NewCluster {
   readonly kind: 'new-cluster';
-  /** NAME=URL,… */
-  readonly initialCluster: string;
-  readonly token: string;
-  /** Data directories by member name. Members that are not listed are restored elsewhere. */
-  readonly dataDirs: ReadonlyMap<string, string>;
-  readonly revisionBump: number;
   /** The operator chose `revisionBump`, so it is not raised to pass the archived revisions. */
   readonly isBumpExact: boolean;
 }

@@ -20,14 +20,11 @@ export async function restore(request: RestoreRequest, operator: Operator): Prom
   const { source, choice, target, isPlanOnly } = request;
   const catalog = await loadArchive(source.destination, scopeOf(choice));
   operator.onCatalog(catalog);
-  const point = await selectPoint(request, catalog);
+  const owned = { ...choice, owner: choice.owner ?? defaultOwner(request, catalog) };
+  const point = await selectPoint({ ...request, choice: owned }, catalog);
   const selected = { source, catalog, point, isPlanOnly, operator };
   if (target.kind === 'new-cluster') return restoreNewCluster(selected, target);
-  if (target.kind === 'prefix')
-    return restorePrefix(selected, target, {
-      ...choice,
-      owner: choice.owner ?? defaultOwner(request, catalog),
-    });
+  if (target.kind === 'prefix') return restorePrefix(selected, target, owned);
   return restoreOverCluster(selected, target);
 }
 
@@ -38,8 +35,7 @@ async function selectPoint(
   const { source, choice, target } = request;
   if (target.kind === 'in-place' && target.isUndo)
     return findUndoPoint(source, catalog, target.access);
-  const owner = choice.owner ?? defaultOwner(request, catalog);
-  const point = await findRestorePoint(source, catalog, { ...choice, owner });
+  const point = await findRestorePoint(source, catalog, choice);
   const other = newerUnderOtherName(catalog, choice, point.backup);
   if (other === undefined || other.content.revision <= point.revision) return point;
   const warning = `the newer backup ${other.name} has this cluster's ID, but was saved under the name ${ownerText(other.cluster)}, and is not used. Select it with --name`;

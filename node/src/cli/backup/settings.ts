@@ -11,7 +11,7 @@ import {
 } from '../../backup/index.ts';
 import { localCluster } from '../../cluster-access/local-cluster.ts';
 import { kitCluster } from '../../cluster-access/kit-cluster.ts';
-import type { ClusterAccess } from '../../cluster-access/access.ts';
+import type { ClusterAccess, ClusterTls } from '../../cluster-access/access.ts';
 import { nodeBackup } from '../../kubeadm/backup-settings.ts';
 import { nodeCluster, nodeDestination } from '../kubeadm/defaults.ts';
 import type { KitFile } from '../../kubernetes/index.ts';
@@ -120,16 +120,19 @@ export function hasEndpointOf(cluster: ClusterAccess, endpoints: readonly string
   return cluster.endpoints.some((url) => endpoints.map(address).includes(address(url)));
 }
 
-function givenCluster(flags: Flags, endpoints: readonly string[]): ClusterAccess {
-  const [caFile, certFile, keyFile] = [flags.text('cacert'), flags.text('cert'), flags.text('key')];
+/** @param prefix precedes the flag names `cacert`, `cert` and `key` */
+export function tlsPaths(flags: Flags, prefix = ''): ClusterTls['client'] {
+  const path = (name: string): string => flags.text(prefix + name);
+  const [caFile, certFile, keyFile] = [path('cacert'), path('cert'), path('key')];
   if ((certFile === '') !== (keyFile === ''))
-    throw new UsageError('--cert and --key must be used together');
+    throw new UsageError(`--${prefix}cert and --${prefix}key must be used together`);
+  return { ...(caFile !== '' && { caFile }), ...(certFile !== '' && { certFile, keyFile }) };
+}
+
+function givenCluster(flags: Flags, endpoints: readonly string[]): ClusterAccess {
+  const tls = tlsPaths(flags);
   const isSecure =
-    caFile !== '' || certFile !== '' || endpoints.some((one) => one.startsWith('https://'));
-  const tls = {
-    ...(caFile === '' ? {} : { caFile }),
-    ...(certFile === '' ? {} : { certFile, keyFile }),
-  };
+    Object.keys(tls).length > 0 || endpoints.some((one) => one.startsWith('https://'));
   return {
     kind: 'endpoints',
     name: 'binnacle',

@@ -1,11 +1,12 @@
 // Formats the plans of restores that replace all data.
-import type { LostCluster, RestorePlan } from '../../recovery/index.ts';
+import type { RestorePlan } from '../../recovery/index.ts';
 import {
   countText,
   notArchivedText,
   pointRows,
   stateRows,
   tableText,
+  type PlanOf,
   type PlanSubject,
   type Row,
 } from './point-text.ts';
@@ -39,20 +40,16 @@ export function planText(
   return tableText(`Restore over the running cluster ${cluster}`, rows);
 }
 
-/** @param bump the amount added to the backup's revision */
-export function lostPlanText(
-  { firstPod, unreachable }: LostCluster,
-  subject: PlanSubject,
-  { cluster, bump }: { cluster: string; bump: number },
-): string {
+export function lostPlanText(subject: PlanOf<'lost-cluster'>): string {
+  const { cluster, lost, bump } = subject;
   const { revision } = subject.state ?? subject.point;
   return tableText(`Restore cluster ${cluster}, which has no data`, [
     ...pointRows(subject),
     ...stateRows(subject),
     ['lost', notArchivedText(subject)],
     ['afterwards', `revision ${revision + bump}; clients are served only after the restore`],
-    ['members', `${firstPod} starts on the restored data, then the others join it`],
-    ...unreachable.map((name): Row => [
+    ['members', `${lost.firstPod} starts on the restored data, then the others join it`],
+    ...lost.unreachable.map((name): Row => [
       'absent',
       `${name}: any data on its volume is discarded when it rejoins`,
     ]),

@@ -1,18 +1,22 @@
 // The rows of a plan that describe the restore point.
 import { ownerText, timeText, type Manifest } from '../../backup/index.ts';
-import type { AuthSummary, RestorePoint, RestoredState } from '../../recovery/index.ts';
+import type {
+  AuthSummary,
+  Plan,
+  PointAndState,
+  RestorePoint,
+  RestoredState,
+} from '../../recovery/index.ts';
 import { ageText, printable } from '../../base/index.ts';
 
 export type Row = readonly [label: string, text: string];
 
-export interface PlanSubject {
-  readonly point: RestorePoint;
-  /** Known once the archive has been replayed. */
-  readonly state?: RestoredState | undefined;
-  readonly auth?: AuthSummary | undefined;
+export interface PlanSubject extends PointAndState {
   readonly currentAuth?: AuthSummary | undefined;
   readonly now: Date;
 }
+
+export type PlanOf<Kind> = Extract<Plan, { kind: Kind }> & PlanSubject;
 
 const LABEL_WIDTH = 12;
 const MAX_NAMES = 20;

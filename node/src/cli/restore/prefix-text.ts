@@ -1,26 +1,8 @@
 // Formats the plan of a restore by prefix.
-import {
-  keysToWrite,
-  type Difference,
-  type KeyDifference,
-  type KeySelection,
-  type WritePolicy,
-} from '../../recovery/index.ts';
+import { keysToWrite, type KeyDifference, type WritePolicy } from '../../recovery/index.ts';
 import { bytesFromLatin1 } from '../../base/index.ts';
 import { displayed } from '../backup/archive-flags.ts';
-import { countText, pointRows, tableText, type PlanSubject, type Row } from './point-text.ts';
-
-export interface PrefixPlan {
-  readonly cluster: string;
-  readonly subject: PlanSubject;
-  readonly selection: KeySelection;
-  readonly difference: Difference;
-  readonly policy: WritePolicy;
-  /** There are conflicts, and --on-conflict is not set. */
-  readonly needsChoice: boolean;
-  /** Lists every key. */
-  readonly isComplete: boolean;
-}
+import { countText, pointRows, tableText, type PlanOf, type Row } from './point-text.ts';
 
 const MAX_KEYS_PER_KIND = 50;
 
@@ -30,14 +12,16 @@ const LEASE_OUTCOMES: Readonly<Record<WritePolicy['expiredLeases'], string>> = {
   detach: 'they are restored without a lease',
 };
 
-export function prefixPlanText(plan: PrefixPlan): string {
-  const { selection, difference, policy, needsChoice } = plan;
+/** @param isComplete lists every key */
+export function prefixPlanText(plan: PlanOf<'prefix'>, isComplete: boolean): string {
+  const { target, difference, needsChoice } = plan;
+  const { selection, policy } = target;
   const toWrite = new Set(keysToWrite(difference.keys, policy));
   const byChange = Object.groupBy(difference.keys, ({ change }) => change);
   const { deleted = [], modified = [], created = [] } = byChange;
   const expired = difference.keys.filter(({ hasExpiredLease }) => hasExpiredLease).length;
   const rows: (Row | false)[] = [
-    ...pointRows(plan.subject),
+    ...pointRows(plan),
     ...selection.prefixes.map((prefix): Row => ['prefix', displayed(prefix)]),
     ...selection.namespaces.map((name): Row => ['namespace', name]),
     [
@@ -60,9 +44,9 @@ export function prefixPlanText(plan: PrefixPlan): string {
     if (needsChoice) return 'CONFLICT';
     return !toWrite.has(key) ? 'keep' : key.change === 'created' ? 'delete' : 'overwrite';
   };
-  const lists = [deleted, modified, created].map((keys) => listOf(keys, actionOf, plan.isComplete));
+  const lists = [deleted, modified, created].map((keys) => listOf(keys, actionOf, isComplete));
   const table = tableText(
-    `Restore selected keys into the running cluster ${plan.cluster}`,
+    `Restore selected keys into the running cluster ${target.access.name}`,
     rows.filter((row) => row !== false),
   );
   return difference.keys.length === 0 ? table : `${table}${lists.join('')}\n`;

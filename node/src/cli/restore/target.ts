@@ -9,7 +9,7 @@ import {
   type WritePolicy,
 } from '../../recovery/index.ts';
 import { selectionOf } from '../backup/archive-flags.ts';
-import { accessOf } from '../backup/settings.ts';
+import { accessOf, tlsPaths } from '../backup/settings.ts';
 import { rejectFlags } from '../../terminal/arguments.ts';
 import { UsageError } from '../../terminal/errors.ts';
 import { textFlag, type FlagSpec, type Flags } from '../../terminal/flags.ts';
@@ -141,20 +141,9 @@ function dataDirsOf(flags: Flags): Map<string, string> {
 }
 
 function withPeerFiles(access: ClusterAccess, flags: Flags): ClusterAccess {
-  const [caFile, certFile, keyFile] = [
-    flags.text('peer-cacert'),
-    flags.text('peer-cert'),
-    flags.text('peer-key'),
-  ];
-  if (caFile + certFile + keyFile === '') return access;
-  if ((certFile === '') !== (keyFile === '')) {
-    throw new UsageError('--peer-cert and --peer-key must be used together');
-  }
+  const given = tlsPaths(flags, 'peer-');
+  if (Object.keys(given).length === 0) return access;
   const client = access.tls?.client ?? {};
-  const peer = {
-    ...(access.tls?.peer ?? client),
-    ...(caFile === '' ? {} : { caFile }),
-    ...(certFile === '' ? {} : { certFile, keyFile }),
-  };
+  const peer = { ...(access.tls?.peer ?? client), ...given };
   return { ...access, tls: { client, peer } };
 }

@@ -23,7 +23,7 @@ export function terminalOperator(flags: Flags, hasTime: boolean, formerName?: st
       if (hasTime) checkZone(flags, 'time', timelines.length > 0);
     },
     showPlan(plan) {
-      const text = textOf(plan, flags);
+      const text = textOf({ ...plan, now: new Date() }, flags);
       if (process.env[PLAN_FORMAT_VARIABLE] === 'json') {
         const warnings = text.split('\n').filter((line) => line.startsWith('  warning '));
         process.stdout.write(planLine({ text, warnings, selection: selectionFlags(plan.point) }));
@@ -59,25 +59,12 @@ async function interruptible<T>(work: (signal: AbortSignal) => Promise<T>): Prom
   }
 }
 
-function textOf(plan: Plan, flags: Flags): string {
-  const subject = { point: plan.point, state: plan.state, auth: plan.auth, now: new Date() };
-  if (plan.kind === 'in-place')
-    return planText(plan.plan, { ...subject, currentAuth: plan.currentAuth }, plan.safety);
-  if (plan.kind === 'lost-cluster') return lostPlanText(plan.lost, subject, plan);
-  if (plan.kind === 'new-cluster') {
-    const [directory, isOneOfSeveral] = [flags.text('data-dir'), flags.text('member') !== ''];
-    return newClusterPlanText(subject, { directory, isOneOfSeveral, bump: plan.bump });
-  }
-  const { target, difference, needsChoice } = plan;
-  return prefixPlanText({
-    cluster: target.access.name,
-    subject,
-    selection: target.selection,
-    difference,
-    policy: target.policy,
-    needsChoice,
-    isComplete: flags.bool('plan'),
-  });
+function textOf(plan: Plan & { now: Date }, flags: Flags): string {
+  if (plan.kind === 'in-place') return planText(plan.plan, plan, plan.safety);
+  if (plan.kind === 'lost-cluster') return lostPlanText(plan);
+  if (plan.kind === 'prefix') return prefixPlanText(plan, flags.bool('plan'));
+  const [directory, isOneOfSeveral] = [flags.text('data-dir'), flags.text('member') !== ''];
+  return newClusterPlanText(plan, { directory, isOneOfSeveral, bump: plan.bump });
 }
 
 /** Also sets the exit status. */

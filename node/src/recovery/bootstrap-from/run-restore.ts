@@ -9,17 +9,15 @@ export interface RestoreProcess {
   readonly flags: readonly string[];
   readonly environment: NodeJS.ProcessEnv;
   readonly onLine: (line: string) => void;
-  readonly signal?: AbortSignal;
 }
 
 /** @throws Error with the last line of its standard error */
 export async function runRestore(restore: RestoreProcess): Promise<void> {
-  const { command, flags, environment, onLine, signal } = restore;
+  const { command, flags, environment, onLine } = restore;
   const [program = '', ...args] = command;
   const child = spawn(program, [...args, 'restore', ...flags], {
     env: environment,
     stdio: ['ignore', 'pipe', 'pipe'],
-    signal,
   });
   let lastError = '';
   createInterface({ input: child.stdout }).on('line', onLine);

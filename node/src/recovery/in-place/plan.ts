@@ -100,14 +100,7 @@ export async function planRestore(
   };
 }
 
-interface KnownMember {
-  readonly name: string;
-  readonly peerUrls: readonly string[];
-}
-
-async function membersAndContent(
-  access: ClusterAccess,
-): Promise<{ members: KnownMember[]; now: RestorePlan['now'] }> {
+async function membersAndContent(access: ClusterAccess) {
   using client = openClient(access);
   const responding = await surveyMembers(client);
   const first = responding.toSorted((a, b) => b.appliedIndex - a.appliedIndex)[0];
@@ -131,7 +124,7 @@ async function membersAndContent(
 
 /** Returns the participant, or the reason it is unavailable. */
 async function surveyOf(
-  { name, peerUrls }: KnownMember,
+  { name, peerUrls }: Pick<Participant, 'name' | 'peerUrls'>,
   access: ClusterAccess,
 ): Promise<Participant | string> {
   let reason = 'it has no peer URL';

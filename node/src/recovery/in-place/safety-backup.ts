@@ -28,6 +28,7 @@ export interface SafetyOptions {
   readonly destination: Destination;
   readonly key: SealingKey | undefined;
   readonly space?: SafetySpace;
+  /** Cancels the restore, unless the commit has begun. */
   readonly signal?: AbortSignal;
   readonly note: (line: string) => void;
 }

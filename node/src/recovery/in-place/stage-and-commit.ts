@@ -5,15 +5,13 @@ import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { formatId, isEtcdError, messageOf } from '../../base/index.ts';
 import { commitStaged } from '../../server/index.ts';
-import { openClient, type ClusterAccess } from '../../cluster-access/access.ts';
-import type { Destination } from '../../backup/destinations/destination.ts';
-import type { SealingKey } from '../../backup/encryption.ts';
+import { openClient } from '../../cluster-access/access.ts';
 import { BackupError, isBackupError } from '../../backup/errors.ts';
 import type { HeldWrites } from './held-writes.ts';
 import { slowReadMs, type Staged, type Survey } from '../peer-port.ts';
 import type { SnapshotFile } from '../point-in-time/restored-state.ts';
 import type { Participant, RestorePlan } from './plan.ts';
-import { saveForSafety, unlessAborted, type SafetySpace } from './safety-backup.ts';
+import { saveForSafety, unlessAborted, type SafetyOptions } from './safety-backup.ts';
 import { surveyMembers } from '../../backup/source.ts';
 
 const COMMIT_TIMEOUT_MS = 30_000;
@@ -25,16 +23,12 @@ const POLL_TIMEOUT_MS = 1_000;
 
 type Undo = () => Promise<void>;
 
-export interface InPlaceOptions {
-  readonly access: ClusterAccess;
-  readonly destination: Destination;
-  readonly key: SealingKey | undefined;
+export interface InPlaceOptions extends SafetyOptions {
   /**
    * On Kubernetes, records the staged restore before the first commit. Returns a function that
    * undoes that.
    */
   readonly record: ((staged: Staged) => Promise<Undo>) | undefined;
-  readonly note: (line: string) => void;
   readonly snapshot: SnapshotFile;
   /**
    * Called after staging.
@@ -43,9 +37,6 @@ export interface InPlaceOptions {
   readonly checkCurrent?: () => Promise<void>;
   /** Holds writes and takes a safety backup first. Without it, concurrent writes are lost. */
   readonly isSafe?: boolean;
-  readonly space?: SafetySpace;
-  /** Cancels the restore, unless the commit has begun. */
-  readonly signal?: AbortSignal;
   /** How long to retry the commit on an unreachable member. Default: 30 s. */
   readonly commitTimeoutMs?: number;
   /** How long to wait for the cluster to serve again. Default: 60 s. */
@@ -95,7 +86,7 @@ export async function restoreInPlace(
   } finally {
     held?.stop();
   }
-  await untilServing(plan, options, staged.clusterId, options.snapshot.bytes);
+  await untilServing(plan, options, staged.clusterId);
   const pauseMs = Math.round(performance.now() - startedMs);
   return { clusterId: staged.clusterId, revision: staged.revision, pauseMs };
 }
@@ -262,14 +253,10 @@ async function untilServing(
   plan: RestorePlan,
   options: InPlaceOptions,
   clusterId: string,
-  snapshotBytes: number,
 ): Promise<void> {
+  const { access, note, snapshot } = options;
   // Each member reads the whole database to build its index.
-  const {
-    access,
-    note,
-    servingTimeoutMs = SERVING_TIMEOUT_MS + slowReadMs(snapshotBytes),
-  } = options;
+  const { servingTimeoutMs = SERVING_TIMEOUT_MS + slowReadMs(snapshot.bytes) } = options;
   const deadline = Date.now() + servingTimeoutMs;
   let problem = '';
   for (;;) {

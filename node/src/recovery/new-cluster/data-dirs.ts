@@ -1,8 +1,6 @@
 // Restores a backup into the data directories of a new cluster that is not running yet.
 import { copyFile, readdir } from 'node:fs/promises';
-import { createLogger, realWorld } from '../../platform/index.ts';
 import {
-  dataPaths,
   markRestoredAs,
   parseInitialCluster,
   plannedCluster,
@@ -10,6 +8,8 @@ import {
 } from '../../server/index.ts';
 import { BackupError } from '../../backup/errors.ts';
 import type { ArchiveSource } from '../../backup/archive/ranges.ts';
+import { ifMissing } from '../../base/index.ts';
+import { pathsOf, tool } from '../offline/world.ts';
 import type { RestorePoint } from '../point-in-time/restore-point.ts';
 import { buildDatabase, type RestoredState } from '../point-in-time/restored-state.ts';
 
@@ -31,8 +31,7 @@ export async function restoreNew(
   point: RestorePoint,
   target: NewCluster,
 ): Promise<{ revision: number; state: RestoredState | undefined }> {
-  const world = realWorld();
-  const logger = createLogger({ level: 'warn', outputs: ['stderr'], format: 'console' });
+  const { world, logger } = tool();
   const { members, made } = await checkNewCluster(target);
   let placed: string | undefined;
   let revision = 0;
@@ -65,7 +64,7 @@ export async function checkNewCluster({ initialCluster, token, dataDirs }: NewCl
   const urls = parseInitialCluster(initialCluster);
   const members = [...dataDirs].map(([name, dataDir]) => ({
     name,
-    paths: dataPaths({ dataDir, walDir: '' }),
+    paths: pathsOf(dataDir),
     cluster: plannedCluster(
       { name, initialClusterToken: token, advertisePeerUrls: urls.get(name) ?? [] },
       initialCluster,
@@ -81,10 +80,7 @@ export async function checkNewCluster({ initialCluster, token, dataDirs }: NewCl
 
 /** Returns whether the directory exists. */
 async function requireEmpty(dataDir: string): Promise<boolean> {
-  const found = await readdir(dataDir).catch((error: NodeJS.ErrnoException) => {
-    if (error.code === 'ENOENT') return undefined;
-    throw error;
-  });
+  const found = await readdir(dataDir).catch(ifMissing);
   if (found !== undefined && found.length > 0) {
     throw new BackupError(
       'Refused',

@@ -45,14 +45,14 @@ async function writeDataDir(
   cluster: ReturnType<typeof plannedCluster>,
   options: RestoreOptions,
 ): Promise<void> {
-  const source = await readSnapshotFile(options.snapshot, options.skipHashCheck);
+  const databaseBytes = await readSnapshotFile(options.snapshot, options.skipHashCheck);
   const problems = await checkFile(tool.world, options.snapshot);
   if (problems.length > 0) throw new Error(problems.join('\n'));
   const { disk } = tool.world;
   const isNew = !(await disk.exists(paths.dataDir));
   try {
     await disk.makeDirectory(paths.snapDir);
-    await copyDatabase(options.snapshot, source.databaseBytes, paths.database, options.progress);
+    await copyDatabase(options.snapshot, databaseBytes, paths.database, options.progress);
     await disk.syncDirectory(paths.snapDir);
     await writeRestoredMember(tool, paths, cluster, options.bumpRevision);
   } catch (error) {

@@ -11,15 +11,12 @@ const CHUNK_BYTES = 1 << 20;
  * Determines the size of the database in a snapshot file and verifies its digest.
  * @throws Error if the digest is missing or wrong, unless `skipHashCheck` is set
  */
-export async function readSnapshotFile(
-  path: string,
-  skipHashCheck: boolean,
-): Promise<{ databaseBytes: number }> {
+export async function readSnapshotFile(path: string, skipHashCheck: boolean): Promise<number> {
   await using file = await open(path, 'r');
   const { size } = await file.stat();
   const hasDigest = size % SECTOR_BYTES === DIGEST_BYTES;
   const databaseBytes = hasDigest ? size - DIGEST_BYTES : size;
-  if (skipHashCheck) return { databaseBytes };
+  if (skipHashCheck) return databaseBytes;
   if (!hasDigest) throw new Error('snapshot missing hash but --skip-hash-check=false');
   const sha256 = createHash('sha256');
   for await (const chunk of chunksOf(file, databaseBytes)) sha256.update(chunk);
@@ -31,7 +28,7 @@ export async function readSnapshotFile(
       `${path}: expected sha256 ${wanted.toString('hex')}, got ${actual.toString('hex')}`,
     );
   }
-  return { databaseBytes };
+  return databaseBytes;
 }
 
 /** Passes the content through, and may show how much of it has been copied. */

@@ -1,19 +1,13 @@
 // Recovery from quorum loss with the data directories of stopped members: the newest becomes a single-member cluster.
-import type { Logger, World } from '../../base/index.ts';
 import {
   assertMovable,
-  dataPaths,
   forceNewClusterOffline,
   surveyDisk,
   whileLocked,
   type DiskSurvey,
 } from '../../server/index.ts';
+import { pathsOf, type Tool } from '../offline/world.ts';
 import { planRecovery, type RecoveryPlan } from './plan.ts';
-
-interface Tool {
-  readonly world: World;
-  readonly logger: Logger;
-}
 
 export interface DiskPlan extends RecoveryPlan {
   /** The directories of `others`, and their new names. */
@@ -24,7 +18,7 @@ export interface DiskPlan extends RecoveryPlan {
 export async function surveyDisks(tool: Tool, dataDirs: readonly string[]): Promise<DiskSurvey[]> {
   const disks: DiskSurvey[] = [];
   for (const dataDir of dataDirs) {
-    const paths = dataPaths({ dataDir, walDir: '' });
+    const paths = pathsOf(dataDir);
     const survey = () => surveyDisk(tool, dataDir);
     // A running member may be about to regain quorum, so its disk must not be inspected.
     const exists = await tool.world.disk.exists(paths.memberDir);
@@ -52,7 +46,7 @@ export async function planForDisks(
 }
 
 export async function recoverDisks(tool: Tool, { survivor, renames }: DiskPlan): Promise<void> {
-  const paths = dataPaths({ dataDir: survivor.dataDir, walDir: '' });
+  const paths = pathsOf(survivor.dataDir);
   await whileLocked(tool, paths, () => forceNewClusterOffline(tool.world, tool.logger, paths));
   // Rename these last, so that they are untouched if recovering the survivor fails.
   for (const { from, to } of renames) await tool.world.disk.rename(from, to);

@@ -1,6 +1,6 @@
 // Builds one database from what is readable in the data directories of stopped members, and applies
 // the rest of the log to it. The directories are not modified.
-import { formatId, messageOf, type DiskFile, type Logger, type World } from '../../base/index.ts';
+import { formatId, messageOf, type DiskFile } from '../../base/index.ts';
 import {
   Backend,
   DamagedFile,
@@ -12,13 +12,12 @@ import {
 import { decode } from '../../wire/index.ts';
 import { Metadata } from '../../wire/gen/etcdserver.ts';
 import { Replay, type DataPaths } from '../../server/index.ts';
+import type { Tool } from '../offline/world.ts';
 import { lostKeys, type LostKeys } from './lost-keys.ts';
 import { replaceLostState } from './lost-state.ts';
 import { Merge, Source } from './merge.ts';
 
-interface SalvageDeps {
-  readonly world: World;
-  readonly logger: Logger;
+interface SalvageDeps extends Tool {
   /** Called if the user root is lost. Returns the hash of its new password. */
   readonly newRootPassword: () => Promise<Uint8Array>;
 }
