@@ -19,7 +19,7 @@ import {
 import { decodeText, messageOf, present } from '../base/index.ts';
 import { readBinaryFile } from '../platform/index.ts';
 import { BackupError } from './errors.ts';
-import { inPieces, type Pieces } from './pieces.ts';
+import { inPieces, streamOf, type Pieces } from './pieces.ts';
 
 const MAGIC = Buffer.from('BNSEAL01');
 const SALT_BYTES = 32;
@@ -159,7 +159,8 @@ export async function* open(
     const chunkBytes = header.readUInt32BE(MAGIC.length);
     if (chunkBytes === 0 || chunkBytes > LARGEST_CHUNK_BYTES) throw damaged('invalid header');
     const chunks = chunkCipher(key, header, name);
-    for await (const piece of inPieces(remaining(rest, source), chunkBytes + TAG_BYTES)) {
+    const body = streamOf(rest, { [Symbol.asyncIterator]: () => source });
+    for await (const piece of inPieces(body, chunkBytes + TAG_BYTES)) {
       yield openChunk(piece, chunks);
     }
   } finally {
@@ -222,18 +223,6 @@ async function takeHeader(
     throw damaged('invalid header');
   }
   return { header, rest: taken.subarray(HEADER_BYTES) };
-}
-
-async function* remaining(
-  first: Uint8Array,
-  source: AsyncIterator<Uint8Array>,
-): AsyncGenerator<Uint8Array, void, undefined> {
-  yield first;
-  for (;;) {
-    const next = await source.next();
-    if (next.done === true) return;
-    yield next.value;
-  }
 }
 
 function damaged(what: string): BackupError {

@@ -10,7 +10,7 @@ export { kitDestination } from './destinations/urls.ts';
 export { keyIdsOf, readKeyFile, type SealingKey } from './encryption.ts';
 export { BackupError, isBackupError, unlessImmutable } from './errors.ts';
 export { startedAtMs, type Manifest } from './manifest.ts';
-export { isOwnedBy, ownerText, type Owner } from './owner.ts';
+export { isOwnedBy, ownedBy, ownerText, type Owner } from './owner.ts';
 export { coverageOf, keyUsage, type Coverage } from './archive/coverage.ts';
 export {
   highestRevision,

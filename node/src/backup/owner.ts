@@ -24,6 +24,11 @@ export function isOwnedBy({ cluster }: Owned, owner: Owner): boolean {
   return ownerText(cluster) === ownerText(owner);
 }
 
+/** Without an owner, returns those of all clusters. */
+export function ownedBy<T extends Owned>(all: readonly T[], owner: Owner | undefined): T[] {
+  return all.filter((one) => owner === undefined || isOwnedBy(one, owner));
+}
+
 /**
  * Returns the candidates when no backup is named: the owner's backups or, if the owner is unknown,
  * those of the only cluster that has any.

@@ -1,4 +1,4 @@
-// Splits a byte stream into chunks of a fixed size.
+// Joins and splits byte streams.
 
 export interface Pieces {
   readonly bytes: Buffer;
@@ -30,4 +30,9 @@ export async function* inPieces(
     length += bytes.length;
   }
   yield { bytes: Buffer.concat(held), isLast: true };
+}
+
+export async function* streamOf(first: Uint8Array, rest?: AsyncIterable<Uint8Array>) {
+  yield first;
+  if (rest !== undefined) yield* rest;
 }

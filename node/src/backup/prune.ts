@@ -4,7 +4,7 @@ import type { Destination } from './destinations/destination.ts';
 import { unlessImmutable } from './errors.ts';
 import type { Manifest } from './manifest.ts';
 import { removeBackup } from './manifest-store.ts';
-import { isOwnedBy, ownerText, type Owner } from './owner.ts';
+import { ownedBy, ownerText, type Owner } from './owner.ts';
 import { expired, type Retention } from './retention.ts';
 
 /** A manifest is written shortly after its data, so data of this age without one is abandoned. */
@@ -34,9 +34,7 @@ export async function prune(
 ): Promise<Pruned> {
   const catalog = await loadCatalog(destination);
   // The archiver prunes its base backups by the recovery window.
-  const concerned = catalog.backups
-    .filter(({ archive }) => archive === undefined)
-    .filter((one) => owner === undefined || isOwnedBy(one, owner));
+  const concerned = ownedBy(catalog.backups, owner).filter(({ archive }) => archive === undefined);
   // Retention applies per cluster, so that a busy cluster does not evict another's backups.
   const due = [...Map.groupBy(concerned, ({ cluster }) => ownerText(cluster)).values()].flatMap(
     (backups) => expired(backups, retention, now),

@@ -14,7 +14,7 @@ import { Receipt } from './receipt.ts';
 import { acceptNewCluster } from './replaced.ts';
 import type { Retention } from './retention.ts';
 import { save } from './save.ts';
-import { statusAfter, type StatusSink } from './status.ts';
+import { statusAfter, type RunResult, type StatusSink } from './status.ts';
 import { verify } from './verify.ts';
 import { VOLUME_FULL, reserveSpace } from './volume.ts';
 
@@ -150,42 +150,29 @@ async function requireUsefulCopy(
   });
 }
 
-interface Outcome {
-  readonly error?: string;
-  readonly warning?: string;
-}
-
 /**
  * Failing the job here would repeat the backup for as long as the API server is down. The next
  * run's status includes this backup.
  */
 async function tryToRecord(
-  options: RunOptions,
+  { access, status, destinationLabel, note }: RunOptions,
   destination: Destination | undefined,
-  outcome: Outcome,
+  outcome: Pick<RunResult, 'error' | 'warning'>,
 ): Promise<void> {
   try {
-    await record(options, destination, outcome);
+    const before = await status.read();
+    // If the destination is unavailable, keep the previously recorded values.
+    const catalog =
+      destination === undefined ? undefined : await loadCatalog(destination).catch(() => undefined);
+    const backups = catalog?.backups.filter((backup) => isOwnedBy(backup, access)) ?? [];
+    const result = { backups, destination: destinationLabel, ...outcome };
+    const after = statusAfter(before, result, new Date());
+    const counts =
+      catalog === undefined
+        ? { backups: before?.backups ?? 0, verifiedBackups: before?.verifiedBackups ?? 0 }
+        : {};
+    await status.write({ ...after, ...counts });
   } catch (error) {
-    options.note(`the status could not be written: ${messageOf(error)}`);
+    note(`the status could not be written: ${messageOf(error)}`);
   }
-}
-
-async function record(
-  { access, status, destinationLabel }: RunOptions,
-  destination: Destination | undefined,
-  outcome: Outcome,
-): Promise<void> {
-  const before = await status.read();
-  // If the destination is unavailable, keep the previously recorded values.
-  const catalog =
-    destination === undefined ? undefined : await loadCatalog(destination).catch(() => undefined);
-  const backups = catalog?.backups.filter((backup) => isOwnedBy(backup, access)) ?? [];
-  const result = { backups, destination: destinationLabel, ...outcome };
-  const after = statusAfter(before, result, new Date());
-  const counts =
-    catalog === undefined
-      ? { backups: before?.backups ?? 0, verifiedBackups: before?.verifiedBackups ?? 0 }
-      : {};
-  await status.write({ ...after, ...counts });
 }

@@ -88,7 +88,9 @@ export async function save(
       return await publish(copied, member, access, destination, { ...options, replaces });
     } catch (error) {
       // The destination has already done its own retries.
-      if (isBackupError(error) || attempt === MAX_ATTEMPTS) throw asBackupError(error, member);
+      if (isBackupError(error)) throw error;
+      const message = `copying ${member.name} failed: ${messageOf(error)}`;
+      if (attempt === MAX_ATTEMPTS) throw new BackupError('Source', message, { cause: error });
       failed.add(member.id);
       options.note?.(`copying ${member.name} failed (${messageOf(error)}); retrying`);
     }
@@ -205,9 +207,4 @@ async function publish(
     destination.put(manifestObject(manifest.name), Buffer.from(manifestText(manifest))),
   );
   return manifest;
-}
-
-function asBackupError(error: unknown, { name }: SourceMember): BackupError {
-  if (isBackupError(error)) return error;
-  return new BackupError('Source', `copying ${name} failed: ${messageOf(error)}`, { cause: error });
 }

@@ -7,6 +7,7 @@
 import { isEtcdError, type Client } from '../client/index.ts';
 import { BackupError } from './errors.ts';
 import type { ContentMark } from './manifest.ts';
+import { streamOf } from './pieces.ts';
 import { contentMark, type SourceMember } from './source.ts';
 
 /** An attempt fails only if a compaction coincides with the start of the snapshot. */
@@ -67,7 +68,7 @@ async function tryToPin(
     return {
       content,
       newestRevision: after.revision,
-      bytes: withFirst(first.value, stream),
+      bytes: streamOf(first.value, stream),
       cancel: () => abort.abort(),
     };
   } catch (error) {
@@ -75,12 +76,4 @@ async function tryToPin(
     if (isEtcdError(error, 'Compacted')) return undefined;
     throw error;
   }
-}
-
-async function* withFirst(
-  first: Uint8Array,
-  rest: AsyncIterable<Uint8Array>,
-): AsyncGenerator<Uint8Array, void, undefined> {
-  yield first;
-  yield* rest;
 }

@@ -124,7 +124,7 @@ export async function contentMark(
   endpoint: string,
   revision = 0,
 ): Promise<ContentMark> {
-  const { hashed, keys } = await whileReachable(client, endpoint, async (signal) => {
+  return whileReachable(client, endpoint, async (signal) => {
     // Hashing reads the whole store, so no fixed limit suits every size.
     const options = { timeoutMs: Infinity, signal };
     const hashed = await client.maintenance.hashKv(endpoint, { revision, ...options });
@@ -135,12 +135,7 @@ export async function contentMark(
       endpoint,
       ...options,
     });
-    return { hashed, keys };
+    const { hashRevision, compactRevision, hash } = hashed;
+    return { revision: hashRevision, compactRevision, hash, keys };
   });
-  return {
-    revision: hashed.hashRevision,
-    compactRevision: hashed.compactRevision,
-    hash: hashed.hash,
-    keys,
-  };
 }

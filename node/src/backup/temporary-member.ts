@@ -219,9 +219,7 @@ function environmentFailure({ signalCode }: ChildProcess, log: string): BackupEr
 
 /** ETCD_ and BINNACLE_ variables act as flags and are meant for other members. */
 function ownEnvironment(): NodeJS.ProcessEnv {
-  const entries = Object.entries(process.env).filter(
-    ([name]) => !name.startsWith('ETCD_') && !name.startsWith('BINNACLE_'),
-  );
+  const entries = Object.entries(process.env).filter(([name]) => !/^(ETCD|BINNACLE)_/.test(name));
   return Object.fromEntries(entries);
 }
 

@@ -2,12 +2,12 @@
 import { createReadStream, createWriteStream, statSync } from 'node:fs';
 import { once } from 'node:events';
 import {
+  choose,
+  importSnapshot,
   kubernetesStatus,
   loadArchive,
   loadCatalog,
-  choose,
-  importSnapshot,
-  isOwnedBy,
+  ownedBy,
   prune,
   readSnapshot,
   reserveSpace,
@@ -283,9 +283,9 @@ async function runVerify(given: string, flags: Flags): Promise<void> {
   const owner = sourceOwnerOf(flags) ?? ownerOf(flags, kit);
   const choice = { ...(name === undefined ? {} : { name }), owner, allowUnverified: true };
   const chosen = flags.bool('all')
-    ? catalog.backups
-        .filter(({ verified, failed }) => verified === null && failed === null)
-        .filter((backup) => owner === undefined || isOwnedBy(backup, owner))
+    ? ownedBy(catalog.backups, owner).filter(
+        ({ verified, failed }) => verified === null && failed === null,
+      )
     : [
         ...new Set([
           choose(catalog, choice, destination.label),

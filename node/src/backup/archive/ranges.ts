@@ -5,7 +5,7 @@ import type { BaseBackup, Segment, Timeline } from './timeline.ts';
 import type { Destination } from '../destinations/destination.ts';
 import { keyIdsOf, type SealingKey } from '../encryption.ts';
 import { BackupError } from '../errors.ts';
-import { backupsToChooseFrom, ownerText, type Owner } from '../owner.ts';
+import { backupsToChooseFrom, ownedBy, type Owner } from '../owner.ts';
 
 /** Where backups and segments are read from. */
 export interface ArchiveSource {
@@ -75,10 +75,7 @@ export function selectTimelines(
   }
   if (catalog.timelines.length === 0) return [];
   const [backup] = backupsToChooseFrom(catalog.backups, owner, label);
-  const wanted = owner ?? backup?.cluster;
-  return catalog.timelines.filter(
-    ({ cluster }) => wanted === undefined || ownerText(cluster) === ownerText(wanted),
-  );
+  return ownedBy(catalog.timelines, owner ?? backup?.cluster);
 }
 
 export function brokenTimeline(id: string): BackupError {

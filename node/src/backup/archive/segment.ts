@@ -13,6 +13,7 @@ import { Entry } from '../../wire/gen/raft.ts';
 import type { Destination } from '../destinations/destination.ts';
 import { decryptionKey, open, seal, type SealingKey } from '../encryption.ts';
 import { BackupError, isBackupError, unlessImmutable } from '../errors.ts';
+import { streamOf } from '../pieces.ts';
 import { damageMarker, segmentObject, type Point, type SegmentInfo } from './names.ts';
 
 const MAGIC = Buffer.from('BNLOG001');
@@ -94,7 +95,7 @@ export async function writeSegment(
   const object = segmentObject(segment);
   const body = Buffer.concat([MAGIC, ...blocks.flatMap((block) => [lengthOf(block), block])]);
   const plain = Buffer.concat([body, checksum(object, body)]);
-  const stored = key === undefined ? plain : await collect(seal(once(plain), key, object));
+  const stored = key === undefined ? plain : await collect(seal(streamOf(plain), key, object));
   // An earlier attempt or another archiver has stored the same entries, unless that object is damaged.
   if (!(await unlessImmutable(destination.put(object, stored))))
     await readSegment(destination, segment, key);
@@ -117,7 +118,7 @@ export async function readSegment(
     const plain =
       ownKey === undefined
         ? Buffer.from(stored.buffer, stored.byteOffset, stored.length)
-        : await collect(open(once(stored), ownKey, object));
+        : await collect(open(streamOf(stored), ownKey, object));
     const body = plain.subarray(0, -CHECKSUM_BYTES);
     if (!checksum(object, body).equals(plain.subarray(-CHECKSUM_BYTES))) {
       throw new Error('its checksum does not match');
@@ -172,10 +173,6 @@ function lengthOf(block: Uint8Array): Buffer {
 
 function checksum(object: string, body: Uint8Array): Buffer {
   return createHash('sha256').update(object).update(body).digest();
-}
-
-async function* once(bytes: Uint8Array): AsyncGenerator<Uint8Array, void, undefined> {
-  yield bytes;
 }
 
 async function collect(content: AsyncIterable<Uint8Array>): Promise<Buffer> {

@@ -5,7 +5,7 @@ import { createReadStream, open } from 'node:fs';
 import { access, constants, mkdir, readFile, opendir, rename, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { codeOf, writeStream } from '../../base/index.ts';
+import { codeOf, ifMissing, writeStream } from '../../base/index.ts';
 import { syncDirectory } from '../../platform/real-disk.ts';
 import { RealFile } from '../../platform/real-file.ts';
 import { isArchiveObject } from '../archive/names.ts';
@@ -15,6 +15,7 @@ import type { Destination, Listing, StoredObject } from './destination.ts';
 import { directoryListing } from './directory-listing.ts';
 import { BackupError } from '../errors.ts';
 import { backupOf } from '../manifest.ts';
+import { streamOf } from '../pieces.ts';
 
 const PART_SUFFIX = '.part';
 /** The object name, followed by a number that identifies the writer. */
@@ -53,12 +54,8 @@ export class DirectoryDestination implements Destination {
     return (after, limit) => this.attempt('read', () => listing(after, limit));
   }
 
-  write(name: string, content: AsyncIterable<Uint8Array>): Promise<void> {
-    return this.place(name, content);
-  }
-
   async put(name: string, content: Uint8Array): Promise<void> {
-    await this.place(name, once(content));
+    await this.write(name, streamOf(content));
   }
 
   get(name: string): Promise<Uint8Array> {
@@ -96,7 +93,7 @@ export class DirectoryDestination implements Destination {
       for await (const { name } of await opendir(this.directory, { bufferSize: 4096 })) {
         if (!isPartialUpload(name)) continue;
         // The upload may have finished since the directory was read.
-        const found = await stat(join(this.directory, name)).catch(undefinedIfMissing);
+        const found = await stat(join(this.directory, name)).catch(ifMissing);
         if (found !== undefined)
           parts.push({ name, bytes: found.size, modifiedAtMs: found.mtimeMs });
       }
@@ -110,7 +107,7 @@ export class DirectoryDestination implements Destination {
    * Writes to a temporary name first, so that an interrupted write never looks like a complete
    * object.
    */
-  private async place(name: string, content: AsyncIterable<Uint8Array>): Promise<void> {
+  async write(name: string, content: AsyncIterable<Uint8Array>): Promise<void> {
     const path = join(this.directory, name);
     // Two archivers can write the same segment, and in containers they have the same process id.
     const writer = isArchiveObject(name) ? randomInt(2 ** 47) : process.pid;
@@ -162,11 +159,6 @@ export class DirectoryDestination implements Destination {
   }
 }
 
-function undefinedIfMissing(error: unknown): undefined {
-  if (codeOf(error) === 'ENOENT') return undefined;
-  throw error;
-}
-
 /** Other programs may share the directory and use similar names for their own partial files. */
 function isPartialUpload(name: string): boolean {
   const object = PART.exec(name)?.groups?.['object'];
@@ -185,7 +177,3 @@ const HINTS: Readonly<Record<string, string>> = {
     "it is not a directory. To restore a single snapshot file, use 'binnacle util snapshot restore'",
   EROFS: 'the file system is read-only',
 };
-
-async function* once(bytes: Uint8Array): AsyncGenerator<Uint8Array, void, undefined> {
-  yield bytes;
-}

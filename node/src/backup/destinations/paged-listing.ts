@@ -1,7 +1,5 @@
 // Lists a bucket in name order, from any name on.
-import type { Listing, StoredObject } from './destination.ts';
-
-const MAX_KEYS = 1_000;
+import { PAGE_OBJECTS, type Listing, type StoredObject } from './destination.ts';
 
 /** One request for a listing. `token` is undefined on the last page. */
 export type ListPage = (request: {
@@ -23,7 +21,7 @@ export function pagedListing(listPage: ListPage, canSeek = true): Listing {
     do {
       // Small pages would take too long to cross names that are of no use.
       const size =
-        token !== undefined && objects.length === 0 ? MAX_KEYS : Math.min(limit, MAX_KEYS);
+        token !== undefined && objects.length === 0 ? PAGE_OBJECTS : Math.min(limit, PAGE_OBJECTS);
       const page = await listPage({ after, limit: size, token });
       // A server may ignore StartAfter.
       for (const object of page.objects.filter(({ name }) => name > after)) {

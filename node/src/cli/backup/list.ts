@@ -1,18 +1,18 @@
 // `binnacle backup list`: backups, the recoverable ranges of the archive, and the encryption keys that both need.
 import {
+  concurrentHistories,
   coverageOf,
   keyIdsOf,
   keyUsage,
   loadArchive,
+  ownedBy,
   ownerText,
-  concurrentHistories,
   withKeys,
   type ArchiveCatalog,
   type Catalog,
   type Coverage,
   type Destination,
   type Manifest,
-  type Owner,
 } from '../../backup/index.ts';
 import { messageOf, printableLines, sizeText } from '../../base/index.ts';
 import type { KitFile } from '../../kubernetes/index.ts';
@@ -32,14 +32,12 @@ export async function printCatalog(
   const catalog = await loadArchive(destination, { sinceMs: boundOf(flags, 'since') });
   const keyIds = await configuredKeyIds(flags, kit);
   const owner = sourceOwnerOf(flags);
-  const isListed = ({ cluster }: { cluster: Owner }): boolean =>
-    owner === undefined || ownerText(cluster) === ownerText(owner);
-  const timelines = catalog.timelines.filter(isListed);
+  const timelines = ownedBy(catalog.timelines, owner);
   // Without a key file, it is unknown which keys exist.
   const readable = keyIds.length === 0 ? timelines : timelines.map((one) => withKeys(one, keyIds));
   const ranges = rangeRows(coverageOf(readable));
   if (flags.bool('ranges')) printTable(flags, ranges);
-  else printBackups(flags, catalog.backups.filter(isListed), catalog.incomplete);
+  else printBackups(flags, ownedBy(catalog.backups, owner), catalog.incomplete);
   // JSON output stays one array of manifests.
   if (!flags.bool('ranges') && formatOf(flags) !== 'json') {
     for (const table of [ranges, keyRows(catalog, keyIds)]) {

@@ -1,8 +1,8 @@
 // The part of `binnacle backup verify` that replays the archive.
 import {
   BackupError,
-  ownerText,
   concurrentHistories,
+  ownedBy,
   timeText,
   type ArchiveCatalog,
   type ArchiveSource,
@@ -17,16 +17,10 @@ import { note } from '../../terminal/progress.ts';
 
 /** The newest timeline, and that of each cluster that was live at the same time: any of them may be the one that matters. */
 function currentTimelines({ timelines }: ArchiveCatalog, owner: Owner | undefined): Timeline[] {
-  const newest = timelinesOf(timelines, owner).findLast(({ bases }) => bases.length > 0);
+  const newest = ownedBy(timelines, owner).findLast(({ bases }) => bases.length > 0);
   if (newest === undefined) return [];
-  const concurrent = concurrentHistories(timelinesOf(timelines, newest.cluster), newest);
+  const concurrent = concurrentHistories(ownedBy(timelines, newest.cluster), newest);
   return [...concurrent.map((history) => history.at(-1)!), newest];
-}
-
-function timelinesOf(timelines: readonly Timeline[], owner: Owner | undefined): Timeline[] {
-  return timelines.filter(
-    ({ cluster }) => owner === undefined || ownerText(cluster) === ownerText(owner),
-  );
 }
 
 /** The newest base backup of each cluster, if several were live at the same time. */
@@ -44,7 +38,7 @@ export async function verifyArchive(
 ): Promise<void> {
   const { backups, brokenTimelines } = catalog;
   const scope = flags.bool('all') ? 'all' : 'recent';
-  const own = timelinesOf(catalog.timelines, owner);
+  const own = ownedBy(catalog.timelines, owner);
   const current = currentTimelines(catalog, owner);
   if (current.length > 1)
     note(

@@ -4,7 +4,7 @@ import { readdir, stat } from 'node:fs/promises';
 import { join, relative } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { codeOf } from '../../base/index.ts';
+import { ifMissing } from '../../base/index.ts';
 import { exactly, type Command } from '../../terminal/commands.ts';
 import { exitOnSignals } from '../../platform/process/signals.ts';
 
@@ -44,12 +44,8 @@ export const TRANSFER: readonly Command[] = [
 ];
 
 async function sizesIn(directory: string): Promise<Record<string, number>> {
-  const entries = await readdir(directory, { recursive: true, withFileTypes: true }).catch(
-    (error: unknown) => {
-      if (codeOf(error) === 'ENOENT') return [];
-      throw error;
-    },
-  );
+  const options = { recursive: true, withFileTypes: true } as const;
+  const entries = (await readdir(directory, options).catch(ifMissing)) ?? [];
   const sizes: Record<string, number> = {};
   for (const { parentPath, name } of entries.filter((entry) => entry.isFile())) {
     const path = join(parentPath, name);
