@@ -1,4 +1,5 @@
 // Connection settings for the cluster that a command or a job works on.
+import { join } from 'node:path';
 import { Client, type ClientOptions, type Login, type TlsOptions } from '../client/index.ts';
 
 /** Certificate files for the client and peer ports. */
@@ -42,3 +43,10 @@ export function openClient(
     ...(access.tls === undefined ? {} : { tls: access.tls.client }),
   });
 }
+
+/** The files of a TLS Secret that is mounted at `directory`. */
+export const secretFiles = (directory: string) => ({
+  caFile: join(directory, 'ca.crt'),
+  certFile: join(directory, 'tls.crt'),
+  keyFile: join(directory, 'tls.key'),
+});

@@ -6,7 +6,7 @@ import type { TlsOptions } from '../client/index.ts';
 import { CLIENT_PORT, podHosts, serviceHost, type KitFile } from '../kubernetes/index.ts';
 import { POLICY_FILE, readTlsPolicies } from '../server-flags/tls-policy.ts';
 import { readLogin } from '../kubernetes/login-secret.ts';
-import type { ClusterAccess } from './access.ts';
+import { secretFiles, type ClusterAccess } from './access.ts';
 
 const CLIENT_DIR = '/etc/binnacle/client';
 const TLS_DIR = '/etc/binnacle/tls';
@@ -52,11 +52,7 @@ function advertisesTls({ tls }: KitFile, tlsDir: string): boolean {
 }
 
 function filesIn(directory: string): TlsOptions {
-  const [caFile, certFile, keyFile] = [
-    join(directory, 'ca.crt'),
-    join(directory, 'tls.crt'),
-    join(directory, 'tls.key'),
-  ];
+  const { caFile, certFile, keyFile } = secretFiles(directory);
   if (!existsSync(caFile)) {
     throw new Error(
       `the cluster requires TLS, but ${caFile} does not exist: check that the client Secret is mounted`,

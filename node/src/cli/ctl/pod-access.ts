@@ -4,6 +4,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { messageOf } from '../../base/index.ts';
 import type { Login, TlsOptions } from '../../client/index.ts';
+import { secretFiles } from '../../cluster-access/access.ts';
 import { readLogin } from '../../kubernetes/login-secret.ts';
 import { readTlsPolicies, type TlsPolicy } from '../../server-flags/tls-policy.ts';
 import { UsageError } from '../../terminal/errors.ts';
@@ -37,12 +38,7 @@ export function podAccess(
   const scheme = policy.accept === 'both' ? policy.advertise : 'https';
   // Fall back to the member's own certificate, which passes the handshake but maps to no user.
   const side = existsSync(join(directory, 'client', 'tls.crt')) ? 'client' : 'server';
-  const file = (name: string): string => join(directory, side, name);
-  return {
-    endpoint: `${scheme}://${ENDPOINT}`,
-    tls: { caFile: file('ca.crt'), certFile: file('tls.crt'), keyFile: file('tls.key') },
-    login,
-  };
+  return { endpoint: `${scheme}://${ENDPOINT}`, tls: secretFiles(join(directory, side)), login };
 }
 
 /** @throws UsageError if there is no valid policy */

@@ -1,6 +1,6 @@
 // Reads the cluster that `binnacle recover` works on from the environment of a member pod.
 import { join } from 'node:path';
-import type { ClusterAccess } from '../../cluster-access/access.ts';
+import { secretFiles, type ClusterAccess } from '../../cluster-access/access.ts';
 import type { PodContext } from '../../recovery/index.ts';
 import { TLS_DIR_VARIABLE, policyIn } from '../ctl/pod-access.ts';
 
@@ -23,11 +23,8 @@ export function podContext(environment: NodeJS.ProcessEnv): PodContext | undefin
 }
 
 function accessOf(statefulSet: string, tlsDir: string): ClusterAccess {
-  const [caFile, certFile, keyFile] = ['ca.crt', 'tls.crt', 'tls.key'].map((name) =>
-    join(tlsDir, 'peer', name),
-  ) as [string, string, string]; // three names, three paths
   const isSecure = policyIn(tlsDir).advertise === 'https';
-  const peer = { caFile, certFile, keyFile };
+  const peer = secretFiles(join(tlsDir, 'peer'));
   return {
     kind: 'kubernetes',
     name: statefulSet,
