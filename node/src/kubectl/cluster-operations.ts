@@ -55,16 +55,13 @@ const JSON_LINE = /^[[\]{} ]/;
  * Runs `binnacle` in a Job, then prints and returns its log.
  * @throws Problem if the Job fails
  */
-export async function runTask(
-  { name, kubectl }: Target,
-  { title, args, cronJob = 'backup', isReadOnly = false, knownWarnings }: Task,
-  screen: Screen,
-): Promise<string> {
-  const request = { cronJob: `${name}-${cronJob}`, prefix: `${name}-${title}`, args, isReadOnly };
+export async function runTask(target: Target, task: Task, screen: Screen): Promise<string> {
+  const { name, kubectl } = target;
+  const { args, isReadOnly, knownWarnings } = task;
   // A pod's log mixes both streams, and standard output may be JSON for a script.
   const isJson = args.includes('--write-out=json');
   const note = (line: string): void => void process.stderr.write(`${printableLines(line)}\n`);
-  const job = await runJob(kubectl, request, {
+  const job = await runJob(kubectl, name, task, {
     onProblem: note,
     onLog: (line) => {
       const plan = planIn(line);

@@ -9,6 +9,7 @@ import { followLog } from './job-log.ts';
 import type { Kubectl } from './kubectl.ts';
 import { findPodProblems, podProblemPrinter } from './pod-watch.ts';
 import { jobState, type Job, type PrintedPod } from './objects.ts';
+import type { Task } from './task.ts';
 
 const INTERVAL_MS = 1_000;
 const RUN_LIMIT_MS = 6 * 3_600_000;
@@ -40,15 +41,6 @@ export interface CronJob {
   readonly spec: { readonly jobTemplate: { readonly spec: { readonly template: PodTemplate } } };
 }
 
-export interface JobRequest {
-  readonly cronJob: string;
-  /** Prefix of the Job name; at most 48 characters. */
-  readonly prefix: string;
-  readonly args: readonly string[];
-  /** A read-only Job is deleted once its log has been read. */
-  readonly isReadOnly?: boolean;
-}
-
 export interface JobOutcome {
   readonly name: string;
   readonly succeeded: boolean;
@@ -68,10 +60,12 @@ export interface JobListener {
  */
 export async function runJob(
   kubectl: Kubectl,
-  { cronJob, prefix, args, isReadOnly = false }: JobRequest,
+  cluster: string,
+  { title, args, cronJob = 'backup', isReadOnly = false }: Task,
   { onProblem, onLog }: JobListener,
 ): Promise<JobOutcome> {
-  const job = jobOf(await podTemplateOf(kubectl, cronJob), args, prefix);
+  const template = await podTemplateOf(kubectl, `${cluster}-${cronJob}`);
+  const job = jobOf(template, args, `${cluster}-${title}`);
   const name = await startJob(kubectl, job, onProblem);
   const follower = followLog(kubectl, name, onLog);
   const succeeded = await waitForEnd(kubectl, name).finally(() => follower.stop());

@@ -7,12 +7,13 @@ import { boolFlag, intFlag, textFlag, type FlagSpec } from '../terminal/flags.ts
 import { Problem } from '../terminal/problem.ts';
 import { showStatusOf, type Target } from './cluster-operations.ts';
 import { openConsole } from './console.ts';
-import { Kubectl, finish, isInstalled } from './kubectl.ts';
+import { Kubectl, isInstalled } from './kubectl.ts';
 import { runDoctor } from './doctor.ts';
 import { execIn, memberPod } from './exec.ts';
 import { jobCommands } from './job-commands.ts';
 import { terminal } from './screen.ts';
 import type { Command, Program } from '../terminal/program.ts';
+import type { PrintedSet } from './objects.ts';
 
 /** Accepted anywhere on the command line, as in kubectl. */
 const PLACE: readonly FlagSpec[] = [
@@ -122,10 +123,7 @@ async function findCluster(given: (flag: string) => string): Promise<Target> {
   const [context, kubeconfig] = [given('context'), given('kubeconfig')];
   const namespace = given('namespace') || (await namespaceOf(context, kubeconfig));
   const kubectl = new Kubectl(context, namespace, kubeconfig);
-  const sets = await kubectl.list<{ metadata: { name: string } }>(
-    'statefulsets',
-    'app.kubernetes.io/name=binnacle',
-  );
+  const sets = await kubectl.list<PrintedSet>('statefulsets', 'app.kubernetes.io/name=binnacle');
   const names = sets.map(({ metadata }) => metadata.name);
   const wanted = given('cluster-name');
   const [name, ...others] = names.filter((one) => wanted === '' || one === wanted);
@@ -144,12 +142,8 @@ async function findCluster(given: (flag: string) => string): Promise<Target> {
 }
 
 async function namespaceOf(context: string, kubeconfig: string): Promise<string> {
-  const flags = [
-    ...(kubeconfig === '' ? [] : ['--kubeconfig', kubeconfig]),
-    ...(context === '' ? [] : ['--context', context]),
-  ];
   const view = ['config', 'view', '--minify', '-o', 'jsonpath={..namespace}'];
-  const { code, stdout, stderr } = await finish('kubectl', [...flags, ...view]);
+  const { code, stdout, stderr } = await new Kubectl(context, '', kubeconfig).try(view);
   if (code !== 0) throw new Problem(`kubectl config view: ${stderr.trim()}`);
   return stdout.trim() || 'default';
 }

@@ -7,6 +7,7 @@ export interface Task {
   readonly args: readonly string[];
   /** The CronJob whose pod template is used. Defaults to `backup`. */
   readonly cronJob?: 'backup' | 'reconcile';
+  /** A read-only Job is deleted once its log has been read. */
   readonly isReadOnly?: boolean;
   /** The warnings of a confirmed restore plan. Of the plan, only other warnings are printed again. */
   readonly knownWarnings?: readonly string[] | undefined;

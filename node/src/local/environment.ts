@@ -8,18 +8,14 @@ import { readIfThere } from './files.ts';
 import { accessTo, type ClientConnection } from './member-flags.ts';
 import type { Paths } from './paths.ts';
 import { Problem } from '../terminal/problem.ts';
-import { readState } from './state.ts';
+import { requireState } from './state.ts';
 
 type Shell = 'posix' | 'fish';
 
 /** @throws Problem if the directory has no cluster */
 export function printEnvironment(paths: Paths, flags: Flags): void {
   const shell = flags.choice('shell', ['sh', 'bash', 'zsh', 'fish']) === 'fish' ? 'fish' : 'posix';
-  const state = readState(paths);
-  if (state === undefined)
-    throw new Problem(
-      `There is no cluster in this directory. Run \`${commandLineFor('up')}\` to create one.`,
-    );
+  const state = requireState(paths);
   const client = flags.isGiven('client') ? flags.text('client') : undefined;
   const lines =
     client === undefined

@@ -93,7 +93,7 @@ export class MemberProcess {
   }
 
   /** Sends SIGTERM, then SIGKILL after the grace period. Resolves once the process has exited. */
-  async stop(graceMs = STOP_GRACE_MS): Promise<void> {
+  async stop(): Promise<void> {
     this.isExitExpected = true;
     this.isStopping = true;
     clearTimeout(this.retry);
@@ -103,9 +103,9 @@ export class MemberProcess {
     child.kill('SIGTERM');
     const kill = setTimeout(() => {
       const { name, notices } = this.options;
-      notices.warn(`${name} did not stop within ${graceMs / 1000} s; killing it`);
+      notices.warn(`${name} did not stop within ${STOP_GRACE_MS / 1000} s; killing it`);
       child.kill('SIGKILL');
-    }, graceMs);
+    }, STOP_GRACE_MS);
     await this.ended;
     clearTimeout(kill);
   }

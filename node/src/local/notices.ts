@@ -56,7 +56,3 @@ export function fileSink(path: string): NoticeSink {
     },
   };
 }
-
-export function plainSink(write: (text: string) => void): NoticeSink {
-  return { notice: (level, text) => write(`${plainLine(level, text)}\n`) };
-}

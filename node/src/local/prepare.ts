@@ -17,8 +17,6 @@ import { Problem } from '../terminal/problem.ts';
 import { stopProcesses, readRun, removeRun, runningMembers } from './run-file.ts';
 import { newState, readState, replaceLost, writeState, type ClusterState } from './state.ts';
 
-const ORPHAN_GRACE_MS = 10_000;
-
 export interface Prepared {
   readonly config: ClusterConfig;
   /** The contents of cluster.yaml. */
@@ -127,7 +125,7 @@ async function stopOrphans(paths: Paths, notices: Notices): Promise<void> {
   if (left.size > 0) {
     const names = [...left].map(([name, pid]) => `${name} (process ${pid})`).join(', ');
     notices.warn(`the previous run was interrupted and left ${names} running; stopping them first`);
-    await stopProcesses([...left.values()], ORPHAN_GRACE_MS);
+    await stopProcesses([...left.values()]);
   }
   removeRun(paths);
 }

@@ -6,8 +6,11 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { z } from 'zod';
 import { codeOf } from '../base/index.ts';
 import { LockedError, realWorld } from '../platform/index.ts';
+import { jsonRecordIn } from '../platform/json-record.ts';
 import { PRIVATE_MODE, readIfThere, writeAtomically } from './files.ts';
 import type { Paths } from './paths.ts';
+
+const ORPHAN_GRACE_MS = 10_000;
 
 const configStatus = z.object({
   state: z.enum(['applied', 'applying', 'rejected']),
@@ -46,13 +49,8 @@ export function writeRun(paths: Paths, run: RunState): void {
 }
 
 export function readRun(paths: Paths): RunState | undefined {
-  const text = readIfThere(paths.runFile);
-  if (text === undefined) return undefined;
-  try {
-    return runSchema.parse(JSON.parse(text));
-  } catch {
-    return undefined; // the file is advisory, so ignore a corrupt one
-  }
+  // The file is advisory, so ignore a corrupt one.
+  return jsonRecordIn(runSchema, readIfThere(paths.runFile));
 }
 
 export function removeRun(paths: Paths): void {
@@ -144,7 +142,10 @@ export function identityOf(path: string): string | undefined {
 }
 
 /** Sends SIGTERM, then SIGKILL after the grace period. */
-export async function stopProcesses(pids: readonly number[], graceMs: number): Promise<void> {
+export async function stopProcesses(
+  pids: readonly number[],
+  graceMs = ORPHAN_GRACE_MS,
+): Promise<void> {
   for (const pid of pids) signal(pid, 'SIGTERM');
   const deadline = Date.now() + graceMs;
   while (pids.some(isAlive) && Date.now() < deadline) await sleep(50);

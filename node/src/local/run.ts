@@ -7,7 +7,7 @@ import { wasIgnored } from '../platform/process/signals.ts';
 import { accessTo } from './member-flags.ts';
 import { pasteLines } from './hints.ts';
 import type { MemberView } from './observer.ts';
-import { fileSink, Notices, plainSink, type NoticeSink } from './notices.ts';
+import { Notices, fileSink, plainLine, type NoticeSink } from './notices.ts';
 import type { Paths } from './paths.ts';
 import { prepare } from './prepare.ts';
 import { Screen } from './screen.ts';
@@ -39,7 +39,7 @@ export async function runCluster(paths: Paths, options: RunOptions): Promise<voi
   const { stdout } = process;
   const screen =
     stdout instanceof WriteStream && stdout.isTTY ? new Screen(stdout, process.env) : undefined;
-  notices.add(screen ?? plainSink((text) => stdout.write(text)));
+  notices.add(screen ?? { notice: (level, text) => stdout.write(`${plainLine(level, text)}\n`) });
   if (options.sink !== undefined) notices.add(options.sink);
   try {
     const prepared = await prepare(paths, notices);

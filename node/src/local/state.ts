@@ -4,6 +4,7 @@ import * as fs from 'node:fs';
 import { z } from 'zod';
 import { messageOf } from '../base/index.ts';
 import { PORT_STEP, type ClusterConfig } from '../cluster-config/index.ts';
+import { commandLineFor } from '../platform/called-as.ts';
 import { PRIVATE_MODE, readIfThere, writeAtomically } from './files.ts';
 import type { Paths } from './paths.ts';
 import { Problem } from '../terminal/problem.ts';
@@ -45,12 +46,6 @@ const FIXED = [
   ['clientPort', ['local', 'clientPort']],
   ['peerPort', ['local', 'peerPort']],
 ] as const;
-
-export interface FixedChange {
-  readonly path: readonly string[];
-  readonly was: string | number;
-  readonly is: string | number;
-}
 
 /** @throws Problem for a TLS mode that is supported only on Kubernetes */
 export function newState(config: ClusterConfig, token: string): ClusterState {
@@ -97,7 +92,7 @@ export function ordinalOf(member: MemberState): number {
 }
 
 /** Immutable settings that differ from those the cluster was created with. */
-export function fixedChanges(state: ClusterState, config: ClusterConfig): FixedChange[] {
+export function fixedChanges(state: ClusterState, config: ClusterConfig) {
   const wanted = { name: config.name, tls: config.tls.mode, ...config.local };
   return FIXED.filter(([key]) => state[key] !== wanted[key]).map(([key, path]) => ({
     path,
@@ -133,6 +128,14 @@ export function readState(paths: Paths): ClusterState | undefined {
         `to start an empty cluster:\n  mv '${paths.root}' '${paths.root}.old'`,
     );
   }
+}
+
+/** @throws Problem if the directory has no cluster */
+export function requireState(paths: Paths): ClusterState {
+  const state = readState(paths);
+  if (state !== undefined) return state;
+  const start = commandLineFor('up');
+  throw new Problem(`There is no cluster in this directory. Run \`${start}\` to create one.`);
 }
 
 /**

@@ -12,9 +12,8 @@ import { shellLines } from './hints.ts';
 import { accessTo } from './member-flags.ts';
 import { Observer, type MemberView } from './observer.ts';
 import type { Paths } from './paths.ts';
-import { Problem } from '../terminal/problem.ts';
 import { readRun, runningMembers, runningSupervisor } from './run-file.ts';
-import { readState, type ClusterState } from './state.ts';
+import { requireState, type ClusterState } from './state.ts';
 import { renderTable } from './table.ts';
 
 const RATE_INTERVAL_MS = 500;
@@ -24,11 +23,7 @@ const RATE_INTERVAL_MS = 500;
  * @throws Problem if the directory has no cluster
  */
 export async function showStatus(paths: Paths, asJson: boolean): Promise<boolean> {
-  const state = readState(paths);
-  if (state === undefined)
-    throw new Problem(
-      `There is no cluster in this directory. Run \`${commandLineFor('up')}\` to create one.`,
-    );
+  const state = requireState(paths);
   const run = readRun(paths);
   const supervisor = await runningSupervisor(paths, run);
   const pids = runningMembers(paths, run);

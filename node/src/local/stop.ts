@@ -13,7 +13,6 @@ import {
 
 /** The supervisor gives each member ten seconds. */
 const WAIT_MS = 30_000;
-const ORPHAN_GRACE_MS = 10_000;
 
 /** @throws Problem if the supervisor does not exit */
 export async function stopCluster(paths: Paths): Promise<void> {
@@ -37,7 +36,7 @@ export async function stopCluster(paths: Paths): Promise<void> {
     process.stdout.write('Nothing is running.\n');
     return;
   }
-  await stopProcesses([...left.values()], ORPHAN_GRACE_MS);
+  await stopProcesses([...left.values()]);
   removeRun(paths);
   const names = [...left.keys()].join(', ');
   process.stdout.write(
