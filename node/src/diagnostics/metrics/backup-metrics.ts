@@ -5,65 +5,37 @@ import { readFile } from 'node:fs/promises';
 import type { Registry } from 'prom-client';
 import { registerGauge } from './register.ts';
 
-interface Status {
-  /** The Unix time at which the newest verified backup was taken. */
-  readonly verifiedSeconds: number;
-  readonly revision: number;
-  readonly bytes: number;
-  readonly keys: number;
-}
+type Fields = Readonly<Record<string, unknown>>;
 
-const GAUGES: readonly (readonly [name: string, help: string, of: (status: Status) => number])[] = [
+/** `field` is the source in the status file's `lastVerified`. */
+const GAUGES: readonly (readonly [name: string, help: string, field: string])[] = [
   [
     'binnacle_backup_last_verified_timestamp_seconds',
     'Unix time at which the newest verified backup was taken.',
-    (status) => status.verifiedSeconds,
+    'savedAt',
   ],
-  [
-    'binnacle_backup_last_verified_revision',
-    'Revision of the newest verified backup.',
-    (status) => status.revision,
-  ],
+  ['binnacle_backup_last_verified_revision', 'Revision of the newest verified backup.', 'revision'],
   [
     'binnacle_backup_last_verified_size_bytes',
     'Size of the newest verified backup in bytes.',
-    (status) => status.bytes,
+    'bytes',
   ],
-  [
-    'binnacle_backup_last_verified_keys',
-    'Number of keys in the newest verified backup.',
-    (status) => status.keys,
-  ],
+  ['binnacle_backup_last_verified_keys', 'Number of keys in the newest verified backup.', 'keys'],
 ];
 
 /** Reads the file on every scrape. */
 export function registerBackupMetrics(registry: Registry, path: string): void {
-  for (const [name, help, of] of GAUGES) {
+  for (const [name, help, field] of GAUGES) {
     registerGauge(registry, name, help, async () => {
-      const status = await readStatus(path);
-      // Reporting 0 would look like a backup from 1970.
-      return status === undefined ? undefined : of(status);
+      try {
+        const { lastVerified } = JSON.parse(await readFile(path, 'utf8')) as Record<string, Fields>;
+        const savedMs = Date.parse(String(lastVerified?.['savedAt']));
+        // Reporting 0 would look like a backup from 1970.
+        if (Number.isNaN(savedMs)) return undefined;
+        return field === 'savedAt' ? savedMs / 1000 : Number(lastVerified?.[field] ?? 0);
+      } catch {
+        return undefined;
+      }
     });
-  }
-}
-
-async function readStatus(path: string): Promise<Status | undefined> {
-  try {
-    const { lastVerified } = JSON.parse(await readFile(path, 'utf8')) as {
-      lastVerified?: Readonly<Record<string, unknown>> | null;
-    }; // each field is checked below
-    const verifiedSeconds = Date.parse(String(lastVerified?.['savedAt'])) / 1000;
-    if (lastVerified === undefined || lastVerified === null || Number.isNaN(verifiedSeconds)) {
-      return undefined;
-    }
-    const number = (field: string): number => Number(lastVerified[field] ?? 0);
-    return {
-      verifiedSeconds,
-      revision: number('revision'),
-      bytes: number('bytes'),
-      keys: number('keys'),
-    };
-  } catch {
-    return undefined;
   }
 }

@@ -1,29 +1,10 @@
 // The span of one call. It ends with the call's status when the response is sent or the client
 // cancels.
+import { status as STATUS_NAMES } from '@grpc/grpc-js';
 import { type CallContext, GrpcStatus, messageOf } from '../../base/index.ts';
 import { asStatusError } from '../../rpc/index.ts';
 import type { Span } from './span.ts';
 
-/** gRPC's canonical status names, indexed by code. */
-const STATUS_NAMES = [
-  'OK',
-  'CANCELLED',
-  'UNKNOWN',
-  'INVALID_ARGUMENT',
-  'DEADLINE_EXCEEDED',
-  'NOT_FOUND',
-  'ALREADY_EXISTS',
-  'PERMISSION_DENIED',
-  'RESOURCE_EXHAUSTED',
-  'FAILED_PRECONDITION',
-  'ABORTED',
-  'OUT_OF_RANGE',
-  'UNIMPLEMENTED',
-  'INTERNAL',
-  'UNAVAILABLE',
-  'DATA_LOSS',
-  'UNAUTHENTICATED',
-];
 /** Only these statuses mark the span as an error. The others are client errors. */
 const SERVER_ERRORS: readonly GrpcStatus[] = [
   GrpcStatus.Unknown,
