@@ -1,7 +1,8 @@
 // The console's reads. Each response uses a single revision, and falls back to serializable reads
 // when there is no quorum.
 import { keyAfter } from '../base/bytes.ts';
-import { EtcdError, GrpcStatus, StatusError, isEtcdError } from '../base/errors.ts';
+import { GrpcStatus, StatusError, isEtcdError } from '../base/errors.ts';
+import { statusOf } from '../client/errors.ts';
 import type { Client, KeyValue, RangeOptions, RangeResult } from '../client/index.ts';
 
 /** Long enough for a busy cluster to reach quorum. */
@@ -21,11 +22,6 @@ export interface View {
   revision: number;
   /** The data was not confirmed by a quorum. */
   readonly isStale: boolean;
-}
-
-export interface Slice {
-  readonly kvs: readonly KeyValue[];
-  readonly view: View;
 }
 
 export interface SliceOptions {
@@ -90,7 +86,7 @@ export class ClusterReads {
    * flight, so that they do not slow down other clients. If the revision is compacted during the
    * scan, the rest is read at the latest revision.
    */
-  async *slices(options: SliceOptions): AsyncGenerator<Slice, void, void> {
+  async *slices(options: SliceOptions): AsyncGenerator<readonly KeyValue[], void, void> {
     const { rangeEnd, keysOnly, signal } = options;
     let { key, view } = options;
     let limit = keysOnly ? PAGE_KEYS : FIRST_VALUES;
@@ -105,7 +101,7 @@ export class ClusterReads {
         view = await this.view();
         continue;
       }
-      yield { kvs: page.kvs, view };
+      yield page.kvs;
       const last = page.kvs.at(-1);
       if (!page.more || last === undefined) return;
       key = keyAfter(last.key);
@@ -128,11 +124,9 @@ function nextLimit(limit: number, kvs: readonly KeyValue[]): number {
 }
 
 export function isWithoutQuorum(error: unknown): boolean {
-  return (
-    !isAuditFailure(error) &&
-    (error instanceof EtcdError || error instanceof StatusError) &&
-    (error.status === GrpcStatus.Unavailable || error.status === GrpcStatus.DeadlineExceeded)
-  );
+  if (isAuditFailure(error)) return false;
+  const status = statusOf(error);
+  return status === GrpcStatus.Unavailable || status === GrpcStatus.DeadlineExceeded;
 }
 
 /** In blocking mode, a member that cannot write its audit log responds with UNAVAILABLE although it has a quorum. */

@@ -1,6 +1,7 @@
 // Converts client errors into messages and advice for the page.
-import { EtcdError, GrpcStatus, StatusError, isEtcdError } from '../base/errors.ts';
+import { GrpcStatus, isEtcdError } from '../base/errors.ts';
 import { messageOf } from '../base/thrown.ts';
+import { statusOf } from '../client/errors.ts';
 import { plainMessageOf } from '../client/plain-message.ts';
 import { isAuditFailure, isWithoutQuorum } from './cluster-reads.ts';
 import type { Problem } from './messages.ts';
@@ -64,7 +65,3 @@ export function problemOf(error: unknown, user: string): Problem {
 export const isTooLarge = (error: unknown): boolean =>
   isEtcdError(error, 'RequestTooLarge') ||
   (statusOf(error) === GrpcStatus.ResourceExhausted && /larger than max/.test(messageOf(error)));
-
-function statusOf(error: unknown): GrpcStatus | undefined {
-  return error instanceof EtcdError || error instanceof StatusError ? error.status : undefined;
-}

@@ -33,7 +33,7 @@ export async function* searchKeys(
   const keysOnly = where !== 'value';
   let looked = 0;
   let found = 0;
-  for await (const { kvs } of reads.slices({ key, rangeEnd, keysOnly, view, signal })) {
+  for await (const kvs of reads.slices({ key, rangeEnd, keysOnly, view, signal })) {
     const hits = kvs.flatMap((kv) => {
       const at = matches(keysOnly ? kv.key : kv.value);
       return at < 0 ? [] : { key: keyText(kv.key), ...(!keysOnly && { around: around(kv, at) }) };

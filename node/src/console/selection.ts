@@ -47,8 +47,7 @@ async function* keysOf(
       view.revision ||= revision;
       yield kvs;
     } else {
-      const range = { key, rangeEnd: prefixEnd(key), keysOnly, view, signal };
-      for await (const { kvs } of reads.slices(range)) yield kvs;
+      yield* reads.slices({ key, rangeEnd: prefixEnd(key), keysOnly, view, signal });
     }
   }
 }

@@ -1,6 +1,7 @@
 // Lists one level of the key tree, splitting at slashes. A folder's content is skipped, so even a
 // million keys in it cost one request.
 import { keyAfter } from '../base/bytes.ts';
+import { equalBytes } from '../base/index.ts';
 import { prefixEnd } from '../client/keys.ts';
 import type { ClusterReads } from './cluster-reads.ts';
 import { keyText } from './key-text.ts';
@@ -65,7 +66,7 @@ function entriesOf(
   const entries: { entry: Entry; next: Uint8Array }[] = [];
   let folder: Uint8Array | undefined;
   for (const key of keys) {
-    if (folder !== undefined && startsWith(key, folder)) continue;
+    if (folder !== undefined && equalBytes(key.subarray(0, folder.length), folder)) continue;
     // A name has at least one character, so that a leading slash does not create an unnamed folder.
     const slash = key.indexOf(SLASH, prefix.length + 1);
     folder = slash < 0 ? undefined : key.subarray(0, slash + 1);
@@ -76,8 +77,4 @@ function entriesOf(
     );
   }
   return entries;
-}
-
-function startsWith(key: Uint8Array, prefix: Uint8Array): boolean {
-  return key.length >= prefix.length && prefix.every((byte, i) => key[i] === byte);
 }

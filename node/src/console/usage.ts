@@ -36,7 +36,7 @@ export async function* countPrefixes(
       total: Math.max(count, looked),
     };
   };
-  for await (const { kvs } of reads.slices({ key, rangeEnd, keysOnly: false, view, signal })) {
+  for await (const kvs of reads.slices({ key, rangeEnd, keysOnly: false, view, signal })) {
     for (const kv of kvs) sum(sizeFor(sizes, other, kv, prefix.length), sizeOf(kv));
     looked += kvs.length;
     if (performance.now() - reportedMs < REPORT_INTERVAL_MS) continue;

@@ -4,7 +4,7 @@ import { stringify } from 'yaml';
 import { parseExactJson } from '../base/exact-json.ts';
 import { textFromUtf8 } from '../base/text.ts';
 import type { StoredObject } from './kubernetes/decode.ts';
-import type { Form } from './messages.ts';
+import type { Form, ValueResponse } from './messages.ts';
 
 /** A hex dump is five times as long as the value. */
 const MAX_DUMPED_BYTES = 64 * 1024;
@@ -12,13 +12,7 @@ const MAX_SHOWN = 4_000_000;
 /** The prefix of Kubernetes protobuf values (k8s.io/apimachinery: serializer/protobuf). */
 const KUBERNETES = Buffer.from('k8s\0');
 
-export interface Shown {
-  readonly forms: readonly Form[];
-  readonly form: Form;
-  readonly shown: string;
-  readonly type?: string;
-  readonly isCut: boolean;
-}
+type Shown = Omit<ValueResponse, 'facts' | 'revision' | 'isStale'>;
 
 export const isKubernetes = (value: Uint8Array): boolean =>
   KUBERNETES.equals(value.subarray(0, KUBERNETES.length));

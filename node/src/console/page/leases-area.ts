@@ -1,11 +1,10 @@
 // The Leases tab: locks and elections, followed by each lease's remaining TTL and keys.
 import type { KeyText, LeaseFacts, LockFacts } from '../messages.ts';
 import type { Area, Shell } from './area.ts';
-import { lines } from './calls.ts';
+import { call, lines } from './calls.ts';
 import { confirmDialog } from './dialog.ts';
 import { button, fill, make } from './dom.ts';
 import { problemBox } from './problem-box.ts';
-import { revokeLease } from './selection-bar.ts';
 import { countText, counted, keyLabel, spanText } from './text.ts';
 import { VirtualList } from './virtual-list.ts';
 
@@ -162,7 +161,7 @@ export class LeasesArea implements Area {
       action: 'Revoke',
       isDangerous: true,
       run: async () => {
-        await revokeLease(id);
+        await call('revoke', { lease: id }, { body: '' });
         void this.#refresh();
       },
     });

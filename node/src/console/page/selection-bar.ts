@@ -116,7 +116,3 @@ function exportFailed(error: unknown): void {
     run: () => Promise.resolve(),
   });
 }
-
-/** Revokes a lease, which deletes its keys. */
-export const revokeLease = (lease: string): Promise<boolean> =>
-  call<boolean>('revoke', { lease }, { body: '' });
