@@ -12,12 +12,7 @@ interface LocalState {
   readonly name: string;
   readonly host: string;
   readonly tls: string;
-  readonly members: readonly {
-    readonly name: string;
-    readonly clientPort: number;
-    readonly peerPort: number;
-    readonly phase: string;
-  }[];
+  readonly members: readonly { readonly name: string; readonly clientPort: number }[];
 }
 
 /**

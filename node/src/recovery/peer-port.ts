@@ -10,6 +10,7 @@ import type { DialTls } from '../peer/options.ts';
 import { callUrl, textOf, type RouteRequest } from '../peer/route-client.ts';
 import { PEER_ROUTES } from '../wire/peer-routes.ts';
 import type { Method, Route } from '../wire/route.ts';
+import type { SnapshotFile } from './offline/snapshot-file.ts';
 
 const REQUEST_TIMEOUT_MS = 5_000;
 /** After the upload, the member checks every page, which takes a few seconds per gigabyte. */
@@ -57,16 +58,13 @@ export interface Held {
   readonly appliedIndex: number;
 }
 
-export interface StageRequest {
+export interface StageRequest extends SnapshotFile {
   readonly generation: number;
   /** The cluster to replace. */
   readonly clusterId: string;
   readonly members: string;
   readonly token: string;
   readonly revisionBump: number;
-  readonly file: string;
-  readonly bytes: number;
-  readonly sha256: string;
 }
 
 export interface HoldRequest {

@@ -1,8 +1,8 @@
 // `binnacle util salvage`: saves what is readable in damaged data directories as a snapshot file.
-import { createHash, randomBytes } from 'node:crypto';
-import { createReadStream } from 'node:fs';
-import { appendFile, rename, rm, writeFile } from 'node:fs/promises';
+import { randomBytes } from 'node:crypto';
+import { rename, rm, writeFile } from 'node:fs/promises';
 import { printable } from '../../base/index.ts';
+import { appendDigest } from '../../recovery/offline/snapshot-file.ts';
 import { salvage, type Salvage } from '../../recovery/salvage/salvage.ts';
 import type { Command } from '../../terminal/commands.ts';
 import { UsageError } from '../../terminal/errors.ts';
@@ -41,7 +41,7 @@ export const SALVAGE: Command = {
     try {
       const newRootPassword = () => saveNewPassword(`${output}.root-password`);
       const result = await salvage({ ...utility, newRootPassword }, members, partial);
-      await appendDigest(partial);
+      await appendDigest(partial, { flush: true });
       await rename(partial, output);
       process.stdout.write(`${reportLines(result, output).join('\n')}\n`);
     } finally {
@@ -58,12 +58,6 @@ async function saveNewPassword(path: string): Promise<Uint8Array> {
   process.stdout.write(`Saved a new password for the user root to ${path}.\n`);
   const { hashSync } = await import('bcryptjs');
   return Buffer.from(hashSync(password));
-}
-
-async function appendDigest(path: string): Promise<void> {
-  const sha256 = createHash('sha256');
-  for await (const chunk of createReadStream(path)) sha256.update(chunk as Buffer);
-  await appendFile(path, sha256.digest(), { flush: true });
 }
 
 function reportLines(result: Salvage, output: string): string[] {

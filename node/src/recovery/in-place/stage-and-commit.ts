@@ -9,10 +9,10 @@ import { openClient } from '../../cluster-access/access.ts';
 import { BackupError, isBackupError } from '../../backup/errors.ts';
 import type { HeldWrites } from './held-writes.ts';
 import { slowReadMs, type Staged, type Survey } from '../peer-port.ts';
-import type { SnapshotFile } from '../point-in-time/restored-state.ts';
 import type { Participant, RestorePlan } from './plan.ts';
 import { saveForSafety, unlessAborted, type SafetyOptions } from './safety-backup.ts';
 import { surveyMembers } from '../../backup/source.ts';
+import type { SnapshotFile } from '../offline/snapshot-file.ts';
 
 const COMMIT_TIMEOUT_MS = 30_000;
 const COMMIT_PAUSE_MS = 250;

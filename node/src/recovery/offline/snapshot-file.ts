@@ -1,11 +1,28 @@
-// Reads the format that `snapshot save` writes: the database followed by its SHA-256.
+// The format that `snapshot save` writes: the database followed by its SHA-256.
 import { createHash } from 'node:crypto';
-import { open, type FileHandle } from 'node:fs/promises';
+import { createReadStream } from 'node:fs';
+import { appendFile, open, stat, type FileHandle } from 'node:fs/promises';
 
 const DIGEST_BYTES = 32;
 /** Page sizes are multiples of this, so the file size reveals whether a digest is present. */
 const SECTOR_BYTES = 512;
 const CHUNK_BYTES = 1 << 20;
+
+export interface SnapshotFile {
+  readonly file: string;
+  readonly bytes: number;
+  readonly sha256: string;
+}
+
+/** Turns a database file into a snapshot. */
+export async function appendDigest(file: string, { flush = false } = {}): Promise<SnapshotFile> {
+  const hash = createHash('sha256');
+  for await (const chunk of createReadStream(file, { highWaterMark: CHUNK_BYTES }))
+    hash.update(chunk as Buffer);
+  const trailer = hash.copy().digest();
+  await appendFile(file, trailer, { flush });
+  return { file, bytes: (await stat(file)).size, sha256: hash.update(trailer).digest('hex') };
+}
 
 /**
  * Determines the size of the database in a snapshot file and verifies its digest.

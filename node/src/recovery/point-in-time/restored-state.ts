@@ -1,7 +1,4 @@
 // Builds the state at a restore point: as a database, as a snapshot file, or open for reading.
-import { createHash } from 'node:crypto';
-import { createReadStream } from 'node:fs';
-import { appendFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Replay } from '../../server/index.ts';
 import { AlarmType } from '../../wire/gen/rpc.ts';
@@ -9,6 +6,7 @@ import { BackupError } from '../../backup/errors.ts';
 import { readSnapshot } from '../../backup/read-backup.ts';
 import { withTemporaryDirectory } from '../../backup/temporary-directory.ts';
 import type { ArchiveSource } from '../../backup/archive/ranges.ts';
+import { appendDigest, type SnapshotFile } from '../offline/snapshot-file.ts';
 import { downloadDatabase, replayLog, withBackupOpen, withDatabase } from './replay-log.ts';
 import type { RestorePoint } from './restore-point.ts';
 
@@ -33,12 +31,6 @@ export interface RestoredState {
   readonly clearedAlarms: readonly string[];
 }
 
-export interface SnapshotFile {
-  readonly file: string;
-  readonly bytes: number;
-  readonly sha256: string;
-}
-
 export interface BuiltSnapshot {
   readonly snapshot: SnapshotFile;
   readonly state: RestoredState | undefined;
@@ -46,7 +38,6 @@ export interface BuiltSnapshot {
 }
 
 const ALL_KEYS = Uint8Array.of(0);
-const HASH_CHUNK_BYTES = 1024 ** 2;
 
 /**
  * Writes the database of a point to `path`. Returns undefined for a plain backup, which is not opened.
@@ -104,13 +95,7 @@ export function withSnapshotFile<T>(
     const file = join(directory, 'snapshot');
     const state = await buildDatabase(source, point, file);
     const auth = await editAccess(file);
-    const hash = createHash('sha256');
-    for await (const chunk of createReadStream(file, { highWaterMark: HASH_CHUNK_BYTES }))
-      hash.update(chunk as Buffer);
-    const trailer = hash.copy().digest();
-    await appendFile(file, trailer);
-    const sha256 = hash.update(trailer).digest('hex');
-    return work({ snapshot: { file, bytes: (await stat(file)).size, sha256 }, state, auth });
+    return work({ snapshot: await appendDigest(file), state, auth });
   });
 }
 

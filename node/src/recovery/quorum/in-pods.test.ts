@@ -30,7 +30,6 @@ const disk = (i: number, more: Partial<PodDisk> = {}): PodDisk => ({
   sizeBytes: 4096,
   members: MEMBERS,
   generation: 1,
-  isWaiting: false,
   ...more,
 });
 const record = (more: Partial<ClusterRecord> = {}): ClusterRecord => ({
@@ -55,8 +54,8 @@ const survey = (disks: PodDisk[], more: Partial<PodSurvey> = {}): PodSurvey => (
 const planned = (given: PodSurvey) => planForPods(given, false).survivor.dataDir;
 
 test('data of an older generation is never selected, however long its log', () => {
-  const old = disk(0, { isWaiting: true, lastTerm: 9, lastIndex: 900 });
-  const restored = disk(1, { generation: 2, isWaiting: true });
+  const old = disk(0, { lastTerm: 9, lastIndex: 900 });
+  const restored = disk(1, { generation: 2 });
   const known = record({ generation: 2 });
   const plan = planForPods(survey([old, restored], { record: known }), false);
   expect(plan.survivor.dataDir).toBe('b-1');
@@ -64,7 +63,7 @@ test('data of an older generation is never selected, however long its log', () =
 });
 
 test('data that never served clients is selected only with --force, and only as a last resort', () => {
-  const late = disk(1, { generation: 2, isWaiting: true });
+  const late = disk(1, { generation: 2 });
   const mark = { clusterId: CLUSTER, generation: 2 };
   const takenBack = record({ givenUp: [mark] });
   const begun = record({ order: { ...mark, kind: 'recover', survivor: 'b-1', from: 1 } });
@@ -80,7 +79,7 @@ test('data that never served clients is selected only with --force, and only as 
 });
 
 test('members of a superseded generation can be recovered even if they form a quorum', () => {
-  const waiting = [disk(0, { isWaiting: true }), disk(2, { isWaiting: true, lastIndex: 101 })];
+  const waiting = [disk(0), disk(2, { lastIndex: 101 })];
   expect(() => planned(survey(waiting))).toThrow('which is a quorum: start');
   expect(planned(survey(waiting, { record: record({ generation: 2 }) }))).toBe('b-2');
 });
@@ -119,7 +118,7 @@ test('pods are queried at their pod IP, because DNS can return stale addresses',
       hostOf: () => 'b-0.invalid',
     };
     const { disks } = await surveyPods(api, place);
-    expect(disks).toMatchObject([{ dataDir: 'b-0', lastIndex: 7, isWaiting: true }]);
+    expect(disks).toMatchObject([{ dataDir: 'b-0', lastIndex: 7 }]);
   } finally {
     api.close();
     await fake.stop();

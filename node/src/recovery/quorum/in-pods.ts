@@ -46,8 +46,6 @@ export interface PodContext {
 /** `dataDir` is the pod name. */
 export interface PodDisk extends DiskSurvey {
   readonly generation: number;
-  /** The pod has not started its member yet. */
-  readonly isWaiting: boolean;
   /**
    * The cluster that the data was copied from. The member does not start until the copy is adopted.
    */
@@ -122,16 +120,13 @@ async function askPod(name: string, host: string, access: ClusterAccess): Promis
   const volume = surveyVolume(host);
   try {
     const survey = await new PeerPort(`${scheme}://${host}:${PEER_PORT}`, name, access).survey();
-    return { disk: diskOf(name, survey, false), hasLeader: survey.hasLeader };
+    return { disk: diskOf(name, survey), hasLeader: survey.hasLeader };
   } catch (error) {
     const waiting = await volume;
     if (waiting === undefined) return `unreachable: ${(error as Error).message}`; // PeerPort rejects only with Errors
     if (waiting.hasLeft)
       return `unusable: ${name} was removed from the cluster by a scale-down, so its volume is missing all later writes`;
-    return {
-      disk: { ...diskOf(name, waiting, true), copiedFrom: waiting.copiedFrom },
-      hasLeader: false,
-    };
+    return { disk: { ...diskOf(name, waiting), copiedFrom: waiting.copiedFrom }, hasLeader: false };
   }
 }
 
@@ -297,7 +292,7 @@ export async function requestRecovery(
   });
 }
 
-function diskOf(pod: string, survey: Survey, isWaiting: boolean): PodDisk {
+function diskOf(pod: string, survey: Survey): PodDisk {
   const { lastTerm, lastIndex, commitIndex, appliedIndex, revision, sizeBytes, name } = survey;
   return {
     dataDir: pod,
@@ -317,7 +312,6 @@ function diskOf(pod: string, survey: Survey, isWaiting: boolean): PodDisk {
       clientUrls: [],
     })),
     generation: survey.generation,
-    isWaiting,
   };
 }
 
