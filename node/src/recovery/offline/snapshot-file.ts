@@ -1,7 +1,7 @@
 // The format that `snapshot save` writes: the database followed by its SHA-256.
 import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
-import { appendFile, open, stat, type FileHandle } from 'node:fs/promises';
+import { appendFile, open, stat, writeFile, type FileHandle } from 'node:fs/promises';
 
 const DIGEST_BYTES = 32;
 /** Page sizes are multiples of this, so the file size reveals whether a digest is present. */
@@ -64,15 +64,11 @@ export async function copyDatabase(
   await using source = await open(from, 'r');
   const target = await open(to, 'wx', 0o600);
   try {
-    let position = 0;
     const content = withProgress(chunksOf(source, databaseBytes), {
       title: `copying ${from}`,
       totalBytes: databaseBytes,
     });
-    for await (const chunk of content) {
-      await target.write(chunk, 0, chunk.length, position);
-      position += chunk.length;
-    }
+    await writeFile(target, content);
     await target.sync();
   } finally {
     await target.close();
