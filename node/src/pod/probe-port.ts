@@ -54,7 +54,7 @@ export class ProbePort {
   }
 
   async listen(host: string): Promise<void> {
-    await this.server.listen({ host, port: PROBE_PORT, only: 'http' });
+    await this.server.listen({ host, port: PROBE_PORT });
   }
 
   async close(): Promise<void> {

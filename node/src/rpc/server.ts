@@ -42,10 +42,8 @@ export interface ListenOptions {
   readonly tls?: TlsOptions;
   /** Called for each new connection. Overrides `tls`. */
   readonly acceptance?: () => Acceptance;
-  /**
-   * For a port without gRPC methods. `http/1.1` also closes HTTP/2 connections.
-   */
-  readonly only?: 'http' | 'http/1.1';
+  /** Closes HTTP/2 connections. */
+  readonly only?: 'http/1.1';
 }
 
 /** The state of an accepted socket. */

@@ -31,7 +31,6 @@ export function loneConfig(flags: Readonly<Record<string, string>> = {}): Server
 
 const NO_PEERS: MemberTransport = {
   send() {},
-  flush() {},
   sendSnapshot: () => Promise.reject(new Error('there are no peers')),
   addRemote() {},
   addPeer() {},

@@ -59,10 +59,6 @@ export class SimTransport implements DirectTransport {
     this.look();
   }
 
-  flush(): void {
-    // Messages are sent immediately, so there is nothing to flush.
-  }
-
   transmit(message: Message, lane: Lane): void {
     const peer = this.peers.get(message.to) ?? this.remotes.get(message.to);
     if (peer === undefined) return;

@@ -202,7 +202,6 @@ export class Subject {
         this.member.reportSnapshot(message.to, isSaved);
         return isSaved;
       },
-      flush() {},
       addRemote() {},
       addPeer() {},
       updatePeer() {},

@@ -8,7 +8,6 @@ import type { Lane, Timing } from './packets.ts';
 export interface DirectTransport {
   /** Must drop a packet rather than deliver it to a peer that has no router. */
   transmit(message: Message, lane: Lane): void;
-  flush(): void;
   sendSnapshot(snapshot: OutgoingSnapshot): Promise<boolean>;
   cancelStalledSnapshots?(id: MemberId): void;
   /** Never rejects. */

@@ -64,10 +64,6 @@ export class Router {
     }
   }
 
-  flush(): void {
-    this.direct.flush();
-  }
-
   /** Takes the messages of one read from the connection with `from`. */
   receive(messages: readonly Message[], from: MemberId, lane: Lane): void {
     const sender = this.map.neighbors.get(from);

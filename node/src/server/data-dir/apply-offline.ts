@@ -12,7 +12,6 @@ const offline = (): Promise<never> => Promise.reject(new Error('the member is of
 
 const NO_TRANSPORT: MemberTransport = {
   send: ignore,
-  flush: ignore,
   sendSnapshot: offline,
   addRemote: ignore,
   addPeer: ignore,

@@ -5,7 +5,6 @@ import type { Router } from '../../peer/index.ts';
 export type MemberTransport = Pick<
   Router,
   | 'send'
-  | 'flush'
   | 'sendSnapshot'
   | 'addRemote'
   | 'addPeer'

@@ -30,7 +30,6 @@ const KEPT_BYTES = 8 * 1024 * 1024;
 
 const NO_TRANSPORT: MemberTransport = {
   send: () => {},
-  flush: () => {},
   sendSnapshot: () => Promise.resolve(false),
   addRemote: () => {},
   addPeer: () => {},

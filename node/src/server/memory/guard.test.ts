@@ -48,7 +48,6 @@ async function start(heapBytes: number, totalBytes: number): Promise<void> {
   }));
   member.start({
     send: nothing,
-    flush: nothing,
     sendSnapshot: unused,
     addRemote: nothing,
     addPeer: nothing,
