@@ -35,7 +35,7 @@ function portsOf(situation: number): ClientPorts {
     tlsReport: () => ({}),
     states: async () => ({ states: [], stoppedPeers: [] }),
     member: { ...member, membership: { localId: 1n } },
-    metrics: { contentType: 'text/plain' },
+    metrics: { registry: { contentType: 'text/plain' } },
   };
   // Responding needs none of its servers or services.
   const ports = Object.create(ClientPorts.prototype) as ClientPorts;
