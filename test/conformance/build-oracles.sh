@@ -4,7 +4,7 @@
 #
 #   build-oracles.sh [NAME...]     etcd etcd-last-release etcd-3.5 etcdctl etcdutl bbolt benchmark behaviour.test e2e.test helm
 #                                  versitygw cosign registry, which are the default; helm4, writer and argo (Argo CD's engine)
-#                                  any-helm, which keeps or downloads another Helm 3 if it can, to save the build
+#                                  any-helm, which is any Helm 3. It and helm4 are downloaded if possible, to save the build
 #
 # The go.mod here and those of the folders beside it pin the versions. Programs go to
 # ${BINNACLE_CACHE:-~/.cache/binnacle}/bin, each beside a NAME.stamp that holds the checksum of the files that pin it: what
@@ -54,10 +54,13 @@ helm_ldflags() {
   done
 }
 
-download_helm() {
+download_helm() { # NAME VERSION
+  # A Helm that was built here has a stamp, and follows its pin.
+  [ ! -e "$bin/$1.stamp" ] || return 1
+  [ ! -x "$bin/$1" ] || return 0
   command -v micromamba >/dev/null &&
-    micromamba create -y -q -p "$cache/conda-helm" --override-channels -c conda-forge kubernetes-helm=3.19.0 >&2 &&
-    mv "$cache/conda-helm/bin/helm" "$bin/helm" && rm -r "$cache/conda-helm"
+    micromamba create -y -q -p "$cache/conda-helm" --override-channels -c conda-forge "kubernetes-helm=$2" >&2 &&
+    mv "$cache/conda-helm/bin/helm" "$bin/$1" && rm -r "$cache/conda-helm"
 }
 
 build_helm() { ldflags=$(helm_ldflags) build helm helm build helm.sh/helm/v3/cmd/helm; }
@@ -72,9 +75,8 @@ for name in "$@"; do
     bbolt) build bbolt . build go.etcd.io/bbolt/cmd/bbolt ;;
     benchmark) build benchmark benchmark build go.etcd.io/etcd/v3/tools/benchmark ;;
     helm) build_helm ;;
-    # A Helm that was built here has a stamp, and follows its pin.
-    any-helm) if [ -e "$bin/helm.stamp" ]; then build_helm; else [ -x "$bin/helm" ] || download_helm || build_helm; fi ;;
-    helm4) build helm4 helm4 build helm.sh/helm/v4/cmd/helm ;;
+    any-helm) download_helm helm 3.19.0 || build_helm ;;
+    helm4) download_helm helm4 4.2.0 || build helm4 helm4 build helm.sh/helm/v4/cmd/helm ;;
     writer) build writer . build ./writer ;;
     argo) build argo argo build . ;;
     versitygw) build versitygw versitygw build github.com/versity/versitygw/cmd/versitygw ;;

@@ -13,7 +13,7 @@ for word; do
   esac
 done
 
-test/conformance/build-oracles.sh any-helm writer etcdctl etcd-last-release ${REPETITIONS:+helm helm4 argo versitygw}
+test/conformance/build-oracles.sh any-helm writer etcdctl etcd-last-release ${REPETITIONS:+helm4 argo versitygw}
 if [ -n "${REPETITIONS:-}" ]; then
   grep -oE '[0-9a-f]{8}' test/e2e/cluster/releases.ts | xargs -n 1 test/compat/install.sh >/dev/null
   test/conformance/cert-manager/build.sh
