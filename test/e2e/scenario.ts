@@ -22,7 +22,7 @@ const INSTALLERS = {
 };
 type InstallerName = keyof typeof INSTALLERS;
 
-interface Options<Name> {
+export interface Options<Name> {
   /** The installers of the default run. */
   readonly always?: readonly Name[];
   /** The installers that --all adds. */
@@ -31,11 +31,19 @@ interface Options<Name> {
   readonly needsAdministrator?: boolean;
   /** It cordons or stops nodes, so it runs alone. */
   readonly disruptsNodes?: boolean;
+  /** The name that the scenario's own commands give the cluster. */
+  readonly release?: string;
 }
 
 export function scenario<Name extends InstallerName>(
   title: string,
-  { always = [], all = [], needsAdministrator = false, disruptsNodes = false }: Options<Name>,
+  {
+    always = [],
+    all = [],
+    needsAdministrator = false,
+    disruptsNodes = false,
+    release,
+  }: Options<Name>,
   story: (db: Store<ReturnType<(typeof INSTALLERS)[Name]>>) => Promise<void>,
 ): void {
   for (const name of isFullRun ? [...always, ...all] : always)
@@ -43,6 +51,7 @@ export function scenario<Name extends InstallerName>(
       await prepareCluster();
       // Argo CD's engine watches every kind of object.
       const namespace = await Namespace.create(name, needsAdministrator || name === 'argo');
+      if (release !== undefined) namespace.release = release;
       print(`${namespace.namespace}: ${title}`);
       await using db = new Store(namespace, INSTALLERS[name](namespace));
       try {

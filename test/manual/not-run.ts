@@ -32,6 +32,10 @@ export const NOT_RUN: Readonly<Record<string, readonly string[]>> = {
   "needs copies of the nodes' volumes; test/e2e/scenarios/backups.e2e.test.ts runs the block": [
     'disaster-recovery#adopt-copied-volumes',
   ],
+  'test/e2e/scenarios/failures.e2e.test.ts runs the block': [
+    'disaster-recovery#replace-a-member',
+    'disaster-recovery#recover-from-quorum-loss',
+  ],
   'needs a control plane node; test/integration/kubeadm/salvage.extra.test.ts runs the block': [
     'data-corruption#salvage-on-a-kubeadm-node',
   ],

@@ -21,7 +21,7 @@ export interface Scenario {
   readonly run: (reader: Reader) => Promise<void>;
 }
 
-export const idsOf = ({ blocks }: Scenario): string[] =>
+export const idsOf = ({ blocks }: Pick<Scenario, 'blocks'>): string[] =>
   Object.entries(blocks).flatMap(([page, anchors]) => anchors.map((one) => `${page}#${one}`));
 
 /** Why the scenario cannot run on this machine. */

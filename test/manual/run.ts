@@ -24,7 +24,7 @@ const { on, only, loaded } = parseArgs({
   },
 }).values;
 
-const selected = (place: string, scenarios: typeof LOCAL) =>
+const selected = <T extends { title: string }>(place: string, scenarios: T[]) =>
   scenarios.filter(({ title }) => on.includes(place) && new RegExp(only).test(title));
 const local = selected('local', LOCAL);
 const files = [

@@ -17,7 +17,7 @@ export const KEY_PREFIX = 'written/';
 
 export class Ledger {
   readonly writes: Write[] = [];
-  readonly #rolledBack: RolledBack[] = [];
+  #rolledBack: RolledBack[] = [];
   /** Keys whose request got no response, so they may or may not exist. */
   readonly unknown = new Set<string>();
 
@@ -25,9 +25,9 @@ export class Ledger {
     this.writes.push(write);
   }
 
-  /** Writes in this range must no longer exist. */
+  /** Writes in this range must no longer exist. It undoes any restore after `from`. */
   rollBack(range: RolledBack): void {
-    this.#rolledBack.push(range);
+    this.#rolledBack = [...this.#rolledBack.filter(({ to }) => to <= range.from), range];
   }
 
   isRolledBack(revision: number): boolean {

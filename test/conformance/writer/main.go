@@ -2,6 +2,8 @@
 // prints a line for each thing that happens, which test/e2e/store/bystander.ts checks.
 //
 //	writer ADDRESS PREFIX WATCH-REVISION [TLS-DIRECTORY]
+//
+// It logs in as root if ROOT_PASSWORD is set.
 package main
 
 import (
@@ -31,6 +33,9 @@ func main() {
 	config := clientv3.Config{
 		Endpoints: []string{"http://localhost:2379"}, DialOptions: []grpc.DialOption{dial},
 		DialKeepAliveTime: timeout, DialKeepAliveTimeout: timeout,
+	}
+	if config.Password = os.Getenv("ROOT_PASSWORD"); config.Password != "" {
+		config.Username = "root"
 	}
 	if len(os.Args) > 4 {
 		files := os.Args[4]
@@ -64,7 +69,12 @@ func write(client *clientv3.Client, config clientv3.Config, prefix string) {
 
 // A new connection checks the certificates again, and usually reaches another member.
 func read(config clientv3.Config, key string, revision int64) {
-	client := must(clientv3.New(config))
+	config.DialTimeout = timeout
+	client, err := clientv3.New(config)
+	if err != nil {
+		fail("login", err)
+		return
+	}
 	defer client.Close()
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()

@@ -1,9 +1,7 @@
 // Builds the image of each version once in a run, and loads it into the nodes.
 import { succeed } from '../commands.ts';
-import { KIND_CLUSTER } from './kind.ts';
+import { KIND_CLUSTER, loadedImages } from './kind.ts';
 import { rootOf, type Version } from './releases.ts';
-
-const loaded = new Map<string, Promise<unknown>>();
 
 export const imageNamed = (tag: string): string => `localhost/binnacle:${tag}`;
 
@@ -12,12 +10,12 @@ export const loadImage = (image: string): Promise<string> =>
 
 async function once(tag: string, build: (image: string) => Promise<unknown>): Promise<string> {
   const image = imageNamed(tag);
-  if (!loaded.has(tag))
-    loaded.set(
+  if (!loadedImages.has(tag))
+    loadedImages.set(
       tag,
       build(image).then(() => loadImage(image)),
     );
-  await loaded.get(tag);
+  await loadedImages.get(tag);
   return tag;
 }
 

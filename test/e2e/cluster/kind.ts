@@ -18,6 +18,8 @@ const NETWORKS = ['10.244.0.0/16', '10.96.0.0/16'];
 const OWN_ROUTES = ['proto', '177'];
 
 export const cluster = new Kubectl('default');
+/** By tag. */
+export const loadedImages = new Map<string, Promise<unknown>>();
 let started: Promise<void> | undefined;
 
 const kind = (...args: string[]) => [
@@ -33,12 +35,8 @@ const ipRoute = (...args: string[]) =>
     ...args,
     ...OWN_ROUTES,
   ]);
-const networkField = (field: string) =>
-  succeed('docker', [
-    'inspect',
-    `--format={{.NetworkSettings.Networks.kind.${field}}}`,
-    CONTROL_PLANE,
-  ]);
+const networkField = (field: string, node = CONTROL_PLANE) =>
+  succeed('docker', ['inspect', `--format={{.NetworkSettings.Networks.kind.${field}}}`, node]);
 
 /** The address of this machine, as pods see it. */
 export const hostAddress = (): Promise<string> => networkField('Gateway');
@@ -68,11 +66,15 @@ async function start(): Promise<void> {
   await cluster.wait('condition=Ready', 'nodes', '--all');
   for (const [index, node] of WORKERS.entries())
     await cluster.run('label', `node/${node}`, `topology.kubernetes.io/zone=zone-${index + 1}`);
-  // The clients run on this machine, and connect to the addresses of pods and Services.
+  await routeThrough(CONTROL_PLANE);
+}
+
+/** The clients run on this machine, and connect to the addresses of pods and Services. */
+export async function routeThrough(node: string): Promise<void> {
   await ipRoute('flush');
   for (const network of NETWORKS)
-    await ipRoute('add', network, 'via', await networkField('IPAddress'));
-  for (const [route] of (await onNode(CONTROL_PLANE, 'ip -4 route')).matchAll(/^\S+\/24 via \S+/gm))
+    await ipRoute('add', network, 'via', await networkField('IPAddress', node));
+  for (const [route] of (await onNode(node, 'ip -4 route')).matchAll(/^\S+\/24 via \S+/gm))
     await ipRoute('add', ...route.split(' '));
 }
 
@@ -92,8 +94,14 @@ export async function ownKindCluster(): Promise<AsyncDisposable> {
     throw new Error(
       'a kind cluster named binnacle exists, and this test would destroy it. If you do not need it, run: kind delete cluster --name binnacle',
     );
+  // Both clusters use the same networks, and eight nodes would overload a small machine.
+  await teardown();
+  started = undefined;
+  loadedImages.clear();
   return {
-    [Symbol.asyncDispose]: async () =>
-      void (await succeed('kind', ['delete', 'cluster', '--name=binnacle'])),
+    async [Symbol.asyncDispose]() {
+      await ipRoute('flush');
+      await succeed('kind', ['delete', 'cluster', '--name=binnacle']);
+    },
   };
 }

@@ -27,6 +27,8 @@ export class Namespace extends Kubectl implements AsyncDisposable {
     KUBECONFIG: join(this.directory, 'kubeconfig'),
     PATH: `${join(repositoryDirectory, 'node/bin')}:${process.env['PATH']}`,
   };
+  /** The name of the cluster in it. */
+  release = 'binnacle';
   readonly #logs = new PodLogs(this, join(this.directory, 'pods'));
   #needsAdministrator = false;
   #hasFailed = false;
@@ -99,7 +101,7 @@ export class Namespace extends Kubectl implements AsyncDisposable {
     const files = {
       'events.txt': ['events'],
       'objects.yaml': ['get', 'all,pvc,configmaps,quota', '-o=yaml'],
-      'status.json': ['get', 'configmap/binnacle-status', '-o=jsonpath={.data.*}'],
+      'status.json': ['get', `configmap/${this.release}-status`, '-o=jsonpath={.data.*}'],
     };
     for (const [name, args] of Object.entries(files)) {
       const { stdout, stderr } = await this.try(args);
@@ -118,7 +120,7 @@ export class Namespace extends Kubectl implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#logs.stop();
     if (this.#hasFailed) return;
-    await this.run('delete', 'namespace', this.namespace, '--wait=false');
+    await this.try(['delete', 'namespace', this.namespace, '--wait=false']);
     rmSync(this.directory, { recursive: true, force: true, maxRetries: 3 });
   }
 }

@@ -3,14 +3,21 @@ import assert from 'node:assert/strict';
 import { eventually } from '../../../node/src/platform/testing/waiting.ts';
 import { onNode } from '../cluster/kind.ts';
 import type { Pod } from '../cluster/kubectl.ts';
-import { Namespace } from '../cluster/namespace.ts';
+import type { Namespace } from '../cluster/namespace.ts';
 import { createBackupSecret } from '../cluster/s3.ts';
 import { attempt, LIMIT_MS, until } from '../commands.ts';
-import { Helm } from '../installers/helm.ts';
 import { scenario } from '../scenario.ts';
 import { loseVolumes, signalMember } from '../store/faults.ts';
-import { archiveInS3, backUp, begin, restore, type Backup } from '../store/operations.ts';
-import { Store } from '../store/store.ts';
+import {
+  archiveInS3,
+  archiveStatus,
+  backUp,
+  begin,
+  restore,
+  secondStore,
+  untilArchived,
+  type Backup,
+} from '../store/operations.ts';
 
 const ALL_MEMBERS = ['binnacle-0', 'binnacle-1', 'binnacle-2'];
 
@@ -58,16 +65,6 @@ scenario(
     });
   },
 );
-
-/** Waits until the archive has every earlier write, and returns a time that restores them. */
-async function untilArchived(db: Store): Promise<string> {
-  const nowMs = Date.now();
-  const archivedMs = async () => (await archiveStatus(db))?.archivedMs ?? 0;
-  await until('the archive', async () => (await archivedMs()) > nowMs);
-  return new Date(await archivedMs()).toISOString();
-}
-
-const archiveStatus = (db: Store) => db.members.call((client) => client.archive.status());
 
 scenario(
   'bootstrap from the archive after a total loss, and clone it',
@@ -136,14 +133,6 @@ scenario(
     assert.match(await db.plugin('restore', '--plan'), new RegExp(`--timeline=${timeline}`));
   },
 );
-
-/** Without bystanders, because it starts with the keys of the first. */
-async function secondStore(db: Store): Promise<Store<Helm>> {
-  const namespace = await Namespace.create('copy');
-  const second = db.use(new Store(namespace, new Helm(namespace, 'helm')));
-  second.bystanders.clear();
-  return second;
-}
 
 interface Stored {
   readonly metadata: {

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { until } from '../commands.ts';
 import { scenario } from '../scenario.ts';
-import { replaceCertificates } from '../store/operations.ts';
+import { changeTlsMode, replaceCertificates } from '../store/operations.ts';
 
 scenario('renew the certificates, and replace a leaked CA', { all: ['helm'] }, async (db) => {
   const { members, namespace, secret, oldClient } = db;
@@ -33,28 +33,6 @@ scenario('renew the certificates, and replace a leaked CA', { all: ['helm'] }, a
 });
 
 scenario('turn TLS on, require certificates, and turn it off', { all: ['helm4'] }, async (db) => {
-  const { members } = db;
-  const served = async (hasTls: boolean) => {
-    const reads = (await members.pods()).map(({ status }) =>
-      members.call((client) => client.get('any'), {
-        address: status.podIP,
-        hasTls,
-        timeoutMs: 2_000,
-      }),
-    );
-    return (await Promise.allSettled(reads)).filter(({ status }) => status === 'fulfilled').length;
-  };
   await db.install({ tls: { mode: 'plain' } });
-  for (const mode of ['server', 'mutual', 'plain'] as const) {
-    const hasTls = mode !== 'plain';
-    const switchClients = async () => {
-      await until('the new scheme', async () => (await served(hasTls)) === 3);
-      if (hasTls !== members.hasTls) await db.restartClients();
-    };
-    await db.change(
-      { tls: { mode } },
-      { keepsPods: true, by: () => Promise.all([db.installer.deploy(), switchClients()]) },
-    );
-    assert.equal(await served(!hasTls), 0);
-  }
+  for (const mode of ['server', 'mutual', 'plain'] as const) await changeTlsMode(db, mode);
 });

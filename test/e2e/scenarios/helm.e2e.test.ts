@@ -39,8 +39,7 @@ scenario('upgrade in every mode', { all: ['helm'], needsAdministrator: true }, a
   const jobs = () => namespace.field('jobs', '.items[*].metadata.uid');
   await db.configure({ members: 1, backup: { enabled: true }, tls: { mode: 'server' }, ...web(1) });
   await assert.rejects(withMissingNamespace(), /namespace missing does not exist; create/);
-  // Without bystanders, which would need a password in this TLS mode.
-  await helm.deploy();
+  await db.install();
 
   const [installed, processes] = [await fingerprint(db), await db.members.processes()];
   for (const [index, mode] of MODES.entries()) {
@@ -48,8 +47,7 @@ scenario('upgrade in every mode', { all: ['helm'], needsAdministrator: true }, a
     await helm.upgrade(mode);
     await db.configure({ service: { annotations: { mode } } });
     await helm.upgrade(mode);
-    await db.configure(web(index + 2));
-    await helm.upgrade(mode, ...HELM_WAIT);
+    await db.change(web(index + 2), { by: () => helm.upgrade(mode, ...HELM_WAIT) });
     assert.notEqual(await jobs(), before, `${mode} did not replace the reconcile Job`);
     await helm.assertNoDiff();
   }
@@ -59,7 +57,10 @@ scenario('upgrade in every mode', { all: ['helm'], needsAdministrator: true }, a
   assert.equal(await ctlInPod(namespace, 'binnacle-web', 'put', '/web/a', 'x'), 'OK');
 
   assert.match(await withMissingNamespace(), /namespace missing does not exist, so/);
-  await helm.upgrade('--set=clients.web=null', ...HELM_WAIT);
+  await db.step('remove the client', {}, () =>
+    helm.upgrade('--set=clients.web=null', ...HELM_WAIT),
+  );
+  await db.configure({ clients: undefined });
   assert.equal(await db.exec('ctl', 'user', 'list'), 'root');
 });
 

@@ -4,13 +4,15 @@ import { isFullRun } from '../../../node/src/platform/testing/variants.ts';
 import { scratchDirectory } from '../../support/paths.ts';
 import { Background } from '../../support/process.ts';
 import { imageNamed } from '../cluster/images.ts';
-import { ownKindCluster } from '../cluster/kind.ts';
-import { Kubectl, MEMBERS } from '../cluster/kubectl.ts';
+import { ownKindCluster, routeThrough } from '../cluster/kind.ts';
+import { MEMBERS } from '../cluster/kubectl.ts';
+import { Namespace } from '../cluster/namespace.ts';
 import { attempt, LIMIT_MS, print, succeed } from '../commands.ts';
 import { CHANGED_SOURCE, Checkout } from '../installers/checkout.ts';
+import { Kit } from '../installers/kit.ts';
 import { repeatableTest, scenario } from '../scenario.ts';
 import { backUp, replaceCertificates, restore, rotateCa } from '../store/operations.ts';
-import type { Effects } from '../store/store.ts';
+import { Store, type Effects } from '../store/store.ts';
 
 scenario(
   'scale, rotate, back up and restore with commands',
@@ -49,10 +51,7 @@ if (isFullRun)
     async () => {
       await using _ = await ownKindCluster();
       const checkout = await Checkout.copyTo(scratchDirectory('kit'));
-      const [kubectl, options] = [
-        new Kubectl('default', process.env['KUBECONFIG']),
-        { cwd: checkout.directory },
-      ];
+      const options = { cwd: checkout.directory };
       const args = (command: string) => [
         'run',
         '--silent',
@@ -64,6 +63,10 @@ if (isFullRun)
       const kit = (command: string) => succeed('npm', args(command), options);
 
       assert.match(await kit('up --yes --engine=kubectl'), /a new cluster of 3 members/);
+      const kubectl = new Namespace('default', process.env['KUBECONFIG']);
+      await using db = new Store(kubectl, new Kit(kubectl));
+      await routeThrough('binnacle-control-plane');
+      await db.restartClients();
       const nodes = (await kubectl.field('pods', '..spec.nodeName', MEMBERS)).split(' ');
       assert.deepEqual(nodes.toSorted(), [
         'binnacle-worker',
@@ -74,7 +77,9 @@ if (isFullRun)
       assert.match(unchanged, /No changes/);
       assert.doesNotMatch(unchanged, /will be built/);
       checkout.changeSource();
-      assert.match(await kit('up --yes'), /building image/);
+      await db.step('rebuild the image', {}, async () =>
+        assert.match(await kit('up --yes'), /building image/),
+      );
       assert.match(
         await kubectl.run('exec', 'binnacle-0', '--', 'binnacle', '--version'),
         CHANGED_SOURCE,
@@ -86,8 +91,9 @@ if (isFullRun)
         (output) => /pod\/binnacle-0: Unschedulable: .*\n.*uncordon NODE/.test(output),
         LIMIT_MS,
       );
-      await kubectl.run('uncordon', nodes[0]!);
+      await db.step('uncordon the drained node', {}, () => kubectl.run('uncordon', nodes[0]!));
       assert.equal(await up.ended(), 0, up.output);
+      await db.disposeAsync();
 
       await kubectl.run('config', 'delete-context', 'kind-binnacle');
       await assert.rejects(kit('status'), /kind export kubeconfig --name binnacle/);

@@ -38,14 +38,16 @@ export class Bystander implements Disposable {
   }
 
   /** After a restart, its watch continues where it ended. */
-  async start(address: string, hasTls: boolean): Promise<void> {
+  async start(address: string, hasTls: boolean, ROOT_PASSWORD = ''): Promise<void> {
     if (hasTls) await this.#secret.untilIssued();
     if (this.#process?.kill() === true) await once(this.#process, 'close');
     const mounted = this.#secret.directory;
     const files = this.#reloads ? mounted : `${mounted}-copy`;
     if (files !== mounted) cpSync(mounted, files, { recursive: true });
     const args = [`${address}:2379`, this.prefix, `${this.#watchedRevision + 1}`];
-    this.#process = spawn(oracle('writer'), hasTls ? [...args, files] : args);
+    this.#process = spawn(oracle('writer'), hasTls ? [...args, files] : args, {
+      env: { ROOT_PASSWORD },
+    });
     this.#process.stderr.pipe(createWriteStream(`${files}.log`, { flags: 'a' }));
     this.#acknowledgedMs = performance.now();
     createInterface(this.#process.stdout).on('line', (line) => this.#record(line));

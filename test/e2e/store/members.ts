@@ -15,6 +15,8 @@ export class Members {
   /** The address of the client Service, and whether clients use TLS. */
   address = '';
   hasTls = true;
+  /** Of the root user, if clients need one. */
+  password = '';
   readonly #namespace: Namespace;
   readonly #secret: MountedSecret;
 
@@ -31,7 +33,8 @@ export class Members {
     timeoutMs = 20_000,
   } = {}): Client {
     const endpoints = [`${hasTls ? 'https' : 'http'}://${address}:2379`];
-    return new Client({ endpoints, timeoutMs, ...(hasTls && { tls: secret.tls }) });
+    const login = this.password !== '' && { user: 'root', password: this.password };
+    return new Client({ endpoints, timeoutMs, ...login, ...(hasTls && { tls: secret.tls }) });
   }
 
   async call<T>(
@@ -83,8 +86,9 @@ export class Members {
 
   /** The cluster consists of this many voters, and their pods are ready. Returns those. */
   async assertVoters(count: number): Promise<Pod[]> {
-    const names = Array.from({ length: count }, (_, ordinal) => `binnacle-${ordinal}`);
-    const domain = `binnacle-headless.${this.#namespace.namespace}.svc.cluster.local`;
+    const { release, namespace } = this.#namespace;
+    const names = Array.from({ length: count }, (_, ordinal) => `${release}-${ordinal}`);
+    const domain = `${release}-headless.${namespace}.svc.cluster.local`;
     const [pods, { members }] = await Promise.all([this.pods(), this.list()]);
     assert.deepEqual(
       members
@@ -104,7 +108,10 @@ export class Members {
   /** The members run as configured. It does not wait. */
   async assertConfigured({ members = 3, image, placement, tls }: Config): Promise<void> {
     const pods = await this.assertVoters(members);
-    const updated = await this.#namespace.field('statefulset/binnacle', '.status.updatedReplicas');
+    const updated = await this.#namespace.field(
+      `statefulset/${this.#namespace.release}`,
+      '.status.updatedReplicas',
+    );
     assert.ok(Number(updated) >= members, `only ${updated} members have the new pod template`);
     const labels = Object.entries(placement?.nodeSelector ?? {}).map((pair) => pair.join('='));
     const nodes = await this.#namespace.field(

@@ -3,12 +3,12 @@ import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
 import { imageNamed, imageTag } from '../cluster/images.ts';
 import { cluster, hostAddress } from '../cluster/kind.ts';
-import type { Namespace } from '../cluster/namespace.ts';
+import { Namespace } from '../cluster/namespace.ts';
 import { archiveConfig, createBackupSecret, startS3 } from '../cluster/s3.ts';
 import { until } from '../commands.ts';
-import type { Helm } from '../installers/helm.ts';
+import { Helm } from '../installers/helm.ts';
 import type { Config } from '../installers/installer.ts';
-import type { Effects, Store } from './store.ts';
+import { Store, type Effects } from './store.ts';
 
 /** A restore continues this far after the backup's revision. */
 const REVISION_BUMP = 1_000_000_000;
@@ -45,6 +45,33 @@ export async function replaceCertificates(
 
 export const rotateCa = (db: Store, effects?: Effects): Promise<void> =>
   replaceCertificates(db, { caGeneration: (db.config.tls?.caGeneration ?? 1) + 1 }, effects);
+
+/** The clients switch as soon as all members serve the new scheme. The old one must then end. */
+export async function changeTlsMode(
+  db: Store,
+  mode: 'plain' | 'server' | 'mutual',
+  deploy = (): Promise<unknown> => db.installer.deploy(),
+): Promise<void> {
+  const { members } = db;
+  const served = async (hasTls: boolean) => {
+    const reads = (await members.pods()).map(({ status }) =>
+      members.call((client) => client.get('any'), {
+        address: status.podIP,
+        hasTls,
+        timeoutMs: 2_000,
+      }),
+    );
+    return (await Promise.allSettled(reads)).map(({ status }) => status === 'fulfilled');
+  };
+  const hasTls = mode !== 'plain';
+  const switchClients = async () => {
+    await until('the new scheme', async () => !(await served(hasTls)).includes(false));
+    if (hasTls !== members.hasTls) await db.restartClients();
+  };
+  const by = () => Promise.all([deploy(), switchClients()]);
+  await db.change({ tls: { mode } }, { keepsPods: true, by });
+  assert.ok(!(await served(!hasTls)).includes(true), 'a member still serves the old scheme');
+}
 
 export async function backUp(
   db: Store,
@@ -83,6 +110,24 @@ export async function archiveInS3(db: Store) {
   db.defer(() => s3.stop());
   await createBackupSecret(db.namespace, s3);
   return { s3, backup: archiveConfig(s3) };
+}
+
+/** Waits until the archive has every earlier write, and returns a time that restores them. */
+export async function untilArchived(db: Store): Promise<string> {
+  const nowMs = Date.now();
+  const archivedMs = async () => (await archiveStatus(db))?.archivedMs ?? 0;
+  await until('the archive', async () => (await archivedMs()) > nowMs);
+  return new Date(await archivedMs()).toISOString();
+}
+
+export const archiveStatus = (db: Store) => db.members.call((client) => client.archive.status());
+
+/** Without bystanders, because it starts with the keys of the first. */
+export async function secondStore(db: Store): Promise<Store<Helm>> {
+  const namespace = await Namespace.create('copy');
+  const second = db.use(new Store(namespace, new Helm(namespace, 'helm')));
+  second.bystanders.clear();
+  return second;
 }
 
 /** Deploys with Helm, without waiting. */

@@ -58,7 +58,7 @@ export class Store<Tool extends Installer = Installer> extends AsyncDisposableSt
     this.namespace = this.use(namespace);
     this.installer = installer;
     this.defer(async () => void (await installer.stop?.()));
-    this.secret = this.use(new MountedSecret(namespace, 'binnacle-client-tls'));
+    this.secret = this.use(new MountedSecret(namespace, `${namespace.release}-client-tls`));
     this.members = new Members(namespace, this.secret);
     this.oldClient = this.use(new Bystander('old/', this.secret, false));
     this.bystanders = new Set([this.use(new Bystander('go/', this.secret)), this.oldClient]);
@@ -172,10 +172,13 @@ export class Store<Tool extends Installer = Installer> extends AsyncDisposableSt
 
   /** As applications need after a change of scheme, or when the Service has a new address. */
   async restartClients(): Promise<void> {
-    const { members } = this;
-    members.address = await this.namespace.field('service/binnacle', '.spec.clusterIP');
+    const { members, namespace } = this;
+    const login = `secret/${namespace.release}-login`;
+    members.address = await namespace.field(`service/${namespace.release}`, '.spec.clusterIP');
     members.hasTls = this.config.tls?.mode !== 'plain';
-    for (const each of this.bystanders) await each.start(members.address, members.hasTls);
+    members.password = atob(await namespace.field(login, '.data.password', '--ignore-not-found'));
+    for (const each of this.bystanders)
+      await each.start(members.address, members.hasTls, members.password);
   }
 
   /** Follows another Secret, once it has a certificate. */
@@ -204,7 +207,12 @@ export class Store<Tool extends Installer = Installer> extends AsyncDisposableSt
     this.#isInstalled = false;
     const kinds = 'all,serviceaccounts,roles,rolebindings,pdb,networkpolicies,leases';
     const left = () =>
-      this.namespace.run('get', kinds, '-l=app.kubernetes.io/instance=binnacle', '-o=name');
+      this.namespace.run(
+        'get',
+        kinds,
+        `-l=app.kubernetes.io/instance=${this.namespace.release}`,
+        '-o=name',
+      );
     await until('the garbage collector', async () => assert.equal(await left(), ''), 180_000);
     assert.equal(await claims(), before);
   }
@@ -221,7 +229,7 @@ export class Store<Tool extends Installer = Installer> extends AsyncDisposableSt
 
   /** `binnacle` in the first member's pod. */
   exec(...args: string[]): Promise<string> {
-    return this.namespace.run('exec', 'binnacle-0', '--', 'binnacle', ...args);
+    return this.namespace.run('exec', `${this.namespace.release}-0`, '--', 'binnacle', ...args);
   }
 
   /** Runs a block of the manual as the user, and confirms its prompts. */

@@ -2,8 +2,7 @@
 import assert from 'node:assert/strict';
 import { until } from '../../e2e/commands.ts';
 import { blocksOf } from '../../support/manual.ts';
-import type { Scenario } from '../reader.ts';
-import { Namespace } from './site.ts';
+import type { OnKubernetes } from './site.ts';
 
 const OTHER_ACCOUNT = { spec: { template: { spec: { serviceAccountName: 'binnacle-backup' } } } };
 const DENIED = [
@@ -20,15 +19,14 @@ const DENIED = [
   { metadata: { ownerReferences: [{ apiVersion: 'v1', kind: 'Pod', name: 'gone', uid: '1' }] } },
 ];
 
-export const admission: Scenario = {
+export const admission: OnKubernetes = {
   title: 'limit what members can change',
   blocks: {},
-  async run(reader) {
-    const db = await Namespace.enter(reader, 'admission');
-    await Namespace.install(reader, {});
-    const account = `${db.namespace}:binnacle`;
+  async run(reader, db) {
+    await db.install();
+    const account = `${db.namespace.namespace}:binnacle`;
     const patch = (object: string, change: object) =>
-      db.run(
+      db.namespace.run(
         'patch',
         object,
         `--as=system:serviceaccount:${account}`,
@@ -36,7 +34,7 @@ export const admission: Scenario = {
         '-p',
         JSON.stringify(change),
       );
-    const gate = await db.run(
+    const gate = await db.namespace.run(
       'get',
       'deployment',
       '-o',
@@ -51,25 +49,28 @@ export const admission: Scenario = {
       ({ id }) => id === 'security#limit-what-members-can-change',
     );
     const policy = block!.text.replace('db:binnacle', account);
-    reader.defer(async () => void (await db.try(['delete', '-f', '-'], policy)));
-    assert.equal((await db.try(['apply', '-f', '-'], policy)).stderr, '');
+    reader.defer(async () => void (await db.namespace.try(['delete', '-f', '-'], policy)));
+    assert.equal((await db.namespace.try(['apply', '-f', '-'], policy)).stderr, '');
     await until('the policy', () => assert.rejects(patch(gate, OTHER_ACCOUNT)));
     for (const object of objects)
       for (const change of DENIED)
         await assert.rejects(patch(object, change), /Binnacle members may/);
 
-    await db.binnacle('ctl', 'put', '/kept', 'value');
-    await Namespace.install(reader, { podAnnotations: { changed: 'yes' } });
-    assert.equal(await db.field('statefulset/binnacle', '.status.updatedReplicas'), '3');
+    await db.change({ podAnnotations: { changed: 'yes' } });
     await until('the members to release their fields', async () => {
-      const managers = await db.field('statefulset/binnacle', '.metadata.managedFields[*].manager');
+      const managers = await db.namespace.field(
+        'statefulset/binnacle',
+        '.metadata.managedFields[*].manager',
+      );
       assert.match(managers, /helm/);
       assert.doesNotMatch(managers, /binnacle/);
     });
     assert.equal(
-      await db.field('validatingadmissionpolicy/binnacle-members', '.status.typeChecking'),
+      await db.namespace.field(
+        'validatingadmissionpolicy/binnacle-members',
+        '.status.typeChecking',
+      ),
       '{}',
     );
-    await db.untilKeys(['/kept']);
   },
 };

@@ -1,25 +1,26 @@
 // The first installation with Helm, and the certificate page.
 import assert from 'node:assert/strict';
 import { until } from '../../e2e/commands.ts';
+import { changeTlsMode, replaceCertificates } from '../../e2e/store/operations.ts';
 import { PASSWORD } from '../../support/manual.ts';
-import type { Scenario } from '../reader.ts';
-import { Namespace } from './site.ts';
+import { deploying, useDefaults, type OnKubernetes } from './site.ts';
 
 const ROLES = ['server', 'peer', 'client'];
 
-export const installation: Scenario = {
+export const installation: OnKubernetes = {
   title: 'install with Helm, and scale',
   blocks: { helm: ['install-with-helm', 'scale-rotate-and-expand'] },
-  async run(reader) {
-    const db = await Namespace.enter(reader, 'install');
-    await reader.follow('install-with-helm');
-    await reader.follow('scale-rotate-and-expand');
-    await db.untilVoters(5);
-    assert.equal(await db.binnacle('ctl', 'get', 'greeting'), 'greeting\nhello');
+  // For --create-namespace.
+  needsAdministrator: true,
+  async run(reader, db) {
+    await useDefaults(db);
+    await db.install({}, { by: () => reader.follow('install-with-helm') });
+    await db.change({ members: 5 }, { by: deploying(reader, db, 'scale-rotate-and-expand') });
+    assert.equal(await db.exec('ctl', 'get', 'greeting'), 'greeting\nhello');
   },
 };
 
-export const certificates: Scenario = {
+export const certificates: OnKubernetes = {
   title: 'change the TLS mode, and rotate certificates',
   blocks: {
     certificates: [
@@ -31,48 +32,53 @@ export const certificates: Scenario = {
       'retired-cas',
     ],
   },
-  async run(reader) {
-    const db = await Namespace.enter(reader, 'tls');
-    const entry = (name: string) => db.field('secret/binnacle-client-tls', `.data.${name}\\.crt`);
+  async run(reader, db) {
     reader.values['…'] = PASSWORD;
+    await db.namespace.requireLabel(false);
     await reader.follow('provide-a-login-for-jobs-and-tools');
-    await Namespace.install(reader, { members: 1, tls: { mode: 'plain', clientGraceSeconds: 1 } });
-    await db.binnacle('ctl', 'user', 'add', `root:${PASSWORD}`);
-    await db.binnacle('ctl', 'auth', 'enable');
-    await db.binnacle('ctl', 'put', '/kept', 'value');
+    const withAuthentication = async () => {
+      await db.installer.deploy();
+      await db.exec('ctl', 'user', 'add', `root:${PASSWORD}`);
+      await db.exec('ctl', 'auth', 'enable');
+    };
+    await db.install({ members: 1, tls: { mode: 'plain' } }, { by: withAuthentication });
+    await changeTlsMode(db, 'mutual', deploying(reader, db, 'change-the-tls-mode'));
 
-    await reader.follow('change-the-tls-mode');
-    await until('mutual TLS', async () =>
-      assert.match(
-        await db.field('configmap/binnacle-tls', '.data.policy\\.json'),
-        /"accept": ?"mutual"/,
-      ),
-    );
-    await db.untilKeys(['/kept']);
-
-    const oldCa = atob(await entry('ca'));
+    const oldCa = db.secret.entry('ca.crt');
     for (const role of ROLES) {
-      const { data } = (await db.get<{ data: object }>('secret', `binnacle-${role}-tls`))!;
-      await db.apply({ apiVersion: 'v1', kind: 'Secret', metadata: { name: `own-${role}` }, data });
+      const { data } = (await db.namespace.get<{ data: object }>(
+        'secret',
+        `binnacle-${role}-tls`,
+      ))!;
+      await db.namespace.add('Secret', `own-${role}`, { data });
     }
     const rotation = reader.start('rotate-the-ca/2');
-    await until('the new CA', () => assert.match(rotation.log, /the new CA is in use/));
-    await reader.follow('after-a-leak');
-    await until('the rotation', async () => {
-      assert.match(rotation.log, /CA rotation 3\/3/);
-      assert.ok(!atob(await entry('ca')).includes(oldCa), 'the old CA is no longer trusted');
-    });
-    const [ca, leaf] = [await entry('ca'), await entry('tls')];
-    await reader.follow('rotate-only-the-leaf-certificates');
-    assert.notEqual(await entry('tls'), leaf);
-    assert.equal(await entry('ca'), ca);
-
-    const secrets = ROLES.map((role) => `tls.provided.${role}Secret=own-${role}`).join();
-    await reader.type(
-      `helm upgrade binnacle helm/binnacle --reset-then-reuse-values --set tls.issuer=provided,tls.caGeneration=1,tls.certificateGeneration=1,${secrets}`,
+    await db.step('rotate the CA', { keepsPods: true }, () =>
+      until('the new CA', () => assert.match(rotation.log, /the new CA is in use/)),
     );
+    db.bystanders.delete(db.oldClient);
+    await replaceCertificates(
+      db,
+      { caGeneration: 3, oldCaIdleMinutes: 0 },
+      { by: deploying(reader, db, 'after-a-leak') },
+    );
+    assert.match(rotation.log, /CA rotation 3\/3/);
+    const ca = db.secret.entry('ca.crt');
+    assert.ok(!ca.includes(oldCa), 'the old CA is still trusted');
+    await replaceCertificates(
+      db,
+      { certificateGeneration: 2 },
+      { by: () => reader.follow('rotate-only-the-leaf-certificates') },
+    );
+    assert.equal(db.secret.entry('ca.crt'), ca);
+
+    const provided = Object.fromEntries(ROLES.map((role) => [`${role}Secret`, `own-${role}`]));
+    await db.configure({
+      tls: { issuer: 'provided', caGeneration: 1, certificateGeneration: 1, provided },
+    });
+    await reader.type('helm upgrade binnacle helm/binnacle -f values.yaml');
     await until('the error', async () => {
-      const log = await db.try([
+      const log = await db.namespace.try([
         'logs',
         '--ignore-errors',
         '-l',
@@ -80,8 +86,9 @@ export const certificates: Scenario = {
       ]);
       reader.values['1f0c9a7e'] = /reinstate-ca=(\w+)/.exec(log.stdout)![1]!;
     });
-    await reader.follow('retired-cas');
-    await until('the old CA', async () => assert.equal(atob(await entry('ca')), oldCa));
-    await db.untilKeys(['/kept']);
+    await db.step('reinstate the CA', { keepsPods: true }, async () => {
+      await reader.follow('retired-cas');
+      await until('the old CA', () => assert.equal(db.secret.entry('ca.crt'), oldCa));
+    });
   },
 };

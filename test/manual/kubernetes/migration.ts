@@ -4,10 +4,12 @@ import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { loadImage } from '../../e2e/cluster/images.ts';
 import { until } from '../../e2e/commands.ts';
+import { changeTlsMode } from '../../e2e/store/operations.ts';
+import type { Store } from '../../e2e/store/store.ts';
 import { PASSWORD } from '../../support/manual.ts';
 import { oracle } from '../../support/paths.ts';
-import { backupNameIn, type Reader, type Scenario } from '../reader.ts';
-import { Namespace } from './site.ts';
+import { backupNameIn, type Reader } from '../reader.ts';
+import { assertKeys, deploying, restoreWith, useDefaults, type OnKubernetes } from './site.ts';
 
 const STEP = 'migrate-from-bitnamis-etcd-chart';
 
@@ -20,10 +22,10 @@ async function loadEtcd(reader: Reader): Promise<void> {
   await loadImage(image);
 }
 
-async function installEtcd(reader: Reader, db: Namespace): Promise<void> {
+async function installEtcd(reader: Reader, db: Store): Promise<void> {
   await reader.type(`helm install my-etcd '${join(import.meta.dirname, 'etcd-chart')}' --wait`);
   reader.env['ETCDCTL_ENDPOINTS'] =
-    `http://${await db.field('pod/my-etcd-0', '.status.podIP')}:2379`;
+    `http://${await db.namespace.field('pod/my-etcd-0', '.status.podIP')}:2379`;
   // A new cluster is ready at version 3.0, until its leader has reached every member.
   await until('cluster version 3.6', async () => {
     const response = await fetch(`${reader.env['ETCDCTL_ENDPOINTS']}/version`);
@@ -31,27 +33,25 @@ async function installEtcd(reader: Reader, db: Namespace): Promise<void> {
   });
 }
 
-export const snapshotImport: Scenario = {
+export const snapshotImport: OnKubernetes = {
   title: 'import a snapshot of etcd',
-  programs: ['etcd-last-release', 'etcdctl'],
   blocks: { 'migrate-from-etcd': ['import-a-snapshot-on-kubernetes'] },
-  async run(reader) {
-    const db = await Namespace.enter(reader, 'import');
+  async run(reader, db) {
+    await useDefaults(db);
     await loadEtcd(reader);
     await installEtcd(reader, db);
     await reader.type('etcdctl put /from-etcd value');
-    await Namespace.install(reader, { members: 1, backup: { enabled: true } });
+    await db.install({ members: 1, backup: { enabled: true } });
     reader.values['old-etcd'] = 'my-etcd-headless';
     const [first = '', ...rest] = reader.take('import-a-snapshot-on-kubernetes').split('\n');
     const name = backupNameIn(await reader.type(first));
-    await reader.type(rest.join('\n').replace('NAME', name));
-    await db.untilKeys(['/from-etcd']);
+    await restoreWith(db, () => reader.type(rest.join('\n').replace('NAME', name)), 0);
+    await assertKeys(db, ['/from-etcd']);
   },
 };
 
-export const bitnami: Scenario = {
+export const bitnami: OnKubernetes = {
   title: "reuse the volumes of Bitnami's chart, and migrate back",
-  programs: ['etcd-last-release', 'etcdctl'],
   blocks: {
     'migrate-from-bitnami': [
       STEP,
@@ -60,28 +60,26 @@ export const bitnami: Scenario = {
       'migrate-back/2',
     ],
   },
-  async run(reader) {
-    const db = await Namespace.enter(reader, 'bitnami');
-    db.release = 'my-etcd';
+  release: 'my-etcd',
+  async run(reader, db) {
     reader.values['CHART'] = 'helm/binnacle';
+    await useDefaults(db);
     await loadEtcd(reader);
     await installEtcd(reader, db);
     await reader.type('etcdctl put /from-etcd value; etcdctl user add root; etcdctl auth enable');
     reader.env['ETCDCTL_USER'] = `root:${PASSWORD}`;
-    for (const number of ['', '/2', '/3', '/5']) await reader.follow(STEP + number);
+    await reader.follow(STEP);
+    await reader.follow(`${STEP}/2`);
+    await db.configure({ tls: { mode: 'plain' } });
+    await db.restartClients();
+    await db.oldClient.untilProgress();
+    await reader.follow(`${STEP}/3`);
+    await db.install({}, { disruption: 'outage', by: () => reader.follow(`${STEP}/5`) });
     assert.match(await reader.follow('migrate-back'), /3\.6, reversible/);
     assert.match(await reader.follow(`${STEP}/6`), /3\.7, finalized/);
-    await db.binnacle('ctl', 'put', '/from-binnacle', 'value');
-    const untilMode = (mode: string) =>
-      until(`tls.mode ${mode}`, async () =>
-        assert.match(
-          await db.field('configmap/my-etcd-tls', '.data.policy\\.json'),
-          new RegExp(`"accept": ?"${mode}"`),
-        ),
-      );
-    await reader.follow(`${STEP}/7`);
-    await untilMode('mutual');
-    await db.untilKeys(['/from-binnacle', '/from-etcd']);
+    await db.exec('ctl', 'put', '/from-binnacle', 'value');
+    await changeTlsMode(db, 'mutual', deploying(reader, db, `${STEP}/7`));
+    await assertKeys(db, ['/from-binnacle', '/from-etcd']);
 
     const [enable = '', status = '', ...rest] = reader.take('migrate-back/2').split('\n');
     await reader.type(enable);
@@ -89,10 +87,12 @@ export const bitnami: Scenario = {
       assert.equal((await reader.type(status)).match(/3\.7\.\d+ . +3\.6\.0/g)?.length, 3),
     );
     await reader.type(rest.join('\n'));
-    await reader.type(reader.take(`${STEP}/7`).replace('mutual', 'plain'));
-    await untilMode('plain');
-    await reader.follow(`${STEP}/3`);
+    reader.values['tls.mode=mutual'] = 'tls.mode=plain';
+    await changeTlsMode(db, 'plain', deploying(reader, db, `${STEP}/7`));
+    await db.uninstall(() => reader.follow(`${STEP}/3`));
     await installEtcd(reader, db);
+    await db.restartClients();
+    for (const each of db.bystanders) await db.members.call((client) => each.verify(client, false));
     assert.match(await reader.type('etcdctl get / --prefix'), /from-binnacle[^]*from-etcd/);
   },
 };

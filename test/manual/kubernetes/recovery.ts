@@ -1,56 +1,35 @@
 // The recovery page on a cluster that archives to S3.
 import assert from 'node:assert/strict';
-import { hostAddress } from '../../e2e/cluster/kind.ts';
-import { archiveConfig, createBackupSecret, startS3 } from '../../e2e/cluster/s3.ts';
+import { createBackupSecret } from '../../e2e/cluster/s3.ts';
 import { until } from '../../e2e/commands.ts';
+import { loseVolumes } from '../../e2e/store/faults.ts';
+import { archiveInS3, secondStore, untilArchived } from '../../e2e/store/operations.ts';
+import type { Store } from '../../e2e/store/store.ts';
 import { EXAMPLE_TIME } from '../../support/manual.ts';
-import type { Reader, Scenario } from '../reader.ts';
-import { Namespace } from './site.ts';
+import { assertKeys, restoreWith, type OnKubernetes } from './site.ts';
 
 const KEYS = ['/config/flags', '/later'];
 
-async function archivedCluster(reader: Reader, name: string, members: number) {
-  const s3 = await startS3(reader.directory, await hostAddress());
-  reader.defer(() => s3.stop());
-  const db = await Namespace.enter(reader, name);
-  await createBackupSecret(db, s3);
-  await Namespace.install(reader, { members, backup: archiveConfig(s3) });
-  await db.untilVoters(members);
-  await db.binnacle('ctl', 'put', '/config/flags', 'on');
-  return { db, s3 };
-}
-
-/** Returns a time that restores every earlier write. */
-async function untilArchived(db: Namespace): Promise<string> {
-  const afterMs = Date.now() + 1_000;
-  let time = '';
-  await until('the archive', async () => {
-    await db.binnacle('ctl', 'put', 'heartbeat', 'now');
-    const status = await db.run(
-      'exec',
-      'deployment/binnacle-archive',
-      '--',
-      'binnacle',
-      'archive',
-      '--status',
-    );
-    time = /restorable until (\S+)/.exec(status)?.[1] ?? '';
-    assert.ok(Date.parse(time) > afterMs, status);
-  });
+/** A timeline is restorable only once it has a base backup. */
+async function untilRestorable(db: Store): Promise<string> {
+  const time = await untilArchived(db);
+  const status = ['deployment/binnacle-archive', '--', 'binnacle', 'archive', '--status'];
+  await until('the base backup', async () =>
+    assert.match(await db.namespace.run('exec', ...status), /restorable until/),
+  );
   return time;
 }
 
-async function loseVolumes(db: Namespace, ordinals: readonly number[]): Promise<void> {
-  const pods = ordinals.map((ordinal) => `binnacle-${ordinal}`);
-  // Stopped together, so that none is replaced while another still votes.
-  await db.run('scale', 'statefulset/binnacle', '--replicas=0');
-  await db.run('delete', 'pvc', ...pods.map((pod) => `data-${pod}`));
-  await db.run('scale', 'statefulset/binnacle', '--replicas=3');
+async function installWithArchive(db: Store) {
+  const { s3, backup } = await archiveInS3(db);
+  await db.install({ members: 1, backup });
+  await db.exec('ctl', 'put', '/config/flags', 'on');
+  await untilRestorable(db);
+  return s3;
 }
 
-export const mistakes: Scenario = {
+export const mistakes: OnKubernetes = {
   title: 'restore after a mistake, with the plugin and with plain kubectl',
-  programs: ['versitygw'],
   blocks: {
     'backup-and-restore': ['on-kubernetes'],
     'disaster-recovery': [
@@ -61,8 +40,8 @@ export const mistakes: Scenario = {
       'restore-with-plain-kubectl',
     ],
   },
-  async run(reader) {
-    const { db } = await archivedCluster(reader, 'mistakes', 1);
+  async run(reader, db) {
+    await installWithArchive(db);
     // As the page says: with `kubectl binnacle`, and without the destination and --in-place.
     const withPlugin = (anchor: string) =>
       reader.type(
@@ -71,67 +50,55 @@ export const mistakes: Scenario = {
           .replaceAll(/^(?=binnacle )/gm, 'kubectl ')
           .replaceAll(/( --from)? backups| --in-place/g, ''),
       );
-    await untilArchived(db);
     assert.match(await reader.follow('on-kubernetes'), /Verified timeline/);
     reader.values[EXAMPLE_TIME] = await untilArchived(db);
-    await db.binnacle('ctl', 'del', '/config/flags');
-    await db.binnacle('ctl', 'put', '/later', 'kept');
+    await db.exec('ctl', 'del', '/config/flags');
+    await db.exec('ctl', 'put', '/later', 'kept');
     await untilArchived(db);
     assert.match(await withPlugin('select-a-point'), /delete .*\/config\/flags/);
     const printed = await withPlugin('restore-only-some-keys');
     assert.equal(printed.match(/Restore selected keys/g)?.length, 1, printed);
-    await db.untilKeys(KEYS);
+    await db.step('restore some keys', {}, () => assertKeys(db, KEYS));
 
-    await withPlugin('restore-the-whole-cluster');
-    await db.untilKeys(['/config/flags']);
-    await untilArchived(db);
-    await withPlugin('undo-a-restore');
-    await db.untilKeys(KEYS);
-    await untilArchived(db);
-    assert.match(await reader.follow('restore-with-plain-kubectl'), /Restored revision/);
-    await db.untilKeys(['/config/flags']);
+    await restoreWith(db, () => withPlugin('restore-the-whole-cluster'));
+    await assertKeys(db, ['/config/flags']);
+    await untilRestorable(db);
+    const discarded = db.acknowledged.filter((each) => db.oldClient.ledger.isRolledBack(each));
+    await restoreWith(db, () => withPlugin('undo-a-restore'), Math.max(...discarded));
+    await assertKeys(db, KEYS);
+    await untilRestorable(db);
+    await restoreWith(db, () => reader.follow('restore-with-plain-kubectl'));
+    await assertKeys(db, ['/config/flags']);
   },
 };
 
-export const lostVolumes: Scenario = {
-  title: 'lose one, two and all volumes, and clone the cluster',
-  programs: ['versitygw'],
-  blocks: {
-    'disaster-recovery': [
-      'replace-a-member',
-      'recover-from-quorum-loss',
-      'restore-after-all-volumes-are-lost/2',
-      'clone-a-cluster/2',
-    ],
-  },
-  async run(reader) {
-    const { db, s3 } = await archivedCluster(reader, 'lost', 3);
-    const before = await db.field('pvc/data-binnacle-1', '.metadata.uid');
-    await reader.follow('replace-a-member');
-    await db.untilVoters(3);
-    assert.notEqual(await db.field('pvc/data-binnacle-1', '.metadata.uid'), before);
+export const lostVolumes: OnKubernetes = {
+  title: 'lose all volumes, set bootstrap.from, and clone the cluster',
+  blocks: { 'disaster-recovery': ['restore-after-all-volumes-are-lost/2', 'clone-a-cluster/2'] },
+  async run(reader, db) {
+    const s3 = await installWithArchive(db);
+    await db.step('lose the volume', { disruption: 'outage' }, async () => {
+      await loseVolumes(db, ['binnacle-0']);
+      const to = Math.max(...db.acknowledged);
+      const events = reader.start('restore-after-all-volumes-are-lost/2');
+      await until('the Event', () => {
+        const [, from] =
+          /Bootstrapped.*Restored revision (\d+)/.exec(events.log) ?? assert.fail(events.log);
+        db.expectRestored({ from: Number(from), to });
+      });
+    });
+    await db.exec('ctl', 'put', '/later', 'kept');
+    await untilRestorable(db);
 
-    await loseVolumes(db, [1, 2]);
-    // Without a terminal, it stops at the prompt.
-    await until('the pods', () => assert.rejects(db.binnacle('recover'), /add --yes/));
-    assert.match(await reader.follow('recover-from-quorum-loss'), /Recovery requested/);
-    await db.untilVoters(3);
-    await db.binnacle('ctl', 'put', '/later', 'kept');
-    await db.untilKeys(KEYS);
-
-    await untilArchived(db);
-    await loseVolumes(db, [0, 1, 2]);
-    const events = reader.start('restore-after-all-volumes-are-lost/2');
-    await until('the Event', async () =>
-      assert.match(events.log, /Bootstrapped.*Restored revision/),
-    );
-    await db.untilKeys(KEYS);
-
-    await untilArchived(db);
-    const staging = await Namespace.create(reader, 'staging');
-    await createBackupSecret(staging, s3);
-    Object.assign(reader.values, { staging: staging.namespace, 'prod/': `${db.namespace}/` });
-    await reader.follow('clone-a-cluster/2');
-    await staging.untilKeys(KEYS);
+    const staging = await secondStore(db);
+    await createBackupSecret(staging.namespace, s3);
+    reader.env['KUBECONFIG'] = staging.namespace.env.KUBECONFIG;
+    reader.values['staging'] = staging.namespace.namespace;
+    reader.values['prod/'] = `${db.namespace.namespace}/`;
+    await db.step('clone', { keepsPods: true }, async () => {
+      await reader.follow('clone-a-cluster/2');
+      await until('the clone', () => assertKeys(staging, KEYS));
+    });
+    await db.configure({ bootstrap: { from: { destination: { kind: 'backup' } } } });
   },
 };

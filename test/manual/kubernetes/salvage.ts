@@ -1,7 +1,7 @@
 // Each member has lost another key, and no node can mount all volumes.
 import assert from 'node:assert/strict';
-import { backupNameIn, type Scenario } from '../reader.ts';
-import { Namespace } from './site.ts';
+import { backupNameIn } from '../reader.ts';
+import type { OnKubernetes } from './site.ts';
 
 const KEYS = ['/a', '/m', '/z'];
 const valueOf = (key: string): string => `value of ${key};`.repeat(800);
@@ -13,26 +13,32 @@ const DAMAGE = `
   assert(at > 0);
   fs.writeSync(file, 'DAMAGED', at);`;
 
-export const salvage: Scenario = {
+export const salvage: OnKubernetes = {
   title: 'salvage three damaged volumes',
   blocks: { 'data-corruption': ['salvage-on-kubernetes', 'salvage-on-kubernetes/2'] },
-  async run(reader) {
-    const db = await Namespace.enter(reader, 'salvage');
+  async run(reader, db) {
     // The data check would repair each member before the next is damaged.
-    await Namespace.install(reader, { backup: { enabled: true }, storage: { dataCheck: false } });
-    await db.untilVoters(3);
+    await db.install({ backup: { enabled: true }, storage: { dataCheck: false } });
     for (const key of KEYS) {
       const fillers = [1, 2, 3, 4, 5].map((i) => `put filler${key}${i} ${'x'.repeat(5_000)}\n`);
       const txn = `\nput ${key} "${valueOf(key)}"\n${fillers.join('')}\n\n`;
-      const { stdout, stderr } = await db.try(
+      const { stdout, stderr } = await db.namespace.try(
         ['exec', '-i', 'binnacle-0', '--', 'binnacle', 'ctl', 'txn'],
         txn,
       );
       assert.match(stdout, /SUCCESS/, stderr);
     }
-    await db.binnacle('ctl', 'defrag', '--cluster');
+    await db.exec('ctl', 'defrag', '--cluster');
     for (const [i, key] of KEYS.entries())
-      await db.run('exec', `binnacle-${i}`, '--', 'node', '-e', DAMAGE, `value of ${key}`);
+      await db.namespace.run(
+        'exec',
+        `binnacle-${i}`,
+        '--',
+        'node',
+        '-e',
+        DAMAGE,
+        `value of ${key}`,
+      );
 
     await assert.rejects(
       reader.type('kubectl binnacle salvage binnacle-7'),
@@ -42,7 +48,7 @@ export const salvage: Scenario = {
       await reader.type('kubectl binnacle salvage --plan'),
       /binnacle-0, binnacle-1, binnacle-2/,
     );
-    assert.equal(await db.field('statefulset/binnacle', '.spec.replicas'), '3');
+    assert.equal(await db.namespace.field('statefulset/binnacle', '.spec.replicas'), '3');
 
     const output = await reader.follow('salvage-on-kubernetes');
     assert.match(output, /Nothing is lost/);
@@ -51,9 +57,11 @@ export const salvage: Scenario = {
     assert.match(alone, /lost: \/m /);
 
     reader.env['NAME'] = backupNameIn(output);
-    await reader.follow('salvage-on-kubernetes/2');
-    await db.untilVoters(3);
+    await db.step('restore', { disruption: 'outage' }, async () => {
+      await reader.follow('salvage-on-kubernetes/2');
+      db.expectRestored({ from: 0, to: 0 });
+    });
     for (const key of KEYS)
-      assert.equal(await db.binnacle('ctl', 'get', key, '--print-value-only'), valueOf(key));
+      assert.equal(await db.exec('ctl', 'get', key, '--print-value-only'), valueOf(key));
   },
 };

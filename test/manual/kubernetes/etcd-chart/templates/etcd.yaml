@@ -11,6 +11,13 @@ spec:
   publishNotReadyAddresses: true
   selector: { app.kubernetes.io/name: etcd }
 ---
+apiVersion: v1
+kind: Service
+metadata: { name: my-etcd }
+spec:
+  ports: [{ port: 2379 }]
+  selector: { app.kubernetes.io/name: etcd }
+---
 apiVersion: apps/v1
 kind: StatefulSet
 metadata: { name: my-etcd }
