@@ -66,15 +66,11 @@ export async function progressReporter({
       if (step === '' && jobs.length === 0) continue;
       const events = await readable<WorkloadEvent>(kubectl, ['events']);
       const problems = podProblems(workloads, events, kubectl.command);
-      const stuck = jobs.find((job) => problems.some((each) => isFatalTo(job, each)));
+      const fatalTo = (job: Workload) =>
+        problems.find((each) => concerns(each, job) && isPermanent(each, events));
+      const stuck = jobs.find(fatalTo);
       if (stuck === undefined) warn(problems);
-      else
-        await fail(
-          kubectl,
-          stuck,
-          problems.find((each) => isFatalTo(stuck, each))!,
-          resource,
-        );
+      else await fail(kubectl, stuck, fatalTo(stuck)!, resource);
     }
   }
   // Diagnostics must not fail the update.
@@ -85,9 +81,6 @@ export async function progressReporter({
       .apply(() => finish(cluster).catch(() => undefined));
   };
 }
-
-const isFatalTo = (job: Workload, problem: PodProblem) =>
-  concerns(problem, job) && isPermanent(problem);
 
 /** Only the Job's failure ends the provider's wait. The next update recreates the Job. */
 async function fail(

@@ -42,6 +42,7 @@ export interface WorkloadEvent {
   readonly reason?: string;
   readonly message?: string;
   readonly firstTimestamp?: string | null;
+  readonly count?: number;
   readonly lastTimestamp?: string | null;
 }
 
