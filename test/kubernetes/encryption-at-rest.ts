@@ -89,10 +89,9 @@ async function testRecipe(store: EtcdctlCluster): Promise<void> {
 
 /** Writes the page's EncryptionConfiguration with a random key, and returns its path. */
 function writeConfiguration(): string {
-  const yaml = /```yaml\n( *apiVersion: apiserver\.config[^]*?)```/.exec(page)![1]!;
-  const indent = /^ */.exec(yaml)![0];
+  const text = /```yaml\n(apiVersion: apiserver\.config[^]*?)```/.exec(page)![1]!;
   const path = join(directory, 'enc.yaml');
-  const text = yaml.replaceAll(new RegExp(`^${indent}`, 'gm'), '');
+
   writeFileSync(path, text.replace('BASE64_KEY', randomBytes(32).toString('base64')));
   return path;
 }

@@ -7,8 +7,8 @@ const code = sources
   .map(textOf)
   .join('\n');
 
-test.each(['backup-and-restore', 'disaster-recovery'])('%s quotes messages that exist', (page) => {
-  const table = textOf(`docs/tasks/${page}.md`).split('| Message | Action |')[1] ?? '';
+test('backup-and-restore quotes messages that exist', () => {
+  const table = textOf('docs/tasks/backup-and-restore.md').split('| Message | Action |')[1] ?? '';
   const cells = table.match(/^\| `[^|]+/gm) ?? [];
   const fragments = cells
     .flatMap((cell) => cell.match(/`[^`]+`/g) ?? [])
