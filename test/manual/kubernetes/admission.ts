@@ -24,6 +24,8 @@ export const admission: OnKubernetes = {
   blocks: {},
   async run(reader, db) {
     await db.install();
+    // Otherwise that policy would deny one of the patches first.
+    await db.namespace.requireLabel(false);
     const account = `${db.namespace.namespace}:binnacle`;
     const patch = (object: string, change: object) =>
       db.namespace.run(
