@@ -25,16 +25,24 @@ export async function succeed(
   throw new Error(`${program} ${args.join(' ')}:\n${stdout.slice(-6_000)}${stderr.slice(-6_000)}`);
 }
 
-/** Repeats a check until it neither throws nor returns false. It pauses, because most start kubectl. */
+/**
+ * Repeats a check until it neither throws nor returns false. Most start a program, so it pauses
+ * longer after a slow one, and leaves the CPU to the cluster.
+ */
 export async function until(
   what: string,
   check: () => unknown,
   timeoutMs = LIMIT_MS,
 ): Promise<void> {
-  let attempts = 0;
+  let pauseMs = 0;
   const probe = async (): Promise<boolean> => {
-    if (attempts++ > 0) await sleep(1_000);
-    return (await check()) !== false;
+    await sleep(pauseMs);
+    const beganMs = performance.now();
+    try {
+      return (await check()) !== false;
+    } finally {
+      pauseMs = Math.min(1_000 + 2 * (performance.now() - beganMs), 6_000);
+    }
   };
   await eventually(what, probe, timeoutMs);
 }
