@@ -49,5 +49,6 @@ spec:
           readinessProbe: { httpGet: { path: /readyz, port: 2379 }, periodSeconds: 2 }
           volumeMounts: [{ name: data, mountPath: /bitnami/etcd }]
   volumeClaimTemplates:
-    - metadata: { name: data }
+    # As with a CSI driver, fsGroup applies to this type. It does not to kind's default, hostPath.
+    - metadata: { name: data, annotations: { volumeType: local } }
       spec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 8Gi } } }
