@@ -62,7 +62,8 @@ class ModuleWriter {
   readonly parsed: Parsed;
   readonly module: string;
   readonly imports = new Map<string, Set<string>>();
-  readonly used = new Set<string>();
+  /** The first message of this module with each set of fields. Later ones share its code. */
+  readonly firstWith = new Map<string, string>();
 
   constructor(parsed: Parsed) {
     this.parsed = parsed;
@@ -124,12 +125,20 @@ class ModuleWriter {
       .map((field) => this.field(type, field));
     const full = type.fullName.slice(1);
     const isMerged = fields.length > 0 && singular.has(full);
-    const lines = [
+    const head = [
       `export interface ${name} {`,
       ...fields.map((f) => `  ${f.name}: ${f.type};`),
       `}`,
       ``,
       `export const ${name}: Codec<${name}> = {`,
+    ];
+    const key = JSON.stringify([fields, isMerged]);
+    const first = this.firstWith.get(key);
+    if (first !== undefined)
+      return [...head, `  ...${first},`, `  name: '${full}',`, `};\n\n`].join('\n');
+    this.firstWith.set(key, name);
+    const lines = [
+      ...head,
       `  name: '${full}',`,
       `  create(init) {`,
       `    const m: ${name} = { ${fields.map((f) => `${f.name}: ${f.zero}`).join(', ')} };`,

@@ -1400,28 +1400,8 @@ export interface SnapshotRequest {
 }
 
 export const SnapshotRequest: Codec<SnapshotRequest> = {
+  ...HashRequest,
   name: 'etcdserverpb.SnapshotRequest',
-  create(init) {
-    const m: SnapshotRequest = {  };
-    return init === undefined ? m : Object.assign(m, init);
-  },
-  sizeOf(_m) {
-    let n = 0;
-    return n;
-  },
-  write(_m, _w) {
-  },
-  read(r, end) {
-    while (r.position < end) {
-      const tag = r.tag();
-      switch (tag) {
-        default:
-          r.skip(tag);
-      }
-    }
-    if (r.position !== end) r.fail('field runs past its message');
-    return {  };
-  },
 };
 
 export interface SnapshotResponse {
@@ -1749,28 +1729,8 @@ export interface WatchProgressRequest {
 }
 
 export const WatchProgressRequest: Codec<WatchProgressRequest> = {
+  ...HashRequest,
   name: 'etcdserverpb.WatchProgressRequest',
-  create(init) {
-    const m: WatchProgressRequest = {  };
-    return init === undefined ? m : Object.assign(m, init);
-  },
-  sizeOf(_m) {
-    let n = 0;
-    return n;
-  },
-  write(_m, _w) {
-  },
-  read(r, end) {
-    while (r.position < end) {
-      const tag = r.tag();
-      switch (tag) {
-        default:
-          r.skip(tag);
-      }
-    }
-    if (r.position !== end) r.fail('field runs past its message');
-    return {  };
-  },
 };
 
 export interface WatchResponse {
@@ -2056,40 +2016,8 @@ export interface LeaseRevokeResponse {
 }
 
 export const LeaseRevokeResponse: Codec<LeaseRevokeResponse> = {
+  ...CompactionResponse,
   name: 'etcdserverpb.LeaseRevokeResponse',
-  create(init) {
-    const m: LeaseRevokeResponse = { header: undefined };
-    return init === undefined ? m : Object.assign(m, init);
-  },
-  sizeOf(m) {
-    let n = 0;
-    if (m.header !== undefined) n += 1 + delimitedSize(ResponseHeader.sizeOf(m.header));
-    return n;
-  },
-  write(m, w) {
-    if (m.header !== undefined) {
-      w.varint(10);
-      w.varint(ResponseHeader.sizeOf(m.header));
-      ResponseHeader.write(m.header, w);
-    }
-  },
-  read(r, end) {
-    let header_: ResponseHeader | undefined = undefined;
-    while (r.position < end) {
-      const tag = r.tag();
-      switch (tag) {
-        case 10: {
-          const last = r.end();
-          header_ = ResponseHeader.read(r, last, header_);
-          break;
-        }
-        default:
-          r.skip(tag);
-      }
-    }
-    if (r.position !== end) r.fail('field runs past its message');
-    return { header: header_ };
-  },
 };
 
 export interface LeaseCheckpoint {
@@ -2189,40 +2117,8 @@ export interface LeaseCheckpointResponse {
 }
 
 export const LeaseCheckpointResponse: Codec<LeaseCheckpointResponse> = {
+  ...CompactionResponse,
   name: 'etcdserverpb.LeaseCheckpointResponse',
-  create(init) {
-    const m: LeaseCheckpointResponse = { header: undefined };
-    return init === undefined ? m : Object.assign(m, init);
-  },
-  sizeOf(m) {
-    let n = 0;
-    if (m.header !== undefined) n += 1 + delimitedSize(ResponseHeader.sizeOf(m.header));
-    return n;
-  },
-  write(m, w) {
-    if (m.header !== undefined) {
-      w.varint(10);
-      w.varint(ResponseHeader.sizeOf(m.header));
-      ResponseHeader.write(m.header, w);
-    }
-  },
-  read(r, end) {
-    let header_: ResponseHeader | undefined = undefined;
-    while (r.position < end) {
-      const tag = r.tag();
-      switch (tag) {
-        case 10: {
-          const last = r.end();
-          header_ = ResponseHeader.read(r, last, header_);
-          break;
-        }
-        default:
-          r.skip(tag);
-      }
-    }
-    if (r.position !== end) r.fail('field runs past its message');
-    return { header: header_ };
-  },
 };
 
 export interface LeaseKeepAliveRequest {
@@ -2468,28 +2364,8 @@ export interface LeaseLeasesRequest {
 }
 
 export const LeaseLeasesRequest: Codec<LeaseLeasesRequest> = {
+  ...HashRequest,
   name: 'etcdserverpb.LeaseLeasesRequest',
-  create(init) {
-    const m: LeaseLeasesRequest = {  };
-    return init === undefined ? m : Object.assign(m, init);
-  },
-  sizeOf(_m) {
-    let n = 0;
-    return n;
-  },
-  write(_m, _w) {
-  },
-  read(r, end) {
-    while (r.position < end) {
-      const tag = r.tag();
-      switch (tag) {
-        default:
-          r.skip(tag);
-      }
-    }
-    if (r.position !== end) r.fail('field runs past its message');
-    return {  };
-  },
 };
 
 export interface LeaseStatus {
@@ -2497,37 +2373,8 @@ export interface LeaseStatus {
 }
 
 export const LeaseStatus: Codec<LeaseStatus> = {
+  ...LeaseKeepAliveRequest,
   name: 'etcdserverpb.LeaseStatus',
-  create(init) {
-    const m: LeaseStatus = { id: 0n };
-    return init === undefined ? m : Object.assign(m, init);
-  },
-  sizeOf(m) {
-    let n = 0;
-    if (m.id !== 0n) n += 1 + bigVarintSize(m.id);
-    return n;
-  },
-  write(m, w) {
-    if (m.id !== 0n) {
-      w.varint(8);
-      w.bigVarint(m.id);
-    }
-  },
-  read(r, end) {
-    let id_: bigint = 0n;
-    while (r.position < end) {
-      const tag = r.tag();
-      switch (tag) {
-        case 8:
-          id_ = r.int64Big();
-          break;
-        default:
-          r.skip(tag);
-      }
-    }
-    if (r.position !== end) r.fail('field runs past its message');
-    return { id: id_ };
-  },
 };
 
 export interface LeaseLeasesResponse {
@@ -2930,52 +2777,8 @@ export interface MemberUpdateResponse {
 }
 
 export const MemberUpdateResponse: Codec<MemberUpdateResponse> = {
+  ...MemberRemoveResponse,
   name: 'etcdserverpb.MemberUpdateResponse',
-  create(init) {
-    const m: MemberUpdateResponse = { header: undefined, members: [] };
-    return init === undefined ? m : Object.assign(m, init);
-  },
-  sizeOf(m) {
-    let n = 0;
-    if (m.header !== undefined) n += 1 + delimitedSize(ResponseHeader.sizeOf(m.header));
-    for (const v of m.members) n += 1 + delimitedSize(Member.sizeOf(v));
-    return n;
-  },
-  write(m, w) {
-    if (m.header !== undefined) {
-      w.varint(10);
-      w.varint(ResponseHeader.sizeOf(m.header));
-      ResponseHeader.write(m.header, w);
-    }
-    for (const v of m.members) {
-      w.varint(18);
-      w.varint(Member.sizeOf(v));
-      Member.write(v, w);
-    }
-  },
-  read(r, end) {
-    let header_: ResponseHeader | undefined = undefined;
-    const members_: Member[] = [];
-    while (r.position < end) {
-      const tag = r.tag();
-      switch (tag) {
-        case 10: {
-          const last = r.end();
-          header_ = ResponseHeader.read(r, last, header_);
-          break;
-        }
-        case 18: {
-          const last = r.end();
-          members_.push(Member.read(r, last));
-          break;
-        }
-        default:
-          r.skip(tag);
-      }
-    }
-    if (r.position !== end) r.fail('field runs past its message');
-    return { header: header_, members: members_ };
-  },
 };
 
 export interface MemberListRequest {
@@ -3022,52 +2825,8 @@ export interface MemberListResponse {
 }
 
 export const MemberListResponse: Codec<MemberListResponse> = {
+  ...MemberRemoveResponse,
   name: 'etcdserverpb.MemberListResponse',
-  create(init) {
-    const m: MemberListResponse = { header: undefined, members: [] };
-    return init === undefined ? m : Object.assign(m, init);
-  },
-  sizeOf(m) {
-    let n = 0;
-    if (m.header !== undefined) n += 1 + delimitedSize(ResponseHeader.sizeOf(m.header));
-    for (const v of m.members) n += 1 + delimitedSize(Member.sizeOf(v));
-    return n;
-  },
-  write(m, w) {
-    if (m.header !== undefined) {
-      w.varint(10);
-      w.varint(ResponseHeader.sizeOf(m.header));
-      ResponseHeader.write(m.header, w);
-    }
-    for (const v of m.members) {
-      w.varint(18);
-      w.varint(Member.sizeOf(v));
-      Member.write(v, w);
-    }
-  },
-  read(r, end) {
-    let header_: ResponseHeader | undefined = undefined;
-    const members_: Member[] = [];
-    while (r.position < end) {
-      const tag = r.tag();
-      switch (tag) {
-        case 10: {
-          const last = r.end();
-          header_ = ResponseHeader.read(r, last, header_);
-          break;
-        }
-        case 18: {
-          const last = r.end();
-          members_.push(Member.read(r, last));
-          break;
-        }
-        default:
-          r.skip(tag);
-      }
-    }
-    if (r.position !== end) r.fail('field runs past its message');
-    return { header: header_, members: members_ };
-  },
 };
 
 export interface MemberPromoteRequest {
@@ -3075,37 +2834,8 @@ export interface MemberPromoteRequest {
 }
 
 export const MemberPromoteRequest: Codec<MemberPromoteRequest> = {
+  ...MemberRemoveRequest,
   name: 'etcdserverpb.MemberPromoteRequest',
-  create(init) {
-    const m: MemberPromoteRequest = { id: 0n };
-    return init === undefined ? m : Object.assign(m, init);
-  },
-  sizeOf(m) {
-    let n = 0;
-    if (m.id !== 0n) n += 1 + bigVarintSize(m.id);
-    return n;
-  },
-  write(m, w) {
-    if (m.id !== 0n) {
-      w.varint(8);
-      w.bigVarint(m.id);
-    }
-  },
-  read(r, end) {
-    let id_: bigint = 0n;
-    while (r.position < end) {
-      const tag = r.tag();
-      switch (tag) {
-        case 8:
-          id_ = r.uint64Big();
-          break;
-        default:
-          r.skip(tag);
-      }
-    }
-    if (r.position !== end) r.fail('field runs past its message');
-    return { id: id_ };
-  },
 };
 
 export interface MemberPromoteResponse {
@@ -3114,80 +2844,16 @@ export interface MemberPromoteResponse {
 }
 
 export const MemberPromoteResponse: Codec<MemberPromoteResponse> = {
+  ...MemberRemoveResponse,
   name: 'etcdserverpb.MemberPromoteResponse',
-  create(init) {
-    const m: MemberPromoteResponse = { header: undefined, members: [] };
-    return init === undefined ? m : Object.assign(m, init);
-  },
-  sizeOf(m) {
-    let n = 0;
-    if (m.header !== undefined) n += 1 + delimitedSize(ResponseHeader.sizeOf(m.header));
-    for (const v of m.members) n += 1 + delimitedSize(Member.sizeOf(v));
-    return n;
-  },
-  write(m, w) {
-    if (m.header !== undefined) {
-      w.varint(10);
-      w.varint(ResponseHeader.sizeOf(m.header));
-      ResponseHeader.write(m.header, w);
-    }
-    for (const v of m.members) {
-      w.varint(18);
-      w.varint(Member.sizeOf(v));
-      Member.write(v, w);
-    }
-  },
-  read(r, end) {
-    let header_: ResponseHeader | undefined = undefined;
-    const members_: Member[] = [];
-    while (r.position < end) {
-      const tag = r.tag();
-      switch (tag) {
-        case 10: {
-          const last = r.end();
-          header_ = ResponseHeader.read(r, last, header_);
-          break;
-        }
-        case 18: {
-          const last = r.end();
-          members_.push(Member.read(r, last));
-          break;
-        }
-        default:
-          r.skip(tag);
-      }
-    }
-    if (r.position !== end) r.fail('field runs past its message');
-    return { header: header_, members: members_ };
-  },
 };
 
 export interface DefragmentRequest {
 }
 
 export const DefragmentRequest: Codec<DefragmentRequest> = {
+  ...HashRequest,
   name: 'etcdserverpb.DefragmentRequest',
-  create(init) {
-    const m: DefragmentRequest = {  };
-    return init === undefined ? m : Object.assign(m, init);
-  },
-  sizeOf(_m) {
-    let n = 0;
-    return n;
-  },
-  write(_m, _w) {
-  },
-  read(r, end) {
-    while (r.position < end) {
-      const tag = r.tag();
-      switch (tag) {
-        default:
-          r.skip(tag);
-      }
-    }
-    if (r.position !== end) r.fail('field runs past its message');
-    return {  };
-  },
 };
 
 export interface DefragmentResponse {
@@ -3195,40 +2861,8 @@ export interface DefragmentResponse {
 }
 
 export const DefragmentResponse: Codec<DefragmentResponse> = {
+  ...CompactionResponse,
   name: 'etcdserverpb.DefragmentResponse',
-  create(init) {
-    const m: DefragmentResponse = { header: undefined };
-    return init === undefined ? m : Object.assign(m, init);
-  },
-  sizeOf(m) {
-    let n = 0;
-    if (m.header !== undefined) n += 1 + delimitedSize(ResponseHeader.sizeOf(m.header));
-    return n;
-  },
-  write(m, w) {
-    if (m.header !== undefined) {
-      w.varint(10);
-      w.varint(ResponseHeader.sizeOf(m.header));
-      ResponseHeader.write(m.header, w);
-    }
-  },
-  read(r, end) {
-    let header_: ResponseHeader | undefined = undefined;
-    while (r.position < end) {
-      const tag = r.tag();
-      switch (tag) {
-        case 10: {
-          const last = r.end();
-          header_ = ResponseHeader.read(r, last, header_);
-          break;
-        }
-        default:
-          r.skip(tag);
-      }
-    }
-    if (r.position !== end) r.fail('field runs past its message');
-    return { header: header_ };
-  },
 };
 
 export interface MoveLeaderRequest {
@@ -3274,40 +2908,8 @@ export interface MoveLeaderResponse {
 }
 
 export const MoveLeaderResponse: Codec<MoveLeaderResponse> = {
+  ...CompactionResponse,
   name: 'etcdserverpb.MoveLeaderResponse',
-  create(init) {
-    const m: MoveLeaderResponse = { header: undefined };
-    return init === undefined ? m : Object.assign(m, init);
-  },
-  sizeOf(m) {
-    let n = 0;
-    if (m.header !== undefined) n += 1 + delimitedSize(ResponseHeader.sizeOf(m.header));
-    return n;
-  },
-  write(m, w) {
-    if (m.header !== undefined) {
-      w.varint(10);
-      w.varint(ResponseHeader.sizeOf(m.header));
-      ResponseHeader.write(m.header, w);
-    }
-  },
-  read(r, end) {
-    let header_: ResponseHeader | undefined = undefined;
-    while (r.position < end) {
-      const tag = r.tag();
-      switch (tag) {
-        case 10: {
-          const last = r.end();
-          header_ = ResponseHeader.read(r, last, header_);
-          break;
-        }
-        default:
-          r.skip(tag);
-      }
-    }
-    if (r.position !== end) r.fail('field runs past its message');
-    return { header: header_ };
-  },
 };
 
 export const AlarmType = {
@@ -3637,28 +3239,8 @@ export interface StatusRequest {
 }
 
 export const StatusRequest: Codec<StatusRequest> = {
+  ...HashRequest,
   name: 'etcdserverpb.StatusRequest',
-  create(init) {
-    const m: StatusRequest = {  };
-    return init === undefined ? m : Object.assign(m, init);
-  },
-  sizeOf(_m) {
-    let n = 0;
-    return n;
-  },
-  write(_m, _w) {
-  },
-  read(r, end) {
-    while (r.position < end) {
-      const tag = r.tag();
-      switch (tag) {
-        default:
-          r.skip(tag);
-      }
-    }
-    if (r.position !== end) r.fail('field runs past its message');
-    return {  };
-  },
 };
 
 export interface StatusResponse {
@@ -3881,84 +3463,24 @@ export interface AuthEnableRequest {
 }
 
 export const AuthEnableRequest: Codec<AuthEnableRequest> = {
+  ...HashRequest,
   name: 'etcdserverpb.AuthEnableRequest',
-  create(init) {
-    const m: AuthEnableRequest = {  };
-    return init === undefined ? m : Object.assign(m, init);
-  },
-  sizeOf(_m) {
-    let n = 0;
-    return n;
-  },
-  write(_m, _w) {
-  },
-  read(r, end) {
-    while (r.position < end) {
-      const tag = r.tag();
-      switch (tag) {
-        default:
-          r.skip(tag);
-      }
-    }
-    if (r.position !== end) r.fail('field runs past its message');
-    return {  };
-  },
 };
 
 export interface AuthDisableRequest {
 }
 
 export const AuthDisableRequest: Codec<AuthDisableRequest> = {
+  ...HashRequest,
   name: 'etcdserverpb.AuthDisableRequest',
-  create(init) {
-    const m: AuthDisableRequest = {  };
-    return init === undefined ? m : Object.assign(m, init);
-  },
-  sizeOf(_m) {
-    let n = 0;
-    return n;
-  },
-  write(_m, _w) {
-  },
-  read(r, end) {
-    while (r.position < end) {
-      const tag = r.tag();
-      switch (tag) {
-        default:
-          r.skip(tag);
-      }
-    }
-    if (r.position !== end) r.fail('field runs past its message');
-    return {  };
-  },
 };
 
 export interface AuthStatusRequest {
 }
 
 export const AuthStatusRequest: Codec<AuthStatusRequest> = {
+  ...HashRequest,
   name: 'etcdserverpb.AuthStatusRequest',
-  create(init) {
-    const m: AuthStatusRequest = {  };
-    return init === undefined ? m : Object.assign(m, init);
-  },
-  sizeOf(_m) {
-    let n = 0;
-    return n;
-  },
-  write(_m, _w) {
-  },
-  read(r, end) {
-    while (r.position < end) {
-      const tag = r.tag();
-      switch (tag) {
-        default:
-          r.skip(tag);
-      }
-    }
-    if (r.position !== end) r.fail('field runs past its message');
-    return {  };
-  },
 };
 
 export interface AuthenticateRequest {
@@ -4132,40 +3654,8 @@ export interface AuthUserDeleteRequest {
 }
 
 export const AuthUserDeleteRequest: Codec<AuthUserDeleteRequest> = {
+  ...AuthUserGetRequest,
   name: 'etcdserverpb.AuthUserDeleteRequest',
-  create(init) {
-    const m: AuthUserDeleteRequest = { name: '' };
-    return init === undefined ? m : Object.assign(m, init);
-  },
-  sizeOf(m) {
-    let n = 0;
-    if (m.name !== '') n += 1 + stringSize(m.name);
-    return n;
-  },
-  write(m, w) {
-    if (m.name !== '') {
-      w.varint(10);
-      w.string(m.name);
-    }
-  },
-  read(r, end, before) {
-    let name_: string = '';
-    if (before !== undefined) {
-      name_ = before.name;
-    }
-    while (r.position < end) {
-      const tag = r.tag();
-      switch (tag) {
-        case 10:
-          name_ = r.string();
-          break;
-        default:
-          r.skip(tag);
-      }
-    }
-    if (r.position !== end) r.fail('field runs past its message');
-    return { name: name_ };
-  },
 };
 
 export interface AuthUserChangePasswordRequest {
@@ -4340,40 +3830,8 @@ export interface AuthRoleAddRequest {
 }
 
 export const AuthRoleAddRequest: Codec<AuthRoleAddRequest> = {
+  ...AuthUserGetRequest,
   name: 'etcdserverpb.AuthRoleAddRequest',
-  create(init) {
-    const m: AuthRoleAddRequest = { name: '' };
-    return init === undefined ? m : Object.assign(m, init);
-  },
-  sizeOf(m) {
-    let n = 0;
-    if (m.name !== '') n += 1 + stringSize(m.name);
-    return n;
-  },
-  write(m, w) {
-    if (m.name !== '') {
-      w.varint(10);
-      w.string(m.name);
-    }
-  },
-  read(r, end, before) {
-    let name_: string = '';
-    if (before !== undefined) {
-      name_ = before.name;
-    }
-    while (r.position < end) {
-      const tag = r.tag();
-      switch (tag) {
-        case 10:
-          name_ = r.string();
-          break;
-        default:
-          r.skip(tag);
-      }
-    }
-    if (r.position !== end) r.fail('field runs past its message');
-    return { name: name_ };
-  },
 };
 
 export interface AuthRoleGetRequest {
@@ -4421,56 +3879,16 @@ export interface AuthUserListRequest {
 }
 
 export const AuthUserListRequest: Codec<AuthUserListRequest> = {
+  ...HashRequest,
   name: 'etcdserverpb.AuthUserListRequest',
-  create(init) {
-    const m: AuthUserListRequest = {  };
-    return init === undefined ? m : Object.assign(m, init);
-  },
-  sizeOf(_m) {
-    let n = 0;
-    return n;
-  },
-  write(_m, _w) {
-  },
-  read(r, end) {
-    while (r.position < end) {
-      const tag = r.tag();
-      switch (tag) {
-        default:
-          r.skip(tag);
-      }
-    }
-    if (r.position !== end) r.fail('field runs past its message');
-    return {  };
-  },
 };
 
 export interface AuthRoleListRequest {
 }
 
 export const AuthRoleListRequest: Codec<AuthRoleListRequest> = {
+  ...HashRequest,
   name: 'etcdserverpb.AuthRoleListRequest',
-  create(init) {
-    const m: AuthRoleListRequest = {  };
-    return init === undefined ? m : Object.assign(m, init);
-  },
-  sizeOf(_m) {
-    let n = 0;
-    return n;
-  },
-  write(_m, _w) {
-  },
-  read(r, end) {
-    while (r.position < end) {
-      const tag = r.tag();
-      switch (tag) {
-        default:
-          r.skip(tag);
-      }
-    }
-    if (r.position !== end) r.fail('field runs past its message');
-    return {  };
-  },
 };
 
 export interface AuthRoleDeleteRequest {
@@ -4478,40 +3896,8 @@ export interface AuthRoleDeleteRequest {
 }
 
 export const AuthRoleDeleteRequest: Codec<AuthRoleDeleteRequest> = {
+  ...AuthRoleGetRequest,
   name: 'etcdserverpb.AuthRoleDeleteRequest',
-  create(init) {
-    const m: AuthRoleDeleteRequest = { role: '' };
-    return init === undefined ? m : Object.assign(m, init);
-  },
-  sizeOf(m) {
-    let n = 0;
-    if (m.role !== '') n += 1 + stringSize(m.role);
-    return n;
-  },
-  write(m, w) {
-    if (m.role !== '') {
-      w.varint(10);
-      w.string(m.role);
-    }
-  },
-  read(r, end, before) {
-    let role_: string = '';
-    if (before !== undefined) {
-      role_ = before.role;
-    }
-    while (r.position < end) {
-      const tag = r.tag();
-      switch (tag) {
-        case 10:
-          role_ = r.string();
-          break;
-        default:
-          r.skip(tag);
-      }
-    }
-    if (r.position !== end) r.fail('field runs past its message');
-    return { role: role_ };
-  },
 };
 
 export interface AuthRoleGrantPermissionRequest {
@@ -4637,40 +4023,8 @@ export interface AuthEnableResponse {
 }
 
 export const AuthEnableResponse: Codec<AuthEnableResponse> = {
+  ...CompactionResponse,
   name: 'etcdserverpb.AuthEnableResponse',
-  create(init) {
-    const m: AuthEnableResponse = { header: undefined };
-    return init === undefined ? m : Object.assign(m, init);
-  },
-  sizeOf(m) {
-    let n = 0;
-    if (m.header !== undefined) n += 1 + delimitedSize(ResponseHeader.sizeOf(m.header));
-    return n;
-  },
-  write(m, w) {
-    if (m.header !== undefined) {
-      w.varint(10);
-      w.varint(ResponseHeader.sizeOf(m.header));
-      ResponseHeader.write(m.header, w);
-    }
-  },
-  read(r, end) {
-    let header_: ResponseHeader | undefined = undefined;
-    while (r.position < end) {
-      const tag = r.tag();
-      switch (tag) {
-        case 10: {
-          const last = r.end();
-          header_ = ResponseHeader.read(r, last, header_);
-          break;
-        }
-        default:
-          r.skip(tag);
-      }
-    }
-    if (r.position !== end) r.fail('field runs past its message');
-    return { header: header_ };
-  },
 };
 
 export interface AuthDisableResponse {
@@ -4678,40 +4032,8 @@ export interface AuthDisableResponse {
 }
 
 export const AuthDisableResponse: Codec<AuthDisableResponse> = {
+  ...CompactionResponse,
   name: 'etcdserverpb.AuthDisableResponse',
-  create(init) {
-    const m: AuthDisableResponse = { header: undefined };
-    return init === undefined ? m : Object.assign(m, init);
-  },
-  sizeOf(m) {
-    let n = 0;
-    if (m.header !== undefined) n += 1 + delimitedSize(ResponseHeader.sizeOf(m.header));
-    return n;
-  },
-  write(m, w) {
-    if (m.header !== undefined) {
-      w.varint(10);
-      w.varint(ResponseHeader.sizeOf(m.header));
-      ResponseHeader.write(m.header, w);
-    }
-  },
-  read(r, end) {
-    let header_: ResponseHeader | undefined = undefined;
-    while (r.position < end) {
-      const tag = r.tag();
-      switch (tag) {
-        case 10: {
-          const last = r.end();
-          header_ = ResponseHeader.read(r, last, header_);
-          break;
-        }
-        default:
-          r.skip(tag);
-      }
-    }
-    if (r.position !== end) r.fail('field runs past its message');
-    return { header: header_ };
-  },
 };
 
 export interface AuthStatusResponse {
@@ -4831,40 +4153,8 @@ export interface AuthUserAddResponse {
 }
 
 export const AuthUserAddResponse: Codec<AuthUserAddResponse> = {
+  ...CompactionResponse,
   name: 'etcdserverpb.AuthUserAddResponse',
-  create(init) {
-    const m: AuthUserAddResponse = { header: undefined };
-    return init === undefined ? m : Object.assign(m, init);
-  },
-  sizeOf(m) {
-    let n = 0;
-    if (m.header !== undefined) n += 1 + delimitedSize(ResponseHeader.sizeOf(m.header));
-    return n;
-  },
-  write(m, w) {
-    if (m.header !== undefined) {
-      w.varint(10);
-      w.varint(ResponseHeader.sizeOf(m.header));
-      ResponseHeader.write(m.header, w);
-    }
-  },
-  read(r, end) {
-    let header_: ResponseHeader | undefined = undefined;
-    while (r.position < end) {
-      const tag = r.tag();
-      switch (tag) {
-        case 10: {
-          const last = r.end();
-          header_ = ResponseHeader.read(r, last, header_);
-          break;
-        }
-        default:
-          r.skip(tag);
-      }
-    }
-    if (r.position !== end) r.fail('field runs past its message');
-    return { header: header_ };
-  },
 };
 
 export interface AuthUserGetResponse {
@@ -4923,40 +4213,8 @@ export interface AuthUserDeleteResponse {
 }
 
 export const AuthUserDeleteResponse: Codec<AuthUserDeleteResponse> = {
+  ...CompactionResponse,
   name: 'etcdserverpb.AuthUserDeleteResponse',
-  create(init) {
-    const m: AuthUserDeleteResponse = { header: undefined };
-    return init === undefined ? m : Object.assign(m, init);
-  },
-  sizeOf(m) {
-    let n = 0;
-    if (m.header !== undefined) n += 1 + delimitedSize(ResponseHeader.sizeOf(m.header));
-    return n;
-  },
-  write(m, w) {
-    if (m.header !== undefined) {
-      w.varint(10);
-      w.varint(ResponseHeader.sizeOf(m.header));
-      ResponseHeader.write(m.header, w);
-    }
-  },
-  read(r, end) {
-    let header_: ResponseHeader | undefined = undefined;
-    while (r.position < end) {
-      const tag = r.tag();
-      switch (tag) {
-        case 10: {
-          const last = r.end();
-          header_ = ResponseHeader.read(r, last, header_);
-          break;
-        }
-        default:
-          r.skip(tag);
-      }
-    }
-    if (r.position !== end) r.fail('field runs past its message');
-    return { header: header_ };
-  },
 };
 
 export interface AuthUserChangePasswordResponse {
@@ -4964,40 +4222,8 @@ export interface AuthUserChangePasswordResponse {
 }
 
 export const AuthUserChangePasswordResponse: Codec<AuthUserChangePasswordResponse> = {
+  ...CompactionResponse,
   name: 'etcdserverpb.AuthUserChangePasswordResponse',
-  create(init) {
-    const m: AuthUserChangePasswordResponse = { header: undefined };
-    return init === undefined ? m : Object.assign(m, init);
-  },
-  sizeOf(m) {
-    let n = 0;
-    if (m.header !== undefined) n += 1 + delimitedSize(ResponseHeader.sizeOf(m.header));
-    return n;
-  },
-  write(m, w) {
-    if (m.header !== undefined) {
-      w.varint(10);
-      w.varint(ResponseHeader.sizeOf(m.header));
-      ResponseHeader.write(m.header, w);
-    }
-  },
-  read(r, end) {
-    let header_: ResponseHeader | undefined = undefined;
-    while (r.position < end) {
-      const tag = r.tag();
-      switch (tag) {
-        case 10: {
-          const last = r.end();
-          header_ = ResponseHeader.read(r, last, header_);
-          break;
-        }
-        default:
-          r.skip(tag);
-      }
-    }
-    if (r.position !== end) r.fail('field runs past its message');
-    return { header: header_ };
-  },
 };
 
 export interface AuthUserGrantRoleResponse {
@@ -5005,40 +4231,8 @@ export interface AuthUserGrantRoleResponse {
 }
 
 export const AuthUserGrantRoleResponse: Codec<AuthUserGrantRoleResponse> = {
+  ...CompactionResponse,
   name: 'etcdserverpb.AuthUserGrantRoleResponse',
-  create(init) {
-    const m: AuthUserGrantRoleResponse = { header: undefined };
-    return init === undefined ? m : Object.assign(m, init);
-  },
-  sizeOf(m) {
-    let n = 0;
-    if (m.header !== undefined) n += 1 + delimitedSize(ResponseHeader.sizeOf(m.header));
-    return n;
-  },
-  write(m, w) {
-    if (m.header !== undefined) {
-      w.varint(10);
-      w.varint(ResponseHeader.sizeOf(m.header));
-      ResponseHeader.write(m.header, w);
-    }
-  },
-  read(r, end) {
-    let header_: ResponseHeader | undefined = undefined;
-    while (r.position < end) {
-      const tag = r.tag();
-      switch (tag) {
-        case 10: {
-          const last = r.end();
-          header_ = ResponseHeader.read(r, last, header_);
-          break;
-        }
-        default:
-          r.skip(tag);
-      }
-    }
-    if (r.position !== end) r.fail('field runs past its message');
-    return { header: header_ };
-  },
 };
 
 export interface AuthUserRevokeRoleResponse {
@@ -5046,40 +4240,8 @@ export interface AuthUserRevokeRoleResponse {
 }
 
 export const AuthUserRevokeRoleResponse: Codec<AuthUserRevokeRoleResponse> = {
+  ...CompactionResponse,
   name: 'etcdserverpb.AuthUserRevokeRoleResponse',
-  create(init) {
-    const m: AuthUserRevokeRoleResponse = { header: undefined };
-    return init === undefined ? m : Object.assign(m, init);
-  },
-  sizeOf(m) {
-    let n = 0;
-    if (m.header !== undefined) n += 1 + delimitedSize(ResponseHeader.sizeOf(m.header));
-    return n;
-  },
-  write(m, w) {
-    if (m.header !== undefined) {
-      w.varint(10);
-      w.varint(ResponseHeader.sizeOf(m.header));
-      ResponseHeader.write(m.header, w);
-    }
-  },
-  read(r, end) {
-    let header_: ResponseHeader | undefined = undefined;
-    while (r.position < end) {
-      const tag = r.tag();
-      switch (tag) {
-        case 10: {
-          const last = r.end();
-          header_ = ResponseHeader.read(r, last, header_);
-          break;
-        }
-        default:
-          r.skip(tag);
-      }
-    }
-    if (r.position !== end) r.fail('field runs past its message');
-    return { header: header_ };
-  },
 };
 
 export interface AuthRoleAddResponse {
@@ -5087,40 +4249,8 @@ export interface AuthRoleAddResponse {
 }
 
 export const AuthRoleAddResponse: Codec<AuthRoleAddResponse> = {
+  ...CompactionResponse,
   name: 'etcdserverpb.AuthRoleAddResponse',
-  create(init) {
-    const m: AuthRoleAddResponse = { header: undefined };
-    return init === undefined ? m : Object.assign(m, init);
-  },
-  sizeOf(m) {
-    let n = 0;
-    if (m.header !== undefined) n += 1 + delimitedSize(ResponseHeader.sizeOf(m.header));
-    return n;
-  },
-  write(m, w) {
-    if (m.header !== undefined) {
-      w.varint(10);
-      w.varint(ResponseHeader.sizeOf(m.header));
-      ResponseHeader.write(m.header, w);
-    }
-  },
-  read(r, end) {
-    let header_: ResponseHeader | undefined = undefined;
-    while (r.position < end) {
-      const tag = r.tag();
-      switch (tag) {
-        case 10: {
-          const last = r.end();
-          header_ = ResponseHeader.read(r, last, header_);
-          break;
-        }
-        default:
-          r.skip(tag);
-      }
-    }
-    if (r.position !== end) r.fail('field runs past its message');
-    return { header: header_ };
-  },
 };
 
 export interface AuthRoleGetResponse {
@@ -5183,49 +4313,8 @@ export interface AuthRoleListResponse {
 }
 
 export const AuthRoleListResponse: Codec<AuthRoleListResponse> = {
+  ...AuthUserGetResponse,
   name: 'etcdserverpb.AuthRoleListResponse',
-  create(init) {
-    const m: AuthRoleListResponse = { header: undefined, roles: [] };
-    return init === undefined ? m : Object.assign(m, init);
-  },
-  sizeOf(m) {
-    let n = 0;
-    if (m.header !== undefined) n += 1 + delimitedSize(ResponseHeader.sizeOf(m.header));
-    for (const v of m.roles) n += 1 + stringSize(v);
-    return n;
-  },
-  write(m, w) {
-    if (m.header !== undefined) {
-      w.varint(10);
-      w.varint(ResponseHeader.sizeOf(m.header));
-      ResponseHeader.write(m.header, w);
-    }
-    for (const v of m.roles) {
-      w.varint(18);
-      w.string(v);
-    }
-  },
-  read(r, end) {
-    let header_: ResponseHeader | undefined = undefined;
-    const roles_: string[] = [];
-    while (r.position < end) {
-      const tag = r.tag();
-      switch (tag) {
-        case 10: {
-          const last = r.end();
-          header_ = ResponseHeader.read(r, last, header_);
-          break;
-        }
-        case 18:
-          roles_.push(r.string());
-          break;
-        default:
-          r.skip(tag);
-      }
-    }
-    if (r.position !== end) r.fail('field runs past its message');
-    return { header: header_, roles: roles_ };
-  },
 };
 
 export interface AuthUserListResponse {
@@ -5284,40 +4373,8 @@ export interface AuthRoleDeleteResponse {
 }
 
 export const AuthRoleDeleteResponse: Codec<AuthRoleDeleteResponse> = {
+  ...CompactionResponse,
   name: 'etcdserverpb.AuthRoleDeleteResponse',
-  create(init) {
-    const m: AuthRoleDeleteResponse = { header: undefined };
-    return init === undefined ? m : Object.assign(m, init);
-  },
-  sizeOf(m) {
-    let n = 0;
-    if (m.header !== undefined) n += 1 + delimitedSize(ResponseHeader.sizeOf(m.header));
-    return n;
-  },
-  write(m, w) {
-    if (m.header !== undefined) {
-      w.varint(10);
-      w.varint(ResponseHeader.sizeOf(m.header));
-      ResponseHeader.write(m.header, w);
-    }
-  },
-  read(r, end) {
-    let header_: ResponseHeader | undefined = undefined;
-    while (r.position < end) {
-      const tag = r.tag();
-      switch (tag) {
-        case 10: {
-          const last = r.end();
-          header_ = ResponseHeader.read(r, last, header_);
-          break;
-        }
-        default:
-          r.skip(tag);
-      }
-    }
-    if (r.position !== end) r.fail('field runs past its message');
-    return { header: header_ };
-  },
 };
 
 export interface AuthRoleGrantPermissionResponse {
@@ -5325,40 +4382,8 @@ export interface AuthRoleGrantPermissionResponse {
 }
 
 export const AuthRoleGrantPermissionResponse: Codec<AuthRoleGrantPermissionResponse> = {
+  ...CompactionResponse,
   name: 'etcdserverpb.AuthRoleGrantPermissionResponse',
-  create(init) {
-    const m: AuthRoleGrantPermissionResponse = { header: undefined };
-    return init === undefined ? m : Object.assign(m, init);
-  },
-  sizeOf(m) {
-    let n = 0;
-    if (m.header !== undefined) n += 1 + delimitedSize(ResponseHeader.sizeOf(m.header));
-    return n;
-  },
-  write(m, w) {
-    if (m.header !== undefined) {
-      w.varint(10);
-      w.varint(ResponseHeader.sizeOf(m.header));
-      ResponseHeader.write(m.header, w);
-    }
-  },
-  read(r, end) {
-    let header_: ResponseHeader | undefined = undefined;
-    while (r.position < end) {
-      const tag = r.tag();
-      switch (tag) {
-        case 10: {
-          const last = r.end();
-          header_ = ResponseHeader.read(r, last, header_);
-          break;
-        }
-        default:
-          r.skip(tag);
-      }
-    }
-    if (r.position !== end) r.fail('field runs past its message');
-    return { header: header_ };
-  },
 };
 
 export interface AuthRoleRevokePermissionResponse {
@@ -5366,40 +4391,8 @@ export interface AuthRoleRevokePermissionResponse {
 }
 
 export const AuthRoleRevokePermissionResponse: Codec<AuthRoleRevokePermissionResponse> = {
+  ...CompactionResponse,
   name: 'etcdserverpb.AuthRoleRevokePermissionResponse',
-  create(init) {
-    const m: AuthRoleRevokePermissionResponse = { header: undefined };
-    return init === undefined ? m : Object.assign(m, init);
-  },
-  sizeOf(m) {
-    let n = 0;
-    if (m.header !== undefined) n += 1 + delimitedSize(ResponseHeader.sizeOf(m.header));
-    return n;
-  },
-  write(m, w) {
-    if (m.header !== undefined) {
-      w.varint(10);
-      w.varint(ResponseHeader.sizeOf(m.header));
-      ResponseHeader.write(m.header, w);
-    }
-  },
-  read(r, end) {
-    let header_: ResponseHeader | undefined = undefined;
-    while (r.position < end) {
-      const tag = r.tag();
-      switch (tag) {
-        case 10: {
-          const last = r.end();
-          header_ = ResponseHeader.read(r, last, header_);
-          break;
-        }
-        default:
-          r.skip(tag);
-      }
-    }
-    if (r.position !== end) r.fail('field runs past its message');
-    return { header: header_ };
-  },
 };
 
 export interface RangeStreamResponse {

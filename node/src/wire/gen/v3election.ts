@@ -421,40 +421,8 @@ export interface ProclaimResponse {
 }
 
 export const ProclaimResponse: Codec<ProclaimResponse> = {
+  ...ResignResponse,
   name: 'v3electionpb.ProclaimResponse',
-  create(init) {
-    const m: ProclaimResponse = { header: undefined };
-    return init === undefined ? m : Object.assign(m, init);
-  },
-  sizeOf(m) {
-    let n = 0;
-    if (m.header !== undefined) n += 1 + delimitedSize(ResponseHeader.sizeOf(m.header));
-    return n;
-  },
-  write(m, w) {
-    if (m.header !== undefined) {
-      w.varint(10);
-      w.varint(ResponseHeader.sizeOf(m.header));
-      ResponseHeader.write(m.header, w);
-    }
-  },
-  read(r, end) {
-    let header_: ResponseHeader | undefined = undefined;
-    while (r.position < end) {
-      const tag = r.tag();
-      switch (tag) {
-        case 10: {
-          const last = r.end();
-          header_ = ResponseHeader.read(r, last, header_);
-          break;
-        }
-        default:
-          r.skip(tag);
-      }
-    }
-    if (r.position !== end) r.fail('field runs past its message');
-    return { header: header_ };
-  },
 };
 
 export const ElectionService = {
