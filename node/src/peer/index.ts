@@ -19,11 +19,9 @@ export type { DirectTransport } from './routing/deps.ts';
 export { isPacket, PacketType, type Lane } from './routing/packets.ts';
 export type {
   OutgoingSnapshot,
-  PeerHandlers,
   PeerMetrics,
   PeerRoute,
   PeerTls,
-  PeerTransportOptions,
   SnapshotOutcome,
 } from './options.ts';
 export {

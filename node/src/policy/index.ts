@@ -7,4 +7,4 @@ export type { MemberJournal } from './member.ts';
 export { withPipeline, type PipelineDeps } from './requests/pipeline.ts';
 export { registerUsageMetrics } from './usage/metrics.ts';
 export type { RequestStages } from './usage/request-stages.ts';
-export { Usage, usageObservers, type UsageObservers } from './usage/usage.ts';
+export { Usage, usageObservers } from './usage/usage.ts';

@@ -1,12 +1,5 @@
 // Binnacle's replication core: Raft, with etcd's messages. See docs/design/raft.md.
-export {
-  FIRST_ELECTED_TERM,
-  excludeEachOther,
-  isBefore,
-  mayContain,
-  type EntryId,
-} from './entry-id.ts';
-export type { PeerProgress } from './feed.ts';
+export { FIRST_ELECTED_TERM, excludeEachOther, mayContain, type EntryId } from './entry-id.ts';
 export type { Conflict } from './gate.ts';
 export { Log } from './log.ts';
 export type { Limits, ReplicaHost } from './options.ts';

@@ -20,7 +20,6 @@ export {
 } from '../integrity/index.ts';
 export { clientServices } from './ports/client-services.ts';
 export { BackgroundTasks, taskObservers } from './background/background-tasks.ts';
-export { durationMs } from '../server-flags/index.ts';
 export { FLAG_SPECS } from '../server-flags/index.ts';
 export { collectFlags, unknownVariables } from '../server-flags/index.ts';
 export { ConfigError } from '../server-flags/index.ts';
@@ -62,8 +61,7 @@ export { Replay, type ReplayLimit } from './restore/replay.ts';
 export { writeRestoredMember } from './restore/restored-member.ts';
 export { startMember, type ProcessExitHooks, type RunningMember } from './start-member.ts';
 export { openCertificates, peerTlsOf, type Certificates } from '../tls/index.ts';
-export { LiveTls, type LiveTlsOptions } from '../tls/index.ts';
-export { BINNACLE_VERSION, ETCD_VERSION } from '../server-flags/index.ts';
+export { BINNACLE_VERSION } from '../server-flags/index.ts';
 export { registerGaugeVec } from '../diagnostics/index.ts';
 export { archiveService } from './archive/service.ts';
 export type { FlagSource } from '../server-flags/index.ts';

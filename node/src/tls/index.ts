@@ -6,4 +6,4 @@ export {
   peerTlsOf,
   type Certificates,
 } from './certificates.ts';
-export { LiveTls, type LiveTlsOptions } from './tls-policy.ts';
+export { LiveTls } from './tls-policy.ts';

@@ -101,7 +101,6 @@ export class KeysArea implements Area {
       void this.#reload();
     }
     this.#tree.mark(argument === '' ? undefined : argument);
-    this.element.classList.toggle('has-key', argument !== '');
     if (argument === '') {
       this.#panel.close();
       this.#tree.focus();
