@@ -5,7 +5,6 @@ import { isDiskFull, messageOf, printableLines } from '../base/index.ts';
 import {
   createLogger,
   feedWatchdog,
-  isLogLevel,
   trimMemoryWhenIdle,
   tuneHeapGrowth,
   realWorld,
@@ -88,9 +87,9 @@ export async function runServer(argv: readonly string[]): Promise<void> {
 function openLog(config: ServerConfig): RootLogger {
   try {
     return createLogger({
-      level: isLogLevel(config.logLevel) ? config.logLevel : 'info',
+      level: config.logLevel,
       outputs: config.logOutputs,
-      format: config.logFormat === 'console' ? 'console' : 'json',
+      format: config.logFormat,
       rotation: config.logRotation,
     });
   } catch (error) {

@@ -6,7 +6,7 @@ export { tuneHeapGrowth } from './memory/heap-policy.ts';
 export { trimMemoryWhenIdle } from './memory/idle-memory.ts';
 export { DIGEST_BYTES, DigestedStream } from './crypto/digested-stream.ts';
 export { JsonWebTokens } from './crypto/json-web-tokens.ts';
-export { createLogger, isLogLevel, shortPlace } from './log/logger.ts';
+export { createLogger, shortPlace } from './log/logger.ts';
 export type { RootLogger } from './log/logger.ts';
 export { OldLogs } from './log/old-logs.ts';
 export type { LogRotation } from './log/old-logs.ts';

@@ -3,29 +3,14 @@ import type { Logger } from '../base/index.ts';
 import type { FlagReader } from './flag-reader.ts';
 import { ConfigError } from './flag-values.ts';
 
-export interface DiscoveryConfig {
-  /** Shared by all members. Also replaces --initial-cluster-token. */
-  readonly token: string;
-  /** Client URLs of the existing cluster that serves as the discovery service. */
-  readonly endpoints: readonly string[];
-  readonly isPlain: boolean;
-  /** Skips verification of the server certificate. */
-  readonly skipVerify: boolean;
-  readonly caFile: string;
-  readonly certFile: string;
-  readonly keyFile: string;
-  readonly user: string;
-  readonly password: string;
-  readonly connectTimeoutMs: number;
-  readonly requestTimeoutMs: number;
-}
+export type DiscoveryConfig = Readonly<NonNullable<ReturnType<typeof discoveryConfig>>>;
 
 /**
  * Returns undefined if discovery is not configured.
  * @throws ConfigError if only one of the token
  * and the endpoints is set
  */
-export function discoveryConfig(read: FlagReader): DiscoveryConfig | undefined {
+export function discoveryConfig(read: FlagReader) {
   const token = read.text('discovery-token');
   const endpoints = read.list('discovery-endpoints');
   if (token === '' && endpoints.length === 0) return undefined;
@@ -36,7 +21,9 @@ export function discoveryConfig(read: FlagReader): DiscoveryConfig | undefined {
   const [, user = '', password = read.text('discovery-password')] =
     /^([^:]*)(?::(.*))?$/s.exec(read.text('discovery-user')) ?? [];
   return {
+    /** Shared by all members. Also replaces --initial-cluster-token. */
     token,
+    /** Client URLs of the existing cluster that serves as the discovery service. */
     endpoints,
     user,
     password,

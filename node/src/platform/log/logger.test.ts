@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { LogSampler } from './log-sampler.ts';
 import { formatTimestamp } from './log-timestamp.ts';
-import { createLogger, isLogLevel } from './logger.ts';
+import { createLogger } from './logger.ts';
 
 let directory = '';
 beforeEach(() => {
@@ -55,8 +55,6 @@ test('invalid outputs are rejected as in etcd', () => {
   expect(() =>
     createLogger({ level: 'info', outputs: ['default', 'stdout'], format: 'json' }),
   ).toThrow('multi logoutput for "default" is not supported yet');
-  expect(isLogLevel('warn')).toBe(true);
-  expect(isLogLevel('loud')).toBe(false);
 });
 
 test('a timestamp keeps its microseconds', () => {

@@ -35,10 +35,6 @@ export interface RootLogger extends Logger {
   fatal(message: string, fields?: LogFields): void;
 }
 
-export function isLogLevel(text: string): text is LogLevel {
-  return (LOG_LEVELS as readonly string[]).includes(text);
-}
-
 interface Sink {
   write(line: string): void;
 }
