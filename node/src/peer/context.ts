@@ -2,9 +2,9 @@
 import { AssertionError } from '../base/assert.ts';
 import { formatId, type LogFields, type MemberId } from '../base/index.ts';
 import type { Message } from '../wire/gen/raft.ts';
-import { identityHeaders, ROUTER_HEADER, type Identity } from './headers.ts';
+import { identityHeaders, ROUTER_HEADER } from './headers.ts';
 import { createPeerAgent } from './http-client.ts';
-import { DIAL_TIMEOUT_MS, LINK_TIMEOUT_MS, MIN_CLUSTER_VERSION } from './limits.ts';
+import { DIAL_TIMEOUT_MS, LINK_TIMEOUT_MS } from './limits.ts';
 import { LogLimiter } from './log-limiter.ts';
 import type { PeerTransportOptions } from './options.ts';
 import { agentRequester } from './route-client.ts';
@@ -15,13 +15,6 @@ export function newContext(options: PeerTransportOptions) {
   const { clock, logger, handlers, tls, memberId, metrics = {} } = options;
   const { dialTimeoutMs = DIAL_TIMEOUT_MS, linkTimeoutMs = LINK_TIMEOUT_MS } = options;
   const limiter = new LogLimiter(clock);
-  const identity = (): Identity => ({
-    memberId,
-    clusterId: options.clusterId,
-    urls: options.urls(),
-    serverVersion: options.serverVersion,
-    minClusterVersion: MIN_CLUSTER_VERSION,
-  });
   const agent = createPeerAgent(tls, dialTimeoutMs);
   let isRemoved = false;
   return {
@@ -29,14 +22,13 @@ export function newContext(options: PeerTransportOptions) {
     tls,
     metrics,
     limiter,
-    identity,
     dialTimeoutMs,
     linkTimeoutMs,
     writeTimeoutMs: options.writeTimeoutMs ?? linkTimeoutMs,
     agent,
     requester: agentRequester(agent),
     headersFor: (to: MemberId): Record<string, string> => ({
-      ...identityHeaders(identity()),
+      ...identityHeaders(options),
       'X-Raft-To': formatId(to),
       [ROUTER_HEADER]: '1',
     }),

@@ -144,7 +144,7 @@ describe.skipIf(missing)('with etcd as the leader', () => {
     ];
     const times: number[] = [];
     const both = await cluster('https', 2, flags, {
-      tls: tlsOptions({ pair }, authority, { allowedCommonName: 'peer' }),
+      tls: tlsOptions({ pair }, authority, { allowedCommonName: ['peer'] }),
       metrics: { roundTripSeconds: (_to, seconds) => void times.push(seconds) },
     });
     await replicate(both);
@@ -162,9 +162,8 @@ describe.skipIf(missing)('with etcd as the leader', () => {
     const headers = identityHeaders({
       memberId: from,
       clusterId: clusterIdOf([from, to]),
-      urls: [follower.url],
+      urls: () => [follower.url],
       serverVersion: '3.7.3',
-      minClusterVersion: '3.0.0',
     });
     const response = await peerPost(
       both.etcdUrl,

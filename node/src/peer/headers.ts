@@ -1,14 +1,10 @@
 // The identity headers of peer requests and responses, and their validation.
 import type { IncomingHttpHeaders } from 'node:http';
-import { formatId, type ClusterId, type MemberId } from '../base/ids.ts';
+import { formatId } from '../base/ids.ts';
+import { MIN_CLUSTER_VERSION } from './limits.ts';
+import type { PeerTransportOptions } from './options.ts';
 
-export interface Identity {
-  readonly memberId: MemberId;
-  readonly clusterId: ClusterId;
-  readonly urls: readonly string[];
-  readonly serverVersion: string;
-  readonly minClusterVersion: string;
-}
+type Identity = Pick<PeerTransportOptions, 'memberId' | 'clusterId' | 'urls' | 'serverVersion'>;
 
 /** The sender has a router, so it can receive packets. */
 export const ROUTER_HEADER = 'x-binnacle-router';
@@ -17,10 +13,11 @@ export function identityHeaders(identity: Identity): Record<string, string> {
   const headers: Record<string, string> = {
     'X-Server-From': formatId(identity.memberId),
     'X-Server-Version': identity.serverVersion,
-    'X-Min-Cluster-Version': identity.minClusterVersion,
+    'X-Min-Cluster-Version': MIN_CLUSTER_VERSION,
     'X-Etcd-Cluster-ID': formatId(identity.clusterId),
   };
-  if (identity.urls.length > 0) headers['X-PeerURLs'] = identity.urls.join(',');
+  const urls = identity.urls();
+  if (urls.length > 0) headers['X-PeerURLs'] = urls.join(',');
   return headers;
 }
 
@@ -36,8 +33,8 @@ export function findIncompatibility(
   local: Identity,
 ): { readonly text: string; readonly detail: string } | undefined {
   const version = headerOf(headers, 'x-server-version');
-  const minimum = headerOf(headers, 'x-min-cluster-version') || local.minClusterVersion;
-  if (!isAtLeast(version, local.minClusterVersion) || !isAtLeast(local.serverVersion, minimum)) {
+  const minimum = headerOf(headers, 'x-min-cluster-version') || MIN_CLUSTER_VERSION;
+  if (!isAtLeast(version, MIN_CLUSTER_VERSION) || !isAtLeast(local.serverVersion, minimum)) {
     const detail = `the peer has version "${version}" and requires ${minimum}; this member has ${local.serverVersion}`;
     return { text: 'incompatible version', detail };
   }

@@ -6,8 +6,6 @@ import tls from 'node:tls';
 import type { X509Certificate } from 'node:crypto';
 import { assert } from '../base/assert.ts';
 import { FirstBytes } from '../base/first-bytes.ts';
-import type { Logger } from '../base/logger.ts';
-import type { Clock } from '../base/world.ts';
 import { connectionBudget } from '../platform/connections/connection-budget.ts';
 import { activityOf } from '../platform/connections/victims.ts';
 import { http, LISTEN_BACKLOG } from '../platform/http.ts';
@@ -20,18 +18,11 @@ import {
   IDLE_CONNECTION_TIMEOUT_MS,
   TLS_HANDSHAKE_TIMEOUT_MS,
 } from './limits.ts';
+import type { TransportContext } from './context.ts';
 import { destinationOf } from './destination.ts';
 import { listenAddress } from './listen-address.ts';
-import type { LogLimiter } from './log-limiter.ts';
 import type { PeerRoute, PeerTls } from './options.ts';
 import { addressProblem, isAllowed } from './tls-check.ts';
-
-export interface ListenerContext {
-  readonly tls: PeerTls | undefined;
-  readonly logger: Logger;
-  readonly limiter: LogLimiter;
-  readonly clock: Clock;
-}
 
 type Accepts = 'plain' | 'both' | 'tls';
 
@@ -42,7 +33,7 @@ type Accepts = 'plain' | 'both' | 'tls';
 export async function listenForPeers(
   url: string,
   route: PeerRoute,
-  context: ListenerContext,
+  context: TransportContext,
 ): Promise<PeerListener> {
   const parsed = new URL(url);
   const { isSecure, socketPath } = destinationOf(parsed);
@@ -78,7 +69,7 @@ export async function listenForPeers(
 }
 
 /** A peer on a Unix socket has no address to check against its certificate. */
-function withoutSanCheck(context: ListenerContext): ListenerContext {
+function withoutSanCheck(context: TransportContext): TransportContext {
   const { tls: peerTls } = context;
   return { ...context, tls: peerTls && { ...peerTls, skipClientSanVerification: true } };
 }
@@ -109,10 +100,10 @@ export class PeerListener {
   private readonly requests = new WeakMap<net.Socket, { started: number; ended: number }>();
   private readonly enter: (socket: net.Socket) => void;
   private readonly accepts: () => Accepts;
-  private readonly context: ListenerContext;
+  private readonly context: TransportContext;
   private readonly firstBytes: FirstBytes;
 
-  constructor(server: Server, accepts: () => Accepts, context: ListenerContext) {
+  constructor(server: Server, accepts: () => Accepts, context: TransportContext) {
     this.server = server;
     this.accepts = accepts;
     this.context = context;
@@ -191,7 +182,7 @@ export class PeerListener {
 function handshake(
   raw: net.Socket,
   peerTls: PeerTls,
-  context: ListenerContext,
+  context: TransportContext,
   accept: (socket: tls.TLSSocket) => void,
 ): void {
   const requestCert = peerTls.requestClientCertificate ?? true;
@@ -281,7 +272,7 @@ function verifyError(socket: tls.TLSSocket): Problem | undefined {
 }
 
 function logRejected(
-  context: ListenerContext,
+  context: TransportContext,
   raw: net.Socket,
   socket: tls.TLSSocket,
   error: string,

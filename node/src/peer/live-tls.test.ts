@@ -36,7 +36,7 @@ function liveTls(more: Partial<PeerTls> = {}): PeerTls {
       if (accepts === 'tls') return to('https');
       return [...new Set([...urls, ...to('http'), ...to('https')])];
     },
-    allowedCommonName: 'member',
+    allowedCommonName: ['member'],
     ...more,
   });
 }

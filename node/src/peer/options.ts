@@ -94,11 +94,11 @@ export interface PeerTls {
    * Accept only server and client certificates with one of these common names
    * (--peer-cert-allowed-cn).
    */
-  readonly allowedCommonName?: string | readonly string[];
+  readonly allowedCommonName?: readonly string[];
   /**
    * Accept only certificates that are valid for one of these hosts (--peer-cert-allowed-hostname).
    */
-  readonly allowedHostname?: string | readonly string[];
+  readonly allowedHostname?: readonly string[];
 }
 
 /** Hooks for etcd's peer metrics. */
@@ -142,7 +142,7 @@ export interface PeerTransportOptions {
   readonly metrics?: PeerMetrics;
   /** Default: 2 s. etcd uses 1 s plus the election timeout. */
   readonly dialTimeoutMs?: number;
-  /** Default: 5 s, as in etcd. */
+  /** A stream is dead after receiving nothing for this long. Default: 5 s, as in etcd. */
   readonly linkTimeoutMs?: number;
   /**
    * A stream is closed if its pending writes make no progress for this long. Default:

@@ -74,7 +74,7 @@ export class Routes {
   private raftRoute(route: Route, serve: Serve): TableEntry {
     const { context } = this;
     const run: Serve = async (request, from, response) => {
-      const problem = findIncompatibility(request.headers, context.identity());
+      const problem = findIncompatibility(request.headers, context);
       if (problem !== undefined) throw new Rejection(412, problem.text, problem.detail);
       const urls = headerOf(request.headers, 'x-peerurls').split(',').filter(isPeerUrl);
       if (from !== NO_MEMBER && !context.handlers.isIdRemoved(from)) this.channelOf(from, urls);

@@ -4,25 +4,20 @@ import type net from 'node:net';
 import { concatBytes, latin1FromBytes } from '../base/bytes.ts';
 import { freeChunk, onChunks } from '../base/socket-chunks.ts';
 import { EMPTY_BYTES } from '../base/text.ts';
-import type { Clock, Timer } from '../base/world.ts';
+import type { Timer } from '../base/world.ts';
 import { DecodeError } from '../wire/index.ts';
 import { ChunkedDecoder, parseResponseHead, type ResponseHead } from './codec/http-stream.ts';
 import { StreamFormatError } from './codec/frames.ts';
 import { connectTo, readyEvent } from './connect.ts';
+import type { TransportContext } from './context.ts';
 import { destinationOf } from './destination.ts';
 import { RESPONSE_LIMIT_BYTES } from './limits.ts';
-import type { PeerTls } from './options.ts';
 
-export interface StreamDial {
+export interface StreamDial extends TransportContext {
   /** The peer's URL. */
   readonly url: URL;
   readonly path: string;
   readonly headers: Readonly<Record<string, string>>;
-  readonly tls: PeerTls | undefined;
-  readonly clock: Clock;
-  readonly dialTimeoutMs: number;
-  /** The stream is considered dead after receiving nothing for this long. */
-  readonly linkTimeoutMs: number;
 }
 
 export interface StreamEvents {

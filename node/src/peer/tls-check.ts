@@ -9,10 +9,10 @@ import type { DialTls } from './options.ts';
 
 /** Checks the certificate against the allowed common names or hosts. */
 export function isAllowed(certificate: Partial<PeerCertificate>, options: DialTls): boolean {
-  const hosts = listOf(options.allowedHostname);
+  const hosts = options.allowedHostname ?? [];
   const names = parseNames(certificate.subjectaltname);
   if (hosts.length > 0) return hosts.some((host) => matchesHost(names, host));
-  const commonNames = listOf(options.allowedCommonName);
+  const commonNames = options.allowedCommonName ?? [];
   // Go uses the last of several common names.
   const commonName = [certificate.subject?.CN ?? ''].flat().at(-1) ?? '';
   return commonNames.length === 0 || commonNames.includes(commonName);
@@ -74,9 +74,4 @@ export function checkServer(options: DialTls) {
     (isAllowed(certificate, options)
       ? undefined
       : new Error('client certificate authentication failed'));
-}
-
-function listOf(value: string | readonly string[] | undefined): readonly string[] {
-  if (value === undefined || value === '') return [];
-  return typeof value === 'string' ? [value] : value;
 }

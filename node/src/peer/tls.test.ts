@@ -110,11 +110,11 @@ test('a client certificate with a DNS name is verified by lookup', async () => {
 });
 
 test.each([
-  ['common name', { allowedCommonName: 'member' }, '200'],
+  ['common name', { allowedCommonName: ['member'] }, '200'],
   ['one of several common names', { allowedCommonName: ['x', 'member'] }, '200'],
-  ['no allowed common name', { allowedCommonName: 'leader' }, 'refused'],
-  ['host', { allowedHostname: '127.0.0.1' }, '200'],
-  ['no allowed host', { allowedHostname: 'other.example' }, 'refused'],
+  ['no allowed common name', { allowedCommonName: ['leader'] }, 'refused'],
+  ['host', { allowedHostname: ['127.0.0.1'] }, '200'],
+  ['no allowed host', { allowedHostname: ['other.example'] }, 'refused'],
 ])('the allow list matches by %s', async (_name, allowed, outcome) => {
   const member = await listening(tlsOptions({ pair }, authority, allowed));
   expect(await probe(member, tlsOptions({ pair }, authority))).toBe(outcome);
@@ -122,7 +122,7 @@ test.each([
 
 test('the allow list applies to servers too', async () => {
   const member = await listening(tlsOptions({ pair }, authority));
-  const client = tlsOptions({ pair }, authority, { allowedCommonName: 'leader' });
+  const client = tlsOptions({ pair }, authority, { allowedCommonName: ['leader'] });
   expect(await probe(member, client)).toBe('refused');
 });
 

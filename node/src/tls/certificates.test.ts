@@ -66,7 +66,7 @@ test('peers are verified by address and flags, or on Kubernetes by the releaseâ€
   const kubernetes = { 'discovery-mode': 'kubernetes', 'kubernetes-statefulset': 'demo' };
   expect(peerTlsOf(config(kubernetes), certificates)).toMatchObject({
     skipClientSanVerification: true,
-    allowedCommonName: 'demo-peer',
+    allowedCommonName: ['demo-peer'],
   });
   const named = config({ ...kubernetes, 'peer-cert-allowed-cn': 'other' });
   expect(peerTlsOf(named, certificates)?.allowedCommonName).toEqual(['other']);

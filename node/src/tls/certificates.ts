@@ -212,7 +212,7 @@ function livePeerTls({ peerTls, kubernetes }: ServerConfig, live: LiveTls): Peer
     requestClientCertificate: true,
     skipClientSanVerification: kubernetes !== undefined || peerTls.skipClientSanVerification,
     allowedCommonName:
-      kubernetes === undefined || byFlag ? allowedCommonNames : `${kubernetes.statefulSet}-peer`,
+      kubernetes === undefined || byFlag ? allowedCommonNames : [`${kubernetes.statefulSet}-peer`],
     allowedHostname: allowedHostnames,
     accepts() {
       const accepted = accept();

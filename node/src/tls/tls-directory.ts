@@ -18,8 +18,13 @@ export class TlsDirectory {
   private readonly logger: Logger;
   private readonly listeners = new Set<() => void>();
   private timer: ReturnType<typeof setInterval> | undefined;
-  private files: TlsFiles | undefined;
-  private reason = '';
+  /**
+   * Undefined until a complete set has loaded. If the files later become invalid or disappear, the
+   * last set stays in use.
+   */
+  current: TlsFiles | undefined;
+  /** Why there are no certificates yet, or '' if there are. */
+  problem = '';
 
   /** Loads immediately, and polls until there is a complete set. */
   constructor(path: string, options: TlsDirectoryOptions, logger: Logger) {
@@ -27,22 +32,9 @@ export class TlsDirectory {
     this.options = options;
     this.logger = logger;
     this.load();
-    if (this.files !== undefined) return;
+    if (this.current !== undefined) return;
     this.timer = setInterval(() => this.load(), options.pollIntervalMs ?? POLL_INTERVAL_MS);
     this.timer.unref();
-  }
-
-  /**
-   * Undefined until a complete set has loaded. If the files later become invalid or disappear, the
-   * last set stays in use.
-   */
-  get current(): TlsFiles | undefined {
-    return this.files;
-  }
-
-  /** Why there are no certificates yet, or '' if there are. */
-  get problem(): string {
-    return this.reason;
   }
 
   /** Calls `listener` after the first load and each reload. Returns an unsubscribe function. */
@@ -53,7 +45,7 @@ export class TlsDirectory {
 
   close(): void {
     clearInterval(this.timer);
-    this.files?.close();
+    this.current?.close();
     this.listeners.clear();
   }
 
@@ -64,15 +56,15 @@ export class TlsDirectory {
       trustedCaFile: join(this.path, 'ca.crt'),
     };
     try {
-      this.files = new TlsFiles({ ...paths, ...this.options }, this.logger);
+      this.current = new TlsFiles({ ...paths, ...this.options }, this.logger);
     } catch (error) {
       // A partially replaced pair will be complete at the next poll.
-      this.reason = messageOf(error);
+      this.problem = messageOf(error);
       return;
     }
-    this.reason = '';
+    this.problem = '';
     clearInterval(this.timer);
-    this.files.onReload(() => this.notify());
+    this.current.onReload(() => this.notify());
     this.notify();
   }
 

@@ -74,12 +74,7 @@ export function contextsFrom(
   const server = readPair(paths.certFile, paths.keyFile, contents, trusted);
   const own = paths.clientCertFile ?? '';
   const client = own === '' ? server : readPair(own, paths.clientKeyFile ?? '', contents, trusted);
-  const common = {
-    ...(trusted.length > 0 && { ca: trusted.map(String) }),
-    minVersion: settings.minVersion,
-    maxVersion: settings.maxVersion,
-    ciphers: settings.ciphers,
-  };
+  const common = { ...(trusted.length > 0 && { ca: trusted.map(String) }), ...settings };
   const serverContext = contextOf(paths.certFile, {
     ...common,
     ...server,
