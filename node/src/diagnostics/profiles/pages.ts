@@ -7,7 +7,7 @@ import { encode } from '../../wire/index.ts';
 import { Profile } from '../../wire/gen/profile.ts';
 import { cpuProfile } from './cpu-profile.ts';
 import { heapProfile, startHeapSamples } from './heap-profile.ts';
-import { InspectedThreads } from './threads.ts';
+import { inspectThreads, type InspectedThread } from './threads.ts';
 
 const DEFAULT_SECONDS = 30;
 /** Idle connections are closed after five minutes. */
@@ -17,12 +17,12 @@ const NOT_SNIFFED = { 'X-Content-Type-Options': 'nosniff' } as const;
 const compress = promisify(gzip);
 
 /** A process has one heap profile, which starts on first use. */
-let opened: Promise<InspectedThreads> | undefined;
+let opened: Promise<() => InspectedThread[]> | undefined;
 let isSamplingCpu = false;
 
 /** Starts sampling allocations. */
-export function openThreads(): Promise<InspectedThreads> {
-  return (opened ??= InspectedThreads.open(startHeapSamples));
+export function openThreads(): Promise<InspectedThread[]> {
+  return (opened ??= inspectThreads(startHeapSamples)).then((list) => list());
 }
 
 /** Serves a request for `/debug/pprof` or a path under it. */
@@ -69,7 +69,7 @@ async function serveCpu(
   }
   isSamplingCpu = true;
   try {
-    const { all } = await openThreads();
+    const all = await openThreads();
     const wait = () => waitFor(duration * 1000, responder, clock);
     await send('profile', await cpuProfile(all, wait), responder, clock);
   } finally {
@@ -86,7 +86,7 @@ async function serveHeap(
     sendError(responder, 400, 'a heap profile shows one moment; remove the "seconds" parameter');
     return;
   }
-  const { all } = await openThreads();
+  const all = await openThreads();
   await send('heap', await heapProfile(all), responder, clock);
 }
 

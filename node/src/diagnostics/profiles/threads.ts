@@ -1,5 +1,4 @@
 // In-process V8 inspector sessions for all JavaScript threads. No inspector port is opened.
-import type { NodeWorker } from 'node:inspector';
 import { Session } from 'node:inspector/promises';
 
 export interface InspectedThread {
@@ -12,53 +11,34 @@ export interface InspectedThread {
   post(method: string, parameters?: object): Promise<unknown>;
 }
 
-export class InspectedThreads {
-  private readonly session = new Session();
-  private readonly main: InspectedThread;
+/**
+ * Resolves with a function that lists the running threads.
+ * @param onThread called for each thread, including those that start later
+ */
+export async function inspectThreads(onThread: (thread: InspectedThread) => Promise<unknown>) {
+  const session = new Session();
+  const main: InspectedThread = { name: 'main', post: (name, args) => session.post(name, args) };
   /** Keyed by inspector session ID. */
-  private readonly workers = new Map<string, WorkerThread>();
-  private readonly onThread: (thread: InspectedThread) => Promise<unknown>;
-
-  /** @param onThread called for each thread, including those that start later */
-  private constructor(onThread: (thread: InspectedThread) => Promise<unknown>) {
-    this.onThread = onThread;
-    const { session } = this;
-    this.main = { name: 'main', post: (method, parameters) => session.post(method, parameters) };
-  }
-
-  static async open(onThread: (thread: InspectedThread) => Promise<unknown>) {
-    const threads = new InspectedThreads(onThread);
-    await threads.connect();
-    return threads;
-  }
-
-  get all(): InspectedThread[] {
-    return [this.main, ...this.workers.values()];
-  }
-
-  private async connect(): Promise<void> {
-    const { session, workers } = this;
-    session.connect();
-    session.on('NodeWorker.attachedToWorker', ({ params }) => this.attached(params));
-    session.on('NodeWorker.receivedMessageFromWorker', ({ params }) =>
-      workers.get(params.sessionId)?.receive(params.message),
-    );
-    session.on('NodeWorker.detachedFromWorker', ({ params }) => {
-      workers.get(params.sessionId)?.end();
-      workers.delete(params.sessionId);
-    });
-    await this.onThread(this.main);
-    await session.post('NodeWorker.enable', { waitForDebuggerOnStart: false });
-  }
-
-  private attached({ sessionId, workerInfo }: NodeWorker.AttachedToWorkerEventDataType): void {
+  const workers = new Map<string, WorkerThread>();
+  session.connect();
+  session.on('NodeWorker.attachedToWorker', ({ params: { sessionId, workerInfo } }) => {
     const thread = new WorkerThread(workerInfo.title, (message) =>
-      this.session.post('NodeWorker.sendMessageToWorker', { sessionId, message }),
+      session.post('NodeWorker.sendMessageToWorker', { sessionId, message }),
     );
-    this.workers.set(sessionId, thread);
+    workers.set(sessionId, thread);
     // A profiling failure must not affect the worker.
-    this.onThread(thread).catch(() => {});
-  }
+    onThread(thread).catch(() => {});
+  });
+  session.on('NodeWorker.receivedMessageFromWorker', ({ params }) =>
+    workers.get(params.sessionId)?.receive(params.message),
+  );
+  session.on('NodeWorker.detachedFromWorker', ({ params }) => {
+    workers.get(params.sessionId)?.end();
+    workers.delete(params.sessionId);
+  });
+  await onThread(main);
+  await session.post('NodeWorker.enable', { waitForDebuggerOnStart: false });
+  return (): InspectedThread[] => [main, ...workers.values()];
 }
 
 /** An inspector protocol response. */

@@ -2,7 +2,6 @@
 // appear in the record.
 import { concatBytes, formatId, type KeyChanges } from '../../base/index.ts';
 import { EncodedMessage, encode } from '../../wire/index.ts';
-import { METHOD_MESSAGES } from '../../wire/gen/json-fields.ts';
 import type { LeaseGrantResponse, MemberAddResponse, TxnResponse } from '../../wire/gen/rpc.ts';
 import type { ClientRequest } from '../requests/client-request.ts';
 import { includesKey } from '../requests/key-range.ts';
@@ -43,7 +42,6 @@ export class MethodRecords implements RecordFormat {
   readonly outcome: ((response: unknown) => string) | undefined;
   private readonly method: ApiMethod;
   private readonly verbs: MethodVerbs;
-  private readonly types: readonly [request: string, response: string];
 
   constructor(method: ApiMethod, records: Records) {
     this.method = method;
@@ -52,7 +50,6 @@ export class MethodRecords implements RecordFormat {
     this.isStream = method.registration.kind === 'bidiStream';
     this.outcome = OUTCOMES[method.verb];
     this.verbs = new MethodVerbs(method);
-    this.types = METHOD_MESSAGES[method.registration.path] ?? ['', ''];
   }
 
   /**
@@ -95,8 +92,7 @@ export class MethodRecords implements RecordFormat {
     // Encoding a message that is already encoded would release its memory.
     const bytes =
       message instanceof EncodedMessage ? concatBytes(message.parts) : encode(codec, message);
-    const type = this.types[name === 'request' ? 0 : 1];
-    const text = messageText(type, bytes, (key) => showsValue(scope, key, wanted));
+    const text = messageText(codec.name, bytes, (key) => showsValue(scope, key, wanted));
     return text === '{}' ? '' : `,"${name}":${text}`;
   }
 
