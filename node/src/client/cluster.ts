@@ -1,13 +1,5 @@
 // Cluster membership.
-import {
-  ClusterService,
-  MemberAddRequest,
-  MemberListRequest,
-  MemberPromoteRequest,
-  MemberRemoveRequest,
-  MemberUpdateRequest,
-  type Member as WireMember,
-} from '../wire/gen/rpc.ts';
+import { ClusterService, type MemberListResponse } from '../wire/gen/rpc.ts';
 import { checkOptions } from './arguments.ts';
 import type { CallOptions } from './options.ts';
 import { headerOf, type Header } from './results.ts';
@@ -53,7 +45,7 @@ export class ClusterClient {
     options: CallOptions & { readonly serializable?: boolean } = {},
   ): Promise<MembersResult> {
     checkOptions(options);
-    const request = MemberListRequest.create({ linearizable: options.serializable !== true });
+    const request = { linearizable: options.serializable !== true };
     const call = { ...options, retry: 'repeatable' } as const;
     return membersOf(await this.#transport.unary(ClusterService.memberList, request, call));
   }
@@ -81,9 +73,8 @@ export class ClusterClient {
    * up), MemberNotLearner, MemberNotFound
    */
   async promote(id: bigint, options: CallOptions = {}): Promise<MembersResult> {
-    const request = MemberPromoteRequest.create({ id });
     const call = { ...options, retry: 'once' } as const;
-    return membersOf(await this.#transport.unary(ClusterService.memberPromote, request, call));
+    return membersOf(await this.#transport.unary(ClusterService.memberPromote, { id }, call));
   }
 
   /**
@@ -95,7 +86,7 @@ export class ClusterClient {
     peerUrls: readonly string[],
     options: CallOptions = {},
   ): Promise<MembersResult> {
-    const request = MemberUpdateRequest.create({ id, peerUrls: [...peerUrls] });
+    const request = { id, peerUrls: [...peerUrls] };
     const call = { ...options, retry: 'once' } as const;
     return membersOf(await this.#transport.unary(ClusterService.memberUpdate, request, call));
   }
@@ -106,9 +97,8 @@ export class ClusterClient {
    * MemberNotEnoughStarted
    */
   async remove(id: bigint, options: CallOptions = {}): Promise<MembersResult> {
-    const request = MemberRemoveRequest.create({ id });
     const call = { ...options, retry: 'once' } as const;
-    return membersOf(await this.#transport.unary(ClusterService.memberRemove, request, call));
+    return membersOf(await this.#transport.unary(ClusterService.memberRemove, { id }, call));
   }
 
   async #add(
@@ -116,7 +106,7 @@ export class ClusterClient {
     isLearner: boolean,
     options: CallOptions,
   ): Promise<MemberAddResult> {
-    const request = MemberAddRequest.create({ peerUrls: [...peerUrls], isLearner });
+    const request = { peerUrls: [...peerUrls], isLearner };
     const call = { ...options, retry: 'once' } as const;
     const response = await this.#transport.unary(ClusterService.memberAdd, request, call);
     return { ...membersOf(response), member: response.member ?? NO_MEMBER };
@@ -125,9 +115,6 @@ export class ClusterClient {
 
 const NO_MEMBER: Member = { id: 0n, name: '', peerUrls: [], clientUrls: [], isLearner: false };
 
-function membersOf(response: {
-  header: Parameters<typeof headerOf>[0];
-  members: WireMember[];
-}): MembersResult {
+function membersOf(response: MemberListResponse): MembersResult {
   return { header: headerOf(response.header), members: response.members };
 }

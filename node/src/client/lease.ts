@@ -2,13 +2,7 @@
 import { EventEmitter } from 'node:events';
 import { randomBytes } from 'node:crypto';
 import { EtcdError, isEtcdError } from '../base/errors.ts';
-import {
-  LeaseGrantRequest,
-  LeaseLeasesRequest,
-  LeaseRevokeRequest,
-  LeaseService,
-  LeaseTimeToLiveRequest,
-} from '../wire/gen/rpc.ts';
+import { LeaseService } from '../wire/gen/rpc.ts';
 import { check, checkOptions } from './arguments.ts';
 import { LeaseLostError } from './errors.ts';
 import { KeepAliver, type KeptLease } from './keep-alive.ts';
@@ -149,7 +143,7 @@ export class LeaseClient {
     check({ ttlSeconds, ...(!Number.isInteger(options.id ?? 0) && { id: options.id }) });
     const chosen = (options.id ?? 0n) !== 0n;
     const id = chosen ? BigInt(options.id!) : randomId();
-    const request = LeaseGrantRequest.create({ ttl: ttlSeconds, id });
+    const request = { ttl: ttlSeconds, id };
     const attempts = { count: 0, sentMs: 0, mayHaveRun: false };
     const retry = chosen ? 'once' : 'repeatable';
     try {
@@ -201,11 +195,7 @@ export class LeaseClient {
     const attempts = { count: 0, sentMs: 0, mayHaveRun: false };
     const call = { ...options, retry: 'repeatable', attempts } as const;
     try {
-      await this.#transport.unary(
-        LeaseService.leaseRevoke,
-        LeaseRevokeRequest.create({ id: leaseIdOf(lease) }),
-        call,
-      );
+      await this.#transport.unary(LeaseService.leaseRevoke, { id: leaseIdOf(lease) }, call);
     } catch (error) {
       // An earlier attempt succeeded, but its response was lost.
       if (!attempts.mayHaveRun || !isEtcdError(error, 'LeaseNotFound')) throw error;
@@ -219,7 +209,7 @@ export class LeaseClient {
   ): Promise<TimeToLiveResult> {
     checkOptions(options);
     const keys = options.keys ?? false;
-    const request = LeaseTimeToLiveRequest.create({ id: leaseIdOf(lease), keys });
+    const request = { id: leaseIdOf(lease), keys };
     const call = { ...options, retry: 'repeatable' } as const;
     const response = await this.#calls.unary(LeaseService.leaseTimeToLive, request, call);
     const { ttl, grantedTtl } = response;
@@ -229,8 +219,7 @@ export class LeaseClient {
   /** Returns the IDs of all leases. */
   async list(options: CallOptions = {}): Promise<bigint[]> {
     const call = { ...options, retry: 'repeatable' } as const;
-    const request = LeaseLeasesRequest.create();
-    const response = await this.#transport.unary(LeaseService.leaseLeases, request, call);
+    const response = await this.#transport.unary(LeaseService.leaseLeases, {}, call);
     return response.leases.map((lease) => lease.id);
   }
 

@@ -4,14 +4,8 @@ import { equalBytes } from '../base/bytes.ts';
 import { GrpcStatus, StatusError } from '../base/errors.ts';
 import {
   AlarmAction,
-  AlarmRequest,
   AlarmType,
-  DefragmentRequest,
-  HashKVRequest,
   MaintenanceService,
-  MoveLeaderRequest,
-  SnapshotRequest,
-  StatusRequest,
   type AlarmResponse,
   type SnapshotResponse,
 } from '../wire/gen/rpc.ts';
@@ -85,8 +79,7 @@ export class MaintenanceClient {
   /** Returns a member's status. */
   async status(endpoint: string, options: MemberCallOptions = {}): Promise<StatusResult> {
     const call = { ...options, endpoint, retry: 'repeatable' } as const;
-    const request = StatusRequest.create();
-    const response = await this.#transport.unary(MaintenanceService.status, request, call);
+    const response = await this.#transport.unary(MaintenanceService.status, {}, call);
     return { ...response, header: headerOf(response.header) };
   }
 
@@ -100,7 +93,7 @@ export class MaintenanceClient {
     options: MemberCallOptions & { readonly revision?: number } = {},
   ): Promise<HashResult> {
     checkOptions(options);
-    const request = HashKVRequest.create({ revision: options.revision ?? 0 });
+    const request = { revision: options.revision ?? 0 };
     const call = { ...options, endpoint, retry: 'repeatable' } as const;
     const response = await this.#transport.unary(MaintenanceService.hashKV, request, call);
     return { ...response, header: headerOf(response.header) };
@@ -111,7 +104,7 @@ export class MaintenanceClient {
    */
   async defragment(endpoint: string, options: MemberCallOptions = {}): Promise<void> {
     const call = { timeoutMs: Infinity, ...options, endpoint, retry: 'once' } as const;
-    await this.#transport.unary(MaintenanceService.defragment, DefragmentRequest.create(), call);
+    await this.#transport.unary(MaintenanceService.defragment, {}, call);
   }
 
   /**
@@ -121,13 +114,8 @@ export class MaintenanceClient {
    */
   async *snapshot(options: SnapshotOptions = {}): AsyncGenerator<Uint8Array, void, void> {
     checkOptions(options);
-    const request = SnapshotRequest.create();
     const { signal } = options;
-    const stream = await this.#transport.serverStream(
-      MaintenanceService.snapshot,
-      request,
-      options,
-    );
+    const stream = await this.#transport.serverStream(MaintenanceService.snapshot, {}, options);
     const cancel = (): void => stream.cancel();
     signal?.addEventListener('abort', cancel, { once: true });
     try {
@@ -160,8 +148,7 @@ export class MaintenanceClient {
     checkOptions(options);
     const endpoint = options.endpoint ?? (await this.leaderEndpoint(options));
     const call = { ...options, endpoint, retry: 'once' } as const;
-    const request = MoveLeaderRequest.create({ targetId });
-    await this.#transport.unary(MaintenanceService.moveLeader, request, call);
+    await this.#transport.unary(MaintenanceService.moveLeader, { targetId }, call);
   }
 
   /**
@@ -208,7 +195,7 @@ export class MaintenanceClient {
     { memberId, alarm }: Alarm,
     options: CallOptions,
   ): Promise<AlarmsResult> {
-    const request = AlarmRequest.create({ action, memberId, alarm: alarmType(alarm) });
+    const request = { action, memberId, alarm: alarmType(alarm) };
     const call = { ...options, retry: 'repeatable' } as const;
     const response = await this.#transport.unary(MaintenanceService.alarm, request, call);
     return { header: headerOf(response.header), alarms: alarmsOf(response) };

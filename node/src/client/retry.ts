@@ -1,8 +1,9 @@
 // Retry rules, the same as those of etcd's client. Reads and idempotent calls are retried on any
 // Unavailable error. Writes are retried only if they provably never reached the server application.
-import { EtcdError, GrpcStatus, isEtcdError, StatusError } from '../base/errors.ts';
+import { GrpcStatus, isEtcdError, StatusError } from '../base/errors.ts';
 import { NOT_CONNECTED } from '../base/resend.ts';
 import { onAbort } from './abort.ts';
+import { statusOf } from './errors.ts';
 
 /** `repeatable`: the call is idempotent. `once`: it must not be executed twice. */
 export type RetryPolicy = 'repeatable' | 'once';
@@ -29,10 +30,7 @@ export function mayRetry(error: unknown, policy: RetryPolicy, endpoints: number)
   // A learner rejects the call before executing it, and another endpoint may be a voting member.
   if (isEtcdError(error, 'NotSupportedForLearner')) return endpoints > 1;
   if (policy === 'once') return wasNotExecuted(error);
-  if (error instanceof EtcdError || error instanceof StatusError) {
-    return error.status === GrpcStatus.Unavailable;
-  }
-  return false;
+  return statusOf(error) === GrpcStatus.Unavailable;
 }
 
 /** The call's token is no longer valid, and the call was not executed. */
@@ -49,8 +47,7 @@ export function isTokenError(error: unknown): boolean {
  */
 export function mayReopen(error: unknown, endpoints: number): boolean {
   if (isEtcdError(error, 'NotSupportedForLearner')) return endpoints > 1;
-  if (!(error instanceof EtcdError || error instanceof StatusError)) return false;
-  switch (error.status) {
+  switch (statusOf(error)) {
     case GrpcStatus.Unavailable:
     case GrpcStatus.Internal:
     case GrpcStatus.Canceled:

@@ -64,13 +64,6 @@ export interface WatchListener {
   end?(error: unknown): void;
 }
 
-/** Receives a watch's responses from the hub. */
-export interface WatchSink {
-  push(response: WatchResponse): void;
-  resumed(): void;
-  finish(error: unknown): void;
-}
-
 /** Lets a watch control the hub that carries it. */
 export interface WatchControl {
   cancel(): void;

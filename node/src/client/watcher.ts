@@ -8,12 +8,12 @@ import {
 import { keyRange, type Bytes } from './keys.ts';
 import type { Namespace } from './namespace.ts';
 import { headerOf } from './results.ts';
-import { watchEvent, type WatchEvent, type WatchOptions, type WatchSink } from './watch.ts';
+import { watchEvent, type WatchEvent, type WatchOptions, type Watch } from './watch.ts';
 
 export class Watcher {
   /** Resolves with the revision at which the server first confirmed the watch. */
   readonly created: Promise<number>;
-  sink!: WatchSink;
+  sink!: Watch;
   onEnd: (() => void) | undefined;
   /** The server's ID for the watch on the current stream. */
   watchId: bigint | undefined;
