@@ -1,19 +1,10 @@
 // A backup destination in kit.json.
 
 export type KitDestination =
-  | KitVolume
-  | KitS3
+  | { readonly kind: 'volume'; readonly path: string }
+  | ({ readonly kind: 's3' } & Bucket)
   | ({ readonly kind: 'azure' } & AzureContainer)
   | ({ readonly kind: 'gcs' } & GcsBucket);
-
-interface KitVolume {
-  readonly kind: 'volume';
-  readonly path: string;
-}
-
-interface KitS3 extends Bucket {
-  readonly kind: 's3';
-}
 
 export interface Bucket {
   readonly bucket: string;

@@ -1,109 +1,167 @@
 // kit.json: the jobs' configuration, written by the chart or the Pulumi program and mounted from
-// the <name>-config ConfigMap. kit-reader.ts validates it.
-import type { KitClient } from './kit-clients.ts';
-import type { KitDestination } from './kit-destination.ts';
-import type { KitStorage } from './kit-storage.ts';
-import type { CommonMetadata } from './run-time-objects.ts';
+// the <name>-config ConfigMap. Unknown fields are ignored, because a newer release may have written
+// it. Import only types from here in members, which do not load zod.
+import { z } from 'zod';
+import { integerFrom, nonEmpty } from '../platform/json-record.ts';
+import {
+  ACCESSES,
+  PREFIX_LIMITS,
+  RATE_LIMITS,
+  SECRET_ITEMS,
+  type KitClient,
+} from './kit-clients.ts';
+import { SERVER_SIDE_ENCRYPTIONS, type KitDestination } from './kit-destination.ts';
 
-export interface KitFile {
-  /** The StatefulSet name, which prefixes all other names. */
-  readonly name: string;
-  readonly namespace: string;
-  readonly clusterDomain: string;
-  readonly members: number;
-  readonly stopped?: boolean;
-  readonly common?: CommonMetadata;
-  readonly tls: KitTls;
-  readonly storage: KitStorage;
-  readonly backup: KitBackup | null;
-  /** bootstrap.from; absent when it is not set. */
-  readonly bootstrap?: KitBootstrap;
-  /** Absent when no client is declared. */
-  readonly clients?: readonly KitClient[];
-}
+/** `issuerName` is '' if the kit asks cert-manager for a CA. */
+const certManager = z.object({ issuerName: z.string(), issuerKind: nonEmpty });
 
-/** Which state bootstrap.from selects at its destination. '' and 0 mean not set. */
-export interface BootstrapPoint {
-  /** Whose backups: `NAMESPACE/NAME`, or `NAME` outside Kubernetes. */
-  readonly cluster: string;
-  readonly name: string;
-  readonly time: string;
-  readonly revision: number;
-  readonly timeline: string;
-  readonly allowUnverified: boolean;
-}
-
-export interface KitBootstrap extends BootstrapPoint {
-  readonly destination: KitDestination;
-  /** '' when the source has no keys of its own. */
-  readonly encryptionKeyFile: string;
-}
-
-export interface KitSecrets {
-  readonly serverSecret: string;
-  readonly peerSecret: string;
-  readonly clientSecret: string;
-}
-
-export interface KitCertManager {
-  /** '' if the kit asks cert-manager for a CA. */
-  readonly issuerName: string;
-  readonly issuerKind: string;
-}
-
-export interface KitTrustBundle {
-  readonly kind: 'ConfigMap' | 'Secret';
-  readonly name: string;
-  readonly key: string;
-}
+const secrets = z.object({ serverSecret: nonEmpty, peerSecret: nonEmpty, clientSecret: nonEmpty });
 
 /** Its Secrets are those that members and clients mount. Only the reconciler writes them. */
-export interface KitTls extends KitSecrets {
-  readonly mode: 'plain' | 'server' | 'mutual';
-  readonly issuer: 'self' | 'cert-manager' | 'provided';
+const tls = z.object({
+  mode: z.enum(['plain', 'server', 'mutual']),
+  issuer: z.enum(['self', 'cert-manager', 'provided']),
   /** Incremented by the user to rotate the CA. */
-  readonly caGeneration: number;
+  caGeneration: integerFrom(1),
   /** Incremented by the user to reissue the leaf certificates. Defaults to 1. */
-  readonly certificateGeneration?: number;
-  readonly caLifetimeDays: number;
-  readonly certificateLifetimeDays: number;
-  readonly extraSans: readonly string[];
+  certificateGeneration: integerFrom(1).exactOptional(),
+  caLifetimeDays: integerFrom(1),
+  certificateLifetimeDays: integerFrom(1),
+  extraSans: z.array(z.string()),
+  ...secrets.shape,
   /** Set with that issuer, except by releases before 0.5, whose members mount the issuer's Secrets. */
-  readonly certManager?: KitCertManager;
-  readonly provided?: KitSecrets;
+  certManager: certManager.exactOptional(),
+  provided: secrets.exactOptional(),
   /** Further CAs to trust. */
-  readonly trustBundle?: KitTrustBundle;
-  /**
-   * How long a rotation waits for clients to load a Secret. Defaults to the reconciler's flag.
-   */
-  readonly clientGraceSeconds?: number;
+  trustBundle: z
+    .object({ kind: z.enum(['ConfigMap', 'Secret']), name: nonEmpty, key: nonEmpty })
+    .exactOptional(),
+  /** How long a rotation waits for clients to load a Secret. Defaults to the reconciler's flag. */
+  clientGraceSeconds: integerFrom(0).exactOptional(),
   /** An old CA stays trusted until no client has used it for this long. */
-  readonly oldCaIdleMinutes?: number;
+  oldCaIdleMinutes: integerFrom(0).exactOptional(),
   /** Deployments do not wait for the grace period of a rotation that disconnects nobody. */
-  readonly rotateInBackground?: boolean;
+  rotateInBackground: z.boolean().exactOptional(),
   /** Members trust the CA that signed their certificate, and none above it. */
-  readonly pinIssuer?: boolean;
-}
+  pinIssuer: z.boolean().exactOptional(),
+});
 
-export interface KitBackup {
-  readonly destination: KitDestination;
-  readonly retention: { readonly count: number; readonly days: number };
+const strings = z.record(z.string(), z.string()).exactOptional();
+const commonMetadata = z.object({ labels: strings, annotations: strings });
+
+/** What the claims of members should be. Fields that have their default value are absent. */
+const storage = z.object({
+  /** A Kubernetes quantity, such as 8Gi. */
+  size: nonEmpty,
+  /** Raised by the user to replace the volumes. Defaults to 1. */
+  generation: integerFrom(1).exactOptional(),
+  class: nonEmpty.exactOptional(),
+  ...commonMetadata.shape,
+});
+
+const location = { prefix: z.string(), endpoint: z.string() };
+
+const destination: z.ZodType<KitDestination> = z.discriminatedUnion(
+  'kind',
+  [
+    z.object({ kind: z.literal('volume'), path: nonEmpty }),
+    z.object({
+      kind: z.literal('s3'),
+      bucket: nonEmpty,
+      ...location,
+      region: z.string(),
+      forcePathStyle: z.boolean(),
+      serverSideEncryption: z.enum(SERVER_SIDE_ENCRYPTIONS),
+      kmsKeyId: z.string(),
+    }),
+    z.object({ kind: z.literal('azure'), account: nonEmpty, container: nonEmpty, ...location }),
+    z.object({ kind: z.literal('gcs'), bucket: nonEmpty, ...location }),
+  ],
+  { error: ({ code }) => (code === 'invalid_union' ? 'one of volume, s3, azure, gcs' : undefined) },
+);
+
+/** `storageClass` is '' for the default one. */
+const claim = z.object({ size: nonEmpty, storageClass: z.string() });
+
+const backup = z.object({
+  destination,
+  retention: z.object({ count: integerFrom(0), days: integerFrom(0) }),
   /** '' disables client-side encryption. */
-  readonly encryptionKeyFile: string;
-  readonly verify: boolean;
+  encryptionKeyFile: z.string(),
+  verify: z.boolean(),
   /** A new installation serves no clients until a backup is restored. */
-  readonly waitForRestore?: boolean;
+  waitForRestore: z.boolean().exactOptional(),
   /** The oldest backups are deleted before their retention ends if the next one would not fit. */
-  readonly pruneWhenFull?: boolean;
-  /**
-   * Set if the reconciler, rather than the deployment tool, creates and expands the backup
-   * volume.
-   */
-  readonly claim?: KitClaim;
+  pruneWhenFull: z.boolean().exactOptional(),
+  /** Set if the reconciler, not the deployment tool, creates and expands the backup volume. */
+  claim: claim.exactOptional(),
+});
+
+const bootstrap = z.object({
+  destination,
+  /** '' when the source has no keys of its own. */
+  encryptionKeyFile: z.string(),
+  /** Whose backups: `NAMESPACE/NAME`, or `NAME` outside Kubernetes. */
+  cluster: z.string(),
+  name: z.string(),
+  time: z.string(),
+  revision: integerFrom(0),
+  timeline: z.string(),
+  allowUnverified: z.boolean(),
+});
+
+const access = z.enum(ACCESSES);
+const permission = z.union(
+  [
+    z.object({ access, prefix: nonEmpty }),
+    z.object({ access, key: nonEmpty, rangeEnd: nonEmpty.exactOptional() }),
+  ],
+  `an access (${ACCESSES.join(', ')}) with a prefix or a key`,
+);
+
+const limit = integerFrom(1).exactOptional();
+
+const client: z.ZodType<KitClient> = z.object({
+  name: nonEmpty,
+  namespace: z.string(),
+  commonName: z.string(),
+  credentialGeneration: integerFrom(1),
+  permissions: z.array(permission),
+  limits: z.object(shapeOf([...RATE_LIMITS, ...PREFIX_LIMITS], limit)),
+  compacts: z.boolean(),
+  secret: z.object({
+    name: nonEmpty,
+    mountPath: nonEmpty,
+    keys: z.object(shapeOf(SECRET_ITEMS, nonEmpty)),
+  }),
+});
+
+export const kitFile = z.object({
+  /** The StatefulSet name, which prefixes all other names. */
+  name: nonEmpty,
+  namespace: nonEmpty,
+  clusterDomain: nonEmpty,
+  members: integerFrom(1),
+  stopped: z.boolean().exactOptional(),
+  common: commonMetadata.exactOptional(),
+  tls,
+  storage,
+  backup: backup.nullable().default(null),
+  /** bootstrap.from; absent when it is not set. */
+  bootstrap: bootstrap.exactOptional(),
+  /** Absent when no client is declared. */
+  clients: z.array(client).exactOptional(),
+});
+
+function shapeOf<Key extends string, Value>(keys: readonly Key[], value: Value) {
+  return Object.fromEntries(keys.map((key) => [key, value])) as Record<Key, Value>; // every key is set
 }
 
-export interface KitClaim {
-  readonly size: string;
-  /** '' is the default StorageClass. */
-  readonly storageClass: string;
-}
+type Immutable<T> = { readonly [Key in keyof T]: Immutable<T[Key]> };
+
+export type KitFile = Immutable<z.output<typeof kitFile>>;
+export type KitTls = KitFile['tls'];
+export type KitBackup = NonNullable<KitFile['backup']>;
+export type KitBootstrap = NonNullable<KitFile['bootstrap']>;
+/** Which state bootstrap.from selects at its destination. '' and 0 mean not set. */
+export type BootstrapPoint = Omit<KitBootstrap, 'destination' | 'encryptionKeyFile'>;
