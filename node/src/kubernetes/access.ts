@@ -4,12 +4,10 @@ import { KubernetesError } from './errors.ts';
 
 const SERVICE_ACCOUNT_DIR = '/var/run/secrets/kubernetes.io/serviceaccount';
 
-/** Certificates and keys are PEM. */
 export interface Credentials {
+  /** PEM. */
   readonly ca?: string | undefined;
   readonly token?: string | undefined;
-  readonly clientCert?: string | undefined;
-  readonly clientKey?: string | undefined;
 }
 
 export interface ApiServerAccess {

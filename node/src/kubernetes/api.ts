@@ -49,9 +49,9 @@ const PATCH_TYPES: Readonly<Record<PatchKind, string>> = {
   strategic: 'application/strategic-merge-patch+json',
 };
 
-export interface ApiOptions extends Credentials {
-  readonly server: string;
-  readonly timeoutMs?: number;
+interface ApiOptions {
+  readonly timeoutMs?: number | undefined;
+  /** How long to retry transient failures. Unset for callers with their own retry loop. */
   readonly retryForMs?: number;
   /** Waits between retries. */
   readonly pause?: Pause;
@@ -62,28 +62,16 @@ export class KubernetesApi {
   /** The API server's time in its last response, to the second. Undefined before the first. */
   serverMs: number | undefined;
   private readonly connection: ApiConnection;
-  private readonly timeoutMs: number;
-  private readonly retryForMs: number;
-  private readonly pause: Pause | undefined;
+  private readonly options: ApiOptions;
 
-  /**
-   * @param retryForMs how long to retry transient failures; 0 for callers with their own retry loop
-   */
-  constructor(
-    access: ApiServerAccess,
-    timeoutMs: number = DEFAULT_TIMEOUT_MS,
-    retryForMs = 0,
-    pause?: Pause,
-  ) {
+  constructor(access: ApiServerAccess, options: ApiOptions) {
     this.connection = new ApiConnection(access);
-    this.timeoutMs = timeoutMs;
-    this.retryForMs = retryForMs;
-    this.pause = pause;
+    this.options = options;
   }
 
   /** Like `fromPod`, but retries transient failures. */
-  static forJob(options?: PodAccessOptions): KubernetesApi {
-    return new KubernetesApi(podAccess(options), DEFAULT_TIMEOUT_MS, JOB_RETRY_FOR_MS);
+  static forJob(): KubernetesApi {
+    return new KubernetesApi(podAccess(), { retryForMs: JOB_RETRY_FOR_MS });
   }
 
   /**
@@ -91,14 +79,12 @@ export class KubernetesApi {
    * @throws KubernetesError (NotInCluster)
    */
   static fromPod(options?: PodAccessOptions, timeoutMs?: number): KubernetesApi {
-    return new KubernetesApi(podAccess(options), timeoutMs);
+    return new KubernetesApi(podAccess(options), { timeoutMs });
   }
 
   /** Uses static credentials. */
-  static fromOptions(options: ApiOptions): KubernetesApi {
-    const { server, timeoutMs, retryForMs, pause, ...credentials } = options;
-    const access = { server, credentials: () => Promise.resolve(credentials) };
-    return new KubernetesApi(access, timeoutMs, retryForMs, pause);
+  static fromOptions(options: ApiOptions & Credentials & { server: string }): KubernetesApi {
+    return new KubernetesApi({ server: options.server, credentials: async () => options }, options);
   }
 
   async get<T extends KubernetesObject>(of: Resource<T>, name: ObjectName): Promise<T> {
@@ -197,7 +183,7 @@ export class KubernetesApi {
     const body = {
       apiVersion: 'v1',
       kind: 'DeleteOptions',
-      ...(propagationPolicy === undefined ? {} : { propagationPolicy }),
+      propagationPolicy,
       ...(Object.keys(preconditions).length > 0 && { preconditions }),
     };
     try {
@@ -242,19 +228,16 @@ export class KubernetesApi {
     const item = where.name === undefined ? '' : `/${encodeURIComponent(where.name)}`;
     const subresource = of.subresource === undefined ? '' : `/${of.subresource}`;
     const search = query === undefined ? '' : `?${query.toString()}`;
+    const { timeoutMs = DEFAULT_TIMEOUT_MS, retryForMs = 0, pause } = this.options;
     const request = {
       method,
       path: `${collectionPath(of, where.namespace)}${item}${subresource}${search}`,
       ...(body === undefined ? {} : { body: JSON.stringify(body), contentType }),
       operation,
-      timeoutMs: this.timeoutMs,
+      timeoutMs,
     };
-    const response = await withRetry(
-      request,
-      (once) => this.connection.exchange(once),
-      this.retryForMs,
-      this.pause,
-    );
+    const exchange = () => this.connection.exchange(request);
+    const response = await withRetry(method, exchange, retryForMs, pause);
     if (!Number.isNaN(response.atMs)) this.serverMs = response.atMs;
     if (response.status < 200 || response.status > 299) {
       throw errorFromResponse(response.status, response.body, operation);

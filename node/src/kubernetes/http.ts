@@ -6,8 +6,6 @@ import { messageOf } from '../base/index.ts';
 import { BodyTooLargeError, http, readText, requestTo, responseTo } from '../platform/http.ts';
 import type { ApiServerAccess, Credentials } from './access.ts';
 import { KubernetesError } from './errors.ts';
-import { retryAfterMs } from './retry.ts';
-import type { ApiRequest, ApiResponse } from './messages.ts';
 
 /** Our lists contain only a few objects, so a larger response is an error. */
 const MAX_RESPONSE_BYTES = 32 * 1024 * 1024;
@@ -20,41 +18,49 @@ const headersFor = ({ token }: Credentials): Record<string, string> => ({
   ...(token !== undefined && { authorization: `Bearer ${token}` }),
 });
 
-const tlsOf = ({ ca, clientCert: cert, clientKey: key }: Credentials) => ({
-  allowPartialTrustChain: true,
-  ca,
-  cert,
-  key,
-});
+const tlsOf = ({ ca }: Credentials) => ({ allowPartialTrustChain: true, ca });
+
+export interface ApiRequest {
+  readonly method: string;
+  /** Includes the query string. */
+  readonly path: string;
+  readonly contentType?: string;
+  readonly body?: string;
+  /** Describes the request in error messages. */
+  readonly operation: string;
+  readonly timeoutMs: number;
+}
+
+export interface ApiResponse {
+  readonly status: number;
+  /** The server's time, to the second. NaN without a Date header. */
+  readonly atMs: number;
+  /** From the Retry-After header. */
+  readonly retryAfterMs: number | undefined;
+  readonly body: string;
+}
 
 export class ApiConnection {
   private readonly access: ApiServerAccess;
-  private readonly isPlain: boolean;
   private agent: Agent | PlainAgent | undefined;
-  private agentFor: Credentials = {};
+  private agentCa: string | undefined;
 
   constructor(access: ApiServerAccess) {
     this.access = access;
-    this.isPlain = access.server.startsWith('http:');
   }
 
   /** @throws KubernetesError (Unreachable, Timeout, BadResponse) */
   async exchange(apiRequest: ApiRequest): Promise<ApiResponse> {
+    const { method, path, contentType, body, operation, timeoutMs } = apiRequest;
     const credentials = await this.access.credentials();
     const headers = headersFor(credentials);
-    if (apiRequest.contentType !== undefined) headers['content-type'] = apiRequest.contentType;
-    if (apiRequest.body !== undefined)
-      headers['content-length'] = `${Buffer.byteLength(apiRequest.body)}`;
-    const signal = AbortSignal.timeout(apiRequest.timeoutMs);
-    const options = {
-      method: apiRequest.method,
-      headers,
-      signal,
-      agent: this.agentOf(credentials),
-    };
+    if (contentType !== undefined) headers['content-type'] = contentType;
+    if (body !== undefined) headers['content-length'] = `${Buffer.byteLength(body)}`;
+    const signal = AbortSignal.timeout(timeoutMs);
+    const options = { method, headers, signal, agent: this.agentOf(credentials) };
     try {
-      const request = requestTo(new URL(apiRequest.path, this.access.server), options);
-      const response = await responseTo(request.end(apiRequest.body));
+      const request = requestTo(new URL(path, this.access.server), options);
+      const response = await responseTo(request.end(body));
       const { statusCode: status = 0, headers: responseHeaders } = response;
       const atMs = Date.parse(responseHeaders.date ?? '');
       return {
@@ -69,18 +75,11 @@ export class ApiConnection {
           0,
           'BadResponse',
           `more than ${MAX_RESPONSE_BYTES} bytes`,
-          apiRequest.operation,
+          operation,
         );
       throw signal.aborted
-        ? new KubernetesError(
-            0,
-            'Timeout',
-            `no response within ${apiRequest.timeoutMs} ms`,
-            apiRequest.operation,
-          )
-        : new KubernetesError(0, 'Unreachable', messageOf(error), apiRequest.operation, {
-            cause: error,
-          });
+        ? new KubernetesError(0, 'Timeout', `no response within ${timeoutMs} ms`, operation)
+        : new KubernetesError(0, 'Unreachable', messageOf(error), operation, { cause: error });
     }
   }
 
@@ -104,20 +103,23 @@ export class ApiConnection {
     this.agent = undefined;
   }
 
-  /** Reuses connections until the CA or the client certificate changes. */
+  /** Reuses connections until the CA changes. */
   private agentOf(credentials: Credentials): Agent | PlainAgent {
-    const { ca, clientCert, clientKey } = credentials;
-    const same =
-      ca === this.agentFor.ca &&
-      clientCert === this.agentFor.clientCert &&
-      clientKey === this.agentFor.clientKey;
-    if (this.agent !== undefined && same) return this.agent;
+    if (this.agent !== undefined && credentials.ca === this.agentCa) return this.agent;
     this.agent?.destroy();
-    this.agentFor = credentials;
+    this.agentCa = credentials.ca;
     const keep = { keepAlive: true, maxSockets: 4 };
-    this.agent = this.isPlain
+    this.agent = this.access.server.startsWith('http:')
       ? new http.Agent(keep)
       : new Agent({ ...keep, ...tlsOf(credentials) });
     return this.agent;
   }
+}
+
+/** The header is either seconds or a date. */
+function retryAfterMs(header: string | undefined, nowMs: number): number | undefined {
+  if (header === undefined) return undefined;
+  const seconds = Number(header);
+  const waitMs = Number.isNaN(seconds) ? Date.parse(header) - nowMs : seconds * 1_000;
+  return Number.isNaN(waitMs) ? undefined : Math.max(waitMs, 0);
 }

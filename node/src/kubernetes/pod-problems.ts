@@ -1,26 +1,8 @@
 // Explains why pods are not running and how to fix it. The kit, the kubectl plugin and doctor pass
 // in the objects that they read.
 import { bootstrapName } from './bootstrap-deployment.ts';
-import type { Condition, ObjectMeta } from './types.ts';
+import type { Condition, ObjectMeta, ContainerStatus } from './types.ts';
 import { isStranded } from './volume-placement.ts';
-
-interface Terminated {
-  readonly exitCode?: number;
-  readonly reason?: string;
-  readonly message?: string;
-}
-
-interface ContainerStatus {
-  readonly name: string;
-  readonly image?: string;
-  readonly restartCount?: number;
-  readonly state?: {
-    readonly running?: object;
-    readonly waiting?: { readonly reason?: string; readonly message?: string };
-    readonly terminated?: Terminated;
-  };
-  readonly lastState?: { readonly terminated?: Terminated };
-}
 
 /** The fields of a Pod, StatefulSet or Job that problems are read from. */
 export interface Workload {

@@ -3,7 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { codeOf } from '../base/index.ts';
 import { isKubernetesError } from './errors.ts';
-import type { ApiResponse, ApiRequest } from './messages.ts';
+import type { ApiResponse } from './http.ts';
 
 const TOO_MANY_REQUESTS = 429;
 const FIRST_PAUSE_MS = 250;
@@ -25,15 +25,15 @@ export type Pause = (ms: number) => Promise<void>;
  * @returns the last response, whatever its status
  */
 export async function withRetry(
-  request: ApiRequest,
-  exchange: (request: ApiRequest) => Promise<ApiResponse>,
+  method: string,
+  exchange: () => Promise<ApiResponse>,
   retryForMs: number,
   pause: Pause = sleep,
 ): Promise<ApiResponse> {
-  const isRead = request.method === 'GET';
+  const isRead = method === 'GET';
   const deadlineMs = performance.now() + retryForMs;
   for (let attempt = 0; ; attempt++) {
-    const outcome = await exchange(request).catch((error: unknown) => {
+    const outcome = await exchange().catch((error: unknown) => {
       if (isRead && isTransient(error)) return { error };
       throw error;
     });
@@ -59,12 +59,4 @@ function isTransient(error: unknown): boolean {
   if (error.reason === 'Timeout') return true;
   const code = codeOf(error.cause);
   return error.reason === 'Unreachable' && TRANSIENT_CODES.includes(code ?? '');
-}
-
-/** The header is either seconds or a date. */
-export function retryAfterMs(header: string | undefined, nowMs: number): number | undefined {
-  if (header === undefined) return undefined;
-  const seconds = Number(header);
-  const waitMs = Number.isNaN(seconds) ? Date.parse(header) - nowMs : seconds * 1_000;
-  return Number.isNaN(waitMs) ? undefined : Math.max(waitMs, 0);
 }

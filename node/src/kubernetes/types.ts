@@ -2,7 +2,6 @@
 
 export interface ObjectMeta {
   readonly name?: string;
-  readonly generateName?: string;
   readonly namespace?: string;
   readonly uid?: string;
   readonly resourceVersion?: string;
@@ -68,6 +67,24 @@ export interface Lease extends KubernetesObject {
   };
 }
 
+interface Terminated {
+  readonly exitCode?: number;
+  readonly reason?: string;
+  readonly message?: string;
+}
+
+export interface ContainerStatus {
+  readonly name: string;
+  readonly image?: string;
+  readonly restartCount?: number;
+  readonly state?: {
+    readonly running?: object;
+    readonly waiting?: { readonly reason?: string; readonly message?: string };
+    readonly terminated?: Terminated;
+  };
+  readonly lastState?: { readonly terminated?: Terminated };
+}
+
 export interface Pod extends KubernetesObject {
   readonly spec?: PodPlacement & {
     readonly nodeName?: string;
@@ -77,17 +94,7 @@ export interface Pod extends KubernetesObject {
     readonly phase?: string;
     readonly podIP?: string;
     readonly conditions?: readonly Condition[];
-    readonly containerStatuses?: readonly {
-      readonly name: string;
-      readonly ready: boolean;
-      readonly restartCount: number;
-      readonly state?: {
-        readonly running?: object;
-        readonly waiting?: { readonly reason?: string };
-      };
-      readonly lastState?: { readonly terminated?: { readonly message?: string } };
-      readonly imageID?: string;
-    }[];
+    readonly containerStatuses?: readonly ContainerStatus[];
   };
 }
 
