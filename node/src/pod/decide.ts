@@ -4,7 +4,7 @@
 import { formatId } from '../base/index.ts';
 import { mustKeep, overlookedData } from './overlooked-data.ts';
 import { decideBootstrap, waitingForBootstrap } from './request-bootstrap.ts';
-import type { DiskState } from './disk.ts';
+import type { Data } from './disk.ts';
 import { requestedStep } from './restore-request.ts';
 import {
   awaitsRestore,
@@ -12,9 +12,15 @@ import {
   isAbandoned,
   isSameData,
   SPARE_ORDINAL,
-  type EventReason,
 } from '../kubernetes/index.ts';
-import type { Decision, MembershipResponse, PeerReport, Situation } from './situation.ts';
+import {
+  refuse,
+  wait,
+  type Decision,
+  type MembershipResponse,
+  type PeerReport,
+  type Situation,
+} from './situation.ts';
 
 /**
  * Without a cluster state ConfigMap, how long the first pod waits for its peers to report existing
@@ -34,8 +40,6 @@ const STARTING_MS = 60_000;
 
 const WAITING_FOR_RESTORE =
   'the cluster will not serve clients until a backup is restored: run `kubectl binnacle restore`';
-
-type Data = Extract<DiskState, { kind: 'data' }>;
 
 export function decide(situation: Situation): Decision {
   const decision = decideWithBootstrap(situation);
@@ -100,11 +104,10 @@ function withDataAndRecord(situation: Situation, disk: Data, record: ClusterReco
   if (disk.generation > record.generation) return { kind: 'resume' }; // the ConfigMap is updated after startup
   if (disk.generation < record.generation) return withOlderData(situation, disk, record);
   if (disk.clusterId !== record.clusterId) {
-    return {
-      kind: 'refuse',
-      code: 'ForeignData',
-      reason: `the volume holds data from cluster ${formatId(disk.clusterId)}, but the cluster state ConfigMap names cluster ${formatId(record.clusterId)}. If the wrong volume was attached, attach the right one. If the data is not needed, delete the PersistentVolumeClaim and the pod; the member then rejoins with an empty volume`,
-    };
+    return refuse(
+      'ForeignData',
+      `the volume holds data from cluster ${formatId(disk.clusterId)}, but the cluster state ConfigMap names cluster ${formatId(record.clusterId)}. If the wrong volume was attached, attach the right one. If the data is not needed, delete the PersistentVolumeClaim and the pod; the member then rejoins with an empty volume`,
+    );
   }
   return noLongerMember(situation, disk) ?? { kind: 'resume' };
 }
@@ -320,6 +323,3 @@ function namesOf(peers: readonly PeerReport[]): string {
 function hostOf(url: string): string {
   return new URL(url).hostname;
 }
-
-const wait = (code: string, reason: string): Decision => ({ kind: 'wait', code, reason });
-const refuse = (code: EventReason, reason: string): Decision => ({ kind: 'refuse', code, reason });

@@ -2,10 +2,11 @@
 import { formatId, isEtcdError, type MemberId, messageOf, pause } from '../base/index.ts';
 import type { ClusterMember } from '../apply/index.ts';
 import {
-  type ClusterRecord,
   isUnrecorded,
   KubernetesError,
   newestGeneration,
+  isSameData,
+  type ClusterRecord,
 } from '../kubernetes/index.ts';
 import { dataPaths, divergenceIn, forceNewClusterOffline } from '../server/index.ts';
 import { stageAdoption } from './adoption.ts';
@@ -13,18 +14,16 @@ import type { StatusReporter } from './status-reporter.ts';
 import { BootstrapWaker, requestBootstrap } from './request-bootstrap.ts';
 import { copiedData, originOf } from './copied-data.ts';
 import { decide } from './decide.ts';
-import type { DiskState } from './disk.ts';
+import type { DiskState, Data } from './disk.ts';
 import { prepareBootstrap, prepareJoin, type StartPlan, type JoinDeps } from './join.ts';
 import { foreignVolume } from './foreign-volume.ts';
-import { gather, type GatherDeps, type Gathered } from './gather.ts';
+import { gather } from './gather.ts';
 import type { ClaimState, Decision, Situation } from './situation.ts';
 import { surveyVolume } from './volume-survey.ts';
 
 const RETRY_MS = 400;
 
-export type DiscoveryDeps = GatherDeps & JoinDeps & { readonly reporter: StatusReporter };
-
-type Data = Extract<DiskState, { kind: 'data' }>;
+export type DiscoveryDeps = JoinDeps & { readonly reporter: StatusReporter };
 
 export class Discovery {
   /** What startup is waiting for. */
@@ -81,7 +80,7 @@ export class Discovery {
       const gathered = await gather(this.deps, disk, this.sinceMs);
       if (this.isNewRequest(gathered.situation.record)) return undefined;
       reporter.setSubject(gathered.wanted?.reference);
-      return stopped.aborted ? undefined : await this.act(gathered, disk);
+      return stopped.aborted ? undefined : await this.act(gathered.situation, disk);
     } catch (error) {
       // Only one member is a learner at a time.
       const reason = isEtcdError(error, 'TooManyLearners')
@@ -103,7 +102,7 @@ export class Discovery {
     return isNewRequest;
   }
 
-  private async act({ situation }: Gathered, disk: DiskState): Promise<StartPlan | undefined> {
+  private async act(situation: Situation, disk: DiskState): Promise<StartPlan | undefined> {
     const { reporter, config, logger } = this.deps;
     const decision = await this.decideOn(situation);
     this.claim = ['wait', 'refuse'].includes(decision.kind) ? situation.claim : undefined;
@@ -209,10 +208,6 @@ export class Discovery {
 function runningPeers({ disk, peers }: Situation): ClusterMember[] {
   if (disk.kind !== 'data') return [];
   return peers.flatMap(({ state }) =>
-    state.kind === 'running' &&
-    state.response.clusterId === disk.clusterId &&
-    state.response.generation === disk.generation
-      ? state.response.members
-      : [],
+    state.kind === 'running' && isSameData(state.response, disk) ? state.response.members : [],
   );
 }

@@ -49,7 +49,7 @@ export type DiskState =
       readonly staged?: DataMark | undefined;
     };
 
-type Data = Extract<DiskState, { kind: 'data' }>;
+export type Data = Extract<DiskState, { kind: 'data' }>;
 
 /**
  * The volume contains the data directory, renamed old data, and the marker files `generation`,
@@ -132,7 +132,7 @@ export class Volume {
 
   /** Durable once it resolves. Call it before creating data of that generation. */
   async setGeneration(generation: number): Promise<void> {
-    await this.makeDirectory();
+    await this.world.disk.makeDirectory(siblingPaths(this.config.dataDir).directory);
     await writeGeneration(this.config.dataDir, generation);
   }
 
@@ -235,10 +235,6 @@ export class Volume {
   /** Deletes all but the newest renamed data directory. */
   async dropOld(): Promise<void> {
     await removeOldData(this.config.dataDir);
-  }
-
-  private makeDirectory(): Promise<void> {
-    return this.world.disk.makeDirectory(siblingPaths(this.config.dataDir).directory);
   }
 }
 

@@ -1,11 +1,11 @@
 // Prepares the cluster state ConfigMap, the volume and the membership for bootstrapping or joining.
 // After a crash at any step, the next startup decision repairs the state.
 import { randomBytes } from 'node:crypto';
-import { EtcdError, formatId, present, type Logger, type World } from '../base/index.ts';
+import { EtcdError, formatId, present } from '../base/index.ts';
 import type { ClusterMember } from '../apply/index.ts';
 import { type BootstrapPlan, plannedCluster, type ServerConfig } from '../server/index.ts';
 import { ownerOf } from './copied-data.ts';
-import type { Volume } from './disk.ts';
+import type { GatherDeps } from './gather.ts';
 import type { PeerClient } from './peer-client.ts';
 import type { Pods } from './pods.ts';
 import {
@@ -16,14 +16,8 @@ import {
 } from '../kubernetes/index.ts';
 import type { Decision, PeerReport } from './situation.ts';
 
-export interface JoinDeps {
+export interface JoinDeps extends GatherDeps {
   readonly config: ServerConfig;
-  readonly world: World;
-  readonly logger: Logger;
-  readonly pods: Pods;
-  readonly volume: Volume;
-  readonly records: RecordStore;
-  readonly client: PeerClient;
 }
 
 /** How to start the member. */

@@ -82,7 +82,7 @@ export class MemberInstance {
         bootstrapPlan: entry.bootstrapPlan,
         knownPeers: entry.neighbours,
         report: (code, reason) => void deps.reporter.recordEvent(code, reason),
-        peerEndpoints: (member) => memberEndpoints(member, () => generation),
+        peerEndpoints: (member) => memberEndpoints(member, generation),
         beforeServing: async ({ membership: { clusterId } }) => {
           const recorded = untilRecorded(deps, { clusterId, generation }, stopping.signal);
           // Only new data waits. Other starts must not depend on the API server.

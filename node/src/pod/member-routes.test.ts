@@ -12,7 +12,7 @@ async function remove(method: string, body: string, more?: Partial<EndpointReque
     if (id !== 0xan) throw new EtcdError('MemberNotFound');
   };
   const member = { removeMember } as unknown as Member; // the route uses no more of it
-  const endpoints = memberEndpoints(member, () => 0);
+  const endpoints = memberEndpoints(member, 0);
   const request = { ...bufferedRequest(method, PATH, {}, utf8FromText(body)), ...more };
   const response = await dispatch(endpointFor(endpoints, PATH)!, request);
   return `${response.status} ${textFromUtf8(response.body)}`;

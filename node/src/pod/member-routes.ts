@@ -24,12 +24,12 @@ import { idFrom, encodeMembership, objectFrom, textsFrom } from './membership-js
 /** A healthy quorum responds within a few heartbeats. */
 const CONFIRM_LIMIT_MS = 2_000;
 
-export function memberEndpoints(member: Member, generation: () => number): Endpoint[] {
+export function memberEndpoints(member: Member, generation: number): Endpoint[] {
   const membership = async (about: MemberId | undefined): Promise<unknown> =>
     JSON.parse(
       encodeMembership({
         clusterId: member.membership.clusterId,
-        generation: generation(),
+        generation,
         isConfirmed: await isConfirmed(member),
         members: member.membership.list(),
         isRemoved: about !== undefined && member.membership.isRemoved(about),

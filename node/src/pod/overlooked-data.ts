@@ -10,10 +10,8 @@ import {
   type ClusterRecord,
   type DataMark,
 } from '../kubernetes/index.ts';
-import type { DiskState } from './disk.ts';
+import type { Data } from './disk.ts';
 import type { Decision } from './situation.ts';
-
-type Data = Extract<DiskState, { kind: 'data' }>;
 
 /** A member that has left the cluster, or took part in a restore, had no writes of its own. */
 export const mustKeep = (name: string, disk: Data, record: ClusterRecord): boolean =>

@@ -2,7 +2,7 @@
 // the old one for up to 30 s (`ttl 30` and `cache 30` in kubeadm's Corefile), which is longer than
 // a whole rolling restart.
 import { isIP, type LookupFunction } from 'node:net';
-import type { Clock } from '../base/index.ts';
+import { pause, type Clock } from '../base/index.ts';
 import { PODS, type KubernetesApi } from '../kubernetes/index.ts';
 import { resolver } from '../platform/dns/resolver.ts';
 import type { Pods } from './pods.ts';
@@ -30,7 +30,8 @@ export function podLookup(api: KubernetesApi, pods: Pods, clock: Clock): LookupF
     const nowMs = clock.monotonicMs();
     const before = known.get(host);
     if (before !== undefined && nowMs - before.atMs < CACHE_TTL_MS) return before.address;
-    const address = within(clock, podAddress(api, pods, host));
+    const tooLate = pause(clock, API_TIMEOUT_MS).then(() => undefined);
+    const address = Promise.race([podAddress(api, pods, host), tooLate]);
     known.set(host, { address, atMs: nowMs });
     return address;
   };
@@ -57,11 +58,4 @@ async function podAddress(
   const name = { namespace: pods.namespace, name: pods.nameOf(ordinal) };
   const pod = await api.find(PODS, name).catch(() => undefined);
   return pod?.status?.podIP;
-}
-
-function within<T>(clock: Clock, asked: Promise<T | undefined>): Promise<T | undefined> {
-  const tooLate = new Promise<undefined>((resolve) => {
-    clock.after(API_TIMEOUT_MS, () => resolve(undefined));
-  });
-  return Promise.race([asked, tooLate]);
 }

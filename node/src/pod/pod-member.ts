@@ -148,16 +148,16 @@ export class PodMember {
     const { logger, world, api, pods } = this;
     const lookup = podLookup(api, pods, world.clock);
     const certificates = { ...(await openCertificates(this.config, logger)), lookup };
-    const { live: startInstance } = certificates;
-    if (startInstance !== undefined) {
-      this.problem = () => `waiting for ${startInstance.waitingFor ?? 'nothing'}`;
-      const policy = startInstance.waitUntilReady(logger);
-      while (startInstance.current === undefined) {
+    const { live } = certificates;
+    if (live !== undefined) {
+      this.problem = () => `waiting for ${live.waitingFor ?? 'nothing'}`;
+      const policy = live.waitUntilReady(logger);
+      while (live.current === undefined) {
         if (this.stopped.signal.aborted) return undefined;
         await Promise.race([policy, pause(world.clock, POLL_MS)]);
       }
     }
-    const scheme = () => startInstance?.current?.advertise ?? 'http';
+    const scheme = () => live?.current?.advertise ?? 'http';
     const host = await listenHostOf(pods, this.environment);
     const configNow = () => configOfPod(this.config, pods, scheme(), host);
     const config = configNow();

@@ -15,13 +15,21 @@ export async function becomeVoter(
   isStopping: () => boolean,
 ): Promise<void> {
   const { clock } = member.world;
+  /** Waits until this member has applied the leader's current commit index. */
+  const catchUp = async (): Promise<void> => {
+    const leader = member.membership.get(member.leader);
+    const ordinal = leader === undefined ? undefined : pods.ordinalOf(leader);
+    if (ordinal === undefined) throw new Error('there is no leader yet');
+    const { commitIndex } = await client.membership(ordinal);
+    while (member.raft().appliedIndex < commitIndex && !isStopping()) await pause(clock, POLL_MS);
+  };
   let loggedMs = clock.monotonicMs();
   while (!isStopping()) {
     const own = member.membership.get(member.localId);
     if (own !== undefined && !own.isLearner) return;
     try {
       if (own !== undefined) {
-        await catchUp(member, pods, client, isStopping);
+        await catchUp();
         await member.promoteMember(member.localId);
         logger.info('promoted to voting member');
         return;
@@ -34,22 +42,4 @@ export async function becomeVoter(
     }
     await pause(member.world.clock, RETRY_MS);
   }
-}
-
-/**
- * Waits until this member has applied the leader's current commit index.
- * @throws Error
- */
-async function catchUp(
-  member: Member,
-  pods: Pods,
-  client: PeerClient,
-  isStopping: () => boolean,
-): Promise<void> {
-  const leader = member.membership.get(member.leader);
-  const ordinal = leader === undefined ? undefined : pods.ordinalOf(leader);
-  if (ordinal === undefined) throw new Error('there is no leader yet');
-  const { commitIndex } = await client.membership(ordinal);
-  while (member.raft().appliedIndex < commitIndex && !isStopping())
-    await pause(member.world.clock, POLL_MS);
 }

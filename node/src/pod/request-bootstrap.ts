@@ -1,17 +1,15 @@
 // The members' part of bootstrap.from: when no volume has data, the first pod records that the cluster awaits a restore, and the
 // waiting pods start the Deployment that performs it (kubernetes/bootstrap-deployment.ts).
-import { messageOf, type Logger, type World } from '../base/index.ts';
+import { messageOf } from '../base/index.ts';
 import {
   bootstrapName,
   newestGeneration,
   placeholderRecord,
   scaleBootstrap,
-  type KubernetesApi,
-  type RecordStore,
 } from '../kubernetes/index.ts';
+import type { GatherDeps } from './gather.ts';
 import type { StatusReporter } from './status-reporter.ts';
-import type { Pods } from './pods.ts';
-import type { Decision, Situation } from './situation.ts';
+import { refuse, wait, type Decision, type Situation } from './situation.ts';
 import { wantedMembers } from './stateful-set.ts';
 
 const WAKE_INTERVAL_MS = 5_000;
@@ -21,21 +19,16 @@ export function decideBootstrap(situation: Situation, members: number): Decision
   const { ordinal, peers, replicas = 0 } = situation;
   const reason = 'bootstrap.from applies only when every volume is known to be empty';
   if (replicas < members) {
-    return {
-      kind: 'refuse',
-      code: 'AllVolumesEmpty',
-      reason: `${reason}, but the StatefulSet has ${replicas} of the ${members} configured members. Scale it to ${members}, or set members to ${replicas}`,
-    };
+    return refuse(
+      'AllVolumesEmpty',
+      `${reason}, but the StatefulSet has ${replicas} of the ${members} configured members. Scale it to ${members}, or set members to ${replicas}`,
+    );
   }
   const unknown = peers.filter(({ state }) => state.kind !== 'empty').map(({ name }) => name);
   if (unknown.length > 0)
-    return {
-      kind: 'wait',
-      code: 'WaitingForPods',
-      reason: `${reason}; waiting for ${unknown.join(', ')}`,
-    };
+    return wait('WaitingForPods', `${reason}; waiting for ${unknown.join(', ')}`);
   if (ordinal === 0) return { kind: 'bootstrap' };
-  return { kind: 'wait', code: 'WaitingForFounder', reason: 'the first pod requests the restore' };
+  return wait('WaitingForFounder', 'the first pod requests the restore');
 }
 
 export function waitingForBootstrap({ name }: Situation): string {
@@ -43,18 +36,12 @@ export function waitingForBootstrap({ name }: Situation): string {
   return `the cluster serves no clients until bootstrap.from is restored: see \`kubectl logs deployment/${deployment}\``;
 }
 
-interface RequestDeps {
-  readonly records: RecordStore;
-  readonly world: World;
-  readonly reporter: StatusReporter;
-}
-
 /**
  * Changes nothing when a restore or recovery was requested after the situation was read.
  * @throws KubernetesError
  */
 export async function requestBootstrap(
-  { records, world, reporter }: RequestDeps,
+  { records, world, reporter }: GatherDeps & { readonly reporter: StatusReporter },
   { name, record: seen }: Situation,
 ): Promise<void> {
   const placeholder = placeholderRecord(seen, name, new Date(world.clock.wallMs()));
@@ -66,12 +53,7 @@ export async function requestBootstrap(
   await reporter.info('BootstrapRequested', 'no volume has data: restoring bootstrap.from');
 }
 
-interface WakerDeps {
-  readonly api: KubernetesApi;
-  readonly pods: Pods;
-  readonly world: World;
-  readonly logger: Logger;
-}
+type WakerDeps = Pick<GatherDeps, 'api' | 'pods' | 'world' | 'logger'>;
 
 /** Called repeatedly while the cluster awaits a restore, because the Deployment may be scaling itself down at the same moment. */
 export class BootstrapWaker {

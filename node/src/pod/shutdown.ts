@@ -187,12 +187,9 @@ export function assertHealthyQuorumStays({ membership, localId, progress }: Memb
  * The leader queues a change until raft accepts it. A forwarded change is dropped if another is in
  * progress.
  */
-async function requestRemoval(
-  { member, pods, client }: ShutdownDeps,
-  reason: string,
-): Promise<void> {
-  const leader = member.membership.get(member.leader);
-  const ordinal = leader === undefined ? undefined : pods.ordinalOf(leader);
+async function requestRemoval(deps: ShutdownDeps, reason: string): Promise<void> {
+  const { member, client } = deps;
+  const ordinal = ordinalOf(deps, member.leader);
   if (ordinal === undefined) throw new EtcdError('NoLeader');
   if (member.isLeader) await member.removeMember(member.localId, reason);
   else await client.remove(ordinal, member.localId);

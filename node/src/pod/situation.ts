@@ -101,3 +101,9 @@ export type Decision =
   | ({ readonly kind: 'wait' } & WaitReason)
   /** An operator must intervene. Keep trying, but report a warning. */
   | ({ readonly kind: 'refuse' } & BlockReason);
+
+export const wait = (code: string, reason: string): Decision => ({ kind: 'wait', code, reason });
+
+export function refuse(code: EventReason, reason: string): Decision {
+  return { kind: 'refuse', code, reason };
+}

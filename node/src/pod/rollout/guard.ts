@@ -26,7 +26,6 @@ import {
 } from '../../kubernetes/index.ts';
 import type { StatusReporter } from '../status-reporter.ts';
 import type { PeerClient } from '../peer-client.ts';
-import type { Pods } from '../pods.ts';
 import type { Member } from '../../server/index.ts';
 import { UnavailableMembers, type AvailabilityDeps } from './availability.ts';
 import { planRollout, type RolloutPod } from './plan.ts';
@@ -46,7 +45,6 @@ export interface RolloutDeps extends AvailabilityDeps {
   readonly world: World;
   readonly logger: Logger;
   readonly api: KubernetesApi;
-  readonly pods: Pods;
   readonly client: Pick<PeerClient, 'membership' | 'reportsSpace'>;
   readonly reporter: Pick<StatusReporter, 'info'>;
   /** Undefined while this pod waits to start. */
