@@ -212,7 +212,7 @@ async function savePolicy(
   }
 }
 
-const annotated = ({ metadata }: KubernetesObject, kit: KitFile, added: Texts): ObjectMeta =>
+export const annotated = ({ metadata }: KubernetesObject, kit: KitFile, added: Texts): ObjectMeta =>
   runTimeMetadata(kit, { ...metadata, annotations: { ...metadata.annotations, ...added } });
 
 export const metadataOf = (kit: KitFile, name: string, annotations: Texts): ObjectMeta =>

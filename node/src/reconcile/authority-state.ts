@@ -1,7 +1,8 @@
 // The <name>-ca Secret of the built-in CA. It says nothing about trust, which trust.ts records.
 import { z } from 'zod';
-import { certificatesOf, type Pair } from '../pki/index.ts';
+import type { Pair } from '../pki/index.ts';
 import { jsonRecordIn } from '../platform/json-record.ts';
+import { readableCertificates } from './certificates.ts';
 
 export const CA_ORGANIZATION = 'O=Binnacle';
 
@@ -26,15 +27,16 @@ export type SecretData = Readonly<Record<string, string>>;
 export function parseAuthority(data: SecretData): AuthorityState | undefined {
   const certificate = data['tls.crt'] ?? '';
   if (!isCertificate(certificate)) return undefined;
-  const counts = parseCounts(data['state'] ?? '');
+  const counts = jsonRecordIn(storedCounts, data['state']) ?? {};
+  const { number = 1, generation = 1, nextGeneration = generation, isAutomatic } = counts;
   const next = { certificate: data['next.crt'] ?? '', key: data['next.key'] ?? '' };
   return {
-    number: counts.number,
-    generation: counts.generation,
-    isAutomatic: counts.isAutomatic,
+    number,
+    generation,
+    isAutomatic,
     current: { certificate, key: data['tls.key'] ?? '' },
     ...(isCertificate(next.certificate) &&
-      next.key !== '' && { next: { pair: next, generation: counts.nextGeneration } }),
+      next.key !== '' && { next: { pair: next, generation: nextGeneration } }),
   };
 }
 
@@ -63,20 +65,4 @@ const storedCounts = z.object({
   isAutomatic: z.boolean().optional().catch(undefined),
 });
 
-function parseCounts(text: string) {
-  const {
-    number = 1,
-    generation = 1,
-    nextGeneration = generation,
-    isAutomatic,
-  } = jsonRecordIn(storedCounts, text) ?? {};
-  return { number, generation, nextGeneration, isAutomatic };
-}
-
-function isCertificate(pem: string): boolean {
-  try {
-    return certificatesOf(pem).length > 0;
-  } catch {
-    return false;
-  }
-}
+const isCertificate = (pem: string): boolean => readableCertificates(pem).length > 0;

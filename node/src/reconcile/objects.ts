@@ -137,13 +137,13 @@ export async function observe(api: Api, kit: KitFile, now: Date): Promise<Snapsh
 }
 
 function caCopyIn(secret: Secret | undefined): Observed['caCopy'] {
-  const texts = secret === undefined ? {} : textsOf(secret);
+  const texts = textsOf(secret);
   const { 'tls.crt': certificate = '', 'tls.key': key = '', [LINKS_KEY]: links = '' } = texts;
   return { pair: { certificate, key }, links };
 }
 
 /** For an object that the Role of an older chart does not include. */
-function unlessForbidden(error: unknown): void {
+export function unlessForbidden(error: unknown): void {
   if (!isKubernetesError(error, 'Forbidden')) throw error;
 }
 
@@ -167,8 +167,7 @@ async function readTrustBundle(api: Api, { namespace, tls }: KitFile): Promise<s
   const { kind, name, key } = tls.trustBundle;
   if (kind === 'ConfigMap')
     return (await api.find(CONFIG_MAPS, { namespace, name }))?.data?.[key] ?? '';
-  const secret = await api.find(SECRETS, { namespace, name });
-  return (secret && textsOf(secret)[key]) ?? '';
+  return textsOf(await api.find(SECRETS, { namespace, name }))[key] ?? '';
 }
 
 export async function readPolicyMaps(api: Api, kit: KitFile): Promise<Snapshot['policyMaps']> {
@@ -214,8 +213,8 @@ export function writtenAt(object: KubernetesObject | undefined): Date | undefine
   return Number.isNaN(time.getTime()) ? undefined : time;
 }
 
-export function textsOf({ data }: Secret): Record<string, string> {
-  const entries = Object.entries(data ?? {});
+export function textsOf(secret: Secret | undefined): Record<string, string> {
+  const entries = Object.entries(secret?.data ?? {});
   return Object.fromEntries(
     entries.map(([key, value]) => [key, Buffer.from(value, 'base64').toString('utf8')]),
   );

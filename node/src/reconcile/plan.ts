@@ -27,9 +27,9 @@ export function plan(input: PlanInput): Step {
   if (step?.inBackground && next) return { ...step, inBackground: undefined };
   // Clients can take months, so everything else comes first.
   const isDeferred = (step?.clients?.idleMs ?? 0) > 0;
-  // Members need not load unused certificates, but all of them must have stopped using TLS first.
-  if (step && !isDeferred) return isInUse ? step : gated(step, policyGate(observed, policy));
   const gate = policyGate(observed, policy);
+  // Members need not load unused certificates, but all of them must have stopped using TLS first.
+  if (step && !isDeferred) return isInUse ? step : { gate, ...step };
   if (next !== undefined) {
     const action = { kind: 'set-policy', from: policy, policy: next } as const;
     return { gate, ...clientsMoved(input, next), action };
@@ -76,10 +76,6 @@ function planFirstPolicy(input: PlanInput, target: Policy): Step {
       ? { accept: 'both', advertise: target.advertise }
       : target;
   return { action: { kind: 'set-policy', from: undefined, policy } };
-}
-
-function gated(step: Step, gate: MemberConditions): Step {
-  return step.gate === undefined ? { ...step, gate } : step;
 }
 
 /** Requires the members to have loaded everything that was written. */

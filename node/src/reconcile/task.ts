@@ -7,6 +7,7 @@ import type {
   KubernetesApi,
   Notices,
 } from '../kubernetes/index.ts';
+import type { ClientApi } from './objects.ts';
 import type { QueryMember } from './pods.ts';
 import type { QueryPod } from './volumes/observe.ts';
 
@@ -18,10 +19,7 @@ export interface TaskOptions {
 }
 
 export interface TaskDeps {
-  readonly api: Pick<
-    KubernetesApi,
-    'find' | 'list' | 'create' | 'replace' | 'patch' | 'apply' | 'delete'
-  >;
+  readonly api: ClientApi & Pick<KubernetesApi, 'list'>;
   readonly query: QueryMember;
   readonly queryPod: QueryPod;
   readonly now: () => Date;
@@ -87,8 +85,5 @@ export class WaitTimer {
 
 /** The configured state cannot be reached. The message explains why. */
 export class ReconcileError extends Error {
-  constructor(message: string) {
-    super(message);
-    this.name = 'ReconcileError';
-  }
+  override name = 'ReconcileError';
 }

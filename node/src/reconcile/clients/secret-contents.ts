@@ -56,15 +56,8 @@ export interface ContentsInput extends SecretTarget {
   readonly now: Date;
 }
 
-export interface Contents {
+export interface Contents extends Omit<OwnCertificate, 'pair'> {
   readonly texts: Readonly<Record<string, string>>;
-  readonly follows: string;
-  /** Why a certificate was issued, if one was. */
-  readonly reason: string | undefined;
-  /** The contents work now, but cert-manager has yet to replace the certificate. */
-  readonly awaited: string | undefined;
-  /** Why the contents have no working certificate. */
-  readonly problem: ClientProblem | undefined;
 }
 
 /** A name that provided server certificates must have too. It does not change when the cluster scales. */
@@ -96,13 +89,7 @@ export async function contentsOf(input: ContentsInput): Promise<Contents> {
     logsIn: usesPasswords(kit, policy) || loaded.some(({ accept }) => accept === 'server'),
   };
   const texts = Object.fromEntries(secretEntries(client.secret, account, connection));
-  return {
-    texts,
-    follows: own?.follows ?? '',
-    reason: own?.reason,
-    awaited: own?.awaited,
-    problem: own?.problem,
-  };
+  return { follows: '', ...own, texts };
 }
 
 export interface SecretConnection extends Partial<Pair> {
@@ -133,8 +120,11 @@ export function secretEntries(
 export interface OwnCertificate {
   readonly pair: Pair | undefined;
   readonly follows: string;
+  /** Why there is no working certificate. */
   readonly problem?: ClientProblem;
+  /** Why a certificate was issued, if one was. */
   readonly reason?: string;
+  /** The certificate works now, but cert-manager has yet to replace it. */
   readonly awaited?: string;
 }
 

@@ -12,7 +12,7 @@ import {
   type ObjectName,
   type Secret,
 } from '../../kubernetes/index.ts';
-import { base64 } from '../act.ts';
+import { base64, annotated } from '../act.ts';
 import { WRITTEN_AT, observe, textsOf, writtenAt, type Api, type ClientApi } from '../objects.ts';
 import { queryAll, type QueryMember } from '../pods.ts';
 import { updateMetadata } from '../relabel.ts';
@@ -58,7 +58,7 @@ export async function writeSecrets(
   // Concurrently, because a webhook that is down can delay a write for 30 seconds.
   const writes = [...found].map(([target, before]) =>
     attempt(target, async () => {
-      const held = before === undefined ? {} : textsOf(before);
+      const held = textsOf(before);
       const follows = before?.metadata.annotations?.[FOLLOWS] ?? '';
       const input = { ...target, kit, policy, loaded, observed, held, follows, now };
       const contents = await contentsOf({
@@ -121,11 +121,8 @@ async function save(
     [FOLLOWS]: follows,
     [WRITTEN_AT]: now.toISOString(),
   };
-  if (before !== undefined) {
-    const annotations = { ...before.metadata.annotations, ...marks };
-    const metadata = runTimeMetadata(kit, { ...before.metadata, annotations });
-    return api.replace(SECRETS, { ...before, metadata, data });
-  }
+  if (before !== undefined)
+    return api.replace(SECRETS, { ...before, metadata: annotated(before, kit, marks), data });
   const place = placeOf(kit, client);
   const name = clientRoleName(kit, client);
   const role = await api.find(RBAC_ROLES, { namespace: place.namespace, name });

@@ -2,14 +2,13 @@
 import { messageOf } from '../../base/index.ts';
 import {
   CONDITION_TYPES,
-  isKubernetesError,
   type ConditionType,
   type KitFile,
   type KubernetesApi,
   type ReconcilerStatus,
 } from '../../kubernetes/index.ts';
 import { kitConfigMap } from '../names.ts';
-import { readConfiguration } from '../objects.ts';
+import { readConfiguration, unlessForbidden } from '../objects.ts';
 import type { Task, TaskDeps, TaskOptions } from '../task.ts';
 import { relabel } from '../relabel.ts';
 import { StatusBoard, withdrawn, type Basis } from './status-board.ts';
@@ -157,10 +156,8 @@ export class ControlLoop {
   }
 
   private async publish(api: TaskDeps['api']): Promise<void> {
-    const stored = await readStatus(api, this.options.mounted).catch((error: unknown) => {
-      // A chart before 0.6 does not grant access to it.
-      if (!isKubernetesError(error, 'Forbidden')) throw error;
-    });
+    // A chart before 0.6 does not grant access to it.
+    const stored = await readStatus(api, this.options.mounted).catch(unlessForbidden);
     if (stored && stored.request.serial !== this.request.serial) this.wakeTasks();
     this.request = stored?.request ?? this.request;
     const status = this.board.status(this.basis, stored?.status, this.deps.now());

@@ -5,6 +5,7 @@ import {
   PERSISTENT_VOLUME_CLAIMS,
   PODS,
   SPREAD_EXEMPT_LABEL,
+  schedulingFailure,
   type KitFile,
   type PersistentVolumeClaim,
   type Pod,
@@ -54,10 +55,7 @@ async function findPinned(
 ): Promise<Pod | undefined> {
   const isBlocked = (pod: Pod | undefined): boolean =>
     now().getTime() - Date.parse(pod?.metadata.creationTimestamp ?? '') > PENDING_MS &&
-    (pod?.status?.conditions ?? []).some(
-      ({ reason, message = '' }) =>
-        reason === 'Unschedulable' && message.includes('topology spread'),
-    );
+    (schedulingFailure(pod) ?? '').includes('topology spread');
   if (!pods.some(isBlocked)) return undefined;
   const places = pods.map((_, ordinal) => ({
     namespace: kit.namespace,

@@ -3,7 +3,6 @@
 import {
   STATEFUL_SETS,
   gateOf,
-  isKubernetesError,
   isOutdated,
   isReady,
   isRolledOut,
@@ -20,6 +19,7 @@ import {
   type StatefulSet,
 } from '../../kubernetes/index.ts';
 import { podName } from '../names.ts';
+import { unlessForbidden } from '../objects.ts';
 import { wakeController } from '../pods.ts';
 import {
   WaitTimer,
@@ -103,12 +103,9 @@ export class RolloutTask implements Task {
     const isOpen = isStarved || (pods.length === 0 && isRolledOut(set));
     const name = gateOf(set);
     if (name === undefined || (!isOpen && (!isRolling || missing >= 0))) return;
-    try {
-      await setGate(api, { namespace: kit.namespace, name }, isOpen ? 'open' : 'closed');
-    } catch (error) {
-      // The Role is that of an older chart, or still names the previous gate.
-      if (!isKubernetesError(error, 'Forbidden')) throw error;
-    }
+    const gate = { namespace: kit.namespace, name };
+    // The Role may be that of an older chart, or still name the previous gate.
+    await setGate(api, gate, isOpen ? 'open' : 'closed').catch(unlessForbidden);
     // Each write can fail a conditional one of the volume task, so they back off.
     if (!isStarved || now().getTime() - this.wokenMs < missingMs / 2) return;
     this.wokenMs = now().getTime();

@@ -13,7 +13,7 @@ import {
 import { backupClaimName, claimName } from '../names.ts';
 import type { Api } from '../objects.ts';
 import type { TaskDeps } from '../task.ts';
-import { isOutdated } from './claims.ts';
+import { isOutdated, sizeOf } from './claims.ts';
 
 export interface VolumeResult {
   /** The actions taken. */
@@ -73,12 +73,6 @@ export async function growVolumes(api: Api, kit: KitFile): Promise<VolumeResult>
   return result;
 }
 
-export async function growBackupVolume(api: Api, kit: KitFile): Promise<VolumeResult> {
-  const result = emptyResult();
-  await reconcileBackupClaim(api, kit, result);
-  return result;
-}
-
 /** @param withWarnings they last, so they are not repeated at each step */
 export async function reportGrowth(
   { print, emitEvent }: Pick<TaskDeps, 'print' | 'emitEvent'>,
@@ -93,14 +87,16 @@ export async function reportGrowth(
 }
 
 /** Under Helm the claim is not part of the release, because a rollback would try to shrink it. */
-async function reconcileBackupClaim(api: Api, kit: KitFile, result: VolumeResult): Promise<void> {
-  if (kit.backup?.claim === undefined) return;
+export async function growBackupVolume(api: Api, kit: KitFile): Promise<VolumeResult> {
+  const result = emptyResult();
+  if (kit.backup?.claim === undefined) return result;
   const { size, storageClass } = kit.backup.claim;
   const place = { namespace: kit.namespace, name: backupClaimName(kit) };
   const found = await api.find(PERSISTENT_VOLUME_CLAIMS, place);
   if (found !== undefined) {
     const wanted = { key: 'backup.destination.volume.size', size };
-    return resize(api, kit, isBound(found) ? [found] : [], wanted, result);
+    await resize(api, kit, isBound(found) ? [found] : [], wanted, result);
+    return result;
   }
   const labels = { 'app.kubernetes.io/component': 'backup' };
   try {
@@ -117,6 +113,7 @@ async function reconcileBackupClaim(api: Api, kit: KitFile, result: VolumeResult
     if (error.reason !== 'AlreadyExists')
       result.problems.push(`failed to create volume ${place.name}: ${error.message}`);
   }
+  return result;
 }
 
 async function resize(
@@ -131,7 +128,7 @@ async function resize(
   const larger: string[] = [];
   for (const claim of claims) {
     const { name } = claim.metadata;
-    const requested = claim.spec?.resources?.requests?.['storage'] ?? '';
+    const requested = sizeOf(claim);
     const bytes = parseQuantity(requested) ?? 0;
     if (bytes > wanted) larger.push(`${name} (${requested})`);
     if (bytes >= wanted) continue;
