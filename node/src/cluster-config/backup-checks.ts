@@ -14,16 +14,7 @@ export function backupProblems(config: ClusterConfig): KeyProblem[] {
   const { backup, bootstrap } = config;
   const { kind, path } = backup.destination;
   return [
-    ...when(
-      kind === 'directory' && path === '',
-      'backup.destination.path',
-      'is required with kind: directory',
-    ),
-    ...when(
-      kind !== 'directory' && path !== '',
-      'backup.destination.path',
-      `has no effect with kind: ${kind}; set kind: directory, or remove it`,
-    ),
+    ...placeProblems('backup', kind, [['directory', 'path', path]]),
     ...(backup.enabled || backup.continuous
       ? placeProblems('backup', kind, cloudPlaces(backup.destination))
       : []),

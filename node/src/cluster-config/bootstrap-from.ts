@@ -4,22 +4,16 @@ import { azure, gcs, s3 } from './cloud-storage.ts';
 import {
   choice,
   objectName,
-  patternOrEmpty,
   section,
   structural,
   text,
   wholeNumber,
+  optionalText,
 } from './fields.ts';
 
 const TIME =
   /^(\d{4}-(0[1-9]|1[0-2])-(0[1-9]|[12]\d|3[01])[T ]([01]\d|2[0-3]):[0-5]\d:[0-5]\d(\.\d+)?(Z| ?[+-]([01]\d|2[0-3])(:?[0-5]\d)?)|(\d{1,4}[dhms])+)$/;
 const CLUSTER = /^([a-z0-9][a-z0-9-]*\/)?[A-Za-z0-9][\w.-]*$/;
-
-const optionalText = (what: string, regex: RegExp) =>
-  text(what)
-    .refine((value) => value === '' || regex.test(value), { error: `must be ${what}` })
-    .meta(patternOrEmpty(regex))
-    .default('');
 
 const volume = section({
   existingClaim: objectName('the name of a PersistentVolumeClaim')

@@ -1,6 +1,6 @@
 // Checks that span several keys: errors for conflicts, and warnings for valid but risky settings.
 import type { ClusterConfig } from './shape.ts';
-import { backupProblems, diskWarnings } from './backup-checks.ts';
+import { backupProblems, diskWarnings, when } from './backup-checks.ts';
 import { clientProblems, clientWarnings } from './client-checks.ts';
 import { portClash } from './local.ts';
 import { service as serviceShape } from './network.ts';
@@ -58,14 +58,8 @@ const OWN_VARIABLES: ReadonlySet<string> = new Set([
 /** Volume names used by members or jobs. Kubernetes rejects a pod with duplicate volume names. */
 const OWN_VOLUMES: ReadonlySet<unknown> = new Set(['backup-status', 'kit', 'tls', 'tmp']);
 
-export interface Finding {
-  readonly path: readonly (string | number)[];
-  readonly message: string;
-}
-
-type Check = (config: ClusterConfig, namespace: string) => Finding[];
-
-const finding = (path: string, message: string): Finding[] => [{ path: path.split('.'), message }];
+/** A path is a list if it has an index, or a key that may contain a dot. */
+export type Finding = readonly [path: string | (string | number)[], message: string];
 
 const isUnset = (value: unknown): boolean =>
   value === undefined || (Array.isArray(value) && value.length === 0);
@@ -76,156 +70,118 @@ const requestsAboveLimits = (
 ): Finding[] =>
   Object.entries(requests)
     .filter(([key, value]) => quantityValue(value) > quantityValue(limits[key] ?? value))
-    .map(([key, value]) => ({
-      path: [...path, 'requests', key],
-      message: `${value} exceeds the limit of ${limits[key]}`,
-    }));
-
-const checks: readonly Check[] = [
-  ({ members, local }) => {
-    const clash = portClash(members, local.clientPort, local.peerPort);
-    return clash === undefined ? [] : finding('local.peerPort', clash);
-  },
-  ({ stopped, storage }) =>
-    stopped && storage.ephemeral
-      ? finding(
-          'stopped',
-          'would delete the data, because storage.ephemeral is true; set it to false, or uninstall the cluster',
-        )
-      : [],
-  ({ autoCompaction }) => {
-    const problem = retentionProblem(autoCompaction);
-    return problem === undefined ? [] : finding('autoCompaction.retention', problem);
-  },
-  ({ members, disruptionBudget: { enabled, maxUnavailable } }) => {
-    const spare = Math.floor((members - 1) / 2);
-    if (!enabled || maxUnavailable <= Math.max(1, spare)) return [];
-    return finding(
-      'disruptionBudget.maxUnavailable',
-      `would allow loss of quorum: ${members} members tolerate ${spare} unavailable; set it to ${Math.max(1, spare)} or less`,
-    );
-  },
-  ({ storage: { size, templateSize, quota, generation } }) => {
-    const sizeBytes = quantityValue(size);
-    const found: Finding[] = [];
-    if (quotaBytes(quota) >= sizeBytes)
-      found.push(
-        ...finding(
-          'storage.quota',
-          `does not fit on a volume of ${size}; lower it to half of storage.size, or increase storage.size`,
-        ),
-      );
-    if (generation === 1 && templateSize !== undefined && quantityValue(templateSize) > sizeBytes)
-      found.push(
-        ...finding(
-          'storage.templateSize',
-          `exceeds storage.size (${size}); set it to the size used at first installation`,
-        ),
-      );
-    return found;
-  },
-  ({ tls }) => {
-    if (tls.issuer !== 'provided' || tls.mode === 'plain') return [];
-    const missing = (['serverSecret', 'peerSecret', 'clientSecret'] as const).filter(
-      (key) => tls.provided[key] === '',
-    );
-    return missing.flatMap((key) =>
-      finding(
-        `tls.provided.${key}`,
-        'is required with issuer: provided; set it to a Secret with tls.crt, tls.key and ca.crt',
-      ),
-    );
-  },
-  ({ tls }) =>
-    tls.caGeneration === 1 || managesCa(tls)
-      ? []
-      : finding(
-          'tls.caGeneration',
-          'has no effect with your own CA; set it to 1. Replace the CA at its source, and Binnacle rotates to it',
-        ),
-  ({ tls }) =>
-    tls.certificateGeneration === 1 || tls.issuer !== 'provided'
-      ? []
-      : finding(
-          'tls.certificateGeneration',
-          'has no effect with issuer: provided; set it to 1, and put new certificates in your Secrets',
-        ),
-  ({ backup: { enabled, waitForRestore } }) =>
-    waitForRestore && !enabled
-      ? finding(
-          'backup.waitForRestore',
-          'requires a destination to restore from; set backup.enabled: true',
-        )
-      : [],
-  ({ backup }) => {
-    const { s3, kind, volume } = backup.destination;
-    if (!backup.enabled && !backup.continuous) return [];
-    if (kind !== 's3' && s3.bucket !== '')
-      return finding(
-        'backup.destination.kind',
-        `is ${kind}, but s3.bucket is set; set kind: s3 or remove the bucket`,
-      );
-    if (kind !== 'volume' && volume.existingClaim !== '')
-      return finding(
-        'backup.destination.kind',
-        `is ${kind}, but volume.existingClaim is set; set kind: volume or remove the claim`,
-      );
-    if (kind !== 's3') return [];
-    const found: Finding[] = [];
-    if (s3.bucket === '')
-      found.push(...finding('backup.destination.s3.bucket', 'is required with kind: s3'));
-    if (s3.serverSideEncryption !== 'aws:kms' && s3.kmsKeyId !== '')
-      found.push(
-        ...finding(
-          'backup.destination.s3.kmsKeyId',
-          'has no effect unless serverSideEncryption is aws:kms',
-        ),
-      );
-    return found;
-  },
-  (config) => backupProblems(config).flatMap(([path, message]) => finding(path, message)),
-  (config, namespace) =>
-    clientProblems(config, namespace).flatMap(([path, message]) => finding(path, message)),
-  ({ service }) =>
-    Object.entries(serviceShape.shape).flatMap(([key, schema]) => {
-      const types = schema.meta()?.['forTypes'] as readonly string[] | undefined; // set by `forTypes`
-      const value = service[key as keyof typeof service];
-      if (types === undefined || types.includes(service.type) || isUnset(value)) return [];
-      const [type, ...others] = types;
-      const why = others.length === 0 ? `unless type is ${type}` : `with type: ${service.type}`;
-      return finding(`service.${key}`, `has no effect ${why}`);
-    }),
-  (config) => [
-    ...requestsAboveLimits(['resources'], memberResources(config)),
-    ...requestsAboveLimits(['reconcile', 'resources'], config.reconcile.resources),
-    ...requestsAboveLimits(['backup', 'resources'], config.backup.resources),
-  ],
-  ({ extraVolumes }) =>
-    extraVolumes.flatMap(({ name }, index) =>
-      OWN_VOLUMES.has(name)
-        ? finding(
-            `extraVolumes.${index}`,
-            `the volume name ${String(name)} is reserved; choose another name`,
-          )
-        : [],
-    ),
-  ({ extraFlags }) =>
-    extraFlags.flatMap((each, index) => {
-      const name = each.replace(/^--/, '').split('=')[0]!;
-      if (!OWN_FLAGS.has(name) && !OWN_PREFIXES.some((prefix) => name.startsWith(prefix)))
-        return [];
-      return [
-        {
-          path: ['extraFlags', index],
-          message: `--${name} is managed by Binnacle and cannot be overridden; remove it`,
-        },
-      ];
-    }),
-];
+    .map(([key, value]) => [
+      [...path, 'requests', key],
+      `${value} exceeds the limit of ${limits[key]}`,
+    ]);
 
 /** Conflicts between keys, each of which makes the configuration invalid. */
 export function contradictions(config: ClusterConfig, namespace = ''): Finding[] {
-  return checks.flatMap((check) => check(config, namespace));
+  const { members, local, stopped, storage, disruptionBudget: budget, backup } = config;
+  const clash = portClash(members, local.clientPort, local.peerPort) ?? '';
+  const retention = retentionProblem(config.autoCompaction) ?? '';
+  const spare = Math.floor((members - 1) / 2);
+  const sizeBytes = quantityValue(storage.size);
+  return [
+    ...when(clash !== '', 'local.peerPort', clash),
+    ...when(
+      stopped && storage.ephemeral,
+      'stopped',
+      'would delete the data, because storage.ephemeral is true; set it to false, or uninstall the cluster',
+    ),
+    ...when(retention !== '', 'autoCompaction.retention', retention),
+    ...when(
+      budget.enabled && budget.maxUnavailable > Math.max(1, spare),
+      'disruptionBudget.maxUnavailable',
+      `would allow loss of quorum: ${members} members tolerate ${spare} unavailable; set it to ${Math.max(1, spare)} or less`,
+    ),
+    ...when(
+      quotaBytes(storage.quota) >= sizeBytes,
+      'storage.quota',
+      `does not fit on a volume of ${storage.size}; lower it to half of storage.size, or increase storage.size`,
+    ),
+    ...when(
+      storage.generation === 1 && quantityValue(storage.templateSize ?? '') > sizeBytes,
+      'storage.templateSize',
+      `exceeds storage.size (${storage.size}); set it to the size used at first installation`,
+    ),
+    ...tlsProblems(config),
+    ...when(
+      backup.waitForRestore && !backup.enabled,
+      'backup.waitForRestore',
+      'requires a destination to restore from; set backup.enabled: true',
+    ),
+    ...(backup.enabled || backup.continuous ? destinationProblems(config) : []),
+    ...backupProblems(config),
+    ...clientProblems(config, namespace),
+    ...serviceProblems(config),
+    ...requestsAboveLimits(['resources'], memberResources(config)),
+    ...requestsAboveLimits(['reconcile', 'resources'], config.reconcile.resources),
+    ...requestsAboveLimits(['backup', 'resources'], backup.resources),
+    ...config.extraVolumes.flatMap(volumeProblems),
+    ...config.extraFlags.flatMap(flagProblems),
+  ];
+}
+
+const tlsProblems = ({ tls }: ClusterConfig): Finding[] => [
+  ...(['serverSecret', 'peerSecret', 'clientSecret'] as const).flatMap((key) =>
+    when(
+      tls.issuer === 'provided' && tls.mode !== 'plain' && tls.provided[key] === '',
+      `tls.provided.${key}`,
+      'is required with issuer: provided; set it to a Secret with tls.crt, tls.key and ca.crt',
+    ),
+  ),
+  ...when(
+    tls.caGeneration !== 1 && !managesCa(tls),
+    'tls.caGeneration',
+    'has no effect with your own CA; set it to 1. Replace the CA at its source, and Binnacle rotates to it',
+  ),
+  ...when(
+    tls.certificateGeneration !== 1 && tls.issuer === 'provided',
+    'tls.certificateGeneration',
+    'has no effect with issuer: provided; set it to 1, and put new certificates in your Secrets',
+  ),
+];
+
+function destinationProblems({ backup }: ClusterConfig): Finding[] {
+  const { s3, kind, volume } = backup.destination;
+  const wrongKind = (why: string): Finding[] => [['backup.destination.kind', `is ${kind}, ${why}`]];
+  if (kind !== 's3' && s3.bucket !== '')
+    return wrongKind('but s3.bucket is set; set kind: s3 or remove the bucket');
+  if (kind !== 'volume' && volume.existingClaim !== '')
+    return wrongKind('but volume.existingClaim is set; set kind: volume or remove the claim');
+  if (kind !== 's3') return [];
+  return [
+    ...when(s3.bucket === '', 'backup.destination.s3.bucket', 'is required with kind: s3'),
+    ...when(
+      s3.serverSideEncryption !== 'aws:kms' && s3.kmsKeyId !== '',
+      'backup.destination.s3.kmsKeyId',
+      'has no effect unless serverSideEncryption is aws:kms',
+    ),
+  ];
+}
+
+const serviceProblems = ({ service }: ClusterConfig): Finding[] =>
+  Object.entries(serviceShape.shape).flatMap(([key, schema]) => {
+    const types = schema.meta()?.['forTypes'] as readonly string[] | undefined; // set by `forTypes`
+    const value = service[key as keyof typeof service];
+    if (types === undefined || types.includes(service.type)) return [];
+    const [type, ...others] = types;
+    const why = others.length === 0 ? `unless type is ${type}` : `with type: ${service.type}`;
+    return when(!isUnset(value), `service.${key}`, `has no effect ${why}`);
+  });
+
+function volumeProblems({ name }: Record<string, unknown>, index: number): Finding[] {
+  if (!OWN_VOLUMES.has(name)) return [];
+  const message = `the volume name ${String(name)} is reserved; choose another name`;
+  return [[`extraVolumes.${index}`, message]];
+}
+
+function flagProblems(flag: string, index: number): Finding[] {
+  const name = flag.replace(/^--/, '').split('=')[0]!;
+  if (!OWN_FLAGS.has(name) && !OWN_PREFIXES.some((prefix) => name.startsWith(prefix))) return [];
+  const message = `--${name} is managed by Binnacle and cannot be overridden; remove it`;
+  return [[['extraFlags', index], message]];
 }
 
 /** Whether the cluster is exposed outside Kubernetes with a certificate that the kit requests. */

@@ -6,16 +6,15 @@ import {
   type KitClient,
   type KitPermission,
 } from '../kubernetes/kit-clients.ts';
+import { when, type KeyProblem } from './backup-checks.ts';
 import type { ClusterConfig } from './shape.ts';
 import { kitClientsOf } from './clients.ts';
-
-type Problem = readonly [path: string, message: string];
 
 const CLIENT_NAME = /^[a-z]([a-z0-9-]{0,38}[a-z0-9])?$/;
 const INTERNAL_PREFIX = '_binnacle/';
 
 /** @param namespace the cluster's, or '' if it is not known */
-export function clientProblems(config: ClusterConfig, namespace: string): Problem[] {
+export function clientProblems(config: ClusterConfig, namespace: string): KeyProblem[] {
   const clients = kitClientsOf(config);
   return clients.flatMap((client, index) =>
     [
@@ -23,7 +22,7 @@ export function clientProblems(config: ClusterConfig, namespace: string): Proble
       ...permissionProblems(config, client),
       ...secretProblems(config, client),
       ...clients.slice(0, index).flatMap((other) => conflicts(client, other, namespace)),
-    ].map(([path, message]): Problem => [`clients.${client.name}${path}`, message]),
+    ].map(([path, message]): KeyProblem => [`clients.${client.name}${path}`, message]),
   );
 }
 
@@ -44,59 +43,59 @@ function isReserved(cluster: string, name: string): boolean {
   return own.includes(name) || /^(root|m\d+)$/.test(name);
 }
 
-function identityProblems({ name: cluster, tls }: ClusterConfig, client: KitClient): Problem[] {
+function identityProblems({ name: cluster, tls }: ClusterConfig, client: KitClient): KeyProblem[] {
   const { name, commonName } = client;
   const isProvided = tls.issuer === 'provided' && tls.mode === 'mutual';
-  return problemsIf(
-    [
+  return [
+    ...when(
       !CLIENT_NAME.test(name),
       '',
       'the name must be at most 40 lowercase letters, digits and dashes, and start with a letter',
-    ],
-    [isReserved(cluster, name), '', 'the name is reserved; choose another name'],
-    [
+    ),
+    ...when(isReserved(cluster, name), '', 'the name is reserved; choose another name'),
+    ...when(
       isProvided && commonName === '',
       '.commonName',
       "is required with tls.issuer: provided; set it to the common name of the client's certificate",
-    ],
-    [
+    ),
+    ...when(
       tls.issuer !== 'provided' && commonName !== '',
       '.commonName',
       'has no effect unless tls.issuer is provided; remove it',
-    ],
-    [
+    ),
+    ...when(
       isReserved(cluster, commonName),
       '.commonName',
       'the name is reserved; issue the certificate with another common name',
-    ],
-    [
+    ),
+    ...when(
       commonName !== '' && client.credentialGeneration !== 1,
       '.credentialGeneration',
       'has no effect with commonName; to revoke a certificate, change commonName',
-    ],
-    [
+    ),
+    ...when(
       client.compacts && tls.mode !== 'mutual',
       '.kubernetesApiServer',
       'requires tls.mode: mutual, because kube-apiserver cannot log in with a password',
-    ],
-  );
+    ),
+  ];
 }
 
-function permissionProblems(config: ClusterConfig, client: KitClient): Problem[] {
+function permissionProblems(config: ClusterConfig, client: KitClient): KeyProblem[] {
   const { permissions, limits } = client;
   const declared = config.clients[client.name]?.permissions.length;
-  const found = problemsIf(
-    [
+  const found = [
+    ...when(
       permissions.length === 0,
       '.permissions',
       'is empty; add an entry, for example {prefix: /shop/, access: readwrite}',
-    ],
-    [
+    ),
+    ...when(
       (limits.keys ?? limits.storedBytes) !== undefined && quotaPrefixes(client).length === 0,
       '.limits',
       'keys and storedBytes apply to prefixes that the client can write, and it has none',
-    ],
-  );
+    ),
+  ];
   for (const [index, permission] of permissions.entries()) {
     const path = index === declared ? '.kubernetesApiServer.prefix' : `.permissions.${index}`;
     const earlier = permissions
@@ -140,7 +139,7 @@ function quotaPrefixes({ permissions, limits }: KitClient): string[] {
   return permissions.flatMap(({ prefix, access }) => (access === 'read' ? [] : (prefix ?? [])));
 }
 
-function secretProblems(config: ClusterConfig, { secret }: KitClient): Problem[] {
+function secretProblems(config: ClusterConfig, { secret }: KitClient): KeyProblem[] {
   const { name, tls, clients } = config;
   const suffixes = ['ca', 'server-tls', 'peer-tls', 'client-tls', 'login', 'clients'];
   for (const role of ['server', 'peer', 'client'])
@@ -152,11 +151,11 @@ function secretProblems(config: ClusterConfig, { secret }: KitClient): Problem[]
     ...Object.keys(clients).map((client) => issuedSecretName(name, client)),
     ...Object.keys(clients).map((client) => reissuedSecretName(name, client)),
   ];
-  const found = problemsIf([
+  const found = when(
     own.includes(secret.name),
     '.secret.name',
     `the cluster uses the name ${secret.name} for its own Secret; choose another name`,
-  ]);
+  );
   for (const [index, item] of SECRET_ITEMS.entries()) {
     const key = secret.keys[item];
     const same = SECRET_ITEMS.slice(0, index).find((other) => secret.keys[other] === key);
@@ -171,35 +170,32 @@ function secretProblems(config: ClusterConfig, { secret }: KitClient): Problem[]
   return found;
 }
 
-function conflicts(client: KitClient, other: KitClient, namespace: string): Problem[] {
+function conflicts(client: KitClient, other: KitClient, namespace: string): KeyProblem[] {
   const placeOf = (each: KitClient) => `${each.namespace || namespace}/${each.secret.name}`;
   // An API server's prefix is its last permission.
   const [own, others] = [client, other].map((each) =>
     each.compacts ? each.permissions.at(-1) : undefined,
   );
-  return problemsIf(
-    [
+  return [
+    ...when(
       placeOf(client) === placeOf(other),
       '.secret.name',
       `is also the Secret of client ${other.name}; give each client its own`,
-    ],
-    [
+    ),
+    ...when(
       client.commonName !== '' && client.commonName === other.commonName,
       '.commonName',
       `is also the common name of client ${other.name}; give each client its own`,
-    ],
-    [
+    ),
+    ...when(
       own !== undefined && others !== undefined && overlap(own, others),
       '.kubernetesApiServer.prefix',
       `overlaps the prefix of client ${other.name}; give each API server its own`,
-    ],
-    [
+    ),
+    ...when(
       quotaPrefixes(client).some((prefix) => quotaPrefixes(other).includes(prefix)),
       '.limits',
       `client ${other.name} sets a quota on the same prefix; keep only one`,
-    ],
-  );
+    ),
+  ];
 }
-
-const problemsIf = (...cases: readonly (readonly [boolean, ...Problem])[]): Problem[] =>
-  cases.flatMap(([applies, ...problem]) => (applies ? [problem] : []));

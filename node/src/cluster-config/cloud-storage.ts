@@ -1,5 +1,5 @@
 // The object storage services that backups can be written to.
-import { choice, flag, objectName, patternOrEmpty, section, text } from './fields.ts';
+import { choice, flag, objectName, section, text, optionalText } from './fields.ts';
 
 /** Legacy S3 buckets and other object stores allow more characters than new S3 buckets do. */
 const BUCKET = /^[A-Za-z0-9][A-Za-z0-9._-]{1,253}[A-Za-z0-9]$/;
@@ -10,12 +10,6 @@ const WEB_ADDRESS = /^https?:\/\/[^/]+/;
 /** A query could hold a SAS token, which must not be stored in a ConfigMap. */
 const PLAIN_ADDRESS = /^https?:\/\/[^/?@]+(\/[^?]*)?$/;
 
-const optional = (what: string, regex: RegExp, rule = what) =>
-  text(what)
-    .refine((value) => value === '' || regex.test(value), { error: `must be ${rule}` })
-    .meta(patternOrEmpty(regex))
-    .default('');
-
 const prefix = text('an object key prefix, such as binnacle/')
   .default('')
   .describe(
@@ -25,13 +19,13 @@ const prefix = text('an object key prefix, such as binnacle/')
 const secret = objectName('the name of a Secret').default('');
 
 export const s3 = section({
-  bucket: optional(
+  bucket: optionalText(
     'a bucket name',
     BUCKET,
     'a bucket name without s3:// or slashes: letters, digits, dots, dashes and underscores',
   ).describe('Bucket name.'),
   prefix,
-  endpoint: optional('a URL, such as https://s3.example.com', WEB_ADDRESS).describe(
+  endpoint: optionalText('a URL, such as https://s3.example.com', WEB_ADDRESS).describe(
     'URL of an S3-compatible store. Empty uses Amazon S3.',
   ),
   region: text('a region, such as eu-central-1').default('us-east-1').describe('Bucket region.'),
@@ -54,18 +48,18 @@ export const s3 = section({
 });
 
 export const azure = section({
-  account: optional(
+  account: optionalText(
     'a storage account name',
     AZURE_ACCOUNT,
     'a storage account name: 3 to 24 lowercase letters and digits',
   ).describe('Storage account name.'),
-  container: optional(
+  container: optionalText(
     'a container name',
     AZURE_CONTAINER,
     'a container name: 3 to 63 lowercase letters, digits and dashes',
   ).describe('Container name.'),
   prefix,
-  endpoint: optional(
+  endpoint: optionalText(
     'a URL without a query, such as https://example.blob.core.usgovcloudapi.net',
     PLAIN_ADDRESS,
   ).describe("URL of the account's Blob service. Empty uses the public Azure cloud."),
@@ -75,13 +69,13 @@ export const azure = section({
 });
 
 export const gcs = section({
-  bucket: optional(
+  bucket: optionalText(
     'a bucket name',
     GCS_BUCKET,
     'a bucket name without gs:// or slashes: lowercase letters, digits, dots, dashes and underscores',
   ).describe('Bucket name.'),
   prefix,
-  endpoint: optional(
+  endpoint: optionalText(
     'a URL without a query, such as https://storage-example.p.googleapis.com',
     PLAIN_ADDRESS,
   ).describe('URL of a private or regional endpoint. Empty uses storage.googleapis.com.'),

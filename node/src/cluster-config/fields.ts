@@ -60,6 +60,12 @@ export const patternOrEmpty = (regex: RegExp): { pattern: string } => ({
   pattern: `^$|${regex.source}`,
 });
 
+export const optionalText = (what: string, regex: RegExp, rule = what) =>
+  text(what)
+    .refine((value) => value === '' || regex.test(value), { error: `must be ${rule}` })
+    .meta(patternOrEmpty(regex))
+    .default('');
+
 /** A subject alternative name: a DNS name, optionally with a wildcard, or an IP address. */
 export const subjectName = text('a DNS name or an IP address, such as etcd.example.com')
   .refine((value) => isIP(value) !== 0 || DNS_NAME.test(value), {

@@ -1,5 +1,5 @@
 // Parses and validates cluster.yaml, and reports errors with their positions.
-import { isMap, isScalar, LineCounter, parseDocument, type Document } from 'yaml';
+import { isMap, isScalar, LineCounter, parseDocument, isNode, type Document } from 'yaml';
 import type { z } from 'zod';
 import { messageOf, withLineFeeds } from '../base/index.ts';
 import { blamingSpaces } from '../server-flags/yaml-text.ts';
@@ -168,10 +168,7 @@ export function positionOf(
   return '';
 }
 
-function rangeOf(node: unknown): number | undefined {
-  if (typeof node !== 'object' || node === null || !('range' in node)) return undefined;
-  return Array.isArray(node.range) ? Number(node.range[0]) : undefined;
-}
+const rangeOf = (node: unknown) => (isNode(node) ? node.range?.[0] : undefined);
 
 /** The line number of a key in a valid file, or 0 if the key is not set. */
 export function lineOfKey(text: string, at: readonly string[]): number {

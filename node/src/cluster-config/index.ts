@@ -3,7 +3,7 @@
 import { z } from 'zod';
 import { auditPathProblem } from './audit.ts';
 import { podBackupProblems } from './backup-checks.ts';
-import { contradictions } from './checks.ts';
+import { contradictions, type Finding } from './checks.ts';
 import { withoutNulls } from './fields.ts';
 import { clusterShape, type ClusterConfig } from './shape.ts';
 
@@ -15,27 +15,26 @@ export { compactionFlags } from './store.ts';
 export { clusterShape, type ClusterConfig } from './shape.ts';
 export { VERSION } from './version.ts';
 
+const checkedBy = (check: (config: ClusterConfig) => Finding[]) =>
+  clusterShape.superRefine((config, context) => {
+    for (const [key, message] of check(config)) {
+      const path = typeof key === 'string' ? key.split('.') : key;
+      context.addIssue({ code: 'custom', path, message });
+    }
+  });
+
 /** Adds the checks for conflicting keys. */
-export const clusterSchema = clusterShape.superRefine((value, context) => {
-  for (const { path, message } of contradictions(value))
-    context.addIssue({ code: 'custom', path: [...path], message });
-});
+export const clusterSchema = checkedBy(contradictions);
 
 /** The configuration as users write it, with every key optional. */
 export type ClusterConfigInput = z.input<typeof clusterSchema>;
 
 const kubernetesSchema = (namespace: string) =>
-  clusterShape.superRefine((config, context) => {
-    const report = (path: readonly (string | number)[], message: string): void =>
-      context.addIssue({ code: 'custom', path: [...path], message });
-    for (const { path, message } of contradictions(config, namespace)) report(path, message);
-    for (const [path, message] of podBackupProblems(config)) report(path.split('.'), message);
-    const message = auditPathProblem(
-      config.audit.path,
-      config.extraVolumes,
-      config.extraVolumeMounts,
-    );
-    if (message !== undefined) report(['audit', 'path'], message);
+  checkedBy((config) => {
+    const found = [...contradictions(config, namespace), ...podBackupProblems(config)];
+    const { audit, extraVolumes, extraVolumeMounts } = config;
+    const message = auditPathProblem(audit.path, extraVolumes, extraVolumeMounts);
+    return message === undefined ? found : [...found, ['audit.path', message]];
   });
 
 /**

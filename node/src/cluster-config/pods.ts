@@ -10,6 +10,7 @@ import {
   text,
   verbatim,
   wholeNumber,
+  optionalText,
 } from './fields.ts';
 import { AUTO, autoMemory, quantityOrAuto, quantityOrNone } from './quantity.ts';
 import { VERSION } from './version.ts';
@@ -65,13 +66,11 @@ export const image = section({
     )
     .default(VERSION)
     .describe('Image tag. Empty uses the version of this release.'),
-  digest: text('a digest, such as sha256:…')
-    .refine((value) => value === '' || DIGEST.test(value), {
-      error: 'must be sha256: followed by 64 hexadecimal digits',
-    })
-    .meta(patternOrEmpty(DIGEST))
-    .default('')
-    .describe('Image digest. Takes precedence over the tag.'),
+  digest: optionalText(
+    'a digest, such as sha256:…',
+    DIGEST,
+    'sha256: followed by 64 hexadecimal digits',
+  ).describe('Image digest. Takes precedence over the tag.'),
   pullPolicy: choice('PullPolicy', ['Always', 'IfNotPresent', 'Never'])
     .default('IfNotPresent')
     .describe('Image pull policy.'),
