@@ -31,12 +31,8 @@ export interface Authority {
  * CA, O=Binnacle`.
  */
 export async function createAuthority(subject: string, terms: AuthorityTerms): Promise<Pair> {
-  const x509 = await loadX509();
   const keys = await newKeys();
-  return {
-    certificate: await selfSign(subject, keys, terms),
-    key: await keyPem(x509, keys.privateKey),
-  };
+  return { certificate: await selfSign(subject, keys, terms), key: keyPem(keys.privateKey) };
 }
 
 /**

@@ -66,7 +66,7 @@ export async function issueLeaf(
     keys.publicKey,
     authority.keys.privateKey,
   );
-  return { certificate, key: await keyPem(x509, keys.privateKey) };
+  return { certificate, key: keyPem(keys.privateKey) };
 }
 
 /** The library truncates IPv6 addresses that are written with an embedded IPv4 address. */

@@ -7,6 +7,7 @@ import type { JsonGeneralNames } from '@peculiar/x509';
 import { assert } from '../base/assert.ts';
 import { withoutPort } from '../base/call.ts';
 import type { Logger } from '../base/logger.ts';
+import type { Pair } from './pem.ts';
 import { keyPem, loadX509, newKeys, sign } from './signing.ts';
 
 const MS_PER_YEAR = 365 * 24 * 3600 * 1000;
@@ -51,10 +52,7 @@ export async function ensureSelfSigned(
   return files;
 }
 
-async function selfSign(
-  options: SelfSignedOptions,
-  notAfter: Date,
-): Promise<{ certificate: string; key: string }> {
+async function selfSign(options: SelfSignedOptions, notAfter: Date): Promise<Pair> {
   const x509 = await loadX509();
   const { publicKey, privateKey } = await newKeys();
   const usages: string[] = [x509.ExtendedKeyUsage.serverAuth];
@@ -73,7 +71,7 @@ async function selfSign(
   ];
   const fields = { subject: 'O=etcd', issuer: 'O=etcd', notBefore: new Date(), notAfter };
   const certificate = await sign(x509, { ...fields, extensions }, publicKey, privateKey);
-  return { certificate, key: await keyPem(x509, privateKey) };
+  return { certificate, key: keyPem(privateKey) };
 }
 
 function subjectNames(hosts: readonly string[]): JsonGeneralNames {

@@ -1,5 +1,5 @@
 // Keys, serial numbers, key identifiers and signatures for the certificates that Binnacle issues.
-import { createPrivateKey, randomBytes, webcrypto } from 'node:crypto';
+import { createPrivateKey, randomBytes, webcrypto, KeyObject, createPublicKey } from 'node:crypto';
 import '../platform/x509/reflect-metadata.ts';
 import type { Extension, PublicKey, X509CertificateGenerator } from '@peculiar/x509';
 
@@ -31,18 +31,12 @@ export function newKeys(): Promise<webcrypto.CryptoKeyPair> {
 export async function keysOf(pem: string): Promise<webcrypto.CryptoKeyPair> {
   const key = createPrivateKey(pem);
   const privateKey = key.toCryptoKey(KEY_ALGORITHM, true, ['sign']);
-  const jwk = key.export({ format: 'jwk' });
-  const publicJwk = { kty: jwk.kty!, crv: jwk.crv!, x: jwk.x!, y: jwk.y! };
-  const publicKey = await webcrypto.subtle.importKey('jwk', publicJwk, KEY_ALGORITHM, true, [
-    'verify',
-  ]);
+  const publicKey = createPublicKey(key).toCryptoKey(KEY_ALGORITHM, true, ['verify']);
   return { privateKey, publicKey };
 }
 
-export async function keyPem(x509: X509, key: webcrypto.CryptoKey): Promise<string> {
-  const pkcs8 = Buffer.from(await webcrypto.subtle.exportKey('pkcs8', key));
-  return `${x509.PemConverter.encode(pkcs8, 'PRIVATE KEY')}\n`;
-}
+export const keyPem = (key: webcrypto.CryptoKey): string =>
+  KeyObject.from(key).export({ type: 'pkcs8', format: 'pem' }).toString();
 
 /** Returns the signed certificate as PEM. */
 export async function sign(
