@@ -182,13 +182,25 @@ function account(
       metadata: metadataOf(setup, name, component, annotations),
       automountServiceAccountToken: false,
     },
+    ...boundRole(setup, name, metadata, rules),
+  };
+}
+
+/** A Role for a ServiceAccount of the cluster's namespace. */
+export function boundRole(
+  { namespace }: ClusterSetup,
+  accountName: string,
+  metadata: Manifest['metadata'],
+  rules: readonly PolicyRule[],
+): Omit<Access, 'account'> {
+  return {
     role: { apiVersion: `${RBAC}/v1`, kind: 'Role', metadata, rules },
     binding: {
       apiVersion: `${RBAC}/v1`,
       kind: 'RoleBinding',
       metadata,
-      roleRef: { apiGroup: RBAC, kind: 'Role', name },
-      subjects: [{ kind: 'ServiceAccount', name, namespace: setup.namespace }],
+      roleRef: { apiGroup: RBAC, kind: 'Role', name: metadata.name },
+      subjects: [{ kind: 'ServiceAccount', name: accountName, namespace }],
     },
   };
 }

@@ -2,7 +2,7 @@
 // never enter a manifest.
 import { clientRoleName } from '../../node/src/kubernetes/kit-clients.ts';
 import { clientEntries, kitClientsOf } from '../../node/src/cluster-config/clients.ts';
-import { RBAC, rule, type Access } from './access.ts';
+import { RBAC, rule, boundRole, type Access } from './access.ts';
 import { metadataOf, namesOf, releaseOf } from './names.ts';
 import type { NetworkPeer } from './manifest.ts';
 import type { ClusterSetup } from './types.ts';
@@ -18,18 +18,7 @@ export function clientAccess(setup: ClusterSetup, clientName: string): Omit<Acce
     rule('', 'secrets', ['get', 'watch', 'create', 'update', 'patch'], [client.secret.name]),
     rule(RBAC, 'roles', ['get'], [name]),
   ];
-  return {
-    role: { apiVersion: `${RBAC}/v1`, kind: 'Role', metadata, rules },
-    binding: {
-      apiVersion: `${RBAC}/v1`,
-      kind: 'RoleBinding',
-      metadata,
-      roleRef: { apiGroup: RBAC, kind: 'Role', name },
-      subjects: [
-        { kind: 'ServiceAccount', name: namesOf(setup).reconcile, namespace: setup.namespace },
-      ],
-    },
-  };
+  return boundRole(setup, namesOf(setup).reconcile, metadata, rules);
 }
 
 /** NetworkPolicy peers that select the clients' pods. */

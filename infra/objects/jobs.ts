@@ -7,7 +7,7 @@ import { metadataOf, namesOf } from './names.ts';
 import { container, cronSpec, podTemplate, mount, podSpec } from './pods.ts';
 import { withoutEmpty } from '../../node/src/kubernetes/without-empty.ts';
 import { quotaSteps, resourcesOf } from '../../node/src/cluster-config/sizing.ts';
-import type { JobSpec, Manifest, Metadata, PodSpec } from './manifest.ts';
+import type { JobSpec, Manifest, Metadata, PodSpec, VolumeMount } from './manifest.ts';
 import type { ClusterSetup } from './types.ts';
 
 const FAILED_BACKUPS_KEPT = 3;
@@ -96,32 +96,32 @@ export function backupBindingJob(setup: ClusterSetup): Manifest<'Job'> {
   const template = podTemplate(setup, 'backup', {
     ...podSpec(setup, backup, [volume]),
     restartPolicy: 'OnFailure',
-    containers: [
-      {
-        ...container(setup, 'bind', {
-          args: ['--version'],
-          variables: [],
-          mounts: [mount('backup', BACKUP_VOLUME_PATH)],
-        }),
-        ...resourcesOf(setup.config.reconcile.resources),
-      },
-    ],
+    containers: [versionContainer(setup, 'bind', [mount('backup', BACKUP_VOLUME_PATH)])],
   });
   return job(metadataOf(setup, `${backup}-bind`, 'backup'), { template });
 }
 
 /** Runs the image once. It fails if the members' nodes cannot pull or execute it. */
 export function imageCheckJob(setup: ClusterSetup): Manifest<'Job'> {
-  const { name, placement, reconcile } = setup.config;
+  const { name, placement } = setup.config;
   const { nodeAffinity } = placement.affinity as NonNullable<PodSpec['affinity']>;
-  const check = container(setup, 'check', { args: ['--version'], variables: [], mounts: [] });
   const template = podTemplate(setup, 'image-check', {
     ...podSpec(setup, namesOf(setup).members, []),
     ...(nodeAffinity && { affinity: { nodeAffinity } }),
     automountServiceAccountToken: false,
     restartPolicy: 'Never',
-    containers: [{ ...check, ...resourcesOf(reconcile.resources) }],
+    containers: [versionContainer(setup, 'check')],
   });
   const spec = { backoffLimit: 1, activeDeadlineSeconds: IMAGE_CHECK_DEADLINE_SECONDS, template };
   return job(metadataOf(setup, `${name}-image`, 'image-check'), spec);
 }
+
+/** Prints the version and exits. */
+export const versionContainer = (
+  setup: ClusterSetup,
+  name: string,
+  mounts: VolumeMount[] = [],
+) => ({
+  ...container(setup, name, { args: ['--version'], variables: [], mounts }),
+  ...resourcesOf(setup.config.reconcile.resources),
+});

@@ -1,9 +1,9 @@
 // The rollout gate: a Deployment that makes Helm, Flux and Argo CD wait for the members' rollout. Its pod is never scheduled, so it is
 // not ready until the leader scales it to zero (node/src/kubernetes/rollout-gate.ts).
 import { ROLLOUT_GATE } from '../../node/src/kubernetes/rollout-fields.ts';
+import { versionContainer } from './jobs.ts';
 import { metadataOf, namesOf, selectorOf } from './names.ts';
-import { container, podSpec, podTemplate } from './pods.ts';
-import { resourcesOf } from '../../node/src/cluster-config/sizing.ts';
+import { podSpec, podTemplate } from './pods.ts';
 import { rolloutGateName } from './stateful-set.ts';
 import type { Manifest, PodSpec } from './manifest.ts';
 import type { ClusterSetup } from './types.ts';
@@ -15,11 +15,10 @@ export function rolloutGate(setup: ClusterSetup): Manifest<'Deployment'> {
   const name = rolloutGateName(setup);
   const labels = { [ROLLOUT_GATE]: name };
   // It never runs, but must pass admission like any other pod.
-  const gate = container(setup, 'gate', { args: ['--version'], variables: [], mounts: [] });
   const pod: PodSpec = {
     ...podSpec(setup, namesOf(setup).members, []),
     schedulingGates: [{ name: 'binnacle.dev/rollout' }],
-    containers: [{ ...gate, ...resourcesOf(setup.config.reconcile.resources) }],
+    containers: [versionContainer(setup, 'gate')],
   };
   return {
     apiVersion: 'apps/v1',

@@ -2,7 +2,7 @@
 import { CLIENT_PORT, PEER_PORT, PROBE_PORT } from '../../node/src/kubernetes/addresses.ts';
 import { metadataOf, namesOf, selectorOf } from './names.ts';
 import { withoutEmpty } from '../../node/src/kubernetes/without-empty.ts';
-import type { Manifest, ServicePort } from './manifest.ts';
+import type { Manifest, ServicePort, Metadata } from './manifest.ts';
 import type { ClusterSetup } from './types.ts';
 
 const servicePort = (name: string, port: number, more: Partial<ServicePort> = {}): ServicePort => ({
@@ -13,44 +13,33 @@ const servicePort = (name: string, port: number, more: Partial<ServicePort> = {}
   ...more,
 });
 
+const clientPort = ({ config }: ClusterSetup): ServicePort =>
+  servicePort('client', CLIENT_PORT, withoutEmpty({ appProtocol: config.service.appProtocol }));
+
+function service(metadata: Metadata, spec: Manifest<'Service'>['spec']): Manifest<'Service'> {
+  return { apiVersion: 'v1', kind: 'Service', metadata, spec };
+}
+
 /** DNS names for members, including unready ones, which need them to become ready. */
 export function headlessService(setup: ClusterSetup): Manifest<'Service'> {
-  return {
-    apiVersion: 'v1',
-    kind: 'Service',
-    metadata: metadataOf(setup, namesOf(setup).headless),
-    spec: {
-      clusterIP: 'None',
-      publishNotReadyAddresses: true,
-      selector: selectorOf(setup, 'member'),
-      ports: [
-        servicePort(
-          'client',
-          CLIENT_PORT,
-          withoutEmpty({ appProtocol: setup.config.service.appProtocol }),
-        ),
-        servicePort('peer', PEER_PORT),
-        servicePort('metrics', PROBE_PORT),
-      ],
-    },
-  };
+  return service(metadataOf(setup, namesOf(setup).headless), {
+    clusterIP: 'None',
+    publishNotReadyAddresses: true,
+    selector: selectorOf(setup, 'member'),
+    ports: [clientPort(setup), servicePort('peer', PEER_PORT), servicePort('metrics', PROBE_PORT)],
+  });
 }
 
 /** A single client address that routes to ready members. */
 export function clientService(setup: ClusterSetup): Manifest<'Service'> {
   const { type, annotations, nodePort, appProtocol, ...others } = setup.config.service;
   const more = withoutEmpty({ nodePort, appProtocol });
-  return {
-    apiVersion: 'v1',
-    kind: 'Service',
-    metadata: metadataOf(setup, namesOf(setup).client, 'member', annotations),
-    spec: {
-      type,
-      selector: selectorOf(setup, 'member'),
-      ports: [servicePort('client', CLIENT_PORT, more)],
-      ...withoutEmpty(others),
-    },
-  };
+  return service(metadataOf(setup, namesOf(setup).client, 'member', annotations), {
+    type,
+    selector: selectorOf(setup, 'member'),
+    ports: [servicePort('client', CLIENT_PORT, more)],
+    ...withoutEmpty(others),
+  });
 }
 
 /** One address per member, so that clients outside Kubernetes can fail over between members. */
@@ -61,22 +50,11 @@ export function memberService(setup: ClusterSetup, ordinal: number): Manifest<'S
     key,
     value.replaceAll('%POD%', pod),
   ]);
-  return {
-    apiVersion: 'v1',
-    kind: 'Service',
-    metadata: metadataOf(setup, pod, 'member', Object.fromEntries(named)),
-    spec: {
-      type,
-      // Clients do their own load balancing, so an address must reach only its own member.
-      externalTrafficPolicy: 'Local',
-      selector: { ...selectorOf(setup, 'member'), 'statefulset.kubernetes.io/pod-name': pod },
-      ports: [
-        servicePort(
-          'client',
-          CLIENT_PORT,
-          withoutEmpty({ appProtocol: setup.config.service.appProtocol }),
-        ),
-      ],
-    },
-  };
+  return service(metadataOf(setup, pod, 'member', Object.fromEntries(named)), {
+    type,
+    // Clients do their own load balancing, so an address must reach only its own member.
+    externalTrafficPolicy: 'Local',
+    selector: { ...selectorOf(setup, 'member'), 'statefulset.kubernetes.io/pod-name': pod },
+    ports: [clientPort(setup)],
+  });
 }
