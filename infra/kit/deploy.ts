@@ -5,17 +5,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { warningsOf } from '../../node/src/cluster-config/index.ts';
 import { clientEntries } from '../../node/src/cluster-config/clients.ts';
-import { quotaSteps } from '../../node/src/cluster-config/sizing.ts';
-import { gatherReconcilerState } from '../../node/src/kubectl/reconciler-state.ts';
-import { noticeLines } from '../../node/src/kubernetes/index.ts';
 import { Problem } from '../../node/src/terminal/problem.ts';
 import { paint } from '../../node/src/terminal/paint.ts';
 import { kitFileOf } from '../objects/kit-json.ts';
-import { hasController } from '../objects/types.ts';
 import type { Arguments } from './arguments.ts';
 import { ENGINES, EXIT_MISSING, deploymentOf, setupOf, wantedFile } from './deployment.ts';
 import type { Deployment, Engine } from './engine.ts';
-import { follow, showingPodProblems } from './follow.ts';
+import { follow } from './follow.ts';
 import { buildImage, loadImage, planImage } from './image.ts';
 import { stoppedNodesText } from './kind.ts';
 import type { Kubectl } from '../../node/src/kubectl/kubectl.ts';
@@ -62,10 +58,7 @@ export async function deploy(args: Arguments, screen: Screen): Promise<number> {
     );
   if (args.isPlanOnly) return 0;
   if (isChange) {
-    if (!(await confirmed(screen, args.isConfirmed))) {
-      screen.line('Nothing was changed.');
-      return 1;
-    }
+    if (!(await confirmed(screen, args.isConfirmed))) return 1;
     // Build first, so that a failed build leaves the cluster and the file unchanged.
     if (buildsImage) await buildImage(image, deployment.print);
     // Re-read the file, because Pulumi may have modified it.
@@ -74,7 +67,7 @@ export async function deploy(args: Arguments, screen: Screen): Promise<number> {
     if (buildsImage) await loadImage(image, deployment.print);
   }
   if (isChange) await engine.up(deployment);
-  await showingPodProblems(deployment, () => followTo(deployment));
+  await follow(deployment);
   for (const line of nextAfterUp(args, settings, place.kubectl.command)) screen.line(line);
   return 0;
 }
@@ -154,28 +147,4 @@ async function preview(
   } finally {
     rmSync(directory, { recursive: true });
   }
-}
-
-async function followTo({ kubectl, settings, print }: Deployment): Promise<void> {
-  const { name, members, stopped } = settings.config;
-  const jobs = await kubectl.list<{ metadata: { name: string; creationTimestamp: string } }>(
-    'jobs',
-    `app.kubernetes.io/name=binnacle,app.kubernetes.io/instance=${name},app.kubernetes.io/managed-by=Pulumi`,
-  );
-  // Look the Job up, because its name depends on the image that the engine built.
-  const newest = jobs
-    .map(({ metadata }) => metadata)
-    .filter((job) => job.name.startsWith(`${name}-reconcile-`) && !hasController(job))
-    .sort((a, b) => (a.creationTimestamp < b.creationTimestamp ? 1 : -1))[0];
-  const job = newest?.name ?? `${name}-reconcile`;
-  await follow({
-    kubectl,
-    statefulSet: name,
-    members: stopped ? 0 : members,
-    job,
-    print,
-    quotaSteps: quotaSteps(settings.config),
-  });
-  const { status } = (await gatherReconcilerState(kubectl, name)) ?? {};
-  for (const line of status?.conditions.flatMap(noticeLines) ?? []) print(line);
 }

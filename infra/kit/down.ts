@@ -33,10 +33,7 @@ export async function takeDown(args: Arguments, screen: Screen): Promise<number>
     '\n  The cluster will stop serving. Volumes, certificates, the cluster state ConfigMap and backups are kept.\n',
   );
   if (args.isPlanOnly) return 0;
-  if (!(await confirmed(screen, args.isConfirmed, name))) {
-    screen.line('Nothing was changed.');
-    return 1;
-  }
+  if (!(await confirmed(screen, args.isConfirmed, name))) return 1;
   await engine.down(deployment);
   // Delete manually started backup and restore Jobs, whose pods would keep the backup volume in
   // use.

@@ -3,10 +3,8 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { Problem as BuildProblem } from '../../images/problem.ts';
 import { build, chooseTool, save } from '../../images/tool.ts';
 import { prepareBuild, type ImageBuild } from '../components/image-context.ts';
-import { Problem } from '../../node/src/terminal/problem.ts';
 import { buildArgsOf, pullPolicyOnKind } from '../stack/keys.ts';
 import { hasImage, loadArchive } from './kind.ts';
 import type { Place } from './place.ts';
@@ -29,7 +27,7 @@ export async function planImage(settings: Settings, { nodes }: Place): Promise<P
   const wanted = buildArgsOf(settings);
   const directory = resolve(PROGRAM_DIRECTORY, settings.build.context);
   const request = { ...wanted, directory, ...('context' in wanted && { context: directory }) };
-  const built = await asProblem(async () => prepareBuild(request));
+  const built = prepareBuild(request);
   const name = `localhost/binnacle:${built.tag}`;
   const loaded = { registry: 'localhost', repository: 'binnacle', tag: built.tag, digest: '' };
   const image = { ...config.image, ...loaded, pullPolicy: pullPolicyOnKind(config) } as const;
@@ -42,17 +40,15 @@ export async function buildImage(
   print: (line: string) => void,
 ): Promise<void> {
   const { name, context, architecture, buildArgs } = image;
-  await asProblem(async () => {
-    const tool = chooseTool(undefined);
-    print(`building image ${name} with ${tool}`);
-    await build(tool, {
-      context,
-      tag: name,
-      architecture,
-      arguments: buildArgs,
-      sourceDateEpoch: 0,
-      mayReuse: true,
-    });
+  const tool = chooseTool(undefined);
+  print(`building image ${name} with ${tool}`);
+  await build(tool, {
+    context,
+    tag: name,
+    architecture,
+    arguments: buildArgs,
+    sourceDateEpoch: 0,
+    mayReuse: true,
   });
 }
 
@@ -65,17 +61,9 @@ export async function loadImage(
   const directory = mkdtempSync(join(tmpdir(), 'binnacle-image-'));
   try {
     const archive = join(directory, 'image.tar');
-    await asProblem(async () => save(chooseTool(undefined), name, archive));
+    save(chooseTool(undefined), name, archive);
     await loadArchive(kindCluster, archive);
   } finally {
     rmSync(directory, { recursive: true, force: true });
-  }
-}
-
-async function asProblem<T>(work: () => Promise<T>): Promise<T> {
-  try {
-    return await work();
-  } catch (error) {
-    throw error instanceof BuildProblem ? new Problem(error.message) : error;
   }
 }

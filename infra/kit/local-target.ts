@@ -1,5 +1,6 @@
 // The `local` target: maps the kit's commands to `binnacle up`, `backup` and `restore`.
 import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { serviceOf } from '../../node/src/backup/destinations/urls.ts';
 import type { BackupLocation } from '../../node/src/recovery/bootstrap-from/source.ts';
@@ -32,10 +33,8 @@ export async function runLocally(args: Arguments, screen: Screen): Promise<numbe
     case 'scale':
       return edit(args, screen, 'members', configHere().members, args.members);
     case 'rotate': {
-      const [{ tls }, key] = [
-        configHere(),
-        args.isLeafOnly ? 'certificateGeneration' : 'caGeneration',
-      ] as const;
+      const { tls } = configHere();
+      const key = args.isLeafOnly ? 'certificateGeneration' : 'caGeneration';
       if (tls.mode === 'plain')
         throw new Problem('There is no certificate to rotate: tls.mode is plain.');
       return edit(args, screen, `tls.${key}`, tls[key], tls[key] + 1);
@@ -101,18 +100,16 @@ function fileHere(): SettingsFile {
   return new SettingsFile(CONFIG_NAME);
 }
 
-function binnacle(
+async function binnacle(
   { isPlanOnly }: Arguments,
   argv: readonly string[],
   screen: Screen,
 ): Promise<number> {
   if (isPlanOnly) {
     screen.line(`This would run: binnacle ${argv.join(' ')}`);
-    return Promise.resolve(0);
+    return 0;
   }
-  return new Promise((resolve, reject) => {
-    const child = spawn(SERVER, argv, { stdio: 'inherit' });
-    child.once('error', reject);
-    child.once('close', (code) => resolve(code ?? 1));
-  });
+  const child = spawn(SERVER, argv, { stdio: 'inherit' });
+  await once(child, 'close');
+  return child.exitCode ?? 1;
 }

@@ -2,14 +2,11 @@
 import { runProgram } from '../../node/src/terminal/commands.ts';
 import { kitProgram, type Arguments } from './arguments.ts';
 import { deploy } from './deploy.ts';
-import { settingsFile, withEngine } from './deployment.ts';
+import { withEngine } from './deployment.ts';
 import { runLocally } from './local-target.ts';
-import { requirePlace } from './place.ts';
 import { terminal } from '../../node/src/kubectl/screen.ts';
 import { takeDown } from './down.ts';
-import { makeBackup, restore, showStatus } from './operations.ts';
-
-const OPERATIONS = { status: showStatus, backup: makeBackup, restore };
+import { operate } from './operations.ts';
 
 async function run(args: Arguments): Promise<number> {
   if (args.target === 'local') return runLocally(args, terminal);
@@ -23,8 +20,7 @@ async function run(args: Arguments): Promise<number> {
     case 'status':
     case 'backup':
     case 'restore':
-      await requirePlace(args, settingsFile(args).read(), terminal);
-      return OPERATIONS[args.command](args, terminal);
+      return operate(args, terminal);
   }
 }
 

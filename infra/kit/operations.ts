@@ -1,6 +1,5 @@
 // `status`, `backup` and `restore` for `npm run kit` on Kubernetes.
 import { Problem } from '../../node/src/terminal/problem.ts';
-import { clusterObjects } from '../objects/index.ts';
 import { namesOf } from '../objects/names.ts';
 import type { Arguments } from './arguments.ts';
 import {
@@ -10,55 +9,34 @@ import {
   showStatusOf,
   type Target,
 } from '../../node/src/kubectl/cluster-operations.ts';
-import { settingsFile } from './deployment.ts';
-import { Kubectl, isInstalled } from '../../node/src/kubectl/kubectl.ts';
+import { settingsFile, setupOf } from './deployment.ts';
+import { isInstalled } from '../../node/src/kubectl/kubectl.ts';
 import { kitCommand } from './next.ts';
 import type { Screen } from '../../node/src/kubectl/screen.ts';
-import type { Settings } from './settings.ts';
-
-function connect(args: Arguments): { settings: Settings; target: Target } {
-  if (!isInstalled('kubectl'))
-    throw new Problem('kubectl is not on PATH; see kubernetes.io/docs/tasks/tools to install it');
-  const settings = settingsFile(args).read();
-  const isKind = args.target === 'kind' && settings.context === '';
-  const context = isKind ? `kind-${settings.build.kindCluster}` : settings.context;
-  const { config, namespace } = settings;
-  const { serverTls } = namesOf({ config, namespace, managedBy: 'Pulumi' });
-  const kubectl = new Kubectl(context, namespace);
-  const toType = (command: string): string => kitCommand(args, command);
-  return { settings, target: { name: config.name, kubectl, serverTls, commandLine: toType } };
-}
-
-/** @returns the exit code, which is 1 if members are missing */
-export function showStatus(args: Arguments, screen: Screen): Promise<number> {
-  return showStatusOf(connect(args).target, screen);
-}
+import { kubectlOf, requirePlace } from './place.ts';
 
 /** @returns the exit code */
-export async function makeBackup(args: Arguments, screen: Screen): Promise<number> {
-  const { settings, target } = connect(args);
-  requireBackups(settings);
+export async function operate(args: Arguments, screen: Screen): Promise<number> {
+  const settings = settingsFile(args).read();
+  if (!isInstalled('kubectl'))
+    throw new Problem('kubectl is not on PATH; see kubernetes.io/docs/tasks/tools to install it');
+  await requirePlace(args, settings, screen);
+  const target: Target = {
+    name: settings.config.name,
+    kubectl: kubectlOf(args, settings),
+    serverTls: namesOf(setupOf(settings)).serverTls,
+    commandLine: (command) => kitCommand(args, command),
+  };
+  if (args.command === 'status') return showStatusOf(target, screen);
+  if (!settings.config.backup.enabled)
+    throw new Problem(
+      'Backups are disabled. Set backup.enabled in the configuration, then run `up`.',
+    );
+  if (args.command === 'restore') return restoreOf(target, args, screen);
   const { task, isPlanOnly } = args;
   const what = task === undefined ? 'take a backup' : `run \`binnacle ${task.args.join(' ')}\``;
   if (isPlanOnly) screen.line(`This would ${what} with a Job from CronJob ${target.name}-backup.`);
   else if (task === undefined) return makeBackupOf(target, screen);
   else await runTask(target, task, screen);
   return 0;
-}
-
-/** @returns the exit code */
-export async function restore(args: Arguments, screen: Screen): Promise<number> {
-  const { settings, target } = connect(args);
-  requireBackups(settings);
-  return restoreOf(target, args, screen);
-}
-
-function requireBackups({ config, namespace }: Settings): void {
-  const hasBackups = clusterObjects(config, { namespace, managedBy: 'Pulumi' }).some(
-    ({ kind, metadata }) => kind === 'CronJob' && metadata.name === `${config.name}-backup`,
-  );
-  if (!hasBackups)
-    throw new Problem(
-      'Backups are disabled. Set backup.enabled in the configuration, then run `up`.',
-    );
 }

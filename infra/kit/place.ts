@@ -48,17 +48,12 @@ export async function placeOf(
   const usesKind = args.target === 'kind' || build.enabled;
   const nodes = usesKind && hasKind() ? await kindNodes(build.kindCluster) : [];
   const isNewKind = args.target === 'kind' && nodes.length === 0;
-  if (isNewKind) return { kubectl, text, exists: false, isNewKind, nodes };
+  const absent = { kubectl, text, exists: false, isNewKind, nodes };
+  if (isNewKind) return absent;
   const reason = isInstalled('kubectl') ? await kubectl.unreachable() : 'kubectl is not on PATH';
-  if (reason === undefined) return { kubectl, text, exists: true, isNewKind, nodes };
+  if (reason === undefined) return { ...absent, exists: true };
   if (!mayBeAbsent) throw new Problem(unreachableText(reason, kubectl, settings, nodes));
-  return {
-    kubectl,
-    text: `${text}, which is unreachable (${reason})`,
-    exists: false,
-    isNewKind,
-    nodes,
-  };
+  return { ...absent, text: `${text}, which is unreachable (${reason})` };
 }
 
 function unreachableText(
@@ -87,7 +82,7 @@ export async function requirePlace(
   settings: Settings,
   screen: Screen,
 ): Promise<void> {
-  if (!isInstalled('kubectl') || missingFor(args) !== undefined) return;
+  if (missingFor(args) !== undefined) return;
   const { isNewKind, nodes } = await placeOf(args, settings, false);
   if (isNewKind)
     throw new Problem(

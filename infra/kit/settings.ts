@@ -5,7 +5,6 @@ import { isScalar, LineCounter, parseDocument, type Document } from 'yaml';
 import { messageOf, withLineFeeds } from '../../node/src/base/index.ts';
 import { readTextFileSync } from '../../node/src/platform/user-files.ts';
 import { blamingSpaces } from '../../node/src/server-flags/yaml-text.ts';
-import type { ClusterConfig } from '../../node/src/cluster-config/index.ts';
 import { positionOf } from '../../node/src/cluster-config/file.ts';
 import type { ConfigProblem } from '../../node/src/cluster-config/problems.ts';
 import { PRIVATE_MODE, writeAtomically } from '../../node/src/local/files.ts';
@@ -22,14 +21,7 @@ const STACK_FILE_KEYS = [
   'encryptionsalt',
 ];
 
-export interface Settings {
-  readonly config: ClusterConfig;
-  readonly namespace: string;
-  /** The kubeconfig context, or '' for the current one. */
-  readonly context: string;
-  /** Settings for the kind cluster and its locally built image. */
-  readonly build: StackSettings['build'];
-}
+export type Settings = Pick<StackSettings, 'config' | 'namespace' | 'context' | 'build'>;
 
 export class SettingsFile {
   readonly path: string;

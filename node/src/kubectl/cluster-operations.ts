@@ -101,10 +101,7 @@ export async function restoreOf(
   const plan = log.split('\n').map(planIn).find(Boolean);
   const pinned = plan?.selection ?? selectionOfOldImage(log);
   if (isPlanOnly) return 0;
-  if (!(await confirmed(screen, isConfirmed, target.name))) {
-    screen.line('Nothing was changed.');
-    return 1;
-  }
+  if (!(await confirmed(screen, isConfirmed, target.name))) return 1;
   const args = ['restore', '--in-place', `--yes=${target.name}`, ...pinned, ...options];
   await runTask(target, { title: 'restore', args, knownWarnings: plan?.warnings }, screen);
   screen.line(`\nNext: ${target.commandLine('status')}`);

@@ -1,5 +1,6 @@
 // Collects the status of a cluster on Kubernetes from its objects and members.
 import { X509Certificate } from 'node:crypto';
+import { isReady, memberContainerOf } from '../kubernetes/index.ts';
 import { firstToExpire, pathOf } from '../platform/x509/path.ts';
 import { PEM_CERTIFICATE } from '../platform/x509/trust.ts';
 import { z } from 'zod';
@@ -93,24 +94,14 @@ function memberRow(
 ): Omit<MemberRow, 'zone'> {
   const { name, deletionTimestamp } = pod.metadata;
   const response = responses.find((member) => member.name === name);
-  const container = pod.status.containerStatuses?.find((one) => one.name === 'binnacle');
-  const isReady = pod.status.conditions?.some(
-    ({ type, status }) => type === 'Ready' && status === 'True',
-  );
-  const waiting = container?.state?.waiting;
+  const container = memberContainerOf(pod);
   const readyState = response === undefined && responses.length > 0 ? 'unreachable' : 'ready';
+  const phase = pod.status.phase === 'Running' ? 'starting' : (pod.status.phase ?? '');
+  const state = container?.state?.waiting?.reason ?? (isReady(pod) ? readyState : phase);
   return {
     name,
     node: pod.spec.nodeName ?? '',
-    state:
-      deletionTimestamp !== undefined
-        ? 'terminating'
-        : (waiting?.reason ??
-          (isReady === true
-            ? readyState
-            : pod.status.phase === 'Running'
-              ? 'starting'
-              : (pod.status.phase ?? ''))),
+    state: deletionTimestamp === undefined ? state : 'terminating',
     role: response?.role,
     version: response?.binnacleVersion,
     revision: response?.revision,

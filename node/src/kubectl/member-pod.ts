@@ -1,5 +1,5 @@
 // Chooses a member pod in which to run a command.
-import { isReady, type Pod } from '../kubernetes/index.ts';
+import { isReady, runsMember, type Pod } from '../kubernetes/index.ts';
 import type { Kubectl } from './kubectl.ts';
 
 /** Selects all objects of a cluster. */
@@ -11,16 +11,11 @@ export async function reachablePod(kubectl: Kubectl, cluster: string): Promise<s
   const selector = `${selectorOf(cluster)},app.kubernetes.io/component=member`;
   const candidates = (await kubectl.list<Pod>('pods', selector))
     .filter((pod) => pod.metadata.deletionTimestamp === undefined)
-    .filter((pod) => isReady(pod) || isRunning(pod))
+    .filter(runsMember)
     .toSorted((a, b) => Number(isReady(b)) - Number(isReady(a)));
   for (const { metadata } of candidates)
     if (await isNodeReachable(kubectl, metadata.name ?? '')) return metadata.name;
   return undefined;
-}
-
-function isRunning({ status }: Pod): boolean {
-  const containers = status?.containerStatuses ?? [];
-  return containers.some(({ name, state }) => name === 'binnacle' && state?.running !== undefined);
 }
 
 /** Pods on a dead node stay Ready for almost a minute, and `exec` hangs there. `logs` takes the same path and honors a timeout. */

@@ -47,10 +47,7 @@ async function salvage(target: Target, pods: readonly string[], flags: Flags, sc
   screen.line(`  2. Copy the data of ${[...plan.readers.keys()].join(', ')} to ${plan.directory}.`);
   screen.line('  3. Save what is readable as a backup.');
   if (flags.bool('plan')) return 0;
-  if (!(await confirmed(screen, flags.bool('yes'), name))) {
-    screen.line('Nothing was changed.');
-    return 1;
-  }
+  if (!(await confirmed(screen, flags.bool('yes'), name))) return 1;
   await mkdir(plan.directory, { recursive: true, mode: 0o700 });
   const start = `${kubectl.command} scale statefulset ${name} --replicas=${plan.replicas || 'N'}`;
   try {

@@ -34,5 +34,7 @@ export async function confirmed(
   const answer = await screen.ask(question);
   if (answer === undefined)
     throw new Problem('Cannot prompt for confirmation without a terminal; add --yes to continue.');
-  return word === undefined ? /^y(es)?$/i.test(answer) : answer === word;
+  const isAccepted = word === undefined ? /^y(es)?$/i.test(answer) : answer === word;
+  if (!isAccepted) screen.line('Nothing was changed.');
+  return isAccepted;
 }

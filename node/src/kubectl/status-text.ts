@@ -123,15 +123,12 @@ function tlsLine(policy: StatusModel['policy'], notAfter: Date | undefined, now:
   if (policy === undefined) return ['TLS         waiting for the reconciler', 'yellow'];
   if (policy === DAMAGED) return ['TLS         unknown: policy.json is damaged', 'red'];
   if (policy.accept === 'plain') return ['TLS         none'];
-  const days =
-    notAfter === undefined ? undefined : Math.floor((notAfter.getTime() - now.getTime()) / DAY_MS);
-  const until =
-    notAfter === undefined
-      ? 'cannot read the certificates'
-      : `certificates expire ${notAfter.toISOString().slice(0, 10)} (${days} days), renewed automatically`;
   const mode =
     policy.accept === 'both' ? 'changing: both TLS and plaintext are accepted' : policy.accept;
-  return [`TLS         ${mode} · ${until}`, days !== undefined && days < 7 ? 'red' : undefined];
+  if (notAfter === undefined) return [`TLS         ${mode} · cannot read the certificates`];
+  const days = Math.floor((notAfter.getTime() - now.getTime()) / DAY_MS);
+  const until = `certificates expire ${notAfter.toISOString().slice(0, 10)} (${days} days), renewed automatically`;
+  return [`TLS         ${mode} · ${until}`, days < 7 ? 'red' : undefined];
 }
 
 function backupLines(backup: StatusModel['backup'], now: Date): Line[] {

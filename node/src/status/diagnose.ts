@@ -39,14 +39,7 @@ export function diagnose(seen: Observation): Finding[] {
     ...(seen.members.length > 0 ? membership(seen) : []),
     ...linkFindings(seen),
     ...contents(responded),
-    ...seen.endpoints.flatMap((one) =>
-      dataCheckFindings(
-        nameOf(one, seen.members),
-        one.dataCheck,
-        seen.nowMs,
-        seen.members.length === 1,
-      ),
-    ),
+    ...seen.endpoints.flatMap((one) => dataCheckFindings(one, seen)),
     ...responded.flatMap((one) => member(one, nameOf(one, seen.members))),
     ...certificateFindings(seen),
     ...clockFindings(seen),

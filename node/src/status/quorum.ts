@@ -11,11 +11,6 @@ import { bestView, quorumServes, votersOf, type Voter } from './views.ts';
 const SEE_MEMBERS = 'follow the advice for the individual members';
 const NO_LOGIN = 'so it serves only serializable reads and accepts no login';
 const START_OTHERS = 'start the other members, and check that the peer port is open between them';
-const FAULTS = {
-  unreachable: 'unreachable',
-  stalled: 'stalled',
-  'cut-off': 'cut off from the leader',
-} as const;
 
 export function quorumFindings(seen: Observation): Finding[] {
   const findings = voterFindings(seen);
@@ -184,13 +179,11 @@ function haveReasons(seen: Observation, down: readonly Voter[]): boolean {
 }
 
 function faultsOf(voters: readonly Voter[]): string {
-  return Object.entries(FAULTS)
-    .map(([state, text]) =>
-      areText(
-        voters.filter((one) => one.state === state),
-        text,
-      ),
-    )
+  return [
+    areText(having(voters, 'unreachable'), 'unreachable'),
+    areText(having(voters, 'stalled'), 'stalled'),
+    areText(having(voters, 'cut-off'), 'cut off from the leader'),
+  ]
     .filter((text) => text !== '')
     .join(', and ');
 }
