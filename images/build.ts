@@ -10,7 +10,7 @@ import { IMAGE, readOptions, type Options } from './options.ts';
 import { OUTPUT, PROJECT } from './paths.ts';
 import { Problem } from './problem.ts';
 import { runScript } from './script.ts';
-import { sourceOf, type Source } from './source.ts';
+import { sourceOf } from './source.ts';
 import { build, chooseTool, push, save, type Tool } from './tool.ts';
 
 /** The limit for the compressed image, which every node has to pull. */
@@ -39,7 +39,21 @@ async function main(options: Options): Promise<void> {
     });
     for (const architecture of options.architectures) {
       const tag = tagFor(options, architecture);
-      await buildOne(tool, options, source, context, architecture, tag);
+      await build(tool, {
+        context,
+        tag,
+        architecture,
+        isolation: options.isolation,
+        sourceDateEpoch: source.epochSeconds,
+        // Setting it asks for a reproducible build, so bypass the cache.
+        mayReuse: process.env['SOURCE_DATE_EPOCH'] === undefined,
+        arguments: {
+          ...(options.base !== undefined && { BASE: options.base }),
+          VERSION: source.version,
+          REVISION: source.revision,
+          CREATED: new Date(source.epochSeconds * 1000).toISOString(),
+        },
+      });
       tags.push(tag);
       finish(tool, tag, archivePath(options, architecture));
     }
@@ -60,31 +74,6 @@ function archivePath(options: Options, architecture: Architecture): string {
     return join(OUTPUT, `${asEtcd ? 'etcd' : 'binnacle'}-${architecture}.tar`);
   const path = resolve(output);
   return architectures.length === 1 ? path : path.replace(/(\.tar)?$/, `-${architecture}.tar`);
-}
-
-async function buildOne(
-  tool: Tool,
-  options: Options,
-  { version, revision, epochSeconds }: Source,
-  context: string,
-  architecture: Architecture,
-  tag: string,
-): Promise<void> {
-  await build(tool, {
-    context,
-    tag,
-    architecture,
-    isolation: options.isolation,
-    sourceDateEpoch: epochSeconds,
-    // Setting it asks for a reproducible build, so bypass the cache.
-    mayReuse: process.env['SOURCE_DATE_EPOCH'] === undefined,
-    arguments: {
-      ...(options.base !== undefined && { BASE: options.base }),
-      VERSION: version,
-      REVISION: revision,
-      CREATED: new Date(epochSeconds * 1000).toISOString(),
-    },
-  });
 }
 
 /** Saves the image and its SBOM, and fails if the image is too large. */

@@ -1,22 +1,10 @@
 // The image's SBOM in CycloneDX 1.6 (ECMA-424). npm packages come from the lock file and Node.js
 // from its binary. The Dockerfile stage that downloads the Debian libraries adds those.
 import { createHash } from 'node:crypto';
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { PROJECT } from './paths.ts';
+import { lockedPackages, type LockedPackage } from './node-binary.ts';
 
 /** A placeholder line that unpack-libraries.sh replaces with the Debian components. */
 export const LIBRARIES_MARK = '@libraries@';
-
-interface LockFile {
-  readonly packages: Readonly<Record<string, LockedPackage>>;
-}
-
-interface LockedPackage {
-  readonly version: string;
-  readonly license?: string;
-  readonly integrity?: string;
-}
 
 export interface Component {
   readonly type: string;
@@ -73,8 +61,8 @@ function nodeComponent({ nodeVersion, nodeHashes }: SbomInput): Component {
 
 /** @param directories see `Bundle.packages` */
 export function packageComponents(directories: readonly string[]): Component[] {
-  const lock = JSON.parse(readFileSync(join(PROJECT, 'package-lock.json'), 'utf8')) as LockFile;
-  return directories.map((directory) => packageComponent(directory, lock.packages[directory]));
+  const locked = lockedPackages();
+  return directories.map((directory) => packageComponent(directory, locked[directory]));
 }
 
 /** @throws Error if a bundled package is not in the lock file */

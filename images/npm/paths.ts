@@ -1,5 +1,4 @@
 // Input and output paths of the npm package. They must match package.json.
-import { existsSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 
 const at = (path: string): string => fileURLToPath(new URL(path, import.meta.url));
@@ -15,12 +14,9 @@ export const IMAGE_CONTENTS = at('../../dist/lib/image.json.br');
 /** The package `binnacle-client`. */
 export const CLIENT_PACKAGE = at('../../dist/client');
 
-const client = at('../../node/src/client/index.ts');
-const testing = at('../../node/src/testing/index.ts');
-
 /** The public entry points, such as `binnacle/client`, by name. */
 export const ENTRIES: Readonly<Record<string, string>> = {
-  client,
+  client: at('../../node/src/client/index.ts'),
   pulumi: at('../../infra/components/index.ts'),
-  ...(existsSync(testing) ? { testing } : {}),
+  testing: at('../../node/src/testing/index.ts'),
 };

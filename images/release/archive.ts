@@ -31,14 +31,9 @@ export const packed = (bytes: Uint8Array): Buffer => gzipSync(bytes, { level: 9 
 
 type Field = typeof MODE;
 
+/** parseInt skips leading spaces, and stops at the NUL or space that ends the field. */
 const octal = (header: Buffer, { at, length }: Field): number =>
-  Number.parseInt(
-    header
-      .toString('latin1', at, at + length)
-      .replace(/\0.*/s, '')
-      .trim() || '0',
-    8,
-  );
+  Number.parseInt(header.toString('latin1', at, at + length), 8) || 0;
 
 function write(header: Buffer, { at, length }: Field, value: number): void {
   header.write(`${value.toString(8).padStart(length - 1, '0')}\0`, at, 'latin1');

@@ -53,20 +53,14 @@ export class Layout {
   /** Writes index.json, which lists the image and its signatures. */
   finish(subject: Descriptor, tag: string, signed: Signed = {}): void {
     const kind = subject.mediaType === INDEX ? 'imageIndex' : 'image';
-    const manifests = [
-      annotated(subject, {
-        kind: `dev.cosignproject.cosign/${kind}`,
-        'org.opencontainers.image.ref.name': tag,
-      }),
-    ];
+    const annotations = {
+      kind: `dev.cosignproject.cosign/${kind}`,
+      'org.opencontainers.image.ref.name': tag,
+    };
+    const manifests: Descriptor[] = [{ ...subject, annotations }];
     for (const [kind, manifest] of Object.entries(signed))
-      manifests.push(annotated(manifest, { kind: `dev.cosignproject.cosign/${kind}` }));
+      manifests.push({ ...manifest, annotations: { kind: `dev.cosignproject.cosign/${kind}` } });
     const content = { schemaVersion: 2, mediaType: INDEX, manifests };
     writeFileSync(join(this.directory, 'index.json'), JSON.stringify(content));
   }
 }
-
-const annotated = (one: Descriptor, annotations: Record<string, string>): Descriptor => ({
-  ...one,
-  annotations,
-});
