@@ -80,6 +80,13 @@ test('does not start on the volume of another pod', async () => {
   expect(discovery.problem).toContain('the volume of b-0 holds the data of b-2');
 });
 
+test('says how to fix a volume that another user owns', async () => {
+  files.exists = () => Promise.reject(Object.assign(new Error('denied'), { code: 'EACCES' }));
+  void discovery.run(stopped.signal);
+  await pass(0);
+  expect(discovery.problem).toMatch(/^denied; .* chown -R \d+ on the volume$/);
+});
+
 test('does not start on the volume of a diverged member', async () => {
   await files.makeDirectory('/data/member');
   files.setContent('/data/member/diverged', new TextEncoder().encode('b-1 has another history'));

@@ -1,5 +1,5 @@
 // Observes, decides and acts in a loop until the member can start (see decide.ts).
-import { formatId, isEtcdError, type MemberId, messageOf, pause } from '../base/index.ts';
+import { codeOf, formatId, isEtcdError, type MemberId, messageOf, pause } from '../base/index.ts';
 import type { ClusterMember } from '../apply/index.ts';
 import {
   isUnrecorded,
@@ -82,10 +82,7 @@ export class Discovery {
       reporter.setSubject(gathered.wanted?.reference);
       return stopped.aborted ? undefined : await this.act(gathered.situation, disk);
     } catch (error) {
-      // Only one member is a learner at a time.
-      const reason = isEtcdError(error, 'TooManyLearners')
-        ? 'waiting for its turn to join'
-        : messageOf(error);
+      const reason = reasonOf(error);
       this.problem = reason;
       reporter.waiting(error instanceof KubernetesError ? 'ApiServer' : 'Retrying', reason);
       return undefined;
@@ -210,4 +207,12 @@ function runningPeers({ disk, peers }: Situation): ClusterMember[] {
   return peers.flatMap(({ state }) =>
     state.kind === 'running' && isSameData(state.response, disk) ? state.response.members : [],
   );
+}
+
+function reasonOf(error: unknown): string {
+  // Only one member is a learner at a time.
+  if (isEtcdError(error, 'TooManyLearners')) return 'waiting for its turn to join';
+  if (codeOf(error) !== 'EACCES') return messageOf(error);
+  const advice = 'fsGroup does not apply to hostPath and NFS volumes, so run chown -R';
+  return `${messageOf(error)}; ${advice} ${process.getuid?.()} on the volume`;
 }
