@@ -183,7 +183,7 @@ scenario('renew and pin an intermediate CA', WITH_HELM, async (db) => {
 
 for (const source of [issuer, 'provided'])
   scenario(`upgrade the last release with ${source} certificates`, WITH_HELM, async (db) => {
-    await Promise.all([startCertManager(), db.useVersion(LAST_RELEASE)]);
+    await Promise.all([source === issuer && startCertManager(), db.useVersion(LAST_RELEASE)]);
     await db.install(
       source === issuer
         ? { tls: { issuer }, clients: shop() }
