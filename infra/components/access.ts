@@ -1,4 +1,4 @@
-// The ServiceAccount, Role and RoleBinding of a job.
+// ServiceAccounts, Roles and RoleBindings.
 import k8s from '@pulumi/kubernetes';
 import type * as pulumi from '@pulumi/pulumi';
 import type { Access } from '../objects/access.ts';
@@ -14,12 +14,27 @@ export function declareAccess(
   parent: pulumi.Resource,
 ): pulumi.Resource[] {
   const account = from((setup) => access(setup).account);
-  const role = from((setup) => access(setup).role);
-  const binding = from((setup) => access(setup).binding);
   const opts = { parent, dependsOn: sources, ...DISPOSABLE };
   return [
     new k8s.core.v1.ServiceAccount(`${name}-service-account-${job}`, account, opts),
-    new k8s.rbac.v1.Role(`${name}-role-${job}`, role, opts),
-    new k8s.rbac.v1.RoleBinding(`${name}-role-binding-${job}`, binding, opts),
+    ...declareRole(name, `-${job}`, from, access, opts),
   ];
+}
+
+/** The binding waits, because a tenant may bind only a Role whose permissions they hold. */
+export function declareRole(
+  name: string,
+  suffix: string,
+  from: Settings['from'],
+  access: (setup: ClusterSetup) => Pick<Access, 'role' | 'binding'>,
+  opts: pulumi.CustomResourceOptions,
+) {
+  const rules = from((setup) => access(setup).role);
+  const binding = from((setup) => access(setup).binding);
+  const role = new k8s.rbac.v1.Role(`${name}-role${suffix}`, rules, opts);
+  const afterRole = { ...opts, dependsOn: role };
+  return [
+    role,
+    new k8s.rbac.v1.RoleBinding(`${name}-role-binding${suffix}`, binding, afterRole),
+  ] as const;
 }

@@ -196,6 +196,12 @@ describe('dependencies', () => {
     expect(namesOf(named(await run({}), 'db-service'))).toEqual(['db-stateful-set']);
   });
 
+  it('write each Role before its binding, which a tenant could not change otherwise', async () => {
+    const bindings = objectsOf(await run(ALL)).filter(({ name }) => name.includes('-role-binding'));
+    expect(bindings.length).toBeGreaterThan(2);
+    for (const each of bindings) expect(namesOf(each)).toContain(each.name.replace('-binding', ''));
+  });
+
   it('make the update wait for the rollout gate, which the members open', async () => {
     const gate = named(await run({}), 'db-deployment-rollout');
     expect(namesOf(gate)).toEqual(['db-stateful-set']);

@@ -10,6 +10,7 @@ import { bootstrappedStatefulSet } from '../objects/recovery.ts';
 import { rolloutGate } from '../objects/rollout-gate.ts';
 import { clientService, headlessService, memberService } from '../objects/services.ts';
 import { statefulSet } from '../objects/stateful-set.ts';
+import { declareRole } from './access.ts';
 import { sameVolumes, warnOfClass } from './existing.ts';
 import { DELETE_FIRST, DISPOSABLE, SKIP_AWAIT, TEMPORARY } from './provider-options.ts';
 import type { Settings } from './settings/index.ts';
@@ -64,16 +65,7 @@ function declarePrerequisites(
   const optional = { ...opts, ...DISPOSABLE };
   const access = (known: ClusterSetup) => memberAccess(known, hasBootstrap(config));
   const needed: pulumi.Resource[] = [
-    new k8s.rbac.v1.Role(
-      `${name}-role`,
-      from((known) => access(known).role),
-      opts,
-    ),
-    new k8s.rbac.v1.RoleBinding(
-      `${name}-role-binding`,
-      from((known) => access(known).binding),
-      opts,
-    ),
+    ...declareRole(name, '', from, access, opts),
     new k8s.core.v1.Service(`${name}-service-headless`, from(headlessService), opts),
   ];
   if (config.networkPolicy.enabled)

@@ -16,7 +16,7 @@ import { clientAccess } from '../objects/clients.ts';
 import type { ClusterSetup, Manifest } from '../objects/index.ts';
 import { reconcileCronJob, reconcileJob, reconcilerDeployment } from '../objects/reconciler.ts';
 import { namesOf } from '../objects/names.ts';
-import { declareAccess } from './access.ts';
+import { declareAccess, declareRole } from './access.ts';
 import type { ClusterArgs } from './args.ts';
 import { countingJobs, withUniqueName } from './job-name.ts';
 import { after, unlessNew } from './known-value.ts';
@@ -127,14 +127,12 @@ export function declareReconciler(name: string, settings: Settings, parent: pulu
 }
 
 function declareClient(name: string, client: string, { from }: Settings, parent: pulumi.Resource) {
-  const role = from((setup) => clientAccess(setup, client).role);
-  const binding = from((setup) => clientAccess(setup, client).binding);
-  const opts = { parent, ...DISPOSABLE };
-  return {
-    client,
-    role: new k8s.rbac.v1.Role(`${name}-role-client-${client}`, role, opts),
-    binding: new k8s.rbac.v1.RoleBinding(`${name}-role-binding-client-${client}`, binding, opts),
-  };
+  const access = (setup: ClusterSetup) => clientAccess(setup, client);
+  const [role, binding] = declareRole(name, `-client-${client}`, from, access, {
+    parent,
+    ...DISPOSABLE,
+  });
+  return { client, role, binding };
 }
 
 function declareCertificates(
