@@ -60,7 +60,7 @@ export class Argo implements Installer {
     await this.stop();
     const objects = this.#manifests
       .split(/^---$/m)
-      .filter((text) => !text.includes('Delete=false'));
+      .filter((text) => !/^ {4}argocd.*Delete=false/m.test(text));
     await this.#namespace.asUser('kubectl', ['delete', '-f', '-'], { input: objects.join('---') });
   }
 
