@@ -50,7 +50,8 @@ scenario(
     });
     await db.install({}, { by: () => fromReadme(db, 'pulumi up', '--yes') });
     assert.match(db.output, /docker:index:Image image/);
-    assert.doesNotMatch(db.output, /BinnacleCluster binnacle .* ready$/m);
+    // Only the count, which the step has checked, may say so.
+    assert.doesNotMatch(db.output, /BinnacleCluster binnacle .*(?<!1 of 1 members) ready$/m);
 
     // By default, lifecycle.e2e.test.ts makes the same changes.
     if (isFullRun) {

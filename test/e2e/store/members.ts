@@ -141,13 +141,14 @@ export class Members {
   }
 
   /** All members have the same data, and no alarm is active. */
-  async assertConsistent(): Promise<void> {
+  async assertConsistent(count: number): Promise<void> {
     using client = this.connect();
-    const [revision, hashes] = [await this.revision(), new Set<number>()];
-    for (const { status } of (await this.pods()).filter(isReady)) {
-      const hashKv = () => client.maintenance.hashKv(this.#url(status.podIP), { revision });
-      hashes.add((await eventually(`the hash of ${status.podIP}`, hashKv)).hash);
-    }
+    const revision = await this.revision();
+    const hashOf = async ({ status }: Pod) =>
+      (await client.maintenance.hashKv(this.#url(status.podIP), { revision })).hash;
+    // Just after a node has restarted, its pod is still listed with the old address.
+    const read = async () => Promise.all((await this.assertVoters(count)).map(hashOf));
+    const hashes = new Set(await eventually('the hashes', read, 120_000));
     assert.equal(hashes.size, 1, 'the members have different hashes');
     assert.deepEqual(await client.maintenance.alarms(), []);
   }

@@ -139,7 +139,7 @@ export class Store<Tool extends Installer = Installer> extends AsyncDisposableSt
       this.#wasRestored,
       'a restore, and nothing else, must change the cluster ID',
     );
-    await this.members.assertConsistent();
+    await this.members.assertConsistent(this.config.members ?? 3);
     const seen = await Promise.all([...this.bystanders].map((each) => this.#check(each, effects)));
     [this.#clusterId, this.#wasRestored] = [clusterId, false];
     print(`  ok   ${this.namespace.namespace}: ${title}: ${seen[0]} (${Date.now() - beganMs} ms)`);
