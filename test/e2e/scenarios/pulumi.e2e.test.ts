@@ -136,7 +136,7 @@ scenario(
   { all: ['pulumi'] },
   async (db) => {
     const { namespace, installer: pulumi } = db;
-    await namespace.add('Service', 'binnacle-0', { spec: { ports: [{ port: 80 }] } });
+    await namespace.add('Service', 'binnacle-0', { spec: { ports: [{ name: 'web', port: 80 }] } });
     // What remains if the very first operation is killed.
     const labels = {
       'binnacle.dev/storage': 'persistent',
