@@ -15,9 +15,11 @@ export function runBinnacle(
   timeoutMs = 60_000,
   /** Kills it early. */
   signal?: AbortSignal,
+  cwd?: string,
 ): Promise<Outcome> {
   return new Promise((resolve, reject) => {
     const child = spawn(BINARY, args, {
+      cwd,
       env: { ...process.env, ...environment },
       stdio: ['ignore', 'pipe', 'pipe'],
     });

@@ -66,8 +66,9 @@ export class TestNode {
     writeFileSync(join(this.directory, name), text);
   }
 
+  /** Not in the checkout, where a cluster of `npm start` would take precedence over the node's. */
   run(...args: string[]) {
-    return runBinnacle(args, this.#environment, 120_000);
+    return runBinnacle(args, this.#environment, 120_000, undefined, this.directory);
   }
 
   /** Returns stdout. */
@@ -87,7 +88,11 @@ export class TestNode {
     this.write('manifests/binnacle-backup.yaml', manifest);
     const { spec } = parse(manifest) as { spec: { containers: { command: string[] }[] } };
     const env = { ...process.env, ...this.#environment };
-    this.#agent = spawn(BINARY, spec.containers[0]!.command.slice(1), { env, detached: true });
+    this.#agent = spawn(BINARY, spec.containers[0]!.command.slice(1), {
+      cwd: this.directory,
+      env,
+      detached: true,
+    });
     for (const stream of [this.#agent.stdout, this.#agent.stderr])
       stream?.on('data', (chunk: Buffer) => (this.log += chunk.toString()));
   }
