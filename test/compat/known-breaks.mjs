@@ -6,6 +6,7 @@ export const KNOWN_BREAKS = {
     // The Deployment NAME-clients became NAME-reconciler, whose Role has more rules.
     /^removed: Deployment \S+-clients$/,
     /: was Deployment \S+-clients, is Deployment \S+-reconciler$/,
+    /:Deployment \S+-clients: selector was \S+"clients"\S+, is \S+"reconciler"/,
     /^new permission: (get|create|update) coordination.k8s.io\/leases\b/,
     /^new permission: watch (configmaps|secrets|apps\/statefulsets) /,
     /^new permission: (get|update) secrets \S+-ca-copy$/,
