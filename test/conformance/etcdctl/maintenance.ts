@@ -199,11 +199,8 @@ export async function testCheckPerf(report: Report, cluster: EtcdctlCluster): Pr
     const outcome = await cluster.etcdctl([...args, '--command-timeout=120s'], {
       timeoutMs: 180_000,
     });
-    const all = outcome.stdout + outcome.stderr;
-    const verdict = all
-      .split('\n')
-      .filter((line) => /PASS|FAIL/.test(line))
-      .join('\n');
+    // The progress bar is on stderr. The lines for a missed latency limit do not say FAIL.
+    const verdict = outcome.stdout + outcome.stderr.replace(/^.* p\/s/s, '');
     assert.equal(outcome.code, 0, verdict);
     assert.match(verdict, /PASS: Throughput is \d+ writes\/s/);
   });
