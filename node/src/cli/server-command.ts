@@ -47,16 +47,19 @@ const RESTART_LOOP_SECONDS = 60;
 export async function runServer(argv: readonly string[]): Promise<void> {
   const ignored: string[] = [];
   const replaced: string[] = [];
+  let emptyFile: string | undefined;
   const former: Parameters<OnFormerFlag>[] = [];
   const config = readConfig({
     argv,
     environment: process.env,
     onIgnoredKey: (key) => ignored.push(key),
+    onEmptyFile: (path) => (emptyFile = path),
     onIgnoredFlag: (flag) => replaced.push(flag),
     onFormerFlag: (...found) => former.push(found),
   });
   if (config === undefined) return;
   const logger = openLog(config);
+  if (emptyFile !== undefined) warnOfEmptyFile(logger, emptyFile);
   if (ignored.length > 0)
     logger.warn('ignored unknown or obsolete keys in the configuration file', {
       keys: ignored,
@@ -82,6 +85,19 @@ export async function runServer(argv: readonly string[]): Promise<void> {
   } catch (error) {
     lifecycle.failToStart(error);
   }
+}
+
+/** Not an error, because etcd also starts. */
+function warnOfEmptyFile(logger: RootLogger, path: string): void {
+  if (path === '')
+    logger.warn(
+      'no configuration file is read because --config-file is empty; TLS is off unless flags or variables enable it',
+    );
+  else
+    logger.warn(
+      "the configuration file has no settings; using etcd's defaults, which do not enable TLS",
+      { path },
+    );
 }
 
 function openLog(config: ServerConfig): RootLogger {

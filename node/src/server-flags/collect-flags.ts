@@ -1,6 +1,6 @@
 // Collects flag values from the command line, the environment or the configuration file.
 import { FlagError, parseCommandLine } from '../base/index.ts';
-import { flagsFromFile } from './config-file.ts';
+import { flagsFromFile, type FileListeners } from './config-file.ts';
 import { FLAG_SPECS, environmentName } from './flag-specs.ts';
 import { ConfigError, type FlagValues } from './flag-values.ts';
 import { FORMER_FLAGS, withSuccessors, type OnFormerFlag } from './former-flags.ts';
@@ -16,11 +16,9 @@ const FORMS = [
   ...FORMER_FLAGS,
 ];
 
-export interface FlagSource {
+export interface FlagSource extends FileListeners {
   readonly argv: readonly string[];
   readonly environment: Readonly<Record<string, string | undefined>>;
-  /** Called for each unrecognized key in the configuration file. */
-  readonly onIgnoredKey?: (key: string) => void;
   /** Called for each flag or variable that the configuration file replaces. */
   readonly onIgnoredFlag?: (spelling: string) => void;
   readonly onFormerFlag?: OnFormerFlag;
@@ -40,8 +38,11 @@ function givenFlags(source: FlagSource): FlagValues {
   }
   for (const [name, value] of fromArgv) values.set(name, value);
   const configFile = values.get('config-file') ?? '';
-  if (configFile === '') return values;
-  const fromFile = flagsFromFile(configFile, source.onIgnoredKey);
+  if (configFile === '') {
+    if (fromArgv.has('config-file')) source.onEmptyFile?.('');
+    return values;
+  }
+  const fromFile = flagsFromFile(configFile, source);
   for (const [name, value] of values) {
     const isRequest = ['version', 'help'].includes(name) && fromArgv.has(name);
     if (OWN_FLAGS.has(name) || isRequest) fromFile.set(name, value);

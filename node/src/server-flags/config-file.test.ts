@@ -20,6 +20,29 @@ function read(text: string | Buffer) {
   return { config: buildConfig(values), ignored };
 }
 
+describe('an empty configuration', () => {
+  const path = join(directory, 'empty.yml');
+  function reported(text: string, argv = [`--config-file=${path}`]) {
+    writeFileSync(path, text);
+    const paths: string[] = [];
+    collectFlags({ argv, environment: {}, onEmptyFile: (empty) => paths.push(empty) });
+    return paths;
+  }
+
+  test.each(['', ' \n', '# name: m1\n', '---\n', '{}', 'name:\n', 'client-transport-security:\n'])(
+    'is reported: %j',
+    (text) => expect(reported(text)).toEqual([path]),
+  );
+
+  test('is reported if the flag has no path', () => {
+    expect(reported('', ['--config-file', ''])).toEqual(['']);
+  });
+
+  test('is not reported for a file with a setting, or without the flag', () => {
+    expect([...reported('name: m1'), ...reported('', [])]).toEqual([]);
+  });
+});
+
 /** A typical file from guides for installing Kubernetes manually. */
 const FROM_A_GUIDE = `
 name: 'master1'

@@ -54,10 +54,17 @@ const SECTIONS = new Set(
   }),
 );
 
+export interface FileListeners {
+  /** Called for each unrecognized key in the configuration file. */
+  readonly onIgnoredKey?: (key: string) => void;
+  /** Called if the configuration file sets nothing. Its path is '' for `--config-file=`. */
+  readonly onEmptyFile?: (path: string) => void;
+}
+
 /** @throws ConfigError */
 export function flagsFromFile(
   path: string,
-  onIgnoredKey: (key: string) => void = () => {},
+  { onIgnoredKey, onEmptyFile }: FileListeners = {},
 ): Map<string, string> {
   const values = new Map<string, string>();
   const read = (section: string, content: object): void => {
@@ -74,7 +81,7 @@ export function flagsFromFile(
       } else {
         rejectMisspelled(path, section, name);
         const space = nameOfUnusualSpace(name);
-        onIgnoredKey(`${section}${name}${space === undefined ? '' : `, which has ${space}`}`);
+        onIgnoredKey?.(`${section}${name}${space === undefined ? '' : `, which has ${space}`}`);
       }
     }
   };
@@ -84,6 +91,7 @@ export function flagsFromFile(
     (message) => new ConfigError(message),
     () => read('', mappingOf(path, parseConfigFile(text, path) ?? {})),
   );
+  if (values.size === 0) onEmptyFile?.(path);
   // Unlike the command line, a file may set listen-client-urls without this key.
   const advertised = 'advertise-client-urls';
   const fallback = FLAG_BY_NAME.get(advertised)?.fallback;
