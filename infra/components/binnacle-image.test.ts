@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import * as pulumi from '@pulumi/pulumi';
-import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { BinnacleCluster, BinnacleImage, type BinnacleImageArgs } from './index.ts';
 import { capture } from './testing/capture.ts';
 
@@ -41,6 +41,28 @@ test('a Node.js program needs no Docker provider, unless it configures one', asy
   const found = [await types({}), await types({ 'docker:host': 'ssh://builder' })];
   vi.stubEnv('PULUMI_CONFIG', undefined);
   expect(found).toEqual([['pulumi-nodejs:dynamic/binnacle:Image'], ['docker:index/image:Image']]);
+});
+
+const CONTAINERD = '[["driver-type","io.containerd.snapshotter.v1"]]';
+
+test.each([
+  [`27.4.1 ${CONTAINERD}`, 'provider', true],
+  [`24.0.7 ${CONTAINERD}`, 'provider', true],
+  [`27.5.0 ${CONTAINERD}`, 'provider', false],
+  [`28.0.1 ${CONTAINERD}`, 'provider', false],
+  ['27.4.1 [["Backing Filesystem","extfs"]]', 'provider', false],
+  [`27.4.1 ${CONTAINERD}`, 'command', false],
+] as const)('Docker %s with the builder %s gets a warning: %s', async (info, builder, warns) => {
+  const docker = join(context, 'docker');
+  writeFileSync(docker, `#!/bin/sh\n[ "$1" = info ] && echo '${info}'\n`, { mode: 0o755 });
+  // Without an engine, Pulumi logs to the console.
+  const warn = vi.spyOn(console, 'warn').mockReturnValue();
+  onTestFinished(() => {
+    warn.mockRestore();
+    rmSync(docker);
+  });
+  await deploy({ repository: REPOSITORY, builder }, true);
+  expect(/containerd image store.*Upgrade to Docker/.test(warn.mock.calls.join())).toBe(warns);
 });
 
 test('the members run the pushed digest, after a Job has run it', async () => {

@@ -10,6 +10,7 @@ import {
   dockerSdk,
   followingContext,
   needsDockerProvider,
+  warnOfUnusableDaemon,
 } from './docker-provider.ts';
 import { currentCommit, prepareBuild, type ImageBuild } from './image-context.ts';
 import { knownValue } from './known-value.ts';
@@ -68,6 +69,7 @@ export class BinnacleImage extends pulumi.ComponentResource {
         ? needsDockerProvider(this, cluster === undefined)
         : builder === 'provider';
     const { tag, context, architecture, buildArgs } = checkedBuild(name, args, usesProvider);
+    if (usesProvider) warnOfUnusableDaemon(this);
 
     const repository =
       cluster === undefined ? pushTarget(name, args) : pulumi.output('localhost/binnacle');

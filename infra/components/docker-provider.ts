@@ -8,6 +8,8 @@ import { Problem } from '../../images/problem.ts';
 import type { Args, Publication } from './docker-cli.ts';
 import { isNodeProject } from './host.ts';
 
+const INFO_TIMEOUT_MS = 10_000;
+
 const isConfigured = (component: pulumi.Resource): boolean =>
   component.getProvider('docker:index:Image') !== undefined ||
   Object.keys(pulumi.runtime.allConfig()).some((key) => key.startsWith('docker:'));
@@ -43,6 +45,31 @@ function currentDaemon(): docker.ProviderArgs {
     host: context.Endpoints.docker.Host,
     ...(context.TLSMaterial?.docker && { certPath: join(context.Storage.TLSPath, 'docker') }),
   };
+}
+
+/**
+ * docker.Image uploads its context as a tar archive, which BuildKit cannot read with the containerd
+ * image store before Docker Engine 27.5 (https://github.com/moby/moby/issues/47717). This is only
+ * a warning, because an update that builds nothing still succeeds.
+ */
+export function warnOfUnusableDaemon(component: pulumi.Resource): void {
+  // The docker command would describe another daemon.
+  if ('docker:host' in pulumi.runtime.allConfig()) return;
+  const { status, stdout } = spawnSync(
+    'docker',
+    ['info', '--format', '{{.ServerVersion}} {{json .DriverStatus}}'],
+    { encoding: 'utf8', timeout: INFO_TIMEOUT_MS },
+  );
+  if (status !== 0 || !stdout.includes('io.containerd.snapshotter')) return;
+  const [version = ''] = stdout.split(' ');
+  const [major = NaN, minor = NaN] = version.split('.').map(Number);
+  if (major < 27 || (major === 27 && minor < 5))
+    void pulumi.log.warn(
+      `docker.Image cannot build on Docker Engine ${version} with the containerd image store, and fails with "invalid response status 403". ` +
+        'Upgrade to Docker Engine 27.5 or later, or turn off the containerd image store. ' +
+        "Or set BinnacleImage's builder to command; in a cluster stack, run: pulumi config set --path build.builder command",
+      component,
+    );
 }
 
 /** Loaded on demand, because it is an optional peer dependency. */
