@@ -34,17 +34,26 @@ export type CommandName = keyof typeof COMMANDS;
 const EXAMPLES: Readonly<Record<CommandName, readonly string[]>> = {
   up: [
     'npm run kit -- up --target kind',
-    '# Preview the changes to the cluster in your kubeconfig\nnpm run kit -- up --target kubernetes --plan',
+    {
+      caption: 'Preview the changes to the cluster in your kubeconfig',
+      line: 'npm run kit -- up --target kubernetes --plan',
+    },
   ],
   status: ['npm run kit -- status --target kind'],
   scale: ['npm run kit -- scale 5 --target kind'],
   rotate: [
     'npm run kit -- rotate --target kind',
-    '# Reissue the certificates under the current CA\nnpm run kit -- rotate --target kind --leaf-only',
+    {
+      caption: 'Reissue the certificates under the current CA',
+      line: 'npm run kit -- rotate --target kind --leaf-only',
+    },
   ],
   backup: ['npm run kit -- backup --target kind'],
   restore: [
-    '# Preview a restore of the latest state\nnpm run kit -- restore --target kind --plan',
+    {
+      caption: 'Preview a restore of the latest state',
+      line: 'npm run kit -- restore --target kind --plan',
+    },
     'npm run kit -- restore --target kind --time 2026-11-21T07:00:00Z',
   ],
   down: ['npm run kit -- down --target kind'],

@@ -1,4 +1,5 @@
 // Suggests commands to run next.
+import { shellWord } from '../../node/src/base/index.ts';
 import { managesCa } from '../../node/src/cluster-config/tls.ts';
 import { stackFor, type Arguments } from './arguments.ts';
 import type { Settings } from './settings.ts';
@@ -10,7 +11,7 @@ export function kitCommand(args: Arguments, command: string): string {
     `--target ${target}`,
     ...(engine === 'pulumi' || !isEngineGiven ? [] : [`--engine ${engine}`]),
     ...(stack === stackFor(target, config) ? [] : [`--stack ${stack}`]),
-    ...(config === undefined ? [] : [`--config ${config}`]),
+    ...(config === undefined ? [] : [`--config ${shellWord(config)}`]),
   ];
   return `npm run kit -- ${command} ${flags.join(' ')}`;
 }

@@ -1,6 +1,6 @@
 // Generates the command and server flag references from the tables that also produce --help.
 import { commandsOf } from '../src/cli/about.ts';
-import type { Command, Program } from '../src/terminal/commands.ts';
+import type { Command, Example, Program } from '../src/terminal/commands.ts';
 import type { FlagSpec } from '../src/terminal/flags.ts';
 import { environmentNote, typeOf, usageOf } from '../src/terminal/help.ts';
 import { ENTRIES } from '../src/cli/programs.ts';
@@ -99,9 +99,19 @@ function commandBody(program: Program, command: Command): string[] {
   return [
     prose(`${summary}. ${description}`.trim()),
     codeBlock('text', usageOf(program, command)),
-    examples.length === 1 ? 'Example:' : 'Examples:',
-    codeBlock('sh', examples.join('\n')),
+    ...exampleBlocks(examples),
     flagTable(flags),
+  ];
+}
+
+/** The examples without a caption share the first block. */
+function exampleBlocks(examples: readonly Example[]): string[] {
+  const plain = examples.filter((example) => typeof example === 'string');
+  const captioned = examples.filter((example) => typeof example !== 'string');
+  const heading = plain.length === 1 ? 'Example:' : 'Examples:';
+  return [
+    ...(plain.length === 0 ? [] : [heading, codeBlock('sh', plain.join('\n'))]),
+    ...captioned.flatMap(({ caption, line }) => [prose(`${caption}:`), codeBlock('sh', line)]),
   ];
 }
 
@@ -126,7 +136,7 @@ function serverFlagsPage(): string {
     prose(SERVER.description),
     '`binnacle --help` prints the same flags. For other commands, see the [command reference](commands.md).',
     '## Examples',
-    codeBlock('sh', SERVER.examples.join('\n\n')),
+    ...exampleBlocks(SERVER.examples),
     ...[...SERVER.groups].flatMap(([title, specs]) => [
       `## ${title}`,
       table(

@@ -21,6 +21,7 @@ export const NOT_RUN: Readonly<Record<string, readonly string[]>> = {
     'README#install',
     'recipes#typescript-recipes',
     'install#install-binnacle',
+    'install#install-from-git',
     'install#install-with-pnpm-or-yarn',
     'install#install-only-the-client',
   ],

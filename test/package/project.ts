@@ -24,7 +24,8 @@ export class Project {
 
   async install(source: string, env: Record<string, string> = {}): Promise<void> {
     const options = { env, timeoutMs: 1_200_000 };
-    const { stdout, stderr } = await this.run('npm', ['install', source], options);
+    const flags = source.startsWith('git+') ? ['--allow-git=root'] : [];
+    const { stdout, stderr } = await this.run('npm', ['install', ...flags, source], options);
     assert.equal(stderr, '');
     assert.match(stdout, /^added \d+ packages/m);
   }

@@ -120,6 +120,7 @@ describe('commands', () => {
     ['binnacle --nam m1', 'unknown flag'],
     ['kubectl -n db exec binnacle-0 -- binnacle doktor', 'no command'],
     ['kubectl binnacle restore --plam', 'unknown flag'],
+    ['kubectl -n db binnacle status', 'flags before the name of a plugin'],
     ['etcdctl endpoint sick', 'no command'],
     ['npm run strat', 'no script'],
     ['npm start -- --detached', 'unknown flag'],

@@ -2,7 +2,7 @@
 import { afterEach, describe, expect, test, vi } from 'vitest';
 import { commandGroups, referencePages } from '../../node/reference/command-pages.ts';
 import { runHelp } from '../../node/src/cli/about.ts';
-import { findCommand } from '../../node/src/terminal/commands.ts';
+import { findCommand, type Example } from '../../node/src/terminal/commands.ts';
 import { commandHelp, wrap } from '../../node/src/terminal/help.ts';
 import { SERVER, serverHelp } from '../../node/src/cli/server-help.ts';
 import { FLAG_SPECS } from '../../node/src/server-flags/flag-specs.ts';
@@ -21,6 +21,9 @@ const HEX_FLAGS = ['lease'];
 
 const headingsOf = (help: string): string[] => help.match(/^\S.*(?=:$)/gm) ?? [];
 
+const commandsOf = (examples: readonly Example[] = []) =>
+  examples.flatMap((example) => commandsIn(typeof example === 'string' ? example : example.line));
+
 afterEach(() => vi.restoreAllMocks());
 
 describe.each(all)('$title', ({ program, command }) => {
@@ -32,7 +35,7 @@ describe.each(all)('$title', ({ program, command }) => {
   });
 
   test('has valid examples, one of which runs this command', async () => {
-    const lines = (command.examples ?? []).flatMap(commandsIn);
+    const lines = commandsOf(command.examples);
     for (const words of lines) await checkRunnable(words);
     const prefix = program.name.split(' ');
     const invoked = lines
@@ -74,7 +77,7 @@ describe('the server', () => {
   });
 
   test('has valid examples', async () => {
-    for (const words of SERVER.examples.flatMap(commandsIn)) await checkRunnable(words);
+    for (const words of commandsOf(SERVER.examples)) await checkRunnable(words);
   });
 
   test('shows the type, default and description of each flag that has an effect', () => {

@@ -87,6 +87,11 @@ async function checkKubectl(args: Words): Promise<void> {
   const behind = args.indexOf('--');
   if (behind !== -1) return checkRunnable(args.slice(behind + 1));
   const [plugin, ...rest] = args;
+  if (
+    parseCommandLine(args, PLUGIN.flags, 'partial').words[0] === 'binnacle' &&
+    plugin !== 'binnacle'
+  )
+    throw new Error('kubectl rejects flags before the name of a plugin');
   if (plugin !== 'binnacle') return;
   // The plugin consumes its own flags and passes the rest to the pod.
   const { words } = parseCommandLine(rest, PLUGIN.flags, 'partial');

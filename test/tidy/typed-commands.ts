@@ -13,16 +13,21 @@ const INLINE = /`(?<command>[^`\n]+)`/g;
 /** Inline code counts as a command if it starts with one of these. */
 const PROGRAMS = /^(npx|npm|binnacle|kubectl|etcdctl|etcdutl|helm|pulumi|source|eval) /;
 
-/** Finds commands in shell blocks, transcripts and prose. */
 export function typedCommands(page: string): Typed[] {
-  const found: Typed[] = [];
+  return shellTextsOf(page).flatMap(({ line, text }) =>
+    commandsIn(text).map((words) => ({ line, words })),
+  );
+}
+
+/** Finds commands in shell blocks, transcripts and prose, as a reader would copy them. */
+export function shellTextsOf(page: string): { line: number; text: string }[] {
+  const found: { line: number; text: string }[] = [];
   const add = (text: string, index: number): void => {
-    const line = page.slice(0, index).split('\n').length;
-    for (const words of commandsIn(text)) found.push({ line, words });
+    found.push({ line: page.slice(0, index).split('\n').length, text });
   };
   for (const { groups, index } of page.matchAll(FENCE)) {
     const { language, text } = groups as { language: string; text: string };
-    if (['sh', 'bash'].includes(language)) add(text, index);
+    if (['sh', 'bash', 'zsh', 'shell'].includes(language)) add(text, index);
     else if (['', 'console'].includes(language))
       for (const match of text.matchAll(PROMPTED)) add(match.groups!['command']!, index);
   }

@@ -23,6 +23,7 @@ export * from './id-map.ts';
 export * from './printable.ts';
 export * from './resource-shares.ts';
 export * from './shared-budget.ts';
+export * from './shell-word.ts';
 export * from './slab.ts';
 export * from './steps.ts';
 export * from './text.ts';

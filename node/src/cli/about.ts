@@ -26,8 +26,10 @@ export const ABOUT: Program = {
       parameters: SHELLS.join('|'),
       summary: 'Print a shell completion script for bash, zsh or fish',
       examples: [
-        '# bash or zsh\nsource <(binnacle completion bash)',
-        '# fish\nbinnacle completion fish | source',
+        // In the bash 3.2 of macOS, `source <(…)` reads nothing.
+        { caption: 'In bash', line: 'eval "$(binnacle completion bash)"' },
+        { caption: 'In zsh', line: 'eval "$(binnacle completion zsh)"' },
+        { caption: 'In fish', line: 'binnacle completion fish | source' },
       ],
       run: printCompletion,
     },
@@ -88,8 +90,8 @@ async function overview(): Promise<string> {
     }),
   );
   const examples = [
-    '# Show the flags and examples of a command\nbinnacle help ctl get',
-    '# Show the server flags\nbinnacle --help',
+    { caption: 'Show the flags and examples of a command', line: 'binnacle help ctl get' },
+    { caption: 'Show the server flags', line: 'binnacle --help' },
   ];
   return [
     section('Usage', ['  binnacle COMMAND [arguments] [flags]', '  binnacle [flags]']),

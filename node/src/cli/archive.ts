@@ -59,7 +59,10 @@ export const ARCHIVE = soleCommand({
     'Takes a base backup if there is none, then uploads new log entries at every interval until it is stopped.',
   examples: [
     'binnacle archive /backups',
-    "# Lose at most one second, and keep 30 days\nbinnacle archive 's3://bucket/shop' --interval=500ms --window=30d",
+    {
+      caption: 'Lose at most one second, and keep 30 days',
+      line: "binnacle archive 's3://bucket/shop' --interval=500ms --window=30d",
+    },
     'binnacle archive /backups --base-backup',
     'binnacle archive --status',
   ],

@@ -171,8 +171,14 @@ const COMMANDS: readonly Command[] = [
     parameters: '[destination]',
     summary: 'Export keys from the running cluster or from a backup as NDJSON',
     examples: [
-      '# Export from the running cluster\nbinnacle backup export --prefix /config/',
-      '# Export from the newest verified backup\nbinnacle backup export /var/backups/binnacle --output keys.ndjson',
+      {
+        caption: 'Export from the running cluster',
+        line: 'binnacle backup export --prefix /config/',
+      },
+      {
+        caption: 'Export from the newest verified backup',
+        line: 'binnacle backup export /var/backups/binnacle --output keys.ndjson',
+      },
     ],
     flags: [
       intFlag('revision', '0', 'Export the keys as of this revision. 0 means the latest revision.'),

@@ -30,7 +30,10 @@ export const CONSOLE = soleCommand({
     'The console listens only on 127.0.0.1 and has the permissions of the user who starts it. Press Ctrl-C to stop it.',
   examples: [
     'binnacle console',
-    '# Allow changes, and listen on a fixed port\nbinnacle console --write --port 8080',
+    {
+      caption: 'Allow changes, and listen on a fixed port',
+      line: 'binnacle console --write --port 8080',
+    },
   ],
   flags: FLAGS,
   globals: CLIENT_GLOBALS,

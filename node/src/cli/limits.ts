@@ -57,9 +57,15 @@ export const LIMITS: Program = {
       description:
         'Limits that you do not specify are left unchanged. Set a limit to `none` to remove it.',
       examples: [
-        '# Rate-limit a user\nbinnacle limits set user ci --requests-per-second 100',
-        '# Set a quota on a prefix\nbinnacle limits set prefix /jobs/ --keys 10000 --stored-bytes 1Gi',
-        '# Remove one limit\nbinnacle limits set prefix /jobs/ --keys none',
+        {
+          caption: 'Rate-limit a user',
+          line: 'binnacle limits set user ci --requests-per-second 100',
+        },
+        {
+          caption: 'Set a quota on a prefix',
+          line: 'binnacle limits set prefix /jobs/ --keys 10000 --stored-bytes 1Gi',
+        },
+        { caption: 'Remove one limit', line: 'binnacle limits set prefix /jobs/ --keys none' },
       ],
       flags: SET_FLAGS,
       run: (args, flags) => set(subjectIn(args, 'limits set'), flags),

@@ -38,7 +38,7 @@ export const LOCAL: Program = {
       description:
         'Creates cluster.yaml if it does not exist. State is stored in ./.binnacle: data in members/, certificates in pki/ and logs in logs/.\n' +
         'With npm: npm start [-- --detach], npm run status [-- --json], npm stop.',
-      examples: ['binnacle up', '# Run in the background\nbinnacle up --detach'],
+      examples: ['binnacle up', { caption: 'Run in the background', line: 'binnacle up --detach' }],
       flags: [
         boolFlag('detach', 'Run in the background, and return once the cluster is ready.'),
         boolFlag('status', 'Show the status, like `binnacle status`.'),

@@ -43,8 +43,11 @@ export const RECOVER = soleCommand({
   parameters: '[data-dir…]',
   summary: 'Recover from permanent quorum loss using the newest surviving disk',
   examples: [
-    '# Compare the surviving disks\nbinnacle recover --survey /var/lib/m1 /var/lib/m2',
-    '# Recover from the newest one\nbinnacle recover /var/lib/m1 /var/lib/m2',
+    {
+      caption: 'Compare the surviving disks',
+      line: 'binnacle recover --survey /var/lib/m1 /var/lib/m2',
+    },
+    { caption: 'Recover from the newest one', line: 'binnacle recover /var/lib/m1 /var/lib/m2' },
   ],
   description:
     'Reads the data directories of stopped members (in a member pod, it queries the other pods instead), shows which one is newest and what would be lost, and prompts before changing anything. If a quorum of members can still be started, start them instead, which loses no data.',

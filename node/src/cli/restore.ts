@@ -108,12 +108,27 @@ export const RESTORE = soleCommand({
   parameters: '[NAME]',
   summary: 'Restore a backup or a point in time: into a new cluster, in place, or by prefix',
   examples: [
-    '# Show what restoring the latest point would change\nbinnacle restore --from /var/backups/binnacle --plan',
-    '# Restore over the running cluster\nbinnacle restore --from /var/backups/binnacle --in-place',
-    '# Return the whole cluster to a point in time\nbinnacle restore --from /var/backups/binnacle --time 2026-11-21T07:00:00Z --in-place',
-    '# Undo that restore\nbinnacle restore --from /var/backups/binnacle --undo',
-    '# Restore only some keys\nbinnacle restore --from /var/backups/binnacle --time 2026-11-21T07:00:00Z --prefix /config/',
-    '# Restore into the data directory of a new cluster\nbinnacle restore --from /var/backups/binnacle --data-dir /var/lib/binnacle',
+    {
+      caption: 'Show what restoring the latest point would change',
+      line: 'binnacle restore --from /var/backups/binnacle --plan',
+    },
+    {
+      caption: 'Restore over the running cluster',
+      line: 'binnacle restore --from /var/backups/binnacle --in-place',
+    },
+    {
+      caption: 'Return the whole cluster to a point in time',
+      line: 'binnacle restore --from /var/backups/binnacle --time 2026-11-21T07:00:00Z --in-place',
+    },
+    { caption: 'Undo that restore', line: 'binnacle restore --from /var/backups/binnacle --undo' },
+    {
+      caption: 'Restore only some keys',
+      line: 'binnacle restore --from /var/backups/binnacle --time 2026-11-21T07:00:00Z --prefix /config/',
+    },
+    {
+      caption: 'Restore into the data directory of a new cluster',
+      line: 'binnacle restore --from /var/backups/binnacle --data-dir /var/lib/binnacle',
+    },
   ],
   flags: RESTORE_FLAGS,
   globals: { flags: CLUSTER_FLAGS, environmentPrefix: 'ETCDCTL_', defaults: restoreDefaults },

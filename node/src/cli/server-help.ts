@@ -11,15 +11,23 @@ export const SERVER = {
     'The command line takes precedence over the environment. ' +
     'If --config-file is set, the file replaces both, except for the flags that etcd does not have.',
   examples: [
-    '# Start a single-member cluster on localhost\nbinnacle --data-dir /var/lib/binnacle',
-    [
-      '# Start one member of a new three-member cluster',
-      'binnacle --name m1 --data-dir /var/lib/binnacle \\',
-      '  --listen-client-urls=http://10.0.0.1:2379 --advertise-client-urls=http://10.0.0.1:2379 \\',
-      '  --listen-peer-urls=http://10.0.0.1:2380 --initial-advertise-peer-urls=http://10.0.0.1:2380 \\',
-      '  --initial-cluster=m1=http://10.0.0.1:2380,m2=http://10.0.0.2:2380,m3=http://10.0.0.3:2380',
-    ].join('\n'),
-    '# Read the settings from a file\nbinnacle --config-file /etc/binnacle/member.yaml',
+    {
+      caption: 'Start a single-member cluster on localhost',
+      line: 'binnacle --data-dir /var/lib/binnacle',
+    },
+    {
+      caption: 'Start one member of a new three-member cluster',
+      line: [
+        'binnacle --name m1 --data-dir /var/lib/binnacle \\',
+        '  --listen-client-urls=http://10.0.0.1:2379 --advertise-client-urls=http://10.0.0.1:2379 \\',
+        '  --listen-peer-urls=http://10.0.0.1:2380 --initial-advertise-peer-urls=http://10.0.0.1:2380 \\',
+        '  --initial-cluster=m1=http://10.0.0.1:2380,m2=http://10.0.0.2:2380,m3=http://10.0.0.3:2380',
+      ].join('\n'),
+    },
+    {
+      caption: 'Read the settings from a file',
+      line: 'binnacle --config-file /etc/binnacle/member.yaml',
+    },
   ],
   /** Flags that have an effect, by group. */
   groups: Map.groupBy(

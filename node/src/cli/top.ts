@@ -40,7 +40,10 @@ export const TOP = soleCommand({
     'In the live view, Tab switches between prefixes and clients, and a letter key sorts by its column.',
   examples: [
     'binnacle top',
-    '# Print the prefixes with the most writes\nbinnacle top --once --sort writes/s',
+    {
+      caption: 'Print the prefixes with the most writes',
+      line: 'binnacle top --once --sort writes/s',
+    },
   ],
   flags: FLAGS,
   globals: CLIENT_GLOBALS,

@@ -59,9 +59,18 @@ export function jobCommands(find: () => Promise<Target>, screen: Screen): Comman
       summary: 'Restore the latest state, a point in time or selected keys',
       description: 'Prints a plan and prompts for confirmation before it changes anything.',
       examples: [
-        '# Preview a restore of the latest state\nkubectl binnacle restore -n db --plan',
-        '# Undo the last restore of the whole cluster\nkubectl binnacle restore -n db --undo',
-        '# Restore one prefix as it was at a point in time\nkubectl binnacle restore -n db --prefix /app/ --time 2026-11-21T07:00:00Z',
+        {
+          caption: 'Preview a restore of the latest state',
+          line: 'kubectl binnacle restore -n db --plan',
+        },
+        {
+          caption: 'Undo the last restore of the whole cluster',
+          line: 'kubectl binnacle restore -n db --undo',
+        },
+        {
+          caption: 'Restore one prefix as it was at a point in time',
+          line: 'kubectl binnacle restore -n db --prefix /app/ --time 2026-11-21T07:00:00Z',
+        },
       ],
       flags: RESTORE_FLAGS,
       run: async (args, flags) => {

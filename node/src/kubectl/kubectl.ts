@@ -1,6 +1,6 @@
 // Runs kubectl against one context and namespace.
 import { spawn, spawnSync } from 'node:child_process';
-import { codeOf } from '../base/index.ts';
+import { codeOf, shellWord } from '../base/index.ts';
 import { Problem } from '../terminal/problem.ts';
 
 export interface Finished {
@@ -88,7 +88,7 @@ export class Kubectl {
 
   /** The command prefix to show in hints. */
   get command(): string {
-    return ['kubectl', ...this.line([])].join(' ');
+    return ['kubectl', ...this.line([])].map(shellWord).join(' ');
   }
 
   try(args: readonly string[], input?: string): Promise<Finished> {

@@ -1,6 +1,6 @@
 // `kubectl binnacle`: operates on the cluster in the current context and namespace. It needs no
 // local configuration.
-import { FlagError, parseCommandLine } from '../base/index.ts';
+import { FlagError, parseCommandLine, shellWord } from '../base/index.ts';
 import { runProgram } from '../terminal/commands.ts';
 import { UsageError, reportFailure } from '../terminal/errors.ts';
 import { boolFlag, intFlag, textFlag, type FlagSpec } from '../terminal/flags.ts';
@@ -137,7 +137,10 @@ async function findCluster(given: (flag: string) => string): Promise<Target> {
     throw new Problem(
       `Namespace ${namespace} has several clusters: ${names.join(', ')}. Choose one with --cluster-name`,
     );
-  const flags = kubectl.line(wanted === '' ? [] : ['--cluster-name', wanted]).join(' ');
+  const flags = kubectl
+    .line(wanted === '' ? [] : ['--cluster-name', wanted])
+    .map(shellWord)
+    .join(' ');
   return { name, kubectl, commandLine: (command) => `kubectl binnacle ${command} ${flags}` };
 }
 

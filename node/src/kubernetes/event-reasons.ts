@@ -160,7 +160,7 @@ export const BACKUP_EVENTS = {
   BackupVerified: normal('A backup was verified by restoring it into a temporary member.'),
   BootstrapFailed: warning(
     'The restore of `bootstrap.from` failed and will be retried. The cluster does not serve clients until it succeeds.',
-    'Check `kubectl logs deployment/<name>-bootstrap`, then correct `bootstrap.from` or the access to its destination.',
+    'Check the log of the Deployment `<name>-bootstrap`, then correct `bootstrap.from` or the access to its destination.',
   ),
   BootstrapRequested: normal(
     'No volume has data, so the members requested the restore of `bootstrap.from`.',

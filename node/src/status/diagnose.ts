@@ -1,5 +1,5 @@
 // Derives findings and advice from an observation, as a pure function.
-import { formatId, sizeText } from '../base/index.ts';
+import { formatId, sizeText, shellWord } from '../base/index.ts';
 import { placementRisks } from '../kubernetes/index.ts';
 import { archiveFindings } from './archive.ts';
 import { backupFindings } from './backups.ts';
@@ -156,14 +156,14 @@ function member(one: EndpointObservation, name: string): Finding[] {
     warn(
       `the database size is ${sizeText(dbSize)}, ${percent}% of its quota; at 100% the cluster rejects writes`,
       dbSizeInUse < dbSize / 2
-        ? `more than half of it is unused: run \`binnacle ctl defrag --endpoints ${one.endpoint}\``
+        ? `more than half of it is unused: run \`binnacle ctl defrag --endpoints ${shellWord(one.endpoint)}\``
         : 'compact the history (or enable auto-compaction) and defragment, or raise the quota',
     );
   } else if (dbSize - dbSizeInUse > FRAGMENTED_BYTES && dbSizeInUse < dbSize / 2) {
     findings.push({
       severity: 'note',
       what: `${name}: ${sizeText(dbSize - dbSizeInUse)} of the ${sizeText(dbSize)} database is unused`,
-      advice: `run \`binnacle ctl defrag --endpoints ${one.endpoint}\`; defragment the leader last`,
+      advice: `run \`binnacle ctl defrag --endpoints ${shellWord(one.endpoint)}\`; defragment the leader last`,
     });
   }
   const behind = status.raftIndex - status.raftAppliedIndex;

@@ -8,9 +8,9 @@ import { rejectSurplus, withoutHarmlessSurplus } from './arguments.ts';
 import { EXIT_ERROR, UsageError, reportFailure } from './errors.ts';
 import { Flags, parseLine, type FlagSpec } from './flags.ts';
 import { HELP, commandHelp, programHelp, variableOf } from './help.ts';
-import type { Command, Program } from './program.ts';
+import type { Command, Example, Program } from './program.ts';
 
-export type { Command, Program };
+export type { Command, Example, Program };
 
 /** The same program, with `name` in its help and errors. */
 export function renamed(program: Program, name: string): Program {

@@ -1,6 +1,6 @@
 // Renders help from the command tables: usage, description, examples and flags.
 import { boolFlag, type FlagSpec } from './flags.ts';
-import type { Command, Program } from './program.ts';
+import type { Command, Example, Program } from './program.ts';
 
 const WIDTH = 100;
 const GROUP_EXAMPLES = 3;
@@ -80,9 +80,14 @@ function flagLines(specs: readonly FlagSpec[]): string[] {
     });
 }
 
-export function exampleLines(examples: readonly string[]): string[] {
-  const separator = examples.some((example) => example.includes('\n')) ? '\n\n' : '\n';
-  const lines = examples.length === 0 ? [] : examples.join(separator).split('\n');
+export function exampleLines(examples: readonly Example[]): string[] {
+  const texts = examples.map((example) =>
+    typeof example === 'string'
+      ? example
+      : `${example.caption}:\n${example.line.replaceAll(/^/gm, '  ')}`,
+  );
+  const separator = texts.some((text) => text.includes('\n')) ? '\n\n' : '\n';
+  const lines = texts.length === 0 ? [] : texts.join(separator).split('\n');
   return lines.map((line) => `  ${line}`.trimEnd());
 }
 

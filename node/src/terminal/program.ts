@@ -1,6 +1,9 @@
 // The description of a program and its commands, from which parsing, help and completion work.
 import { Flags, type FlagSpec } from './flags.ts';
 
+/** A command line. Its caption is not a shell comment, because an interactive zsh would run that. */
+export type Example = string | { readonly caption: string; readonly line: string };
+
 export interface Command {
   /** For example `snapshot status`. */
   readonly name: string;
@@ -13,8 +16,7 @@ export interface Command {
   readonly summary: string;
   /** Further paragraphs for the command's own help. */
   readonly description?: string;
-  /** Shell command lines. Each may start with a `# comment` line. */
-  readonly examples?: readonly string[];
+  readonly examples?: readonly Example[];
   readonly flags?: readonly FlagSpec[];
   /** Its arguments can be binary, and it reads them with `bytesFromEscaped`. */
   readonly takesBytes?: boolean;

@@ -20,7 +20,7 @@ function fromReadme({ installer }: Store<Pulumi>, start: string, flags: string):
   const line =
     lines.find((each) => each.startsWith(start)) ??
     assert.fail(`the README has no command ${start}`);
-  return installer.shell(`${line.replace(/ +#.*/, '')} ${flags}`);
+  return installer.shell(`${line} ${flags}`);
 }
 
 // Whoever creates a kind cluster is its administrator.

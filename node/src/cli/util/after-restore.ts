@@ -1,4 +1,5 @@
 // The next steps that `binnacle util snapshot restore` prints.
+import { shellWord } from '../../base/index.ts';
 import { commandLineFor } from '../../platform/called-as.ts';
 import type { RestoreOptions } from '../../recovery/offline/restore-snapshot.ts';
 
@@ -21,7 +22,7 @@ export function nextText(options: RestoreOptions, member = commandLineFor()): st
           ['initial-cluster', initialCluster],
         ]),
   ];
-  const line = flags.map(([flag = '', value = '']) => `--${flag} ${quoted(value)}`).join(' ');
+  const line = flags.map(([flag = '', value = '']) => `--${flag} ${shellWord(value)}`).join(' ');
   return [
     `Restored into ${dataDir}. Start the member with its usual client flags and:`,
     `  ${member} ${line}`,
@@ -34,6 +35,3 @@ export function nextText(options: RestoreOptions, member = commandLineFor()): st
     '',
   ].join('\n');
 }
-
-const quoted = (text: string): string =>
-  /^[\w./+:@,=-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`;

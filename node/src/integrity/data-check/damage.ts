@@ -1,5 +1,5 @@
 // Distinguishes damaged data from other failures, and describes how to recover from it.
-import { AssertionError, DataLossError, codeOf } from '../../base/index.ts';
+import { AssertionError, DataLossError, codeOf, shellWord } from '../../base/index.ts';
 import { BackendUnsupportedError } from '../../storage/index.ts';
 import { DecodeError } from '../../wire/index.ts';
 import { LostDatabaseError, type ServerConfig } from '../../server-flags/index.ts';
@@ -19,9 +19,9 @@ export const isDamage = (error: unknown): boolean =>
 
 /** What to do about a damaged database that has not been rebuilt. */
 export function remedy({ dataCheck, dataDir }: ServerConfig, hasPeers: boolean): string {
-  const salvage = `'binnacle util salvage ${dataDir} --output salvaged.db'`;
+  const salvage = `\`binnacle util salvage ${shellWord(dataDir)} --output salvaged.db\``;
   if (!hasPeers)
-    return `No other member has a copy. Restore the newest backup or archive point ('binnacle backup list' shows them), or stop the member and run ${salvage}, which saves the readable keys and lists the lost ones`;
+    return `No other member has a copy. Restore the newest backup or archive point (\`binnacle backup list\` shows them), or stop the member and run ${salvage}, which saves the readable keys and lists the lost ones`;
   const rebuild = dataCheck
     ? 'It is rebuilt as soon as another member provides an intact copy, so start any member that is down'
     : 'Start all members with --data-check to rebuild it automatically';
