@@ -4,7 +4,7 @@
 # An optional function prepare_NAME downloads and builds what the phase needs, or skips the phase. It runs at low priority
 # during earlier phases, so it must not write to the checkout.
 
-DEFAULT_PHASES=(unit e2e pulumi processes conformance clients robustness kubeadm compat simulation fuzz)
+DEFAULT_PHASES=(unit unit-rest e2e pulumi processes conformance clients robustness kubeadm compat simulation fuzz)
 SLOW_PHASES=(extra bench kubernetes certificates image package manual tutorial)
 # These are deterministic, so they can run at idle priority while other phases wait for their members.
 IDLE_PHASES=(simulation fuzz)
@@ -90,9 +90,21 @@ phase_setup() {
   return "$status"
 }
 
+# Some tests need root, Helm or etcd, which a newcomer lacks. They are deferred to unit-rest.
 phase_unit() {
-  npm test
+  .ci/as-newcomer npm test 2>&1 | sed 's/^skipped: /deferred: /' | tee "$logs/npm-test"
   step npm run --silent lint
+}
+
+# Runs the files in which the unit phase skipped a test, or every file if that phase did not run.
+phase_unit-rest() {
+  local files=''
+  if [ -e "$logs/npm-test" ]; then
+    files=$(sed -n 's/^files with skipped tests: //p' "$logs/npm-test")
+    [ -n "$files" ] || return 0
+  fi
+  # shellcheck disable=SC2086
+  npm run --silent test:unit -- $files
 }
 
 prepare_processes() { ! has go || { oracles etcd-last-release etcd-3.5 versitygw && step test/integration/backup/emulators/install.sh; }; }

@@ -13,6 +13,28 @@ permissions:
   contents: read
 
 jobs:
+  # The README's two commands, as an ordinary user in a new clone.
+  readme:
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 45
+    strategy:
+      fail-fast: false
+      matrix:
+        runner: [macos-15, ubuntu-24.04-arm]
+        command: [start, test]
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0
+          persist-credentials: false
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 22
+      - if: matrix.command == 'start'
+        run: .ci/quick-start
+      - if: matrix.command == 'test'
+        run: npm test
+
   test:
     runs-on: ubuntu-24.04
     timeout-minutes: 360
@@ -20,7 +42,7 @@ jobs:
       fail-fast: false
       matrix:
         phases:
-          - unit simulation fuzz
+          - unit unit-rest simulation fuzz
           - processes
           - extra
           - conformance robustness

@@ -58,6 +58,12 @@ test('the workflow runs every phase, and with --all on a schedule', () => {
   expect(jobs.test.steps.at(-1)?.run).toMatch(/ \.ci\/run .*'schedule' && '--all'.*matrix\.phases/);
 });
 
+test("the workflow runs both of the README's commands on macOS and arm64 Linux", () => {
+  const { readme } = parse(textOf('.github/workflows/test.yaml')).jobs;
+  expect(readme.strategy.matrix.runner.join()).toMatch(/^macos-.*,ubuntu-.*-arm$/);
+  expect(readme.steps.flatMap(({ run }) => run ?? [])).toEqual(['.ci/quick-start', 'npm test']);
+});
+
 test('a skip is a failure unless it is listed', () => {
   const log = 'ok\\n  skipped: Helm 4\\nskipped: buildx is installed system-wide\\n';
   expect(withPhases(`. .ci/report.sh; forbidden_skips <(printf '${log}')`)).toBe(

@@ -1,4 +1,4 @@
-// Prints one line for each reason to skip tests.
+// Prints one line for each reason to skip tests, and the files, which CI runs again with more tools.
 import type { Reporter, TestModule } from 'vitest/node';
 
 export default class SkippedReporter implements Reporter {
@@ -11,5 +11,8 @@ export default class SkippedReporter implements Reporter {
     });
     for (const [reason, { length }] of byReason)
       console.log(`skipped: ${reason} (${length} ${length === 1 ? 'test' : 'tests'})`);
+
+    const files = new Set(skipped.map((test) => test.module.relativeModuleId));
+    if (files.size > 0) console.log(`files with skipped tests: ${[...files].join(' ')}`);
   }
 }
