@@ -1,3 +1,4 @@
+import { availableParallelism, totalmem } from 'node:os';
 import { defineConfig } from 'vitest/config';
 
 // npm's scripts find Node.js 26 through a link that the install script creates.
@@ -9,10 +10,24 @@ if (parseInt(process.versions.node) < 26)
 /** A directory in which another version of Pulumi's SDK is installed. */
 const sdk = process.env['PULUMI_SDK'];
 
+/** A worker keeps every module that it has loaded, and some tests start members. */
+const WORKER_BYTES = 1.5 * 1024 ** 3;
+
+/** One worker for each core, if the machine or its container has the memory. */
+function workersThatFit(): number {
+  const memoryBytes = Math.min(totalmem(), process.constrainedMemory() || Infinity);
+  return Math.max(1, Math.min(availableParallelism(), Math.floor(memoryBytes / WORKER_BYTES)));
+}
+
 /** NAME.TIER.test.ts belongs to that tier, and any other test file to `unit`. See test/README.md. */
 const TIERS = {
-  // Sharing processes halves the run time, most of which is spent loading modules.
-  unit: { isolate: false, maxWorkers: 2 },
+  unit: {
+    // Sharing processes halves the run time, most of which is spent loading modules.
+    isolate: false,
+    maxWorkers: workersThatFit(),
+    // Node.js runs the sources itself, so the workers do not wait for one Vite to transform them.
+    experimental: { viteModuleRunner: false, nodeLoader: false },
+  },
   // No deadlines, so that CI can run them at idle priority.
   slow: { isolate: false, maxWorkers: 2, testTimeout: 3_600_000, hookTimeout: 3_600_000 },
   // They mostly wait for members to start or time out.

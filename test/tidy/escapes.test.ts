@@ -1,7 +1,7 @@
 // Bypassing the compiler, linter or tests requires a stated reason.
 import { expect, test } from 'vitest';
 import ts from 'typescript';
-import { allFiles, eachNode, isTest, lineOf, linesOf, sources, syntaxOf } from './tree.ts';
+import { allFiles, eachNode, isTest, lineOf, linesOf, sources, syntaxOf, textOf } from './tree.ts';
 
 /** These files quote the patterns that they forbid. */
 const isRule = (path: string): boolean => path.startsWith('test/tidy/');
@@ -52,7 +52,10 @@ function unexplainedCasts(file: ts.SourceFile): string[] {
 
 test('`any` and forced casts have a comment', () => {
   const shipped = sources.filter((path) => !isTest(path) && !path.startsWith('test/'));
-  expect(shipped.flatMap((path) => unexplainedCasts(syntaxOf(path)))).toEqual([]);
+  const candidates = shipped.filter((path) =>
+    /\bany\b|\bas\s+(unknown|never)\b/.test(textOf(path)),
+  );
+  expect(candidates.flatMap((path) => unexplainedCasts(syntaxOf(path)))).toEqual([]);
 });
 
 test('an unexplained cast is found', () => {

@@ -3,7 +3,15 @@
 import { posix } from 'node:path';
 import { expect, test } from 'vitest';
 import ts from 'typescript';
-import { importsOf, isTest, linesOf, sources, textOf, typescriptFiles } from './tree.ts';
+import {
+  importsOf,
+  isTest,
+  linesOf,
+  sources,
+  specifiersOf,
+  textOf,
+  typescriptFiles,
+} from './tree.ts';
 
 const DATA = ['base', 'wire', 'storage', 'lease', 'watch', 'auth', 'apply'];
 const SERVER = [...DATA, 'raft', 'api', 'rpc', 'peer', 'platform'];
@@ -431,9 +439,9 @@ function valueImportsOf(path: string): string[] {
       (match) => match.groups?.['from'],
     ),
   );
-  const written = ts.preProcessFile(textOf(path), true, true).importedFiles;
+  const written = specifiersOf(path);
   const all = importsOf(path);
-  return all.filter((_, i) => !types.has(written[i]?.fileName));
+  return all.filter((_, i) => !types.has(written[i]));
 }
 
 /** Returns the cycles that a depth-first search finds. */

@@ -2,7 +2,7 @@
 // This lists the files that may access them directly, and why.
 import { expect, test } from 'vitest';
 import ts from 'typescript';
-import { eachNode, isTest, lineOf, sources, syntaxOf } from './tree.ts';
+import { eachNode, isTest, lineOf, sources, syntaxOf, textOf } from './tree.ts';
 
 type Impurity = 'clock' | 'random' | 'timer' | 'turn' | 'environment' | 'output' | 'exit';
 
@@ -273,9 +273,12 @@ function impuritiesOf(file: ts.SourceFile): { impurity: Impurity; where: string 
 const covers = (exception: { path: string }, path: string): boolean =>
   exception.path.endsWith('/') ? path.startsWith(exception.path) : path === exception.path;
 
+/** Parsing takes most of the time, and a file without any of these names cannot be impure. */
+const NAMES = new RegExp([...MEMBERS.keys(), ...CALLS.keys(), 'console'].join('|'));
+
 test('only the listed files access time, randomness, the environment or output', () => {
   const wrong = sources
-    .filter((path) => !isFree(path))
+    .filter((path) => !isFree(path) && NAMES.test(textOf(path)))
     .flatMap((path) => {
       const may = EXCEPTIONS.filter((one) => covers(one, path)).flatMap((one) => one.may);
       return impuritiesOf(syntaxOf(path)).filter(({ impurity }) => !may.includes(impurity));

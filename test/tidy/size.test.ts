@@ -31,7 +31,8 @@ function longFunctions(file: ts.SourceFile): string[] {
 }
 
 test('no function is longer than 70 lines', () => {
-  expect(sources.flatMap((path) => longFunctions(syntaxOf(path)))).toEqual([]);
+  const candidates = sources.filter((path) => linesOf(path).length > MAX_FUNCTION_LINES);
+  expect(candidates.flatMap((path) => longFunctions(syntaxOf(path)))).toEqual([]);
 });
 
 test('a long function is found, inside another one too', () => {

@@ -80,11 +80,22 @@ export function eachNode(file: ts.SourceFile, visit: (node: ts.Node) => void): v
   ts.forEachChild(file, go);
 }
 
-/** What a file imports, exports again or loads with `import()`: project files by path, packages by what is written. */
+const specifiers = new Map<string, readonly string[]>();
+
+/** What a file imports, exports again or loads with `import()`, as it is written. */
+export function specifiersOf(path: string): readonly string[] {
+  let found = specifiers.get(path);
+  if (found === undefined) {
+    const { importedFiles } = ts.preProcessFile(textOf(path), true, true);
+    found = importedFiles.map(({ fileName }) => fileName);
+    specifiers.set(path, found);
+  }
+  return found;
+}
+
+/** Like `specifiersOf`, but project files are named by their path from the root. */
 export function importsOf(path: string): string[] {
-  return ts
-    .preProcessFile(textOf(path), true, true)
-    .importedFiles.map(({ fileName }) =>
-      fileName.startsWith('.') ? posix.join(posix.dirname(path), fileName) : fileName,
-    );
+  return specifiersOf(path).map((specifier) =>
+    specifier.startsWith('.') ? posix.join(posix.dirname(path), specifier) : specifier,
+  );
 }

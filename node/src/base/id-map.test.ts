@@ -1,3 +1,4 @@
+import { strictEqual } from 'node:assert';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import fc from 'fast-check';
@@ -20,23 +21,24 @@ test('behaves like a Map', () => {
       (operations, stride, isBig) => {
         const model = new Map<number | bigint, number>();
         const map = new IdMap<number | bigint, number>();
+        // Vitest's `expect` is too slow for every step.
         operations.forEach(({ kind, key: number }, i) => {
           const id = isBig ? BigInt(number * stride) : number * stride;
           if (kind === 'set') {
             model.set(id, i);
             map.set(id, i);
           } else if (kind === 'delete') {
-            expect(map.delete(id)).toBe(model.delete(id));
+            strictEqual(map.delete(id), model.delete(id));
           } else if (kind === 'take') {
-            expect(map.take(id)).toBe(model.get(id));
+            strictEqual(map.take(id), model.get(id));
             model.delete(id);
           } else {
             model.clear();
             map.clear();
           }
-          expect(map.has(id)).toBe(model.has(id));
-          expect(map.get(id)).toBe(model.get(id));
-          expect(map.size).toBe(model.size);
+          strictEqual(map.has(id), model.has(id));
+          strictEqual(map.get(id), model.get(id));
+          strictEqual(map.size, model.size);
         });
         expect([...map.values()]).toEqual([...model.values()]);
       },
@@ -59,7 +61,8 @@ test('handles thousands of insertions and deletions, gradually and in bulk', () 
 });
 
 test('unlike a Map, does not retain deleted entries until a full collection', () => {
-  const collectYoung = youngCollection();
+  const collect = garbageCollector();
+  const collectYoung = () => collect({ type: 'minor' });
   const keptBytes = (map: IdMap<number, object> | Map<number, object>): number => {
     const pass = (from: number, to: number): void => {
       for (let id = from; id < to; id++) {
@@ -67,6 +70,8 @@ test('unlike a Map, does not retain deleted entries until a full collection', ()
         map.delete(id - 10);
       }
     };
+    // A full collection that was already due would free other tests' garbage during the measurement.
+    collect({ type: 'major' });
     pass(0, 1000);
     for (let i = 0; i < 4; i++) collectYoung(); // what the map is made of grows old
     const before = process.memoryUsage().heapUsed;
@@ -78,10 +83,9 @@ test('unlike a Map, does not retain deleted entries until a full collection', ()
   expect(keptBytes(new Map())).toBeGreaterThan(1_000_000);
 });
 
-function youngCollection(): () => void {
+function garbageCollector() {
   setFlagsFromString('--expose-gc');
-  const gc = runInNewContext('gc') as (options: { type: 'minor' }) => void; // what the flag adds
-  return () => gc({ type: 'minor' });
+  return runInNewContext('gc') as (options: { type: 'minor' | 'major' }) => void;
 }
 
 test('keys chosen to collide do not collide under a secret factor', () => {

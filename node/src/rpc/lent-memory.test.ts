@@ -1,5 +1,7 @@
 // Pooled memory of a response that exceeds the socket buffer is always released, however the call
 // ends.
+import { subscribe, unsubscribe } from 'node:diagnostics_channel';
+import type { Socket } from 'node:net';
 import { afterEach, expect, test } from 'vitest';
 import { EncodedMessage, orEncoded } from '../wire/encoded.ts';
 import { PutRequest } from '../wire/gen/rpc.ts';
@@ -101,8 +103,13 @@ test('is released if the call is reset while the socket is full and nothing is w
 });
 
 test('is released immediately if the call is reset before any of it is sent', async () => {
+  // The kernel can take more from a full socket at any time, so the server's end is corked instead.
+  let accepted: Socket | undefined;
+  const onAccept = (message) => (accepted = message.socket);
+  subscribe('net.server.socket', onAccept);
   const client = await start();
-  client.socket.pause();
+  unsubscribe('net.server.socket', onAccept);
+  accepted!.cork();
   client.send(openWindow);
   ask(client);
   await expect.poll(() => responses.made).toBe(1);
