@@ -4,7 +4,7 @@ import { rejectFlags } from '../../node/src/terminal/arguments.ts';
 import { UsageError } from '../../node/src/terminal/errors.ts';
 import { textFlag, type FlagSpec, type Flags } from '../../node/src/terminal/flags.ts';
 import { TIMELINE, backupCommandsOf } from '../../node/src/kubectl/backup-commands.ts';
-import type { Command, Program } from '../../node/src/terminal/program.ts';
+import type { Command, Example, Program } from '../../node/src/terminal/program.ts';
 import type { Task } from '../../node/src/kubectl/task.ts';
 import {
   LEAF_ONLY,
@@ -31,7 +31,7 @@ const COMMANDS = {
 };
 export type CommandName = keyof typeof COMMANDS;
 
-const EXAMPLES: Readonly<Record<CommandName, readonly string[]>> = {
+const EXAMPLES: Readonly<Record<CommandName, readonly Example[]>> = {
   up: [
     'npm run kit -- up --target kind',
     {

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { runProgram, type Program } from './commands.ts';
+import { renamed, runProgram, type Program } from './commands.ts';
 import { textFlag } from './flags.ts';
 
 const ran: string[] = [];
@@ -72,4 +72,13 @@ test.each([
   expect([ran, process.exitCode]).toEqual([[], exitCode]);
   expect(printed).toContain(`Error: ${reason}`);
   expect(printed.trimEnd()).not.toContain('\n');
+});
+
+test('a renamed program has its name in the examples', () => {
+  const examples = ['tool get a', { caption: 'Get b', line: 'tool get b' }];
+  const program = { ...PROGRAM, commands: [{ ...PROGRAM.commands[0]!, examples }] };
+  expect(renamed(program, 'other').commands[0]?.examples).toEqual([
+    'other get a',
+    { caption: 'Get b', line: 'other get b' },
+  ]);
 });

@@ -14,9 +14,13 @@ export type { Command, Example, Program };
 
 /** The same program, with `name` in its help and errors. */
 export function renamed(program: Program, name: string): Program {
+  const rename = (example: Example): Example =>
+    typeof example === 'string'
+      ? example.replaceAll(program.name, name)
+      : { ...example, line: example.line.replaceAll(program.name, name) };
   const commands = program.commands.map((command) => ({
     ...command,
-    examples: (command.examples ?? []).map((example) => example.replaceAll(program.name, name)),
+    examples: (command.examples ?? []).map(rename),
   }));
   return { ...program, name, commands };
 }
