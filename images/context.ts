@@ -13,6 +13,7 @@ import {
   utimesSync,
   writeFileSync,
 } from 'node:fs';
+import { type } from 'node:os';
 import { dirname, join } from 'node:path';
 import type { Architecture } from './architecture.ts';
 import { nodeBinary, type LockedNode } from './node-binary.ts';
@@ -68,7 +69,7 @@ export function writeContext(
   const link = join(application, 'usr/local/bin/binnacle');
   symlinkSync(`../../${PROGRAM}`, link);
   // Only on macOS does the umask apply to a link.
-  if (process.platform === 'darwin') execFileSync('/bin/chmod', ['-h', '755', link]);
+  if (type() === 'Darwin') execFileSync('/bin/chmod', ['-h', '755', link]);
   const sbom = sbomTemplate({ version, nodeVersion: nodes.amd64.version, nodeHashes, packages });
   write(join(directory, 'sbom.json'), sbom);
   write(

@@ -4,6 +4,8 @@
 #
 #   unpack-libraries.sh ARCH SBOM-TEMPLATE IMAGE-ROOT
 set -eu
+# Podman's containers.conf can set another umask for build steps.
+umask 022
 architecture=$1 template=$2 root=$3
 packages='libc6 libgcc-s1 libstdc++6 libatomic1'
 downloads=$(mktemp -d)

@@ -4,6 +4,7 @@
 #
 #   add-etcd-files.sh ARCH BINNACLE-ROOT LAYER-ROOT
 set -eu
+umask 022
 architecture=$1 below=$2 root=$3
 sbom=usr/share/sbom/binnacle.cdx.json
 cd "$(mktemp -d)"

@@ -2,11 +2,12 @@
 import { rmSync, writeFileSync } from 'node:fs';
 import { brotliCompressSync, constants } from 'node:zlib';
 import { imageContents } from '../contents.ts';
+import { normalizePackageModes } from '../package-modes.ts';
 import { writeClientPackage } from './client-package.ts';
 import { writeDeclarations } from './declarations.ts';
 import { writeLibrary } from './library.ts';
 import { writeNodePackages } from './node-packages.ts';
-import { IMAGE_CONTENTS, LIBRARY, SERVER } from './paths.ts';
+import { CLIENT_PACKAGE, IMAGE_CONTENTS, LIBRARY, PROJECT, SERVER } from './paths.ts';
 import { writeServer } from './server-files.ts';
 
 rmSync(LIBRARY, { recursive: true, force: true });
@@ -18,3 +19,6 @@ writeFileSync(
   IMAGE_CONTENTS,
   brotliCompressSync(JSON.stringify(await imageContents()), { params }),
 );
+normalizePackageModes(CLIENT_PACKAGE);
+// This also changes files of the clone, such as README.md, which an installation must leave alone.
+if (process.env['npm_lifecycle_event'] === 'prepack') normalizePackageModes(PROJECT);
