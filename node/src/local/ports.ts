@@ -1,9 +1,11 @@
 // Checks that ports are free before anything starts, so that the error can name the key in
 // cluster.yaml.
-import { createServer } from 'node:net';
+import { connect, createServer } from 'node:net';
 import { PORT_STEP } from '../cluster-config/index.ts';
 import { Problem } from '../terminal/problem.ts';
 import { ordinalOf, type ClusterState, type MemberState } from './state.ts';
+
+const CONNECT_TIMEOUT_MS = 1000;
 
 /** @throws Problem listing each unavailable port, the member that needs it, and the fix */
 export async function checkPorts(
@@ -45,8 +47,34 @@ function describe(
   return `Port ${port} ${what}: ${member.name} needs it for its ${use}s (${origin}).`;
 }
 
-/** The error code if the port cannot be bound. */
-function tryPort(host: string, port: number): Promise<string | undefined> {
+/**
+ * The error code if the port is unavailable. Node.js sets SO_REUSEADDR, with which macOS binds
+ * 127.0.0.1 although another program listens on 0.0.0.0, and the reverse. One would then get the
+ * other's clients, so a port is free only if it also accepts no connection.
+ */
+async function tryPort(host: string, port: number): Promise<string | undefined> {
+  const code = await tryBind(host, port);
+  if (code !== undefined) return code;
+  const addresses = host === '0.0.0.0' || host === '::' ? ['127.0.0.1', '::1'] : [host];
+  for (const address of addresses) if (await isListening(address, port)) return 'EADDRINUSE';
+  return undefined;
+}
+
+function isListening(host: string, port: number): Promise<boolean> {
+  return new Promise((resolve) => {
+    const socket = connect({ host, port, timeout: CONNECT_TIMEOUT_MS });
+    const finish = (isAccepted: boolean): void => {
+      socket.destroy();
+      resolve(isAccepted);
+    };
+    // A socket connects to itself if the kernel happens to give it the same port.
+    socket.once('connect', () => finish(socket.localPort !== port));
+    socket.once('error', () => finish(false));
+    socket.once('timeout', () => finish(false));
+  });
+}
+
+function tryBind(host: string, port: number): Promise<string | undefined> {
   return new Promise((resolve) => {
     const server = createServer();
     server.once('error', (error: NodeJS.ErrnoException) => resolve(error.code ?? error.message));

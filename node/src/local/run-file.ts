@@ -1,5 +1,4 @@
 // Tracks the cluster's processes, for `status`, `stop` and a start after the supervisor was killed.
-import { execFileSync } from 'node:child_process';
 import { dirname } from 'node:path';
 import * as fs from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -9,6 +8,7 @@ import { LockedError, realWorld } from '../platform/index.ts';
 import { jsonRecordIn } from '../platform/json-record.ts';
 import { PRIVATE_MODE, readIfThere, writeAtomically } from './files.ts';
 import type { Paths } from './paths.ts';
+import { asInCommand, commandOf } from './process-command.ts';
 
 const ORPHAN_GRACE_MS = 10_000;
 
@@ -115,7 +115,9 @@ export async function runningSupervisor(
 export function runningMembers(paths: Paths, run: RunState | undefined): Map<string, number> {
   const known = run === undefined ? unrecordedMembers(paths) : Object.entries(run.pids);
   const isOurs = (name: string, command: string): boolean =>
-    name === ARCHIVER ? ARCHIVER_COMMAND.test(command) : command.includes(paths.dataDir(name));
+    name === ARCHIVER
+      ? ARCHIVER_COMMAND.test(command)
+      : command.includes(asInCommand(paths.dataDir(name)));
   return new Map(known.filter(([name, pid]) => isAlive(pid) && isOurs(name, commandOf(pid))));
 }
 
@@ -158,17 +160,5 @@ function signal(pid: number, name: NodeJS.Signals): void {
     process.kill(pid, name);
   } catch {
     // Already exited.
-  }
-}
-
-function commandOf(pid: number): string {
-  try {
-    return fs.readFileSync(`/proc/${pid}/cmdline`, 'utf8').replaceAll('\0', ' ');
-  } catch {
-    try {
-      return execFileSync('ps', ['-ww', '-o', 'command=', '-p', String(pid)], { encoding: 'utf8' });
-    } catch {
-      return '';
-    }
   }
 }
