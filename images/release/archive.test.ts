@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { tarEntries } from '../tar.ts';
+import { TAR_ENVIRONMENT } from '../testing/tar.ts';
 import { normalized } from './archive.ts';
 
 let directory: string;
@@ -23,7 +24,9 @@ function archive(seconds: number, umask: number): Buffer {
     chmodSync(path, mode & ~umask);
     utimesSync(path, seconds, seconds);
   }
-  const { status } = spawnSync('tar', ['-czf', 'all.tgz', 'a', 'run'], { cwd: directory });
+  // The default format of macOS's tar can add headers with access times, which npm and Helm omit.
+  const args = ['--format=ustar', '-czf', 'all.tgz', 'a', 'run'];
+  const { status } = spawnSync('tar', args, { cwd: directory, env: TAR_ENVIRONMENT });
   expect(status).toBe(0);
   return readFileSync(join(directory, 'all.tgz'));
 }
@@ -34,6 +37,7 @@ test('archives are reproducible regardless of time and umask', () => {
   expect(first.equals(second)).toBe(false);
   const made = normalized(first, 1_500_000_000);
   expect(made.equals(normalized(second, 1_500_000_000))).toBe(true);
+  expect(made.equals(normalized(archive(1_800_000_000, 0o002), 1_500_000_000))).toBe(true);
   const entries = [...tarEntries(gunzipSync(made))].map(({ path, mode, mtimeSeconds, data }) => [
     path,
     mode,

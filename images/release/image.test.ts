@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import type { ImageArchive } from '../archive.ts';
+import { TAR_ENVIRONMENT } from '../testing/tar.ts';
 import { withSharedLayers } from './image.ts';
 
 function layerOf(contents: string, mtimeSeconds: number): Buffer {
@@ -11,7 +12,7 @@ function layerOf(contents: string, mtimeSeconds: number): Buffer {
   onTestFinished(() => rmSync(directory, { recursive: true }));
   writeFileSync(join(directory, 'file'), contents);
   utimesSync(join(directory, 'file'), mtimeSeconds, mtimeSeconds);
-  return execFileSync('tar', ['-cf', '-', '-C', directory, 'file']);
+  return execFileSync('tar', ['-cf', '-', '-C', directory, 'file'], { env: TAR_ENVIRONMENT });
 }
 
 const imageOf = (...layers: Buffer[]): ImageArchive => ({

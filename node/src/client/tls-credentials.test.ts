@@ -1,21 +1,20 @@
-import { execFileSync } from 'node:child_process';
 import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { issue } from '../platform/testing/certificate-issuer.ts';
 import type { TlsPem } from './options.ts';
 import { TlsContext } from './tls-credentials.ts';
 
 let directory = '';
 const path = (name: string): string => join(directory, name);
 
-beforeAll(() => {
+beforeAll(async () => {
   directory = mkdtempSync(join(tmpdir(), 'binnacle-client-tls-'));
   for (const name of ['old', 'new']) {
-    const key = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes'];
-    const files = ['-keyout', `${name}.key`, '-out', `${name}.crt`];
-    const args = ['req', '-x509', ...key, ...files, '-days', '2', '-subj', `/CN=${name}`];
-    execFileSync('openssl', args, { cwd: directory, stdio: 'pipe' });
+    const { cert, key } = await issue({ name: `CN=${name}` });
+    writeFileSync(path(`${name}.crt`), cert);
+    writeFileSync(path(`${name}.key`), key);
   }
 });
 afterAll(() => rmSync(directory, { recursive: true }));

@@ -9,7 +9,7 @@ import { Paths } from './paths.ts';
 import { stopProcesses, isAlive, runningMembers, runningSupervisor } from './run-file.ts';
 
 const isLinux = process.platform === 'linux';
-if (!isLinux) console.log(`skipped: zombies are told apart on Linux only`);
+if (!isLinux) console.log(`skipped: only Linux shows zombies and the owners of locks in /proc`);
 
 it.skipIf(!isLinux)('treats a zombie process as exited', async () => {
   // The shell execs a program that never reaps its child.

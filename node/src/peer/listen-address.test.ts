@@ -15,8 +15,9 @@ test('0.0.0.0 listens on all addresses, including IPv6', async () => {
   members = [member];
   await member.listen('http://0.0.0.0:0');
   const { port } = new URL(member.url);
+  // macOS also has fe80::1, which needs a zone that a URL cannot hold.
   const loopback = Object.values(networkInterfaces()).flatMap((addresses) =>
-    (addresses ?? []).filter(({ internal }) => internal),
+    (addresses ?? []).filter(({ internal, scopeid }) => internal && !scopeid),
   );
   expect(loopback.length).toBeGreaterThan(0);
   for (const { address, family } of loopback) {

@@ -12,6 +12,7 @@ const isMounted = tryToMount();
 
 function tryToMount(): boolean {
   try {
+    if (process.platform !== 'linux') throw new Error('the test requires Linux');
     const options = `size=${4 * PAGE_BYTES},mode=0700`;
     execFileSync('mount', ['-t', 'tmpfs', '-o', options, 'tmpfs', directory], { stdio: 'pipe' });
     return true;

@@ -4,7 +4,7 @@ import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { LockedError } from './file-lock.ts';
 import { realClock, realRandom } from './real-clock.ts';
 import { RealDisk } from './real-disk.ts';
@@ -72,15 +72,21 @@ test('a single sync blocks once the disk is known to be fast, and reports errors
     await synced;
     return wasOver;
   };
-  expect(await isInPlace()).toBe(false);
-  // A busy disk may need some more to be quick several times in a row.
-  await vi.waitUntil(isInPlace, { timeout: 100_000, interval: 1 });
+  // The clock is simulated, because the real disk may never be fast: macOS flushes the drive's cache.
+  const nowMs = performance.now();
+  const clock = vi.spyOn(performance, 'now').mockReturnValue(nowMs);
+  onTestFinished(() => clock.mockRestore());
+  clock.mockReturnValueOnce(nowMs - 1000); // a slow sync
+  await file.datasync(true);
+  const inPlace: boolean[] = [];
+  for (let i = 0; i < 9; i++) inPlace.push(await isInPlace());
+  expect(inPlace).toEqual([...Array(8).fill(false), true]);
   await file.close();
   await expect(file.datasync(true)).rejects.toMatchObject({ code: 'EBADF' });
   await expect(file.datasync()).rejects.toMatchObject({ code: 'EBADF' });
 });
 
-test('writes shorter and longer than a page follow each other, and a full device is an error for both', async () => {
+test('writes shorter and longer than a page follow each other', async () => {
   const file = await disk.open(join(directory, 'f'), 'create');
   const lengths = [1, 4095, 4096, 10_000, 0, 700];
   let position = 0;
@@ -93,7 +99,10 @@ test('writes shorter and longer than a page follow each other, and a full device
   expect(file.readAt(content, 0)).toBe(position);
   expect(expected.equals(content)).toBe(true);
   await file.close();
+});
 
+test('a full device is an error for short and long writes', async ({ skip }) => {
+  skip(!fs.existsSync('/dev/full'), 'only Linux has /dev/full');
   const full = await disk.open('/dev/full', 'readWrite');
   for (const length of [10, 10_000]) {
     await expect(full.writeAt(new Uint8Array(length), 0)).rejects.toMatchObject({ code: 'ENOSPC' });
@@ -177,8 +186,10 @@ test('a lock is released when its process dies, and the error names the holder',
   await (await disk.lock(path)).release();
 });
 
-test('a lock fails while another program holds a flock, as etcd does on its database', async () => {
-  if (process.platform !== 'linux') return; // nowhere else are the locks of others to be seen
+test('a lock fails while another program holds a flock, as etcd does on its database', async ({
+  skip,
+}) => {
+  skip(process.platform !== 'linux', 'only Linux has flock(1) and /proc/locks');
   const [path, foreign] = [join(directory, 'lock'), join(directory, 'db')];
   await (await disk.lock(path, foreign)).release();
   // Holds the lock until its input ends.

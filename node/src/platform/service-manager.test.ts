@@ -1,16 +1,18 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, expect, test, vi } from 'vitest';
+import { afterAll, beforeEach, expect, test, vi } from 'vitest';
 import { SILENT_LOGGER } from '../base/index.ts';
 import { feedWatchdog, notifyServiceManager } from './service-manager.ts';
 import { NotifySocket } from './testing/notify-socket.ts';
+
+beforeEach(({ skip }) => skip(process.platform !== 'linux', 'only Linux has systemd'));
 
 const directory = mkdtempSync(join(tmpdir(), 'binnacle-notify-'));
 afterAll(() => rmSync(directory, { recursive: true }));
 
 // The longest socket path: 108 bytes including the terminator.
-const longPath = join(directory, 'n'.repeat(107 - directory.length - 1));
+const longPath = join(directory, 'n'.repeat(Math.max(1, 107 - Buffer.byteLength(directory) - 1)));
 
 /** The errors that are logged while the state is sent. */
 async function errorsOf(environment: Record<string, string>): Promise<unknown[]> {

@@ -3,8 +3,6 @@ import { SILENT_LOGGER } from '../base/index.ts';
 import { realWorld } from '../platform/index.ts';
 import { ProbePort, type ProbeState } from './probe-port.ts';
 
-// The port is fixed, so the test needs its own address.
-const HOST = '127.0.73.1';
 const STARTING: ProbeState = {
   startProblem: 'waiting for the policy',
   readyProblem: undefined,
@@ -24,15 +22,16 @@ const RUNNING: ProbeState = {
 
 let state: ProbeState;
 let port: ProbePort;
+let url: string;
 
 beforeEach(async () => {
   port = new ProbePort(realWorld().clock, SILENT_LOGGER, () => state);
-  await port.listen(HOST);
+  url = `http://127.0.0.1:${await port.listen('127.0.0.1', 0)}`;
 });
 afterEach(() => port.close());
 
 async function ask(path: string): Promise<string> {
-  const response = await fetch(`http://${HOST}:2381${path}`);
+  const response = await fetch(`${url}${path}`);
   return `${response.status} ${(await response.text()).trim()}`;
 }
 

@@ -53,8 +53,9 @@ export class ProbePort {
     });
   }
 
-  async listen(host: string): Promise<void> {
-    await this.server.listen({ host, port: PROBE_PORT });
+  /** @returns the bound port */
+  async listen(host: string, port = PROBE_PORT): Promise<number | undefined> {
+    return (await this.server.listen({ host, port })).port;
   }
 
   async close(): Promise<void> {

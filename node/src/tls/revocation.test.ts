@@ -1,5 +1,5 @@
 // Revoked certificates, on each port that requests client certificates.
-import { execFileSync } from 'node:child_process';
+import type { X509Certificate } from 'node:crypto';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import https from 'node:https';
 import { tmpdir } from 'node:os';
@@ -7,14 +7,21 @@ import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
 import { SILENT_LOGGER } from '../base/index.ts';
 import { TestMember } from '../peer/testing/harness.ts';
+import {
+  expiredCrl,
+  extension,
+  issue,
+  type Issued,
+  type Wanted,
+} from '../platform/testing/certificate-issuer.ts';
 import { RpcServer, type HttpHandler } from '../rpc/index.ts';
 import { testClock } from '../rpc/testing/fixture.ts';
 import { clientSecurity, openCertificates, peerTlsOf, type Certificates } from './certificates.ts';
+import { revocationCheck } from './revocation.ts';
 import type { ServerConfig } from '../server-flags/config.ts';
 import { buildConfig } from '../server-flags/build-config.ts';
 
 const URL_OF_CLIENTS = 'https://127.0.0.1:1';
-const NEW_KEY = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes'];
 const LIMITS = {
   maxRequestBytes: 1024,
   maxConcurrentStreams: 10,
@@ -25,52 +32,28 @@ const LIMITS = {
 };
 
 let directory = '';
-const openssl = (...words: string[]): void =>
-  void execFileSync('openssl', words, { cwd: directory, stdio: 'pipe' });
 const read = (name: string): string => readFileSync(join(directory, name), 'utf8');
 
-function issue(name: string, issuer: string, extensions: string): void {
-  const request = ['-keyout', `${name}.key`, '-out', `${name}.csr`, '-subj', `/CN=${name}`];
-  openssl('req', ...NEW_KEY, ...request);
-  writeFileSync(join(directory, `${name}.ext`), extensions);
-  const by = ['-CA', `${issuer}.crt`, '-CAkey', `${issuer}.key`, '-CAcreateserial'];
-  const files = ['-in', `${name}.csr`, '-out', `${name}.crt`, '-extfile', `${name}.ext`];
-  openssl('x509', '-req', '-days', '2', ...by, ...files);
-}
-
-/** Writes a long-expired CRL in DER, the format that etcd reads. */
-function revoke(name: string, issuer: string): void {
-  const settings = `[ca]\ndefault_ca=own\n[own]\ndatabase=${issuer}.index\ndefault_md=sha256\n`;
-  writeFileSync(join(directory, 'ca.conf'), settings);
-  writeFileSync(join(directory, `${issuer}.index`), '');
-  const by = ['-config', 'ca.conf', '-keyfile', `${issuer}.key`, '-cert', `${issuer}.crt`];
-  openssl('ca', ...by, '-revoke', `${name}.crt`);
-  const times = ['-crl_lastupdate', '20200101000000Z', '-crl_nextupdate', '20200102000000Z'];
-  openssl('ca', ...by, '-gencrl', ...times, '-out', 'list.pem');
-  openssl('crl', '-in', 'list.pem', '-outform', 'DER', '-out', `without-${name}.crl`);
+async function write(name: string, wanted: Wanted): Promise<Issued> {
+  const issued = await issue({ name: `CN=${name}`, ...wanted });
+  writeFileSync(join(directory, `${name}.crt`), issued.cert);
+  writeFileSync(join(directory, `${name}.key`), issued.key);
+  return issued;
 }
 
 /** Root → department → good, bad; root → closed → orphan. */
-beforeAll(() => {
+beforeAll(async () => {
   directory = mkdtempSync(join(tmpdir(), 'binnacle-revocation-'));
-  openssl(
-    'req',
-    '-x509',
-    ...NEW_KEY,
-    '-keyout',
-    'root.key',
-    '-out',
-    'root.crt',
-    '-subj',
-    '/CN=root',
-  );
-  const authority = 'basicConstraints=CA:TRUE\nkeyUsage=keyCertSign,cRLSign\n';
-  for (const name of ['department', 'closed']) issue(name, 'root', authority);
-  const leaf = 'subjectAltName=IP:127.0.0.1\n';
-  for (const name of ['good', 'bad']) issue(name, 'department', leaf);
-  issue('orphan', 'closed', leaf);
-  revoke('bad', 'department');
-  revoke('closed', 'root');
+  const ca = [extension.ca(), extension.keyUsage('keyCertSign', 'cRLSign')];
+  const root = await write('root', { extensions: ca });
+  const department = await write('department', { issuer: root, extensions: ca });
+  const closed = await write('closed', { issuer: root, extensions: ca });
+  const leaf = [extension.names('ip:127.0.0.1')];
+  await write('good', { issuer: department, extensions: leaf });
+  const bad = await write('bad', { issuer: department, extensions: leaf });
+  await write('orphan', { issuer: closed, extensions: leaf });
+  writeFileSync(join(directory, 'without-bad.crl'), await expiredCrl(department, bad));
+  writeFileSync(join(directory, 'without-closed.crl'), await expiredCrl(root, closed));
 });
 afterAll(() => rmSync(directory, { recursive: true }));
 
@@ -156,4 +139,19 @@ test('a file that is not a CRL is rejected by name', async () => {
   const list = readFileSync(join(directory, 'without-bad.crl'));
   writeFileSync(join(directory, 'half.crl'), list.subarray(0, list.length / 2));
   await expect(configured('half.crl')).rejects.toThrow('half.crl is not a valid certificate rev');
+});
+
+/** From `openssl ca -gencrl`. It revokes the serial number 0A1B. */
+const VERSION_1_LIST = `-----BEGIN X509 CRL-----
+MIGXMEswBQYDK2VwMA0xCzAJBgNVBAMMAmNhFw0yMDAxMDEwMDAwMDBaFw0yMDAx
+MDIwMDAwMDBaMBUwEwICChsXDTIwMDEwMTAwMDAwMFowBQYDK2VwA0EAoqNdTF8d
+SBn+qVt0to+Yg0qEv0xXkekn1wSHSmlEA8D8dJ78XlBiJae6zurqkxyAjR7WshcN
+tyqlYw0RjKRXAQ==
+-----END X509 CRL-----`;
+
+test("OpenSSL's default list, which has no version field, is read", () => {
+  const check = revocationCheck('list.pem', Buffer.from(VERSION_1_LIST));
+  const shown = (serialNumber: string) => ({ serialNumber }) as X509Certificate;
+  expect(check(shown('0A1B'))).toContain('0a1b revoked');
+  expect(check(shown('0A1C'))).toBeUndefined();
 });

@@ -24,7 +24,8 @@ test('a process that started meanwhile counts from nothing, one that ended does 
   expect(used(before, after)).toMatchObject(usage(20, 3));
 });
 
-test('the CPU of a child counts once it has exited', () => {
+test('the CPU of a child counts once it has exited', ({ skip }) => {
+  skip(process.platform !== 'linux', "the benchmarks read CPU times from Linux's /proc");
   const burn =
     'const us = () => process.cpuUsage().user + process.cpuUsage().system; while (us() < 200_000); us()';
   const beforeUs = endedChildrenCpuUs();

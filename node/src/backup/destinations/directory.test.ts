@@ -54,7 +54,8 @@ test('a failing source leaves no file, and its error is rethrown', async () => {
   expect(readdirSync(directory)).toEqual([]);
 });
 
-test('a full disk gives an actionable error and leaves no partial file', async () => {
+test('a full disk gives an actionable error and leaves no partial file', async ({ skip }) => {
+  skip(!existsSync('/dev/full'), 'only Linux has /dev/full');
   const part = join(directory, `a-${process.pid}.part`);
   symlinkSync('/dev/full', part);
   const destination = new DirectoryDestination(directory);

@@ -53,6 +53,20 @@ export async function issue(wanted: Wanted): Promise<Issued> {
   return { name, keys, cert: `${certificate.toString('pem')}\n`, key };
 }
 
+/** A long-expired revocation list in DER, the format that etcd reads. */
+export async function expiredCrl(issuer: Issued, revoked: Issued): Promise<Buffer> {
+  const signingKey = issuer.keys.privateKey;
+  const list = await x509.X509CrlGenerator.create({
+    issuer: issuer.name,
+    thisUpdate: new Date('2020-01-01'),
+    nextUpdate: new Date('2020-01-02'),
+    entries: [{ serialNumber: new x509.X509Certificate(revoked.cert).serialNumber }],
+    signingKey,
+    signingAlgorithm: { name: signingKey.algorithm.name, hash: 'SHA-256' },
+  });
+  return Buffer.from(list.rawData);
+}
+
 function newKeys(rsaBits: number | undefined): Promise<webcrypto.CryptoKeyPair> {
   const publicExponent = Uint8Array.of(1, 0, 1);
   const algorithm =

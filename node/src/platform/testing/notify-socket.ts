@@ -1,6 +1,7 @@
 // A fake systemd $NOTIFY_SOCKET. It uses libc, because Node.js has no Unix datagram sockets.
 import { dlopen } from 'node:ffi';
 
+// Linux values. On macOS, 0x40 is MSG_WAITALL, with which `received` would block forever.
 const AF_UNIX = 1;
 const SOCK_DGRAM = 2;
 const MSG_DONTWAIT = 0x40;
@@ -17,6 +18,7 @@ export class NotifySocket implements Disposable {
 
   /** @param name a path, or @ followed by an abstract name */
   constructor(name: string) {
+    if (process.platform !== 'linux') throw new Error('NotifySocket requires Linux');
     const path = name.startsWith('@') ? `\0${name.slice(1)}` : `${name}\0`;
     const address = Buffer.concat([Buffer.from([AF_UNIX, 0]), Buffer.from(path)]);
     if (c.bind(this.#descriptor, address, address.length) !== 0)

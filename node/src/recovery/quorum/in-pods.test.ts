@@ -94,7 +94,8 @@ test('replacing a pending request needs --force, unless its survivor is lost', (
 });
 
 test('pods are queried at their pod IP, because DNS can return stale addresses', async () => {
-  const address = '127.0.78.1';
+  // The port is fixed, so an address of its own avoids conflicts. Only Linux has more than one.
+  const address = process.platform === 'linux' ? '127.0.78.1' : '127.0.0.1';
   const reply = { memberId: '1', clusterId: 'c1', name: 'b-0', members: [], lastIndex: 7 };
   const pod = createServer((_, response) => response.end(JSON.stringify(reply)));
   pod.listen(PROBE_PORT, address);

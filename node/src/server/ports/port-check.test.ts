@@ -9,22 +9,32 @@ import { assertPortsFree, bindTargetOf } from './port-check.ts';
 let taken: Server | undefined;
 afterEach(() => void taken?.close());
 
-/** Returns a port that is in use on all addresses. */
-async function takenPort(): Promise<number> {
+/** Returns a port that is in use on `host`, or on all addresses. */
+async function takenPort(host?: string): Promise<number> {
   const server = createServer();
   taken = server;
-  await new Promise<void>((resolve) => server.listen(0, resolve));
+  await new Promise<void>((resolve) => server.listen({ host, port: 0 }, resolve));
   return (server.address() as AddressInfo).port; // a listening TCP server
 }
 
-test('a port in use is reported with its URL', async () => {
+test.each([
+  ['127.0.0.1', '127.0.0.1'],
+  ['localhost', '127.0.0.1'],
+  ['0.0.0.0', undefined],
+])('a port in use on %s is reported with its URL', async (host, bound) => {
+  const url = `http://${host}:${await takenPort(bound)}`;
+  await expect(assertPortsFree([url])).rejects.toThrow(
+    `cannot listen on ${url}: the address is already in use by another process`,
+  );
+});
+
+test('a wildcard address conflicts with a specific one', async ({ skip }) => {
+  skip(process.platform !== 'linux', 'only Linux rejects overlapping listen addresses');
   const port = await takenPort();
-  for (const host of ['127.0.0.1', '0.0.0.0', 'localhost']) {
-    const url = `http://${host}:${port}`;
-    await expect(assertPortsFree([url])).rejects.toThrow(
-      `cannot listen on ${url}: the address is already in use by another process`,
-    );
-  }
+  const urls = [`http://0.0.0.0:${port}`, `http://127.0.0.1:${port}`];
+  await expect(assertPortsFree(urls.slice(1))).rejects.toThrow('is already in use');
+  await new Promise((resolve) => taken?.close(resolve));
+  await expect(assertPortsFree(urls)).rejects.toThrow('or by another listen URL');
 });
 
 test('a connection during the check does not block it', async () => {
@@ -51,7 +61,7 @@ test('a connection during the check does not block it', async () => {
 test('conflicting URLs are reported and leave nothing bound', async () => {
   const port = await takenPort();
   await new Promise((resolve) => taken?.close(resolve));
-  const urls = [`http://0.0.0.0:${port}`, `http://127.0.0.1:${port}`];
+  const urls = [`http://localhost:${port}`, `http://127.0.0.1:${port}`];
   await expect(assertPortsFree(urls)).rejects.toThrow('or by another listen URL');
   await assertPortsFree(urls.slice(0, 1));
   await assertPortsFree(urls.slice(1));
