@@ -146,6 +146,18 @@ describe('where settings come from', () => {
   });
 });
 
+test('an empty --config-file is logged before the member listens', async () => {
+  cluster = await startCluster();
+  const { clientUrl: taken } = cluster.member(0);
+  const [peerPort] = await freePorts(1);
+  const { stderr } = await runBinnacle([
+    ...['--config-file', '', '--data-dir', join(directory, 'no-file')],
+    ...['--listen-client-urls', taken, '--advertise-client-urls', taken],
+    ...['--listen-peer-urls', `http://127.0.0.1:${peerPort}`],
+  ]);
+  expect(stderr).toMatch(/"warn".*--config-file is empty; TLS is off/);
+});
+
 test('writes over the quota are rejected until space is reclaimed and the alarm is disarmed', async () => {
   cluster = await startCluster({ flags: ['--quota-backend-bytes', String(2 ** 21)] });
   const caller = callerOf(cluster);
