@@ -1,9 +1,9 @@
 // Orders scaling, rollouts and volume moves. The leader and the reconciler both follow `nextChange`, so
 // neither waits for the other.
-import { isOutdated } from './member-pods.ts';
+import { isOutdated, revisionOf } from './member-pods.ts';
 import type { PersistentVolumeClaim, Pod, StatefulSet } from './types.ts';
 import { MOVING, storageGenerationOf } from './volume-marks.ts';
-import { fits, lastPodOf, schedulingFailure } from './volume-placement.ts';
+import { fits, lastPodOf, requestedPlacement, schedulingFailure } from './volume-placement.ts';
 
 export interface MemberObjects {
   readonly pod: Pod | undefined;
@@ -58,10 +58,13 @@ export function isMisplaced({ pod, claim }: MemberObjects, cluster: ClusterObjec
     return false;
   if (!isMoveRequested(cluster)) return false;
   const wanted = spec?.template?.spec;
-  if (pod?.spec?.nodeName !== undefined)
-    return isOutdated(pod, status?.updateRevision) && !fits(pod.spec, wanted);
   const last = lastPodOf(claim);
+  if (pod?.spec?.nodeName !== undefined) {
+    const running = { revision: revisionOf(pod) ?? '', placement: pod.spec };
+    const placement = requestedPlacement(last, running);
+    return isOutdated(pod, status?.updateRevision) && !fits(placement, wanted);
+  }
   if (last !== undefined)
-    return last.revision !== status?.updateRevision && !fits(last.placement, wanted);
+    return last.revision !== status?.updateRevision && !fits(requestedPlacement(last), wanted);
   return schedulingFailure(pod) !== undefined && !isOutdated(pod!, status?.updateRevision);
 }

@@ -3,6 +3,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { PersistentVolumeClaim, Pod, PodPlacement, PodTemplate } from './types.ts';
 
+type Toleration = NonNullable<PodPlacement['tolerations']>[number];
+
 /** On a claim: a `LastPod`, as JSON. */
 export const LAST_POD = 'binnacle.dev/last-pod';
 
@@ -37,6 +39,30 @@ export function placementOf(spec: PodPlacement = {}): PodPlacement {
   };
 }
 
+/**
+ * The placement of a claim's pod, without the tolerations that admission added to it. Admission adds
+ * them to the next pod too, so a template that lacks them excludes no node. They can be recognized
+ * only if the claim records a template.
+ * @param pod defaults to the recorded pod
+ */
+export function requestedPlacement(
+  last: LastPod | undefined,
+  pod: Pick<LastPod, 'revision' | 'placement'> | undefined = last,
+): PodPlacement {
+  const placement = placementOf(pod?.placement);
+  const template = last?.template?.spec;
+  if (last === undefined || template === undefined) return placement;
+  const isAdded = (toleration: Toleration): boolean => {
+    if (hasToleration(template, toleration)) return false;
+    // A pod of another revision may have a new toleration from its own template.
+    return pod?.revision === last.revision || hasToleration(last.placement, toleration);
+  };
+  return { ...placement, tolerations: placement.tolerations?.filter((one) => !isAdded(one)) ?? [] };
+}
+
+const hasToleration = ({ tolerations = [] }: PodPlacement, wanted: Toleration): boolean =>
+  tolerations.some((one) => isDeepStrictEqual(one, wanted));
+
 /** Whether `wanted` certainly allows every node that `known` does. */
 export function fits(known: PodPlacement, wanted: PodPlacement | undefined): boolean {
   const [from, to] = [placementOf(known), placementOf(wanted)];
@@ -44,9 +70,7 @@ export function fits(known: PodPlacement, wanted: PodPlacement | undefined): boo
   return (
     Object.entries(to.nodeSelector ?? {}).every(([key, is]) => from.nodeSelector?.[key] === is) &&
     (!hasAffinity || isDeepStrictEqual(from.affinity, to.affinity)) &&
-    (from.tolerations ?? []).every((one) =>
-      to.tolerations?.some((other) => isDeepStrictEqual(one, other)),
-    )
+    (from.tolerations ?? []).every((one) => hasToleration(to, one))
   );
 }
 
