@@ -1,5 +1,5 @@
 // The task for the membership. Members join and leave on their own, so it mostly reports.
-import { MAX_MEMBERS, PERSISTENT_VOLUME_CLAIMS } from '../../kubernetes/index.ts';
+import { MAX_MEMBERS, PERSISTENT_VOLUME_CLAIMS, type KitFile } from '../../kubernetes/index.ts';
 import { claimName } from '../names.ts';
 import {
   WaitTimer,
@@ -13,12 +13,16 @@ import {
   type TaskDeps,
   type TaskOptions,
 } from '../task.ts';
-import { obstaclesAmong, surplusMembers, viewsOf } from '../volumes/health.ts';
+import { obstaclesAmong, surplusMembers, viewsOf, type Obstacle } from '../volumes/health.ts';
 import { observeCluster, type ClusterState } from '../volumes/observe.ts';
 import { admitPinnedMembers } from './pinned-members.ts';
 
+/** A deployment writes the configuration and the StatefulSet one at a time, within about this long. */
+const DEPLOYMENT_MS = 120_000;
+
 export function membersTask(deps: TaskDeps, { gateTimeoutMs }: TaskOptions): Task {
   const timer = new WaitTimer(deps.now);
+  const replicasTimer = new WaitTimer(deps.now);
   return {
     async step({ kit, isNew }) {
       if (isNew) timer.reset();
@@ -26,7 +30,11 @@ export function membersTask(deps: TaskDeps, { gateTimeoutMs }: TaskOptions): Tas
       if (state === undefined) return deferred(`waiting until StatefulSet ${kit.name} exists`);
       const pods = state.members.map(({ pod }) => pod);
       await admitPinnedMembers(deps, kit, state.set, pods);
-      const outcome = assess(state, await quorumRemedy(deps, state));
+      const unchangedMs = replicasTimer.elapsedMs(`${pods.length} of ${replicasOf(kit)}`);
+      const outcome =
+        pods.length === replicasOf(kit)
+          ? assess(state, await quorumRemedy(deps, state))
+          : replicasDiffer(state, unchangedMs);
       const isCopying = obstaclesAmong(state.members, state).some((one) => one.isCopying);
       if (outcome.reason !== 'Progressing' || isCopying) timer.reset();
       return timer.elapsedMs(outcome.reason) > gateTimeoutMs ? failed(outcome.message) : outcome;
@@ -46,17 +54,28 @@ async function quorumRemedy({ api }: TaskDeps, { kit, members }: ClusterState): 
   return `. There is no quorum. If members was lowered while the cluster was stopped, set it back to ${before}, and lower it once the cluster is healthy`;
 }
 
+const replicasOf = (kit: KitFile): number => (kit.stopped === true ? 0 : kit.members);
+
+const textOf = (obstacles: readonly Obstacle[]): string =>
+  obstacles.map(({ text }) => text).join('; ');
+
+function replicasDiffer({ kit, members }: ClusterState, forMs: number): Outcome {
+  const difference = `the StatefulSet has ${members.length} replicas instead of ${replicasOf(kit)}`;
+  if (forMs < DEPLOYMENT_MS) return progressing(difference);
+  return progressing(
+    `${difference}; if no deployment is in progress, apply the configuration again`,
+  );
+}
+
 function assess(state: ClusterState, remedy: string): Outcome {
   const { kit, set, members } = state;
-  const wanted = kit.stopped === true ? 0 : kit.members;
-  if (members.length !== wanted)
-    return progressing(
-      `the StatefulSet has ${members.length} replicas instead of ${wanted}; if no deployment is in progress, apply the configuration again`,
-    );
+  const wanted = replicasOf(kit);
   if (wanted > 0 && state.awaitsRestore) return deferred('waiting until a backup is restored');
-  const causes = obstaclesAmong(members, state).map(({ text }) => text);
-  const working = `${wanted - causes.length} of ${wanted} healthy`;
-  if (causes.length > 0) return progressing(`${working}: ${causes.join('; ')}${remedy}`);
+  const obstacles = obstaclesAmong(members, state);
+  const unhealthy = obstacles.filter(({ isServing }) => !isServing);
+  const working = `${wanted - unhealthy.length} of ${wanted} healthy`;
+  if (unhealthy.length > 0) return progressing(`${working}: ${textOf(unhealthy)}${remedy}`);
+  if (obstacles.length > 0) return progressing(`${working}, but ${textOf(obstacles)}`);
   if (surplusMembers(members) > 0 || (set.status?.replicas ?? 0) > wanted)
     return progressing(waitingText('the surplus members have stopped', []));
   return upToDate(wanted === 0 ? 'stopped' : working);

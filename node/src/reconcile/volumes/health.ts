@@ -14,6 +14,8 @@ export interface Obstacle {
   readonly unboundClaim?: string;
   /** The member is receiving the database, which takes as long as the data requires. */
   readonly isCopying?: boolean;
+  /** The member serves clients. A broken link impairs both ends, so another may be the cause. */
+  readonly isServing?: boolean;
 }
 
 /** The views that a quorum has confirmed. */
@@ -45,9 +47,13 @@ export function obstaclesAmong(slots: readonly Slot[], state: ClusterState): Obs
     }
     if (!views.every(({ voters }) => voters.includes(ordinal)))
       return { text: `${name} is not a voting member yet` };
-    if (views.some(({ impaired }) => impaired.includes(ordinal)))
-      return { text: `${name} is stalled, or cannot reach every member` };
-    return [];
+    const doubting = views.filter(({ impaired }) => impaired.includes(ordinal));
+    if (doubting.length === 0) return [];
+    return {
+      text: `${name} is stalled, or cannot reach every member`,
+      // If only this member is impaired, the cause is not a link.
+      isServing: doubting.every(({ impaired }) => impaired.length > 1),
+    };
   });
 }
 

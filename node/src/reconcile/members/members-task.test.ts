@@ -1,0 +1,68 @@
+import { expect, test } from 'vitest';
+import { PODS, STATEFUL_SETS, type PodReport } from '../../kubernetes/index.ts';
+import { testKit } from '../testing/kit.ts';
+import { MemoryApi } from '../testing/memory-api.ts';
+import { membersTask } from './members-task.ts';
+
+const ALL = [0, 1, 2, 3, 4];
+
+const serving = (impaired: number[], voters = ALL): PodReport => ({
+  problem: null,
+  blankClaim: null,
+  cluster: { voters, learners: [], impaired, databaseBytes: 1 },
+});
+
+function cluster(reports: PodReport[]) {
+  const api = new MemoryApi();
+  const clock = { nowMs: 0 };
+  api.put(STATEFUL_SETS, { metadata: { name: 'binnacle' }, spec: { replicas: reports.length } });
+  for (const ordinal of reports.keys())
+    api.put(PODS, {
+      metadata: { name: `binnacle-${ordinal}` },
+      spec: { nodeName: 'node' },
+      status: { phase: 'Running', podIP: `${ordinal}` },
+    });
+  const deps = {
+    api,
+    queryPod: (address: string) => Promise.resolve(reports[Number(address)]!),
+    now: () => new Date(clock.nowMs),
+    print: () => {},
+    emitEvent: () => Promise.resolve(),
+  };
+  const task = membersTask(deps, { gateTimeoutMs: 600_000 });
+  const step = (members = reports.length) =>
+    task.step({ kit: testKit({}, members), isNew: false, reissue: [] });
+  return { step, clock };
+}
+
+test('a slow member whose links are all broken is the only one that is not healthy', async () => {
+  const slow = { problem: 'the member cannot reach a quorum', blankClaim: null, cluster: null };
+  const others = Array.from({ length: 4 }, () => serving(ALL));
+  expect(await cluster([...others, slow]).step()).toEqual({
+    reason: 'Progressing',
+    message: '4 of 5 healthy: binnacle-4: the member cannot reach a quorum',
+  });
+});
+
+test('a member that only the others see as stalled is not healthy', async () => {
+  const others = Array.from({ length: 4 }, () => serving([4]));
+  const { message } = await cluster([...others, serving([])]).step();
+  expect(message).toMatch(/^4 of 5 healthy: binnacle-4 is stalled/);
+});
+
+test('a broken link between serving members still holds up a deployment', async () => {
+  const { reason, message } = await cluster(ALL.map(() => serving([1, 3]))).step();
+  expect(reason).toBe('Progressing');
+  expect(message).toMatch(/^5 of 5 healthy, but binnacle-1 .*; binnacle-3 /);
+});
+
+test('only a lasting difference in replicas gets the advice to deploy again', async () => {
+  const voters = [0, 1, 2];
+  const { step, clock } = cluster(voters.map(() => serving([], voters)));
+  await step(3);
+  clock.nowMs += 3_600_000;
+  expect((await step(3)).reason).toBe('UpToDate');
+  expect((await step(5)).message).toBe('the StatefulSet has 3 replicas instead of 5');
+  clock.nowMs += 180_000;
+  expect((await step(5)).message).toContain('apply the configuration again');
+});
