@@ -9,7 +9,7 @@ export { openDestination } from './destinations/open-destination.ts';
 export { kitDestination } from './destinations/urls.ts';
 export { keyIdsOf, readKeyFile, type SealingKey } from './encryption.ts';
 export { BackupError, isBackupError, unlessImmutable } from './errors.ts';
-export { startedAtMs, type Manifest } from './manifest.ts';
+export { heldBy, startedAtMs, type Manifest } from './manifest.ts';
 export { isOwnedBy, ownedBy, ownerText, type Owner } from './owner.ts';
 export { coverageOf, keyUsage, type Coverage } from './archive/coverage.ts';
 export {

@@ -99,6 +99,15 @@ export interface Manifest {
   readonly amendments?: readonly number[] | undefined;
 }
 
+/**
+ * What a restore of the backup yields. Writes continue while a snapshot starts, so until it is
+ * verified, only the state just before it is known.
+ */
+export const heldBy = ({ verified, content }: Manifest): ContentMark => ({
+  ...content,
+  ...verified,
+});
+
 export function newBackupName(now: Date): string {
   const time = now.toISOString().replace(/[-:]|\.\d+/g, '');
   return `${time}-${randomBytes(3).toString('hex')}`;

@@ -113,7 +113,9 @@ async function work(
     marks,
     receipt,
   });
-  note(`saved ${backup.name}: revision ${backup.content.revision}, ${backup.data.bytes} bytes`);
+  note(
+    `saved ${backup.name}: revision ${backup.content.revision} or later, ${backup.data.bytes} bytes`,
+  );
   if (wanted) {
     backup = await verify(destination, backup, { key, source: access, receipt });
     note(`verified ${backup.name} in ${backup.verified?.tookMs ?? 0} ms`);

@@ -2,6 +2,7 @@
 import {
   concurrentHistories,
   coverageOf,
+  heldBy,
   keyIdsOf,
   keyUsage,
   loadArchive,
@@ -127,8 +128,8 @@ export function printBackups(
   ];
   const rows = backups.map((backup) => [
     backup.name,
-    String(backup.content.revision),
-    String(backup.content.keys),
+    String(heldBy(backup).revision),
+    String(heldBy(backup).keys),
     sizeText(backup.data.bytes),
     `${ownerText(backup.cluster)}/${backup.member.name} (${backup.member.role})`,
     backup.encryption === null ? 'no' : backup.encryption.keyId,

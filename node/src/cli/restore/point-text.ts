@@ -1,5 +1,5 @@
 // The rows of a plan that describe the restore point.
-import { ownerText, timeText, type Manifest } from '../../backup/index.ts';
+import { heldBy, ownerText, timeText, type Manifest } from '../../backup/index.ts';
 import type {
   AuthSummary,
   Plan,
@@ -64,7 +64,7 @@ export function pointRows({ point, state, now }: PlanSubject): Row[] {
 
 export function stateRows({ point, state, auth = state?.auth, currentAuth }: PlanSubject): Row[] {
   if (state === undefined) {
-    const { revision, keys } = point.backup.content;
+    const { revision, keys } = heldBy(point.backup);
     return point.log === undefined
       ? [['holds', `revision ${revision}, ${keys} keys`], ...authRows(auth, currentAuth)]
       : [];
@@ -82,7 +82,7 @@ export function stateRows({ point, state, auth = state?.auth, currentAuth }: Pla
 
 /** What is lost, as far as the destination alone shows it. */
 export function notArchivedText({ point, state }: PlanSubject): string {
-  if (point.log === undefined) return `all changes after revision ${point.revision}`;
+  if (point.log === undefined) return `all changes after revision ${heldBy(point.backup).revision}`;
   const { revision } = state ?? point;
   const { end } = point.log.timeline;
   const unarchived = `any writes after ${timeText(end.timeMs)}, where the timeline ends`;

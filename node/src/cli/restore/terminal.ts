@@ -1,4 +1,5 @@
 // Prints the plan and the outcome of a restore, and prompts for its confirmation.
+import { heldBy } from '../../backup/index.ts';
 import { bytesFromLatin1, durationText, messageOf } from '../../base/index.ts';
 import { PLAN_FORMAT_VARIABLE, planLine } from '../../kubernetes/plan-line.ts';
 import type { Operator, Outcome, Plan } from '../../recovery/index.ts';
@@ -86,7 +87,7 @@ export function printOutcome(outcome: Outcome): void {
     case 'new-cluster': {
       const { point, state, revision, dataDirs } = outcome;
       if (state !== undefined) print(rowsText(stateRows({ point, state, now: new Date() })));
-      const { keys } = state ?? point.backup.content;
+      const { keys } = state ?? heldBy(point.backup);
       print(
         `Restored ${pointName(point, state)}: ${keys} keys, revision ${revision}`,
         ...[...dataDirs].map(([name, dataDir]) => `  ${name}: ${dataDir}`),
