@@ -35,6 +35,11 @@ type Reported = z.infer<typeof reported>;
 
 const storedPolicy = z.object({ accept: z.string(), advertise: z.string() });
 
+/** The parts of kit.json that every release has. */
+const storedConfiguration = z
+  .object({ tls: z.object({ issuer: z.string() }), backup: z.object({}).nullish() })
+  .transform(({ tls, backup }) => ({ issuer: tls.issuer, hasBackups: Boolean(backup) }));
+
 const recordOf = <T>(schema: z.ZodType<T>, text: string | undefined) =>
   text === undefined ? undefined : (jsonRecordIn(schema, text) ?? DAMAGED);
 
@@ -47,10 +52,11 @@ export async function gatherStatus(
   const set = await kubectl.get<PrintedSet>('statefulset', name);
   if (set === undefined) return undefined;
   const reachable = await reachablePod(kubectl, name);
-  const [pods, findings, reconciler, tls, secret, backup, archive] = await Promise.all([
+  const [pods, findings, reconciler, config, tls, secret, backup, archive] = await Promise.all([
     kubectl.list<PrintedPod>('pods', `${selectorOf(name)},app.kubernetes.io/component=member`),
     askMembers(kubectl, reachable),
     gatherReconcilerState(kubectl, name),
+    readData(kubectl, 'configmap', `${name}-config`),
     readData(kubectl, 'configmap', `${name}-tls`),
     readData(kubectl, 'secret', serverTls),
     readData(kubectl, 'configmap', `${name}-backup-status`),
@@ -72,6 +78,7 @@ export async function gatherStatus(
     alarms: findings.flatMap(({ severity, what }) => (severity === 'critical' ? what : [])),
     policy: recordOf(storedPolicy, tls['policy.json']),
     certificateNotAfter: notAfter(Buffer.from(secret['tls.crt'] ?? '', 'base64').toString()),
+    configured: jsonRecordIn(storedConfiguration, config['kit.json'] ?? ''),
     reconciler,
     archive,
     ...(clients !== undefined && {

@@ -35,6 +35,8 @@ export interface StatusModel {
   readonly policy:
     { readonly accept: string; readonly advertise: string } | typeof DAMAGED | undefined;
   readonly certificateNotAfter: Date | undefined;
+  /** Undefined if the configuration cannot be read. */
+  readonly configured?: { readonly issuer: string; readonly hasBackups: boolean } | undefined;
   readonly reconciler: ReconcilerState | undefined;
   readonly backup: Partial<BackupStatus> | typeof DAMAGED | undefined;
   /** Only with backup.continuous. */

@@ -33,6 +33,7 @@ const model: StatusModel = {
   alarms: [],
   policy: { accept: 'mutual', advertise: 'https' },
   certificateNotAfter: new Date('2027-11-21T12:00:00Z'),
+  configured: { issuer: 'self', hasBackups: true },
   reconciler: { status: testStatus(), stale: undefined },
   backup: {
     version: 1,
@@ -85,6 +86,14 @@ test.each<[Partial<StatusModel>, RegExp]>([
   [{ policy: undefined }, /waiting for the reconciler/],
   [{ certificateNotAfter: undefined }, /cannot read the certificates/],
   [{ backup: undefined }, /no result recorded yet/],
+  [{ backup: undefined, configured: { issuer: 'self', hasBackups: false } }, /backup +disabled.*$/],
+  [{ configured: { issuer: 'self', hasBackups: false } }, /disabled.*\n +backup +verified: b1/],
+  [
+    { configured: { issuer: 'provided', hasBackups: true } },
+    /days\); renew their Secrets before then\n/,
+  ],
+  [{ configured: { issuer: 'cert-manager', hasBackups: true } }, /renewed automatically/],
+  [{ configured: undefined }, /\(365 days\)\n/],
   [{ backup: { lastVerified: null } }, /none verified yet/],
   [{ backup: 'damaged' }, /status.json is damaged/],
   [{ policy: 'damaged' }, /policy.json is damaged/],

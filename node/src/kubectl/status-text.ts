@@ -77,27 +77,16 @@ function painted(line: string, { state, role }: MemberRow, color: boolean): stri
   return role === 'leader' ? line.replace('leader', paint('leader', 'green', color)) : line;
 }
 
-function upkeepLines(
-  {
-    policy,
-    certificateNotAfter,
-    reconciler,
-    backup,
-    archive,
-    alarms,
-    members,
-    clients = [],
-  }: StatusModel,
-  now: Date,
-): Line[] {
+function upkeepLines(model: StatusModel, now: Date): Line[] {
+  const { reconciler, archive, alarms, members, clients = [] } = model;
   const lines: Line[] = alarms.map((alarm) => [`! ${alarm}`, 'red']);
   for (const { what, advice } of placementRisks(members.filter(({ role }) => role !== 'learner')))
     lines.push([`! ${what}`, 'yellow'], [`  → ${advice}`]);
-  lines.push(tlsLine(policy, certificateNotAfter, now));
+  lines.push(tlsLine(model, now));
   if (reconciler !== undefined) lines.push(...reconcilerLines(reconciler));
   for (const { state, summary } of clients)
     lines.push([`client      ${summary}`, state === 'ready' ? undefined : 'red']);
-  lines.push(...backupLines(backup, now));
+  lines.push(...backupLines(model, now));
   if (archive !== undefined)
     lines.push([`archive     ${archive.summary}`, archive.isHealthy ? undefined : 'red']);
   return lines;
@@ -119,7 +108,8 @@ function reconcilerLines({ status, stale }: NonNullable<StatusModel['reconciler'
   ];
 }
 
-function tlsLine(policy: StatusModel['policy'], notAfter: Date | undefined, now: Date): Line {
+function tlsLine(model: StatusModel, now: Date): Line {
+  const { policy, certificateNotAfter: notAfter, configured } = model;
   if (policy === undefined) return ['TLS         waiting for the reconciler', 'yellow'];
   if (policy === DAMAGED) return ['TLS         unknown: policy.json is damaged', 'red'];
   if (policy.accept === 'plain') return ['TLS         none'];
@@ -127,11 +117,23 @@ function tlsLine(policy: StatusModel['policy'], notAfter: Date | undefined, now:
     policy.accept === 'both' ? 'changing: both TLS and plaintext are accepted' : policy.accept;
   if (notAfter === undefined) return [`TLS         ${mode} · cannot read the certificates`];
   const days = Math.floor((notAfter.getTime() - now.getTime()) / DAY_MS);
-  const until = `certificates expire ${notAfter.toISOString().slice(0, 10)} (${days} days), renewed automatically`;
+  const until = `certificates expire ${notAfter.toISOString().slice(0, 10)} (${days} days)${renewalText(configured?.issuer)}`;
   return [`TLS         ${mode} · ${until}`, days < 7 ? 'red' : undefined];
 }
 
-function backupLines(backup: StatusModel['backup'], now: Date): Line[] {
+function renewalText(issuer: string | undefined): string {
+  if (issuer === undefined) return '';
+  return issuer === 'provided' ? '; renew their Secrets before then' : ', renewed automatically';
+}
+
+function backupLines({ backup, configured }: StatusModel, now: Date): Line[] {
+  if (configured?.hasBackups !== false) return backupResultLines(backup, now);
+  // Earlier or manual backups can still be restored.
+  const results = backup === undefined ? [] : backupResultLines(backup, now);
+  return [['backup      disabled; set backup.enabled to schedule backups'], ...results];
+}
+
+function backupResultLines(backup: StatusModel['backup'], now: Date): Line[] {
   if (backup === undefined) return [['backup      no result recorded yet']];
   if (backup === DAMAGED)
     return [['backup      unknown: status.json is damaged; the next backup replaces it', 'red']];
