@@ -9,6 +9,7 @@ import { destinationPolicy, hasEgressPolicies } from '../objects/network-policy.
 import { archiveDeployment, bootstrapDeployment } from '../objects/recovery.ts';
 import { declareAccess } from './access.ts';
 import type { ClusterArgs } from './args.ts';
+import { warnOfProviderNamespace } from './connection.ts';
 import { warnOfClass } from './existing.ts';
 import {
   DELETE_FIRST,
@@ -41,6 +42,7 @@ export class Backup extends pulumi.ComponentResource {
   constructor(name: string, args: ClusterBackupArgs, opts?: pulumi.ComponentResourceOptions) {
     const settings = settingsOf(args.cluster, args.namespace);
     super('binnacle:index:Backup', name, {}, opts);
+    warnOfProviderNamespace(this, args.namespace);
     const { config, derive } = settings;
     if (config.backup.enabled || hasBootstrap(config)) declareBackups(name, settings, this);
     this.cronJobName = derive((setup) => namesOf(setup).backup);

@@ -11,6 +11,7 @@ import { imageOf, namesOf, releaseOf } from '../objects/names.ts';
 import type { ClusterArgs } from './args.ts';
 import { Backup } from './backup.ts';
 import { BinnacleImage } from './binnacle-image.ts';
+import { warnOfProviderNamespace } from './connection.ts';
 import { RECORDED_FIELDS, sameCluster, withStorageLabel } from './existing.ts';
 import { after } from './known-value.ts';
 import { leftoverHooks, ownedBy } from './leftovers.ts';
@@ -35,7 +36,7 @@ import { validAndUnique } from './unique-name.ts';
 export interface BinnacleClusterArgs extends ClusterArgs {
   /**
    * An existing namespace. The component does not manage it, because deleting it would delete the
-   * data. Default: default.
+   * data. Default: default, even if the provider has a namespace.
    */
   namespace?: pulumi.Input<string>;
   /**
@@ -85,6 +86,7 @@ export class BinnacleCluster extends pulumi.ComponentResource {
     const { namespace = 'default', verifyImage = true, ...cluster } = withPlainImage(args);
     const settings = settingsOf(cluster, namespace);
     super('binnacle:index:BinnacleCluster', name, {}, opts);
+    warnOfProviderNamespace(this, args.namespace);
     const { config, derive, from } = settings;
     derive((setup) => warningsOf(setup.config)).apply((texts) => {
       for (const text of texts) void pulumi.log.warn(text, this);

@@ -2,6 +2,7 @@
 // includes only classes that extend ComponentResource directly.
 import * as pulumi from '@pulumi/pulumi';
 import type { ClusterArgs } from './args.ts';
+import { warnOfProviderNamespace } from './connection.ts';
 import { declareReconciler } from './reconciler.ts';
 import { settingsOf } from './settings/index.ts';
 
@@ -31,6 +32,7 @@ export class CertificateAuthority extends pulumi.ComponentResource {
   ) {
     const settings = settingsOf(args.cluster, args.namespace);
     super('binnacle:index:CertificateAuthority', name, {}, opts);
+    warnOfProviderNamespace(this, args.namespace);
     const outputs = declareReconciler(name, settings, this);
     this.clientSecretName = outputs.clientSecretName;
     this.clientSecretNames = outputs.clientSecretNames;

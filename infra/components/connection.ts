@@ -1,4 +1,4 @@
-// Runs kubectl against the Kubernetes cluster of a resource's provider.
+// Reads the settings of a resource's Kubernetes provider, and runs kubectl against its cluster.
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -29,6 +29,26 @@ export async function withKubectl<T>(
   } finally {
     rmSync(directory, { recursive: true });
   }
+}
+
+/**
+ * Other resources default to their provider's namespace, but these components default to `default`.
+ * Following the provider would move the clusters of existing programs, so this only warns.
+ * @param namespace the component's argument
+ */
+export function warnOfProviderNamespace(
+  component: pulumi.Resource,
+  namespace: pulumi.Input<string> | undefined,
+): void {
+  if (namespace !== undefined) return;
+  pulumi.output(providerSetting(component, 'namespace')).apply((provided) => {
+    if (provided === '' || provided === 'default') return;
+    void pulumi.log.warn(
+      `namespace: is not set, so this component uses the namespace default, and not its provider's namespace ${provided}. ` +
+        `For a new cluster, set namespace to ${provided}. An existing cluster cannot move: set namespace to default to remove this warning.`,
+      component,
+    );
+  });
 }
 
 async function providerSetting(resource: pulumi.Resource, key: string): Promise<string> {

@@ -4,6 +4,7 @@ import * as pulumi from '@pulumi/pulumi';
 import { alertsOf } from '../objects/alerts.ts';
 import { dashboardConfigMap, prometheusRule, serviceMonitor } from '../objects/monitoring.ts';
 import type { ClusterArgs } from './args.ts';
+import { warnOfProviderNamespace } from './connection.ts';
 import { DELETE_FIRST, DISPOSABLE } from './provider-options.ts';
 import { settingsOf } from './settings/index.ts';
 
@@ -25,6 +26,7 @@ export class Monitoring extends pulumi.ComponentResource {
   constructor(name: string, args: ClusterMonitoringArgs, opts?: pulumi.ComponentResourceOptions) {
     const { config, derive, from, sources } = settingsOf(args.cluster, args.namespace);
     super('binnacle:index:Monitoring', name, {}, opts);
+    warnOfProviderNamespace(this, args.namespace);
     const { monitoring } = config;
     const isScraped = monitoring.serviceMonitor.enabled || monitoring.scrapedOtherwise;
     const child = { parent: this, dependsOn: sources, ...DELETE_FIRST };

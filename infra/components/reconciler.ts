@@ -18,6 +18,7 @@ import { reconcileCronJob, reconcileJob, reconcilerDeployment } from '../objects
 import { namesOf } from '../objects/names.ts';
 import { declareAccess, declareRole } from './access.ts';
 import type { ClusterArgs } from './args.ts';
+import { warnOfProviderNamespace } from './connection.ts';
 import { countingJobs, withUniqueName } from './job-name.ts';
 import { after, unlessNew } from './known-value.ts';
 import {
@@ -57,6 +58,7 @@ export class Reconciler extends pulumi.ComponentResource {
     const settings = settingsOf(args.cluster, args.namespace);
     const aliases = [{ type: 'binnacle:index:CertificateAuthority' }];
     super('binnacle:index:Reconciler', name, {}, pulumi.mergeOptions(opts, { aliases }));
+    warnOfProviderNamespace(this, args.namespace);
     const outputs = declareReconciler(name, settings, this);
     this.clientSecretName = outputs.clientSecretName;
     this.clientSecretNames = outputs.clientSecretNames;
