@@ -16,8 +16,8 @@ beforeEach(() => {
 
 afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
-/** The tar of macOS has another name for GNU's format. */
-const GNU = execFileSync('tar', ['--version']).includes('bsdtar') ? 'gnutar' : 'gnu';
+/** GNU's format, with its own headers for long paths. The tar of macOS has another name for it. */
+const GNU = execFileSync('tar', ['--version']).includes('bsdtar') ? 'gnutar' : 'oldgnu';
 
 /** Archives these files with the system's tar. */
 function tarOf(files: Record<string, string | Buffer>, format: string): Buffer {
