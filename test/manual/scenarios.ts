@@ -2,6 +2,7 @@
 import { admission } from './kubernetes/admission.ts';
 import { certificates, installation } from './kubernetes/certificates.ts';
 import { bitnami, snapshotImport } from './kubernetes/migration.ts';
+import { providedCertificates } from './kubernetes/provided-certificates.ts';
 import { lostVolumes, mistakes } from './kubernetes/recovery.ts';
 import { salvage } from './kubernetes/salvage.ts';
 import { corruption, diverged } from './local/damage.ts';
@@ -32,6 +33,7 @@ export const KUBERNETES = [
   mistakes,
   lostVolumes,
   certificates,
+  providedCertificates,
   snapshotImport,
   bitnami,
 ];

@@ -152,7 +152,7 @@ const DIRECTORIES: Record<string, readonly string[]> = {
   'test/image': ['images'],
   'test/integration': [
     ...['client', 'base', 'wire', 'api', 'rpc', 'platform', 'kubernetes', 'backup'],
-    ...['terminal', 'status', 'cluster-access'],
+    ...['terminal', 'status', 'cluster-access', 'peer', 'tls', 'pod'],
     ...[
       'cli',
       'pki',

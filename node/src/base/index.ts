@@ -35,3 +35,4 @@ export * from './write-stream.ts';
 export * from './pause.ts';
 export * from './period.ts';
 export * from './managed-access.ts';
+export { peerCommonName } from './peer-name.ts';

@@ -1,7 +1,7 @@
 // Reads the cluster's connection settings from the files that the kit mounts into a Kubernetes job.
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { codeOf, messageOf } from '../base/index.ts';
+import { codeOf, messageOf, peerCommonName } from '../base/index.ts';
 import type { TlsOptions } from '../client/index.ts';
 import { CLIENT_PORT, podHosts, serviceHost, type KitFile } from '../kubernetes/index.ts';
 import { POLICY_FILE, readTlsPolicies } from '../server-flags/tls-policy.ts';
@@ -33,7 +33,7 @@ export function kitCluster(
     name,
     namespace,
     endpoints: hosts.map((host) => `${scheme}://${host}:${CLIENT_PORT}`),
-    peerName: `${name}-peer`,
+    peerName: peerCommonName(name),
     ...(login === undefined ? {} : { login }),
     tls: isSecure
       ? { client: filesIn(clientDir), peer: peerFilesIn(join(tlsDir, 'peer')) }

@@ -16,6 +16,14 @@ export interface Release {
   readonly service?: string;
 }
 
+/** The commands in a member's container connect to this host. */
+export const LOCAL_HOST = 'localhost';
+
+export const shortServiceHost = ({
+  name,
+  namespace,
+}: Pick<Release, 'name' | 'namespace'>): string => `${name}.${namespace}.svc`;
+
 export const serviceHost = ({ name, namespace, clusterDomain }: Release): string =>
   `${name}.${namespace}.svc.${clusterDomain}`;
 
@@ -31,19 +39,19 @@ export const podHosts = (release: Release, members: number): string[] =>
 export function serverNames(release: Release): string[] {
   const { name, namespace } = release;
   return [
-    'localhost',
+    LOCAL_HOST,
     '127.0.0.1',
     '::1',
     name,
     `${name}.${namespace}`,
-    `${name}.${namespace}.svc`,
+    shortServiceHost(release),
     serviceHost(release),
     serviceHost({ ...release, name: headlessOf(release) }),
     ...podNames(release),
   ];
 }
 
-/** Peer certificate names. Members check only the common name, but other tools may check these. */
+/** Peer certificate names. Members verify the pods' full names, and other tools may use the rest. */
 export const peerNames = (release: Release): string[] => [
   'localhost',
   ...podNames(release),

@@ -48,6 +48,10 @@ export const MEMBERSHIP_EVENTS = {
     "The volume holds another pod's data. The member does not start.",
     'If volumes were swapped, attach each to its own pod. If this one is a copy, delete its PersistentVolumeClaim and the pod.',
   ),
+  InvalidCertificate: warning(
+    'A joining pod found that its certificates lack its name, or that members would reject them. It waits, except that a replaced or temporary member joins without its name in the server certificate.',
+    '[Correct the Secret](../tasks/certificates.md#correct-a-rejected-certificate). The pod continues automatically.',
+  ),
   OverlookedData: warning(
     'A backup was restored automatically although this volume had data, which may be newer. The member keeps it, and does not start.',
     'Choose which data to keep, as the message describes.',

@@ -3,6 +3,7 @@ export * from './access.ts';
 export * from './addresses.ts';
 export * from './api.ts';
 export * from './bootstrap-deployment.ts';
+export * from './certificate-needs.ts';
 export * from './change-order.ts';
 export * from './client-state.ts';
 export * from './cluster-record.ts';

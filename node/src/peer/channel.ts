@@ -2,6 +2,7 @@
 import type { Socket } from 'node:net';
 import { formatId, type MemberId } from '../base/index.ts';
 import { MessageType, type Message } from '../wire/gen/raft.ts';
+import type { CertificateError } from '../wire/member-states.ts';
 import { checkClock } from './clock-check.ts';
 import { hostResponds } from './connect.ts';
 import type { TransportContext } from './context.ts';
@@ -65,6 +66,10 @@ export class Channel {
   get dialedUrl(): string | undefined {
     const [first, second] = this.inbound;
     return first?.url === second?.url ? first?.url : undefined;
+  }
+
+  get certificateError(): CertificateError | undefined {
+    return this.address.certificateError;
   }
 
   connect(urls: readonly string[]): void {

@@ -138,7 +138,7 @@ export class InboundStream {
     const { closedDials } = this;
     this.dialing = undefined;
     this.closedDials = undefined;
-    this.peer.record(url, error === undefined);
+    this.peer.recordDial(url, error);
     this.maintainLater();
     if (error === undefined || this.kind !== 'message') return;
     context.warn('failed to connect to peer', id, { url, error: error.message });

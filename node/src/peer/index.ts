@@ -14,6 +14,7 @@ export {
   type RouteRequest,
 } from './route-client.ts';
 export { listenAddress, type ListenAddress } from './listen-address.ts';
+export { isAllowed } from './tls-check.ts';
 export { Router } from './routing/router.ts';
 export type { DirectTransport } from './routing/deps.ts';
 export { isPacket, PacketType, type Lane } from './routing/packets.ts';

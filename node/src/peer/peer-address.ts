@@ -1,5 +1,7 @@
 // Where and how to reach one peer.
 import { present, textFromUtf8, type MemberId } from '../base/index.ts';
+import { handshakeErrorOf, isCertificateError } from '../platform/x509/rejection.ts';
+import type { CertificateError } from '../wire/member-states.ts';
 import type { TransportContext } from './context.ts';
 import type { PeerResponse } from './http-client.ts';
 
@@ -13,6 +15,8 @@ export class PeerAddress {
   readonly context: TransportContext;
   readonly id: MemberId;
   advertised: readonly string[] = [];
+  /** Set while the latest dial of a stream has failed because of a certificate. */
+  certificateError: CertificateError | undefined;
   /** The URLs that have failed, the most recent last. */
   private failures: string[] = [];
 
@@ -41,6 +45,12 @@ export class PeerAddress {
   record(url: string, hasWorked: boolean): void {
     this.failures = this.failures.filter((other) => other !== url);
     if (!hasWorked) this.failures.push(url);
+  }
+
+  recordDial(url: string, error: Error | undefined): void {
+    this.record(url, error === undefined);
+    const reason = isCertificateError(error) ? handshakeErrorOf(error) : undefined;
+    this.certificateError = reason === undefined ? undefined : { url, error: reason };
   }
 
   /**

@@ -4,7 +4,7 @@ import type { PeerCertificate } from 'node:tls';
 import { messageOf } from '../base/thrown.ts';
 import { resolver } from '../platform/dns/resolver.ts';
 import { canonicalIp } from '../platform/ip-address.ts';
-import { checkServerName, matchesHost, parseNames } from '../platform/x509/names.ts';
+import { checkServerName, commonNameIn, matchesHost, parseNames } from '../platform/x509/names.ts';
 import type { DialTls } from './options.ts';
 
 /** Checks the certificate against the allowed common names or hosts. */
@@ -13,9 +13,7 @@ export function isAllowed(certificate: Partial<PeerCertificate>, options: DialTl
   const names = parseNames(certificate.subjectaltname);
   if (hosts.length > 0) return hosts.some((host) => matchesHost(names, host));
   const commonNames = options.allowedCommonName ?? [];
-  // Go uses the last of several common names.
-  const commonName = [certificate.subject?.CN ?? ''].flat().at(-1) ?? '';
-  return commonNames.length === 0 || commonNames.includes(commonName);
+  return commonNames.length === 0 || commonNames.includes(commonNameIn(certificate));
 }
 
 /**

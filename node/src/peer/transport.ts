@@ -1,6 +1,7 @@
 // The direct connections to the other members: the peer port, and one channel for each member.
 import { atNextPeriod, formatId, type MemberId, type Timer } from '../base/index.ts';
 import type { Message } from '../wire/gen/raft.ts';
+import type { CertificateError } from '../wire/member-states.ts';
 import { Channel } from './channel.ts';
 import { newContext, type TransportContext } from './context.ts';
 import { listenForPeers, type PeerListener } from './listener.ts';
@@ -124,6 +125,10 @@ export class PeerTransport implements DirectTransport {
   dialedUrls(): Map<MemberId, string | undefined> {
     const members = [...this.channels.values()].filter(({ isMember }) => isMember);
     return new Map(members.map(({ id, dialedUrl }) => [id, dialedUrl]));
+  }
+
+  certificateErrors(): CertificateError[] {
+    return [...this.channels.values()].flatMap(({ certificateError }) => certificateError ?? []);
   }
 
   /** Closes all connections, waiting up to `graceMs` for running requests. */

@@ -46,6 +46,7 @@ beforeEach(async () => {
     pods,
     records,
     logger: SILENT_LOGGER,
+    certificates: {},
     config: { dataDir: '/data', walDir: '' },
     world: { ...realWorld(), clock, disk: files },
     volume: {

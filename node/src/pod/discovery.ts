@@ -8,7 +8,12 @@ import {
   isSameData,
   type ClusterRecord,
 } from '../kubernetes/index.ts';
-import { dataPaths, divergenceIn, forceNewClusterOffline } from '../server/index.ts';
+import {
+  dataPaths,
+  divergenceIn,
+  forceNewClusterOffline,
+  type Certificates,
+} from '../server/index.ts';
 import { stageAdoption } from './adoption.ts';
 import type { StatusReporter } from './status-reporter.ts';
 import { BootstrapWaker, requestBootstrap } from './request-bootstrap.ts';
@@ -18,12 +23,16 @@ import type { DiskState, Data } from './disk.ts';
 import { prepareBootstrap, prepareJoin, type StartPlan, type JoinDeps } from './join.ts';
 import { foreignVolume } from './foreign-volume.ts';
 import { gather } from './gather.ts';
-import type { ClaimState, Decision, Situation } from './situation.ts';
+import { checkOwnCertificates, ownCertificates } from './own-certificates.ts';
+import { refuse, type ClaimState, type Decision, type Situation } from './situation.ts';
 import { surveyVolume } from './volume-survey.ts';
 
 const RETRY_MS = 400;
 
-export type DiscoveryDeps = JoinDeps & { readonly reporter: StatusReporter };
+export type DiscoveryDeps = JoinDeps & {
+  readonly reporter: StatusReporter;
+  readonly certificates: Certificates;
+};
 
 export class Discovery {
   /** What startup is waiting for. */
@@ -31,6 +40,8 @@ export class Discovery {
   disk: DiskState | undefined;
   /** Undefined unless the last attempt read the claim and left the volume untouched. */
   claim: ClaimState | undefined;
+  /** The last attempt found a certificate that the pod cannot join with. */
+  awaitsCertificate = false;
   private surveyed: Promise<object> | undefined;
   /** The members recorded in the volume's data, read once. */
   private members: Promise<ClusterMember[]> | undefined;
@@ -101,7 +112,7 @@ export class Discovery {
 
   private async act(situation: Situation, disk: DiskState): Promise<StartPlan | undefined> {
     const { reporter, config, logger } = this.deps;
-    const decision = await this.decideOn(situation);
+    const decision = await this.withCertificates(situation, await this.decideOn(situation));
     this.claim = ['wait', 'refuse'].includes(decision.kind) ? situation.claim : undefined;
     switch (decision.kind) {
       case 'wait':
@@ -160,6 +171,18 @@ export class Discovery {
     if (record !== undefined && isUnrecorded(record, disk)) return decision;
     const foreign = foreignVolume(this.deps.pods, disk.memberId, await this.membersOf(disk));
     return foreign === undefined ? decision : { kind: 'refuse', ...foreign };
+  }
+
+  private async withCertificates(situation: Situation, decision: Decision): Promise<Decision> {
+    const { config, certificates, pods, world, reporter } = this.deps;
+    const own = ownCertificates(config, certificates);
+    const verdict =
+      own && (await checkOwnCertificates(own, pods, situation, decision, world.clock.wallMs()));
+    this.awaitsCertificate = verdict?.isBlocking === true;
+    if (verdict === undefined) return decision;
+    if (verdict.isBlocking) return refuse('InvalidCertificate', verdict.reason);
+    await reporter.warn('InvalidCertificate', verdict.reason);
+    return decision;
   }
 
   private membersOf(disk: Data): Promise<ClusterMember[]> {

@@ -2,7 +2,6 @@
 import { pause } from '../base/index.ts';
 import {
   startMember,
-  type Certificates,
   type Member,
   type ProcessExitHooks,
   type RunningMember,
@@ -25,7 +24,6 @@ const ENDPOINTS_MS = 2_000;
 const CLIENT_DRAIN_MS = 1_000;
 
 export interface MemberInstanceDeps extends DiscoveryDeps {
-  readonly certificates: Certificates;
   readonly onFatal: ProcessExitHooks['onFatal'];
   /** Undefined until the StatefulSet has been read. */
   readonly wantedMembers: () => number | undefined;

@@ -5,11 +5,11 @@ import { present, type Logger, type World, pause } from '../base/index.ts';
 import { KubernetesApi, RecordStore, type PodReport } from '../kubernetes/index.ts';
 import { realWorld } from '../platform/index.ts';
 import {
-  type Certificates,
   openCertificates,
   peerTlsOf,
   type ProcessExitHooks,
   type ServerConfig,
+  tlsReport,
 } from '../server/index.ts';
 import { viewOfCluster } from './cluster-view.ts';
 import { StatusReporter } from './status-reporter.ts';
@@ -25,7 +25,6 @@ import { RolloutGuard } from './rollout/guard.ts';
 const POLL_MS = 200;
 
 type Ready = Omit<DiscoveryDeps, 'config'> & {
-  readonly certificates: Certificates;
   /** Uses the URL scheme of the current TLS policy. */
   readonly configNow: () => ServerConfig;
 };
@@ -185,6 +184,9 @@ export class PodMember {
       survey: () => discovery?.survey(),
       report: () => this.report(),
       rest: instance?.serveProbe,
+      tls: discovery?.awaitsCertificate
+        ? () => tlsReport(this.ready?.certificates.live)
+        : undefined,
     };
   }
 

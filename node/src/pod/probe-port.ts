@@ -32,6 +32,11 @@ export interface ProbeState {
   readonly survey: () => Promise<object> | undefined;
   /** For the reconciler. */
   readonly report: () => Promise<PodReport>;
+  /**
+   * Set while the pod waits for a valid certificate. That may have a new CA, whose rotation waits
+   * for this report from every pod.
+   */
+  readonly tls?: (() => object) | undefined;
   /** Handles all other paths once the member is running. */
   readonly rest: HttpHandler | undefined;
 }
@@ -66,8 +71,10 @@ export class ProbePort {
     const probe = bufferedRequest(request.method, request.url, request.headers, EMPTY_BYTES);
     const found = endpointFor(this.endpoints, probe.path);
     if (found !== undefined) return send(responder, await dispatch(found, probe));
-    const { startProblem, rest } = this.state();
+    const { startProblem, rest, tls } = this.state();
     if (rest !== undefined) return rest(request, responder);
+    if (tls !== undefined && probe.path === PROBE_ROUTES.tls.path)
+      return send(responder, jsonLine(200, tls()));
     send(responder, plain(503, `${startProblem ?? 'the member is starting'}\n`));
   }
 }

@@ -4,6 +4,7 @@ import type { KitFile } from '../kubernetes/index.ts';
 import { endMs, expiresSoon, firstToExpire } from '../platform/x509/path.ts';
 import { caName } from './certificates.ts';
 import { neededFor } from './checks.ts';
+import type { Remark } from './issuers/review.ts';
 import { ROLES } from './names.ts';
 import type { Observed } from './step.ts';
 import { degraded, upToDate, type Outcome } from './task.ts';
@@ -21,6 +22,32 @@ export function validityOf({ tls }: KitFile, observed: Observed, now: Date): Out
   return expiresSoon(first, now.getTime())
     ? degraded(`the certificate ${caName(first)} expires at ${end}; renew it at the issuer`)
     : upToDate(`${tls.mode} TLS, valid until ${end}`);
+}
+
+/**
+ * Errors and warnings become the condition's message, unless a step is under way or has failed.
+ * @param isLasting the errors have outlasted the time that a deployment takes to update all Secrets
+ */
+export function withRemarks(
+  outcome: Outcome,
+  remarks: readonly Remark[],
+  isLasting: boolean,
+): Outcome {
+  if (remarks.length === 0) return outcome;
+  const messagesOf = (...levels: Remark['level'][]): string[] =>
+    remarks.filter(({ level }) => levels.includes(level)).map(({ message }) => message);
+  const { reason, message, notices = [] } = outcome;
+  const problems = messagesOf('error', 'warning');
+  if (problems.length === 0 || reason === 'Progressing' || reason === 'Failed')
+    return { ...outcome, notices: [...notices, ...problems, ...messagesOf('notice')] };
+  const errorReason = isLasting ? 'Failed' : 'Progressing';
+  const displaced = reason === 'UpToDate' ? [] : [message];
+  return {
+    ...outcome,
+    reason: messagesOf('error').length > 0 ? errorReason : 'Degraded',
+    message: problems.join('; '),
+    notices: [...notices, ...displaced, ...messagesOf('notice')],
+  };
 }
 
 /** Some issuers charge for each certificate, so they are asked more than daily only as an expiry comes close. */

@@ -1,11 +1,12 @@
 // The task for certificates and the TLS policy: observe, plan, check the gate, and act.
 import type { KitFile } from '../kubernetes/index.ts';
 import { act } from './act.ts';
-import { probeIntervalMs, validityOf } from './certificate-report.ts';
+import { probeIntervalMs, validityOf, withRemarks } from './certificate-report.ts';
 import { ClientGrace, graceMs, type GraceDeps } from './client-grace.ts';
 import { shortfalls, type Reports } from './gates.ts';
 import { recordGenerations, tlsGenerations } from './generations.ts';
 import { leafFingerprint } from './certificates.ts';
+import { reviewCertificates } from './issuers/review.ts';
 import { ROLES, probeSecret } from './names.ts';
 import { observe, type Snapshot } from './objects.ts';
 import { awaitClients, cutOffText, keptForClients, outdatedLines } from './old-clients.ts';
@@ -69,6 +70,8 @@ export class CertificateTask implements Task {
   private readonly world: CertificateDeps;
   private readonly options: TaskOptions;
   private readonly timer: WaitTimer;
+  /** How long the issuer's certificates have had the same errors. */
+  private readonly errorTimer: WaitTimer;
   /** Something was written that not every member is known to have loaded. */
   private hasChanged = false;
   private probe: PlanInput['probe'] = 'due';
@@ -84,20 +87,22 @@ export class CertificateTask implements Task {
     this.world = world;
     this.options = options;
     this.timer = new WaitTimer(world.now);
+    this.errorTimer = new WaitTimer(world.now);
     this.grace = new ClientGrace(world);
   }
 
   async describeNextStep(kit: KitFile, reissue: readonly string[]): Promise<string> {
-    const { gate, action } = (await this.planStep(kit, reissue)).step;
+    const { step, remarks } = await this.planStep(kit, reissue);
+    const { gate, action } = step;
     const once = gate === undefined || action.kind === 'done' ? '' : `, once ${gate.title}`;
-    return `${textOf(action, kit)}${once}`;
+    return [`${textOf(action, kit)}${once}`, ...remarks.map(({ message }) => message)].join('\n');
   }
 
   async step({ kit, isNew, reissue }: StepInput): Promise<Outcome> {
     const { api, query, now } = this.world;
     if (isNew) this.timer.reset();
     if (isNew || now().getTime() > this.nextProbeMs) this.probe = 'due';
-    const { snapshot, step } = await this.planStep(kit, reissue);
+    const { snapshot, step, remarks } = await this.planStep(kit, reissue);
     const reports: Reports = step.gate
       ? await queryAll(api, kit, snapshot.observed.replicas, query)
       : new Map();
@@ -108,11 +113,22 @@ export class CertificateTask implements Task {
       : await recordGenerations(api, kit, tlsGenerations(kit, snapshot.observed));
     const notices = [...(step.notice === undefined ? earlier : [step.notice]), ...ignored];
     const outdatedClients = outcome.reason === 'Progressing' ? [] : outdatedLines(reports);
-    return {
+    const reported = {
       ...outcome,
       ...(notices.length > 0 && { notices }),
       ...(outdatedClients.length > 0 && { outdatedClients }),
     };
+    const errors = remarks.filter(({ level }) => level === 'error').map(({ message }) => message);
+    if (isNew) this.errorTimer.reset();
+    return withRemarks(
+      reported,
+      remarks,
+      this.errorTimer.elapsedMs(errors.join()) > this.invalidWaitMs,
+    );
+  }
+
+  private get invalidWaitMs(): number {
+    return Math.min(INVALID_WAIT_MS, this.options.gateTimeoutMs);
   }
 
   private async take(
@@ -123,10 +139,10 @@ export class CertificateTask implements Task {
   ): Promise<Outcome> {
     const { action, gate, clients } = step;
     const { replicas } = snapshot.observed;
-    if (action.kind === 'fail') {
-      const limitMs = Math.min(INVALID_WAIT_MS, this.options.gateTimeoutMs);
-      return (this.timer.elapsedMs('invalid') > limitMs ? failed : progressing)(action.message);
-    }
+    if (action.kind === 'fail')
+      return (this.timer.elapsedMs('invalid') > this.invalidWaitMs ? failed : progressing)(
+        action.message,
+      );
     // Members change their URLs through Raft.
     if (action.kind === 'set-policy' && gate && snapshot.statefulSet?.spec?.replicas === 0)
       return STOPPED;
@@ -149,6 +165,12 @@ export class CertificateTask implements Task {
     // Another process may have made the change.
     if (this.grace.noteWrites(snapshot.observed)) this.hasChanged = true;
     if (snapshot.observed.policy === undefined) this.isInstalling = !snapshot.observed.hasRecord;
+    const { rejections, remarks } = await reviewCertificates(
+      this.world.api,
+      kit,
+      snapshot.observed,
+      this.world.now(),
+    );
     const step = plan({
       kit,
       observed: snapshot.observed,
@@ -157,8 +179,9 @@ export class CertificateTask implements Task {
       changed: this.hasChanged,
       probe: this.probe,
       retired,
+      rejections,
     });
-    return { snapshot, step };
+    return { snapshot, step, remarks };
   }
 
   private async noteLeftOver({ notice }: Step, reports: Reports): Promise<void> {

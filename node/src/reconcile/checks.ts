@@ -2,6 +2,7 @@
 import { createPrivateKey, type X509Certificate } from 'node:crypto';
 import { messageOf } from '../base/index.ts';
 import { missingNames, missingUsages, type Pair, type WantedLeaf } from '../pki/index.ts';
+import { namesText } from '../platform/x509/names.ts';
 import { pathOf } from '../platform/x509/path.ts';
 import {
   cached,
@@ -114,8 +115,7 @@ function chainProblem(
 
 function fitProblem(certificate: X509Certificate, wanted: WantedLeaf): string | undefined {
   const names = missingNames(certificate, wanted.subjectNames);
-  if (names.length > 0)
-    return `has a certificate without ${names.length === 1 ? 'the name' : 'the names'} ${names.join(', ')}`;
+  if (names.length > 0) return `has a certificate without ${namesText(names)}`;
   const usages = missingUsages(certificate, wanted.usages);
   if (usages.length > 0)
     return `has a certificate that lacks the extended key usage for ${usages.join(' and ')} authentication`;

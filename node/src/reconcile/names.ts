@@ -1,4 +1,5 @@
 // Object names and certificate specifications of a release.
+import { peerCommonName } from '../base/index.ts';
 import { claimOfPod, peerNames, serverNames, type KitFile } from '../kubernetes/index.ts';
 import type { WantedLeaf } from '../pki/index.ts';
 
@@ -53,7 +54,7 @@ export function wantedLeaves(kit: KitFile): Record<Role, WantedLeaf> {
       lifetimeDays,
     },
     peer: {
-      commonName: `${kit.name}-peer`,
+      commonName: peerCommonName(kit.name),
       subjectNames: peerNames(kit),
       usages: ['server', 'client'],
       lifetimeDays,

@@ -4,7 +4,7 @@ import { readableCertificates } from './certificates.ts';
 import type { MemberConditions } from './gates.ts';
 import { builtInOffer } from './issuers/built-in.ts';
 import { certManagerOffer, planProbe } from './issuers/cert-manager.ts';
-import { mountedProblems, providedOffer } from './issuers/supplied.ts';
+import { mountedProblems, providedOffer, withoutRejected } from './issuers/supplied.ts';
 import { planCaCopy } from './links.ts';
 import { ROLES } from './names.ts';
 import { nextPolicy, policyText, targetPolicy, type Policy } from './policy.ts';
@@ -54,7 +54,8 @@ function planCertificates(input: PlanInput, isInUse: boolean): Step | undefined 
     return fail(
       `tls.trustBundle: ${trustBundle.kind} ${trustBundle.name} does not exist, or has no valid certificates in ${trustBundle.key}; create it in namespace ${input.kit.namespace}`,
     );
-  const offer = (input.observed.policy && planCaCopy(input)) ?? OFFERS[issuer](input);
+  const offered = (input.observed.policy && planCaCopy(input)) ?? OFFERS[issuer](input);
+  const offer = 'kind' in offered ? offered : withoutRejected(input, offered);
   return 'kind' in offer ? { action: offer } : planRotation(input, offer, isInUse);
 }
 

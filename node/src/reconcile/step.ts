@@ -42,6 +42,14 @@ export interface Observed {
   readonly trustBundle: string;
 }
 
+/** A certificate of the issuer that must not be deployed. */
+export interface Rejection {
+  readonly role: Role;
+  readonly message: string;
+  /** No certificate is in use that could stay. */
+  readonly isFirst: boolean;
+}
+
 export interface PlanInput {
   readonly kit: KitFile;
   readonly observed: Observed;
@@ -52,6 +60,8 @@ export interface PlanInput {
   readonly changed: boolean;
   /** Fingerprints of leaf certificates that the operator wants replaced. */
   readonly retired?: readonly string[] | undefined;
+  /** From issuers/review.ts. The built-in CA has none. */
+  readonly rejections?: readonly Rejection[];
   /** How far this run is in checking what cert-manager would sign next. Undefined if it does not. */
   readonly probe?: 'due' | 'requested' | undefined;
 }

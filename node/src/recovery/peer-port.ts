@@ -5,7 +5,7 @@ import { messageOf } from '../base/index.ts';
 import { TlsContext } from '../client/tls-credentials.ts';
 import type { ClusterAccess } from '../cluster-access/access.ts';
 import { BackupError } from '../backup/errors.ts';
-import { checkServerName } from '../platform/x509/names.ts';
+import { checkServerName, commonNameIn } from '../platform/x509/names.ts';
 import type { DialTls } from '../peer/options.ts';
 import { callUrl, textOf, type RouteRequest } from '../peer/route-client.ts';
 import { PEER_ROUTES } from '../wire/peer-routes.ts';
@@ -226,10 +226,12 @@ function tlsOf({ tls, peerName }: ClusterAccess): DialTls {
  * certificate.
  */
 function nameCheck(expected: string) {
-  return (_host: string, { subject }: PeerCertificate): Error | undefined =>
-    subject.CN === expected
+  return (_host: string, certificate: PeerCertificate): Error | undefined =>
+    commonNameIn(certificate) === expected
       ? undefined
-      : new Error(`the certificate was issued to ${String(subject.CN)}, expected ${expected}`);
+      : new Error(
+          `the certificate was issued to ${commonNameIn(certificate)}, expected ${expected}`,
+        );
 }
 
 function errorIn(body: string): string {

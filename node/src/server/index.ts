@@ -26,6 +26,7 @@ export { ConfigError } from '../server-flags/index.ts';
 export { forceNewClusterOffline } from './data-dir/force-offline.ts';
 export { applyLogOffline } from './data-dir/apply-offline.ts';
 export { stateReport } from './states/report.ts';
+export { tlsReport } from './tls/tls-report.ts';
 export { findData } from './data-dir/found-data.ts';
 export { assertAdvertised, plannedCluster, type BootstrapPlan } from './data-dir/bootstrap-plan.ts';
 export { Failover } from './ports/failover.ts';

@@ -158,6 +158,7 @@ async function run(args: Omit<StartArgs, 'onCopyReady'>): Promise<RunningMember>
   await ports.start();
   member.start(router);
   startup.member = member;
+  startup.transport = transport;
   tasks.start();
   const ownUrls = watchTlsPolicy(components, ports, certificates);
 

@@ -11,6 +11,7 @@ import { linkFindings } from './links.ts';
 import { MAX_UNAPPLIED_ENTRIES, stateFindings } from './member-states.ts';
 import { nameOf } from './names.ts';
 import type { EndpointObservation, Observation } from './observation.ts';
+import { hasCertificateError, peerCertificateFindings } from './peer-certificates.ts';
 import { quorumFindings } from './quorum.ts';
 import { isReachable, loginFindings, responds } from './rejections.ts';
 import { bestView } from './views.ts';
@@ -31,6 +32,8 @@ export function diagnose(seen: Observation): Finding[] {
   if (!seen.endpoints.some(responds))
     return handshakes.length > 0 ? handshakes : [allUnreachable(seen)];
   const findings = [
+    // First, because the states and the loss of quorum that it causes are only symptoms.
+    ...peerCertificateFindings(seen),
     ...stateFindings(seen),
     ...loginFindings(seen.endpoints),
     ...handshakes,
@@ -94,7 +97,7 @@ function membership(seen: Observation): Finding[] {
     });
   }
   for (const absent of seen.members.filter((one) => one.name === '')) {
-    if (isReachable(seen, absent)) continue;
+    if (isReachable(seen, absent) || hasCertificateError(seen, absent.peerUrls)) continue;
     findings.push({
       severity: 'warning',
       what: `member ${formatId(absent.id)} (${absent.peerUrls.join(',')}) was added but never started${absent.isLearner ? '' : '; it counts towards quorum'}`,

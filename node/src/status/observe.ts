@@ -22,7 +22,7 @@ import { certificatesIn } from './certificates.ts';
 import { statusFromMetrics } from './poll.ts';
 import { brokenLinksIn } from './links.ts';
 import { memberNodes } from './member-nodes.ts';
-import { handshakeErrorOf } from './handshakes.ts';
+import { handshakeErrorOf } from '../platform/x509/rejection.ts';
 import type { CertificateObservation, EndpointObservation, Observation } from './observation.ts';
 
 const REQUEST_TIMEOUT_MS = 3_000;

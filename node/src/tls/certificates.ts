@@ -3,7 +3,7 @@
 import type { LookupFunction } from 'node:net';
 import { join } from 'node:path';
 import type { SecureContext } from 'node:tls';
-import { present, type Logger } from '../base/index.ts';
+import { peerCommonName, present, type Logger } from '../base/index.ts';
 import { TlsFiles } from './tls-files.ts';
 import { ensureSelfSigned } from '../pki/self-signed.ts';
 import { parseTlsSettings } from '../server-flags/tls-settings.ts';
@@ -212,7 +212,9 @@ function livePeerTls({ peerTls, kubernetes }: ServerConfig, live: LiveTls): Peer
     requestClientCertificate: true,
     skipClientSanVerification: kubernetes !== undefined || peerTls.skipClientSanVerification,
     allowedCommonName:
-      kubernetes === undefined || byFlag ? allowedCommonNames : [`${kubernetes.statefulSet}-peer`],
+      kubernetes === undefined || byFlag
+        ? allowedCommonNames
+        : [peerCommonName(kubernetes.statefulSet)],
     allowedHostname: allowedHostnames,
     accepts() {
       const accepted = accept();

@@ -6,6 +6,7 @@ import type { Logger } from '../base/logger.ts';
 import { atNextPeriod } from '../base/period.ts';
 import type { Timer } from '../base/world.ts';
 import { backgroundClock } from '../platform/real-clock.ts';
+import type { Credentials } from '../platform/x509/trial.ts';
 import {
   contextsFrom,
   pathsOf,
@@ -87,6 +88,13 @@ export class TlsFiles {
 
   trustedCas(): X509Certificate[] {
     return trustedCasOf(this.options, this.contents);
+  }
+
+  /** The certificate, key and CAs that new connections use. */
+  credentials(): Credentials {
+    const { certFile, keyFile, trustedCaFile = '' } = this.options;
+    const textOf = (path: string): string => this.contents.get(path)?.toString() ?? '';
+    return { cert: textOf(certFile), key: textOf(keyFile), ca: textOf(trustedCaFile) };
   }
 
   /** Describes the certificates that new connections use. */

@@ -48,6 +48,12 @@ export interface ProgressReport {
   }[];
 }
 
+/** A member's latest dial of a peer URL has failed, because either side rejected a certificate. */
+export interface CertificateError {
+  readonly url: string;
+  readonly error: string;
+}
+
 export interface StateReport {
   readonly name: string;
   /** In hexadecimal. Empty until the member has loaded its data. */
@@ -58,11 +64,15 @@ export interface StateReport {
   readonly nowMs?: number;
   /** Reported since version 0.5, once the member has loaded its data. */
   readonly progress?: ProgressReport;
+  /** Reported since version 0.8, if there are any. */
+  readonly certificateErrors?: readonly CertificateError[];
 }
 
 /** Undefined if the text is not a report. */
 export function stateReportIn(json: string): StateReport | undefined {
-  const { name, memberId, states, stoppedPeers, nowMs, progress } = fieldsOf(parsed(json));
+  const { name, memberId, states, stoppedPeers, nowMs, progress, certificateErrors } = fieldsOf(
+    parsed(json),
+  );
   if (!Array.isArray(states) || !Array.isArray(stoppedPeers)) return undefined;
   return {
     name: textOf(name),
@@ -71,7 +81,15 @@ export function stateReportIn(json: string): StateReport | undefined {
     stoppedPeers: stoppedPeers.map(stateOf),
     ...(typeof nowMs === 'number' && { nowMs }),
     ...progressIn(progress),
+    ...(Array.isArray(certificateErrors) && {
+      certificateErrors: certificateErrors.map(certificateErrorOf),
+    }),
   };
+}
+
+function certificateErrorOf(value: unknown): CertificateError {
+  const { url, error } = fieldsOf(value);
+  return { url: textOf(url), error: textOf(error) };
 }
 
 function progressIn(value: unknown): Pick<StateReport, 'progress'> {

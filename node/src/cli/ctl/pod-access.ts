@@ -5,13 +5,14 @@ import { join } from 'node:path';
 import { messageOf } from '../../base/index.ts';
 import type { Login, TlsOptions } from '../../client/index.ts';
 import { secretFiles } from '../../cluster-access/access.ts';
+import { CLIENT_PORT, LOCAL_HOST } from '../../kubernetes/addresses.ts';
 import { readLogin } from '../../kubernetes/login-secret.ts';
 import { readTlsPolicies, type TlsPolicy } from '../../server-flags/tls-policy.ts';
 import { UsageError } from '../../terminal/errors.ts';
 
 /** Points to the member's --tls-dir. */
 export const TLS_DIR_VARIABLE = 'BINNACLE_TLS_DIR';
-const ENDPOINT = 'localhost:2379';
+const ENDPOINT = `${LOCAL_HOST}:${CLIENT_PORT}`;
 
 export interface PodAccess {
   /** The member in the same container. */

@@ -1,6 +1,8 @@
 // Host name verification by Go's rules (crypto/x509, VerifyHostname). Node's own check falls back to the common name, accepts partial
 // wildcards such as n*.example.com, and rejects wildcards of short domains such as *.etcd.
+import type { X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
+import type { PeerCertificate } from 'node:tls';
 import { canonicalIp } from '../ip-address.ts';
 
 export interface CertificateNames {
@@ -33,6 +35,22 @@ export function matchesHost({ dnsNames, ipAddresses }: CertificateNames, host: s
     return pattern === name || pattern === name.replace(/^[^.]+/, '*');
   });
 }
+
+/** The hosts for which `checkServerName` would reject the certificate. */
+export function uncoveredHosts(
+  certificate: X509Certificate | undefined,
+  hosts: readonly string[],
+): string[] {
+  const names = parseNames(certificate?.subjectAltName);
+  return hosts.filter((host) => !matchesHost(names, host));
+}
+
+export const namesText = (names: readonly string[]): string =>
+  `${names.length === 1 ? 'the name' : 'the names'} ${names.join(', ')}`;
+
+/** Go uses the last of several common names. */
+export const commonNameIn = (certificate: Partial<PeerCertificate> | undefined): string =>
+  [certificate?.subject?.CN ?? ''].flat().at(-1) ?? '';
 
 /** For the `checkServerIdentity` option of a TLS connection. Runbooks search for the first message. */
 export function checkServerName(

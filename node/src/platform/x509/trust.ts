@@ -41,20 +41,25 @@ export function serverNameOf(host: string): string {
 export function isTrustedClient(
   leaf: X509Certificate | undefined,
   context: tls.SecureContext,
+  nowMs = Date.now(),
 ): boolean {
-  return hasValidChain(presentedWith(leaf), anchorsOf.get(context)?.() ?? [], 'client', Date.now());
+  return hasValidChain(presentedWith(leaf), anchorsOf.get(context)?.() ?? [], 'client', nowMs);
 }
 
 /**
  * For a client, before the handshake completes. Node has no hook for chain verification: it calls the handle's `verifyError` on
  * the `secure` event, so that result is replaced for a chain that is valid. If Node stops doing so, OpenSSL's rejection stands.
  */
-export function verifyServerLikeGo(socket: tls.TLSSocket, context: tls.SecureContext): void {
+export function verifyServerLikeGo(
+  socket: tls.TLSSocket,
+  context: tls.SecureContext,
+  nowMs?: number,
+): void {
   socket.prependOnceListener('secure', () => {
     const { _handle: handle } = socket as { _handle?: { verifyError?: () => Error | null } | null };
     if (!handle?.verifyError?.()) return;
     const anchors = anchorsOf.get(context)?.() ?? [];
-    if (hasValidChain(presentedBy(socket), anchors, 'server', Date.now()))
+    if (hasValidChain(presentedBy(socket), anchors, 'server', nowMs ?? Date.now()))
       handle.verifyError = () => null;
   });
 }

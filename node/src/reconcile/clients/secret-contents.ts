@@ -2,7 +2,12 @@
 // and its certificate is reissued when that one is, by the same CA. A rotation therefore needs no
 // steps of its own for clients.
 import { posix } from 'node:path';
-import { CLIENT_PORT, type KitClient, type KitFile } from '../../kubernetes/index.ts';
+import {
+  CLIENT_PORT,
+  shortServiceHost,
+  type KitClient,
+  type KitFile,
+} from '../../kubernetes/index.ts';
 import {
   bundleOf,
   issueLeaf,
@@ -60,9 +65,9 @@ export interface Contents extends Omit<OwnCertificate, 'pair'> {
   readonly texts: Readonly<Record<string, string>>;
 }
 
-/** A name that provided server certificates must have too. It does not change when the cluster scales. */
-export const endpointOf = ({ name, namespace }: KitFile, { advertise }: Policy): string =>
-  `${advertise}://${name}.${namespace}.svc:${CLIENT_PORT}`;
+/** It does not change when the cluster scales. */
+export const endpointOf = (kit: KitFile, { advertise }: Policy): string =>
+  `${advertise}://${shortServiceHost(kit)}:${CLIENT_PORT}`;
 
 /** While the TLS mode changes, clients get the credentials of both modes. */
 export const usesPasswords = ({ tls }: KitFile, { accept }: Policy): boolean =>

@@ -16,8 +16,9 @@ import { chainsTo, keyMatches, neededFor, problemOf } from '../checks.ts';
 import { ROLES, authoritySecret, byRole, probeSecret, sourceNames } from '../names.ts';
 import type { Action, Observed, PlanInput } from '../step.ts';
 import { isRetired, isUsedKey, signerOf } from '../trust.ts';
+import { requiredLeaf } from './flaws.ts';
 import { reasonToReissue, type Offer } from './offer.ts';
-import { casOf, neededLeaf, sourceProblems, suppliedOffer, withTrustBundle } from './supplied.ts';
+import { casOf, sourceProblems, suppliedOffer, withTrustBundle } from './supplied.ts';
 
 const reissue = (secret: string, reason: string): Action => ({
   kind: 'request-reissue',
@@ -64,7 +65,7 @@ export function planProbe({ kit, observed, now, probe }: PlanInput): Action | un
   const name = probeSecret(kit);
   if (probe === 'due') return reissue(name, 'to check what the issuer signs with');
   const leaf = observed.probe && withTrustBundle(observed.probe, observed);
-  const problem = problemOf(leaf, neededLeaf(kit, 'server'), now) ?? issuerProblem(kit, leaf);
+  const problem = problemOf(leaf, requiredLeaf(kit, 'server'), now) ?? issuerProblem(kit, leaf);
   return problem === undefined ? undefined : waitFor(kit, `Secret ${name} ${problem}`);
 }
 

@@ -1,19 +1,33 @@
 // Certificates that arrive in Secrets, from cert-manager or from the user.
 import type { X509Certificate } from 'node:crypto';
-import { podHosts, type KitFile } from '../../kubernetes/index.ts';
-import type { WantedLeaf } from '../../pki/index.ts';
+import type { KitFile } from '../../kubernetes/index.ts';
 import { present } from '../../base/index.ts';
 import { newestCopies, readableCertificates, type StoredLeaf } from '../certificates.ts';
 import { anchorsOf, chainsTo, problemOf } from '../checks.ts';
-import { ROLES, byRole, secretNames, sourceNames, wantedLeaves, type Role } from '../names.ts';
+import { ROLES, byRole, secretNames, sourceNames, type Role } from '../names.ts';
 import type { Action, Observed, PlanInput } from '../step.ts';
 import { signerOf } from '../trust.ts';
+import { requiredLeaf } from './flaws.ts';
 import { reasonToReissue, type Offer } from './offer.ts';
 
 export function providedOffer(input: PlanInput): Offer | Action {
-  const problems = sourceProblems(input);
+  const { kit, observed, now } = input;
+  const problems = problemsOf(sourceNames(kit), (role) =>
+    providedProblem(kit, role, observed, now),
+  );
   if (problems === '') return suppliedOffer(input);
   return { kind: 'fail', message: `tls.issuer is provided, but ${problems}` };
+}
+
+/** Leaves the names to review.ts, which compares them with those of the certificate in use. */
+export function providedProblem(kit: KitFile, role: Role, observed: Observed, now: Date) {
+  const wanted = { ...requiredLeaf(kit, role), commonName: '', subjectNames: [] };
+  return problemOf(sourceOf(observed, role), wanted, now);
+}
+
+function sourceOf(observed: Observed, role: Role): StoredLeaf | undefined {
+  const source = observed.sources[role];
+  return source && withTrustBundle(source, observed);
 }
 
 /** Some issuers do not report their CA, which tls.trustBundle then supplies. */
@@ -39,31 +53,32 @@ export function casOf({ tls }: KitFile, leaf: StoredLeaf, observed: Observed, no
 }
 
 /** Describes all invalid Secrets of the issuer, or returns ''. */
-export function sourceProblems({ kit, observed, now }: PlanInput): string {
-  const leaves = byRole((role) => {
-    const source = observed.sources[role];
-    return source && withTrustBundle(source, observed);
-  });
-  return problemsOf(kit, sourceNames(kit), leaves, now);
-}
+export const sourceProblems = ({ kit, observed, now }: PlanInput): string =>
+  problemsOf(sourceNames(kit), (role) =>
+    problemOf(sourceOf(observed, role), requiredLeaf(kit, role), now),
+  );
 
 /** Describes all invalid Secrets among those that members and clients mount, or returns ''. */
 export const mountedProblems = ({ kit, observed, now }: PlanInput): string =>
-  problemsOf(kit, secretNames(kit), observed.leaves, now);
+  problemsOf(secretNames(kit), (role) =>
+    problemOf(observed.leaves[role], requiredLeaf(kit, role), now),
+  );
 
 function problemsOf(
-  kit: KitFile,
   names: Record<Role, string>,
-  leaves: Observed['leaves'],
-  now: Date,
+  check: (role: Role) => string | undefined,
 ): string {
   return ROLES.flatMap((role) => {
-    const problem = problemOf(leaves[role], neededLeaf(kit, role), now);
+    const problem = check(role);
     return problem === undefined ? [] : `Secret ${names[role]} ${problem}`;
   }).join('; ');
 }
 
-/** Requires that `sourceProblems` found none. */
+/** Some client libraries accept only a root as a trust anchor. */
+export const alsoTrustedWith = ({ tls }: KitFile, role: Role, { bundle }: StoredLeaf) =>
+  tls.pinIssuer && role !== 'client' ? [] : readableCertificates(bundle);
+
+/** Requires valid sources. */
 export function suppliedOffer(input: PlanInput): Offer {
   const { kit, observed, now } = input;
   return byRole((role) => {
@@ -75,28 +90,25 @@ export function suppliedOffer(input: PlanInput): Offer {
     const reason = reasonToReissue(input, role) ?? `copied from Secret ${sourceNames(kit)[role]}`;
     return {
       cas,
-      // Some client libraries accept only a root as a trust anchor.
-      alsoTrusted:
-        kit.tls.pinIssuer && role !== 'client' ? [] : readableCertificates(source.bundle),
+      alsoTrusted: alsoTrustedWith(kit, role, source),
       renewal: isSame ? undefined : { reason, leaf: { pair }, cas },
     };
   });
 }
 
-/**
- * The minimum requirements for an external certificate. Server and client certificates can have any
- * common name, but the server's must cover the addresses that clients use. Peers need the common
- * name that members check.
- */
-export function neededLeaf(kit: KitFile, role: Role): WantedLeaf {
-  const wanted = wantedLeaves(kit)[role];
-  if (role === 'peer') return { ...wanted, subjectNames: [] };
-  if (role === 'client') return { ...wanted, commonName: '' };
-  const pods = podHosts(kit, kit.members);
-  return {
-    ...wanted,
-    commonName: '',
-    usages: ['server'],
-    subjectNames: ['localhost', `${kit.name}.${kit.namespace}.svc`, ...pods, ...kit.tls.extraSans],
-  };
+/** Keeps the certificate and the CAs of each role whose source was rejected. Other roles are renewed. */
+export function withoutRejected(input: PlanInput, offer: Offer): Offer | Action {
+  const { kit, observed, rejections = [] } = input;
+  if (rejections.some(({ isFirst }) => isFirst)) {
+    const problems = rejections.map(({ message }) => message).join('; ');
+    return { kind: 'fail', message: `tls.issuer is ${kit.tls.issuer}, but ${problems}` };
+  }
+  return byRole((role) => {
+    const leaf = observed.leaves[role];
+    if (leaf === undefined || !rejections.some((one) => one.role === role)) return offer[role];
+    const trusted = readableCertificates(leaf.bundle);
+    const isSigner = (ca: X509Certificate) => signerOf(observed.trust, ca, role) !== undefined;
+    const cas = anchorsOf(leaf.pair, trusted).filter(isSigner);
+    return { cas, alsoTrusted: trusted, renewal: undefined };
+  });
 }

@@ -1,6 +1,7 @@
 // Runs the planner without members, and with every gate open.
 import { CONFIG_MAPS, SECRETS, type KitFile } from '../../kubernetes/index.ts';
 import { act, base64 } from '../act.ts';
+import { reviewCertificates } from '../issuers/review.ts';
 import { observe, textsOf, type Snapshot } from '../objects.ts';
 import { plan } from '../plan.ts';
 import type { Action, Step } from '../step.ts';
@@ -27,7 +28,8 @@ export class Planner {
     const { now } = this;
     const snapshot = await observe(this.api, kit, now);
     const { observed } = snapshot;
-    return [plan({ kit, observed, now, clientGraceMs: GRACE_MS, changed }), snapshot];
+    const { rejections } = await reviewCertificates(this.api, kit, observed, now);
+    return [plan({ kit, observed, now, clientGraceMs: GRACE_MS, changed, rejections }), snapshot];
   }
 
   /** Executes the plan until it completes, fails or waits for something that does not happen. */

@@ -3,6 +3,7 @@ import type { Logger, World } from '../../base/index.ts';
 import type { StateReport } from '../../wire/member-states.ts';
 import type { ServerConfig } from '../../server-flags/config.ts';
 import { Quarantine, DivergedError } from '../../integrity/index.ts';
+import type { PeerTransport } from '../../peer/index.ts';
 import type { PeerCalls } from '../peer-api/peer-calls.ts';
 import { reportExit } from './report-exit.ts';
 import type { Member } from '../member/member.ts';
@@ -14,6 +15,8 @@ export class Startup {
   readonly port: StartupPort;
   /** Undefined while the member is loading its data. */
   member: Member | undefined;
+  /** Set together with `member`. */
+  transport: Pick<PeerTransport, 'certificateErrors'> | undefined;
   /** Undefined until the peer certificates are loaded. */
   calls: PeerCalls | undefined;
   /** Set if the database could not be opened. */
@@ -51,7 +54,12 @@ export class Startup {
   }
 
   async report(): Promise<StateReport> {
-    return { ...(await this.states()), nowMs: this.world.clock.wallMs() };
+    const certificateErrors = this.transport?.certificateErrors() ?? [];
+    return {
+      ...(await this.states()),
+      ...(certificateErrors.length > 0 && { certificateErrors }),
+      nowMs: this.world.clock.wallMs(),
+    };
   }
 
   private async states(): Promise<StateReport> {
