@@ -71,5 +71,11 @@ export function checkServer(options: DialTls) {
     checkServerName(host, certificate) ??
     (isAllowed(certificate, options)
       ? undefined
-      : new Error('client certificate authentication failed'));
+      : notAllowedError(certificate));
+}
+
+/** It starts with etcd's message. */
+function notAllowedError(certificate: PeerCertificate): Error {
+  const message = `client certificate authentication failed: the certificate of "${commonNameIn(certificate)}" does not have an allowed name`;
+  return Object.assign(new Error(message), { code: 'CERT_REJECTED' });
 }

@@ -178,3 +178,19 @@ test('a TLS member’s streams reconnect after a restart', async () => {
   a.send([append(1n, 2n, 4, 2)]);
   await eventually('messages arrive again', () => b.received.length === 1);
 });
+
+test.each([
+  ['valid for other, not 127.0.0.1', ['dns:other'], {}, {}],
+  ['"member" does not have an allowed name', undefined, {}, { allowedCommonName: ['x'] }],
+  ['bad certificate', undefined, { allowedCommonName: ['x'] }, {}],
+])('a dial that fails with "%s" is reported', async (text, names, listenerRules, dialerRules) => {
+  const presented = { pair: await authority.issueServer('member', names) };
+  const listener = await listening(tlsOptions(presented, authority, listenerRules));
+  const dialer = new TestMember(2n, { tls: tlsOptions({ pair }, authority, dialerRules) });
+  members.push(dialer);
+  introduce(dialer, members);
+  await eventually('the error', () => dialer.transport.certificateErrors().length > 0);
+  expect(dialer.transport.certificateErrors()).toEqual([
+    { url: listener.url, error: expect.stringContaining(text) },
+  ]);
+});

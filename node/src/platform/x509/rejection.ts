@@ -1,9 +1,12 @@
 // Recognizes the errors of a TLS handshake.
 import { codeOf, messageOf } from '../../base/index.ts';
 
-/** The codes of OpenSSL's verification errors and alerts, and of Node.js's host name check. */
+/**
+ * The codes of OpenSSL's verification errors and alerts, and of the name checks. Node.js has no
+ * code for some errors, such as a violated name constraint, and calls them UNSPECIFIED.
+ */
 const CERTIFICATE_CODE =
-  /CERT|^UNABLE_TO_|^INVALID_(CA|PURPOSE)$|^PATH_LENGTH_EXCEEDED$|^ERR_SSL_.*UNKNOWN_CA$/;
+  /CERT|^UNABLE_TO_|^INVALID_(CA|PURPOSE)$|^(PATH_LENGTH_EXCEEDED|UNSPECIFIED)$|^ERR_SSL_.*UNKNOWN_CA$/;
 const PROTOCOL_CODE = /^ERR_SSL_|^EPROTO$/;
 
 /** Whether either side rejected the certificate of the other. */
