@@ -1,5 +1,6 @@
 // Prints the commands that publish and verify a release.
 import { relative } from 'node:path';
+import { shellWord } from '../../node/src/base/index.ts';
 import { ETCD_IMAGE_NAME, etcdImageTag } from '../etcd/name.ts';
 import { PROJECT } from '../paths.ts';
 
@@ -16,7 +17,7 @@ export interface Released {
 
 export function nextSteps(released: Released): string {
   const { directory, version, registry, isSigned, isChanged, hasDropIn, npmArchives } = released;
-  const at = relative(process.cwd(), directory) || '.';
+  const at = shellWord(relative(process.cwd(), directory) || '.');
   const image = `${registry}/binnacle:${version}`;
   const chart = `${registry}/charts/binnacle:${version}`;
   const dropInTag = etcdImageTag(version);
@@ -38,7 +39,7 @@ export function nextSteps(released: Released): string {
     ...(isSigned
       ? [`  cosign verify-blob ${key} --signature ${at}/SHA256SUMS.sig ${at}/SHA256SUMS`]
       : []),
-    `  (cd ${at} && sha256sum -c SHA256SUMS)`,
+    `  (cd ${at} && shasum -a 256 -c SHA256SUMS)`,
     ...(isSigned ? [] : ['The release is not signed. To sign it, add --key FILE.']),
     ...(hasDropIn ? [] : ['The release has no drop-in image. To include it, add --etcd-image.']),
     ...(isChanged
