@@ -61,7 +61,10 @@ test('the workflow runs every phase, and with --all on a schedule', () => {
 test("the workflow runs both of the README's commands on macOS and arm64 Linux", () => {
   const { readme } = parse(textOf('.github/workflows/test.yaml')).jobs;
   expect(readme.strategy.matrix.runner.join()).toMatch(/^macos-.*,ubuntu-.*-arm$/);
-  expect(readme.steps.flatMap(({ run }) => run ?? [])).toEqual(['.ci/quick-start', 'npm test']);
+  expect(readme.steps.flatMap(({ run }: { run?: string }) => run ?? [])).toEqual([
+    '.ci/quick-start',
+    'npm test',
+  ]);
 });
 
 test('a skip is a failure unless it is listed', () => {

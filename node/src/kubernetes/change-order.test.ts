@@ -1,6 +1,7 @@
 // After storage.generation was reverted, only a template that may exclude a node moves volumes.
 import { expect, test } from 'vitest';
 import { nextChange } from './change-order.ts';
+import type { PodPlacement } from './types.ts';
 import { STORAGE_GENERATION } from './volume-marks.ts';
 import { LAST_POD } from './volume-placement.ts';
 
@@ -8,9 +9,17 @@ const ADDED = { key: 'team', operator: 'Exists' };
 const OWN = { key: 'database', operator: 'Exists' };
 const NEWER = { key: 'spot', operator: 'Exists' };
 
-const tolerating = (...tolerations) => ({ tolerations });
+const tolerating = (...tolerations: { key: string }[]) => ({ tolerations });
 
-function change({ template, recorded, pod, revision = 'old', wanted }) {
+interface Case {
+  template: PodPlacement | undefined;
+  recorded: PodPlacement;
+  pod: PodPlacement | undefined;
+  revision?: string;
+  wanted: PodPlacement;
+}
+
+function change({ template, recorded, pod, revision = 'old', wanted }: Case) {
   const last = { revision: 'old', placement: recorded, template: template && { spec: template } };
   const annotations = { [STORAGE_GENERATION]: '2', [LAST_POD]: JSON.stringify(last) };
   const labels = { 'controller-revision-hash': revision };

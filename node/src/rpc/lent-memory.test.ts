@@ -105,7 +105,7 @@ test('is released if the call is reset while the socket is full and nothing is w
 test('is released immediately if the call is reset before any of it is sent', async () => {
   // The kernel can take more from a full socket at any time, so the server's end is corked instead.
   let accepted: Socket | undefined;
-  const onAccept = (message) => (accepted = message.socket);
+  const onAccept = (message: unknown) => (accepted = (message as { socket: Socket }).socket);
   subscribe('net.server.socket', onAccept);
   const client = await start();
   unsubscribe('net.server.socket', onAccept);

@@ -11,7 +11,7 @@ const unverified = manifestAt('2026-01-01T00:00:00Z');
 
 function printed(format: string): string {
   using write = vi.spyOn(process.stdout, 'write').mockReturnValue(true);
-  printBackups({ choice: () => format }, [verified, unverified]);
+  printBackups({ choice: () => format } as never, [verified, unverified]);
   return write.mock.calls.map(([text]) => text).join('');
 }
 
