@@ -65,8 +65,9 @@ storage:
   # Annotations for the member PersistentVolumeClaims. Cannot be changed after the cluster is
   # created.
   annotations: {}
-  # Database size at which a member raises a NOSPACE alarm and rejects writes. The default memory,
-  # the startup probe and the backup deadline grow with it.
+  # Database size at which a member raises a NOSPACE alarm and rejects writes. If unset on a volume
+  # of 2Gi or less, half of size. The default memory, the startup probe and the backup deadline grow
+  # with it.
   # quota: 2GiB
   # Automatically defragment members, one at a time, and recover from NOSPACE alarms.
   autoDefragment: true
@@ -435,7 +436,8 @@ autoCompaction:
   # Compaction mode. With none, history is kept until a client compacts it, as kube-apiserver does.
   # One of none, periodic, revision.
   # mode: none
-  # History to keep: a duration for periodic (1h) or a number of revisions for revision (1000).
+  # History to keep: a duration (30m, 1h, 7d) or a number of hours for periodic, or a number of
+  # revisions for revision (1000).
   # retention:
 
 # Audit logging.

@@ -2,7 +2,7 @@
 import { clusterSchema, VERSION } from '../../node/src/cluster-config/index.ts';
 import { OWN_FLAGS, OWN_PREFIXES } from '../../node/src/cluster-config/checks.ts';
 import { NO_EFFECT } from '../../node/src/cluster-config/no-effect.ts';
-import { OTHER_CHARTS } from '../../node/src/cluster-config/other-charts.ts';
+import { OTHER_CHARTS, PARENT_VALUES } from '../../node/src/cluster-config/other-charts.ts';
 import { alertsIn } from '../objects/alerts.ts';
 import { dashboard } from '../objects/dashboard.ts';
 import { canonicalJson } from '../objects/kit-json.ts';
@@ -43,6 +43,7 @@ export function generatedFiles(readme: string): Record<string, string> {
     'files/rules.json': `${JSON.stringify(valuesRules(), null, 1)}\n`,
     'files/defaults.json': `${JSON.stringify(chartDefaults(), null, 2)}\n`,
     'files/other-charts.json': `${JSON.stringify(OTHER_CHARTS, null, 1)}\n`,
+    'files/parent-values.json': `${JSON.stringify(PARENT_VALUES, null, 1)}\n`,
     'files/no-effect.json': `${JSON.stringify(NO_EFFECT, null, 1)}\n`,
     'files/own-flags.txt': ownFlags(),
     'files/alerts.json': `${JSON.stringify(alertsIn(ALERT_PLACEHOLDERS), null, 2)}\n`,

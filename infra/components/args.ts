@@ -176,8 +176,9 @@ export interface StorageArgs {
    */
   annotations?: Input<{ [key: string]: Input<string> }>;
   /**
-   * Database size at which a member raises a NOSPACE alarm and rejects writes. The default
-   * memory, the startup probe and the backup deadline grow with it. Default: 2GiB.
+   * Database size at which a member raises a NOSPACE alarm and rejects writes. If unset on a
+   * volume of 2Gi or less, half of size. The default memory, the startup probe and the backup
+   * deadline grow with it. Default: 2GiB.
    */
   quota?: Input<string>;
   /**
@@ -1001,7 +1002,10 @@ export interface AutoCompactionArgs {
    * does. Default: none.
    */
   mode?: Input<CompactionMode>;
-  /** History to keep: a duration for periodic (1h) or a number of revisions for revision (1000). */
+  /**
+   * History to keep: a duration (30m, 1h, 7d) or a number of hours for periodic, or a number of
+   * revisions for revision (1000).
+   */
   retention?: Input<string>;
 }
 

@@ -6,6 +6,7 @@ import * as pulumi from '@pulumi/pulumi';
 import { architectureIn } from '../../images/architecture.ts';
 import type { ClusterArgs } from '../components/args.ts';
 import { clientEntries } from '../../node/src/cluster-config/clients.ts';
+import { claimSizeWarnings } from '../../node/src/cluster-config/store.ts';
 import { restartWarnings } from '../../node/src/cluster-config/tls.ts';
 import {
   rotationKindText,
@@ -33,6 +34,24 @@ export function checkClientNamespaces(settings: StackSettings): void {
         `binnacle:clients.${name}.namespace: the namespace ${namespace} does not exist; create it first`,
       );
   }
+}
+
+/** Warns of claims of another size, such as those that Bitnami's chart has left. */
+export function compareClaims(settings: StackSettings): void {
+  const { name, members, storage } = settings.config;
+  const words = get(
+    settings,
+    'persistentvolumeclaims',
+    ...Array.from({ length: members }, (_, ordinal) => `data-${name}-${ordinal}`),
+    `--namespace=${settings.namespace}`,
+    '--ignore-not-found',
+    '--no-headers',
+    '-o=custom-columns=NAME:.metadata.name,SIZE:.spec.resources.requests.storage',
+  );
+  const claims: Record<string, string> = {};
+  for (const [, claim = '', size = ''] of (words ?? []).join(' ').matchAll(/(\S+) (\S+)/g))
+    claims[claim] = size;
+  for (const text of claimSizeWarnings(storage, claims)) void pulumi.log.warn(text);
 }
 
 /** Says, in the preview too, what a change of the CA means for clients. */

@@ -4,7 +4,12 @@ import * as pulumi from '@pulumi/pulumi';
 import { BinnacleCluster, adoptRetained } from '../components/index.ts';
 import { rejection } from '../components/stop.ts';
 import { stackImage } from './image.ts';
-import { checkClientNamespaces, detectedPlatform, announceRotation } from './live-checks.ts';
+import {
+  checkClientNamespaces,
+  compareClaims,
+  detectedPlatform,
+  announceRotation,
+} from './live-checks.ts';
 import { progressReporter } from './progress.ts';
 import { sameSettings } from './same-settings.ts';
 import { readSettings } from './settings.ts';
@@ -31,6 +36,7 @@ async function declareStack(): Promise<Record<string, unknown>> {
   const settings = readSettings();
   const settingsId = await sameSettings(settings);
   checkClientNamespaces(settings);
+  compareClaims(settings);
   announceRotation(settings);
   const reportProgress = await progressReporter(settings);
   const { commit, image } = await stackImage(settings);

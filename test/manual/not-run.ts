@@ -29,7 +29,10 @@ export const NOT_RUN: Readonly<Record<string, readonly string[]>> = {
     'certificates#use-cert-manager-or-your-own-certificates',
   ],
   "needs APISIX's chart and a chart registry; infra/chart/parents.serial.test.ts renders the subchart":
-    ['migrate-from-bitnami#replace-bitnamis-etcd-as-a-subchart'],
+    [
+      'migrate-from-bitnami#replace-bitnamis-etcd-as-a-subchart',
+      'migrate-from-bitnami#replace-bitnamis-etcd-as-a-subchart/2',
+    ],
   "needs copies of the nodes' volumes; test/e2e/scenarios/backups.e2e.test.ts runs the block": [
     'disaster-recovery#adopt-copied-volumes',
   ],

@@ -95,8 +95,11 @@ none has this name, so a normal upgrade does not need the list permission.
 {{- end }}
 {{- range dig "spec" "volumeClaimTemplates" list $existing }}
 {{- $first := .spec.resources.requests.storage }}
-{{- if and $isFirstGeneration (gt (include "binnacle.quantity" $first | float64) $bytes) }}
-{{- $found = append $found (printf "storage.size: %s is less than the original size of the member volumes (%s); volumes cannot shrink, so raise storage.generation to replace them" $storage.size $first) }}
+{{- /* Claims that existed before the StatefulSet can be smaller than its template. */}}
+{{- $smallest := (index $.Values "binnacle.found").smallestClaim | default $first }}
+{{- if include "binnacle.exceeds" (list $smallest $first) }}{{ $smallest = $first }}{{ end }}
+{{- if and $isFirstGeneration (include "binnacle.exceeds" (list $smallest $storage.size)) }}
+{{- $found = append $found (printf "storage.size: %s is less than the original size of the member volumes (%s); volumes cannot shrink, so raise storage.generation to replace them" $storage.size $smallest) }}
 {{- end }}
 {{- $class := .spec.storageClassName | default "" }}
 {{- if and (kindIs "string" $storage.templateClass) (ne (toString $storage.templateClass) $class) }}
@@ -115,8 +118,8 @@ none has this name, so a normal upgrade does not need the list permission.
 {{- $found := list }}
 {{- $mode := .Values.autoCompaction.mode }}
 {{- $retention := .Values.autoCompaction.retention }}
-{{- if and (eq $mode "periodic") (not (and (kindIs "string" $retention) (regexMatch "^[0-9]+[mhd]$" $retention))) }}
-{{- $found = append $found "autoCompaction.retention: must be a duration in m, h or d with mode: periodic, such as 1h" }}
+{{- if and (eq $mode "periodic") (not (regexMatch "^([0-9]+[mhd]|[1-9][0-9]*)$" (include "binnacle.retention" .))) }}
+{{- $found = append $found "autoCompaction.retention: must be a duration in m, h or d with mode: periodic, such as 1h, or a number of hours" }}
 {{- else if and (eq $mode "revision") (not (regexMatch "^[1-9][0-9]*$" (include "binnacle.retention" .))) }}
 {{- $found = append $found "autoCompaction.retention: must be a number of revisions with mode: revision, such as 1000" }}
 {{- else if and (eq $mode "none") (not (kindIs "invalid" $retention)) }}

@@ -4,9 +4,21 @@ Restores defaults for missing keys. Helm deletes a key that is set to null (`tls
 rendering order.
 */}}
 {{- define "binnacle.defaults" -}}
+{{- if not (hasKey .Values "binnacle.found") }}
+{{- /* What is derived from the values and the cluster once, for all templates. */}}
+{{- $_ := set .Values "binnacle.found" (dict "warnings" list) }}
 {{- include "binnacle.checkShape" . }}
+{{- $given := deepCopy (.Values.storage | default dict) }}
 {{- include "binnacle.fill" (list .Values (.Files.Get "files/defaults.json" | fromJson)) }}
 {{- if ne .Values.clusterDomain "cluster.local" }}{{ $_ := set .Values.tls "clusterDomain" .Values.clusterDomain }}{{ end }}
+{{- include "binnacle.fitStorage" (list . $given) }}
+{{- end }}
+{{- end }}
+
+{{- /* Adds a warning to the notes. (list $ TEXT) */}}
+{{- define "binnacle.warn" -}}
+{{- $found := index (first .).Values "binnacle.found" }}
+{{- $_ := set $found "warnings" (append $found.warnings (last .)) }}
 {{- end }}
 
 {{- /* In resource maps, null removes the default instead. (list VALUES DEFAULTS [IS-RESOURCE-MAP]) */}}

@@ -1,39 +1,178 @@
 {{- /*
 Parent charts such as APISIX and Milvus depend on Bitnami's etcd chart and derive the client address from its keys.
 Those keys apply unless the user sets this chart's equivalent, which values.yaml leaves commented out for that reason.
-No key is removed, because the parent chart reads them too.
+Bitnami's keys stay in the values, because the parent chart reads them too. Translating a further key would change running releases,
+such as their CA, placement or claim template, so the notes list it instead (node/src/cluster-config/other-charts.ts).
 */}}
 {{- define "binnacle.takeFromParent" -}}
-{{- $values := .Values }}
-{{- $auth := $values.auth | default dict }}
-{{- $persistence := $values.persistence | default dict }}
-{{- $isEphemeral := eq (toString $persistence.enabled) "false" }}
-{{- $taken := dict
-      "members" $values.replicaCount
-      "storage" (dict "size" $persistence.size "class" $persistence.storageClass "ephemeral" $isEphemeral) }}
-{{- range $values.extraEnvVars }}
-{{- if eq .name "ETCD_QUOTA_BACKEND_BYTES" }}{{ $_ := set $taken.storage "quota" (printf "%dMiB" (div .value 1048576)) }}{{ end }}
+{{- $replicas := .Values.replicaCount }}
+{{- if regexMatch "^[0-9]+$" (toString $replicas) }}{{ $replicas = int $replicas }}{{ end }}
+{{- $_ := merge .Values (dict "members" $replicas) }}
+{{- include "binnacle.takeTls" . }}
+{{- include "binnacle.takePersistence" . }}
+{{- include "binnacle.takeVariables" . }}
+{{- include "binnacle.takeCompaction" . }}
+{{- include "binnacle.takeService" . }}
+{{- include "binnacle.takeImage" . }}
+{{- range list "commonAnnotations" "extraVolumeMounts" "extraVolumes" "initContainers" "podAnnotations" "service.annotations" "serviceAccount.annotations" "sidecars" }}
+{{- $value := $.Values }}
+{{- range splitList "." . }}{{ $value = and (kindIs "map" $value) (index $value .) }}{{ end }}
+{{- if contains "{{" (toJson $value) }}
+{{- include "binnacle.warn" (list $ (printf "%s: is used as written, without rendering {{ }}; if that is a Helm template, replace it with its result" .)) }}
 {{- end }}
-{{- if and $values.autoCompactionMode (not ($values.autoCompaction).mode) }}
-{{- $_ := set $taken "autoCompaction" (dict "mode" $values.autoCompactionMode "retention" $values.autoCompactionRetention) }}
-{{- end }}
-{{- if $auth }}
-{{- $mode := "plain" }}
-{{- if or ($auth.client).enableAuthentication ($auth.tls).enabled }}{{ $mode = "mutual" }}
-{{- else if ($auth.client).secureTransport }}{{ $mode = "server" }}
-{{- end }}
-{{- $_ := set $taken "tls" (dict "mode" $mode) }}
-{{- end }}
-{{- $_ := merge $values $taken }}
-{{- if hasSuffix "/etcd" (toString ($values.image).repository) }}
-{{- $own := omit $values.image "repository" "tag" "digest" }}
-{{- $_ := set $values "image" (eq (toString $own.registry) "docker.io" | ternary (omit $own "registry") $own) }}
 {{- end }}
 {{- end }}
 
-{{- /* Parent chart keys that are honored, and so produce no warning. */}}
-{{- define "binnacle.takenFromParent" -}}
-["auth", "autoCompactionMode", "autoCompactionRetention", "persistence", "replicaCount", "service.port", "service.ports"]
+{{- define "binnacle.takeTls" -}}
+{{- with .Values.auth }}
+{{- $mode := "plain" }}
+{{- if or (.client).enableAuthentication (.tls).enabled }}{{ $mode = "mutual" }}
+{{- else if (.client).secureTransport }}{{ $mode = "server" }}
+{{- end }}
+{{- $_ := merge $.Values (dict "tls" (dict "mode" $mode)) }}
+{{- else }}
+{{- if and (or .Values.replicaCount .Values.persistence) (not (.Values.tls).mode) }}
+{{- include "binnacle.warn" (list . "tls.mode: is mutual, because the parent chart has no auth values; if its clients connect without TLS, as they do to Bitnami's etcd by default, set it to plain") }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "binnacle.takePersistence" -}}
+{{- $persistence := .Values.persistence | default dict }}
+{{- $storage := dict "ephemeral" (eq (toString $persistence.enabled) "false") }}
+{{- with $persistence.size }}{{ $_ := set $storage "size" (include "binnacle.amount" .) }}{{ end }}
+{{- if eq (toString $persistence.storageClass) "-" }}
+{{- include "binnacle.warn" (list . "persistence.storageClass: - is ignored, so new claims use storage.class or the default class; to use volumes without a class, create the claims first") }}
+{{- else if $persistence.storageClass }}
+{{- $_ := set $storage "class" $persistence.storageClass }}
+{{- with (.Values.global).storageClass }}
+{{- if ne . $persistence.storageClass }}
+{{- include "binnacle.warn" (list $ "persistence.storageClass: takes precedence over global.storageClass, unlike in Bitnami's chart; use storage.class to choose one") }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- $_ := merge .Values (dict "storage" $storage) }}
+{{- end }}
+
+{{- /* Takes the variables that have a key in this chart, and lists the others. Their values may be secret. */}}
+{{- define "binnacle.takeVariables" -}}
+{{- $found := index .Values "binnacle.found" }}
+{{- $variables := .Values.extraEnvVars | default list }}
+{{- if not (kindIs "slice" $variables) }}
+{{- include "binnacle.warn" (list . "extraEnvVars: is ignored, because it is not a list; use extraEnv") }}
+{{- $variables = list }}
+{{- end }}
+{{- $own := .Files.Get "files/own-flags.txt" | trim | replace "\n" "|" | replace "*" ".*" | replace "-" "_" | upper }}
+{{- range $variables }}
+{{- $name := toString .name }}
+{{- $value := kindIs "invalid" .value | ternary "" (include "binnacle.amount" .value) }}
+{{- $advice := "" }}
+{{- if eq $name "ETCD_QUOTA_BACKEND_BYTES" }}
+{{- if not $.Values.storage.quota }}{{ $_ := unset $.Values.storage "quota" }}{{ end }}
+{{- if ge (int64 .value) 16777216 }}{{ $_ := set $found "parentQuota" (printf "%dMiB" (div .value 1048576)) }}
+{{- else }}{{ $advice = "use storage.quota" }}
+{{- end }}
+{{- else if hasPrefix "ETCD_AUTO_COMPACTION_" $name }}
+{{- if and $value (regexMatch "_(MODE|RETENTION)$" $name) }}{{ $_ := set $found $name $value }}
+{{- else }}{{ $advice = "use autoCompaction" }}
+{{- end }}
+{{- else if regexMatch "^(ETCD_ROOT_PASSWORD|ALLOW_NONE_AUTHENTICATION)" $name }}
+{{- $advice = get ($.Files.Get "files/parent-values.json" | fromJson).ignored "auth.rbac.rootPassword" }}
+{{- else if regexMatch (printf "^ETCD_(%s)$" $own) $name }}
+{{- $advice = regexMatch "TLS|CERT|KEY|CA_|CRL" $name | ternary "use tls" "remove it; Binnacle manages this setting" }}
+{{- else }}{{ $advice = "use extraEnv" }}
+{{- end }}
+{{- with $advice }}{{ include "binnacle.warn" (list $ (printf "extraEnvVars: %s is ignored: %s" $name .)) }}{{ end }}
+{{- end }}
+{{- end }}
+
+{{- /* As in etcd, the default mode is periodic, and a retention that is 0 or unset disables compaction. */}}
+{{- define "binnacle.takeCompaction" -}}
+{{- $found := index .Values "binnacle.found" }}
+{{- $own := .Values.autoCompaction | default dict }}
+{{- $given := $found.ETCD_AUTO_COMPACTION_MODE | default .Values.autoCompactionMode }}
+{{- $mode := $given | default "periodic" | toString }}
+{{- $written := $found.ETCD_AUTO_COMPACTION_RETENTION | default .Values.autoCompactionRetention | default "0" | include "binnacle.amount" }}
+{{- $retention := "" }}
+{{- if eq $mode "revision" }}{{ $retention = regexFind "^[1-9][0-9]*$" $written }}
+{{- else if eq $mode "periodic" }}{{ $retention = include "binnacle.periodicRetention" $written }}
+{{- end }}
+{{- if $own.mode }}
+{{- else if and $own.retention (or $given $retention) }}
+{{- $_ := merge .Values (dict "autoCompaction" (dict "mode" (.Values.autoCompactionMode | default $mode))) }}
+{{- else if regexMatch "^(0+[a-z]*)+$" $written }}
+{{- else if $retention }}
+{{- $_ := merge .Values (dict "autoCompaction" (dict "mode" $mode "retention" $retention)) }}
+{{- else }}
+{{- include "binnacle.warn" (list . (printf "autoCompactionRetention: %s is not valid with the mode %s, so the history is not compacted and grows to the quota; use autoCompaction.mode and autoCompaction.retention" $written $mode)) }}
+{{- end }}
+{{- end }}
+
+{{- /* A retention in etcd's syntax, such as 1h30m, as autoCompaction.retention. Rounds up to minutes. Empty if it is invalid. */}}
+{{- define "binnacle.periodicRetention" -}}
+{{- $part := `([0-9]+\.?[0-9]*|\.[0-9]+)(ms|s|m|h)` }}
+{{- if regexMatch "^0*[1-9][0-9]*$" . }}{{ atoi . }}h
+{{- else if regexMatch "^[0-9]+[mhd]$" . }}{{ . }}
+{{- else if regexMatch (printf "^(%s)+$" $part) . }}
+{{- $seconds := 0.0 }}
+{{- range regexFindAll $part . -1 }}
+{{- $unit := regexFind "[a-z]+" . }}
+{{- $seconds = mulf (trimSuffix $unit . | float64) (get (dict "ms" 0.001 "s" 1 "m" 60 "h" 3600) $unit) | addf $seconds }}
+{{- end }}
+{{- divf $seconds 60 | ceil | int }}m
+{{- end }}
+{{- end }}
+
+{{- /* Bitnami's chart has defaults for these keys, and skips them for Service types that they do not apply to. */}}
+{{- define "binnacle.takeService" -}}
+{{- $service := .Values.service | default dict }}
+{{- $type := $service.type | default "ClusterIP" }}
+{{- $rules := (.Files.Get "files/rules.json" | fromJson).properties.service.properties }}
+{{- range list "externalTrafficPolicy" "loadBalancerClass" "loadBalancerSourceRanges" }}
+{{- $isUnused := not (has $type (get $rules .).forTypes) }}
+{{- if and (get $service .) $isUnused }}
+{{- include "binnacle.warn" (list $ (printf "service.%s: has no effect with type: %s" . $type)) }}
+{{- end }}
+{{- if or (not (get $service .)) $isUnused }}{{ $_ := unset $service . }}{{ end }}
+{{- end }}
+{{- with ($service.ports).client }}
+{{- if ne (int .) 2379 }}{{ include "binnacle.warn" (list $ "service.ports.client: is ignored; the client port is 2379") }}{{ end }}
+{{- end }}
+{{- end }}
+
+{{- /* An image of etcd cannot run the members. */}}
+{{- define "binnacle.takeImage" -}}
+{{- $image := .Values.image | default dict }}
+{{- if or (hasSuffix "/etcd" (toString $image.repository)) (regexMatch `^3\.[0-9.]+-debian-` (toString $image.tag)) }}
+{{- $own := omit $image "repository" "tag" "digest" }}
+{{- $_ := set .Values "image" (eq (toString $own.registry) "docker.io" | ternary (omit $own "registry") $own) }}
+{{- include "binnacle.warn" (list . "image.repository, image.tag, image.digest: are ignored, because they name an image of etcd; use image.registry, or set all of them for an image of Binnacle") }}
+{{- end }}
+{{- end }}
+
+{{- /* Not empty if files/parent-values.json has this key, or one below it. (list OUT PATH) */}}
+{{- define "binnacle.isParentValue" -}}
+{{- $prefix := printf "%s." (last .) }}
+{{- range concat (first .).parent.honored (keys (first .).parent.ignored) }}
+{{- if hasPrefix $prefix (printf "%s." .) }}true{{ end }}
+{{- end }}
+{{- end }}
+
+{{- /* Lists the keys at and below PATH that request something and are not honored. Unknown globals are for other charts. (list OUT PATH VALUE) */}}
+{{- define "binnacle.listIgnored" -}}
+{{- $out := index . 0 }}
+{{- $path := index . 1 }}
+{{- $value := index . 2 }}
+{{- $advice := get $out.parent.ignored $path }}
+{{- /* This is the only key where false requests something. */}}
+{{- $isRequest := or $value (and (eq $path "auth.rbac.allowNoneAuthentication") (kindIs "bool" $value)) }}
+{{- if or (not $isRequest) (has $path $out.parent.honored) }}
+{{- else if and (kindIs "map" $value) (not $advice) (include "binnacle.isParentValue" (list $out $path)) }}
+{{- range $key, $each := $value }}{{ include "binnacle.listIgnored" (list $out (printf "%s.%s" $path $key) $each) }}{{ end }}
+{{- else if or $advice (not (hasPrefix "global." $path)) }}
+{{- $text := printf "%s: is ignored: %s" $path ($advice | default "this chart has no such key") }}
+{{- $_ := set $out "foreign" (append $out.foreign $text) }}
+{{- end }}
 {{- end }}
 
 {{- /* Features that the parent chart expects but this chart does not provide. */}}

@@ -34,12 +34,12 @@
 {{- kindIs "float64" $retention | ternary (printf "%.0f" $retention) (toString $retention) }}
 {{- end }}
 
-{{- /* etcd durations have no day unit. */}}
+{{- /* etcd durations have no day unit. A bare number means hours, as in etcd. */}}
 {{- define "binnacle.compaction.retention" -}}
 {{- $retention := include "binnacle.retention" . }}
-{{- $minutes := dict "m" 1 "h" 60 "d" 1440 }}
+{{- $minutes := dict "" 60 "m" 1 "h" 60 "d" 1440 }}
 {{- $number := regexFind "^[0-9]+" $retention }}
-{{- with trimPrefix $number $retention }}{{ mul $number (index $minutes .) }}m
+{{- if eq .Values.autoCompaction.mode "periodic" }}{{ mul $number (index $minutes (trimPrefix $number $retention)) }}m
 {{- else }}{{ $number }}
 {{- end }}
 {{- end }}

@@ -87,6 +87,9 @@ binnacle.dev/common-metadata: {{ toJson . }}
 {{- if or $kept (ne (include "binnacle.quotaSteps" (list . 4)) "1") }}
 binnacle.dev/kept-memory: {{ keys $kept | sortAlpha | join "," | default "none" }}
 {{- end }}
+{{- with (index .Values "binnacle.found").adoptedSize }}
+binnacle.dev/adopted-size: {{ quote . }}
+{{- end }}
 {{- if gt (int .Values.storage.generation) 1 }}
 binnacle.dev/storage-generation: {{ int .Values.storage.generation | toString | quote }}
 {{- end }}

@@ -2,22 +2,21 @@
 Validates each value against files/rules.json, with the same messages as for cluster.yaml. Helm's own schema validation
 is not used, because it runs before the templates and can only print patterns. A parent chart may put its own keys in
 this chart's section. In that case only likely typos are rejected: _parents.tpl applies the keys it knows, and
-_warnings.tpl lists the rest.
+the notes list the rest.
 */}}
 {{- define "binnacle.checkShape" -}}
-{{- if not (hasKey .Values "binnacle.foreign") }}
-{{- $out := dict "wrong" list "foreign" list "taken" list "isRoot" .Chart.IsRoot "advice" (.Files.Get "files/other-charts.json" | fromJson) }}
+{{- $out := dict "wrong" list "foreign" list "isRoot" .Chart.IsRoot
+      "advice" (.Files.Get "files/other-charts.json" | fromJson)
+      "parent" (.Files.Get "files/parent-values.json" | fromJson) }}
 {{- if not .Chart.IsRoot }}
 {{- include "binnacle.takeFromParent" . }}
-{{- $_ := set $out "taken" (include "binnacle.takenFromParent" . | fromJsonArray) }}
 {{- $_ := set $out "wrong" (include "binnacle.missedByParent" . | fromJsonArray) }}
 {{- end }}
-{{- include "binnacle.walk" (list $out "" .Values (.Files.Get "files/rules.json" | fromJson)) }}
+{{- include "binnacle.walk" (list $out "" (omit .Values "binnacle.found") (.Files.Get "files/rules.json" | fromJson)) }}
 {{- with $out.wrong }}
 {{- fail (printf "invalid values:\n  %s\n%s\n" (join "\n  " .) ($out.guide | default "")) }}
 {{- end }}
-{{- $_ := set .Values "binnacle.foreign" $out.foreign }}
-{{- end }}
+{{- range $out.foreign }}{{ include "binnacle.warn" (list $ .) }}{{ end }}
 {{- end }}
 
 {{- /* Validates a value recursively. null is treated as unset. (list OUT PATH VALUE RULE) */}}
@@ -46,29 +45,55 @@ _warnings.tpl lists the rest.
 {{- $below := $path | empty | ternary $key (printf "%s.%s" $path $key) }}
 {{- if hasKey $known $key }}
 {{- include "binnacle.walk" (list $out $below $each (get $known $key)) }}
+{{- else if eq $path "global" }}
+{{- include "binnacle.listIgnored" (list $out $below $each) }}
 {{- else if kindIs "map" $rule.additionalProperties }}
 {{- include "binnacle.walk" (list $out $below $each $rule.additionalProperties) }}
 {{- else if eq (toString $rule.additionalProperties) "false" }}
-{{- include "binnacle.unknown" (list $out $below $key (keys $known | sortAlpha)) }}
+{{- include "binnacle.unknown" (list $out $below $key $each $known) }}
 {{- end }}
 {{- end }}
 {{- end }}
 {{- end }}
 
-{{- /* Reports an unknown key. (list OUT PATH KEY KNOWN) */}}
+{{- /* Reports an unknown key. (list OUT PATH KEY VALUE RULES-OF-KNOWN-KEYS) */}}
 {{- define "binnacle.unknown" -}}
 {{- $out := index . 0 }}
 {{- $path := index . 1 }}
-{{- $known := index . 3 }}
+{{- $value := index . 3 }}
+{{- $rules := index . 4 }}
+{{- if and (not $out.isRoot) (include "binnacle.isParentValue" (list $out $path)) }}
+{{- include "binnacle.listIgnored" (list $out $path $value) }}
+{{- else }}
+{{- $known := keys $rules | sortAlpha }}
 {{- $nearest := include "binnacle.nearest" (list (index . 2) $known) }}
+{{- $isWrong := $out.isRoot }}
 {{- $advice := get $out.advice $path }}
-{{- if $advice }}{{ $advice = printf "%s: is a key from another chart: %s" $path $advice }}{{ $_ := set $out "guide" "To migrate data from the Bitnami chart, see docs/tasks/migrate-from-bitnami.md." }}
-{{- else if $nearest }}{{ $advice = printf "%s: unknown key; did you mean %s?" $path $nearest }}
-{{- else }}{{ $advice = printf "%s: unknown key; remove it, or use one of %s" $path (join ", " $known) }}
+{{- if $advice }}
+{{- $advice = printf "is a key from another chart: %s" $advice }}
+{{- $_ := set $out "guide" "To migrate data from the Bitnami chart, see docs/tasks/migrate-from-bitnami.md." }}
+{{- else if $nearest }}
+{{- $advice = printf "unknown key; did you mean %s?" $nearest }}
+{{- $isWrong = or $isWrong (include "binnacle.isTypo" (list $out $value (get $rules $nearest)) | empty | not) }}
+{{- else if and (not $out.isRoot) (eq $path (index . 2)) }}
+{{- $advice = "unknown key; it has no effect unless the parent chart reads it" }}
+{{- else }}
+{{- $advice = printf "unknown key; remove it, or use one of %s" (join ", " $known) }}
 {{- end }}
-{{- $isSlip := and (ne $nearest "") (not (hasKey $out.advice $path)) }}
-{{- $list := or $out.isRoot $isSlip | ternary "wrong" "foreign" }}
-{{- if not (has $path $out.taken) }}{{ $_ := set $out $list (append (get $out $list) $advice) }}{{ end }}
+{{- $list := ternary "wrong" "foreign" $isWrong }}
+{{- $_ := set $out $list (append (get $out $list) (printf "%s: %s" $path $advice)) }}
+{{- end }}
+{{- end }}
+
+{{- /*
+A parent chart's own key may resemble one of this chart. It is a typo only if it sets something that would be valid under the
+similar key. (list OUT VALUE RULE)
+*/}}
+{{- define "binnacle.isTypo" -}}
+{{- $value := index . 1 }}
+{{- $trial := merge (dict "wrong" list "foreign" list "isRoot" true) (pick (first .) "advice" "parent") }}
+{{- include "binnacle.walk" (list $trial "similar" $value (last .)) }}
+{{- if and (or $value (kindIs "bool" $value)) (not $trial.wrong) }}true{{ end }}
 {{- end }}
 
 {{- /* The known key that differs by one letter, a transposition or case. Short keys may differ only by case. (list KEY KNOWN) */}}

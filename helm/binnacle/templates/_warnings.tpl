@@ -1,6 +1,12 @@
 {{- /* Warnings for valid but risky settings. Mirrors warningsOf in node/src/cluster-config/checks.ts. */}}
 {{- define "binnacle.warnings" -}}
-{{- $found := index .Values "binnacle.foreign" }}
+{{- $urgent := list }}
+{{- $others := list }}
+{{- $pattern := (.Files.Get "files/parent-values.json" | fromJson).urgent }}
+{{- range (index .Values "binnacle.found").warnings }}
+{{- if regexMatch $pattern . }}{{ $urgent = append $urgent . }}{{ else }}{{ $others = append $others . }}{{ end }}
+{{- end }}
+{{- $found := concat $urgent $others | default list }}
 {{- $members := int .Values.members }}
 {{- if eq (mod $members 2) 0 }}
 {{- $found = append $found (printf "members: %d members tolerate no more failures than %d; use %d or %d" $members (sub $members 1) (sub $members 1) (add $members 1)) }}

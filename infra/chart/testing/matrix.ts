@@ -146,6 +146,8 @@ const SINGLE: readonly Input[] = [
       },
     }),
   ),
+  { storage: { size: '2Gi' }, autoCompaction: { mode: 'periodic', retention: 5 } },
+  { storage: { size: '1G' }, autoCompaction: { mode: 'periodic', retention: '12' } },
   { storage: { quota: '500MB', autoDefragment: false, dataCheck: false } },
   { storage: { size: '100Gi', quota: '33GB' }, backup: { enabled: true } },
   { storage: { size: '100Gi', quota: '32GiB' }, resources: { limits: { memory: 1_000_000_000 } } },

@@ -85,7 +85,7 @@ describe('cluster.yaml', () => {
 
   it('requires a retention that matches the compaction mode', () => {
     expect(problemsOf('autoCompaction: {mode: periodic}')[0]).toContain('must be a duration');
-    expect(problemsOf('autoCompaction: {mode: periodic, retention: 5}')[0]).toContain('a duration');
+    expect(problemsOf('autoCompaction: {mode: periodic, retention: 0}')[0]).toContain('a duration');
     expect(problemsOf('autoCompaction: {mode: revision, retention: 1h}')[0]).toContain('a number');
     expect(problemsOf('autoCompaction: {retention: 1h}')[0]).toContain('no effect with mode: none');
     expect(problemsOf('autoCompaction: {mode: revision, retention: 1000}')).toEqual([]);
@@ -114,6 +114,7 @@ describe('flag values', () => {
       mode: 'periodic',
       retention: '2880m',
     });
+    expect(flags('autoCompaction: {mode: periodic, retention: 5}').retention).toBe('300m');
     expect(flags('autoCompaction: {mode: revision, retention: 1000}')).toEqual({
       mode: 'revision',
       retention: '1000',

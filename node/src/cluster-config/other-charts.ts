@@ -1,5 +1,5 @@
 // Keys from other etcd charts, mainly Bitnami's, and their equivalents here.
-// docs/tasks/migrate-from-bitnami.md has the same table and explains how to migrate the data.
+// docs/tasks/migrate-from-bitnami.md explains how to migrate the data.
 
 const all = (keys: string, advice: string): Readonly<Record<string, string>> =>
   Object.fromEntries(keys.split(' ').map((key) => [key, advice]));
@@ -51,7 +51,7 @@ export const OTHER_CHARTS: Readonly<Record<string, string>> = {
   configuration: 'use extraFlags',
   containerPorts: 'remove it; the client port is 2379 and the peer port is 2380',
   defrag: 'remove it; members are defragmented automatically',
-  disasterRecovery: 'use backup.enabled: true',
+  disasterRecovery: 'use backup.enabled: true; no backups are taken without it',
   existingConfigmap: 'use extraFlags',
   extraEnvVars: 'use extraEnv',
   extraEnvVarsCM: 'use extraEnv, with valueFrom',
@@ -74,11 +74,13 @@ export const OTHER_CHARTS: Readonly<Record<string, string>> = {
   podAntiAffinityPreset: 'use placement.topologyKey and placement.whenUnsatisfiable',
   podLabels: 'use commonLabels',
   podManagementPolicy: 'remove it; members always start in parallel',
+  preUpgrade: 'remove it; members join and leave automatically',
   preUpgradeJob: 'remove it; members join and leave automatically',
   priorityClassName: 'use placement.priorityClassName',
   removeMemberOnContainerTermination: 'remove it; members join and leave automatically',
   replicaCount: 'use members',
   replicas: 'use members',
+  statefulset: 'use members',
   resourcesPreset: 'use resources',
   startFromSnapshot:
     'use bootstrap.from for a Binnacle backup, or restore an etcd snapshot with binnacle restore once the cluster is running',
@@ -94,6 +96,79 @@ export const OTHER_CHARTS: Readonly<Record<string, string>> = {
   'image.debug': 'use extraFlags: [--log-level=debug]',
   'serviceAccount.labels': 'use commonLabels',
   'service.nodePorts': 'use service.nodePort',
+  'service.peerPort': 'remove it; the peer port is 2380',
   'service.port': 'remove it; the client port is 2379',
   'service.ports': 'remove it; the client port is 2379',
 };
+
+const OWN_CERTIFICATES =
+  'use tls.issuer: provided and tls.provided; otherwise the certificates come from another CA, which your clients must trust';
+
+/**
+ * How the chart treats Bitnami's values when it is a subchart (templates/_parents.tpl). A section
+ * that appears here is examined key by key. The notes list every key that is not honored, with the
+ * advice from `ignored` or from OTHER_CHARTS.
+ */
+export const PARENT_VALUES = {
+  honored: [
+    'auth.client.enableAuthentication',
+    'auth.client.secureTransport',
+    'auth.rbac.create',
+    'auth.rbac.enabled',
+    'auth.tls.enabled',
+    'autoCompactionMode',
+    'autoCompactionRetention',
+    // Its entries are honored or listed one by one.
+    'extraEnvVars',
+    'persistence.enabled',
+    'persistence.size',
+    'persistence.storageClass',
+    'replicaCount',
+    'service.port',
+    'service.ports.client',
+  ],
+  ignored: {
+    ...all(
+      'auth.client.existingSecret auth.peer.existingSecret auth.tls.existingSecret',
+      OWN_CERTIFICATES,
+    ),
+    ...all(
+      'auth.client.caFilename auth.client.certFilename auth.client.certKeyFilename auth.peer.caFilename auth.peer.certFilename auth.peer.certKeyFilename auth.tls.certFilename auth.tls.certKeyFilename',
+      'use tls.provided, whose Secrets have the keys tls.crt, tls.key and ca.crt',
+    ),
+    ...all(
+      'auth.client.useAutoTLS auth.peer.useAutoTLS',
+      'use tls.issuer: self, the default, which issues certificates unless tls.mode is plain',
+    ),
+    ...all(
+      'auth.peer.enableAuthentication auth.peer.secureTransport peer.secureTransport',
+      'use tls.mode: server or mutual; with plain, traffic between members is neither encrypted nor authenticated',
+    ),
+    'client.secureTransport': 'use tls.mode: server or mutual',
+    ...all(
+      'auth.rbac.allowNoneAuthentication auth.rbac.existingSecret auth.rbac.existingSecretPasswordKey auth.rbac.rootPassword',
+      'this chart neither creates root nor enables authentication; use tls.mode: mutual, or binnacle ctl user add and auth enable',
+    ),
+    ...all(
+      'auth.token.enabled auth.token.privateKey auth.token.signMethod auth.token.ttl auth.token.type',
+      'use extraFlags: [--auth-token=…], and extraVolumes for a signing key',
+    ),
+    ...all(
+      'persistence.accessMode persistence.accessModes',
+      'remove it; volumes are always ReadWriteOnce',
+    ),
+    'persistence.annotations': 'use storage.annotations',
+    'persistence.labels': 'use storage.labels',
+    'persistence.existingClaim': 'remove it; members use the claims data-NAME-0, data-NAME-1, …',
+    'persistence.reclaimPolicy': 'use storage.class, with a StorageClass that has this policy',
+    'persistence.selector':
+      'use storage.class, or create the claims data-NAME-0, data-NAME-1, … with this selector first',
+    'service.ports.metrics': 'remove it; the metrics port is 2381',
+    'service.ports.peer': 'remove it; the peer port is 2380',
+    'global.compatibility.openshift.adaptSecurityContext': 'use platform: openshift or generic',
+    'global.security.allowInsecureImages': 'this chart accepts any image',
+  },
+  /** The notes list these first, because they concern security or data. */
+  urgent:
+    '^(auth|autoCompaction|client|peer|persisten|disasterRecovery|startFromSnapshot|extraVolumeClaimTemplates|networkPolicy|configuration|existingConfigmap|extraEnvVars|args|storage|tls)',
+} as const;

@@ -10,10 +10,22 @@ import {
   structural,
   wholeNumber,
 } from './fields.ts';
-import { quotaSize, volumeSize } from './quantity.ts';
+import { quantityValue, quotaBytes, quotaSize, volumeSize } from './quantity.ts';
 
 const DURATION = /^(\d+)(m|h|d)$/;
+const COUNT = /^[1-9]\d*$/;
 const MINUTES_PER_UNIT: Readonly<Record<string, number>> = { m: 1, h: 60, d: 24 * 60 };
+
+const USUAL_QUOTA = '2GiB';
+/** Stands for an unset quota until the volume size is known. Users cannot write it. */
+const UNSET_QUOTA = '';
+
+/** Mirrors binnacle.fitQuota in the chart. The other half is for the WAL and for restores. */
+function defaultQuota(size: string): string {
+  const sizeBytes = quantityValue(size);
+  if (quotaBytes(USUAL_QUOTA) >= sizeBytes) return `${Math.floor(sizeBytes / 2 / 2 ** 20)}MiB`;
+  return USUAL_QUOTA;
+}
 
 export const storage = section({
   size: volumeSize('8Gi')
@@ -59,9 +71,10 @@ export const storage = section({
       'Annotations for the member PersistentVolumeClaims. Cannot be changed after the cluster is created.',
     ),
   quota: quotaSize()
-    .default('2GiB')
+    .default(UNSET_QUOTA)
+    .meta({ default: USUAL_QUOTA })
     .describe(
-      'Database size at which a member raises a NOSPACE alarm and rejects writes. The default memory, the startup probe and the backup deadline grow with it.',
+      'Database size at which a member raises a NOSPACE alarm and rejects writes. If unset on a volume of 2Gi or less, half of size. The default memory, the startup probe and the backup deadline grow with it.',
     ),
   autoDefragment: flag()
     .default(true)
@@ -71,7 +84,9 @@ export const storage = section({
     .describe(
       "Rebuild a member whose database is damaged, and compare the members' data in the background.",
     ),
-});
+}).overwrite((values) =>
+  values.quota === UNSET_QUOTA ? { ...values, quota: defaultQuota(values.size) } : values,
+);
 
 /**
  * Kubernetes cannot add volume claim templates to a StatefulSet or remove them.
@@ -82,6 +97,33 @@ export function volumesProblem(haveVolumes: boolean, isEphemeral: boolean): stri
   return haveVolumes
     ? 'storage.ephemeral: is true, but the members have persistent volumes, which cannot be removed from a StatefulSet. Set it to false, or deploy a separate cluster without volumes.'
     : 'storage.ephemeral: is false, but the members were created without persistent volumes, which cannot be added to a StatefulSet. Set it to true, or restore a backup into a new cluster with volumes.';
+}
+
+/**
+ * Warnings for existing claims of another size. Mirrors binnacle.compareClaims in the chart.
+ * @param claims the requested sizes, by the claims' names
+ */
+export function claimSizeWarnings(
+  { size, generation, ephemeral }: z.output<typeof storage>,
+  claims: Readonly<Record<string, string>>,
+): string[] {
+  // After a raised generation, the reconciler replaces the claims instead.
+  if (ephemeral || generation > 1) return [];
+  const entries = Object.entries(claims);
+  const smaller = entries.filter(([, has]) => quantityValue(has) < quantityValue(size));
+  const larger = entries.filter(([, has]) => quantityValue(has) > quantityValue(size));
+  const listed = (some: typeof entries) => some.map(([name, has]) => `${name} (${has})`).join(', ');
+  const [smallest] = Object.values(claims).toSorted((a, b) => quantityValue(a) - quantityValue(b));
+  const found: string[] = [];
+  if (smaller.length > 0)
+    found.push(
+      `storage.size: is ${size}, so these claims will be expanded: ${listed(smaller)}; if their StorageClass does not allow that, set it to ${smallest}`,
+    );
+  if (larger.length > 0)
+    found.push(
+      `storage.size: is ${size}, but these claims are larger and cannot shrink: ${listed(larger)}; set it to their size, or raise storage.generation to replace them`,
+    );
+  return found;
 }
 
 export const autoCompaction = section({
@@ -96,7 +138,7 @@ export const autoCompaction = section({
     })
     .optional()
     .describe(
-      'History to keep: a duration for periodic (1h) or a number of revisions for revision (1000).',
+      'History to keep: a duration (30m, 1h, 7d) or a number of hours for periodic, or a number of revisions for revision (1000).',
     ),
 });
 
@@ -105,9 +147,9 @@ export function retentionProblem({
   mode,
   retention,
 }: z.output<typeof autoCompaction>): string | undefined {
-  if (mode === 'periodic' && !(typeof retention === 'string' && DURATION.test(retention)))
-    return 'must be a duration in m, h or d with mode: periodic, such as 1h';
-  if (mode === 'revision' && !/^[1-9]\d*$/.test(String(retention)))
+  if (mode === 'periodic' && ![DURATION, COUNT].some((form) => form.test(String(retention))))
+    return 'must be a duration in m, h or d with mode: periodic, such as 1h, or a number of hours';
+  if (mode === 'revision' && !COUNT.test(String(retention)))
     return 'must be a number of revisions with mode: revision, such as 1000';
   if (mode === 'none' && retention !== undefined)
     return 'has no effect with mode: none; remove it, or set mode to periodic or revision';
@@ -123,7 +165,8 @@ export function compactionFlags(config: {
 }): { mode: string; retention: string } {
   const { mode, retention } = config.autoCompaction;
   if (mode === 'none') return { mode: 'periodic', retention: '0' };
+  if (mode === 'revision') return { mode, retention: String(retention) };
   const match = DURATION.exec(String(retention));
-  if (match === null) return { mode, retention: String(retention) };
+  if (match === null) return { mode, retention: `${Number(retention) * 60}m` };
   return { mode, retention: `${Number(match[1]) * (MINUTES_PER_UNIT[match[2]!] ?? 1)}m` };
 }

@@ -1,0 +1,23 @@
+// What a release that was rendered with NOTES gives its members.
+import type { KubernetesObject, Manifest } from '../../objects/index.ts';
+
+export interface Summary {
+  readonly kit: { readonly members: number; readonly tls: object; readonly storage: object };
+  /** The members' flags by name. */
+  readonly flags: Readonly<Record<string, string>>;
+  readonly set: Manifest<'StatefulSet'>;
+  readonly warnings: readonly string[];
+}
+
+export function summaryOf(objects: readonly KubernetesObject[]): Summary {
+  const text = (key: string): string =>
+    objects.map(({ data }) => (data as Record<string, string> | undefined)?.[key] ?? '').join('');
+  const set = objects.find(({ kind }) => kind === 'StatefulSet') as Manifest<'StatefulSet'>;
+  const flags = [...JSON.stringify(set).matchAll(/"--([\w-]+)=([^"]*)"/g)];
+  return {
+    kit: JSON.parse(text('kit.json')) as Summary['kit'],
+    flags: Object.fromEntries(flags.map(([, name = '', value = '']) => [name, value])),
+    set,
+    warnings: text('text').split('Warnings:')[1]?.split('\n  - ').slice(1) ?? [],
+  };
+}
