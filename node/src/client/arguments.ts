@@ -8,9 +8,15 @@ type Rule = readonly [expected: string, isValid: Test, isTolerated?: Test];
 
 const fieldOf = (value: unknown, name: string): unknown => Reflect.get(Object(value), name);
 const isText: Test = (value) => typeof value === 'string';
+const isNumber: Test = (value) => typeof value === 'number' && !Number.isNaN(value);
 const isNumeric: Test = (value) => ['number', 'string', 'boolean'].includes(typeof value);
+const isEndpoint: Test = (value) => isText(value) || value instanceof URL;
+const isFinite64: Test = (value) => typeof value !== 'bigint' && Math.abs(Number(value)) <= 2 ** 63;
+/** `isTemporary && lease` is false without a lease. */
 const isId: Test = (value) =>
-  typeof value === 'bigint' || (typeof value === 'string' && /^(-?\d*|0x[\da-f]+)$/i.test(value));
+  value === false ||
+  typeof value === 'bigint' ||
+  (typeof value === 'string' && /^(-?\d*|0x[\da-f]+)$/i.test(value));
 const has =
   (name: string, type = 'function'): Test =>
   (value) =>
@@ -29,19 +35,19 @@ const BYTES: Rule = ['strings or bytes', (value) => isText(value) || ArrayBuffer
 const RULES = new Map(
   Object.entries<Rule>({
     'key value rangeEnd keyPrefix': BYTES,
-    'name user role password endpoint': ['a string', isText],
-    'endpoints peerUrls': ['a list of URLs', listOf(isText)],
+    'name user role password': ['a string', isText],
+    endpoint: ['a URL', isEndpoint],
+    endpoints: ['a list of URLs', listOf(isEndpoint)],
+    peerUrls: ['a list of URLs as strings', listOf(isText)],
     [`revision startRevision createRevision modRevision version limit pageSize ttl ttlSeconds
       minModRevision maxModRevision minCreateRevision maxCreateRevision`]: [
       'a finite number',
-      (value) => isNumeric(value) && Math.abs(Number(value)) <= 2 ** 63,
+      (value) => isNumeric(value) && isFinite64(value),
+      (value) => typeof value === 'object' && isFinite64(value),
     ],
-    [`timeoutMs keepAliveTimeMs keepAliveTimeoutMs syncIntervalMs connectTimeoutMs maxReconnectDelayMs
-      maxBufferedEvents`]: [
-      'a number',
-      (value) => typeof value === 'number' && !Number.isNaN(value),
-      isNumeric,
-    ],
+    [`timeoutMs keepAliveTimeMs keepAliveTimeoutMs syncIntervalMs connectTimeoutMs maxReconnectDelayMs`]:
+      ['a number', isNumber, (value) => typeof value !== 'bigint'],
+    maxBufferedEvents: ['a number', isNumber, () => true],
     [`prefix fromKey serializable keysOnly countOnly prevKv ignoreValue ignoreLease physical keys noPut
       noDelete progressNotify fragment skipHashCheck`]: [
       'a boolean',
@@ -107,11 +113,25 @@ export function check(named: object): void {
  * @throws TypeError that names the option
  */
 export function checkOptions(options: object | null, known?: readonly string[]): void {
-  if (options === null || Array.isArray(options)) throw new TypeError('options must be an object');
+  checkKnown(options, known, true);
+}
+
+/**
+ * Like `checkOptions`, for the part of the options that becomes a request. Whoever sends it checks
+ * CallOptions, and an operation of a transaction ignores them.
+ */
+export function checkRequestOptions(options: object | null, known: readonly string[]): void {
+  checkKnown(options, known, false);
+}
+
+function checkKnown(options: object | null, known: readonly string[] | undefined, isCall: boolean) {
+  if (options === null) throw new TypeError('options must be an object');
+  if (Array.isArray(options)) return warn('options of type array are ignored');
   if (typeof options !== 'object') return warn(`options of type ${typeof options} are ignored`);
   for (const name in options) {
     const value = fieldOf(options, name);
     if (value === undefined || value === null) continue;
+    if (!isCall && CALL_OPTIONS.includes(name)) continue;
     if (CALL_OPTIONS.includes(name) || known?.includes(name)) checkValue(name, value);
     else if (known !== undefined || !(RULES.has(name) || INTERNAL_OPTIONS.includes(name)))
       warn(`the unknown option ${JSON.stringify(name)} is ignored`);

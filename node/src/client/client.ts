@@ -1,5 +1,7 @@
 // The client's entry point: one object per cluster.
 import { concatBytes } from '../base/bytes.ts';
+import { KVService } from '../wire/gen/rpc.ts';
+import { within } from './abort.ts';
 import { check, checkOptions } from './arguments.ts';
 import { ArchiveClient } from './archive.ts';
 import { AuthClient } from './auth.ts';
@@ -8,27 +10,40 @@ import { KeepAliver } from './keep-alive.ts';
 import { toBytes, type Bytes } from './keys.ts';
 import { KvClient } from './kv.ts';
 import { LeaseClient } from './lease.ts';
+import { LocalTurns } from './local-turns.ts';
+import { Mutex, type LockGuard } from './lock.ts';
 import { MaintenanceClient } from './maintenance.ts';
 import { Mirror, type MirrorOptions } from './mirror.ts';
 import { Namespace } from './namespace.ts';
 import { CLIENT_OPTIONS, TLS_OPTIONS, type CallOptions, type ClientOptions } from './options.ts';
+import { newAttempts, wasRefused } from './refusals.ts';
+import { putRequest } from './requests.ts';
+import { putResult, type PutResult } from './results.ts';
 import { Session, type SessionOptions } from './session.ts';
-import { Transaction } from './transaction.ts';
+import { TransactionRunner } from './transaction-runner.ts';
+import type { Transaction } from './transaction.ts';
 import { Transport } from './transport.ts';
 import { WatchHub } from './watch-hub.ts';
 import { UsageClient } from './usage.ts';
 import type { Watch, WatchListener, WatchOptions } from './watch.ts';
+
+/** An unused lease also expires, so a failed call waits only briefly for its revocation. */
+const CLEAN_UP_MS = 1_000;
 
 /** State shared by a client and its namespaces. */
 class Shared {
   readonly transport: Transport;
   readonly watches: WatchHub;
   readonly keeper: KeepAliver;
+  /** The keys that transactions are committing. */
+  readonly turns = new LocalTurns();
   syncTimer: ReturnType<typeof setInterval> | undefined;
 
   constructor(options: ClientOptions) {
     check({ endpoints: options?.endpoints });
-    checkOptions(options, CLIENT_OPTIONS);
+    // `needsLogin && name` is false without a login.
+    const login = { user: options.user || undefined, password: options.password || undefined };
+    checkOptions({ ...options, ...login }, CLIENT_OPTIONS);
     checkOptions(options.tls ?? {}, TLS_OPTIONS);
     this.transport = new Transport(options);
     this.watches = new WatchHub(this.transport);
@@ -142,10 +157,12 @@ export class Client extends KvClient implements Disposable {
 
   /**
    * Runs `work` as a serializable transaction, and returns its result. After a conflict, `work` runs
-   * again, so it must have no other effects. The timeout covers all runs. Servers limit a transaction to
-   * 128 reads and 128 writes by default.
-   * @throws what `work` throws, ConditionFailedError, or UnknownOutcomeError. Only after the last may
-   * something have been written.
+   * again, so it must have no other effects. Transactions of this client that write the same
+   * key take turns. The timeout covers all runs and the wait. A `timeoutMs` or `signal` that is passed
+   * here also ends the call while `work` is waiting. Servers limit a transaction to 128 reads and 128
+   * writes by default.
+   * @throws what `work` throws, ConditionFailedError, the server's refusal, or UnknownOutcomeError.
+   * Only after the last may something have been written.
    */
   async transaction<T>(
     work: (tx: Transaction) => T | Promise<T>,
@@ -153,8 +170,73 @@ export class Client extends KvClient implements Disposable {
   ): Promise<T> {
     check({ work });
     checkOptions(options, []);
-    const timeoutMs = options.timeoutMs ?? this.#shared.transport.timeoutMs;
-    return Transaction.run(this, work, { ...options, timeoutMs });
+    const { turns, transport } = this.#shared;
+    const deps = { client: this, turns, prefix: this.#scope.prefix };
+    return new TransactionRunner(deps, options, transport.timeoutMs).run(work);
+  }
+
+  /**
+   * Writes a key that is deleted after `ttlSeconds`, unless it is written again. Each call grants a
+   * lease of its own. To keep a key for as long as the program runs, use `leases.hold`.
+   * @example await client.putWithTtl('tokens/abc', 'alice', 300);
+   */
+  async putWithTtl(
+    key: Bytes,
+    value: Bytes,
+    ttlSeconds: number,
+    options: CallOptions & { readonly prevKv?: boolean } = {},
+  ): Promise<PutResult> {
+    check({ key, value });
+    checkOptions(options, ['prevKv']);
+    const { prevKv = false, signal, endpoint } = options;
+    const route = { ...(signal && { signal }), ...(endpoint && { endpoint }) };
+    const timeoutMs = Number(options.timeoutMs ?? this.#shared.transport.timeoutMs);
+    const deadlineMs = performance.now() + timeoutMs;
+    const lease = await this.leases.grant(ttlSeconds, { ...route, timeoutMs });
+    const remainingMs = deadlineMs - performance.now();
+    const call = {
+      ...route,
+      timeoutMs: remainingMs,
+      retry: 'once',
+      attempts: newAttempts(),
+    } as const;
+    const calls = this.#scope.namespace ?? this.#shared.transport;
+    try {
+      const request = putRequest(key, value, { lease, prevKv });
+      return putResult(await calls.unary(KVService.put, request, call));
+    } catch (error) {
+      // After any other failure the put may have been applied, and revoking would delete the key.
+      if (wasRefused(error, call))
+        await this.leases.revoke(lease, { timeoutMs: CLEAN_UP_MS }).catch(() => undefined);
+      throw error;
+    }
+  }
+
+  /**
+   * Waits for a lock, runs `work`, and releases the lock however `work` ends. The lock has a session
+   * of its own. `timeoutMs` limits only the wait, and `signal` is also passed on to `work`.
+   * @example await client.withLock('locks/report', ({ signal }) => buildReport({ signal }));
+   * @throws what `work` or `Mutex.lock` throws
+   */
+  async withLock<T>(
+    name: string,
+    work: (lock: LockGuard) => T | Promise<T>,
+    options: SessionOptions = {},
+  ): Promise<T> {
+    check({ name, work });
+    checkOptions(options, ['ttl']);
+    const { ttl: _ttl, ...wait } = options;
+    const session = await this.session(options);
+    try {
+      const held = await new Mutex(session, name).lock(wait);
+      const { key, revision } = held;
+      return await within({ signal: held.signal }, options.signal, async (signal) =>
+        work({ key, revision, signal, isHeld: () => held.isHeld() }),
+      );
+    } finally {
+      // A failure here must not hide the outcome of `work`. The lease then expires with the lock.
+      await session.close().catch(() => undefined);
+    }
   }
 
   /** Reads all keys with a prefix, and keeps that copy up to date. */

@@ -5,7 +5,8 @@ import { check } from './arguments.ts';
 import type { Bytes } from './keys.ts';
 import type { CallOptions } from './options.ts';
 import type { KeyValue } from './results.ts';
-import { track, type QueueEntry } from './wait-queues.ts';
+import type { QueueEntry } from './queue-entry.ts';
+import { track } from './queue-tracking.ts';
 import type { Session } from './session.ts';
 import { compare, op } from './txn.ts';
 
@@ -26,7 +27,10 @@ export interface Leadership {
   readonly revision: number;
   /** Aborted when the session ends and leadership is lost. */
   readonly signal: AbortSignal;
-  /** Aborted when this leadership ends for any reason: the session ends, it resigns, or its key is deleted. */
+  /**
+   * Aborted when this leadership ends for any reason: the session ends, it resigns, or its key is
+   * deleted. From the first time that you read this property, the leadership uses a watcher.
+   */
   readonly ended: AbortSignal;
   /** Returns a transaction condition that holds only while this is the leader. */
   isHeld(): Compare;
@@ -55,7 +59,7 @@ export class Election {
    * Joins the election with a value and waits until this call is the leader. Another campaign of the
    * same session waits until this one resigns. A call that fails withdraws its candidacy.
    * @throws the signal's reason if `signal` is aborted, StatusError with the status DeadlineExceeded
-   * after `timeoutMs`, or LeaseLostError if the session ends
+   * after `timeoutMs`, LeaseLostError if the session ends, or LockLostError
    */
   async campaign(value: Bytes, options: CallOptions = {}): Promise<Leadership> {
     return this.#leadership(await this.#session.queues.acquire(this.#prefix, value, options));
@@ -87,24 +91,36 @@ export class Election {
     const isMine = compare.createRevision(key, '=', createRevision);
     const ended = new AbortController();
     const end = (reason: unknown = signal.reason ?? new NotLeaderError()) => ended.abort(reason);
-    onAbort(ended.signal, onAbort(signal, end));
-    // A leader that may no longer watch its key must stop too.
-    entry.untilGone().then(end, end);
+    onAbort(entry.lost, () => end());
+    if (entry.lost.aborted) end();
+    let isWatched = false;
     return {
       key,
       revision: createRevision,
       signal,
-      ended: ended.signal,
+      get ended() {
+        // A leader that may no longer watch its key must stop too.
+        if (!isWatched && !ended.signal.aborted)
+          entry.untilGone().then(
+            () => end(),
+            (error: unknown) => end(entry.lost.aborted ? undefined : error),
+          );
+        isWatched = true;
+        return ended.signal;
+      },
       isHeld: () => isMine,
       async proclaim(value, options) {
         const put = op.put(key, value, { lease: lease.id });
         const result = await client.txn().if(isMine).thenDo(put).commit(options);
         if (result.succeeded) return;
         end();
-        entry.forget();
+        entry.lose();
         throw new NotLeaderError();
       },
-      resign: (options) => (end(), entry.leave(options)),
+      resign(options) {
+        end();
+        return entry.leave(options);
+      },
     };
   }
 }

@@ -115,7 +115,7 @@ export class EndpointPool {
   constructor(options: ClientOptions) {
     this.#options = options;
     if (options.endpoints.length === 0) throw new TypeError('a client needs an endpoint');
-    this.#endpoints = options.endpoints.map((url) => this.#open(url));
+    this.#endpoints = options.endpoints.map(String).map((url) => this.#open(url));
     this.#next = Math.floor(Math.random() * this.#endpoints.length);
   }
 
@@ -135,7 +135,7 @@ export class EndpointPool {
     if (urls.length === 0) throw new TypeError('a client needs an endpoint');
     if (this.#closed) return;
     const before = new Map(this.#endpoints.map((endpoint) => [endpoint.url, endpoint]));
-    this.#endpoints = urls.map((url) => before.get(url) ?? this.#open(url));
+    this.#endpoints = urls.map(String).map((url) => before.get(url) ?? this.#open(url));
     for (const endpoint of before.values()) {
       if (!this.#endpoints.includes(endpoint)) endpoint.close();
     }
@@ -201,8 +201,9 @@ export class EndpointPool {
     for (const endpoint of [...this.#endpoints, ...this.#others.values()]) endpoint.close();
   }
 
-  #at(url: string): Endpoint {
-    check({ endpoint: url });
+  #at(given: string | URL): Endpoint {
+    check({ endpoint: given });
+    const url = String(given);
     const known = this.#endpoints.find((endpoint) => endpoint.url === url) ?? this.#others.get(url);
     if (known !== undefined) return known;
     const endpoint = this.#open(url);

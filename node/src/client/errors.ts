@@ -31,6 +31,19 @@ export class LeaseLostError extends Error {
   }
 }
 
+/** The key of a lock or a candidacy was deleted, or a restore changed its queue. The session continues. */
+export class LockLostError extends Error {
+  readonly key: string;
+
+  constructor(key: string) {
+    super(
+      `${JSON.stringify(key)} has lost its place in the queue, because it was deleted or the data was restored`,
+    );
+    this.name = 'LockLostError';
+    this.key = key;
+  }
+}
+
 /**
  * Maps a gRPC status to an EtcdError if its text is in base/errors.ts, otherwise to a StatusError.
  */

@@ -7,11 +7,11 @@ export { Client } from './client.ts';
 export { ClusterClient, type Member, type MemberAddResult, type MembersResult } from './cluster.ts';
 export { Election, NotLeaderError, type Leadership } from './election.ts';
 export { optionsFromDirectory, optionsFromEnvironment } from './environment.ts';
-export { LeaseLostError, WatchCompactedError } from './errors.ts';
+export { LeaseLostError, LockLostError, WatchCompactedError } from './errors.ts';
 export { json, prefixEnd, type Bytes, type KeySelector } from './keys.ts';
 export { KvClient, type GetAllOptions } from './kv.ts';
 export { Lease, LeaseClient, type GrantResult, type TimeToLiveResult } from './lease.ts';
-export { Mutex, type HeldLock } from './lock.ts';
+export { Mutex, type HeldLock, type LockGuard } from './lock.ts';
 export {
   MaintenanceClient,
   type Alarm,
@@ -49,4 +49,5 @@ export {
 } from './watch.ts';
 export { Mirror, type MirrorChange, type MirrorEvents, type MirrorOptions } from './mirror.ts';
 export { InvalidValueError, type Schema } from './schema.ts';
-export { ConditionFailedError, Transaction, UnknownOutcomeError } from './transaction.ts';
+export { UnknownOutcomeError } from './refusals.ts';
+export { ConditionFailedError, Transaction } from './transaction.ts';

@@ -25,7 +25,8 @@ export interface KeptLease {
   deadlineMs: number;
   /** When the pending request was sent. */
   askedMs: number | undefined;
-  onRenewed(): void;
+  /** @param clusterId that of the responding member, or 0n if a proxy has omitted it */
+  onRenewed(clusterId: bigint): void;
   /**
    * `gone`: the lease does not exist. `late`: no response arrived before the deadline. Otherwise,
    * the stream's error.
@@ -146,7 +147,7 @@ export class KeepAliver {
     lease.deadlineMs = lease.askedMs + response.ttl * 1000;
     lease.nextSendMs = lease.askedMs + (response.ttl * 1000) / 3;
     lease.askedMs = undefined;
-    lease.onRenewed();
+    lease.onRenewed(response.header?.clusterId ?? 0n);
     this.#advance(lease);
   }
 

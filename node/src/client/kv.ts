@@ -2,11 +2,12 @@
 import { keyAfter } from '../base/bytes.ts';
 import { GrpcStatus, StatusError } from '../base/errors.ts';
 import { CompactionRequest, KVService } from '../wire/gen/rpc.ts';
-import { checkOptions } from './arguments.ts';
-import { keyRange, type Bytes, type KeySelector } from './keys.ts';
+import { check, checkOptions, warn } from './arguments.ts';
+import { json, keyRange, type Bytes, type KeySelector } from './keys.ts';
 import type { CallOptions } from './options.ts';
 import {
   deleteRequest,
+  isDescending,
   putRequest,
   RANGE_OPTIONS,
   rangeRequest,
@@ -26,6 +27,7 @@ import {
   type PutResult,
   type RangeResult,
 } from './results.ts';
+import { parseValue, type Schema } from './schema.ts';
 import type { Caller } from './transport.ts';
 import { Txn } from './txn.ts';
 
@@ -52,6 +54,21 @@ export class KvClient {
     return result.kvs[0];
   }
 
+  /**
+   * Gets one JSON value and validates it, or returns undefined if the key does not exist.
+   * @throws InvalidValueError
+   */
+  async getJson<T>(
+    key: Bytes,
+    schema: Schema<T>,
+    options: GetOptions & CallOptions = {},
+  ): Promise<T | undefined> {
+    check({ schema });
+    checkOptions(options, ['revision', 'serializable']);
+    const kv = await this.get(key, options);
+    return kv && parseValue(kv.keyText(), kv.text(), schema);
+  }
+
   /** Gets a range in one response, with its count and revision. For large ranges, use `getAll`. */
   async range(key: Bytes, options: RangeOptions & CallOptions = {}): Promise<RangeResult> {
     const request = rangeRequest(key, options);
@@ -66,7 +83,7 @@ export class KvClient {
 
   /**
    * Yields all keys in a range in order. They are fetched in pages, all at the revision of the
-   * first page.
+   * first page. To read only some keys, or to sort them, use `range`.
    * @throws EtcdError Compacted if that revision is compacted before the last page
    */
   async *getAll(key: Bytes, options: GetAllOptions = {}): AsyncGenerator<KeyValue, void, void> {
@@ -78,6 +95,11 @@ export class KvClient {
     checkOptions(options, [...RANGE_OPTIONS, 'pageSize']);
     const { pageSize = 1_000, prefix: _p, fromKey: _f, ...rest } = options;
     if (!(pageSize > 0)) throw new RangeError('pageSize must be a positive number');
+    const { limit, countOnly, sort } = options as RangeOptions; // JavaScript can pass these too
+    if (limit) warn('limit is ignored by getAll and pages; use range, or pageSize');
+    if (countOnly) warn('with countOnly, getAll and pages yield no keys; use count');
+    // A page continues after the last key, so any other order must be read in one request.
+    const isPaged = !sort?.by || (sort.by === 'key' && !isDescending(sort));
     const { rangeEnd } = keyRange(key, options);
     let from = keyRange(key, options).key;
     let revision = options.revision ?? 0;
@@ -86,7 +108,7 @@ export class KvClient {
       const page = await this.range(from, {
         ...rest,
         revision,
-        limit: pageSize,
+        limit: isPaged ? pageSize : 0,
         ...(single ? {} : { rangeEnd }),
       });
       if (revision <= 0) revision = page.revision;
@@ -107,6 +129,22 @@ export class KvClient {
     const request = putRequest(key, value, options);
     const call = { ...options, retry: 'once' } as const;
     return putResult(await this.#calls.unary(KVService.put, request, call));
+  }
+
+  /**
+   * Like `put`, with the value as JSON.
+   * @throws InvalidValueError if the schema rejects the value, which is then not written
+   */
+  async putJson<T>(
+    key: Bytes,
+    schema: Schema<unknown, T>,
+    value: NoInfer<T>,
+    options: PutOptions & CallOptions = {},
+  ): Promise<PutResult> {
+    check({ key, schema });
+    const text = json(value);
+    await parseValue(Buffer.from(key).toString(), text, schema);
+    return this.put(key, text, options);
   }
 
   /** Deletes a key or a range. Retries follow the same rules as `put`. */

@@ -7,6 +7,7 @@ import { check, checkOptions } from './arguments.ts';
 import { LeaseLostError } from './errors.ts';
 import { KeepAliver, type KeptLease } from './keep-alive.ts';
 import type { CallOptions } from './options.ts';
+import { newAttempts } from './refusals.ts';
 import { leaseIdOf, type LeaseRef } from './requests.ts';
 import { headerOf, type Header } from './results.ts';
 import { unlessAborted } from './retry.ts';
@@ -22,6 +23,8 @@ export interface GrantResult {
 interface Confirmed extends GrantResult {
   /** The earliest time at which it expires without renewal, on the performance.now() clock. */
   readonly endsMs: number;
+  /** 0n if it is unknown. */
+  readonly clusterId: bigint;
 }
 
 export interface TimeToLiveResult {
@@ -37,6 +40,7 @@ export interface TimeToLiveResult {
 const LOST = {
   gone: 'it has expired or was revoked',
   late: 'no renewal was confirmed for its whole TTL',
+  restored: 'the cluster was restored from a backup',
 } as const;
 
 interface LeaseEvents {
@@ -57,10 +61,14 @@ export class Lease extends EventEmitter<LeaseEvents> implements AsyncDisposable 
   readonly #client: LeaseClient;
   readonly #abort = new AbortController();
   readonly #kept: KeptLease;
+  readonly #clusterId: bigint;
+  #endsAtRestore = false;
 
   /** @internal */
-  constructor(client: LeaseClient, keeper: KeepAliver, { id, ttl, endsMs }: Confirmed) {
+  constructor(client: LeaseClient, keeper: KeepAliver, confirmed: Confirmed) {
     super();
+    const { id, ttl, endsMs } = confirmed;
+    this.#clusterId = confirmed.clusterId;
     this.id = id;
     this.signal = this.#abort.signal;
     this.#client = client;
@@ -70,17 +78,30 @@ export class Lease extends EventEmitter<LeaseEvents> implements AsyncDisposable 
       nextSendMs: endsMs - (ttl * 1000 * 2) / 3,
       deadlineMs: endsMs,
       askedMs: undefined,
-      onRenewed: () => this.emit('renewed', this.#kept.ttl),
-      onLost: (reason) => {
-        const error = new LeaseLostError(
-          id,
-          typeof reason === 'string' ? LOST[reason] : reason.message,
-        );
-        this.#abort.abort(error);
-        this.emit('lost', error);
-      },
+      onRenewed: (clusterId) => this.#renewed(clusterId),
+      onLost: (reason) => this.#lose(typeof reason === 'string' ? LOST[reason] : reason.message),
     };
     keeper.add(this.#kept);
+  }
+
+  /** @internal Makes the lease end when it is renewed by a cluster other than the one that granted it. */
+  endAtRestore(): void {
+    this.#endsAtRestore = true;
+  }
+
+  #renewed(clusterId: bigint): void {
+    const isRestored = clusterId !== this.#clusterId && clusterId !== 0n && this.#clusterId !== 0n;
+    if (!isRestored || !this.#endsAtRestore) return void this.emit('renewed', this.#kept.ttl);
+    this.#client.release(this.id);
+    // This renewal has restarted the TTL, for which the restored keys would block other sessions.
+    this.#client.revoke(this.id).catch(() => undefined);
+    this.#lose(LOST.restored);
+  }
+
+  #lose(reason: string): void {
+    const error = new LeaseLostError(this.id, reason);
+    this.#abort.abort(error);
+    this.emit('lost', error);
   }
 
   /** The TTL in seconds from the latest grant or renewal. */
@@ -103,10 +124,13 @@ export class Lease extends EventEmitter<LeaseEvents> implements AsyncDisposable 
   /** Revokes the lease, unless it was already lost or released. */
   async [Symbol.asyncDispose](): Promise<void> {
     if (this.signal.aborted) return;
-    await this.revoke().catch((error: unknown) => {
-      if (!isEtcdError(error, 'LeaseNotFound')) throw error; // it expired before the client noticed
-    });
+    await this.revoke().catch(unlessExpired);
   }
+}
+
+/** For a revocation whose lease may have expired before the client noticed. */
+export function unlessExpired(error: unknown): void {
+  if (!isEtcdError(error, 'LeaseNotFound')) throw error;
 }
 
 /** The Lease service. */
@@ -144,18 +168,23 @@ export class LeaseClient {
     const chosen = (options.id ?? 0n) !== 0n;
     const id = chosen ? BigInt(options.id!) : randomId();
     const request = { ttl: ttlSeconds, id };
-    const attempts = { count: 0, sentMs: 0, mayHaveRun: false };
+    const attempts = newAttempts();
     const retry = chosen ? 'once' : 'repeatable';
     try {
       const call = { ...options, retry, attempts } as const;
-      const { id, ttl } = await this.#transport.unary(LeaseService.leaseGrant, request, call);
-      return { id, ttl, endsMs: attempts.sentMs + ttl * 1000 };
+      const { id, ttl, header } = await this.#transport.unary(
+        LeaseService.leaseGrant,
+        request,
+        call,
+      );
+      const { clusterId } = headerOf(header);
+      return { id, ttl, endsMs: attempts.sentMs + ttl * 1000, clusterId };
     } catch (error) {
       // An earlier attempt succeeded, but its response was lost.
       if (chosen || !attempts.mayHaveRun || !isEtcdError(error, 'LeaseExist')) throw error;
       const askedMs = performance.now();
-      const { ttl, grantedTtl } = await this.timeToLive(id, options);
-      return { id, ttl: grantedTtl, endsMs: askedMs + ttl * 1000 };
+      const { ttl, grantedTtl, header } = await this.timeToLive(id, options);
+      return { id, ttl: grantedTtl, endsMs: askedMs + ttl * 1000, clusterId: header.clusterId };
     }
   }
 
@@ -192,7 +221,7 @@ export class LeaseClient {
    * @throws EtcdError LeaseNotFound
    */
   async revoke(lease: LeaseRef, options: CallOptions = {}): Promise<void> {
-    const attempts = { count: 0, sentMs: 0, mayHaveRun: false };
+    const attempts = newAttempts();
     const call = { ...options, retry: 'repeatable', attempts } as const;
     try {
       await this.#transport.unary(LeaseService.leaseRevoke, { id: leaseIdOf(lease) }, call);
@@ -225,7 +254,8 @@ export class LeaseClient {
 
   /** Stops renewing a lease from `hold` or `adopt`; see Lease.release. */
   release(lease: LeaseRef): void {
-    this.#keeper.remove(leaseIdOf(lease));
+    // Clean-up code passes a lease that it may never have acquired.
+    if (lease) this.#keeper.remove(leaseIdOf(lease));
   }
 
   /** @internal Called by the client's `close`. */
@@ -254,7 +284,8 @@ async function renewOnce(
         nextSendMs: nowMs,
         deadlineMs: nowMs + timeoutMs,
         askedMs: undefined,
-        onRenewed: () => resolve({ id, ttl: kept.ttl, endsMs: kept.deadlineMs }),
+        onRenewed: (clusterId) =>
+          resolve({ id, ttl: kept.ttl, endsMs: kept.deadlineMs, clusterId }),
         onLost: (reason) => {
           if (reason === 'gone') reject(new EtcdError('LeaseNotFound'));
           else if (reason === 'late') reject(new EtcdError('DeadlineExceeded'));

@@ -1,5 +1,5 @@
-// A session has one key per lock or election, so the server cannot tell its tasks apart. They take
-// turns here before they use that key.
+// Lets the tasks of one process use a key one at a time, in the order of their requests. The locks
+// of a session need this because they share their key, and transactions to avoid conflicts.
 import { unlessAborted } from './retry.ts';
 
 export class LocalTurns {

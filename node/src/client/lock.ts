@@ -1,7 +1,7 @@
 // Mutual exclusion between tasks and sessions, compatible with etcd's client and its Lock service.
 import { check } from './arguments.ts';
 import type { CallOptions } from './options.ts';
-import type { QueueEntry } from './wait-queues.ts';
+import type { QueueEntry } from './queue-entry.ts';
 import type { Session } from './session.ts';
 import { compare } from './txn.ts';
 import type { Compare } from '../wire/gen/rpc.ts';
@@ -14,7 +14,10 @@ export interface HeldLock extends AsyncDisposable {
    * The key's createRevision. It increases with each holder, so it can be used as a fencing token.
    */
   readonly revision: number;
-  /** Aborted when the session ends and the lock is lost. */
+  /**
+   * Aborted when the lock is lost: with LeaseLostError when the session ends, or with LockLostError
+   * at the session's next renewal after the key was deleted.
+   */
   readonly signal: AbortSignal;
   /** Returns a transaction condition that holds only while the lock is held. */
   isHeld(): Compare;
@@ -24,6 +27,9 @@ export interface HeldLock extends AsyncDisposable {
    */
   release(options?: CallOptions): Promise<void>;
 }
+
+/** What the function of `Client.withLock` knows about its lock. */
+export type LockGuard = Pick<HeldLock, 'key' | 'revision' | 'signal' | 'isHeld'>;
 
 /**
  * A named lock. Sessions acquire it in the order in which they requested it, and the tasks of one
@@ -43,7 +49,7 @@ export class Mutex {
   /**
    * Waits until the lock is acquired, without a limit unless `timeoutMs` is passed here.
    * @throws the signal's reason if `signal` is aborted, StatusError with the status DeadlineExceeded
-   * after `timeoutMs`, or LeaseLostError if the session ends
+   * after `timeoutMs`, LeaseLostError if the session ends, or LockLostError
    */
   async lock(options: CallOptions = {}): Promise<HeldLock> {
     return this.#held(await this.#session.queues.acquire(this.#prefix, '', options));
@@ -55,14 +61,15 @@ export class Mutex {
     return entry && this.#held(entry);
   }
 
-  #held({ key, createRevision, leave }: QueueEntry): HeldLock {
+  #held(entry: QueueEntry): HeldLock {
+    const { key, createRevision } = entry;
     return {
       key,
       revision: createRevision,
-      signal: this.#session.signal,
+      signal: entry.lost,
       isHeld: () => compare.createRevision(key, '=', createRevision),
-      release: leave,
-      [Symbol.asyncDispose]: () => leave(),
+      release: (options) => entry.leave(options),
+      [Symbol.asyncDispose]: () => entry.leave(),
     };
   }
 }

@@ -10,7 +10,7 @@ import type { KvClient } from './kv.ts';
 import type { Namespace } from './namespace.ts';
 import type { CallOptions } from './options.ts';
 import type { KeyValue } from './results.ts';
-import { backoffMs, pause } from './retry.ts';
+import { backoffMs, pause, unlessAborted } from './retry.ts';
 import { parseValue, type InvalidValueError, type Schema } from './schema.ts';
 import type { Transport } from './transport.ts';
 import { WatchHub } from './watch-hub.ts';
@@ -21,6 +21,8 @@ export interface MirrorOptions<T> {
   readonly schema?: Schema<T>;
   /** Closes the mirror. */
   readonly signal?: AbortSignal;
+  /** Limits the opening, which reads the prefix. By default, each page has the client's timeout. */
+  readonly timeoutMs?: number;
 }
 
 export interface MirrorChange<T> {
@@ -75,7 +77,7 @@ export class Mirror<T = string> extends EventEmitter<MirrorEvents<T>> implements
   static async open<T>(
     source: Source,
     prefix: Bytes,
-    { schema, signal }: MirrorOptions<T>,
+    { schema, signal, timeoutMs }: MirrorOptions<T>,
   ): Promise<Mirror<T>> {
     signal?.throwIfAborted();
     const mirror = new Mirror(source, prefix, schema);
@@ -85,7 +87,10 @@ export class Mirror<T = string> extends EventEmitter<MirrorEvents<T>> implements
         onAbort(each, () => mirror.close()),
       );
     try {
-      void mirror.#follow(await mirror.#load());
+      const watch = await within({ timeoutMs: timeoutMs ?? Infinity }, undefined, (expired) =>
+        unlessAborted(mirror.#load(timeoutMs), expired),
+      );
+      void mirror.#follow(watch);
       return mirror;
     } catch (error) {
       mirror.close();
@@ -165,22 +170,25 @@ export class Mirror<T = string> extends EventEmitter<MirrorEvents<T>> implements
     }
   }
 
-  async #load(): Promise<Watch> {
-    const [{ client, namespace, transport }, { signal }] = [this.#source, this.#closed];
+  /** @param limitMs for each request */
+  async #load(limitMs?: number): Promise<Watch> {
+    const { client, namespace, transport } = this.#source;
+    const { signal } = this.#closed;
+    const timeoutMs = limitMs ?? transport.timeoutMs;
     const listed = new Map<string, KeyValue | undefined>();
     for (const key of this.#stored.keys()) listed.set(key, undefined);
     let revision = 0;
     try {
-      for await (const page of client.pages(this.#prefix, { prefix: true, signal })) {
+      for await (const page of client.pages(this.#prefix, { prefix: true, signal, timeoutMs })) {
         revision = page.revision;
         for (const kv of page.kvs) listed.set(kv.keyText(), kv);
       }
     } catch (error) {
       if (!isEtcdError(error, 'Compacted')) throw error;
-      return this.#load();
+      return this.#load(limitMs);
     }
     await this.#apply(listed, revision);
-    const options = { prefix: true, startRevision: revision + 1, timeoutMs: transport.timeoutMs };
+    const options = { prefix: true, startRevision: revision + 1, timeoutMs };
     const watch = this.#hub.watch(this.#prefix, options, undefined, namespace);
     await watch.created;
     this.#isCurrent = !signal.aborted;

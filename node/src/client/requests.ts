@@ -6,7 +6,7 @@ import {
   SortOrder,
   SortTarget,
 } from '../wire/gen/rpc.ts';
-import { check, checkOptions } from './arguments.ts';
+import { check, checkRequestOptions, warn } from './arguments.ts';
 import { keyRange, SELECTORS, toBytes, type Bytes, type KeySelector } from './keys.ts';
 
 /** A lease or its ID. */
@@ -88,7 +88,7 @@ export const RANGE_OPTIONS = [
 ];
 
 export function rangeRequest(key: Bytes, options: RangeOptions = {}): RangeRequest {
-  checkOptions(options, RANGE_OPTIONS);
+  checkRequestOptions(options, RANGE_OPTIONS);
   const request = RangeRequest.create(keyRange(key, options));
   request.limit = options.limit ?? 0;
   request.revision = options.revision ?? 0;
@@ -99,19 +99,30 @@ export function rangeRequest(key: Bytes, options: RangeOptions = {}): RangeReque
   request.maxModRevision = options.maxModRevision ?? 0;
   request.minCreateRevision = options.minCreateRevision ?? 0;
   request.maxCreateRevision = options.maxCreateRevision ?? 0;
-  if (options.sort) {
+  // An array that is passed as options also has `sort`, as a method.
+  if (options.sort?.by) {
     request.sortTarget = TARGETS[options.sort.by];
-    const descend = options.sort.order === 'descend';
     // Keys are already stored in ascending order.
-    if (descend) request.sortOrder = SortOrder.DESCEND;
+    if (isDescending(options.sort)) request.sortOrder = SortOrder.DESCEND;
     else if (options.sort.by !== 'key') request.sortOrder = SortOrder.ASCEND;
   }
   return request;
 }
 
+/** Also accepts the spellings of SQL and etcdctl, such as `desc` and `DESCEND`. */
+export function isDescending(sort: NonNullable<RangeOptions['sort']>): boolean {
+  const order = String(sort.order || 'ascend');
+  for (const name of Object.keys(sort))
+    if (name !== 'by' && name !== 'order')
+      warn(`the unknown option ${JSON.stringify(`sort.${name}`)} is ignored`);
+  if (!/^(asc|desc)(end|ending)?$/i.test(order))
+    warn(`sort.order ${JSON.stringify(order)} is ignored, because it must be ascend or descend`);
+  return /^desc(end|ending)?$/i.test(order);
+}
+
 export function putRequest(key: Bytes, value: Bytes, options: PutOptions = {}): PutRequest {
   check({ key, value });
-  checkOptions(options, ['lease', 'prevKv', 'ignoreValue', 'ignoreLease']);
+  checkRequestOptions(options, ['lease', 'prevKv', 'ignoreValue', 'ignoreLease']);
   return PutRequest.create({
     key: toBytes(key),
     value: toBytes(value),
@@ -123,7 +134,7 @@ export function putRequest(key: Bytes, value: Bytes, options: PutOptions = {}): 
 }
 
 export function deleteRequest(key: Bytes, options: DeleteOptions = {}): DeleteRangeRequest {
-  checkOptions(options, [...SELECTORS, 'prevKv']);
+  checkRequestOptions(options, [...SELECTORS, 'prevKv']);
   return DeleteRangeRequest.create({
     ...keyRange(key, options),
     prevKv: options.prevKv ?? false,

@@ -1,7 +1,7 @@
 // A session is a lease that represents a live client. Locks and elections build on it.
 import { checkOptions } from './arguments.ts';
 import type { Client } from './client.ts';
-import type { Lease } from './lease.ts';
+import { unlessExpired, type Lease } from './lease.ts';
 import type { CallOptions } from './options.ts';
 import { WaitQueues } from './wait-queues.ts';
 
@@ -13,7 +13,8 @@ export interface SessionOptions extends CallOptions {
 }
 
 /**
- * A session lasts until it is closed or its lease is lost. Its keys are deleted with it.
+ * A session lasts until it is closed, its lease is lost, or a restore gives the cluster a new ID.
+ * Its keys are deleted with it.
  * @example await using session = await client.session(); // closed at the end of the block
  */
 export class Session implements AsyncDisposable {
@@ -36,6 +37,7 @@ export class Session implements AsyncDisposable {
   static async open(client: Client, options: SessionOptions = {}): Promise<Session> {
     checkOptions(options, ['ttl']);
     const lease = await client.leases.hold(options.ttl ?? DEFAULT_TTL_SECONDS, options);
+    lease.endAtRestore();
     return new Session(client, lease);
   }
 
@@ -44,9 +46,9 @@ export class Session implements AsyncDisposable {
     return this.lease.signal;
   }
 
-  /** Ends the session, releasing its locks and candidacies. */
+  /** Ends the session, releasing its locks and candidacies. It may have ended already. */
   async close(options?: CallOptions): Promise<void> {
-    await this.lease.revoke(options);
+    await this.lease.revoke(options).catch(unlessExpired);
   }
 
   /** Closes the session, unless it has already ended. */

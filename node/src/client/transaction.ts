@@ -1,25 +1,16 @@
-// A transaction as a function. It reads one revision and buffers its writes, which are committed only if
-// nothing that it has read has changed.
-import { GrpcStatus, isEtcdError, StatusError } from '../base/errors.ts';
-import { messageOf } from '../base/index.ts';
+// One run of a transaction's function. It reads one revision and buffers its writes, which are
+// committed only if nothing that it has read has changed. transaction-runner.ts repeats it.
+import { isEtcdError } from '../base/errors.ts';
 import type { Compare } from '../wire/gen/rpc.ts';
-import { check, checkOptions } from './arguments.ts';
-import { statusOf } from './errors.ts';
+import { check, checkOptions, warn } from './arguments.ts';
 import { json, toBytes, type Bytes } from './keys.ts';
 import type { KvClient } from './kv.ts';
 import type { CallOptions } from './options.ts';
+import { UnknownOutcomeError, newAttempts, wasRefused } from './refusals.ts';
 import type { PutOptions } from './requests.ts';
-import { backoffMs, pause, wasNotExecuted } from './retry.ts';
+import type { KeyValue } from './results.ts';
 import { parseValue, type Schema } from './schema.ts';
 import { compare, op, type Op } from './txn.ts';
-
-/** A commit failed in a way that leaves open whether it was applied. Read the keys to find out. */
-export class UnknownOutcomeError extends Error {
-  constructor(cause: unknown) {
-    super(`the transaction may or may not have been applied: ${messageOf(cause)}`, { cause });
-    this.name = 'UnknownOutcomeError';
-  }
-}
 
 /** A condition of `Transaction.require` does not hold. Nothing was written. */
 export class ConditionFailedError extends Error {
@@ -29,13 +20,24 @@ export class ConditionFailedError extends Error {
   }
 }
 
-/** etcd can report a full database for a write that it has applied, so ResourceExhausted is not listed. */
-const REJECTED: readonly unknown[] = [
-  GrpcStatus.InvalidArgument,
-  GrpcStatus.NotFound,
-  GrpcStatus.PermissionDenied,
-  GrpcStatus.Unauthenticated,
-];
+/** @internal Keys as a failed commit found them, by `idOf`. Undefined means that a key is missing. */
+export interface Snapshot {
+  readonly revision: number;
+  readonly kvs: ReadonlyMap<string, KeyValue | undefined>;
+}
+
+/**
+ * JavaScript programs can pass options to methods whose types have none. A value that is not an
+ * object is no mistake, because `keys.map(tx.get, tx)` passes an index.
+ */
+function warnOfOptions(options: unknown): void {
+  if (typeof options !== 'object' || options === null) return;
+  for (const [name, value] of Object.entries(options))
+    if (value)
+      warn(
+        `the option ${JSON.stringify(name)} is ignored, because a transaction reads and deletes single keys. For a range, use client.txn()`,
+      );
+}
 
 interface Write {
   readonly value: Uint8Array | undefined;
@@ -43,6 +45,7 @@ interface Write {
 }
 
 const idOf = (key: Bytes): string => Buffer.from(toBytes(key)).toString('latin1');
+const keyOf = (id: string): Bytes => Buffer.from(id, 'latin1');
 const textOf = (bytes: Bytes): string => Buffer.from(bytes).toString();
 
 /** One run of the function of `Client.transaction`. Reads see one revision, and the run's own writes. */
@@ -53,46 +56,48 @@ export class Transaction {
   readonly #writes = new Map<string, Write>();
   readonly #required: Compare[] = [];
   readonly #validations: (() => Promise<unknown>)[] = [];
+  readonly #snapshot: Snapshot | undefined;
   #revision: Promise<number> | undefined;
   #isCompacted = false;
   #hasEnded = false;
 
-  private constructor(client: KvClient, callOptions: () => CallOptions) {
+  /** @internal */
+  constructor(client: KvClient, callOptions: () => CallOptions, snapshot?: Snapshot) {
     this.#client = client;
     this.#callOptions = callOptions;
+    this.#snapshot = snapshot;
+    this.#revision = snapshot && Promise.resolve(snapshot.revision);
+  }
+
+  /** @internal Whether a read failed because its revision was compacted. */
+  get isCompacted(): boolean {
+    return this.#isCompacted;
   }
 
   /** @internal */
-  static async run<T>(
-    client: KvClient,
-    work: (tx: Transaction) => T | Promise<T>,
-    options: CallOptions & { timeoutMs: number },
-  ): Promise<T> {
-    const deadlineMs = performance.now() + Number(options.timeoutMs);
-    for (let conflicts = 0; ; conflicts++) {
-      const tx = new Transaction(client, () => {
-        options.signal?.throwIfAborted();
-        const timeoutMs = deadlineMs - performance.now();
-        if (timeoutMs > 0) return { ...options, timeoutMs };
-        const message = `context deadline exceeded after ${conflicts} conflicts; the transaction was not applied`;
-        throw new StatusError(GrpcStatus.DeadlineExceeded, message);
-      });
-      try {
-        const result = await work(tx);
-        tx.#hasEnded = true;
-        if (!tx.#isCompacted && (await tx.#commit())) return result;
-      } catch (error) {
-        if (!tx.#isCompacted) throw error;
-      }
-      await pause(Math.random() * backoffMs(conflicts), options.signal);
-    }
+  get readKeys(): string[] {
+    return [...this.#reads.keys()];
+  }
+
+  /** @internal */
+  get writtenKeys(): string[] {
+    return [...this.#writes.keys()];
   }
 
   /** Returns the value, or undefined if the key does not exist. */
-  async getBytes(key: Bytes): Promise<Uint8Array | undefined> {
+  getBytes(key: Bytes): Promise<Uint8Array | undefined>;
+  async getBytes(key: Bytes, options?: unknown): Promise<Uint8Array | undefined> {
     this.#check({ key });
-    const written = this.#writes.get(idOf(key));
+    warnOfOptions(options);
+    const id = idOf(key);
+    const written = this.#writes.get(id);
     if (written !== undefined) return written.value;
+    const kv = this.#snapshot?.kvs.has(id) ? this.#snapshot.kvs.get(id) : await this.#read(key);
+    this.#reads.set(id, compare.modRevision(key, '=', kv?.modRevision ?? 0));
+    return kv?.value;
+  }
+
+  async #read(key: Bytes): Promise<KeyValue | undefined> {
     const read = async (revision: number) =>
       this.#client.range(key, { ...this.#callOptions(), revision });
     const reading = this.#revision?.then(read) ?? read(0);
@@ -102,19 +107,22 @@ export class Transaction {
       this.#isCompacted ||= !this.#hasEnded && isEtcdError(error, 'Compacted');
       throw error;
     });
-    this.#reads.set(idOf(key), compare.modRevision(key, '=', kvs[0]?.modRevision ?? 0));
-    return kvs[0]?.value;
+    return kvs[0];
   }
 
   /** Like `getBytes`, decoded as UTF-8. */
-  async get(key: Bytes): Promise<string | undefined> {
+  get(key: Bytes): Promise<string | undefined>;
+  async get(key: Bytes, options?: unknown): Promise<string | undefined> {
+    warnOfOptions(options);
     const value = await this.getBytes(key);
     return value && textOf(value);
   }
 
   /** @throws InvalidValueError, after which the transaction can continue */
-  async getJson<T>(key: Bytes, schema: Schema<T>): Promise<T | undefined> {
+  getJson<T>(key: Bytes, schema: Schema<T>): Promise<T | undefined>;
+  async getJson<T>(key: Bytes, schema: Schema<T>, options?: unknown): Promise<T | undefined> {
     check({ schema });
+    warnOfOptions(options);
     const text = await this.get(key);
     return text === undefined ? undefined : parseValue(textOf(key), text, schema);
   }
@@ -138,8 +146,10 @@ export class Transaction {
     this.#validations.push(() => parseValue(textOf(key), text, schema));
   }
 
-  delete(key: Bytes): void {
+  delete(key: Bytes): void;
+  delete(key: Bytes, options?: unknown): void {
     this.#check({ key });
+    warnOfOptions(options);
     this.#writes.set(idOf(key), { value: undefined, op: op.delete(key) });
   }
 
@@ -155,22 +165,47 @@ export class Transaction {
     check(named);
   }
 
-  /** @returns false after a conflict */
-  async #commit(): Promise<boolean> {
-    if (this.#writes.size + this.#required.length === 0) return true;
+  /** @internal Further reads and writes fail. */
+  end(): void {
+    this.#hasEnded = true;
+  }
+
+  /**
+   * @internal
+   * @throws InvalidValueError
+   */
+  async validate(): Promise<void> {
     for (const validate of this.#validations) await validate();
-    const unchanged = this.#client.txn().if(...this.#reads.values());
+  }
+
+  /**
+   * @internal
+   * @param readsOnConflict whether a conflict returns the current values of the keys that were read
+   * @returns undefined on success. After a conflict, what the next run can start from
+   */
+  async commit(readsOnConflict: boolean): Promise<{ snapshot?: Snapshot } | undefined> {
+    if (this.#writes.size + this.#required.length === 0) return undefined;
+    const ids = readsOnConflict ? this.readKeys : [];
+    const rereads = ids.map((id) => op.get(keyOf(id)));
     const required = this.#client.txn().if(...this.#required);
-    const result = await unchanged
-      .if(...this.#required)
+    // Without conditions it is left out, so that 128 reads stay within the limit of operations.
+    const recheck = this.#required.length > 0 ? [op.txn(required)] : [];
+    const call = { ...this.#callOptions(), attempts: newAttempts() };
+    const result = await this.#client
+      .txn()
+      .if(...this.#reads.values(), ...this.#required)
       .thenDo(...Array.from(this.#writes.values(), (write) => write.op))
-      .elseDo(op.txn(required))
-      .commit(this.#callOptions())
+      .elseDo(...recheck, ...rereads)
+      .commit(call)
       .catch((error: unknown) => {
-        const isCertain = wasNotExecuted(error) || REJECTED.includes(statusOf(error));
-        throw isCertain ? error : new UnknownOutcomeError(error);
+        throw wasRefused(error, call) ? error : new UnknownOutcomeError(error);
       });
-    if (!result.succeeded && !result.results[0].succeeded) throw new ConditionFailedError();
-    return result.succeeded;
+    if (result.succeeded) return undefined;
+    if (result.results.some((one) => 'succeeded' in one && !one.succeeded))
+      throw new ConditionFailedError();
+    if (!readsOnConflict) return {};
+    const found = result.results.filter((one) => 'kvs' in one);
+    const kvs = new Map(ids.map((id, index) => [id, found[index]?.kvs[0]]));
+    return { snapshot: { revision: result.revision, kvs } };
   }
 }

@@ -32,7 +32,7 @@ export interface UnaryOptions extends CallOptions {
 }
 
 /** Updated while the call is in progress. */
-interface Attempts {
+export interface Attempts {
   /** Number of attempts, including the last. */
   count: number;
   /** When the last attempt was sent, on the performance.now() clock. */

@@ -10,7 +10,7 @@ import {
   type ResponseOp,
   type TxnResponse,
 } from '../wire/gen/rpc.ts';
-import { check, checkOptions } from './arguments.ts';
+import { check, checkRequestOptions } from './arguments.ts';
 import { keyRange, SELECTORS, toBytes, type Bytes, type KeySelector } from './keys.ts';
 import type { CallOptions } from './options.ts';
 import {
@@ -92,28 +92,47 @@ const RELATIONS = {
 
 /**
  * Builds the conditions of a transaction. With a selector, every key in the range must satisfy the
- * condition.
+ * condition. Undefined counts as 0, so that `kv?.modRevision` also matches a key that is missing.
  */
 export const compare = {
   /** A key that does not exist has version 0. */
-  version: (key: Bytes, relation: Relation, version: number, keys?: KeySelector): Compare =>
-    condition(key, relation, keys, { target: CompareTarget.VERSION, version }),
+  version: (
+    key: Bytes,
+    relation: Relation,
+    version: number | undefined,
+    keys?: KeySelector,
+  ): Compare =>
+    condition(key, relation, keys, { target: CompareTarget.VERSION, version: version ?? 0 }),
   /** A key that does not exist has createRevision 0. */
   createRevision: (
     key: Bytes,
     relation: Relation,
-    createRevision: number,
+    createRevision: number | undefined,
     keys?: KeySelector,
-  ): Compare => condition(key, relation, keys, { target: CompareTarget.CREATE, createRevision }),
+  ): Compare =>
+    condition(key, relation, keys, {
+      target: CompareTarget.CREATE,
+      createRevision: createRevision ?? 0,
+    }),
   /** A key that does not exist has modRevision 0. */
-  modRevision: (key: Bytes, relation: Relation, modRevision: number, keys?: KeySelector): Compare =>
-    condition(key, relation, keys, { target: CompareTarget.MOD, modRevision }),
+  modRevision: (
+    key: Bytes,
+    relation: Relation,
+    modRevision: number | undefined,
+    keys?: KeySelector,
+  ): Compare =>
+    condition(key, relation, keys, { target: CompareTarget.MOD, modRevision: modRevision ?? 0 }),
   /** Always false for a key that does not exist, regardless of the operator. */
   value: (key: Bytes, relation: Relation, value: Bytes, keys?: KeySelector): Compare =>
     condition(key, relation, keys, { target: CompareTarget.VALUE, value: toBytes(value) }),
   /** A key without a lease has lease 0n. */
-  lease: (key: Bytes, relation: Relation, lease: LeaseRef, keys?: KeySelector): Compare =>
-    condition(key, relation, keys, { target: CompareTarget.LEASE, lease: leaseIdOf(lease) }),
+  lease: (
+    key: Bytes,
+    relation: Relation,
+    lease: LeaseRef | undefined,
+    keys?: KeySelector,
+  ): Compare =>
+    condition(key, relation, keys, { target: CompareTarget.LEASE, lease: leaseIdOf(lease ?? 0n) }),
   exists: (key: Bytes): Compare => compare.version(key, '>', 0),
   missing: (key: Bytes): Compare => compare.version(key, '=', 0),
 };
@@ -197,7 +216,7 @@ function condition(
   init: Partial<Compare>,
 ): Compare {
   check({ relation, ...init });
-  checkOptions(keys, SELECTORS);
+  checkRequestOptions(keys, SELECTORS);
   return Compare.create({ ...keyRange(key, keys), result: RELATIONS[relation], ...init });
 }
 

@@ -4,14 +4,14 @@ import { GrpcStatus } from '../base/errors.ts';
 import { check, checkOptions, warn } from './arguments.ts';
 import { deadlineExceeded, within } from './abort.ts';
 import type { Client } from './client.ts';
-import { statusOf, WatchCompactedError } from './errors.ts';
+import { statusOf } from './errors.ts';
 import type { Bytes } from './keys.ts';
 import type { Lease } from './lease.ts';
 import { LocalTurns } from './local-turns.ts';
-import { DEFAULT_TIMEOUT_MS, type CallOptions } from './options.ts';
-import type { RangeOptions } from './requests.ts';
-import type { KeyValue } from './results.ts';
-import { backoffMs, mayReopen, pause, unlessAborted } from './retry.ts';
+import type { CallOptions } from './options.ts';
+import { QueueAudit } from './queue-audit.ts';
+import { QueueEntry } from './queue-entry.ts';
+import { backoffMs, mayReopen, pause } from './retry.ts';
 import { compare, op } from './txn.ts';
 
 /**
@@ -20,25 +20,9 @@ import { compare, op } from './txn.ts';
  * at most 50.
  */
 const PUTS_HELD_MS: readonly number[] = [8_000, 106_000];
-/** A call that gives up waits this long for its key to be deleted. The deletion then continues. */
-const GIVE_UP_MS = 1_000;
 /** Most locks are released sooner, and then need no watch. */
 const WATCH_HOLDER_AFTER_MS = 250;
 const WARN_AFTER_MS = 60_000;
-
-/** A session's entry in a queue: its key, and the revision that determines its position. */
-export interface QueueEntry {
-  readonly key: string;
-  readonly createRevision: number;
-  /** Whether the queue was empty. */
-  readonly isFirst: boolean;
-  /** Deletes the key. If the call times out or is canceled, that continues in the background. */
-  readonly leave: (options?: CallOptions) => Promise<void>;
-  /** Watches the key, and settles once it is deleted or left, or the session has ended. */
-  readonly untilGone: () => Promise<void>;
-  /** Passes the turn on, because the key no longer exists. */
-  readonly forget: () => void;
-}
 
 /**
  * One session's queue entries. A key that nobody uses must be deleted, or all later waiters would
@@ -54,12 +38,19 @@ export class WaitQueues {
   /** Keys that a delayed put may still create, with a token for the latest put. */
   readonly #latePuts = new Map<string, symbol>();
   readonly #putsHeldMs: readonly number[];
+  readonly #audit: QueueAudit;
 
   /** @param putsHeldMs delays after a failure at which to check whether the put was applied late */
   constructor(client: Client, lease: Lease, putsHeldMs = PUTS_HELD_MS) {
     this.#client = client;
     this.#lease = lease;
     this.#putsHeldMs = putsHeldMs;
+    this.#audit = new QueueAudit(client, lease, {
+      entries: this.#entries,
+      deleteUnused: async (key, createRevision) => {
+        if (!this.#turns.isTaken(key)) await this.#delete(key, createRevision, {});
+      },
+    });
   }
 
   /** Joins the queue under `prefix`, and waits until the entry is its head. */
@@ -68,15 +59,11 @@ export class WaitQueues {
     checkOptions(options, []);
     return within(options, this.#lease.signal, async (signal) => {
       const entry = await this.#join(prefix, value, { ...options, signal });
-      if (entry.isFirst) return entry;
       try {
-        await waitForTurn(this.#client, prefix, entry, signal);
-        // Nothing is ahead of a deleted key either.
-        const own = await this.#client.get(entry.key, { signal });
-        if (own?.createRevision !== entry.createRevision) throw new Error('the session has ended');
+        await entry.untilFirst(signal);
         return entry;
       } catch (error) {
-        await giveUp(entry);
+        await entry.giveUp();
         throw error;
       }
     });
@@ -87,13 +74,13 @@ export class WaitQueues {
     checkOptions(options, []);
     const held = this.#entries.get(this.#keyOf(prefix));
     if (held && (await this.#client.get(held.key, options))?.createRevision !== held.createRevision)
-      held.forget();
+      held.lose();
     if (this.#turns.isTaken(this.#keyOf(prefix))) return undefined;
     const entry = await within(options, this.#lease.signal, (signal) =>
       this.#join(prefix, '', { ...options, signal }),
     );
     if (entry.isFirst) return entry;
-    await giveUp(entry);
+    await entry.giveUp();
     return undefined;
   }
 
@@ -109,8 +96,21 @@ export class WaitQueues {
     const key = this.#keyOf(prefix);
     const passTurn = await this.#takeTurn(key, options.signal);
     try {
+      this.#audit.remember(key);
       const created = await this.#create(prefix, value, options);
-      const entry = { key, ...created, ...this.#endings(key, created.createRevision, passTurn) };
+      const entry: QueueEntry = new QueueEntry(
+        { prefix, key, ...created },
+        {
+          client: this.#client,
+          sessionEnded: this.#lease.signal,
+          persist: (attempt) => this.#persist(attempt),
+          deleteKey: (route) => this.#delete(key, created.createRevision, route),
+          onEnd: () => {
+            if (this.#entries.get(key) === entry) this.#entries.delete(key);
+            passTurn();
+          },
+        },
+      );
       this.#entries.set(key, entry);
       return entry;
     } catch (error) {
@@ -142,33 +142,6 @@ export class WaitQueues {
       clearInterval(watch);
       clearTimeout(warning);
     }
-  }
-
-  #endings(key: string, createRevision: number, passTurn: () => void) {
-    const left = new AbortController();
-    let gone: Promise<void> | undefined;
-    const forget = (): void => {
-      if (this.#entries.get(key)?.forget === forget) this.#entries.delete(key);
-      left.abort();
-      passTurn();
-    };
-    const leave = ({ timeoutMs = DEFAULT_TIMEOUT_MS, signal, ...route }: CallOptions = {}) => {
-      const deleted = this.#persist(() => this.#delete(key, createRevision, route));
-      return within({ timeoutMs }, signal, (ended) => unlessAborted(deleted, ended)).finally(
-        forget,
-      );
-    };
-    const follow = (signal: AbortSignal) =>
-      this.#persist(async () => {
-        const own = {
-          minCreateRevision: createRevision,
-          maxCreateRevision: createRevision,
-          signal,
-        };
-        for await (const kv of track(this.#client, key, own, true)) if (!kv) return forget();
-      });
-    const untilGone = () => (gone ??= within({ signal: left.signal }, this.#lease.signal, follow));
-    return { leave, forget, untilGone };
   }
 
   async #create(prefix: string, value: Bytes, options: CallOptions) {
@@ -235,63 +208,5 @@ export class WaitQueues {
       .elseDo(op.get(key))
       .commit(options);
     return result.succeeded ? 0 : (result.results[0].kvs[0]?.createRevision ?? 0);
-  }
-}
-
-const giveUp = (entry: QueueEntry): Promise<void> =>
-  entry.leave({ timeoutMs: GIVE_UP_MS }).catch(() => undefined);
-
-/**
- * A live query for one key of a queue. Yields the selected key, or undefined if there is none, and
- * again whenever the result may have changed. Returns when the watch is canceled.
- * @param noPut ignores new keys and values
- */
-export async function* track(
-  client: Client,
-  prefix: string,
-  query: RangeOptions & CallOptions,
-  noPut = false,
-): AsyncGenerator<KeyValue | undefined, void, void> {
-  const { signal } = query;
-  select: for (;;) {
-    const { kvs, revision } = await client.range(prefix, { ...query, prefix: true, limit: 1 });
-    const [selected] = kvs;
-    yield selected;
-    const watch = client.watch(selected?.key ?? prefix, {
-      prefix: selected === undefined,
-      startRevision: revision + 1,
-      noPut,
-      ...(signal ? { signal } : {}),
-    });
-    try {
-      for await (const { events } of watch) {
-        for (const { type, kv } of events) {
-          if (selected === undefined || type === 'delete') continue select;
-          yield kv;
-        }
-      }
-      return;
-    } catch (error) {
-      // A watch that resumes after a long outage may find its revision compacted.
-      if (!(error instanceof WatchCompactedError)) throw error;
-    }
-  }
-}
-
-/**
- * Resolves when an entry has no predecessor. Tracking the front instead would make every waiter
- * read the queue at each release.
- */
-async function waitForTurn(
-  client: Client,
-  prefix: string,
-  { createRevision }: QueueEntry,
-  signal: AbortSignal,
-): Promise<void> {
-  const sort = { by: 'create', order: 'descend' } as const;
-  const query = { sort, maxCreateRevision: createRevision - 1, signal };
-  for (;;) {
-    for await (const ahead of track(client, prefix, query, true)) if (ahead === undefined) return;
-    signal.throwIfAborted();
   }
 }

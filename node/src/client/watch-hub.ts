@@ -78,12 +78,14 @@ export class WatchHub {
     }
     this.#watchers.add(watcher);
     this.#start(watcher);
-    if (options.timeoutMs !== undefined || !this.#hasConnected) this.#limit(watcher, options);
+    // A timeout of 0 means that the watch has none.
+    const timeoutMs = Number(options.timeoutMs) > 0 ? Number(options.timeoutMs) : undefined;
+    if (timeoutMs !== undefined || !this.#hasConnected) this.#limit(watcher, timeoutMs);
     return watch;
   }
 
   /** Programs may start a watch before the members are up, so by default it waits for them. */
-  #limit(watcher: Watcher, { timeoutMs }: WatchOptions): void {
+  #limit(watcher: Watcher, timeoutMs: number | undefined): void {
     const delayMs = timeoutMs ?? this.#transport.timeoutMs;
     if (!(delayMs <= MAX_TIMER_MS)) return;
     let isCreated = false;
