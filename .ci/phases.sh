@@ -197,6 +197,7 @@ phase_bench() {
   require_history
   step npm run --silent bench:micro || status=1
   step npm run --silent bench -- --short || status=1
+  step npm run --silent bench:contention || status=1
   step npm run --silent bench:steps || status=1
   step npm run --silent test:elections || status=1
   step npm run --silent bench:pressure || status=1

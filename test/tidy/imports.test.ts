@@ -271,6 +271,8 @@ const ENTRIES = new Map([
   ['test/bench/run.ts', 'npm run bench'],
   ['test/bench/audit.ts', 'docs/tasks/audit-logging.md'],
   ['test/bench/rpc/run.ts', 'docs/design/dependencies.md'],
+  ['test/bench/contention/run.ts', 'npm run bench:contention'],
+  ['test/bench/contention/counter.ts', 'test/bench/contention/run.ts, by path'],
   ['test/bench/micro/run.ts', 'npm run bench:micro'],
   ['test/bench/pressure/run.ts', 'npm run bench:pressure'],
   ['test/bench/steps/run.ts', 'npm run bench:steps'],
