@@ -22,7 +22,7 @@ import {
   type WatchRequest,
   WatchResponse,
 } from '../wire/gen/rpc.ts';
-import { encodedMessage, orEncoded, type EncodedMessage } from '../wire/index.ts';
+import { SharedMessage, encodedMessage, orEncoded, type EncodedMessage } from '../wire/index.ts';
 import {
   END_OF_KEYS,
   INVALID_WATCH_ID,
@@ -155,16 +155,23 @@ class WatchSession implements WatchSink {
   sendEvents(watcher: Watcher, revision: number, events: readonly SharedEvent[]): boolean {
     const field = this.encoding.header.of(this.member, revision);
     if (!watcher.options.fragment) {
+      if (this.call.isJson === true)
+        return this.sendReserved(new SharedMessage(eventParts(field, watcher, events)));
       const block = this.encoding.block.fill(field, [watcher], events);
       if (block.size <= COPIED_BYTES) return this.sendReserved(block);
       return this.sendReserved(encodedMessage(eventParts(field, watcher, events)));
     }
     const maxBytes = this.member.maxRequestBytes + OVERHEAD_BYTES;
     const fragments = fragmentParts(field, watcher, events, maxBytes).map((parts) =>
-      encodedMessage(parts),
+      this.call.isJson === true ? new SharedMessage(parts) : encodedMessage(parts),
     );
-    for (const fragment of fragments.slice(0, -1)) this.responses.send(fragment);
-    return this.sendReserved(present(fragments.at(-1), 'there is a fragment'));
+    return this.sendAll(fragments);
+  }
+
+  /** Sends messages that have one reservation. */
+  private sendAll(messages: readonly EncodedMessage[]): boolean {
+    for (const message of messages.slice(0, -1)) this.responses.send(message);
+    return this.sendReserved(present(messages.at(-1), 'there is a message'));
   }
 
   sendToAll(
@@ -173,7 +180,9 @@ class WatchSession implements WatchSink {
     events: readonly SharedEvent[],
   ): boolean {
     const field = this.encoding.header.of(this.member, revision);
-    return this.sendReserved(this.encoding.block.fill(field, watchers, events));
+    if (this.call.isJson !== true)
+      return this.sendReserved(this.encoding.block.fill(field, watchers, events));
+    return this.sendAll(watchers.map((one) => new SharedMessage(eventParts(field, one, events))));
   }
 
   sendProgress(watchId: WatchId, revision: number): boolean {

@@ -17,9 +17,21 @@ export class EncodedMessage {
   }
 }
 
+/**
+ * A message whose parts other calls send too. Each part holds whole values of one field, so the JSON
+ * gateway can convert it once for all of them.
+ */
+export class SharedMessage extends EncodedMessage {
+  constructor(parts: readonly Uint8Array[]) {
+    super(parts, sizeOf(parts));
+  }
+}
+
+const sizeOf = (parts: readonly Uint8Array[]): number =>
+  parts.reduce((sum, { length }) => sum + length, 0);
+
 export function encodedMessage(parts: readonly Uint8Array[], release?: () => void): EncodedMessage {
-  const sizeBytes = parts.reduce((sum, { length }) => sum + length, 0);
-  return new EncodedMessage(parts, sizeBytes, release);
+  return new EncodedMessage(parts, sizeOf(parts), release);
 }
 
 /** Encodes each message that a handler sends, without the gRPC prefix. */

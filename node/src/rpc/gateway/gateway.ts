@@ -14,7 +14,8 @@ import {
 import type { RawUpgrade } from '../http/http1.ts';
 import { reservesRequest } from '../memory/reservation.ts';
 import { LinesOutput, WholeOutput } from './http-output.ts';
-import { JsonCall, type JsonOutput } from './json-call.ts';
+import { JsonCall, type CallOutput } from './json-call.ts';
+import { JsonConverter } from './json-responses.ts';
 import { JsonValues } from './json-values.ts';
 import { methodAt } from './routes.ts';
 import { SocketOutput, messagesOf, withToken } from './web-socket.ts';
@@ -30,10 +31,12 @@ export interface GatewayDeps {
 export class JsonGateway {
   private readonly deps: GatewayDeps;
   private readonly sockets: WebSocketServer;
+  private readonly converter: JsonConverter;
   private readonly maxBodyBytes: number;
 
   constructor(deps: GatewayDeps) {
     this.deps = deps;
+    this.converter = new JsonConverter(deps.environment.clock);
     this.maxBodyBytes = JSON_PART * deps.environment.maxMessageBytes;
     this.sockets = new WebSocketServer({
       noServer: true,
@@ -86,13 +89,13 @@ export class JsonGateway {
   private async run(
     entry: MethodEntry,
     head: HttpHead,
-    output: JsonOutput,
+    output: CallOutput,
     values: AsyncIterable<string>,
     onGone: (callback: () => void) => void,
   ): Promise<void> {
     let call: JsonCall;
     try {
-      call = new JsonCall(this.deps.environment, entry, head, output);
+      call = new JsonCall(this.deps.environment, entry, head, output, this.converter);
     } catch (error) {
       output.fail(GrpcStatus.InvalidArgument, (error as Error).message); // the constructor throws nothing else
       return;

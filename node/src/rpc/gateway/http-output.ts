@@ -1,7 +1,7 @@
 // Writes gateway responses over HTTP: a single object, or one object per line for a stream.
 import { GrpcStatus } from '../../base/errors.ts';
 import type { HttpResponder } from '../http/exchange.ts';
-import type { JsonOutput } from './json-call.ts';
+import type { CallOutput } from './json-call.ts';
 
 const HEADERS = { 'Content-Type': 'application/json' } as const;
 
@@ -26,23 +26,33 @@ export const errorJson = (status: GrpcStatus, message: string): string =>
   JSON.stringify({ code: status, message });
 
 /** Output of a unary call. */
-export class WholeOutput implements JsonOutput {
+export class WholeOutput implements CallOutput {
+  readonly envelope = ['', ''] as const;
   private readonly responder: HttpResponder;
+  private isInPieces = false;
 
   constructor(responder: HttpResponder) {
     this.responder = responder;
   }
 
-  send(json: string): boolean {
+  startPieces(totalBytes: number): void {
+    this.isInPieces = true;
+    this.responder.start(200, { ...HEADERS, 'content-length': String(totalBytes) });
+  }
+
+  send(json: Uint8Array): boolean {
+    if (this.isInPieces) return this.responder.write(json);
     this.responder.respond(200, HEADERS, json);
     return true;
   }
 
   drained(): Promise<void> {
-    return Promise.resolve();
+    return this.responder.drained();
   }
 
-  end(): void {}
+  end(): void {
+    if (this.isInPieces) this.responder.end();
+  }
 
   fail(status: GrpcStatus, message: string): void {
     respondError(this.responder, status, message, errorJson(status, message));
@@ -50,7 +60,8 @@ export class WholeOutput implements JsonOutput {
 }
 
 /** Output of a streaming call. */
-export class LinesOutput implements JsonOutput {
+export class LinesOutput implements CallOutput {
+  readonly envelope = ['{"result":', '}\n'] as const;
   private readonly responder: HttpResponder;
   private started = false;
 
@@ -58,9 +69,9 @@ export class LinesOutput implements JsonOutput {
     this.responder = responder;
   }
 
-  send(json: string): boolean {
+  send(json: Uint8Array): boolean {
     this.start();
-    return this.responder.write(`{"result":${json}}\n`);
+    return this.responder.write(json);
   }
 
   drained(): Promise<void> {

@@ -12,35 +12,20 @@ import type { ClientCosts } from '../../base/client-costs.ts';
 import { present } from '../../base/assert.ts';
 import { GrpcStatus, StatusError } from '../../base/errors.ts';
 import type { Timer } from '../../base/world.ts';
-import { encode } from '../../wire/codec.ts';
-import { encodeEach, releaseUnsent } from '../../wire/encoded.ts';
+import { EncodedMessage, encodeEach, encodedMessage, releaseUnsent } from '../../wire/encoded.ts';
 import { METHOD_MESSAGES } from '../../wire/gen/json-fields.ts';
 import { JsonError, messageFromJson, parseJson } from '../../wire/json/from-json.ts';
-import { jsonFromLongMessage, jsonFromMessage } from '../../wire/json/to-json.ts';
 import { CancelCallbacks } from '../grpc/cancel-callbacks.ts';
 import { reportUnexpected, type CallEnvironment, type MethodEntry } from '../grpc/environment.ts';
 import { decodeRequest } from '../grpc/request-message.ts';
 import { asStatusError } from '../grpc/status.ts';
 import { MAX_TIMER_MS, parseTimeout } from '../grpc/timeout.ts';
-import { FairQueue } from '../../base/fair-queue.ts';
 import { UNKNOWN_VERSION } from '../h2/client-version.ts';
-import { clientDisconnected, type HttpHead } from '../http/exchange.ts';
+import type { HttpHead } from '../http/exchange.ts';
+import { JsonResponses, type JsonConverter, type JsonOutput } from './json-responses.ts';
 
-/**
- * Larger responses are converted in steps so that other clients are not blocked. A million keys
- * take seconds.
- */
-const LONG_BYTES = 256 * 1024;
-/** JSON has base64 and field names, so it takes up to this many times the space of protobuf. */
-const JSON_FACTOR = 2;
-/** One conversion at a time. */
-const largeResponses = new FairQueue(1);
-
-/** Receives a call's responses as JSON. Nothing follows `fail` or `end`. */
-export interface JsonOutput {
-  /** Sends one response. Returns false if the client is not keeping up; wait for `drained`. */
-  send(json: string): boolean;
-  drained(): Promise<void>;
+/** Nothing follows `fail` or `end`. */
+export interface CallOutput extends JsonOutput {
   end(): void;
   fail(status: GrpcStatus, message: string): void;
 }
@@ -56,7 +41,8 @@ export class JsonCall implements CallContext, ResponseSink, ResponseStream<unkno
   private readonly environment: CallEnvironment;
   private readonly entry: MethodEntry;
   private readonly head: HttpHead;
-  private readonly output: JsonOutput;
+  private readonly output: CallOutput;
+  private readonly responses: JsonResponses;
   readonly startedMs: number;
   private readonly cancelCallbacks = new CancelCallbacks();
   private deadline: Timer | undefined = undefined;
@@ -67,13 +53,22 @@ export class JsonCall implements CallContext, ResponseSink, ResponseStream<unkno
     environment: CallEnvironment,
     entry: MethodEntry,
     head: HttpHead,
-    output: JsonOutput,
+    output: CallOutput,
+    converter: JsonConverter,
   ) {
     this.environment = environment;
     this.entry = entry;
     this.head = head;
     this.output = output;
     this.path = entry.path;
+    this.responses = new JsonResponses({
+      converter,
+      output,
+      reservation: head.reservation,
+      type: this.messages[1],
+      call: this,
+      onStarted: () => this.deadline?.cancel(),
+    });
     this.startedMs = environment.clock.monotonicMs();
     this.timeoutMs = timeoutIn(head);
     this.client = environment.clientOf?.(this, undefined);
@@ -139,13 +134,7 @@ export class JsonCall implements CallContext, ResponseSink, ResponseStream<unkno
   }
 
   get backpressure(): Backpressure | undefined {
-    const { reservation } = this.head;
-    return (
-      reservation && {
-        reserve: (bytes) => reservation.reserve(JSON_FACTOR * bytes),
-        release: () => reservation.release(),
-      }
-    );
+    return this.head.reservation && this.responses;
   }
 
   get certificateCommonName(): string | undefined {
@@ -188,24 +177,32 @@ export class JsonCall implements CallContext, ResponseSink, ResponseStream<unkno
   // ResponseStream
 
   send(message: unknown): boolean {
+    if (this.ended) {
+      releaseUnsent(message);
+      return false;
+    }
+    const messages =
+      message instanceof EncodedMessage
+        ? [message]
+        : encodeEach(this.entry.method.response, message).map((bytes) => encodedMessage([bytes]));
     let hasCapacity = true;
-    for (const bytes of encodeEach(this.entry.method.response, message))
-      hasCapacity = this.sendBytes(bytes);
+    for (const encoded of messages) {
+      this.observeSent(encoded.sizeBytes);
+      hasCapacity = this.responses.send(encoded);
+    }
     return hasCapacity;
   }
 
-  private sendBytes(bytes: Uint8Array): boolean {
-    if (this.ended) return false;
-    this.observeSent(bytes.length);
-    return this.output.send(jsonFromMessage(this.messages[1], bytes));
-  }
-
   drained(): Promise<void> {
-    return this.ended ? Promise.resolve() : this.output.drained();
+    return this.responses.drained();
   }
 
+  /** An error does not wait for the responses that are still being converted. */
   end(status: GrpcStatus = GrpcStatus.OK, message = ''): void {
     if (this.ended) return;
+    const { pending } = this.responses;
+    if (status === GrpcStatus.OK && pending !== undefined)
+      return void pending.then(() => this.end());
     this.over(status);
     if (status === GrpcStatus.OK) this.output.end();
     else this.output.fail(status, message);
@@ -214,39 +211,12 @@ export class JsonCall implements CallContext, ResponseSink, ResponseStream<unkno
   // ResponseSink
 
   respond(response: unknown): void {
-    if (!this.ended && this.entry.method.response.sizeOf(response) > LONG_BYTES) {
-      void this.respondInSteps(response);
-      return;
-    }
     try {
-      if (this.ended) releaseUnsent(response);
-      else this.send(response);
+      this.send(response);
       this.end();
     } catch (error) {
       this.failed(error);
     }
-  }
-
-  private async respondInSteps(response: unknown): Promise<void> {
-    try {
-      const json = await largeResponses.run(this, () => this.longJson(response));
-      if (!this.ended) this.output.send(json);
-      this.end();
-    } catch (error) {
-      releaseUnsent(response);
-      this.failed(error);
-    }
-  }
-
-  private longJson(response: unknown): Promise<string> {
-    if (this.ended) throw clientDisconnected();
-    const { clock } = this.environment;
-    const bytes = encode(this.entry.method.response, response);
-    this.observeSent(bytes.length);
-    return jsonFromLongMessage(this.messages[1], bytes, async () => {
-      await clock.yieldNow();
-      if (this.ended) throw clientDisconnected();
-    });
   }
 
   failed(error: unknown): void {
@@ -268,7 +238,7 @@ export class JsonCall implements CallContext, ResponseSink, ResponseStream<unkno
   private over(status: GrpcStatus): void {
     this.ended = true;
     this.deadline?.cancel();
-    this.head.reservation?.close();
+    this.responses.close();
     const { clock, observer } = this.environment;
     const durationMs = clock.monotonicMs() - this.startedMs;
     observer?.finished?.(this.path, this.entry.kind, status, durationMs, this);

@@ -8,7 +8,7 @@ import { clientDisconnected, type HttpHead } from '../http/exchange.ts';
 import type { MemoryAccount } from '../memory/account.ts';
 import type { Reservation } from '../memory/reservation.ts';
 import { errorJson } from './http-output.ts';
-import type { JsonOutput } from './json-call.ts';
+import type { CallOutput } from './json-call.ts';
 
 /** `send` returns false above this size, and `drained` resolves below half of it. */
 const QUEUE_BYTES = 128 * 1024;
@@ -16,7 +16,8 @@ const QUEUED_REQUESTS = 16;
 /** Header size of a client's ping or pong, including the mask (RFC 6455 section 5.2). */
 const CONTROL_HEAD_BYTES = 6;
 
-export class SocketOutput implements JsonOutput {
+export class SocketOutput implements CallOutput {
+  readonly envelope = ['{"result":', '}'] as const;
   private readonly socket: WebSocket;
   private readonly hold: MemoryAccount;
   private readonly reservation: Reservation | undefined;
@@ -29,10 +30,6 @@ export class SocketOutput implements JsonOutput {
     socket.once('close', () => this.wake());
   }
 
-  send(json: string): boolean {
-    return this.write(`{"result":${json}}`);
-  }
-
   drained(): Promise<void> {
     if (this.hasCapacity) return Promise.resolve();
     return new Promise((resolve) => this.waiters.push(resolve));
@@ -43,7 +40,7 @@ export class SocketOutput implements JsonOutput {
   }
 
   fail(status: GrpcStatus, message: string): void {
-    this.write(`{"error":${errorJson(status, message)}}`);
+    this.send(Buffer.from(`{"error":${errorJson(status, message)}}`));
     this.socket.close();
   }
 
@@ -55,14 +52,14 @@ export class SocketOutput implements JsonOutput {
   }
 
   /** Disconnects a client that has stopped reading. */
-  private write(text: string): boolean {
+  send(json: Uint8Array): boolean {
     const { socket, hold } = this;
-    const { length } = text;
+    const { length } = json;
     if (!hold.tryAddResponse(length, this.reservation?.bytes)) {
       hold.evict();
       return false;
     }
-    socket.send(text, () => {
+    socket.send(json, { binary: false }, () => {
       hold.addResponse(-length);
       if (this.hasCapacity) this.wake();
     });

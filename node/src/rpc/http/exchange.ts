@@ -42,7 +42,7 @@ export interface HttpResponder {
     headers: Readonly<Record<string, string>>,
     body: string | Uint8Array,
   ): void;
-  /** Starts a streaming response, which has no idle timeout. */
+  /** Starts a streaming response. Unless it has a `content-length`, it has no idle timeout. */
   start(status: number, headers: Readonly<Record<string, string>>): void;
   /** Returns false if the client is not keeping up; wait for `drained`. */
   write(part: string | Uint8Array): boolean;

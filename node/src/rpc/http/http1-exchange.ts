@@ -68,6 +68,8 @@ export class Exchange1 extends Head1 implements HttpRequest, HttpResponder {
   /** Retained request bytes. */
   private heldBytes = CALL_BYTES;
   private unsentBytes = 0;
+  /** The response is written in pieces, and has a known length. */
+  private hasLength = false;
 
   constructor(incoming: IncomingMessage, response: ServerResponse, client: Http1Connection) {
     super(incoming, client);
@@ -88,7 +90,8 @@ export class Exchange1 extends Head1 implements HttpRequest, HttpResponder {
 
   /** The client is waiting for the handler, so the idle timeout does not apply. */
   get isWorking(): boolean {
-    return !this.isReading && !this.response.writableEnded;
+    const { writableEnded, writableNeedDrain } = this.response;
+    return !this.isReading && !writableEnded && !(this.hasLength && writableNeedDrain);
   }
 
   async read(): Promise<Uint8Array | undefined> {
@@ -149,7 +152,8 @@ export class Exchange1 extends Head1 implements HttpRequest, HttpResponder {
     const { response } = this;
     response.writeHead(status, headers);
     response.flushHeaders();
-    response.socket?.setTimeout(0);
+    this.hasLength = 'content-length' in headers;
+    if (!this.hasLength) response.socket?.setTimeout(0);
   }
 
   write(part: string | Uint8Array): boolean {

@@ -5,6 +5,9 @@ import { describe, expect, test } from 'vitest';
 import { JSON_FIELDS } from '../gen/json-fields.ts';
 import { arbitraryPlain, root } from '../testing/random-messages.ts';
 import { JsonError, messageFromJson, parseJson } from './from-json.ts';
+import { runToCompletion } from '../../base/steps.ts';
+import { JsonWriter } from './json-writer.ts';
+import { LongMessage } from './long-message.ts';
 import { jsonFromMessage } from './to-json.ts';
 
 const AS_JSON = { longs: String, enums: String, bytes: String } as const;
@@ -26,6 +29,35 @@ describe.each(Object.keys(JSON_FIELDS))('%s', (name) => {
         expect(type.toObject(type.decode(again), AS_JSON)).toEqual(expected);
       }),
       { numRuns: 50 },
+    );
+  });
+
+  test('is written the same in steps, however it is split and its fields are ordered', () => {
+    const encoded = arbitraryPlain(type, 3).map((plain) =>
+      type.encode(type.fromObject(plain)).finish(),
+    );
+    // Two messages in a row are one message whose fields repeat and are out of order.
+    const messages = fc.array(encoded, { minLength: 1, maxLength: 2 });
+    fc.assert(
+      fc.property(
+        messages,
+        fc.integer({ min: 1, max: 40 }),
+        fc.constantFrom(3, 30, 300),
+        (all, partBytes, stepBytes) => {
+          const bytes = Buffer.concat(all);
+          const parts = Array.from({ length: Math.ceil(bytes.length / partBytes) }, (_, index) =>
+            bytes.subarray(index * partBytes, (index + 1) * partBytes),
+          );
+          const message = new LongMessage(name, parts, stepBytes);
+          const counter = new JsonWriter();
+          const writer = new JsonWriter(new Uint8Array(1));
+          runToCompletion(message.write(counter));
+          runToCompletion(message.write(writer));
+          expect(counter.length).toBe(writer.length);
+          expect(Buffer.from(writer.take()).toString()).toBe(jsonFromMessage(name, bytes));
+        },
+      ),
+      { numRuns: 15 },
     );
   });
 });

@@ -102,6 +102,20 @@ def etcd3gw_watches():
     assert second["type"] == "DELETE", second
 
 
+def etcd3gw_watches_a_large_revision():
+    """It parses each HTTP chunk on its own, so a response of 2 MB must arrive as one."""
+    client = gateway_client()
+    for number in range(20):
+        client.put(f"gw/large/{number:02}", "x" * 1000)
+    events, cancel = client.watch_prefix("gw/large/")
+    client.put("gw/large/big", "y" * 1_400_000)
+    client.delete_prefix("gw/large/")
+    received = [next(events) for _ in range(22)]
+    cancel()
+    assert received[0]["kv"]["value"] == b"y" * 1_400_000
+    assert [event["type"] for event in received[1:]] == ["DELETE"] * 21
+
+
 def etcd3gw_locks_and_leases():
     client = gateway_client()
     lease = client.lease(ttl=60)
@@ -126,6 +140,7 @@ TESTS = [
     patroni_changes_its_configuration_once,
     etcd3gw_puts_and_gets,
     etcd3gw_watches,
+    etcd3gw_watches_a_large_revision,
     etcd3gw_locks_and_leases,
     etcd3gw_asks_for_members,
 ]
