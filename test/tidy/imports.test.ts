@@ -109,7 +109,7 @@ const MODULES: Record<string, readonly string[]> = {
 
 /** What each directory outside node/src may import, besides its own files. */
 const DIRECTORIES: Record<string, readonly string[]> = {
-  images: ['cli', 'terminal', 'server-flags'],
+  images: ['base', 'cli', 'terminal', 'server-flags'],
   'images/npm': ['images', 'infra', 'cli'],
   infra: [
     ...['base', 'wire', 'platform', 'client', 'pki', 'kubernetes', 'backup', 'reconcile'],
