@@ -69,9 +69,7 @@ async function mismatchesInDns(
 export function checkServer(options: DialTls) {
   return (host: string, certificate: PeerCertificate): Error | undefined =>
     checkServerName(host, certificate) ??
-    (isAllowed(certificate, options)
-      ? undefined
-      : notAllowedError(certificate));
+    (isAllowed(certificate, options) ? undefined : notAllowedError(certificate));
 }
 
 /** It starts with etcd's message. */

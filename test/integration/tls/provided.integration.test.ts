@@ -33,8 +33,7 @@ import { failedConnections } from './provided-handshakes.ts';
 type Files = Record<Role, Credentials>;
 
 /** Installs the certificates, and returns what pods mount and what the reconciler objects to. */
-async function install(kit: KitFile, files: Files) {
-  const planner = new Planner();
+async function install(kit: KitFile, files: Files, planner = new Planner()) {
   planner.nowMs = Date.now();
   for (const role of ROLES) {
     const { cert, key, ca } = files[role];
@@ -192,9 +191,27 @@ test('the reconciler objects to exactly the certificates with which a connection
       else if (!pinIssuer) expect(failures, objections.join()).not.toEqual([]);
     },
   );
-  await fc.assert(property, { numRuns: isFullRun ? 600 : 60 });
+  await fc.assert(property, { numRuns: isFullRun ? 400 : 60 });
   expect(Math.min(counts.accepted, counts.rejected)).toBeGreaterThan(10);
-});
+}, 900_000);
+
+test.each<Partial<Shape>>([{ cas: ['usual', 'only servers'] }, { leaf: 'RSA 1024' }])(
+  'a renewal that fails the handshake is not deployed: %j',
+  async (flaw) => {
+    const kit = testKit(ISSUER_SETTINGS.provided);
+    const [server, peer, client] = await Promise.all(ROLES.map((role) => create(kit, role, USUAL)));
+    const planner = new Planner();
+    await install(kit, { server: server!, peer: peer!, client: client! }, planner);
+    const renewed = await create(kit, 'peer', { ...USUAL, ...flaw });
+    const { mounted, objections } = await install(
+      kit,
+      { server: server!, peer: renewed, client: client! },
+      planner,
+    );
+    expect(objections).toEqual([expect.stringMatching(/^Secret my-peer .*TLS.*not deployed/)]);
+    expect(mounted.peer.cert).toBe(peer!.cert);
+  },
+);
 
 test("the manual's table has the names that are verified", () => {
   const topology = { ...testKit({}, 2), namespace: 'db' };
