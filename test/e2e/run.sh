@@ -17,6 +17,7 @@ test/conformance/build-oracles.sh any-helm writer etcdctl etcd-last-release ${RE
 if [ -n "${REPETITIONS:-}" ]; then
   grep -oE '[0-9a-f]{8}' test/e2e/cluster/releases.ts | xargs -n 1 test/compat/install.sh >/dev/null
   test/conformance/cert-manager/build.sh
+  .ci/with-tools --install network-policies || [ $? = 3 ]
   node/bin/node -e 'await (await import("./test/clients/drivers.ts")).installDrivers()'
 fi
 

@@ -29,7 +29,7 @@ export interface Options<Name> {
   readonly all?: readonly Name[];
   /** Deploys as the cluster's administrator instead of a tenant. */
   readonly needsAdministrator?: boolean;
-  /** It cordons or stops nodes, so it runs alone. */
+  /** It cordons, stops or reconfigures nodes, so it runs alone. */
   readonly disruptsNodes?: boolean;
   /** The name that the scenario's own commands give the cluster. */
   readonly release?: string;

@@ -6,6 +6,7 @@ import {
   type Policy,
 } from '../../../infra/objects/testing/network-policies.ts';
 import { ConnectionLog } from '../cluster/connections.ts';
+import { enforceNetworkPolicies, startOutsider } from '../cluster/enforcement.ts';
 import { cluster } from '../cluster/kind.ts';
 import type { Namespace } from '../cluster/namespace.ts';
 import { admissionPolicy, LABEL_REQUIRED, writesOf } from '../cluster/policies.ts';
@@ -80,38 +81,50 @@ async function harden(namespace: Namespace): Promise<void> {
   );
 }
 
-scenario('operate under the policies of a regulated cluster', { all: ['helm'] }, async (db) => {
-  const { namespace } = db;
-  await harden(namespace);
-  await using log = new ConnectionLog();
-  await db.install({
-    resources: { limits: { cpu: '1' } },
-    reconcile: { resources: { limits: { cpu: '1' } } },
-    networkPolicy: { defaultDeny: true },
-    // As when a cluster is installed again from the values of one whose volumes were replaced.
-    storage: { generation: 2 },
-    backup: (await archiveInS3(db)).backup,
-  });
-  await backUp(db);
-  await db.change({ members: 5 });
-  await db.change({ members: 3 });
-  await rotateCa(db);
-  await namespace.runCronJob('binnacle-reconcile');
-  await db.change({ storage: { generation: 3 } });
+scenario(
+  'operate under the policies of a regulated cluster',
+  { all: ['helm'], disruptsNodes: true },
+  async (db) => {
+    const { namespace } = db;
+    db.use(await enforceNetworkPolicies());
+    const outsiderReaches = await startOutsider(namespace);
+    await harden(namespace);
+    await using log = new ConnectionLog();
+    await db.install({
+      resources: { limits: { cpu: '1' } },
+      reconcile: { resources: { limits: { cpu: '1' } } },
+      networkPolicy: { defaultDeny: true },
+      // As when a cluster is installed again from the values of one whose volumes were replaced.
+      storage: { generation: 2 },
+      backup: (await archiveInS3(db)).backup,
+    });
+    await backUp(db);
+    await db.change({ members: 5 });
+    await db.change({ members: 3 });
+    await rotateCa(db);
+    await namespace.runCronJob('binnacle-reconcile');
+    await db.change({ storage: { generation: 3 } });
 
-  // Not every kind cluster enforces NetworkPolicies.
-  const [policies, connections] = [
-    await namespace.list<Policy>('networkpolicies'),
-    log.from(namespace.namespace),
-  ];
-  const sources = connections.map(({ from }) => from.pod?.labels['app.kubernetes.io/component']);
-  for (const source of ['member', 'reconciler', 'backup', 'archive'])
-    assert.ok(sources.includes(source), source);
-  assert.deepEqual(
-    connections.filter((each) => !isAllowed(policies, each)),
-    [],
-  );
-});
+    // A client that retries could hide a denied connection, and so could a pod's first seconds, in which
+    // some networks do not restrict it yet.
+    const [policies, connections] = [
+      await namespace.list<Policy>('networkpolicies'),
+      log.from(namespace.namespace),
+    ];
+    const sources = connections.map(({ from }) => from.pod?.labels['app.kubernetes.io/component']);
+    for (const source of ['member', 'reconciler', 'backup', 'archive'])
+      assert.ok(sources.includes(source), source);
+    assert.deepEqual(
+      connections.filter((each) => !isAllowed(policies, each)),
+      [],
+    );
+
+    for (const { status } of await db.members.pods()) {
+      assert.ok(await outsiderReaches(status.podIP, 2379), 'the client port is closed');
+      assert.ok(!(await outsiderReaches(status.podIP, 2380)), 'the peer port is open to any pod');
+    }
+  },
+);
 
 /** The API server then serves one request of these accounts at a time, and rejects the rest. */
 async function throttle(namespace: string, accounts: readonly string[]): Promise<void> {
