@@ -5,6 +5,7 @@ import type { ConnectionBudget, PortKind } from '../platform/connections/connect
 import type { CallObserver, ClientOf } from './grpc/environment.ts';
 import type { HttpAccess } from './http/access.ts';
 import type { HttpHandler } from './http/exchange.ts';
+import type { ReadSendQueues } from './memory/send-queues.ts';
 import type { SlowCallFields } from './slow-calls.ts';
 
 /** How far a gRPC message may exceed --max-request-bytes. */
@@ -30,6 +31,8 @@ export interface RpcServerOptions {
   readonly headroomBytes?: () => number;
   /** What calls may hold even without headroom. Default: a share of the process's memory. */
   readonly heldBytes?: number;
+  /** Default: from the kernel. */
+  readonly readSendQueues?: ReadSendQueues;
   /** Whose share of the connections this server uses. Default: `client`. */
   readonly port?: PortKind;
   /** Default: the budget of the process. */

@@ -28,6 +28,7 @@ import type { HttpHandler } from './http/exchange.ts';
 import { Http1Front } from './http/http1.ts';
 import { serveHttp2 } from './http/http2.ts';
 import { ProcessBudget } from './memory/budget.ts';
+import { readSendQueues } from './memory/send-queues.ts';
 import { limitWrites } from './memory/short-writes.ts';
 import { type RpcServerOptions, grpcOverheadBytes } from './options.ts';
 import { withSlowCallLog } from './slow-calls.ts';
@@ -87,7 +88,7 @@ export class RpcServer {
     // The rest is for the kernel's socket buffers, and for writes on their way to the disk.
     const measureFreeBytes = () => (7 / 8) * limits.totalBytes - process.memoryUsage.rss();
     const minBytes = options.heldBytes ?? resourceShares(limits).requestBytes;
-    this.budget = new ProcessBudget({ ...options, minBytes, measureFreeBytes });
+    this.budget = new ProcessBudget({ readSendQueues, ...options, minBytes, measureFreeBytes });
     const environment: CallEnvironment = {
       clock: options.clock,
       logger: options.logger,

@@ -18,6 +18,8 @@ export interface Call {
   readonly json: object;
   /** The key that it writes. */
   readonly key?: string;
+  /** For each tick, if a gRPC client reads this response more slowly than its link allows. */
+  rateBytes?: number;
   receivedBytes: number;
   /** `ok`, `canceled`, `disconnected` or the server's error. */
   outcome?: string;
@@ -36,6 +38,10 @@ export abstract class Client {
   abstract start(call: Call): void;
   /** Handles what has arrived, and sends what it may. */
   abstract step(): void;
+
+  startTick(): void {
+    this.link.startTick();
+  }
 
   cancel(call: Call): void {
     call.outcome ??= 'canceled';
@@ -57,6 +63,13 @@ class GrpcClient extends Client {
     this.streams.set((this.lastId += 2), { call, body, windowBytes: this.initialBytes });
     const head = REQUEST.map(([name, value]) => [name, name === ':path' ? path : value] as const);
     this.link.send(headersFrame(this.lastId, head));
+  }
+
+  override startTick(): void {
+    super.startTick();
+    for (const [id, { call }] of this.streams)
+      if (call.rateBytes && call.receivedBytes > 0)
+        this.link.send(frame(FrameType.WindowUpdate, 0, id, uint32(call.rateBytes)));
   }
 
   override cancel(call: Call): void {
@@ -91,7 +104,7 @@ class GrpcClient extends Client {
     const stream = this.streams.get(id);
     if (type === FrameType.Data) {
       if (stream) stream.call.receivedBytes += payload.length;
-      for (const one of [0, id])
+      for (const one of stream?.call.rateBytes ? [0] : [0, id])
         this.link.send(frame(FrameType.WindowUpdate, 0, one, uint32(payload.length)));
     } else if (type === FrameType.WindowUpdate) {
       if (id === 0) this.windowBytes += payload.readUInt32BE();

@@ -52,14 +52,14 @@ export class World {
   readonly calls: Call[] = [];
   peakBytes = 0;
 
-  static async start(seed: number): Promise<World> {
+  static async start(seed: number, budgetBytes = BUDGET_BYTES): Promise<World> {
     const member = await FakeMember.start();
     for (let i = 0; i < 200; i++) await member.put(`list/${i}`, 'v'.repeat(VALUE_BYTES));
     for (let i = 0; i < 2000; i++) await member.put(`tiny/${i}`, 'v');
-    return new World(member, seed);
+    return new World(member, seed, budgetBytes);
   }
 
-  private constructor(member: FakeMember, seed: number) {
+  private constructor(member: FakeMember, seed: number, budgetBytes: number) {
     const { api, clock } = member;
     this.member = member;
     this.random = randomFrom(seed);
@@ -69,8 +69,15 @@ export class World {
       const copy = structuredClone(request);
       clock.after(0, () => submit(copy, outcome));
     };
-    const limits = { maxRequestBytes: api.maxRequestBytes, heldBytes: BUDGET_BYTES };
-    this.server = new RpcServer({ clock, logger: SILENT_LOGGER, servesJson: true, ...limits });
+    this.server = new RpcServer({
+      clock,
+      logger: SILENT_LOGGER,
+      servesJson: true,
+      maxRequestBytes: api.maxRequestBytes,
+      heldBytes: budgetBytes,
+      readSendQueues: async (sockets) =>
+        new Map(sockets.map((one) => [one, (one as unknown as Link).sendQueueBytes])),
+    });
     this.server.register([...kvService(api), ...watchService(api, member.streaming)]);
   }
 
@@ -101,7 +108,7 @@ export class World {
 
   /** Lets one second pass. */
   async tick(): Promise<void> {
-    for (const { link } of this.clients) link.startTick();
+    for (const client of this.clients) client.startTick();
     for (let quiet = 0; quiet < 6; quiet++) {
       for (const client of this.clients) {
         if (client.link.destroyed || client.link.rateBytes === 0) continue;

@@ -56,6 +56,7 @@ export class JsonGateway {
       new WholeOutput(responder).fail(GrpcStatus.Unimplemented, 'Method Not Allowed');
       return;
     }
+    if (!reservesRequest(entry)) request.keepOpen?.();
     const isWhole = entry.kind === 'unary';
     const output = isWhole ? new WholeOutput(responder) : new LinesOutput(responder);
     const pieces = isWhole ? this.whole(request, entry) : piecesOf(request);

@@ -22,6 +22,8 @@ export class SocketOutput implements CallOutput {
   private readonly hold: MemoryAccount;
   private readonly reservation: Reservation | undefined;
   private readonly waiters: (() => void)[] = [];
+  private unsentMessages = 0;
+  private isEnded = false;
 
   constructor(socket: WebSocket, hold: MemoryAccount, reservation?: Reservation) {
     this.reservation = reservation;
@@ -35,13 +37,15 @@ export class SocketOutput implements CallOutput {
     return new Promise((resolve) => this.waiters.push(resolve));
   }
 
+  /** Closing gives the client only 30 seconds, so it starts after the last write. */
   end(): void {
-    this.socket.close();
+    this.isEnded = true;
+    if (this.unsentMessages === 0) this.socket.close();
   }
 
   fail(status: GrpcStatus, message: string): void {
     this.send(Buffer.from(`{"error":${errorJson(status, message)}}`));
-    this.socket.close();
+    this.end();
   }
 
   /** A closing socket reports no capacity, so the handler waits until it is closed. */
@@ -59,8 +63,10 @@ export class SocketOutput implements CallOutput {
       hold.evict();
       return false;
     }
+    this.unsentMessages++;
     socket.send(json, { binary: false }, () => {
       hold.addResponse(-length);
+      if (--this.unsentMessages === 0 && this.isEnded) socket.close();
       if (this.hasCapacity) this.wake();
     });
     return socket.bufferedAmount < QUEUE_BYTES;

@@ -306,6 +306,7 @@ export class GrpcCall
 
   private startWithRequest(request: QueuedMessage): void {
     this.started = true;
+    if (!reservesRequest(this.entry)) this.stream.connection.keepOpen(this.stream);
     if (!hasOwnMemory(request)) this.request = undefined;
     if (request.compressed) {
       this.inflate(request.bytes).then(
@@ -346,6 +347,7 @@ export class GrpcCall
   private startBidi(handler: BidiStreamHandler<unknown, unknown>): void {
     this.requests = new RequestQueue(this);
     this.started = true;
+    this.stream.connection.keepOpen(this.stream);
     try {
       this.settleWith(handler(this.requests, this, this));
     } catch (error) {

@@ -58,6 +58,10 @@ export abstract class Responses implements ResponseStream<unknown> {
     for (const wake of waiters) wake();
   }
 
+  closed(): void {
+    this.reservation?.onSent();
+  }
+
   private get hasCapacity(): boolean {
     const queued = this.stream.queuedBytes;
     if (this.ended || queued === 0) return true;

@@ -282,6 +282,7 @@ export class Connection implements PausedConnection {
     this.closedStreams.add(stream.id, by);
     this.sender.discard(stream);
     stream.ending = undefined;
+    stream.sink?.closed?.();
     if (--stream.users === 0) this.hold.release(overheadBytes(stream.head));
     if (this.goneAway) this.endIfDrained();
   }
@@ -322,9 +323,15 @@ export class Connection implements PausedConnection {
     if (endStream) stream.sink?.frameEnd(true);
   }
 
+  /** Call when a handler starts that may run indefinitely. */
+  keepOpen(stream: Stream): void {
+    stream.isKept = this.hold.tryKeepStream(overheadBytes(stream.head));
+  }
+
   /** Releases the `bytes` charged for a stream's body after its handler has settled. */
   callSettled(stream: Stream, bytes: number): void {
     this.runningCalls--;
+    if (stream.isKept) this.hold.endStream(overheadBytes(stream.head));
     this.hold.release(--stream.users === 0 ? bytes + overheadBytes(stream.head) : bytes);
   }
 

@@ -21,6 +21,8 @@ export interface StreamSink {
   flushed(): void;
   /** The receive window has changed, and may be too small for what the sink is waiting for. */
   reopen?(): void;
+  /** The stream has closed, and its queue is empty. */
+  closed?(): void;
 }
 
 /** A response in pooled memory. It stays charged in full until the socket has written all of it. */
@@ -41,6 +43,8 @@ export class Stream {
   sink: StreamSink | undefined = undefined;
   /** Reference count: the connection until the stream closes, and the handler until it settles. */
   users = 2;
+  /** Its headers are charged as an open stream instead of as a request. */
+  isKept = false;
   /** Bytes the client may still send, and bytes received but not yet consumed. */
   receiveWindow: number;
   unconsumedBytes = 0;

@@ -33,6 +33,8 @@ export interface HttpRequest extends HttpHead {
    * @throws StatusError ResourceExhausted
    */
   hold(bytes: number): void;
+  /** Call once if the response may take indefinitely, as a watch or a lock does. */
+  keepOpen?(): void;
 }
 
 /** Sends one response, either with `respond` or with `start`, `write` and `end`. */

@@ -67,6 +67,7 @@ export class Exchange1 extends Head1 implements HttpRequest, HttpResponder {
   private isReading = false;
   /** Retained request bytes. */
   private heldBytes = CALL_BYTES;
+  private isKept = false;
   private unsentBytes = 0;
   /** The response is written in pieces, and has a known length. */
   private hasLength = false;
@@ -78,6 +79,7 @@ export class Exchange1 extends Head1 implements HttpRequest, HttpResponder {
     client.exchanges.add(this);
     response.once('close', () => {
       client.exchanges.delete(this);
+      if (this.isKept) client.hold.endStream(CALL_BYTES);
       client.hold.release(this.heldBytes);
       this.sent(this.unsentBytes);
       this.reservation.close();
@@ -106,6 +108,12 @@ export class Exchange1 extends Head1 implements HttpRequest, HttpResponder {
     } finally {
       this.isReading = false;
     }
+  }
+
+  keepOpen(): void {
+    const { hold, exchanges } = this.client;
+    // Pipelined requests are not open yet.
+    if (exchanges.has(this) && exchanges.size === 1) this.isKept = hold.tryKeepStream(CALL_BYTES);
   }
 
   hold(bytes: number): void {

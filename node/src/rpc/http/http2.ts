@@ -93,6 +93,10 @@ class Exchange2 implements HttpRequest, HttpResponder, StreamSink {
     }
   }
 
+  keepOpen(): void {
+    if (!this.gone && !this.ended) this.stream.connection.keepOpen(this.stream);
+  }
+
   hold(bytes: number): void {
     if (this.gone || this.ended) throw clientDisconnected();
     holdMore(this.stream.connection.hold, bytes);

@@ -10,6 +10,8 @@ export const PARTS = 8;
 export const CALL_BYTES = 2048;
 /** The cost of an idle connection with a watch. */
 const CONNECTION_BYTES = { tls: 100_000, plain: 40_000 };
+/** Enough for a stream whose headers include a signed token. */
+const MAX_STREAM_BYTES = 8 * 1024;
 /** Looking up smaller buffers would cost more than sharing them saves. */
 const SHARED_BYTES = 16 * 1024;
 
@@ -24,6 +26,8 @@ export class MemoryAccount {
   onEvicted = ignore;
   /** Headers and bodies that arrived without a reservation. */
   requestBytes = 0;
+  /** What its open streams keep, and the calls that wait for a lock. */
+  streamBytes = 0;
   /** Built, but not accepted by the kernel yet. */
   responseBytes = 0;
   reservedBytes = 0;
@@ -52,7 +56,7 @@ export class MemoryAccount {
   }
 
   get heldBytes(): number {
-    return this.requestBytes + this.ownBytes;
+    return this.requestBytes + this.streamBytes + this.ownBytes;
   }
 
   /** Whether streams should queue as little as possible. */
@@ -61,7 +65,7 @@ export class MemoryAccount {
     return !budget.isIdle && budget.freeCommonBytes < budget.partBytes;
   }
 
-  private get ownBytes(): number {
+  get ownBytes(): number {
     return this.responseBytes + this.reservedBytes;
   }
 
@@ -101,6 +105,22 @@ export class MemoryAccount {
     this.requestBytes -= bytes;
     this.budget.requestBytes -= bytes;
     this.changed(-bytes);
+  }
+
+  /**
+   * Recharges the headers of a call that may stay open indefinitely, so that it neither displaces
+   * requests nor passes for an unfinished one. Only a flood fails this, and remains a request.
+   */
+  tryKeepStream(bytes: number): boolean {
+    const { streamBytes, partBytes } = this.budget;
+    if (bytes > MAX_STREAM_BYTES || streamBytes + bytes > 2 * PARTS * partBytes) return false;
+    this.moveToStreams(bytes);
+    return true;
+  }
+
+  /** Reverts `tryKeepStream`. */
+  endStream(bytes: number): void {
+    this.moveToStreams(-bytes);
   }
 
   /** Charges a response. Only one that exceeds its call's reservation can fail. */
@@ -157,10 +177,19 @@ export class MemoryAccount {
   }
 
   close(): void {
+    this.endStream(this.streamBytes);
     this.release(this.requestBytes);
     this.addResponse(-this.responseBytes);
     this.isClosed = true;
     if (this.budget.accounts.delete(this)) this.budget.connectionBytes -= this.connectionBytes;
+  }
+
+  private moveToStreams(bytes: number): void {
+    if (this.isClosed) return;
+    this.streamBytes += bytes;
+    this.budget.streamBytes += bytes;
+    this.requestBytes -= bytes;
+    this.budget.requestBytes -= bytes;
   }
 
   private changed(bytes: number): void {

@@ -69,6 +69,35 @@ test('a client with many connections delays no call of the same size by another'
   expect(large.isWaiting).toBe(false);
 });
 
+test('slow calls that overtake a large one delay it only once, and block no small ones', async () => {
+  const { open, pass } = setUp();
+  const earlier = reserve(open('a'), 30 * MB);
+  const large = reserve(open('b'), 50 * MB);
+  const start = async (bytes: number) => {
+    const call = reserve(open('c'), bytes);
+    await pass(1);
+    return call;
+  };
+  // Until these have used up its lead in the queue, smaller calls go first anyway.
+  for (let i = 0; i < 12; i++) (await start(5 * MB)).close();
+  const first = await start(25 * MB);
+  earlier.close();
+  const [second, small] = [await start(25 * MB), await start(5 * MB)];
+  expect(granted([large, first, second, small])).toEqual([first, small]);
+  first.close();
+  await pass(1);
+  expect(granted([large, second])).toEqual([large]);
+});
+
+test('a flood of streams is charged as requests, and rejected', () => {
+  const { open, budget } = setUp();
+  const account = open('a');
+  while (account.tryAdd(4000)) account.tryKeepStream(4000);
+  expect([budget.streamBytes, budget.heldBytes < 200 * MB]).toEqual([160 * MB, true]);
+  account.close();
+  expect([budget.streamBytes, budget.requestBytes, budget.heldBytes]).toEqual([0, 0, 0]);
+});
+
 test('one connection leaves common memory for others, and for its own watches', async () => {
   const { open, pass } = setUp();
   const account = open('a');

@@ -3,9 +3,12 @@
 import type { Logger } from '../../base/logger.ts';
 import type { Clock } from '../../base/world.ts';
 import { PARTS, type MemoryAccount } from './account.ts';
+import { Overtaking } from './overtaking.ts';
 import type { Reservation } from './reservation.ts';
+import type { ReadSendQueues } from './send-queues.ts';
 import { writeBytesFor } from './short-writes.ts';
 import { Stalls } from './stalls.ts';
+import { Tally } from './tally.ts';
 
 /** Another is lent to connections that hold little, and the last is for what arrives unasked. */
 const COMMON_PARTS = 6;
@@ -20,12 +23,15 @@ export interface BudgetOptions {
   readonly headroomBytes?: (() => number) | undefined;
   /** What the process can really still allocate. Default: no limit. */
   readonly measureFreeBytes?: () => number;
+  /** Default: progress is seen only when the kernel accepts more data. */
+  readonly readSendQueues?: ReadSendQueues;
 }
 
 export class ProcessBudget {
   readonly options: BudgetOptions;
   readonly accounts = new Set<MemoryAccount>();
   readonly stalls = new Stalls(this);
+  readonly overtaking = new Overtaking();
   readonly evictions = { not_reading: 0, not_sending: 0, overflow: 0 };
   /** How many queued responses contain each large buffer, which is charged once. */
   readonly references = new Tally();
@@ -39,6 +45,8 @@ export class ProcessBudget {
   requestBytes = 0;
   /** The part that may not have been allocated yet. */
   reservedBytes = 0;
+  /** The part that open streams keep. Like connections, they reduce the headroom instead. */
+  streamBytes = 0;
   connectionBytes = 0;
   /** The common memory is kept for a call in the queue. */
   isBlocked = false;
@@ -54,7 +62,12 @@ export class ProcessBudget {
 
   get partBytes(): number {
     const { minBytes, headroomBytes } = this.options;
-    return Math.max(minBytes, (headroomBytes?.() ?? 0) - this.connectionBytes) / PARTS;
+    const leftBytes = (headroomBytes?.() ?? 0) - this.connectionBytes - this.streamBytes;
+    return Math.max(minBytes, leftBytes) / PARTS;
+  }
+
+  private get usedBytes(): number {
+    return this.heldBytes - this.streamBytes;
   }
 
   get writeBytes(): number {
@@ -63,11 +76,11 @@ export class ProcessBudget {
 
   /** Lets the paths of every request skip the arithmetic. */
   get isIdle(): boolean {
-    return this.heldBytes < this.options.minBytes / PARTS;
+    return this.usedBytes < this.options.minBytes / PARTS;
   }
 
   get freeCommonBytes(): number {
-    const freeBytes = COMMON_PARTS * this.partBytes - (this.heldBytes - this.loans.total);
+    const freeBytes = COMMON_PARTS * this.partBytes - (this.usedBytes - this.loans.total);
     return this.isIdle ? freeBytes : Math.min(freeBytes, this.measuredFreeBytes);
   }
 
@@ -82,8 +95,8 @@ export class ProcessBudget {
 
   /** Unreserved requests get what is free, but at least an eighth and at most half. */
   get freeRequestBytes(): number {
-    const { partBytes, heldBytes, requestBytes } = this;
-    const freeBytes = Math.max(PARTS * partBytes - heldBytes, partBytes - requestBytes);
+    const { partBytes, usedBytes, requestBytes } = this;
+    const freeBytes = Math.max(PARTS * partBytes - usedBytes, partBytes - requestBytes);
     return Math.min(freeBytes, (PARTS / 2) * partBytes - requestBytes);
   }
 
@@ -96,6 +109,7 @@ export class ProcessBudget {
       (isNearlyDone || !this.isBlocked) && account.fitsIn(this.freeCommonBytes, missingBytes);
     if (!isCommon && !account.tryBorrow(missingBytes)) return false;
     reservation.grant();
+    if (isCommon && this.isBlocked) this.overtaking.add(reservation);
     return true;
   }
 
@@ -141,38 +155,53 @@ export class ProcessBudget {
   private serve(): void {
     this.isBlocked = false;
     const left: Reservation[] = [];
+    let allowanceBytes = 0;
     for (const one of [...this.queue].sort((a, b) => a.position - b.position)) {
-      if (!this.tryGrant(one)) {
+      const { account, missingBytes } = one;
+      if (this.tryGrant(one)) {
+        if (!this.isBlocked) this.position = Math.max(this.position, one.position);
+      } else if (
+        missingBytes <= allowanceBytes &&
+        account.fitsIn(this.freeCommonBytes, missingBytes)
+      ) {
+        allowanceBytes -= missingBytes;
+        one.grant();
+        this.overtaking.add(one);
+      } else {
         left.push(one);
-        this.isBlocked ||= one.missingBytes > this.freeCommonBytes;
-      } else if (!this.isBlocked) this.position = Math.max(this.position, one.position);
+        if (!this.isBlocked && missingBytes > this.freeCommonBytes)
+          allowanceBytes = this.blockFor(one);
+      }
     }
     this.isServeDue = false;
+    if (!this.isBlocked) this.overtaking.restart();
     if (left.length > 0) this.breakDeadlock(left);
+  }
+
+  /** Keeps the common memory for `waiter`, and returns how much of it later calls may use. */
+  private blockFor(waiter: Reservation): number {
+    this.isBlocked = true;
+    const busyBytes = this.busyBytes(reservedBy([...this.queue]));
+    const unneededBytes = this.freeCommonBytes + busyBytes - waiter.missingBytes;
+    const spareBytes = Math.max(unneededBytes, this.partBytes / 2);
+    return this.overtaking.allowanceBytes(waiter, busyBytes, spareBytes);
+  }
+
+  /** The common memory that running calls will return. Waiting calls hold `stuckBytes`. */
+  private busyBytes(stuckBytes: number): number {
+    return this.usedBytes - this.loans.total - this.requestBytes - stuckBytes;
   }
 
   /** If little would be freed by waiting, one call may exceed the common memory. */
   private breakDeadlock(left: readonly Reservation[]): void {
-    const { heldBytes, loans, requestBytes, partBytes } = this;
-    const stuckBytes = left.reduce((sum, { bytes }) => sum + bytes, 0);
-    if (heldBytes - loans.total - requestBytes - stuckBytes > partBytes / 2) return;
+    const { partBytes } = this;
+    const stuckBytes = reservedBy(left);
+    if (this.busyBytes(stuckBytes) > partBytes / 2) return;
     const isLarger = (a: Reservation, b: Reservation) =>
       stuckBytes > partBytes && b.bytes > a.bytes;
     left.reduce((a, b) => (isLarger(a, b) ? b : a)).grant();
   }
 }
 
-class Tally extends Map<unknown, number> {
-  total = 0;
-
-  of(key: unknown): number {
-    return this.get(key) ?? 0;
-  }
-
-  add(key: unknown, change: number): void {
-    const sum = this.of(key) + change;
-    this.total += change;
-    if (sum === 0) this.delete(key);
-    else this.set(key, sum);
-  }
-}
+const reservedBy = (calls: readonly Reservation[]): number =>
+  calls.reduce((sum, { bytes }) => sum + bytes, 0);

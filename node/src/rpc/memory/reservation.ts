@@ -64,6 +64,11 @@ export class Reservation implements Backpressure {
     this.release();
   }
 
+  /** Call when the response has been sent or discarded. */
+  onSent(): void {
+    this.account.budget.overtaking.delete(this);
+  }
+
   private add(bytes: number): void {
     this.stopWaiting();
     this.countUpload(-1);

@@ -9,14 +9,26 @@ const CHECK_MS = 1000;
 const PROGRESS_BYTES = 4 * 1024;
 /** Every connection may have this much in requests, so that a flood cannot lock it out. */
 export const FEW_CALLS_BYTES = 16 * 1024;
+/** The client's kernel acknowledges reads in large steps, so a full socket gets more time. */
+const STALL_CHECKS = { usual: 10, fullSocket: 30, most: 60 };
+/** The kernel's table lists every socket, so it is not read for each check. */
+const SEND_QUEUE_CHECKS = 5;
+
 /** On a full link, a connection can be starved for longer the more others it competes with. */
-const stallChecks = (competitors: number): number => Math.min(10 + 2 * competitors, 60);
+const stallChecks = (aloneChecks: number, competitors: number): number =>
+  Math.min(aloneChecks + 2 * competitors, STALL_CHECKS.most);
 
 /** One direction of a connection. */
 export class Progress {
   stillChecks = 0;
   movedBytes = 0;
   private socketBytes = 0;
+  private sendQueueBytes = 0;
+
+  observeSendQueue(bytes: number): void {
+    this.movedBytes += Math.max(0, this.sendQueueBytes - bytes);
+    this.sendQueueBytes = bytes;
+  }
 
   /** @returns whether a transfer has advanced */
   observe(heldBytes: number, socketBytes: number, countsSocket: boolean): boolean {
@@ -33,6 +45,7 @@ export class Stalls {
   private readonly budget: ProcessBudget;
   private hasRejected = false;
   private isRunning = false;
+  private checks = 0;
 
   constructor(budget: ProcessBudget) {
     this.budget = budget;
@@ -53,7 +66,8 @@ export class Stalls {
   private check(): void {
     const { budget } = this;
     const competitors = [...budget.accounts].filter((one) => this.observe(one)).length;
-    if (this.hasRejected || budget.isBlocked) this.evictStalled(stallChecks(competitors));
+    if (this.hasRejected || budget.isBlocked) this.evictStalled(competitors);
+    if (this.checks++ % SEND_QUEUE_CHECKS === 0) void this.observeSendQueues();
     this.hasRejected = this.isRunning = false;
     // The headroom may have grown.
     budget.serveSoon();
@@ -73,21 +87,36 @@ export class Stalls {
     return isReading || (isSending && this.budget.uploads.has(account));
   }
 
+  private async observeSendQueues(): Promise<void> {
+    const { accounts, options } = this.budget;
+    const full = [...accounts].filter(
+      ({ socket, reading }) => socket.writableLength > 0 && reading.stillChecks > 0,
+    );
+    if (full.length === 0) return;
+    const queues = await options.readSendQueues?.(full.map(({ socket }) => socket));
+    for (const { socket, reading } of full) {
+      const bytes = queues?.get(socket);
+      if (bytes !== undefined) reading.observeSendQueue(bytes);
+    }
+  }
+
   /** A client that waits for the member, or is reading a response, has no reason to send more. */
   private owedBytes(account: MemoryAccount, withRequests: boolean): number {
-    const { waiters, requestBytes, heldBytes } = account;
-    const isIdle = withRequests && waiters === 0 && requestBytes === heldBytes;
-    // An idle watch is not a stalled request.
+    const { waiters, requestBytes, ownBytes } = account;
+    const isIdle = withRequests && waiters === 0 && ownBytes === 0;
     return isIdle && requestBytes > FEW_CALLS_BYTES
       ? requestBytes
       : this.budget.uploads.of(account);
   }
 
-  private evictStalled(checks: number): void {
+  private evictStalled(competitors: number): void {
     const { budget } = this;
+    const checks = stallChecks(STALL_CHECKS.usual, competitors);
+    const fullSocketChecks = stallChecks(STALL_CHECKS.fullSocket, competitors);
     const stalled = [...budget.accounts].map((account) => {
-      const { reading, sending, heldBytes } = account;
-      const unread = reading.stillChecks >= checks ? heldBytes : 0;
+      const { socket, reading, sending, heldBytes, streamBytes } = account;
+      const readChecks = socket.writableLength > 0 ? fullSocketChecks : checks;
+      const unread = reading.stillChecks >= readChecks ? heldBytes - streamBytes : 0;
       const unsent = sending.stillChecks >= checks ? this.owedBytes(account, this.hasRejected) : 0;
       return { account, unread, bytes: unread || unsent };
     });
@@ -97,7 +126,7 @@ export class Stalls {
     for (const { account, unread, bytes } of stalled.sort((a, b) => b.bytes - a.bytes)) {
       if (excessBytes <= 0) return;
       excessBytes -= bytes;
-      // Idle streams are harmless, unless they take much of the budget.
+      // Unfinished requests are harmless, unless they take much of the budget.
       if (unread > 0 || budget.uploads.has(account) || budget.requestBytes > 2 * budget.partBytes)
         account.evict(unread > 0 ? 'not_reading' : 'not_sending');
     }
