@@ -81,8 +81,7 @@ export class Selection {
 
   offer(kv: KeyValue): void {
     const { request } = this;
-    if (!isWithin(kv.modRevision, request.minModRevision, request.maxModRevision)) return;
-    if (!isWithin(kv.createRevision, request.minCreateRevision, request.maxCreateRevision)) return;
+    if (!passesFilters(request, kv.modRevision, kv.createRevision)) return;
     this.kvs.push(kv);
     if (request.limit > 0 && this.kvs.length > 2 * request.limit + STEP_KEYS) this.keepBest();
   }
@@ -103,6 +102,14 @@ export class Selection {
     this.more = true;
   }
 }
+
+export const passesFilters = (
+  request: RangeRequest,
+  modRevision: number,
+  createRevision: number,
+): boolean =>
+  isWithin(modRevision, request.minModRevision, request.maxModRevision) &&
+  isWithin(createRevision, request.minCreateRevision, request.maxCreateRevision);
 
 /** A bound of 0 means no bound. */
 const isWithin = (revision: number, min: number, max: number): boolean =>

@@ -2,6 +2,7 @@
 // without.
 import { present } from '../base/assert.ts';
 import { DataLossError } from '../base/errors.ts';
+import { Slab } from '../base/slab.ts';
 import { EMPTY_BYTES } from '../base/text.ts';
 import { Event, EventType, type KeyValue } from '../wire/gen/kv.ts';
 import { Writer, delimitedSize } from '../wire/writer.ts';
@@ -58,28 +59,30 @@ export class SharedEvent {
   }
 
   /** Like `encoded`, without caching. */
-  encodeUncached(prevKv: boolean): Uint8Array {
-    return prevKv ? this.encodeWithPrevious() : this.encode(EMPTY_BYTES);
+  encodeUncached(prevKv: boolean, slab: Slab): Uint8Array {
+    return prevKv ? this.encodeWithPrevious(slab) : this.encode(EMPTY_BYTES, slab);
   }
 
-  private encodeWithPrevious(): Uint8Array {
+  private encodeWithPrevious(slab?: Slab): Uint8Array {
     const isCreation = !this.isDelete && this.kv.createRevision === this.kv.modRevision;
-    if (isCreation) return this.encode(EMPTY_BYTES);
+    if (isCreation) return this.encode(EMPTY_BYTES, slab);
     try {
-      return this.encode(this.store.encodedAt(this.kv.key, this.kv.modRevision - 1) ?? EMPTY_BYTES);
+      const previous = this.store.encodedAt(this.kv.key, this.kv.modRevision - 1);
+      return this.encode(previous ?? EMPTY_BYTES, slab);
     } catch (error) {
       // Clients already handle a missing prev_kv: kube-apiserver lists the objects again.
-      if (error instanceof DataLossError) return this.encode(EMPTY_BYTES);
+      if (error instanceof DataLossError) return this.encode(EMPTY_BYTES, slab);
       throw error;
     }
   }
 
   /** @param previous an encoded KeyValue, or empty */
-  private encode(previous: Uint8Array): Uint8Array {
+  private encode(previous: Uint8Array, slab?: Slab): Uint8Array {
     const event: Event = { type: this.type, kv: this.kv, prevKv: undefined };
     const { length } = previous;
     const size = Event.sizeOf(event) + (length > 0 ? 1 + delimitedSize(length) : 0);
-    const writer = new Writer(new Uint8Array(1 + delimitedSize(size)));
+    const fieldBytes = 1 + delimitedSize(size);
+    const writer = new Writer(slab?.take(fieldBytes) ?? new Uint8Array(fieldBytes));
     writer.varint(EVENTS_TAG);
     writer.varint(size);
     Event.write(event, writer);
@@ -117,6 +120,7 @@ export class EventRun {
   }
 
   private joined(prevKv: boolean): Uint8Array {
-    return concatBytes(this.events.map((event) => event.encodeUncached(prevKv)));
+    const slab = new Slab();
+    return concatBytes(this.events.map((event) => event.encodeUncached(prevKv, slab)));
   }
 }

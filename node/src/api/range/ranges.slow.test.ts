@@ -96,6 +96,32 @@ test('any range matches the contents of the store', async () => {
   );
 });
 
+test('a filtered or descending range equals that of a transaction, which sorts its values', async () => {
+  await fill(40);
+  for (const i of [30, 3, 17]) await fake.put(keyOf(i), 'again');
+  await fake.delete(keyOf(5));
+  const bound = fc.oneof(fc.constant(0), fc.integer({ min: -1, max: fake.store.revision }));
+  const key = fc.nat(41).map((i) => text(keyOf(i)));
+  const requests = fc.record({
+    key,
+    rangeEnd: fc.oneof(key, fc.constantFrom(new Uint8Array(0), text('\0'))),
+    limit: fc.integer({ min: -1, max: 1 }),
+    revision: fc.nat(fake.store.revision),
+    sortOrder: fc.constantFrom(SortOrder.NONE, SortOrder.ASCEND, SortOrder.DESCEND),
+    minModRevision: bound,
+    maxModRevision: bound,
+    minCreateRevision: bound,
+    maxCreateRevision: bound,
+  });
+  await fc.assert(
+    fc.asyncProperty(requests, async (fields) => {
+      const request = RangeRequest.create(fields);
+      expect(await range(request)).toEqual(expected(request));
+    }),
+    { numRuns: 500 },
+  );
+});
+
 test('a large range yields and reads a single revision', async () => {
   await fill(9000);
   let pauses = 0;

@@ -5,13 +5,20 @@ import {
   arrangementOf,
   eachKeyValue,
   needsAllValues,
+  passesFilters,
   rangeInSteps,
   scanLimit,
 } from '../../apply/index.ts';
 import { copyBytes, type MemoryPool, type Steps } from '../../base/index.ts';
 import type { EncodedSink } from '../../storage/index.ts';
 import { KeyValue } from '../../wire/gen/kv.ts';
-import type { RangeRequest, RangeResponse, ResponseHeader } from '../../wire/gen/rpc.ts';
+import {
+  SortOrder,
+  SortTarget,
+  type RangeRequest,
+  type RangeResponse,
+  type ResponseHeader,
+} from '../../wire/gen/rpc.ts';
 import { decode, encode, type EncodedMessage } from '../../wire/index.ts';
 import type { MemberApi } from '../member-api.ts';
 import { RangeResponseBuilder, type ResponseMemory } from './response-builder.ts';
@@ -33,6 +40,10 @@ export function* readRange(
     if (isPlain(request)) {
       const count = yield* readPlain(store, request, response, memory.pool);
       return response.finish(request.limit > 0 && count > request.limit, count);
+    }
+    if (request.sortTarget === SortTarget.KEY && needsAllValues(request)) {
+      const count = yield* readSelected(store, request, response, memory.pool);
+      return response.finish(false, count);
     }
     const { kvs, more, count } = yield* readArranged(store, request);
     for (const [at, kv] of kvs.entries()) {
@@ -60,6 +71,25 @@ export function* readPlain(
     return count;
   }
   const cursor = store.openRange(request.key, request.rangeEnd, request);
+  yield* cursor.read(sink, memory);
+  return cursor.count;
+}
+
+/**
+ * Passes the keys of an unlimited range that is filtered or descending to `sink`. The index selects
+ * and orders them, so no value is decoded. Returns the count of the whole range.
+ */
+function* readSelected(
+  store: Store,
+  request: RangeRequest,
+  sink: EncodedSink,
+  memory: MemoryPool,
+): Steps<number> {
+  const cursor = store.openRange(request.key, request.rangeEnd, {
+    revision: request.revision,
+    isDescending: request.sortOrder === SortOrder.DESCEND,
+    accepts: (modRevision, createRevision) => passesFilters(request, modRevision, createRevision),
+  });
   yield* cursor.read(sink, memory);
   return cursor.count;
 }

@@ -17,6 +17,13 @@ export interface EncodedSink {
   add(encoded: Uint8Array, following: number): void;
 }
 
+export interface CursorOptions extends RangeOptions {
+  /** Reads the selected keys from the last to the first. */
+  readonly isDescending?: boolean;
+  /** Selects keys by what the index knows, so that no other value is read. It cannot have a limit. */
+  readonly accepts?: ((modRevision: number, createRevision: number) => boolean) | undefined;
+}
+
 /** A range this small is treated like point reads, so its pages are cached. */
 export const VERY_FEW_KEYS = 16;
 /** A range this small is read within a millisecond. Larger ones bypass the cache. */
@@ -47,15 +54,18 @@ export class RangeCursor {
     current: () => StoreState,
     key: Uint8Array,
     rangeEnd: Uint8Array | undefined,
-    options: RangeOptions,
+    options: CursorOptions,
   ) {
     this.current = current;
     this.state = current();
     this.count = this.collect(key, rangeEnd, options);
+    if (options.isDescending !== true) return;
+    this.mains.reverse();
+    this.subs.reverse();
   }
 
   /**
-   * Passes the KeyValues to `sink` in key order.
+   * Passes the KeyValues to `sink` in key order, or in its reverse.
    * @param memory used for read-ahead
    * @throws EtcdError Compacted if a compaction or a leader's snapshot removed unread data
    */
@@ -137,21 +147,34 @@ export class RangeCursor {
   private collect(
     key: Uint8Array,
     rangeEnd: Uint8Array | undefined,
-    options: RangeOptions,
+    options: CursorOptions,
   ): number {
     const { state, mains, subs } = this;
     const { index } = state;
     const { from, to } = keyRange(key, rangeEnd);
     const main = revisionToRead(state, state.revision, options);
-    if (to !== undefined) {
+    const { accepts } = options;
+    if (to !== undefined && accepts === undefined) {
       const isWhole = index.collect(from, to, main, options.limit ?? 0, mains, subs);
       return isWhole ? mains.length : index.count(from, to, main);
     }
+    if (to !== undefined) {
+      index.visit(from, to, main, (_key, record) => this.select(record, accepts));
+      return index.count(from, to, main);
+    }
     const record = index.at(from, main);
     if (record === NO_RECORD) return 0;
-    mains.push(index.pool.mainOf(record));
-    subs.push(index.pool.subOf(record));
+    this.select(record, accepts);
     return 1;
+  }
+
+  /** @returns true, to continue a visit */
+  private select(record: number, accepts: CursorOptions['accepts']): true {
+    const { pool } = this.state.index;
+    if (accepts?.(pool.mainOf(record), pool.createdOf(record)) === false) return true;
+    this.mains.push(pool.mainOf(record));
+    this.subs.push(pool.subOf(record));
+    return true;
   }
 }
 

@@ -1,10 +1,13 @@
 // Range reads at a revision.
-import { EtcdError, assert, bytesFromLatin1 } from '../../base/index.ts';
+import { EtcdError, Slab, assert, bytesFromLatin1 } from '../../base/index.ts';
 import { KeyValue } from '../../wire/gen/kv.ts';
 import { NO_RECORD } from './revision-pool.ts';
 import { keyRange } from './key-range.ts';
 import type { KeyInterval } from './key-range.ts';
 import type { StoreState } from './state.ts';
+
+/** Further copies share their buffers, because allocating one each would cost more than reading. */
+const MANY_COPIES = 64;
 
 export interface RangeOptions {
   /** The revision to read at. Unset or non-positive means the latest. */
@@ -42,8 +45,10 @@ export function readRange(
 ): RangeResult {
   const kvs: KeyValue[] = [];
   const keysOnly = options.keysOnly === true;
+  let copies: Slab | undefined;
   const count = eachRecord(state, current, keyRange(key, rangeEnd), options, (name, record) => {
-    kvs.push(keysOnly ? indexedKeyValue(state, name, record) : state.keyValueOf(record));
+    if (kvs.length === MANY_COPIES) copies = new Slab();
+    kvs.push(keysOnly ? indexedKeyValue(state, name, record) : state.keyValueOf(record, copies));
   });
   assert(count >= kvs.length, 'the count of a range includes the keys that it returns');
   return { kvs, count, revision: current };

@@ -1,5 +1,5 @@
 // The store's state. A restore builds a new one and swaps it in.
-import { assert, bytesFromLatin1, utf8FromText } from '../../base/index.ts';
+import { assert, bytesFromLatin1, utf8FromText, type Slab } from '../../base/index.ts';
 import { KeyValue } from '../../wire/gen/kv.ts';
 import { decode, Writer } from '../../wire/index.ts';
 import type { RecordWriter } from './index-records.ts';
@@ -110,8 +110,9 @@ export class StoreState {
   }
 
   /** Returns a copy. */
-  keyValueOf(record: number): KeyValue {
-    return decode(KeyValue, new Uint8Array(this.encodedOf(record)));
+  keyValueOf(record: number, copies?: Slab): KeyValue {
+    const encoded = this.encodedOf(record);
+    return decode(KeyValue, copies?.copy(encoded) ?? new Uint8Array(encoded));
   }
 
   /** The revision of the last requested compaction, if any. */

@@ -20,7 +20,7 @@ import type { KeyValueBackend, LeaseAttacher } from './key-value-backend.ts';
 import { readRange, revisionToRead } from './read.ts';
 import type { RangeOptions, RangeResult } from './read.ts';
 import { keyRange } from './key-range.ts';
-import { RangeCursor } from './range-cursor.ts';
+import { RangeCursor, type CursorOptions } from './range-cursor.ts';
 import { restoreState } from './restore.ts';
 import type { StoreState, StoreTotals } from './state.ts';
 import { StoreTimes } from './store-times.ts';
@@ -174,7 +174,7 @@ export class MvccStore {
   openRange(
     key: Uint8Array,
     rangeEnd: Uint8Array | undefined,
-    options: RangeOptions = {},
+    options: CursorOptions = {},
   ): RangeCursor {
     return new RangeCursor(() => this.state, key, rangeEnd, options);
   }
