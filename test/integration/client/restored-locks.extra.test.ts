@@ -36,7 +36,8 @@ beforeEach(async () => {
 afterEach(() => workers.stop());
 
 async function binnacle(...args: string[]): Promise<void> {
-  expect(await runBinnacle(args, {}, TIMEOUT_MS)).toMatchObject({ code: 0 });
+  const { code, stderr } = await runBinnacle(args, {}, TIMEOUT_MS);
+  expect(code, `${args.join(' ')}: ${stderr}`).toBe(0);
 }
 
 const endpoints = () => ['--endpoints', cluster.endpoints.join(',')];

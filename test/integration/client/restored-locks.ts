@@ -91,7 +91,7 @@ export class Workers {
       try {
         claim.tenure = await acquire(session, name);
         this.tenures[worker]!++;
-        do await sleep(20 + 100 * this.#random());
+        do await sleep(100 + 300 * this.#random());
         while (this.isFrozen && !claim.tenure.lost.aborted);
         this.#claims.delete(claim);
         await claim.tenure.release();

@@ -29,7 +29,7 @@ function cluster(reports: PodReport[]) {
     print: () => {},
     emitEvent: () => Promise.resolve(),
   };
-  const task = membersTask(deps as never, { gateTimeoutMs: 600_000 });
+  const task = membersTask(deps as never, { gateTimeoutMs: 600_000, clientGraceMs: 0 });
   const step = (members = reports.length) =>
     task.step({ kit: testKit({}, members), isNew: false, reissue: [] });
   return { step, clock };
