@@ -306,7 +306,7 @@ describe('invalid arguments are rejected before anything is registered', () => {
   it.each<[string, BinnacleClusterArgs, string]>([
     ['members', { members: 10 }, 'members: must be the number of members'],
     ['a name', { name: 'No' }, 'name: must contain only lowercase'],
-    ['a quota', { storage: { size: '1Gi' } }, 'storage.quota: does not fit'],
+    ['a quota', { storage: { size: '1Gi', quota: '2GiB' } }, 'storage.quota: does not fit'],
     [
       'a bucket',
       { backup: { enabled: true, destination: { kind: 's3' } } },

@@ -12,7 +12,13 @@ beforeEach(() => {
 });
 afterEach(() => fs.rmSync(directory, { recursive: true, force: true }));
 
-const lines = (path: string): string[] => fs.readFileSync(path, 'utf8').trimEnd().split('\n');
+/** Vitest adds a query to this file's URL, which appears in the caller. */
+const lines = (path: string): string[] =>
+  fs
+    .readFileSync(path, 'utf8')
+    .replaceAll(/\?vitest=\d+/g, '')
+    .trimEnd()
+    .split('\n');
 
 test('a line has the keys of zap in its order, then the fields', () => {
   const path = join(directory, 'log');
