@@ -30,12 +30,12 @@ export interface Snapshot {
  * JavaScript programs can pass options to methods whose types have none. A value that is not an
  * object is no mistake, because `keys.map(tx.get, tx)` passes an index.
  */
-function warnOfOptions(options: unknown): void {
+function warnOfOptions(method: string, options: unknown): void {
   if (typeof options !== 'object' || options === null) return;
   for (const [name, value] of Object.entries(options))
     if (value)
       warn(
-        `the option ${JSON.stringify(name)} is ignored, because a transaction reads and deletes single keys. For a range, use client.txn()`,
+        `the option ${JSON.stringify(name)} of tx.${method} is ignored, because a transaction reads and deletes single keys. For a range, use client.txn()`,
       );
 }
 
@@ -88,7 +88,7 @@ export class Transaction {
   getBytes(key: Bytes): Promise<Uint8Array | undefined>;
   async getBytes(key: Bytes, options?: unknown): Promise<Uint8Array | undefined> {
     this.#check({ key });
-    warnOfOptions(options);
+    warnOfOptions('getBytes', options);
     const id = idOf(key);
     const written = this.#writes.get(id);
     if (written !== undefined) return written.value;
@@ -113,7 +113,7 @@ export class Transaction {
   /** Like `getBytes`, decoded as UTF-8. */
   get(key: Bytes): Promise<string | undefined>;
   async get(key: Bytes, options?: unknown): Promise<string | undefined> {
-    warnOfOptions(options);
+    warnOfOptions('get', options);
     const value = await this.getBytes(key);
     return value && textOf(value);
   }
@@ -122,7 +122,7 @@ export class Transaction {
   getJson<T>(key: Bytes, schema: Schema<T>): Promise<T | undefined>;
   async getJson<T>(key: Bytes, schema: Schema<T>, options?: unknown): Promise<T | undefined> {
     check({ schema });
-    warnOfOptions(options);
+    warnOfOptions('getJson', options);
     const text = await this.get(key);
     return text === undefined ? undefined : parseValue(textOf(key), text, schema);
   }
@@ -149,7 +149,7 @@ export class Transaction {
   delete(key: Bytes): void;
   delete(key: Bytes, options?: unknown): void {
     this.#check({ key });
-    warnOfOptions(options);
+    warnOfOptions('delete', options);
     this.#writes.set(idOf(key), { value: undefined, op: op.delete(key) });
   }
 

@@ -90,10 +90,10 @@ test('an order is honored, and an option that a method cannot honor causes a war
   expect(await all({ sort: { by: 'key', order: 'down', direction: -1 } })).toBe('abc');
   await other.transaction(async (tx) => {
     await Reflect.apply(tx.get, tx, ['sorted/', { prefix: true }]);
-    Reflect.apply(tx.delete, tx, ['sorted/', { fromKey: true }]);
+    Reflect.apply(tx.delete, tx, ['sorted/', { prefix: true }]);
   });
   expect(warn.mock.calls.map(([text]) => text)).toEqual(
-    ['limit', 'sort.direction', '"down"', '"prefix"', '"fromKey"'].map((name) =>
+    ['limit', 'sort.direction', '"down"', 'tx.get', 'tx.delete'].map((name) =>
       expect.stringContaining(name),
     ),
   );
