@@ -24,6 +24,9 @@ const read = (name: string): string => fs.readFileSync(join(directory, name), 'u
 const old = (): string[] => fs.readdirSync(directory).filter((name) => name.startsWith('m1-'));
 
 test('rotates before a line that would not fit, and appends after a restart', () => {
+  // The umask also applies to the mode that a new file takes from the rotated one.
+  const umask = process.umask(0o022);
+  onTestFinished(() => void process.umask(umask));
   const path = join(directory, 'deeper', 'm1.log');
   new RotatingLog(path, ROTATION).write('1234\n');
   expect(fs.statSync(path).mode & 0o777).toBe(0o600);
