@@ -39,6 +39,8 @@ function warnOfOptions(method: string, options: unknown): void {
       );
 }
 
+type Work<T> = (tx: Transaction) => T | Promise<T>;
+
 interface Write {
   readonly value: Uint8Array | undefined;
   readonly op: Op<unknown>;
@@ -67,6 +69,15 @@ export class Transaction {
     this.#callOptions = callOptions;
     this.#snapshot = snapshot;
     this.#revision = snapshot && Promise.resolve(snapshot.revision);
+  }
+
+  /** @internal The released name of `Client.transaction`. */
+  static run<T>(
+    client: { transaction(work: Work<T>, options: CallOptions): Promise<T> },
+    work: Work<T>,
+    options: CallOptions & { timeoutMs: number },
+  ): Promise<T> {
+    return client.transaction(work, options);
   }
 
   /** @internal Whether a read failed because its revision was compacted. */
