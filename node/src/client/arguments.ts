@@ -117,8 +117,8 @@ export function checkOptions(options: object | null, known?: readonly string[]):
 }
 
 /**
- * Like `checkOptions`, for the part of the options that becomes a request. Whoever sends it checks
- * CallOptions, and an operation of a transaction ignores them.
+ * Like `checkOptions`, for the options that become fields of a request. It skips CallOptions, which
+ * the transport checks and an operation of a transaction ignores.
  */
 export function checkRequestOptions(options: object | null, known: readonly string[]): void {
   checkKnown(options, known, false);

@@ -63,10 +63,14 @@ export class Mutex {
 
   #held(entry: QueueEntry): HeldLock {
     const { key, createRevision } = entry;
+    const session = this.#session;
     return {
       key,
       revision: createRevision,
-      signal: entry.lost,
+      get signal() {
+        // An entry stops following the session when it is released.
+        return entry.lost.aborted || !entry.hasEnded ? entry.lost : session.signal;
+      },
       isHeld: () => compare.createRevision(key, '=', createRevision),
       release: (options) => entry.leave(options),
       [Symbol.asyncDispose]: () => entry.leave(),

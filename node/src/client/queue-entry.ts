@@ -59,6 +59,11 @@ export class QueueEntry {
     return this.#isFirst;
   }
 
+  /** Whether the key has been released or lost. */
+  get hasEnded(): boolean {
+    return this.#ended.signal.aborted;
+  }
+
   /** Aborted if the session ends or the key is lost before the task leaves the queue. */
   get lost(): AbortSignal {
     return this.#lost.signal;

@@ -28,7 +28,7 @@ export interface Snapshot {
 
 /**
  * JavaScript programs can pass options to methods whose types have none. A value that is not an
- * object is no mistake, because `keys.map(tx.get, tx)` passes an index.
+ * object is ignored, because `keys.map(tx.get, tx)` passes an index.
  */
 function warnOfOptions(method: string, options: unknown): void {
   if (typeof options !== 'object' || options === null) return;

@@ -152,6 +152,14 @@ describe('a put that a member holds until it has a leader', () => {
   });
 });
 
+test("a released lock's signal is not aborted until the session ends", async () => {
+  const lock = await new Mutex(session, 'q').lock();
+  await lock.release();
+  expect(lock.signal.aborted).toBe(false);
+  session.lease.release();
+  expect(lock.signal.aborted).toBe(true);
+});
+
 test('tryLock keeps the entry that another call on its session is waiting on', async () => {
   store.put('q/other');
   const abort = new AbortController();

@@ -45,7 +45,7 @@ export class ProcessBudget {
   requestBytes = 0;
   /** The part that may not have been allocated yet. */
   reservedBytes = 0;
-  /** The part that open streams keep. Like connections, they reduce the headroom instead. */
+  /** The bytes that open streams hold. They reduce the headroom, as connections do. */
   streamBytes = 0;
   connectionBytes = 0;
   /** The common memory is kept for a call in the queue. */
