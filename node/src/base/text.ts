@@ -5,6 +5,7 @@ declare class TextDecoder {
 }
 declare class TextEncoder {
   encode(text: string): Uint8Array;
+  encodeInto(text: string, target: Uint8Array): { written: number };
 }
 
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
@@ -55,6 +56,11 @@ export function writeUtf8(text: string, target: Uint8Array, position: number): n
     target[position++] = unit;
   }
   return position;
+}
+
+/** Like `writeUtf8`, but faster for text of more than a few hundred characters. */
+export function writeLongUtf8(text: string, target: Uint8Array, position: number): number {
+  return position + encoder.encodeInto(text, target.subarray(position)).written;
 }
 
 /** The smallest latin1 key greater than every key with this prefix; empty if there is none. */

@@ -1,9 +1,18 @@
 // Writes JSON as UTF-8 bytes. A string would live on the heap, at several times its size while it
 // is built.
-import { EMPTY_BYTES, utf8FromText } from '../../base/text.ts';
+import { EMPTY_BYTES, utf8FromText, writeLongUtf8 } from '../../base/text.ts';
 
 const BASE64 = utf8FromText('ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/');
 const PADDING = '='.charCodeAt(0);
+/**
+ * The engine encodes base64 four times as fast as a loop, but each call costs as much as some
+ * hundred bytes. The maximum keeps the strings small, and as a multiple of three needs no padding.
+ */
+const MIN_BLOCK_BYTES = 3 * 256;
+const MAX_BLOCK_BYTES = 3 * 16_384;
+
+/** `toBase64` is newer than the compiler's library. */
+type Base64Source = Uint8Array & { toBase64(): string };
 
 export class JsonWriter {
   /** The number of bytes since the last `take`. */
@@ -42,6 +51,11 @@ export class JsonWriter {
     const buffer = this.extend(4 * Math.ceil((end - start) / 3));
     if (buffer === undefined) return;
     let from = start;
+    while (end - from >= MIN_BLOCK_BYTES) {
+      const block = source.subarray(from, Math.min(end, from + MAX_BLOCK_BYTES)) as Base64Source;
+      at = writeLongUtf8(block.toBase64(), buffer, at);
+      from += block.length;
+    }
     for (; from + 3 <= end; from += 3, at += 4)
       writeGroup(buffer, at, (source[from]! << 16) | (source[from + 1]! << 8) | source[from + 2]!);
     if (from === end) return;
