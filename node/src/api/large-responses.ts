@@ -1,6 +1,6 @@
 // Encodes write responses with many keys in steps, so that other requests are served in between.
 // This relies on protobuf merging concatenated messages and appending their repeated fields.
-import { LARGE_KEYS } from '../apply/index.ts';
+import { LARGE_KEYS, type Deletion } from '../apply/index.ts';
 import {
   SLICE_MS,
   runInSlices,
@@ -31,17 +31,22 @@ export function encodeLargeTxn(
 /** Returns a small response unchanged. */
 export function encodeLargeDeletion(
   clock: Clock,
-  response: DeleteRangeResponse,
+  response: Deletion,
 ): HandlerResult<DeleteRangeResponse | EncodedMessage> {
-  if (response.prevKvs.length < LARGE_KEYS) return response;
+  if (keysOfDeletion(response) < LARGE_KEYS) return response;
   return runInSlices(partsOfDeletion(response), clock, SLICE_MS).then(encodedMessage);
+}
+
+/** A response with encoded keys always counts as large, because the codec would omit them. */
+function keysOfDeletion({ prevKvs, encodedPrevKvs }: Deletion): number {
+  return encodedPrevKvs === undefined ? prevKvs.length : Infinity;
 }
 
 function keysOfTxn({ responses }: TxnResponse): number {
   let keys = 0;
   for (const { responseRange, responseDeleteRange, responseTxn } of responses) {
     if (responseRange !== undefined) keys += responseRange.kvs.length;
-    else if (responseDeleteRange !== undefined) keys += responseDeleteRange.prevKvs.length;
+    else if (responseDeleteRange !== undefined) keys += keysOfDeletion(responseDeleteRange);
     else if (responseTxn !== undefined) keys += keysOfTxn(responseTxn);
   }
   return keys;
@@ -77,15 +82,15 @@ function* partsOfRange({ header, kvs, more, count }: RangeResponse): Steps<Uint8
   return parts;
 }
 
-function* partsOfDeletion(response: DeleteRangeResponse): Steps<Uint8Array[]> {
-  const { header, deleted, prevKvs } = response;
+function* partsOfDeletion(response: Deletion): Steps<Uint8Array[]> {
+  const { header, deleted, prevKvs, encodedPrevKvs = [] } = response;
   const parts = [encode(DeleteRangeResponse, { header, deleted, prevKvs: [] })];
   for (let at = 0; at < prevKvs.length; at += KEYS_PER_STEP) {
     const piece = DeleteRangeResponse.create({ prevKvs: prevKvs.slice(at, at + KEYS_PER_STEP) });
     parts.push(encode(DeleteRangeResponse, piece));
     yield;
   }
-  return parts;
+  return parts.concat(encodedPrevKvs);
 }
 
 function framed(kind: 'range' | 'deleteRange' | 'txn', parts: Uint8Array[]): Uint8Array[] {

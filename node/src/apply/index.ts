@@ -1,6 +1,7 @@
 // The apply module: turns committed entries into state changes.
 export * from './alarms.ts';
 export * from './applier.ts';
+export type { Deletion } from './deletion.ts';
 export * from './entry-request.ts';
 export * from './header.ts';
 export * from './key-operations.ts';

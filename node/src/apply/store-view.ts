@@ -20,6 +20,8 @@ export interface ReadView {
 
 /** A write transaction: all of its changes share one revision. */
 export interface WriteView extends ReadView {
+  /** The encoded KeyValues that `range` would return. They are valid until the next write. */
+  encodedRange(key: Uint8Array, rangeEnd: Uint8Array | undefined): Uint8Array[];
   /** Returns the revision of the change. */
   put(key: Uint8Array, value: Uint8Array, lease: LeaseId): number;
   deleteRange(

@@ -3,7 +3,6 @@
 import { assert, present, runToCompletion, type Steps } from '../base/index.ts';
 import type {
   DeleteRangeRequest,
-  DeleteRangeResponse,
   PutRequest,
   PutResponse,
   RangeRequest,
@@ -11,6 +10,7 @@ import type {
   TxnRequest,
   TxnResponse,
 } from '../wire/gen/rpc.ts';
+import { deleteRange, type Deletion } from './deletion.ts';
 import { headerAt } from './header.ts';
 import { executeRange, rangeInSteps } from './range.ts';
 import type { LeaseView, ReadView, Store, WriteView } from './store-view.ts';
@@ -37,7 +37,7 @@ export function* executeDeleteRange(
   request: DeleteRangeRequest,
   mayPause: boolean,
   returnsKeys: boolean,
-): Steps<DeleteRangeResponse> {
+): Steps<Deletion> {
   const { revision } = store;
   const txn = store.beginWrite();
   const work = deleteRange(txn, request, returnsKeys);
@@ -155,30 +155,4 @@ function put(txn: WriteView, request: PutRequest, returnsPrevious: boolean): Put
   const { lease } = present(ignoreLease ? before : request, 'a key whose lease is kept exists');
   const header = headerAt(txn.put(key, value, lease));
   return { header, prevKv: returnsPrevious ? before : undefined };
-}
-
-/** Deletes a few hundred keys per step. */
-function* deleteRange(
-  txn: WriteView,
-  request: DeleteRangeRequest,
-  returnsKeys: boolean,
-): Steps<DeleteRangeResponse> {
-  const response: DeleteRangeResponse = { header: undefined, deleted: 0, prevKvs: [] };
-  for (let key: Uint8Array | undefined = request.key; key !== undefined;) {
-    const next = txn.nextPiece(key, request.rangeEnd);
-    const end = next ?? request.rangeEnd;
-    if (request.prevKv && returnsKeys)
-      for (const kv of txn.range(key, end, { isPart: key !== request.key }).kvs)
-        response.prevKvs.push(kv);
-    const { deleted, revision } = txn.deleteRange(key, end);
-    response.deleted += deleted;
-    response.header = headerAt(revision);
-    key = next;
-    yield;
-  }
-  assert(
-    !(request.prevKv && returnsKeys) || response.prevKvs.length === response.deleted,
-    'a deletion returns the previous value of each deleted key',
-  );
-  return response;
 }

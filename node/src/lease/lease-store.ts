@@ -1,6 +1,5 @@
 // Combines the lease table and the store into the lease operations that the applier calls.
 import { assert } from '../base/assert.ts';
-import { bytesFromLatin1 } from '../base/bytes.ts';
 import type { LeaseId } from '../base/ids.ts';
 import { sortInSteps, type Steps } from '../base/steps.ts';
 import type { MvccStore } from '../storage/index.ts';
@@ -32,7 +31,7 @@ export function leaseStoreOf(table: LeaseTable, store: Pick<MvccStore, 'beginWri
   const deleteKeys = (keys: readonly string[]): void => {
     assert(isAscending(keys), 'every member deletes the keys of a lease in the same order');
     const txn = store.beginWrite();
-    for (const key of keys) txn.deleteRange(bytesFromLatin1(key), undefined);
+    for (const key of keys) txn.deleteKey(key);
     txn.end();
   };
   return {
@@ -48,7 +47,7 @@ export function leaseStoreOf(table: LeaseTable, store: Pick<MvccStore, 'beginWri
     *revokeInSteps(id, keys) {
       const txn = store.beginWrite();
       for (const [at, key] of keys.entries()) {
-        txn.deleteRange(bytesFromLatin1(key), undefined);
+        txn.deleteKey(key);
         if (at % KEYS_PER_STEP !== 0) continue;
         txn.pause();
         yield;

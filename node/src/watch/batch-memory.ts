@@ -43,7 +43,7 @@ export class BatchMemory {
     if (watcherCount === 0) return;
     this.events++;
     this.references += watcherCount;
-    this.bufferBytes += event.kv.key.length + event.kv.value.length;
+    this.bufferBytes += event.payloadBytes;
   }
 
   addEncoded(bytes: number): void {

@@ -3,12 +3,11 @@
 // queue. Every watcher therefore makes progress, and watchers at the same revision stay together. A
 // very large revision takes several steps and is delivered after the last one.
 import { assert } from '../base/assert.ts';
-import { latin1FromBytes } from '../base/bytes.ts';
 import { DataLossError } from '../base/errors.ts';
 import type { Logger } from '../base/logger.ts';
 import type { Clock } from '../base/world.ts';
 import { BatchMemory, type FitsInMemory } from './batch-memory.ts';
-import { preEncodeRun } from './event-run.ts';
+import { groupInRuns, preEncodeRun } from './event-run.ts';
 import { SharedEvent } from './shared-event.ts';
 import type { EventLimits, WatchableStore } from './store.ts';
 import type { Watcher } from './watcher.ts';
@@ -139,14 +138,15 @@ export class CatchUp {
     if (slice === undefined) return;
     const { nextRevision, nextSub } = slice;
     const events = slice.events.map((raw) => new SharedEvent(raw, this.store));
-    const wanting = nextSub > 0 ? new Set<Watcher>() : undefined;
+    const wanting = new Set<Watcher>();
     for (const event of events) this.collect(event, lo, wanting);
-    if (wanting !== undefined) {
+    if (nextSub > 0) {
       this.memory.addEncoded(preEncodeRun(events, wanting));
       this.unfinished = { lo, revision: nextRevision, sub: nextSub };
       return;
     }
     this.unfinished = undefined;
+    groupInRuns(events, wanting);
     for (const watcher of [...this.queue]) {
       const { minRevision } = watcher;
       if (minRevision >= lo && minRevision < nextRevision) this.advance(watcher, nextRevision);
@@ -204,15 +204,15 @@ export class CatchUp {
   }
 
   /** Adds an event to the batch of each matching watcher whose revision is at least `lo`. */
-  private collect(event: SharedEvent, lo: number, wanting: Set<Watcher> | undefined): void {
-    this.index.match(latin1FromBytes(event.kv.key), this.lists);
+  private collect(event: SharedEvent, lo: number, wanting: Set<Watcher>): void {
+    this.index.match(event.key, this.lists);
     let watcherCount = 0;
     for (const list of this.lists) {
       for (const watcher of list) {
         const { minRevision } = watcher;
         if (minRevision < lo || minRevision > event.revision || !watcher.wants(event)) continue;
         (watcher.batch ??= []).push(event);
-        wanting?.add(watcher);
+        wanting.add(watcher);
         watcherCount++;
       }
     }

@@ -43,6 +43,7 @@ function watched(prefixes: number, watchers: number): Watched {
     onRestored: new Listeners(),
     eventsBetween: (_lo, hi) => ({ events: [], nextRevision: hi, nextSub: 0 }),
     encodedAt: () => undefined,
+    nearbyReader: () => store,
   };
   const hub = new WatchHub(store, { clock: new FakeClock(), logger: SILENT_LOGGER });
   const sink = new EncodingSink();

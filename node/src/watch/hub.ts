@@ -9,12 +9,11 @@ import { resourceShares } from '../base/resource-shares.ts';
 import { SharedBudget } from '../base/shared-budget.ts';
 import { Listeners } from '../base/listeners.ts';
 import { assert, present } from '../base/assert.ts';
-import { latin1FromBytes } from '../base/bytes.ts';
 import { empty } from '../base/lists.ts';
 import type { Event } from '../wire/gen/kv.ts';
 import { BatchMemory } from './batch-memory.ts';
 import { CatchUp, type CatchUpOptions, type WatcherGroups } from './catch-up.ts';
-import { preEncodeRun } from './event-run.ts';
+import { groupInRuns, preEncodeRun } from './event-run.ts';
 import { SharedEvent } from './shared-event.ts';
 import type { WatchableStore } from './store.ts';
 import { WatchStream } from './stream.ts';
@@ -202,7 +201,7 @@ export class WatchHub implements WatcherGroups {
   private notifyOne(revision: number, event: SharedEvent): void {
     assert(event.revision === revision, 'an event has the revision of its transaction');
     const { lists, touched } = this;
-    this.synced.match(latin1FromBytes(event.kv.key), lists);
+    this.synced.match(event.key, lists);
     for (const list of lists) {
       for (const watcher of list) {
         if (watcher.minRevision > revision || !watcher.wants(event)) continue;
@@ -252,7 +251,7 @@ export class WatchHub implements WatcherGroups {
 
   private notifyMany(revision: number, events: readonly Event[]): void {
     const touched: Watcher[] = [];
-    this.collect(revision, events, touched);
+    groupInRuns(this.collect(revision, events, touched), touched);
     this.deliverBatches(revision, touched);
   }
 
@@ -291,7 +290,7 @@ export class WatchHub implements WatcherGroups {
     const shared = events.map((raw) => new SharedEvent(raw, this.store));
     for (const event of shared) {
       let watcherCount = 0;
-      this.synced.match(latin1FromBytes(event.kv.key), this.lists);
+      this.synced.match(event.key, this.lists);
       for (const list of this.lists) {
         for (const watcher of list) {
           if (watcher.minRevision > revision || !watcher.wants(event)) continue;

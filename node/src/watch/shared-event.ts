@@ -1,52 +1,78 @@
 // An event shared by any number of watchers. It is encoded at most once with prev_kv and once
 // without.
 import { present } from '../base/assert.ts';
+import { latin1FromBytes } from '../base/bytes.ts';
 import { DataLossError } from '../base/errors.ts';
-import { Slab } from '../base/slab.ts';
 import { EMPTY_BYTES } from '../base/text.ts';
-import { Event, EventType, type KeyValue } from '../wire/gen/kv.ts';
-import { Writer, delimitedSize } from '../wire/writer.ts';
-import type { WatchableStore } from './store.ts';
-import { concatBytes } from '../base/bytes.ts';
+import { EventType, KeyValue, type Event } from '../wire/gen/kv.ts';
+import { Writer, delimitedSize, varintSize } from '../wire/writer.ts';
+import { StoredEvent, type VersionReader, type WatchableStore } from './store.ts';
 
-/** Tags of the length-delimited fields WatchResponse.events and Event.prev_kv. */
+/** Tags of WatchResponse.events, and of the fields of Event and KeyValue. */
 const EVENTS_TAG = 90;
+const TYPE_TAG = 8;
+const KV_TAG = 18;
 const PREVIOUS_TAG = 26;
+const KEY_TAG = 10;
+const MOD_REVISION_TAG = 24;
+/** The tag and value of Event.type. A put has the default value, which is omitted. */
+const TYPE_BYTES = 2;
 /** The size of a single-event WatchResponse, excluding the key and value. */
 const RESPONSE_BYTES = 64;
 
 export class SharedEvent {
-  readonly type: number;
-  readonly kv: KeyValue;
+  /** As latin1. */
+  readonly key: string;
+  readonly revision: number;
   /** The pre-encoded run that starts with this event, if any. */
   run: EventRun | undefined = undefined;
-  readonly count = 1;
-  private readonly store: WatchableStore;
+  /**
+   * What was put: decoded if it is new, and encoded if it is from the history. Undefined for a
+   * deletion, of which one revision can hold millions.
+   */
+  private readonly put: KeyValue | StoredEvent | undefined;
+  readonly store: WatchableStore;
   private plain: Uint8Array | undefined = undefined;
   private withPrevious: Uint8Array | undefined = undefined;
 
-  constructor(event: Event, store: WatchableStore) {
-    this.type = event.type;
-    this.kv = present(event.kv, 'an event has a key-value');
+  constructor(event: Event | StoredEvent, store: WatchableStore) {
+    const isDelete = event.type === EventType.DELETE;
     this.store = store;
+    if (event instanceof StoredEvent) {
+      this.put = isDelete ? undefined : event;
+      this.key = event.key;
+      this.revision = event.revision;
+    } else {
+      const kv = present(event.kv, 'an event has a key-value');
+      this.put = isDelete ? undefined : kv;
+      this.key = latin1FromBytes(kv.key);
+      this.revision = kv.modRevision;
+    }
   }
 
-  get revision(): number {
-    return this.kv.modRevision;
+  get count(): number {
+    return 1;
   }
 
   get isDelete(): boolean {
-    return this.type === EventType.DELETE;
+    return this.put === undefined;
   }
 
-  /** Approximate response size for one watcher, excluding prev_kv. */
-  get size(): number {
-    return RESPONSE_BYTES + this.kv.key.length + this.kv.value.length;
+  /** May decode the event on every call. */
+  get kv(): KeyValue {
+    const { put = new StoredEvent(this.key, this.revision, EMPTY_BYTES) } = this;
+    return put instanceof StoredEvent ? put.kv : put;
   }
 
-  /** Like `size`, but with prev_kv if requested, which can be far larger than the event. */
+  /** The length of the key plus that of the value. */
+  get payloadBytes(): number {
+    const { put, key } = this;
+    return key.length + (put instanceof StoredEvent ? put.valueBytes : (put?.value.length ?? 0));
+  }
+
+  /** Approximate response size for one watcher. prev_kv can be far larger than the event. */
   responseBytes(prevKv: boolean): number {
-    return prevKv ? RESPONSE_BYTES + this.encoded(true).length : this.size;
+    return RESPONSE_BYTES + (prevKv ? this.encoded(true).length : this.payloadBytes);
   }
 
   /**
@@ -54,48 +80,87 @@ export class SharedEvent {
    * value unless that is compacted or damaged. The result is cached and shared.
    */
   encoded(prevKv: boolean): Uint8Array {
-    if (prevKv) return (this.withPrevious ??= this.encodeWithPrevious());
+    if (prevKv) return (this.withPrevious ??= this.encode(this.readPrevious()));
     return (this.plain ??= this.encode(EMPTY_BYTES));
   }
 
-  /** Like `encoded`, without caching. */
-  encodeUncached(prevKv: boolean, slab: Slab): Uint8Array {
-    return prevKv ? this.encodeWithPrevious(slab) : this.encode(EMPTY_BYTES, slab);
-  }
-
-  private encodeWithPrevious(slab?: Slab): Uint8Array {
-    const isCreation = !this.isDelete && this.kv.createRevision === this.kv.modRevision;
-    if (isCreation) return this.encode(EMPTY_BYTES, slab);
+  /** The encoded KeyValue before this event, or empty. Valid until the next write. */
+  readPrevious(reader: VersionReader = this.store): Uint8Array {
+    if (this.isCreation) return EMPTY_BYTES;
     try {
-      const previous = this.store.encodedAt(this.kv.key, this.kv.modRevision - 1);
-      return this.encode(previous ?? EMPTY_BYTES, slab);
+      return reader.encodedAt(this.key, this.revision - 1) ?? EMPTY_BYTES;
     } catch (error) {
       // Clients already handle a missing prev_kv: kube-apiserver lists the objects again.
-      if (error instanceof DataLossError) return this.encode(EMPTY_BYTES, slab);
+      if (error instanceof DataLossError) return EMPTY_BYTES;
       throw error;
     }
   }
 
+  /** The number of bytes that `write` writes. */
+  fieldBytes(previous: Uint8Array): number {
+    return 1 + delimitedSize(this.messageBytes(this.kvBytes, previous));
+  }
+
   /** @param previous an encoded KeyValue, or empty */
-  private encode(previous: Uint8Array, slab?: Slab): Uint8Array {
-    const event: Event = { type: this.type, kv: this.kv, prevKv: undefined };
-    const { length } = previous;
-    const size = Event.sizeOf(event) + (length > 0 ? 1 + delimitedSize(length) : 0);
-    const fieldBytes = 1 + delimitedSize(size);
-    const writer = new Writer(slab?.take(fieldBytes) ?? new Uint8Array(fieldBytes));
+  write(previous: Uint8Array, writer: Writer): void {
+    const { kvBytes } = this;
     writer.varint(EVENTS_TAG);
-    writer.varint(size);
-    Event.write(event, writer);
-    if (length > 0) {
-      writer.varint(PREVIOUS_TAG);
-      writer.varint(length);
-      writer.bytes.set(previous, writer.position);
+    writer.varint(this.messageBytes(kvBytes, previous));
+    if (this.isDelete) {
+      writer.varint(TYPE_TAG);
+      writer.varint(EventType.DELETE);
     }
+    writer.varint(KV_TAG);
+    writer.varint(kvBytes);
+    this.writeKv(writer);
+    if (previous.length === 0) return;
+    writer.varint(PREVIOUS_TAG);
+    writer.bytesField(previous);
+  }
+
+  private writeKv(writer: Writer): void {
+    const { put, key } = this;
+    const { bytes } = writer;
+    if (put instanceof StoredEvent) {
+      bytes.set(put.encodedKv, writer.position);
+      writer.position += put.encodedKv.length;
+    } else if (put !== undefined) KeyValue.write(put, writer);
+    else {
+      writer.varint(KEY_TAG);
+      writer.varint(key.length);
+      const { position } = writer;
+      for (let i = 0; i < key.length; i++) bytes[position + i] = key.charCodeAt(i);
+      writer.position += key.length;
+      writer.varint(MOD_REVISION_TAG);
+      writer.varint(this.revision);
+    }
+  }
+
+  private get kvBytes(): number {
+    const { put, key, revision } = this;
+    if (put === undefined) return 1 + delimitedSize(key.length) + 1 + varintSize(revision);
+    return put instanceof StoredEvent ? put.encodedKv.length : KeyValue.sizeOf(put);
+  }
+
+  private get isCreation(): boolean {
+    const { put } = this;
+    return put instanceof StoredEvent ? put.isCreation : put?.createRevision === this.revision;
+  }
+
+  private messageBytes(kvBytes: number, previous: Uint8Array): number {
+    const typeBytes = this.isDelete ? TYPE_BYTES : 0;
+    const previousBytes = previous.length > 0 ? 1 + delimitedSize(previous.length) : 0;
+    return typeBytes + 1 + delimitedSize(kvBytes) + previousBytes;
+  }
+
+  private encode(previous: Uint8Array): Uint8Array {
+    const writer = new Writer(new Uint8Array(this.fieldBytes(previous)));
+    this.write(previous, writer);
     return writer.bytes;
   }
 }
 
-/** Consecutive events of one large revision, encoded together. See event-run.ts. */
+/** Consecutive events, encoded together. See event-run.ts. */
 export class EventRun {
   readonly last: SharedEvent;
   readonly count: number;
@@ -103,24 +168,33 @@ export class EventRun {
   private plain: Uint8Array | undefined = undefined;
   private withPrevious: Uint8Array | undefined = undefined;
 
-  constructor(events: readonly SharedEvent[]) {
+  /** @param previous each event's `readPrevious`, if the caller has just read them */
+  constructor(events: readonly SharedEvent[], previous?: readonly Uint8Array[]) {
     this.events = events;
     this.count = events.length;
     this.last = present(events.at(-1), 'a run has events');
+    if (previous !== undefined) this.withPrevious = this.encode(previous);
   }
 
   /** The concatenation of each event's `encoded` bytes. */
   encoded(prevKv: boolean): Uint8Array {
-    if (prevKv) return (this.withPrevious ??= this.joined(true));
-    return (this.plain ??= this.joined(false));
+    if (!prevKv) return (this.plain ??= this.encode([]));
+    if (this.withPrevious !== undefined) return this.withPrevious;
+    const reader = this.last.store.nearbyReader();
+    return (this.withPrevious = this.encode(this.events.map((one) => one.readPrevious(reader))));
   }
 
   get encodedBytes(): number {
     return (this.plain?.length ?? 0) + (this.withPrevious?.length ?? 0);
   }
 
-  private joined(prevKv: boolean): Uint8Array {
-    const slab = new Slab();
-    return concatBytes(this.events.map((event) => event.encodeUncached(prevKv, slab)));
+  private encode(previous: readonly Uint8Array[]): Uint8Array {
+    const { events } = this;
+    let size = 0;
+    for (let i = 0; i < events.length; i++)
+      size += events[i]!.fieldBytes(previous[i] ?? EMPTY_BYTES);
+    const writer = new Writer(new Uint8Array(size));
+    for (let i = 0; i < events.length; i++) events[i]!.write(previous[i] ?? EMPTY_BYTES, writer);
+    return writer.bytes;
   }
 }

@@ -1,9 +1,17 @@
 // What the watch module needs from the store.
 import type { MvccStore } from '../storage/mvcc/index.ts';
 
-export type { EventLimits } from '../storage/mvcc/index.ts';
+export { StoredEvent, type EventLimits } from '../storage/mvcc/index.ts';
+
+export type VersionReader = Pick<MvccStore, 'encodedAt'>;
 
 export type WatchableStore = Pick<
   MvccStore,
-  'revision' | 'compactRevision' | 'onChanges' | 'onRestored' | 'eventsBetween' | 'encodedAt'
+  | 'revision'
+  | 'compactRevision'
+  | 'onChanges'
+  | 'onRestored'
+  | 'eventsBetween'
+  | 'encodedAt'
+  | 'nearbyReader'
 >;

@@ -83,7 +83,7 @@ function fromRemains(gap: Gap): KeyRevision[] {
 function affected(latest: Iterable<KeyRevision>, store: MvccStore): LostKey[] {
   return [...latest].flatMap(({ key: name, main, isDeleted }) => {
     const key = bytesFromLatin1(name);
-    const encoded = store.encodedAt(key, store.revision);
+    const encoded = store.encodedAt(name, store.revision);
     const revertsTo = encoded && decode(KeyValue, encoded).modRevision;
     const isCurrent = revertsTo === undefined ? isDeleted : revertsTo >= main;
     return isCurrent ? [] : [{ key, revision: main, revertsTo }];

@@ -1,10 +1,9 @@
 // Reads history from the backend as events, for unsynced watchers.
-import { EventType, KeyValue } from '../../wire/gen/kv.ts';
-import type { Event } from '../../wire/gen/kv.ts';
-import { decode } from '../../wire/index.ts';
+import { EMPTY_BYTES, Slab } from '../../base/index.ts';
 import { keyOfEncoded } from './encoded.ts';
 import { isTombstone, mainOf, revisionBytes, subOf } from './revision.ts';
 import type { StoreState } from './state.ts';
+import { StoredEvent } from './stored-event.ts';
 
 /**
  * Limits for one call. They are checked between revisions, and within a revision only if it is very
@@ -24,7 +23,7 @@ export interface EventLimits {
 }
 
 export interface EventSlice {
-  readonly events: Event[];
+  readonly events: StoredEvent[];
   /**
    * Where the next call starts: all matching events before this revision have been returned. Equals
    * `hi` when done.
@@ -39,6 +38,8 @@ export interface EventSlice {
 
 /** A revision with more changes than this may be split across calls. */
 const MAX_OF_REVISION = 5000;
+/** Further copies share their buffers. For fewer, a shared buffer would be mostly unused. */
+const MANY_COPIES = 16;
 
 /**
  * Returns the events of revisions [lo, hi) in order, as copies. `lo` must not be below the
@@ -51,13 +52,14 @@ export function eventsBetween(
   limits: EventLimits,
 ): EventSlice {
   const { maxEvents = 1000, maxBytes = 1 << 20, maxScanned = 5000, fromSub = 0, wants } = limits;
-  const events: Event[] = [];
+  const events: StoredEvent[] = [];
   let nextRevision = hi;
   let bytes = 0;
   let nextSub = 0;
   let scanned = 0;
   let ofRevision = 0;
   let last = 0;
+  let copies: Slab | undefined;
   const from = revisionBytes(Math.max(lo, 0), fromSub);
   state.keys.forEach(from, revisionBytes(hi, 0), (key, value) => {
     const main = mainOf(key);
@@ -71,18 +73,15 @@ export function eventsBetween(
     last = main;
     scanned++;
     ofRevision++;
-    if (wants !== undefined && !wants(keyOfEncoded(value))) return true;
-    events.push(eventOf(key, value));
+    const name = keyOfEncoded(value);
+    if (wants !== undefined && !wants(name)) return true;
+    if (events.length === MANY_COPIES) copies = new Slab();
+    const encodedKv = isTombstone(key)
+      ? EMPTY_BYTES
+      : (copies?.copy(value) ?? new Uint8Array(value));
+    events.push(new StoredEvent(name, main, encodedKv));
     bytes += value.length;
     return true;
   });
   return { events, nextRevision, nextSub };
-}
-
-/** A tombstone stores only its key, so the revision is filled in here. */
-function eventOf(key: Uint8Array, value: Uint8Array): Event {
-  const kv = decode(KeyValue, new Uint8Array(value));
-  if (!isTombstone(key)) return { type: EventType.PUT, kv, prevKv: undefined };
-  kv.modRevision = mainOf(key);
-  return { type: EventType.DELETE, kv, prevKv: undefined };
 }

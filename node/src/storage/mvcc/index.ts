@@ -4,6 +4,7 @@ export { FEW_KEYS, VERY_FEW_KEYS, type EncodedSink } from './range-cursor.ts';
 export type { StoredSize } from './leaf-sums.ts';
 export { checkRetained, type RangeOptions, type RangeResult } from './read.ts';
 export type { EventLimits } from './events.ts';
+export { StoredEvent } from './stored-event.ts';
 export { finderOf } from './key-value-backend.ts';
 export type { KeyValueBackend, LeaseAttacher } from './key-value-backend.ts';
 export type { KeyValueHash } from './hash.ts';

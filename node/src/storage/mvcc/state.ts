@@ -24,6 +24,11 @@ export function compactionIn(meta: Pick<Bucket, 'get'>): number {
   return Math.max(0, ...stored.map(mainOf));
 }
 
+function valueFrom(finder: Finder, key: Uint8Array): Uint8Array | undefined {
+  if (!finder.find(key)) return undefined;
+  return finder.bytes.subarray(finder.start, finder.start + finder.length);
+}
+
 /** Operation counters for metrics. */
 export class StoreTotals {
   puts = 0;
@@ -96,11 +101,15 @@ export class StoreState {
     return next === undefined ? undefined : bytesFromLatin1(next);
   }
 
-  /** The encoded KeyValue of an index record, valid until the next write. */
-  encodedOf(record: number): Uint8Array {
+  /**
+   * The encoded KeyValue of an index record, valid until the next write.
+   * @param finder one that caches its pages, for a series of records
+   */
+  encodedOf(record: number, finder?: Finder): Uint8Array {
     const { pool } = this.index;
     const main = pool.mainOf(record);
-    const value = this.keys.get(writeRevision(this.lookup, main, pool.subOf(record)));
+    const revision = writeRevision(this.lookup, main, pool.subOf(record));
+    const value = finder === undefined ? this.keys.get(revision) : valueFrom(finder, revision);
     if (value === undefined) assert(false, `the backend has indexed revision ${main}`);
     return value;
   }

@@ -171,7 +171,7 @@ class Pair {
     for (let next = lo; next <= model.revision;) {
       const slice = store.eventsBetween(next, model.revision + 1, { maxEvents: 2 });
       expect(slice.nextRevision).toBeGreaterThan(next);
-      got.push(...slice.events);
+      got.push(...slice.events.map(({ type, kv }) => ({ type, kv, prevKv: undefined })));
       next = slice.nextRevision;
     }
     expect(got).toEqual(expected);

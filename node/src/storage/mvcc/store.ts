@@ -1,8 +1,9 @@
 // The MVCC store keeps every change to a key under its revision until compaction. Operations are
 // synchronous, except for long ones, which run in slices.
-import { EtcdError, Listeners, assert, latin1FromBytes } from '../../base/index.ts';
+import { EtcdError, Listeners, assert } from '../../base/index.ts';
 import type { Clock, Logger, Steps } from '../../base/index.ts';
 import type { Event } from '../../wire/gen/kv.ts';
+import type { Finder } from '../backend/bucket.ts';
 import { Checkpointer } from './checkpointer.ts';
 import { Compactor } from './compaction.ts';
 import { contradictedRevision, type DatabaseCopy } from './compare-copy.ts';
@@ -200,13 +201,22 @@ export class MvccStore {
   }
 
   /**
-   * The encoded KeyValue of a key at a revision, valid until the next call to the store. Undefined
-   * if the key did not exist or the revision is compacted.
+   * The encoded KeyValue of a latin1 key at a revision, valid until the next write. Undefined if
+   * the key did not exist or the revision is compacted.
    */
-  encodedAt(key: Uint8Array, revision: number): Uint8Array | undefined {
+  encodedAt(key: string, revision: number, finder?: Finder): Uint8Array | undefined {
     if (revision < Math.max(this.state.compactRevision, 1)) return undefined;
-    const record = this.state.index.at(latin1FromBytes(key), revision);
-    return record === NO_RECORD ? undefined : this.state.encodedOf(record);
+    const record = this.state.index.at(key, revision);
+    return record === NO_RECORD ? undefined : this.state.encodedOf(record, finder);
+  }
+
+  /**
+   * A faster `encodedAt` for many keys that were written together. It is valid until the next write
+   * or event-loop iteration.
+   */
+  nearbyReader(): Pick<MvccStore, 'encodedAt'> {
+    const finder = this.state.keys.finder();
+    return { encodedAt: (key, revision) => this.encodedAt(key, revision, finder) };
   }
 
   /**

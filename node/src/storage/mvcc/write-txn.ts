@@ -69,6 +69,19 @@ export class WriteTxn {
     return readRange(this.context.state, current, key, rangeEnd, options);
   }
 
+  /** The encoded KeyValues that `range` would return. They are valid until the next write. */
+  encodedRange(key: Uint8Array, rangeEnd: Uint8Array | undefined): Uint8Array[] {
+    const { state } = this.context;
+    const { from, to = `${from}\0` } = keyRange(key, rangeEnd);
+    const finder = state.keys.finder();
+    const encoded: Uint8Array[] = [];
+    state.index.visit(from, to, this.revision + 1, (_name, record) => {
+      encoded.push(state.encodedOf(record, finder));
+      return true;
+    });
+    return encoded;
+  }
+
   /**
    * Stores a key and returns the new revision. The caller must have checked that the lease exists.
    * `key` and `value` are retained and must not be modified.
@@ -97,15 +110,19 @@ export class WriteTxn {
   ): { deleted: number; revision: number } {
     assert(this.open, 'delete requires an open transaction');
     const names = this.namesIn(key, rangeEnd);
-    const { index } = this.context.state;
-    for (const name of names) {
-      const existed = index.tombstone(name, this.revision + 1, this.changeCount);
-      assert(existed, 'only a key that exists is deleted');
-      this.setLease(name, NO_LEASE);
-      this.publish(name, index.soughtRecord, bytesFromLatin1(name), EMPTY_BYTES, NO_LEASE);
-    }
+    for (const name of names) assert(this.deleteKey(name), 'only a key that exists is deleted');
     const revision = this.changeCount === 0 ? this.revision : this.revision + 1;
     return { deleted: names.length, revision };
+  }
+
+  /** Deletes a latin1 key, and returns whether it existed. Fastest for keys in ascending order. */
+  deleteKey(name: string): boolean {
+    assert(this.open, 'delete requires an open transaction');
+    const { index } = this.context.state;
+    if (!index.tombstone(name, this.revision + 1, this.changeCount)) return false;
+    this.setLease(name, NO_LEASE);
+    this.publish(name, index.soughtRecord, bytesFromLatin1(name), EMPTY_BYTES, NO_LEASE);
+    return true;
   }
 
   /** See KeyIndex. */

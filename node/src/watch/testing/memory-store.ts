@@ -4,7 +4,7 @@ import { Listeners } from '../../base/listeners.ts';
 import { bytesFromLatin1, latin1FromBytes } from '../../base/bytes.ts';
 import { encode } from '../../wire/codec.ts';
 import { Event, EventType, KeyValue } from '../../wire/gen/kv.ts';
-import type { EventLimits, WatchableStore } from '../store.ts';
+import { StoredEvent, type EventLimits, type WatchableStore } from '../store.ts';
 
 export type Change = { readonly key: string; readonly value: string | undefined };
 
@@ -88,7 +88,7 @@ export class MemoryStore implements WatchableStore {
   eventsBetween(lo: number, hi: number, limits: EventLimits = {}) {
     const { fromSub = 0, maxEvents = Infinity, maxBytes = Infinity, wants = () => true } = limits;
     this.reads++;
-    const events: Event[] = [];
+    const events: StoredEvent[] = [];
     let bytes = 0;
     let last = 0;
     let sub = 0;
@@ -107,17 +107,22 @@ export class MemoryStore implements WatchableStore {
       looked++;
       if (!wants(latin1FromBytes(key))) continue;
       bytes += KeyValue.sizeOf(event.kv!);
-      // Every read returns new objects, as a real backend does.
-      events.push({ ...event, kv: { ...event.kv! } });
+      const encodedKv =
+        event.type === EventType.PUT ? encode(KeyValue, event.kv!) : new Uint8Array(0);
+      events.push(new StoredEvent(latin1FromBytes(key), modRevision, encodedKv));
     }
     return { events, nextRevision: hi, nextSub: 0 };
   }
 
-  encodedAt(key: Uint8Array, revision: number): Uint8Array | undefined {
+  encodedAt(key: string, revision: number): Uint8Array | undefined {
     if (revision < this.compactRevision) return undefined;
-    const versions = this.versions.get(latin1FromBytes(key)) ?? [];
+    const versions = this.versions.get(key) ?? [];
     const found = versions.findLast((kv) => kv.modRevision <= revision);
     return found === undefined || found.version === 0 ? undefined : encode(KeyValue, found);
+  }
+
+  nearbyReader(): this {
+    return this;
   }
 
   private versionsOf(key: string): KeyValue[] {

@@ -63,8 +63,8 @@ export const watchMutants: readonly Mutant[] = [
     like: 'textbook',
     profiles: ['calm'],
     file: 'watch/shared-event.ts',
-    find: 'this.store.encodedAt(this.kv.key, this.kv.modRevision - 1)',
-    replace: 'this.store.encodedAt(this.kv.key, this.kv.modRevision)',
+    find: 'reader.encodedAt(this.key, this.revision - 1)',
+    replace: 'reader.encodedAt(this.key, this.revision)',
   },
   {
     name: 'compacted-watch-goes-on',
@@ -102,9 +102,8 @@ export const leaseMutants: readonly Mutant[] = [
     like: 'textbook',
     profiles: ['calm'],
     file: 'lease/lease-store.ts',
-    find: 'for (const key of keys) txn.deleteRange(bytesFromLatin1(key), undefined);',
-    replace:
-      'for (const key of keys.slice(0, 1)) txn.deleteRange(bytesFromLatin1(key), undefined);',
+    find: 'for (const key of keys) txn.deleteKey(key);',
+    replace: 'for (const key of keys.slice(0, 1)) txn.deleteKey(key);',
   },
   {
     name: 'revoke-in-any-order',

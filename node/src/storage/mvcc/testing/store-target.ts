@@ -57,7 +57,9 @@ export class StoreTarget implements TranscriptTarget {
 
   async events(from: number): Promise<Event[]> {
     const { events } = this.store.eventsBetween(from, this.store.revision + 1);
-    return events.map((event) => ({ ...event, prevKv: previousOf(this.store, event) }));
+    return events
+      .map(({ type, kv }) => ({ type, kv, prevKv: undefined }))
+      .map((event) => ({ ...event, prevKv: previousOf(this.store, event) }));
   }
 
   async grant(): Promise<void> {
