@@ -3,7 +3,6 @@
 import {
   Selection,
   arrangementOf,
-  eachKeyValue,
   needsAllValues,
   passesFilters,
   rangeInSteps,
@@ -64,12 +63,6 @@ export function* readPlain(
   sink: EncodedSink,
   memory?: MemoryPool,
 ): Steps<number> {
-  if (request.keysOnly) {
-    const { count } = yield* eachKeyValue(store, request, request, (kv, following) =>
-      sink.add(encode(KeyValue, kv), following),
-    );
-    return count;
-  }
   const cursor = store.openRange(request.key, request.rangeEnd, request);
   yield* cursor.read(sink, memory);
   return cursor.count;

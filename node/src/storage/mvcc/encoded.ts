@@ -4,10 +4,11 @@ import { KeyValue } from '../../wire/gen/kv.ts';
 import { decode, Reader } from '../../wire/index.ts';
 
 /** Tag of field 1, `key`, which both etcd and Binnacle write first. */
-const KEY_TAG = 10;
+export const KEY_TAG = 10;
 const KEY_AT = 2;
-const CREATE_REVISION_TAG = 16;
-const VERSION_TAG = 32;
+export const CREATE_REVISION_TAG = 16;
+export const MOD_REVISION_TAG = 24;
+export const VERSION_TAG = 32;
 const LEASE_TAG = 48;
 
 /**

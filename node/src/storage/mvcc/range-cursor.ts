@@ -3,7 +3,8 @@
 import { EtcdError, Slab, assert, type MemoryPool, type Steps } from '../../base/index.ts';
 import type { Finder } from '../backend/bucket.ts';
 import type { PageUse } from '../backend/page-store.ts';
-import { keyRange } from './key-range.ts';
+import { keyRange, type KeyInterval } from './key-range.ts';
+import { KeyScan } from './key-scan.ts';
 import { revisionToRead, type RangeOptions } from './read.ts';
 import { NO_RECORD } from './revision-pool.ts';
 import type { StoreState } from './state.ts';
@@ -17,6 +18,7 @@ export interface EncodedSink {
   add(encoded: Uint8Array, following: number): void;
 }
 
+/** `keysOnly` cannot be combined with `isDescending` or `accepts`. */
 export interface CursorOptions extends RangeOptions {
   /** Reads the selected keys from the last to the first. */
   readonly isDescending?: boolean;
@@ -47,6 +49,7 @@ export class RangeCursor {
   private readonly state: StoreState;
   private readonly mains: number[] = [];
   private readonly subs: number[] = [];
+  private readonly keysOnly: KeyScan | undefined;
   private at = 0;
 
   /** @throws EtcdError Compacted, FutureRev */
@@ -58,7 +61,10 @@ export class RangeCursor {
   ) {
     this.current = current;
     this.state = current();
-    this.count = this.collect(key, rangeEnd, options);
+    const range = keyRange(key, rangeEnd);
+    const main = revisionToRead(this.state, this.state.revision, options);
+    if (options.keysOnly === true) this.keysOnly = new KeyScan(current, range, main, options.limit);
+    this.count = this.keysOnly?.count ?? this.collect(range, main, options);
     if (options.isDescending !== true) return;
     this.mains.reverse();
     this.subs.reverse();
@@ -70,6 +76,7 @@ export class RangeCursor {
    * @throws EtcdError Compacted if a compaction or a leader's snapshot removed unread data
    */
   *read(sink: EncodedSink, memory?: MemoryPool): Steps<void> {
+    if (this.keysOnly !== undefined) return yield* this.keysOnly.read(sink);
     const { length } = this.mains;
     const isScattered = memory !== undefined && length > FEW_KEYS && this.isScattered();
     const slab = isScattered ? new Slab(memory) : undefined;
@@ -144,15 +151,9 @@ export class RangeCursor {
     return finder.bytes.subarray(finder.start, finder.start + finder.length);
   }
 
-  private collect(
-    key: Uint8Array,
-    rangeEnd: Uint8Array | undefined,
-    options: CursorOptions,
-  ): number {
+  private collect({ from, to }: KeyInterval, main: number, options: CursorOptions): number {
     const { state, mains, subs } = this;
     const { index } = state;
-    const { from, to } = keyRange(key, rangeEnd);
-    const main = revisionToRead(state, state.revision, options);
     const { accepts } = options;
     if (to !== undefined && accepts === undefined) {
       const isWhole = index.collect(from, to, main, options.limit ?? 0, mains, subs);
