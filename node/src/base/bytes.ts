@@ -8,6 +8,7 @@ declare const Buffer: {
     base64Slice(this: Uint8Array, start: number, end: number): string;
   };
   from(text: string, encoding: 'latin1' | 'hex' | 'base64'): Uint8Array;
+  allocUnsafeSlow(length: number): Uint8Array;
   compare(a: Uint8Array, b: Uint8Array): -1 | 0 | 1;
 };
 /** These accept any byte array as `this`, which avoids wrapping it in a Buffer. */
@@ -88,9 +89,26 @@ export function nextCapacity(before: number, needed: number, announced: number):
   return Math.min(announced, Math.max(needed, 2 * before, INITIAL_CAPACITY_BYTES));
 }
 
-/** Copies the first `used` bytes into a new buffer of `length` bytes and frees the old one. */
+let onAllocation: ((bytes: number) => void) | undefined;
+
+/** Reports the size of each later `uninitializedBytes`, so that garbage can be collected in time. */
+export function observeAllocations(observer: (bytes: number) => void): void {
+  onAllocation = observer;
+}
+
+/** Allocates without zeroing, which costs as much as a copy. The caller must write every byte. */
+export function uninitializedBytes(length: number): Uint8Array {
+  onAllocation?.(length);
+  const { buffer, byteOffset } = Buffer.allocUnsafeSlow(length);
+  return new Uint8Array(buffer, byteOffset, length);
+}
+
+/**
+ * Copies the first `used` bytes into a new buffer of `length` bytes and frees the old one. The rest
+ * is uninitialized.
+ */
 export function moveBytes(bytes: Uint8Array, used: number, length: number): Uint8Array {
-  const moved = new Uint8Array(length);
+  const moved = uninitializedBytes(length);
   if (used > 0) moved.set(bytes.subarray(0, used));
   freeBytes(bytes);
   return moved;

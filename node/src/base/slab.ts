@@ -1,5 +1,6 @@
 // Carves many short byte strings out of one allocation. Allocating costs more than copying, and the
 // garbage collector has fewer objects to track.
+import { uninitializedBytes } from './bytes.ts';
 import type { MemoryPool } from './memory-pool.ts';
 import { EMPTY_BYTES } from './text.ts';
 
@@ -21,7 +22,7 @@ export class Slab {
 
   /** Returns uninitialized bytes for the caller's exclusive use. */
   take(length: number): Uint8Array {
-    if (length > this.maxBytes) return new Uint8Array(length);
+    if (length > this.maxBytes) return uninitializedBytes(length);
     if (this.used + length > this.bytes.length) {
       this.bytes = this.pool?.take() ?? new Uint8Array(NEW_BYTES);
       if (this.pool !== undefined) this.taken.push(this.bytes);

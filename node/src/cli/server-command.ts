@@ -6,6 +6,7 @@ import {
   createLogger,
   feedWatchdog,
   trimMemoryWhenIdle,
+  collectYoungBuffers,
   tuneHeapGrowth,
   realWorld,
   notifyServiceManager,
@@ -77,6 +78,7 @@ export async function runServer(argv: readonly string[]): Promise<void> {
   for (const name of unknownVariables(process.env))
     logger.warn('ignoring an unknown environment variable', { 'environment-variable': name });
   tuneHeapGrowth();
+  collectYoungBuffers();
   void trimMemoryWhenIdle();
   feedWatchdog();
   const lifecycle = new ProcessLifecycle(config, logger);

@@ -3,6 +3,7 @@ export { commandLineFor } from './called-as.ts';
 export { connectionBudget } from './connections/connection-budget.ts';
 export { LockedError } from './file-lock.ts';
 export { tuneHeapGrowth } from './memory/heap-policy.ts';
+export { collectYoungBuffers } from './memory/young-buffers.ts';
 export { trimMemoryWhenIdle } from './memory/idle-memory.ts';
 export { DIGEST_BYTES, DigestedStream } from './crypto/digested-stream.ts';
 export { JsonWebTokens } from './crypto/json-web-tokens.ts';

@@ -46,16 +46,16 @@ test('messages are reassembled with any chunking, and unreferenced chunks may be
   );
 });
 
-test('a message of up to 128 KiB needs only one allocation', () => {
+test('a message whose memory is reserved needs only one allocation', () => {
   const grown: number[] = [];
   const reader = new MessageReader({
     begin: () => true,
     grow: (extra) => grown.push(extra) > 0,
     message: () => undefined,
   });
-  const body = bodyOf([100_000]);
+  const body = bodyOf([1_000_000]);
   for (let at = 0; at < body.length; at += 16_384) {
     reader.push(body, at, Math.min(at + 16_384, body.length));
   }
-  expect(grown).toEqual([100_000]);
+  expect(grown).toEqual([1_000_000]);
 });

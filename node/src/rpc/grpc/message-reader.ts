@@ -1,6 +1,6 @@
 // Splits a request body into gRPC messages: one flag byte, a four-byte length, then the message. A
 // message contained in one socket chunk is not copied.
-import { moveBytes, nextCapacity } from '../../base/bytes.ts';
+import { moveBytes } from '../../base/bytes.ts';
 import { EMPTY_BYTES } from '../../base/text.ts';
 
 export const PREFIX_BYTES = 5;
@@ -114,7 +114,7 @@ export class MessageReader {
     const before = old?.length ?? 0;
     const size =
       this.target.isReserved !== false
-        ? nextCapacity(before, needed, this.length)
+        ? this.length
         : Math.min(this.length, Math.max(needed, before + (before >> 2)));
     if (!this.target.grow(size - before)) {
       this.drop();

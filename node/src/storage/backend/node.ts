@@ -125,6 +125,14 @@ export class Node {
     }
   }
 
+  /** Appends a child that has no page yet. `key` must be greater than all keys below the branch. */
+  addChild(key: Uint8Array, child: Node): void {
+    this.keys.push(key);
+    this.childIds.push(0);
+    this.childChecksums.push(NO_CHECKSUM);
+    this.children.push(child);
+  }
+
   /** Moves the first `count` elements out of the last child, after they were written to `pages`. */
   splitLast(count: number, pages: Pieces): void {
     const at = this.count - 1;

@@ -121,6 +121,7 @@ export class Spill {
       writeTrailer(bytes, node.childChecksums.slice(from, to));
     if (isCached) this.store.putDirty(new Page(id, bytes));
     else this.store.putDirtyUncached(new Page(id, bytes));
+    tree.wrotePage(id, count, node.isLeaf ? node.keys[to - 1] : undefined);
     pieces.keys.push(node.keys[from] ?? EMPTY_BYTES);
     pieces.ids.push(id);
     pieces.checksums.push(checksumOf(bytes));

@@ -1,6 +1,6 @@
 // A B+tree: a bucket, or the root tree that holds the buckets. Reads access pages in place. A write
 // decodes the pages on its path into nodes, which the commit serializes again.
-import { assert, concatBytes, present } from '../../base/index.ts';
+import { assert, concatBytes, copyBytes, present } from '../../base/index.ts';
 import type { PageRef } from './checksum.ts';
 import { BUCKET_ELEMENT, MAX_KEY_BYTES, compareAt } from './format.ts';
 import { Node } from './node.ts';
@@ -34,6 +34,12 @@ export interface LeafParent {
   depth: number;
 }
 
+/**
+ * An append after a leaf of this many pages starts a new leaf. Otherwise each commit would read and
+ * rewrite the large values of the previous one, to save at most one page.
+ */
+const LARGE_LEAF_PAGES = 16;
+
 export class Tree {
   readonly store: PageStore;
   /** True for the root tree. */
@@ -49,6 +55,8 @@ export class Tree {
   /** Pages unlinked by the open batch, which its commit frees. */
   readonly unlinked: { readonly id: number; readonly pages: number }[] = [];
   private tail: Node | undefined;
+  /** The large leaf that was written last. */
+  private largeLeaf: { readonly id: number; readonly lastKey: Uint8Array } | undefined;
   private visits = 0;
   /** The depth of every leaf; 0 until known. */
   private leafDepth = 0;
@@ -144,7 +152,9 @@ export class Tree {
   /** Like put, but skips the search if `key` is greater than all others. */
   append(key: Uint8Array, value: Uint8Array): void {
     this.isAppended = true;
-    const tail = (this.tail ??= this.lastLeaf());
+    assert(this.visits === 0, 'a visitor must not change the tree');
+    assert(key.length > 0 && key.length <= MAX_KEY_BYTES, 'a key has 1 to 32768 bytes');
+    const tail = (this.tail ??= this.lastLeaf(key));
     const last = tail.keys[tail.count - 1];
     const isLast =
       last === undefined ? tail === this.root : compareAt(last, 0, last.length, key) < 0;
@@ -152,10 +162,15 @@ export class Tree {
       this.put(key, value);
       return;
     }
-    assert(this.visits === 0, 'a visitor must not change the tree');
-    assert(key.length > 0 && key.length <= MAX_KEY_BYTES, 'a key has 1 to 32768 bytes');
     tail.keys.push(key);
     tail.values.push(value);
+  }
+
+  /** Call for each page of the tree that is serialized, because page IDs are reused. */
+  wrotePage(id: number, pages: number, lastLeafKey: Uint8Array | undefined): void {
+    if (lastLeafKey !== undefined && pages >= LARGE_LEAF_PAGES)
+      this.largeLeaf = { id, lastKey: copyBytes(lastLeafKey) };
+    else if (id === this.largeLeaf?.id) this.largeLeaf = undefined;
   }
 
   delete(key: Uint8Array): void {
@@ -311,10 +326,23 @@ export class Tree {
     return node === undefined ? undefined : branch;
   }
 
-  private lastLeaf(): Node {
+  /** Adds an empty leaf for `key` if the last one is large. */
+  private lastLeaf(key: Uint8Array): Node {
     let node = this.rootNode();
-    for (let depth = 1; !node.isLeaf; depth++) node = this.childNode(node, node.count - 1, depth);
+    for (let depth = 1; !node.isLeaf; depth++) {
+      if (this.endsInLargeLeaf(node, key)) node.addChild(key, new Node(true));
+      node = this.childNode(node, node.count - 1, depth);
+    }
     return node;
+  }
+
+  /** Whether the branch's last child is a large, unmodified leaf whose keys all precede `key`. */
+  private endsInLargeLeaf(branch: Node, key: Uint8Array): boolean {
+    const { largeLeaf } = this;
+    const index = branch.count - 1;
+    if (branch.children[index] !== undefined || branch.childId(index) !== largeLeaf?.id)
+      return false;
+    return compareAt(key, 0, key.length, largeLeaf.lastKey) > 0;
   }
 
   private forEachLeaf(from: Uint8Array, use: PageUse, visit: VisitLeaf): void {

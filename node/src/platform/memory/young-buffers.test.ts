@@ -1,0 +1,46 @@
+import { execFileSync } from 'node:child_process';
+import { expect, test } from 'vitest';
+import { youngBufferCollector } from './young-buffers.ts';
+
+const MIB = 1024 * 1024;
+
+/** The collections during 100 allocations of 1 MiB, of which `keptBytes` each are not freed. */
+function collectionsFor(keptBytes: number): number {
+  let bufferBytes = 500 * MIB;
+  let collections = 0;
+  const allocated = youngBufferCollector({
+    bufferBytes: () => bufferBytes,
+    collectYoung: () => void collections++,
+  });
+  for (let i = 0; i < 100; i++) {
+    allocated(MIB);
+    bufferBytes += keptBytes;
+  }
+  return collections;
+}
+
+test('buffers that their owner frees cause no collection', () => {
+  expect(collectionsFor(0)).toBe(0);
+});
+
+test('buffers that stay alive cause only one collection for each step of growth', () => {
+  expect(collectionsFor(MIB)).toBe(7);
+});
+
+test('V8 frees dropped buffers without a full collection', () => {
+  const urlOf = (path: string): string => JSON.stringify(new URL(path, import.meta.url).href);
+  const script = `
+    import { uninitializedBytes } from ${urlOf('../../base/bytes.ts')};
+    import { collectYoungBuffers } from ${urlOf('young-buffers.ts')};
+    collectYoungBuffers();
+    let peakBytes = 0;
+    const beforeBytes = process.memoryUsage().arrayBuffers;
+    for (let i = 0; i < 200; i++) {
+      uninitializedBytes(${MIB});
+      peakBytes = Math.max(peakBytes, process.memoryUsage().arrayBuffers - beforeBytes);
+    }
+    console.log(peakBytes);`;
+  const flags = ['--no-warnings', '--no-concurrent-array-buffer-sweeping', '--input-type=module'];
+  const output = execFileSync(process.execPath, [...flags, '--eval', script], { encoding: 'utf8' });
+  expect(Number(output)).toBeLessThan(20 * MIB);
+});

@@ -1,0 +1,57 @@
+// Frees large, short-lived buffers with collections of the young generation.
+//
+// V8 schedules those by the size of the objects, and a buffer's object is tiny. Under large writes,
+// the buffers therefore pile up until they trigger a full collection, which takes fifty times as
+// long: a quarter of the CPU time of a 1 MB put.
+import { getHeapStatistics, setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
+import { observeAllocations } from '../../base/bytes.ts';
+
+/** Reading the heap's statistics for every buffer would cost too much. */
+const CHECK_BYTES = 2 * 1024 * 1024;
+/**
+ * A buffer that survives two collections leaves the young generation, so this exceeds what a single
+ * member's log holds. V8 starts a full collection at about twice as much.
+ */
+const GROWTH_BYTES = 12 * 1024 * 1024;
+
+export interface BufferHeap {
+  /** The memory of all buffers that have not been freed. */
+  bufferBytes(): number;
+  collectYoung(): void;
+}
+
+/** Returns a function to call with the size of each allocation. */
+export function youngBufferCollector(heap: BufferHeap): (bytes: number) => void {
+  let uncheckedBytes = 0;
+  let lowestBytes = Infinity;
+  return (bytes) => {
+    uncheckedBytes += bytes;
+    if (uncheckedBytes < CHECK_BYTES) return;
+    uncheckedBytes = 0;
+    const bufferBytes = heap.bufferBytes();
+    lowestBytes = Math.min(lowestBytes, bufferBytes);
+    if (bufferBytes - lowestBytes < GROWTH_BYTES) return;
+    heap.collectYoung();
+    // Another thread frees the buffers, so the next check sets the new level.
+    lowestBytes = Infinity;
+  };
+}
+
+type Collect = (options: { type: 'minor' }) => void;
+
+export function collectYoungBuffers(): void {
+  let collect: Collect | undefined;
+  observeAllocations(
+    youngBufferCollector({
+      bufferBytes: () => getHeapStatistics().external_memory,
+      collectYoung: () => (collect ??= exposedCollect())({ type: 'minor' }),
+    }),
+  );
+}
+
+/** The flag defines `gc` only in contexts that are created afterwards. */
+function exposedCollect(): Collect {
+  setFlagsFromString('--expose-gc');
+  return runInNewContext('gc') as Collect; // V8's gc extension
+}
