@@ -44,14 +44,15 @@ export function kvService(member: MemberApi): Registration[] {
       async (request, call, responses) => {
         checkRangeStreamRequest(request);
         if (!request.serializable) await member.linearizableRead();
-        if (!member.access.isEnabled) return streamRange(member, request, call, responses);
+        if (!member.access.isEnabled)
+          return streamRange(member, ranges.pool, request, call, responses);
         const caller = await member.access.requireRange(
           call,
           'read',
           request.key,
           request.rangeEnd,
         );
-        await streamRange(member, request, call, responses);
+        await streamRange(member, ranges.pool, request, call, responses);
         checkAgain(member, call, caller, canRead(member, request));
       },
     ),

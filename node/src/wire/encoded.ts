@@ -27,6 +27,24 @@ export class SharedMessage extends EncodedMessage {
   }
 }
 
+/**
+ * One of a stream's messages in pooled memory. Each part is released as soon as it is written, so a
+ * client that stops before the end of the message holds only what is still charged to it. The last
+ * part must not be empty.
+ */
+export class StreamedMessage extends EncodedMessage {
+  /** Called for the parts in order. `release` frees those that remain. */
+  readonly releasePart: (part: Uint8Array) => void;
+
+  constructor(
+    parts: readonly Uint8Array[],
+    memory: { release(): void; releasePart(part: Uint8Array): void },
+  ) {
+    super(parts, sizeOf(parts), () => memory.release());
+    this.releasePart = (part) => memory.releasePart(part);
+  }
+}
+
 const sizeOf = (parts: readonly Uint8Array[]): number =>
   parts.reduce((sum, { length }) => sum + length, 0);
 

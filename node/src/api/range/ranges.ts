@@ -33,8 +33,9 @@ const OUTGROWN = new Error('the response must wait for memory');
 type Build = (memory: ResponseMemory) => Steps<EncodedMessage>;
 
 export class Ranges {
+  /** The buffers of large responses. */
+  readonly pool: MemoryPool;
   private readonly member: MemberApi;
-  private readonly pool: MemoryPool;
   /** Sorting and reading ahead need memory that is not reserved. */
   private readonly oneByOne = new FairQueue(1);
   private readonly bursts = new FairQueue(BURST_BYTES);

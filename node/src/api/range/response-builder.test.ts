@@ -39,6 +39,21 @@ test('a large count or another key is encoded correctly wherever the last key en
   }
 });
 
+test('releasing the parts in order returns each pooled buffer once', () => {
+  const pool = new MemoryPool(new FakeClock(), PIECE_BYTES);
+  const release = vi.spyOn(pool, 'release');
+  const response = new RangeResponseBuilder(header, { pool, use() {} });
+  response.add(new Uint8Array(3.5 * PIECE_BYTES), 0);
+  const released = response.finish(false, 1).parts.map((part) => {
+    response.releasePart(part);
+    return release.mock.calls.length;
+  });
+  // The header has its own buffer.
+  expect(released).toEqual([0, 1, 2, 3, 4]);
+  response.release();
+  expect(release).toHaveBeenCalledTimes(4);
+});
+
 test('a small response uses no pooled buffer', () => {
   expect(checkedResponse(Array<number>(10).fill(300), 10).release).toBeUndefined();
 });

@@ -71,6 +71,14 @@ export class RangeResponseBuilder implements EncodedSink {
     for (const piece of this.pieces.splice(0)) this.memory?.pool.release(piece);
   }
 
+  /** Returns the buffer of the oldest unreleased part, if it has one from the pool. */
+  releasePart(part: Uint8Array): void {
+    const [piece] = this.pieces;
+    if (piece?.buffer !== part.buffer || piece.byteOffset !== part.byteOffset) return;
+    this.pieces.shift();
+    this.memory?.pool.release(piece);
+  }
+
   private get freeBytes(): number {
     return this.writer.bytes.length - this.writer.position;
   }

@@ -1,7 +1,13 @@
 // RangeStream: sends a range as a series of messages of bounded size, so that neither side holds all
 // of it. Keys are read in pages, and their stored bytes are copied into chunks as in read.ts.
 import { executeRange, sizeOfRange } from '../../apply/index.ts';
-import { keyAfter, type CallContext, type ResponseStream, type Steps } from '../../base/index.ts';
+import {
+  keyAfter,
+  type CallContext,
+  type MemoryPool,
+  type ResponseStream,
+  type Steps,
+} from '../../base/index.ts';
 import type { EncodedSink } from '../../storage/index.ts';
 import { KeyValue } from '../../wire/gen/kv.ts';
 import {
@@ -11,16 +17,16 @@ import {
   type RangeStreamResponse,
 } from '../../wire/gen/rpc.ts';
 import {
+  StreamedMessage,
   Writer,
   decode,
   encode,
-  encodedMessage,
   varintSize,
   type EncodedMessage,
 } from '../../wire/index.ts';
 import { headerOf, type MemberApi } from '../member-api.ts';
 import { reserve } from '../reserve.ts';
-import { RangeResponseBuilder } from './response-builder.ts';
+import { RangeResponseBuilder, type ResponseMemory } from './response-builder.ts';
 import { readPlain } from './read.ts';
 
 type Responses = ResponseStream<RangeStreamResponse | EncodedMessage>;
@@ -38,6 +44,7 @@ const RANGE_RESPONSE_TAG = 10;
  */
 export async function streamRange(
   member: MemberApi,
+  pool: MemoryPool,
   request: RangeRequest,
   call: CallContext,
   responses: Responses,
@@ -55,16 +62,21 @@ export async function streamRange(
   // It is kept to the end, because the revision may be compacted if the call queues again.
   await reserve(call, Math.min(size.bufferBytes, MAX_CHUNK_BYTES + member.maxRequestBytes));
   const { revision } = store;
-  const chunks = new Chunks(responses, Math.min(member.maxRequestBytes, MAX_CHUNK_BYTES));
+  const chunks = new Chunks(responses, pool, Math.min(member.maxRequestBytes, MAX_CHUNK_BYTES));
   const pages = readPages(store, request.revision > 0 ? request : { ...request, revision }, chunks);
-  let step = pages.next();
-  for (; step.done !== true; step = pages.next()) {
-    if (chunks.isBlocked) await chunks.drained();
-    if (call.canceled) return;
+  try {
+    let step = pages.next();
+    for (; step.done !== true; step = pages.next()) {
+      if (chunks.isBlocked) await chunks.drained();
+      if (call.canceled) return;
+    }
+    const count = step.value;
+    const more = request.limit > 0 && count > request.limit;
+    const header = headerOf(member, revision);
+    chunks.send(encode(RangeResponse, { header, kvs: [], more, count }));
+  } finally {
+    chunks.releaseUnsent();
   }
-  const count = step.value;
-  const more = request.limit > 0 && count > request.limit;
-  chunks.send(encode(RangeResponse, { header: headerOf(member, revision), kvs: [], more, count }));
   if (chunks.isBlocked) await chunks.drained();
 }
 
@@ -94,13 +106,16 @@ class Chunks implements EncodedSink {
   isBlocked = false;
   private readonly responses: Responses;
   private readonly budgetBytes: number;
-  // No pool is used, because a stream is not notified when each message has been written.
-  private chunk = new RangeResponseBuilder(undefined);
+  private readonly memory: ResponseMemory;
+  private chunk: RangeResponseBuilder;
   private usedBytes = 0;
 
-  constructor(responses: Responses, budgetBytes: number) {
+  constructor(responses: Responses, pool: MemoryPool, budgetBytes: number) {
     this.responses = responses;
     this.budgetBytes = budgetBytes;
+    // The call has reserved the memory of its chunks in advance.
+    this.memory = { pool, use: () => {} };
+    this.chunk = new RangeResponseBuilder(undefined, this.memory);
   }
 
   add(encoded: Uint8Array, following: number): void {
@@ -111,12 +126,17 @@ class Chunks implements EncodedSink {
 
   /** @param otherFields encoded fields of the RangeResponse. Protobuf allows them in any order. */
   send(otherFields?: Uint8Array): void {
-    const { parts, sizeBytes } = this.chunk.finish(false, 0);
+    const { chunk } = this;
+    const { parts, sizeBytes } = chunk.finish(false, 0);
+    this.chunk = new RangeResponseBuilder(undefined, this.memory);
+    this.usedBytes = 0;
     const prefix = prefixOf(sizeBytes + (otherFields?.length ?? 0));
     const head = otherFields === undefined ? [prefix] : [prefix, otherFields];
-    this.isBlocked = !this.responses.send(encodedMessage([...head, ...parts]));
-    this.chunk = new RangeResponseBuilder(undefined);
-    this.usedBytes = 0;
+    this.isBlocked = !this.responses.send(new StreamedMessage([...head, ...parts], chunk));
+  }
+
+  releaseUnsent(): void {
+    this.chunk.release();
   }
 
   async drained(): Promise<void> {

@@ -4,7 +4,7 @@
 import { MessageBlock, writeMessagePrefix, type ResponseStream } from '../../base/call.ts';
 import type { ClientCosts } from '../../base/client-costs.ts';
 import { GrpcStatus } from '../../base/errors.ts';
-import { EncodedMessage } from '../../wire/encoded.ts';
+import { EncodedMessage, StreamedMessage } from '../../wire/encoded.ts';
 import { Writer } from '../../wire/writer.ts';
 import type { Stream } from '../h2/stream.ts';
 import { Reservation } from '../memory/reservation.ts';
@@ -89,13 +89,17 @@ export abstract class Responses implements ResponseStream<unknown> {
   }
 
   /** Sends a pre-encoded message without copying it, then releases its memory. */
-  private sendKept({ parts, sizeBytes, release }: EncodedMessage): boolean {
+  private sendKept(message: EncodedMessage): boolean {
+    const { parts, sizeBytes, release } = message;
     const hasCapacity = this.sendParts(parts, sizeBytes);
     const { stream } = this;
     const { hold } = stream.connection;
     if (this.ended) release?.();
     else if (release === undefined) for (const part of parts) hold.refer(part, 1);
-    else {
+    else if (message instanceof StreamedMessage) {
+      for (const part of parts) hold.refer(part, 1);
+      (stream.pooled ??= []).push(message);
+    } else {
       const bytes = stream.queuedBytes;
       const giveBack = (): void => {
         hold.addResponse(-bytes);

@@ -4,6 +4,7 @@ import type { Socket } from 'node:net';
 import { empty } from '../../base/lists.ts';
 import type { IdMap } from '../../base/id-map.ts';
 import type { Clock } from '../../base/world.ts';
+import type { StreamedMessage } from '../../wire/encoded.ts';
 import { Writer } from '../../wire/writer.ts';
 import type { MemoryAccount } from '../memory/account.ts';
 import {
@@ -218,6 +219,8 @@ export class Sender implements DelayedFrameSender {
     stream.queuedBytes = 0;
     stream.firstOffset = 0;
     stream.lent = undefined;
+    for (const message of stream.pooled?.splice(0) ?? [])
+      this.output.afterWrite(() => message.release?.());
     if (lent === undefined) {
       hold.addResponse(-otherBytes);
       if (begunBytes > 0) this.output.afterWrite(() => hold.addResponse(-begunBytes));
@@ -407,11 +410,21 @@ export class Sender implements DelayedFrameSender {
       this.push(stream.firstOffset === 0 ? part : part.subarray(stream.firstOffset));
       stream.firstOffset = 0;
       if (stream.lent === undefined) this.hold.refer(part, -1);
+      if (stream.pooled !== undefined) this.releaseAfterWrite(stream.pooled, part);
       return left;
     }
     this.push(part.subarray(stream.firstOffset, stream.firstOffset + capacity));
     stream.firstOffset += capacity;
     return capacity;
+  }
+
+  private releaseAfterWrite(pooled: StreamedMessage[], part: Uint8Array): void {
+    const [message] = pooled;
+    if (message === undefined) return;
+    if (part === message.parts.at(-1)) {
+      pooled.shift();
+      this.output.afterWrite(() => message.release?.());
+    } else this.output.afterWrite(() => message.releasePart(part));
   }
 
   private endLingering(): void {

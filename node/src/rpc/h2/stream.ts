@@ -1,6 +1,7 @@
 // An HTTP/2 stream: its windows, state and send queue.
 import { randomInt } from 'node:crypto';
 import { IdMap } from '../../base/id-map.ts';
+import type { StreamedMessage } from '../../wire/encoded.ts';
 import type { Connection } from './connection.ts';
 import type { RequestHead } from './request-head.ts';
 
@@ -61,6 +62,8 @@ export class Stream {
   queuedBytes = 0;
   /** Set if the queued response is in pooled memory. */
   lent: LentMemory | undefined = undefined;
+  /** The queued messages that are in pooled memory, oldest first. */
+  pooled: StreamedMessage[] | undefined = undefined;
   /**
    * Sent after the queue to end the stream: the trailers, or an empty array for END_STREAM on the
    * last DATA frame.
