@@ -1,5 +1,5 @@
 // Deletes a range in steps, and collects the previous values for the response.
-import { assert, type Steps } from '../base/index.ts';
+import { assert, uninitializedBytes, type Steps } from '../base/index.ts';
 import type { DeleteRangeRequest, DeleteRangeResponse } from '../wire/gen/rpc.ts';
 import { Writer, delimitedSize } from '../wire/index.ts';
 import { headerAt } from './header.ts';
@@ -62,7 +62,7 @@ function addPrevious(
 function previousFields(kvs: readonly Uint8Array[]): Uint8Array {
   let size = 0;
   for (const kv of kvs) size += 1 + delimitedSize(kv.length);
-  const writer = new Writer(new Uint8Array(size));
+  const writer = new Writer(uninitializedBytes(size));
   for (const kv of kvs) {
     writer.varint(PREVIOUS_TAG);
     writer.bytesField(kv);

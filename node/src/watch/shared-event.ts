@@ -1,7 +1,7 @@
 // An event shared by any number of watchers. It is encoded at most once with prev_kv and once
 // without.
-import { present } from '../base/assert.ts';
-import { latin1FromBytes } from '../base/bytes.ts';
+import { assert, present } from '../base/assert.ts';
+import { latin1FromBytes, uninitializedBytes } from '../base/bytes.ts';
 import { DataLossError } from '../base/errors.ts';
 import { EMPTY_BYTES } from '../base/text.ts';
 import { EventType, KeyValue, type Event } from '../wire/gen/kv.ts';
@@ -193,8 +193,9 @@ export class EventRun {
     let size = 0;
     for (let i = 0; i < events.length; i++)
       size += events[i]!.fieldBytes(previous[i] ?? EMPTY_BYTES);
-    const writer = new Writer(new Uint8Array(size));
+    const writer = new Writer(uninitializedBytes(size));
     for (let i = 0; i < events.length; i++) events[i]!.write(previous[i] ?? EMPTY_BYTES, writer);
+    assert(writer.position === size, 'a run leaves no byte uninitialized');
     return writer.bytes;
   }
 }

@@ -46,14 +46,18 @@ export class WatcherIndex {
    */
   match(key: string, lists: Watcher[][]): void {
     empty(lists);
-    // Looking up a new string requires hashing it, and nearly all watches are on ranges.
-    const single = this.byKey.size > 0 ? this.byKey.get(key) : undefined;
+    const single = this.watchersOf(key);
     if (single !== undefined) lists.push(single);
     this.ranges.match(key, lists);
   }
 
   has(key: string): boolean {
-    return this.byKey.has(key) || this.ranges.holds(key);
+    return this.ranges.holds(key) || this.watchersOf(key) !== undefined;
+  }
+
+  private watchersOf(key: string): Watcher[] | undefined {
+    // Looking up a new string makes V8 intern it, and nearly all watches are on ranges.
+    return this.byKey.size > 0 ? this.byKey.get(key) : undefined;
   }
 
   private listFor(watcher: Watcher): Watcher[] {

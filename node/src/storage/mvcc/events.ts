@@ -61,7 +61,7 @@ export function eventsBetween(
   let last = 0;
   let copies: Slab | undefined;
   const from = revisionBytes(Math.max(lo, 0), fromSub);
-  state.keys.forEach(from, revisionBytes(hi, 0), (key, value) => {
+  const visit = (key: Uint8Array, value: Uint8Array): boolean => {
     const main = mainOf(key);
     if (main !== last) ofRevision = 0;
     const full = events.length >= maxEvents || bytes >= maxBytes || scanned >= maxScanned;
@@ -82,6 +82,8 @@ export function eventsBetween(
     events.push(new StoredEvent(name, main, encodedKv));
     bytes += value.length;
     return true;
-  });
+  };
+  // A long history would evict the cached pages, and copying it there costs more than reading it.
+  state.keys.forEach(from, revisionBytes(hi, 0), visit, 'runs');
   return { events, nextRevision, nextSub };
 }

@@ -64,8 +64,12 @@ export class KeyIndex {
 
   /** The key's record as of `main`, or NO_RECORD if the key did not exist then. */
   at(key: string, main: number): number {
-    const record = this.latestAsOf(this.newest(key), main);
-    return record !== NO_RECORD && this.pool.isTombstone(record) ? NO_RECORD : record;
+    return this.liveAsOf(this.newest(key), main);
+  }
+
+  /** Like `at`, optimized for ascending keys. */
+  atNear(key: string, main: number): number {
+    return this.ordered.seekNear(key) ? this.liveAsOf(this.ordered.slot, main) : NO_RECORD;
   }
 
   /** The revision must be greater than all others of the key. */
@@ -351,6 +355,11 @@ export class KeyIndex {
       if (record !== NO_RECORD && !this.pool.isTombstone(record)) total++;
     }
     return total;
+  }
+
+  private liveAsOf(slot: number, main: number): number {
+    const record = this.latestAsOf(slot, main);
+    return record !== NO_RECORD && this.pool.isTombstone(record) ? NO_RECORD : record;
   }
 
   /** The newest record in the chain at or before `main`. */

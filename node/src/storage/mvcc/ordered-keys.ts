@@ -75,10 +75,16 @@ export class OrderedKeys {
   }
 
   /**
-   * Like `seek`, optimized for roughly ascending keys: it tries the end of the current leaf first.
+   * Like `seek`, optimized for roughly ascending keys: it tries the next key and the end of the
+   * current leaf first.
    */
   seekNear(key: string): boolean {
     const { leaf, position, firsts } = this;
+    const next = this.at + 1;
+    if (this.leaves[position] === leaf && next < leaf.keys.length && leaf.keys[next] === key) {
+      this.at = next;
+      return true;
+    }
     const isHere =
       position < firsts.length &&
       this.leaves[position] === leaf &&

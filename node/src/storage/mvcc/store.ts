@@ -206,7 +206,8 @@ export class MvccStore {
    */
   encodedAt(key: string, revision: number, finder?: Finder): Uint8Array | undefined {
     if (revision < Math.max(this.state.compactRevision, 1)) return undefined;
-    const record = this.state.index.at(key, revision);
+    const { index } = this.state;
+    const record = finder === undefined ? index.at(key, revision) : index.atNear(key, revision);
     return record === NO_RECORD ? undefined : this.state.encodedOf(record, finder);
   }
 
