@@ -3,6 +3,15 @@ import { latin1FromBytes, latin1FromRange, NO_LEASE, type LeaseId } from '../../
 import { KeyValue } from '../../wire/gen/kv.ts';
 import { decode, Reader } from '../../wire/index.ts';
 
+/** Receives encoded mvccpb.KeyValues. */
+export interface EncodedSink {
+  /**
+   * @param encoded valid only during the call
+   * @param following the number of keys known to follow
+   */
+  add(encoded: Uint8Array, following: number): void;
+}
+
 /** Tag of field 1, `key`, which both etcd and Binnacle write first. */
 export const KEY_TAG = 10;
 const KEY_AT = 2;

@@ -2,9 +2,14 @@
 // encoded straight from it, without an allocation per key.
 import type { Steps } from '../../base/index.ts';
 import { Writer } from '../../wire/index.ts';
-import { CREATE_REVISION_TAG, KEY_TAG, MOD_REVISION_TAG, VERSION_TAG } from './encoded.ts';
+import {
+  CREATE_REVISION_TAG,
+  KEY_TAG,
+  MOD_REVISION_TAG,
+  VERSION_TAG,
+  type EncodedSink,
+} from './encoded.ts';
 import type { KeyInterval } from './key-range.ts';
-import type { EncodedSink } from './range-cursor.ts';
 import { checkRetained } from './read.ts';
 import type { RevisionPool } from './revision-pool.ts';
 import type { StoreState } from './state.ts';

@@ -3,20 +3,14 @@
 import { EtcdError, Slab, assert, type MemoryPool, type Steps } from '../../base/index.ts';
 import type { Finder } from '../backend/bucket.ts';
 import type { PageUse } from '../backend/page-store.ts';
+import type { EncodedSink } from './encoded.ts';
 import { keyRange, type KeyInterval } from './key-range.ts';
 import { KeyScan } from './key-scan.ts';
 import { revisionToRead, type RangeOptions } from './read.ts';
 import { NO_RECORD } from './revision-pool.ts';
 import type { StoreState } from './state.ts';
 
-/** Receives encoded mvccpb.KeyValues. */
-export interface EncodedSink {
-  /**
-   * @param encoded valid only during the call
-   * @param following the number of keys known to follow
-   */
-  add(encoded: Uint8Array, following: number): void;
-}
+export type { EncodedSink };
 
 /** `keysOnly` cannot be combined with `isDescending` or `accepts`. */
 export interface CursorOptions extends RangeOptions {
