@@ -34,7 +34,7 @@ test('read-ahead grows during sequential access and resets on a seek', () => {
     [5, 4],
     [11, 16],
     [29, 64],
-    [95, 64],
+    [95, 105],
   ]);
   expect(ahead.read(7, 1, 200)[0]).toBe(7);
   expect(ahead.isSequential).toBe(false);

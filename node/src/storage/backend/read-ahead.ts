@@ -1,8 +1,7 @@
 // Read-ahead for large scans: one system call and one reused buffer for many pages.
 import { EMPTY_BYTES, type DiskFile } from '../../base/index.ts';
 
-/** Longer reads save few system calls, and waste more whenever a scan jumps to other pages. */
-const MAX_RUN_BYTES = 64 * 1024;
+const MAX_RUN_BYTES = 256 * 1024;
 /** The factor by which consecutive reads grow. */
 const GROWTH = 4;
 /**
