@@ -180,6 +180,9 @@ placement:
   topologySpreadConstraints: []
   # PriorityClass for member and job pods.
   priorityClassName: ""
+  # Zones whose members are preferred as the leader. It does not affect scheduling or elections, and
+  # a change restarts no member.
+  leaderZones: []
 
 # PodDisruptionBudget for member pods.
 disruptionBudget:

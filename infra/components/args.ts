@@ -502,6 +502,11 @@ export interface PlacementArgs {
   topologySpreadConstraints?: Input<Input<{ [key: string]: any }>[]>;
   /** PriorityClass for member and job pods. */
   priorityClassName?: Input<string>;
+  /**
+   * Zones whose members are preferred as the leader. It does not affect scheduling or
+   * elections, and a change restarts no member.
+   */
+  leaderZones?: Input<Input<string>[]>;
 }
 
 /** A toleration for member pods. */

@@ -2,6 +2,7 @@
 // backups, so those can change without a restart.
 import { COMMON_METADATA, OUTLIVES_RELEASE } from '../../node/src/kubernetes/run-time-objects.ts';
 import { HELD_PARTITION, ROLLOUT_GATE } from '../../node/src/kubernetes/rollout-fields.ts';
+import { LEADER_ZONES } from '../../node/src/kubernetes/leader-zones.ts';
 import { STORAGE_GENERATION } from '../../node/src/kubernetes/volume-marks.ts';
 import { auditFlags, compactionFlags, quotaBytes } from '../../node/src/cluster-config/index.ts';
 import { AUDIT_POLICY, canonicalJson, jobHash } from './kit-json.ts';
@@ -44,6 +45,7 @@ const GRACE_SECONDS = 60;
 export function statefulSet(setup: ClusterSetup): Manifest<'StatefulSet'> {
   const { config } = setup;
   const { generation } = config.storage;
+  const { leaderZones } = config.placement;
   const names = namesOf(setup);
   const common = commonOf(setup);
   return {
@@ -54,6 +56,7 @@ export function statefulSet(setup: ClusterSetup): Manifest<'StatefulSet'> {
       ...reloaderExclusions(setup),
       [ROLLOUT_GATE]: rolloutGateName(setup),
       ...(generation > 1 && { [STORAGE_GENERATION]: `${generation}` }),
+      ...(leaderZones.length > 0 && { [LEADER_ZONES]: leaderZones.join() }),
       // Tells the chart that the memory is as configured (templates/_memory.tpl).
       ...(quotaSteps(config) > 1 && { 'binnacle.dev/kept-memory': 'none' }),
     }),

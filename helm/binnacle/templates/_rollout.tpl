@@ -90,6 +90,9 @@ binnacle.dev/kept-memory: {{ keys $kept | sortAlpha | join "," | default "none" 
 {{- with (index .Values "binnacle.found").adoptedSize }}
 binnacle.dev/adopted-size: {{ quote . }}
 {{- end }}
+{{- with .Values.placement.leaderZones }}
+binnacle.dev/leader-zones: {{ join "," . | quote }}
+{{- end }}
 {{- if gt (int .Values.storage.generation) 1 }}
 binnacle.dev/storage-generation: {{ int .Values.storage.generation | toString | quote }}
 {{- end }}

@@ -196,6 +196,7 @@ const SINGLE: readonly Input[] = [
       tolerations: [TOLERATION, { operator: 'Exists', effect: 'NoExecute', tolerationSeconds: 5 }],
     },
   },
+  { placement: { leaderZones: ['eu-central-1a', '2'] } },
   { placement: { affinity: AFFINITY, priorityClassName: 'high' } },
   { placement: { topologyKey: 'topology.kubernetes.io/zone', whenUnsatisfiable: 'DoNotSchedule' } },
   { members: 5, disruptionBudget: { maxUnavailable: 2 } },

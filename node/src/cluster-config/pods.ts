@@ -25,6 +25,9 @@ const REGISTRY = /^[a-zA-Z0-9.-]+(:\d+)?(\/[a-z0-9._/-]*)?$/;
  */
 const REPOSITORY = /^([a-zA-Z0-9][a-zA-Z0-9.-]*(:\d+)?\/)?[a-z0-9]+([._/-]+[a-z0-9]+)*$/;
 
+/** A Kubernetes label value that is not empty. */
+const ZONE = /^[A-Za-z0-9]([A-Za-z0-9_.-]{0,61}[A-Za-z0-9])?$/;
+
 /** Also accepts the pod spec form, {name: registry-login}. */
 const secretName = z.union(
   [
@@ -205,6 +208,18 @@ export const placement = section({
   priorityClassName: objectName('the name of a PriorityClass')
     .default('')
     .describe('PriorityClass for member and job pods.'),
+  leaderZones: z
+    .array(
+      text('a quoted zone name').regex(ZONE, {
+        error:
+          'must be one value of the node label topology.kubernetes.io/zone, such as eu-west-1a',
+      }),
+      { error: 'must be a list of zones, such as [eu-west-1a, eu-west-1b]' },
+    )
+    .default([])
+    .describe(
+      'Zones whose members are preferred as the leader. It does not affect scheduling or elections, and a change restarts no member.',
+    ),
 });
 
 export const disruptionBudget = section({

@@ -11,6 +11,7 @@ export { KubernetesError, isKubernetesError } from './errors.ts';
 export * from './event-reasons.ts';
 export * from './events.ts';
 export * from './failure-domains.ts';
+export * from './leader-zones.ts';
 export * from './kit-clients.ts';
 export * from './kit-destination.ts';
 export type * from './kit-file.ts';

@@ -15,6 +15,7 @@ import { viewOfCluster } from './cluster-view.ts';
 import { StatusReporter } from './status-reporter.ts';
 import { Discovery, type DiscoveryDeps } from './discovery.ts';
 import { Volume } from './disk.ts';
+import { LeaderZone } from './leader-zone.ts';
 import { MemberInstance } from './member-instance.ts';
 import { PeerClient } from './peer-client.ts';
 import { podLookup } from './pod-addresses.ts';
@@ -100,13 +101,7 @@ export class PodMember {
   private async startInstance(): Promise<void> {
     this.ready ??= await this.open();
     if (this.ready === undefined) return;
-    if (this.rollouts === undefined) {
-      this.rollouts = new RolloutGuard({
-        ...this.ready,
-        member: () => this.instance?.member,
-      });
-      this.rollouts.start();
-    }
+    this.rollouts ??= this.followStatefulSet(this.ready);
     const deps = { ...this.ready, config: this.ready.configNow() };
     const discovery = new Discovery(deps);
     this.discovery = discovery;
@@ -128,6 +123,20 @@ export class PodMember {
     this.discovery = undefined;
     // A restart may have been requested during startup.
     if (over.reason !== undefined) this.restart(over.reason);
+  }
+
+  private followStatefulSet(ready: Ready): RolloutGuard {
+    const leaderZone = new LeaderZone(ready);
+    const guard = new RolloutGuard({
+      ...ready,
+      member: () => this.instance?.member,
+      onStatefulSet: async (set) => {
+        const isListed = await leaderZone.isListedIn(set);
+        if (this.instance) this.instance.member.preferredLeader.isInLeaderZone = isListed;
+      },
+    });
+    guard.start();
+    return guard;
   }
 
   private restart(reason: string): void {

@@ -213,17 +213,21 @@ async function hasLeft({ member, pods, client, isRemoved }: ShutdownDeps): Promi
   return responses.includes(true);
 }
 
-/** Transfers leadership to the eligible member that has been connected longest, if there is one. */
+/**
+ * Transfers leadership to an eligible member, if there is one. Preferred successors come first, and
+ * then those that have been connected longest.
+ */
 async function transferLeadership(
   deps: ShutdownDeps,
   mayLead: (id: MemberId) => boolean,
 ): Promise<void> {
   const { member, logger } = deps;
+  const rank = (id: MemberId): number => (member.preferredLeader.isSuccessor(id) ? 0 : 1);
   const candidates = member.membership
     .voters()
     .map(({ id }) => id)
     .filter((id) => id !== member.localId && member.progress.of(id) === 'advancing' && mayLead(id))
-    .sort((a, b) => member.activeSinceMs(a) - member.activeSinceMs(b));
+    .sort((a, b) => rank(a) - rank(b) || member.activeSinceMs(a) - member.activeSinceMs(b));
   for (const target of candidates) {
     if (!member.isLeader) return;
     const moved = member.moveLeader(target).catch((error: unknown) => {

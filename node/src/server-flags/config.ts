@@ -47,6 +47,7 @@ function member(read: FlagReader) {
     heartbeatIntervalMs: read.number('heartbeat-interval', 1),
     electionTimeoutMs: read.number('election-timeout', 1),
     initialElectionTickAdvance: read.bool('initial-election-tick-advance'),
+    preferredLeader: read.bool('preferred-leader'),
     listenPeerUrls: read.urls('listen-peer-urls'),
     listenClientUrls: read.urls('listen-client-urls'),
     listenClientHttpUrls: read.urls('listen-client-http-urls'),

@@ -36,6 +36,12 @@ export const FLAG_SPECS: readonly FlagSpec[] = [
       'Time without a leader before an election starts, in milliseconds.',
     ],
     [
+      'preferred-leader',
+      'bool',
+      'false',
+      'Prefer this member as the leader. A leader without this flag transfers leadership to such a member after all members have been healthy for a minute.',
+    ],
+    [
       'initial-election-tick-advance',
       'bool',
       'true',

@@ -12,6 +12,7 @@ export const OWN_FLAGS: ReadonlySet<string> = new Set([
   'forbid-bootstrap',
   'keep-cluster-version',
   'metrics-public-prefixes',
+  'preferred-leader',
   'tls-dir',
   'usage-depth',
   'vouch-timeout',

@@ -1,6 +1,6 @@
 // Derives findings and advice from an observation, as a pure function.
 import { formatId, sizeText, shellWord } from '../base/index.ts';
-import { placementRisks } from '../kubernetes/index.ts';
+import { leaderZoneRisks, placementRisks } from '../kubernetes/index.ts';
 import { archiveFindings } from './archive.ts';
 import { backupFindings } from './backups.ts';
 import { certificateFindings } from './certificates.ts';
@@ -49,6 +49,7 @@ export function diagnose(seen: Observation): Finding[] {
     ...backupFindings(seen),
     ...archiveFindings(seen),
     ...placementRisks(seen.nodes ?? []),
+    ...leaderZoneRisks(seen.leaderZones ?? [], seen.nodes ?? []),
   ];
   if (findings.every(({ severity }) => severity === 'note')) findings.push(...unchecked(seen));
   return findings.sort((a, b) => ORDER.indexOf(a.severity) - ORDER.indexOf(b.severity));

@@ -4,36 +4,52 @@ import {
   ENDPOINT_SLICES,
   KubernetesApi,
   PODS,
+  STATEFUL_SETS,
+  leaderZonesOf,
   memberSlices,
   zonesOf,
-  type PlacedMember,
 } from '../kubernetes/index.ts';
+import type { Observation } from './observation.ts';
 
 const API_TIMEOUT_MS = 3_000;
+
+type Placement = Pick<Observation, 'nodes' | 'leaderZones'>;
 
 /**
  * Empty outside a pod, for a cluster other than the pod's, or if the API server does not respond.
  */
-export async function memberNodes(members: readonly Member[]): Promise<PlacedMember[]> {
+export async function observePlacement(members: readonly Member[]): Promise<Placement> {
   const namespace = process.env['POD_NAMESPACE'];
-  if (namespace === undefined) return [];
+  if (namespace === undefined) return {};
   const voters = members.filter(({ isLearner }) => !isLearner);
   if (!voters.every(({ peerUrls }) => peerUrls.some((url) => url.includes(`.${namespace}.svc`))))
-    return [];
+    return {};
   try {
     const api = KubernetesApi.fromPod(undefined, API_TIMEOUT_MS);
-    const labelSelector = memberSlices((process.env['POD_NAME'] ?? '').replace(/-\d+$/, ''));
-    // The Role of an earlier release does not allow this.
-    const zones = zonesOf(
-      await api.list(ENDPOINT_SLICES, { namespace, labelSelector }).catch(() => []),
-    );
-    return await Promise.all(
-      voters.map(async ({ name }) => {
-        const pod = await api.find(PODS, { namespace, name });
-        return { name, node: pod?.spec?.nodeName ?? '', zone: zones.get(name) ?? '' };
-      }),
-    ).finally(() => api.close());
+    return await readPlacement(api, namespace, voters).finally(() => api.close());
   } catch {
-    return [];
+    return {};
   }
+}
+
+async function readPlacement(
+  api: KubernetesApi,
+  namespace: string,
+  voters: readonly Member[],
+): Promise<Placement> {
+  const cluster = (process.env['POD_NAME'] ?? '').replace(/-\d+$/, '');
+  // The Role of an earlier release does not allow this list.
+  const slices = await api
+    .list(ENDPOINT_SLICES, { namespace, labelSelector: memberSlices(cluster) })
+    .catch(() => undefined);
+  const zones = zonesOf(slices ?? []);
+  const nodes = await Promise.all(
+    voters.map(async ({ name }) => {
+      const pod = await api.find(PODS, { namespace, name });
+      return { name, node: pod?.spec?.nodeName ?? '', zone: zones.get(name) ?? '' };
+    }),
+  );
+  if (slices === undefined) return { nodes };
+  const set = await api.find(STATEFUL_SETS, { namespace, name: cluster }).catch(() => undefined);
+  return { nodes, leaderZones: set === undefined ? [] : leaderZonesOf(set) };
 }

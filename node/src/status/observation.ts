@@ -91,6 +91,8 @@ export interface NodeObservation {
 export interface Observation {
   /** Where the voting members run. Only known inside a member's pod. */
   readonly nodes?: readonly PlacedMember[];
+  /** The configured `placement.leaderZones`. */
+  readonly leaderZones?: readonly string[];
   readonly node?: NodeObservation | undefined;
   readonly nowMs: number;
   readonly endpoints: readonly EndpointObservation[];

@@ -21,7 +21,7 @@ import { firstToExpire, pathOf, presentedWith } from '../platform/x509/path.ts';
 import { certificatesIn } from './certificates.ts';
 import { statusFromMetrics } from './poll.ts';
 import { brokenLinksIn } from './links.ts';
-import { memberNodes } from './member-nodes.ts';
+import { observePlacement } from './member-nodes.ts';
 import { handshakeErrorOf } from '../platform/x509/rejection.ts';
 import type { CertificateObservation, EndpointObservation, Observation } from './observation.ts';
 
@@ -52,8 +52,8 @@ export async function observe(cluster: Connection, options: ObserveOptions): Pro
   const seen = given.some((one) => one.status !== undefined)
     ? await observeAll(cluster, options, given)
     : { endpoints: given, members: [], hasQuorum: false, alarms: [] };
-  const nodes = await memberNodes(seen.members);
-  return { ...seen, nodes, node, nowMs: Date.now(), backup };
+  const placement = await observePlacement(seen.members);
+  return { ...seen, ...placement, node, nowMs: Date.now(), backup };
 }
 
 async function observeAll(

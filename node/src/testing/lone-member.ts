@@ -38,6 +38,7 @@ const NO_PEERS: MemberTransport = {
   removePeer() {},
   activeSince: () => 0,
   canSend: () => false,
+  isPreferred: () => false,
 };
 
 export interface LoneMember extends OpenedMember {

@@ -357,6 +357,8 @@ export function scenarioOf(seed: number, profileName?: string): Scenario {
   const faultMs = profile.phaseMs ?? usualMs;
   const hosts = members + learners + profile.spareHosts;
   const shared = random.onceIn(2) ? profile.sharedFlags : {};
+  // A separate sequence keeps the other draws of recorded seeds as they are.
+  const preferences = new SimRandom(seed).fork('preferences');
   return {
     seed,
     profile: profile.name,
@@ -384,6 +386,7 @@ export function scenarioOf(seed: number, profileName?: string): Scenario {
     flags: Array.from({ length: hosts }, () => ({
       ...drawFlags(random),
       'max-learners': String(learners + 1),
+      'preferred-leader': String(preferences.onceIn(3)),
       ...profile.flags,
       ...shared,
     })),

@@ -208,6 +208,7 @@ export class Subject {
       removePeer() {},
       activeSince: () => 1,
       canSend: (id) => id !== 0n,
+      isPreferred: () => false,
     };
   }
 

@@ -33,6 +33,7 @@ export interface RoutedMember {
     seesStalled(id: MemberId): boolean;
     isWaitingFor(id: MemberId): boolean;
   };
+  readonly preferredLeader: { readonly isAnnounced: boolean };
   readonly membership: { isRemoved(id: MemberId): boolean };
   readonly snapshots: {
     receive(index: number, database: AsyncIterable<Uint8Array>): Promise<unknown>;

@@ -48,6 +48,8 @@ export const Condition = {
   DiskStalled: 2,
   /** The member has not applied the member list yet, and has no streams until then. */
   Joining: 4,
+  /** The member is preferred as the leader. Versions before 0.8 forward the bit, but ignore it. */
+  Preferred: 8,
 } as const;
 
 export interface Timing {

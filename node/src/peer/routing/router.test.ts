@@ -33,6 +33,7 @@ function newNode(localId: bigint) {
       world: realWorld(),
       logger: port.logger,
       progress: { diskStalledMs: 0, seesStalled: () => false, isWaitingFor: () => false },
+      preferredLeader: { isAnnounced: false },
       membership: { isRemoved: (id) => id === 9n },
       snapshots: {
         receive: async (_index, pieces) => {

@@ -174,6 +174,11 @@ export class Router {
     return own?.has(Condition.DiskStalled) || says(own) || says(neighbors.get(this.member.leader));
   }
 
+  /** Whether the peer is running, and reports that it is preferred as the leader. */
+  isPreferred(id: MemberId): boolean {
+    return this.map.neighbors.get(id)?.has(Condition.Preferred) === true;
+  }
+
   /** Whether there are paths to the peer, but all of them drop large packets. */
   dropsLargePacketsTo(id: MemberId): boolean {
     return this.map.neighbors.get(id)?.hasOnlySmallPath === true;

@@ -49,6 +49,8 @@ export interface RolloutDeps extends AvailabilityDeps {
   readonly reporter: Pick<StatusReporter, 'info'>;
   /** Undefined while this pod waits to start. */
   readonly member: () => GuardedMember | undefined;
+  /** Receives the StatefulSet whenever the guard has read it. */
+  readonly onStatefulSet?: (set: StatefulSet) => Promise<void>;
 }
 
 export type GuardedMember = Pick<
@@ -116,6 +118,7 @@ export class RolloutGuard {
     this.checkedMs = nowMs;
     const set = await this.find();
     if (set === undefined) return;
+    await this.deps.onStatefulSet?.(set);
     const replicas = set.spec?.replicas ?? 1;
     if (replicas !== this.replicas) await this.unavailable.update(leader, replicas);
     this.replicas = replicas;

@@ -19,6 +19,7 @@ const NO_TRANSPORT: MemberTransport = {
   removePeer: ignore,
   activeSince: () => 0,
   canSend: () => false,
+  isPreferred: () => false,
 };
 
 /** @throws WalCorruptError, BackendCorruptError, or the disk's error */

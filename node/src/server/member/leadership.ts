@@ -8,6 +8,7 @@ const HANDOVER_TIMEOUT_MS = 1_000;
 interface LeadingMember extends Pick<MemberDeps, 'config' | 'world' | 'logger'> {
   readonly replica: Replica;
   readonly requestTimeoutMs: number;
+  readonly preferredLeader: { isSuccessor(id: MemberId): boolean };
   activeSinceMs(id: MemberId): number;
 }
 
@@ -60,10 +61,14 @@ export class Leadership {
     logger.info('transferred leadership', fields);
   }
 
-  /** Transfers leadership to the most up-to-date reachable voter, and gives up after a second. */
+  /**
+   * Transfers leadership to a preferred successor, or else to the most up-to-date reachable voter.
+   * Gives up after a second.
+   */
   async transferAway(): Promise<void> {
-    const { replica, logger, world, config } = this.member;
-    const [target] = this.reachableVoters.sort((a, b) => replica.matchOf(b) - replica.matchOf(a));
+    const { replica, logger, world, config, preferredLeader } = this.member;
+    const voters = this.reachableVoters.sort((a, b) => replica.matchOf(b) - replica.matchOf(a));
+    const target = voters.find((id) => preferredLeader.isSuccessor(id)) ?? voters[0];
     if (target === undefined)
       return logger.info('skipped leadership transfer; no other voting member is reachable');
     await this.move(target, HANDOVER_TIMEOUT_MS).catch((error: unknown) => {

@@ -12,4 +12,5 @@ export type MemberTransport = Pick<
   | 'removePeer'
   | 'activeSince'
   | 'canSend'
+  | 'isPreferred'
 >;

@@ -37,6 +37,7 @@ const NO_TRANSPORT: MemberTransport = {
   removePeer: () => {},
   activeSince: () => 0,
   canSend: () => false,
+  isPreferred: () => false,
 };
 
 const fail = (error: unknown): never => {

@@ -50,6 +50,7 @@ import type { MemberDeps } from './member-deps.ts';
 import type { MemberTransport } from './member-transport.ts';
 import { raiseNoSpace } from './no-space.ts';
 import { Peers } from './peers.ts';
+import { PreferredLeader } from './preferred-leader.ts';
 import { RequestIds, Waiters } from './proposals.ts';
 import type { Proposer } from './proposer.ts';
 import { QuorumContact } from './quorum-contact.ts';
@@ -91,6 +92,7 @@ export class Member implements MemberApi {
   readonly catchUp: CatchUp;
   readonly snapshots: Snapshots;
   readonly leadership: Leadership;
+  readonly preferredLeader: PreferredLeader = new PreferredLeader(this);
   private readonly effects: ApplyEffects;
 
   // Failure detection.

@@ -35,6 +35,10 @@ export class Peers {
     return this.transport?.canSend(id) === true;
   }
 
+  isPreferred(id: MemberId): boolean {
+    return this.transport?.isPreferred(id) === true;
+  }
+
   /** The monotonic time since which the peer has been reachable, or 0 if it is unreachable. */
   activeSinceMs(id: MemberId): number {
     return this.transport?.activeSince(id) ?? 0;

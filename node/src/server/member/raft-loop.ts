@@ -11,6 +11,7 @@ import type { Leadership } from './leadership.ts';
 import type { LinearizableReads } from './linearizable-read.ts';
 import type { MemberDeps } from './member-deps.ts';
 import type { Peers } from './peers.ts';
+import type { PreferredLeader } from './preferred-leader.ts';
 import type { Waiters } from './proposals.ts';
 import type { Proposer } from './proposer.ts';
 import { ReplicaDriver } from './replica-driver.ts';
@@ -31,6 +32,7 @@ interface DrivenMember {
   readonly leadership: Leadership;
   readonly leaderWatch: LeaderWatch;
   readonly slowLeader: SlowLeader;
+  readonly preferredLeader: PreferredLeader;
   readonly timekeeper: Timekeeper;
 }
 
@@ -117,12 +119,13 @@ export class RaftLoop {
   }
 
   private tick(sinceLastMs: number): void {
-    const { replica, disk, slowLeader, proposer, reads } = this.member;
+    const { replica, disk, slowLeader, preferredLeader, proposer, reads } = this.member;
     if (replica.isLeader) this.warnIfLate(sinceLastMs);
     this.leaseClock.tick();
     replica.tick();
     disk.tick();
     slowLeader.tick();
+    preferredLeader.tick();
     proposer.tick();
     reads.tick();
     this.driver.run();

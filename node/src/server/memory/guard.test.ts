@@ -55,6 +55,7 @@ async function start(heapBytes: number, totalBytes: number): Promise<void> {
     removePeer: nothing,
     activeSince: () => 0,
     canSend: () => false,
+    isPreferred: () => false,
   });
   await new Promise<void>((resolve) => member.onFirstCommit(resolve));
 }

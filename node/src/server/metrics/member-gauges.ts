@@ -29,6 +29,11 @@ export function raftGauges(member: Member): MemberGauge[] {
       () => Number(member.isLeader),
     ],
     [
+      'binnacle_server_is_preferred_leader',
+      '1 on a member that is preferred as the leader, unless its disk is slow. Otherwise 0.',
+      () => Number(member.preferredLeader.isAnnounced),
+    ],
+    [
       'binnacle_disk_slow',
       'Whether syncing the Raft log has taken 100 ms or more for several seconds.',
       () => Number(member.disk.isSlow),
@@ -87,6 +92,11 @@ export function raftCounters(member: Member): MemberGauge[] {
       'binnacle_slow_disk_leader_transfers_total',
       'The number of times that this member transferred leadership because its disk was slow.',
       () => member.slowLeader.transfers,
+    ],
+    [
+      'binnacle_server_preferred_leader_transfers_total',
+      'The number of times that this member transferred leadership because it is not preferred.',
+      () => member.preferredLeader.transfers,
     ],
     [
       'etcd_server_read_indexes_failed_total',
