@@ -96,3 +96,13 @@ test.for([UNVERIFIED, GOOD])(
     expect(await remaining([GOOD, imported], 100, true, second)).toEqual([restored]);
   },
 );
+
+test.for([UNVERIFIED, GOOD])('a restore deletes the newest import last: %j', async (state) => {
+  const imported = { ...state, reason: 'imported' };
+  const first = manifestAt('2026-01-01T00:00:00Z').name;
+  const restoreFirst = (backups: Stored[], bytes: number) => remaining(backups, bytes, true, first);
+  expect(await restoreFirst([GOOD, imported, GOOD, GOOD], 200)).toEqual([1, 2]);
+  expect(await restoreFirst([GOOD, GOOD, imported], 100)).toEqual([1, 3]);
+  expect(await restoreFirst([GOOD, imported, imported, GOOD], 200)).toEqual([1, 3]);
+  expect(await restoreFirst([GOOD, GOOD, imported], 200)).toEqual([1]);
+});

@@ -49,7 +49,12 @@ export function planEviction(
   const alsoKept = restored ?? valuable[0] ?? kept;
   // Otherwise a job that keeps failing would evict the good backups.
   const best = good.find(isOfCluster);
-  const rank = (one: Manifest): number => Number(isValuable(one)) + Number(one === best);
+  // Unlike the cluster's own backups, an import has no other backup that resembles it.
+  const newestImport = intact.find((one) => !isOfCluster(one));
+  // During a restore, the restored backup and the safety backup stand in for `best`.
+  const deletedLast = restored === undefined ? [newestImport, best] : [best, newestImport];
+  const rank = (one: Manifest): number =>
+    deletedLast.includes(one) ? 2 + deletedLast.indexOf(one) : Number(isValuable(one));
   const deleted: Manifest[] = [];
   let freedBytes = 0;
   for (const backup of own.toReversed().sort((a, b) => rank(a) - rank(b))) {
