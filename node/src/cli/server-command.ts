@@ -173,7 +173,7 @@ function statusOfEtcd({ malformedFlag: flag = '' }: ConfigError, argv: readonly 
 
 /** Handles every way in which the process exits. */
 class ProcessLifecycle {
-  running: { stop(): Promise<void>; closeToClients?(graceMs: number): Promise<void> } | undefined;
+  running: { stop(): Promise<void>; prepareRestart?(graceMs: number): Promise<void> } | undefined;
   private readonly config: ServerConfig;
   private readonly logger: RootLogger;
   private readonly startedDamaged: boolean;
@@ -210,9 +210,9 @@ class ProcessLifecycle {
    */
   replace(): void {
     if (this.ending) return;
-    // Close client connections gracefully first, so that requests in flight are not lost.
-    const closed = this.running?.closeToClients?.(CLIENT_GRACE_MS) ?? Promise.resolve();
-    void closed.finally(() => this.reexec());
+    // Otherwise requests in flight and the last audit records would be lost.
+    const prepared = this.running?.prepareRestart?.(CLIENT_GRACE_MS) ?? Promise.resolve();
+    void prepared.finally(() => this.reexec());
   }
 
   private reexec(): void {

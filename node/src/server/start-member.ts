@@ -77,6 +77,11 @@ export interface RunningMember {
    * The member keeps running meanwhile.
    */
   closeToClients(graceMs: number): Promise<void>;
+  /**
+   * Call before the process replaces itself without `stop`. It closes the client ports, and then
+   * flushes the audit log.
+   */
+  prepareRestart(graceMs: number): Promise<void>;
   /** Transfers leadership (by default), finishes in-flight requests and closes all files. */
   stop(transferLeadership?: boolean): Promise<void>;
 }
@@ -185,6 +190,7 @@ async function run(args: Omit<StartArgs, 'onCopyReady'>): Promise<RunningMember>
     },
     serveProbe: (request, responder) => ports.serveProbe(request, responder),
     closeToClients: (graceMs) => ports.closeToClients(graceMs),
+    prepareRestart: (graceMs) => ports.closeToClients(graceMs).finally(() => audit?.close()),
     stop: (transferLeadership) => (stopping ??= stop(transferLeadership)),
   };
 

@@ -205,3 +205,25 @@ test('a blocking log that cannot be reopened fails requests and readiness, until
     await cluster.stop();
   }
 });
+
+test('the restart of an in-place restore loses no record', { timeout: 120_000 }, async () => {
+  const cluster = await startCluster({ flags: ['--audit-log-path', log] });
+  try {
+    const endpoints = ['--endpoints', cluster.member(0).clientUrl];
+    const backups = join(dir, 'backups');
+    expect((await runBinnacle(['backup', 'run', backups, ...endpoints])).code).toBe(0);
+    const restore = ['restore', '--from', backups, '--in-place', '--yes', 'binnacle'];
+    expect((await runBinnacle([...restore, ...endpoints])).code).toBe(0);
+
+    const events = () => records().flatMap(({ event }) => event ?? []);
+    await eventually('the second start', () => events().lastIndexOf('start') > 0);
+    expect(events().filter((one) => /^(start|stop)$/.test(one))).toEqual([
+      'start',
+      'stop',
+      'start',
+    ]);
+    expect(readFileSync(log, 'utf8')).toMatch(/"asked":"POST \/binnacle\/restore\/\d+\/commit"/);
+  } finally {
+    await cluster.stop();
+  }
+});

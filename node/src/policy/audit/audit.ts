@@ -55,6 +55,7 @@ export class Audit {
   private readonly policyFile: PolicyFile | undefined;
   private readonly policy: Policy;
   private readonly callers = new Callers();
+  private closing: Promise<void> | undefined;
 
   private constructor(
     { config, member }: AuditDeps,
@@ -147,8 +148,12 @@ export class Audit {
     return recordedRoutes(routes, this.records, () => this.currentPolicy);
   }
 
-  /** Flushes the remaining records. */
-  async close(): Promise<void> {
+  /** Flushes the remaining records. It can be called more than once. */
+  close(): Promise<void> {
+    return (this.closing ??= this.recordStop());
+  }
+
+  private async recordStop(): Promise<void> {
     this.records.event('stop');
     this.policyFile?.close();
     await this.writer.close(CLOSE_MS);
