@@ -685,6 +685,11 @@ export interface BackupArgs {
   /** Client-side encryption. */
   encryption?: EncryptionArgs;
   /**
+   * Compress new backups, before any encryption. Binnacle 0.7 and earlier cannot restore a
+   * compressed backup. Default: none.
+   */
+  compression?: Input<Compression>;
+  /**
    * Verify each backup by restoring it into a temporary member and comparing it with the
    * source. Default: true.
    */
@@ -851,6 +856,13 @@ export interface EncryptionArgs {
    */
   keyFile?: Input<string>;
 }
+
+/**
+ * Compress new backups, before any encryption. Binnacle 0.7 and earlier cannot restore a
+ * compressed backup.
+ */
+export const Compression = { none: 'none', zstd: 'zstd' } as const;
+export type Compression = (typeof Compression)[keyof typeof Compression];
 
 /** Resources of the backup Jobs, the archiver and the bootstrap pod. */
 export interface BackupResourcesArgs {

@@ -80,11 +80,12 @@ function tlsOf(setup: ClusterSetup): KitTls {
 }
 
 function backupOf({ config, namespace }: ClusterSetup): KitBackup {
-  const { destination, retention, encryption, verify, waitForRestore } = config.backup;
+  const { destination, retention, encryption, compression, verify, waitForRestore } = config.backup;
   return {
     destination: destinationOf(destination, `${namespace}/${config.name}`, BACKUP_VOLUME_PATH),
     retention,
     encryptionKeyFile: keyFileOf(encryption, BACKUP_KEY_DIR),
+    ...(compression !== 'none' && { compression }),
     verify,
     ...(waitForRestore && { waitForRestore }),
     ...(hasOwnBackupClaim(config.backup) && { pruneWhenFull: true }),

@@ -98,6 +98,7 @@
       "retention" $backup.retention
       "encryptionKeyFile" (ternary "/etc/binnacle/backup-key/key" $backup.encryption.keyFile (ne $backup.encryption.secret ""))
       "verify" $backup.verify }}
+{{- if ne $backup.compression "none" }}{{ $_ := set $kit "compression" $backup.compression }}{{ end }}
 {{- if $backup.waitForRestore }}{{ $_ := set $kit "waitForRestore" true }}{{ end }}
 {{- $claimOwner := include "binnacle.backupClaimOwner" . }}
 {{- if $claimOwner }}{{ $_ := set $kit "pruneWhenFull" true }}{{ end }}

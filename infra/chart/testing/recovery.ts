@@ -44,7 +44,7 @@ export const RECOVERY: readonly ClusterConfigInput[] = [
     placement: { tolerations: [{ key: 'dedicated', operator: 'Exists' }] },
   },
   {
-    backup: { ...toS3, verify: false, encryption: { secret: 'own-key' } },
+    backup: { ...toS3, verify: false, encryption: { secret: 'own-key' }, compression: 'zstd' },
     bootstrap: {
       from: {
         destination: {

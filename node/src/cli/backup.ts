@@ -29,11 +29,13 @@ import { printBackups, printCatalog } from './backup/list.ts';
 import { withLocalBackups } from './backup/local-defaults.ts';
 import {
   CLUSTER_FLAGS,
+  COMPRESSION,
   KEY_FILE,
   RETENTION_FLAGS,
   accessOf,
   choiceFlags,
   choiceOf,
+  compressionOf,
   destinationArgument,
   destinationOf,
   keyOf,
@@ -56,6 +58,7 @@ const DESTINATION = '[destination]';
 
 const RUN_FLAGS = [
   KEY_FILE,
+  COMPRESSION,
   ...RETENTION_FLAGS,
   boolFlag('skip-verify', 'Do not verify the backup by restoring it into a temporary member.'),
   boolFlag('force', 'Copy the database even if the last copies failed a short time ago.'),
@@ -78,6 +81,7 @@ const COMMANDS: readonly Command[] = [
     ],
     flags: [
       KEY_FILE,
+      COMPRESSION,
       textFlag(
         'snapshot-file',
         '',
@@ -213,6 +217,7 @@ async function runSave(given: string, flags: Flags): Promise<void> {
   const kit = await kitFile();
   const access = await accessOf(flags, kit);
   const key = await keyOf(flags, kit);
+  const compression = compressionOf(flags, kit);
   using destination = await openWatched(destinationOf(given, kit));
   const file = flags.text('snapshot-file');
   const reserve = async (databaseBytes: number): Promise<void> => {
@@ -229,8 +234,8 @@ async function runSave(given: string, flags: Flags): Promise<void> {
     await reserve(file === '-' ? flags.number('snapshot-bytes') : statSync(file).size);
   const saved =
     file === ''
-      ? await save(access, destination, { reason: 'manual', key, note, reserve })
-      : await importSnapshot(contentOf(file), access, destination, { key, note });
+      ? await save(access, destination, { reason: 'manual', key, compression, note, reserve })
+      : await importSnapshot(contentOf(file), access, destination, { key, compression, note });
   printBackups(flags, [saved]);
 }
 
@@ -252,6 +257,7 @@ async function runSchedule(given: string, flags: Flags, accepts = false): Promis
       openDestination: () => openWatched(url),
       destinationLabel: url,
       readKey: () => keyOf(flags, kit),
+      compression: compressionOf(flags, kit),
       retention: retentionOf(flags, kit),
       verify: !flags.bool('skip-verify') && kit?.backup?.verify !== false,
       accepts,

@@ -103,10 +103,11 @@ export const LOCAL: Program = {
 export async function localBackups(directory: string) {
   const paths = new Paths(directory);
   const config = parseLocalConfig(await readTextFile(paths.configFile, 'configuration'));
-  const { retention, verify } = config.backup;
+  const { retention, compression, verify } = config.backup;
   const flags = {
     keep: `${retention.count}`,
     'keep-days': `${retention.days}`,
+    compression,
     'skip-verify': `${!verify}`,
     'status-file': join(paths.root, 'backup-status.json'),
   };

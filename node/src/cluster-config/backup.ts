@@ -111,6 +111,11 @@ export const backup = section({
   archive: archive.prefault({}).describe('Settings for continuous: true.'),
   retention: retention.prefault({}).describe('Retention policy.'),
   encryption: encryption.prefault({}).describe('Client-side encryption.'),
+  compression: choice('Compression', ['none', 'zstd'])
+    .default('none')
+    .describe(
+      'Compress new backups, before any encryption. Binnacle 0.7 and earlier cannot restore a compressed backup.',
+    ),
   verify: flag()
     .meta(structural)
     .default(true)

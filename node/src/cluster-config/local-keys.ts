@@ -27,6 +27,7 @@ export const LOCAL_KEYS: Readonly<Record<string, string>> = {
   'backup.archive': 'The archiver restarts',
   'backup.destination': LOCATION,
   'backup.encryption': LOCATION,
+  'backup.compression': LOCATION,
   'backup.retention': BACKUPS,
   'backup.verify': BACKUPS,
   bootstrap: 'Used at a start when no member has data',

@@ -75,6 +75,7 @@ export const NO_EFFECT: readonly Rule[] = [
     'destination',
     'retention',
     'encryption',
+    'compression',
     'verify',
     'maxAgeHours',
   ),

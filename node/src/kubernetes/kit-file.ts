@@ -88,6 +88,8 @@ const backup = z.object({
   retention: z.object({ count: integerFrom(0), days: integerFrom(0) }),
   /** '' disables client-side encryption. */
   encryptionKeyFile: z.string(),
+  /** Absent if backups are not compressed. */
+  compression: z.enum(['none', 'zstd']).exactOptional(),
   verify: z.boolean(),
   /** A new installation serves no clients until a backup is restored. */
   waitForRestore: z.boolean().exactOptional(),

@@ -53,6 +53,17 @@ export const KEY_FILE = repeatableFlag(
   'File with 32-byte AES-256-GCM keys: raw, or one per line in hex or base64. May be repeated. The last key encrypts; all decrypt.',
 );
 
+const COMPRESSIONS = ['none', 'zstd'] as const;
+
+export const COMPRESSION: FlagSpec = {
+  ...textFlag(
+    'compression',
+    'none',
+    'Compression of new backups: none or zstd. Defaults to backup.compression where that is configured.',
+  ),
+  choices: COMPRESSIONS,
+};
+
 export const RETENTION_FLAGS: readonly FlagSpec[] = [
   intFlag('keep', '28', 'Number of most recent backups to keep regardless of age.'),
   intFlag(
@@ -165,6 +176,15 @@ export async function keyOf(
   const local = flags.isGiven(KEY_FILE.name) ? '' : flags.text(KEY_FILE.name);
   const [path = kit?.backup?.encryptionKeyFile ?? nodeBackup()?.keyFile ?? local, ...more] = given;
   return path === '' ? undefined : readKeyFile(path, ...more);
+}
+
+/**
+ * The flag overrides the kit's job file. `withLocalBackups` sets its default for a local cluster.
+ * @throws InvalidFlagError
+ */
+export function compressionOf(flags: Flags, kit: KitFile | undefined): 'none' | 'zstd' {
+  const configured = flags.isGiven(COMPRESSION.name) ? undefined : kit?.backup?.compression;
+  return configured ?? flags.choice(COMPRESSION.name, COMPRESSIONS);
 }
 
 /** Flags override the kit's job file. */
