@@ -19,10 +19,10 @@ import (
 type result struct {
 	Operations int     `json:"operations"`
 	Seconds    float64 `json:"seconds"`
-	P50Ms      float64 `json:"p50Ms"`
-	P99Ms      float64 `json:"p99Ms"`
-	P999Ms     float64 `json:"p999Ms"`
-	MaxMs      float64 `json:"maxMs"`
+	P50Ms      float64 `json:"p50Ms,omitempty"`
+	P99Ms      float64 `json:"p99Ms,omitempty"`
+	P999Ms     float64 `json:"p999Ms,omitempty"`
+	MaxMs      float64 `json:"maxMs,omitempty"`
 	// What this process used between ready and the end: the generator's share of the machine.
 	GeneratorCPUUs float64            `json:"generatorCpuUs,omitempty"`
 	Extra          map[string]float64 `json:"extra,omitempty"`

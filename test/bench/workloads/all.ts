@@ -5,6 +5,7 @@ import { failureWorkloads } from '../failures/all.ts';
 import { growthWorkloads } from '../growth/all.ts';
 import { largeWorkloads } from '../large/all.ts';
 import { specialWorkloads } from '../special/all.ts';
+import { bulkWorkloads } from './bulk.ts';
 import { connectWorkloads } from './connect.ts';
 import { footprintWorkloads } from './footprint.ts';
 import { kvWorkloads } from './kv.ts';
@@ -19,6 +20,7 @@ export function allWorkloads(): Workload[] {
     ...kvWorkloads(),
     ...watchWorkloads(),
     ...leaseWorkloads(),
+    ...bulkWorkloads(),
     ...controlPlaneWorkloads(),
     ...apiServerStartWorkloads(),
     ...failureWorkloads(),
