@@ -122,7 +122,10 @@ test('pruning deletes expired backups and old orphaned data', async () => {
 });
 
 test.each([
-  ['format is 2, but must be 1', { format: 2 }],
+  ['format is 3, but must be 1 or 2', { format: 3 }],
+  ['format 2 does not match compression none', { format: 2 }],
+  ['format 1 does not match compression zstd', { compression: 'zstd' }],
+  ['compression is "xz"', { format: 2, compression: 'xz' }],
   ['newestRevision is "x", but must be a number', { newestRevision: 'x' }],
   ['savedAt is 5, but must be a string', { savedAt: 5 }],
   ['verified is missing', { verified: undefined }],

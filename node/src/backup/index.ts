@@ -4,6 +4,7 @@ export { concurrentHistories } from './archive/history.ts';
 export { withKeys, type Timeline } from './archive/timeline.ts';
 export { bootstrapMarker, listMarkers } from './bootstrap-markers.ts';
 export { choose, loadCatalog, type Catalog, type Choice } from './catalog.ts';
+export { COMPRESSIONS, type Compression } from './compression.ts';
 export type { Destination } from './destinations/destination.ts';
 export { openDestination } from './destinations/open-destination.ts';
 export { kitDestination } from './destinations/urls.ts';

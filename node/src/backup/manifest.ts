@@ -8,14 +8,16 @@ import type { BaseLink } from './archive/base-link.ts';
 import { BackupError } from './errors.ts';
 import type { Owner } from './owner.ts';
 
-const FORMAT = 1;
 const SUFFIX = '.json';
 /**
  * etcd's snapshot format (the database followed by its SHA-256), which `etcdutl snapshot status`
  * can read directly.
  */
 const PLAIN_SUFFIX = '.snapshot';
-const SEALED_SUFFIX = '.snapshot.sealed';
+/** Older versions do not know this suffix, so they never take the object for an orphan. */
+const COMPRESSED_SUFFIX = '.snapshot.zst';
+const SEALED = '.sealed';
+const DATA_SUFFIXES = [PLAIN_SUFFIX, COMPRESSED_SUFFIX].flatMap((one) => [one, one + SEALED]);
 const NAME = /^\d{8}T\d{6}Z-[0-9a-f]{6}$/;
 const AMENDMENT = /^(.+)\.json\.([1-9]\d{0,14})$/;
 
@@ -55,7 +57,8 @@ export interface RestoreLink {
 }
 
 export interface Manifest {
-  readonly format: 1;
+  /** 2 only if it is compressed, so that version 0.7 can read every other backup. */
+  readonly format: 1 | 2;
   /** The start time in UTC and a random suffix, for example `20261121T071825Z-7f3a01`. */
   readonly name: string;
   readonly savedAt: string;
@@ -74,8 +77,10 @@ export interface Manifest {
   readonly newestRevision: number;
   /** The object as stored at the destination. */
   readonly data: { readonly object: string; readonly bytes: number; readonly sha256: string };
-  /** The snapshot before encryption. */
+  /** The snapshot before compression and encryption. */
   readonly snapshot: { readonly bytes: number; readonly sha256: string };
+  /** Applied before encryption. */
+  readonly compression?: 'zstd';
   /** `keyId` identifies the key without revealing it. */
   readonly encryption: null | { readonly kind: 'AES-256-GCM-chunked'; readonly keyId: string };
   readonly storageVersion: string;
@@ -135,8 +140,8 @@ export function objectsOf({ name, data, amendments = [] }: Manifest): string[] {
   ];
 }
 
-export function dataObject(name: string, sealed: boolean): string {
-  return `${name}${sealed ? SEALED_SUFFIX : PLAIN_SUFFIX}`;
+export function dataObject(name: string, sealed: boolean, compressed = false): string {
+  return `${name}${compressed ? COMPRESSED_SUFFIX : PLAIN_SUFFIX}${sealed ? SEALED : ''}`;
 }
 
 /** Returns the backup that an object belongs to, or undefined for an unrelated object. */
@@ -145,7 +150,7 @@ export function backupOf(
 ): { name: string; isManifest: boolean; amendment?: number } | undefined {
   const [, amended = '', number] = AMENDMENT.exec(object) ?? [];
   if (NAME.test(amended)) return { name: amended, isManifest: false, amendment: Number(number) };
-  for (const suffix of [SEALED_SUFFIX, PLAIN_SUFFIX, SUFFIX]) {
+  for (const suffix of [...DATA_SUFFIXES, SUFFIX]) {
     if (!object.endsWith(suffix)) continue;
     const name = object.slice(0, -suffix.length);
     if (NAME.test(name)) return { name, isManifest: suffix === SUFFIX };
@@ -162,7 +167,7 @@ const mark = { revision: z.int(), compactRevision: z.int(), hash: z.int(), keys:
 
 /** The fields that select, protect and restore a backup. The others are only shown or copied. */
 const essentials = z.object({
-  format: z.literal(FORMAT),
+  format: z.literal([1, 2]),
   name: z.string(),
   savedAt: z.string(),
   cluster: z.object({ name: z.string(), id: z.string() }),
@@ -170,6 +175,7 @@ const essentials = z.object({
   newestRevision: z.int(),
   data: z.object({ object: z.string(), ...stored }),
   snapshot: z.object(stored),
+  compression: z.literal('zstd').optional(),
   encryption: z.object({ keyId: z.string() }).nullable(),
   verified: z.object({ at: z.string() }).nullable(),
   failed: z.object({ reason: z.string() }).nullable(),
@@ -188,7 +194,9 @@ export function parseManifest(text: string, object: string): Manifest {
     throw damaged(messageOf(error));
   }
   const manifest = JSON.parse(text) as Manifest; // just checked
-  const { name, data } = manifest;
+  const { name, data, format, compression } = manifest;
+  if ((format === 2) !== (compression !== undefined))
+    throw damaged(`format ${format} does not match compression ${compression ?? 'none'}`);
   // The data is stored next to its manifest. An edited name must not point to another object.
   if (backupOf(data.object)?.name !== name || backupOf(object)?.name !== name)
     throw damaged('belongs to another object');

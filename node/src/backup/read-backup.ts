@@ -1,9 +1,10 @@
-// Reads a backup from its destination: resumes interrupted downloads, decrypts, and checks the data
-// against the manifest.
+// Reads a backup from its destination: resumes interrupted downloads, decrypts, decompresses, and
+// checks the data against the manifest.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '../base/index.ts';
 import { DigestedStream } from '../platform/index.ts';
 import type { SnapshotStream } from '../server/index.ts';
+import { decompress } from './compression.ts';
 import type { Destination } from './destinations/destination.ts';
 import { decryptionKey, open, type SealingKey } from './encryption.ts';
 import { BackupError, isBackupError } from './errors.ts';
@@ -14,7 +15,10 @@ import type { Receipt } from './receipt.ts';
 const MAX_FAILURES = 6;
 const FIRST_PAUSE_MS = 100;
 
-export type StoredSnapshot = Pick<Manifest, 'name' | 'data' | 'snapshot' | 'encryption'>;
+export type StoredSnapshot = Pick<
+  Manifest,
+  'name' | 'data' | 'snapshot' | 'compression' | 'encryption'
+>;
 
 /**
  * Streams a backup's snapshot in etcd's format.
@@ -27,7 +31,7 @@ export function readSnapshot(
   key: SealingKey | undefined,
   firstPauseMs = FIRST_PAUSE_MS,
 ): DigestedStream {
-  const { data, snapshot, encryption, name } = manifest;
+  const { data, snapshot } = manifest;
   const check = (): void => {
     if (stored.bytes !== data.bytes || stored.sha256 !== data.sha256) {
       throw new BackupError(
@@ -38,35 +42,48 @@ export function readSnapshot(
     if (plain.sha256 !== snapshot.sha256) {
       throw new BackupError(
         'Damaged',
-        `the decrypted content of ${data.object} does not match its manifest`,
+        `the decoded content of ${data.object} does not match its manifest`,
       );
     }
   };
-  async function* decrypted(keyId: string): AsyncGenerator<Uint8Array, void, undefined> {
-    yield* open(stored, decryptionKey(key, keyId, name), name);
-  }
   const content = readResuming(destination, data.object, data.bytes, firstPauseMs);
-  const stored = new DigestedStream(content, encryption === null ? check : undefined);
-  const plain =
-    encryption === null ? stored : new DigestedStream(decrypted(encryption.keyId), check);
+  const stored = new DigestedStream(content, isEncoded(manifest) ? undefined : check);
+  const plain = isEncoded(manifest)
+    ? new DigestedStream(decoded(stored, manifest, key), check)
+    : stored;
   return plain;
 }
 
 /** Like `readSnapshot`, for a backup that this process has saved with `receipt`. */
 export function readBack(
   destination: Destination,
-  { data, encryption, name }: StoredSnapshot,
+  manifest: StoredSnapshot,
   key: SealingKey | undefined,
   receipt: Receipt,
 ): SnapshotStream {
+  const { data, name } = manifest;
   const stored = receipt.confirm(
     data.object,
     readResuming(destination, data.object, data.bytes, FIRST_PAUSE_MS),
   );
-  const plain = encryption
-    ? receipt.confirm(name, open(stored, decryptionKey(key, encryption.keyId, name), name))
+  const plain = isEncoded(manifest)
+    ? receipt.confirm(name, decoded(stored, manifest, key))
     : stored;
   return Object.assign(plain, { isConfirmed: true });
+}
+
+const isEncoded = ({ compression, encryption }: StoredSnapshot): boolean =>
+  compression !== undefined || encryption !== null;
+
+async function* decoded(
+  stored: AsyncIterable<Uint8Array>,
+  { name, data, snapshot, compression, encryption }: StoredSnapshot,
+  key: SealingKey | undefined,
+): AsyncGenerator<Uint8Array, void, undefined> {
+  const opened = encryption
+    ? open(stored, decryptionKey(key, encryption.keyId, name), name)
+    : stored;
+  yield* compression ? decompress(opened, snapshot.bytes, data.object) : opened;
 }
 
 /** Streams an object, resuming at the same offset when the connection breaks. */

@@ -3,6 +3,7 @@
 import { messageOf } from '../base/index.ts';
 import type { ClusterAccess } from '../cluster-access/access.ts';
 import { loadCatalog } from './catalog.ts';
+import type { Compression } from './compression.ts';
 import { copyDelay } from './copy-backoff.ts';
 import type { Destination } from './destinations/destination.ts';
 import type { SealingKey } from './encryption.ts';
@@ -24,6 +25,8 @@ export interface RunOptions {
   readonly openDestination: () => Promise<Destination>;
   readonly destinationLabel: string;
   readonly readKey: () => Promise<SealingKey | undefined>;
+  /** The default is none. */
+  readonly compression?: Compression | undefined;
   readonly retention: Retention;
   /** If false, backups are not verified. */
   readonly verify: boolean;
@@ -107,6 +110,7 @@ async function work(
   const receipt = new Receipt();
   let backup = await save(access, destination, {
     reason: 'scheduled',
+    compression: options.compression,
     key,
     note,
     reserve,

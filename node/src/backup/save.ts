@@ -6,6 +6,7 @@ import { openClient, type ClusterAccess } from '../cluster-access/access.ts';
 import { BULK_CHANNEL } from '../client/options.ts';
 import { DigestedStream } from '../platform/index.ts';
 import { renewMarkers } from './bootstrap-markers.ts';
+import { compress, type Compression } from './compression.ts';
 import { isStored, type Destination } from './destinations/destination.ts';
 import { seal, type SealingKey } from './encryption.ts';
 import { BackupError, ImmutableError, isBackupError, unlessImmutable } from './errors.ts';
@@ -41,6 +42,8 @@ export interface SaveOptions {
   readonly reason: string;
   readonly restore?: Manifest['restore'];
   readonly marks?: Pick<Manifest, 'isRepair' | 'isManual' | 'prunesWhenFull'>;
+  /** The default is none. */
+  readonly compression?: Compression | undefined;
   /** Encrypts the data before it leaves this process. */
   readonly key?: SealingKey | undefined;
   readonly note?: (line: string) => void;
@@ -81,7 +84,7 @@ export async function save(
       const other = chooseMember(members, new Set([...failed, member.id]));
       // Waiting for the only source is better than failing.
       const givesUp = async () => other?.isStalled === false && isStalled(member.endpoint, access);
-      const how = { ...options, now: new Date(), expectedBytes: member.status.dbSize };
+      const how = { ...options, now: new Date(), snapshotBytes: member.status.dbSize };
       const pinned = await unlessStalled(pinnedSnapshot(client, member), givesUp);
       const stored = await upload(pinned.bytes, destination, how).finally(() => pinned.cancel());
       const copied = { ...stored, content: pinned.content, newestRevision: pinned.newestRevision };
@@ -126,8 +129,9 @@ export async function importSnapshot(
   options: Omit<SaveOptions, 'reason'>,
 ): Promise<Manifest> {
   await destination.prepare();
-  const stored = await upload(snapshot, destination, { key: options.key, now: new Date() });
-  const copy = readSnapshot(destination, stored, options.key);
+  const { key, compression } = options;
+  const stored = await upload(snapshot, destination, { key, compression, now: new Date() });
+  const copy = readSnapshot(destination, stored, key);
   return withTemporaryMember(copy, async ({ client, endpoint }) => {
     const [member] = await surveyMembers(client);
     const content = await contentMark(client, endpoint);
@@ -141,25 +145,28 @@ export async function importSnapshot(
   });
 }
 
+interface UploadOptions extends Pick<SaveOptions, 'key' | 'compression' | 'receipt'> {
+  readonly now: Date;
+  /** An estimate, for progress reporting. */
+  readonly snapshotBytes?: number;
+}
+
 async function upload(
   snapshot: AsyncIterable<Uint8Array>,
   destination: Destination,
-  {
-    key,
-    receipt,
-    now,
-    expectedBytes,
-  }: Pick<SaveOptions, 'key' | 'receipt'> & { now: Date; expectedBytes?: number },
+  { key, compression, receipt, now, snapshotBytes }: UploadOptions,
 ): Promise<StoredSnapshot & Pick<Manifest, 'savedAt'>> {
   const name = newBackupName(now);
-  const object = dataObject(name, key !== undefined);
+  const isCompressed = compression === 'zstd';
+  const object = dataObject(name, key !== undefined, isCompressed);
   const plain = new DigestedStream(snapshot, () => {
     if (!plain.endsWithOwnDigest) throw new Error('the snapshot does not match its checksum');
   });
-  const stored =
-    key === undefined
-      ? plain
-      : new DigestedStream(seal(receipt?.record(name, plain) ?? plain, key, name));
+  let encoded = receipt?.record(name, plain) ?? plain;
+  if (isCompressed) encoded = compress(encoded);
+  if (key !== undefined) encoded = seal(encoded, key, name);
+  const stored = isCompressed || key !== undefined ? new DigestedStream(encoded) : plain;
+  const expectedBytes = isCompressed ? undefined : snapshotBytes;
   await destination
     .write(object, receipt?.record(object, stored) ?? stored, expectedBytes)
     .catch(async (error: unknown) => {
@@ -172,6 +179,7 @@ async function upload(
     savedAt: now.toISOString(),
     data: { object, bytes: stored.bytes, sha256: stored.sha256 },
     snapshot: { bytes: plain.bytes, sha256: plain.sha256 },
+    ...(isCompressed && { compression }),
     encryption: key === undefined ? null : { kind: 'AES-256-GCM-chunked', keyId: key.id },
   };
 }
@@ -186,7 +194,7 @@ async function publish(
   const failure = await renewMarkers(destination, copied.name);
   if (failure !== undefined) note?.(`cannot renew the bootstrap markers: ${failure.message}`);
   const manifest: Manifest = {
-    format: 1,
+    format: copied.compression === undefined ? 1 : 2,
     ...copied,
     cluster: {
       name: access.name,

@@ -7,6 +7,7 @@ import type { Destination } from '../destinations/destination.ts';
 import type { SealingKey } from '../encryption.ts';
 import { serviceOf } from '../destinations/urls.ts';
 import { loadCatalog } from '../catalog.ts';
+import type { Compression } from '../compression.ts';
 import { copyDelay } from '../copy-backoff.ts';
 import { BackupError } from '../errors.ts';
 import { Receipt } from '../receipt.ts';
@@ -31,6 +32,8 @@ export interface ArchiverOptions {
   readonly access: () => Promise<ClusterAccess>;
   readonly destination: Destination;
   readonly readKey: () => Promise<SealingKey | undefined>;
+  /** Of base backups. The default is none. */
+  readonly compression?: Compression | undefined;
   readonly settings: Omit<ArchiveSettings, 'mergeCount'>;
   readonly verifies: boolean;
   /** Where verified base backups are recorded. */
@@ -99,6 +102,7 @@ async function withArchiver<T>(
       receipt = new Receipt();
       return save(access, destination, {
         reason: 'archive',
+        compression: options.compression,
         key: await key(),
         memberIds,
         marks,
