@@ -122,7 +122,7 @@ test('pruning deletes expired backups and old orphaned data', async () => {
 });
 
 test.each([
-  ['format is 3, but must be 1 or 2', { format: 3 }],
+  ['format is 3, but must be one of 1, 2', { format: 3 }],
   ['format 2 does not match compression none', { format: 2 }],
   ['format 1 does not match compression zstd', { compression: 'zstd' }],
   ['compression is "xz"', { format: 2, compression: 'xz' }],
