@@ -358,6 +358,86 @@ backup:
   waitForRestore: false
   # Alert after this many hours without a verified backup. Must be longer than the backup interval.
   maxAgeHours: 26
+  # A second destination, with its own backups, status and alert. Applies only to Kubernetes.
+  secondary:
+    # Where secondary backups are stored. Must differ from backup.destination.
+    destination:
+      # Destination type: none (no secondary backups), s3, azure, gcs, volume (an existing claim) or
+      # directory (see path).
+      kind: none
+      # Settings for kind: volume.
+      volume:
+        # Existing PersistentVolumeClaim to use.
+        existingClaim: ""
+      # Settings for kind: s3.
+      s3:
+        # Bucket name.
+        bucket: ""
+        # Object key prefix. Defaults to <namespace>/<name>/. It must be unique per cluster, so set
+        # it if two Kubernetes clusters share a bucket.
+        prefix: ""
+        # URL of an S3-compatible store. Empty uses Amazon S3.
+        endpoint: ""
+        # Bucket region.
+        region: us-east-1
+        # Use path-style URLs instead of virtual-hosted-style URLs.
+        forcePathStyle: true
+        # Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Empty uses the credentials that
+        # the platform provides to the pod.
+        credentialsSecret: ""
+        # Server-side encryption. One of none, AES256, aws:kms.
+        serverSideEncryption: none
+        # KMS key ID for aws:kms. Empty uses the default key of the bucket or the AWS managed key.
+        kmsKeyId: ""
+      # Settings for kind: azure.
+      azure:
+        # Storage account name.
+        account: ""
+        # Container name.
+        container: ""
+        # Object key prefix. Defaults to <namespace>/<name>/. It must be unique per cluster, so set
+        # it if two Kubernetes clusters share a bucket.
+        prefix: ""
+        # URL of the account's Blob service. Empty uses the public Azure cloud.
+        endpoint: ""
+        # Secret with AZURE_STORAGE_KEY, or AZURE_STORAGE_SAS_TOKEN, or AZURE_TENANT_ID,
+        # AZURE_CLIENT_ID and AZURE_CLIENT_SECRET. Empty uses workload identity.
+        credentialsSecret: ""
+      # Settings for kind: gcs.
+      gcs:
+        # Bucket name.
+        bucket: ""
+        # Object key prefix. Defaults to <namespace>/<name>/. It must be unique per cluster, so set
+        # it if two Kubernetes clusters share a bucket.
+        prefix: ""
+        # URL of a private or regional endpoint. Empty uses storage.googleapis.com.
+        endpoint: ""
+        # Secret whose "key.json" entry holds a service account key. Empty uses workload identity.
+        credentialsSecret: ""
+      # Path for kind: directory. It is relative to cluster.yaml or, on Kubernetes, under one of
+      # extraVolumeMounts.
+      path: ""
+    # Schedule of secondary backups in cron format (UTC).
+    schedule: 30 3 * * *
+    # Retention policy of secondary backups.
+    retention:
+      # Number of most recent backups to keep, regardless of age.
+      count: 28
+      # Number of days to keep every backup, regardless of count.
+      days: 7
+    # Client-side encryption of secondary backups.
+    encryption:
+      # Secret whose "key" entry holds the encryption keys, one per line. If this and keyFile are
+      # empty, backup.encryption applies.
+      secret: ""
+      # Key file to use instead of a Secret. The path is relative to cluster.yaml or, on Kubernetes,
+      # under one of extraVolumeMounts.
+      keyFile: ""
+    # Compression of secondary backups. inherit uses backup.compression. One of inherit, none, zstd.
+    compression: inherit
+    # Alert after this many hours without a verified secondary backup. Must be longer than their
+    # interval.
+    maxAgeHours: 50
 
 # How a cluster without data starts.
 bootstrap:

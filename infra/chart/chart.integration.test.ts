@@ -16,6 +16,7 @@ import { chartDefaults, generatedFiles } from './generated.ts';
 import {
   CHART,
   helm,
+  NAMESPACE,
   needsHelm,
   notes,
   validationError,
@@ -53,7 +54,7 @@ describe.concurrent('invalid values', () => {
     'are rejected with the configuration’s message: %j',
     async ([values], test) => {
       needsHelm(test);
-      const issues = checkKubernetesConfig(values).error?.issues ?? [];
+      const issues = checkKubernetesConfig(values, NAMESPACE).error?.issues ?? [];
       expect(issues).not.toEqual([]);
       const said = await validationError(values);
       for (const { path, message } of issues)

@@ -29,6 +29,8 @@ const ALERT_PLACEHOLDERS = {
   members: '%MEMBERS%',
   backupHours: '%BACKUP_HOURS%',
   backupSeconds: '%BACKUP_SECONDS%',
+  secondaryHours: '%SECONDARY_HOURS%',
+  secondarySeconds: '%SECONDARY_SECONDS%',
   certificateSeconds: '%CERTIFICATE_SECONDS%',
 };
 

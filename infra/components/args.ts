@@ -706,6 +706,8 @@ export interface BackupArgs {
    * interval. Default: 26.
    */
   maxAgeHours?: Input<number>;
+  /** A second destination, with its own backups, status and alert. Applies only to Kubernetes. */
+  secondary?: SecondaryArgs;
 }
 
 /** Where backups are stored. */
@@ -878,6 +880,85 @@ export interface BackupResourcesArgs {
    */
   limits?: Input<{ [key: string]: Input<string> }>;
 }
+
+/** A second destination, with its own backups, status and alert. Applies only to Kubernetes. */
+export interface SecondaryArgs {
+  /** Where secondary backups are stored. Must differ from backup.destination. */
+  destination?: SecondaryDestinationArgs;
+  /** Schedule of secondary backups in cron format (UTC). Default: 30 3 * * *. */
+  schedule?: Input<string>;
+  /** Retention policy of secondary backups. */
+  retention?: RetentionArgs;
+  /** Client-side encryption of secondary backups. */
+  encryption?: SecondaryEncryptionArgs;
+  /** Compression of secondary backups. inherit uses backup.compression. Default: inherit. */
+  compression?: Input<SecondaryCompression>;
+  /**
+   * Alert after this many hours without a verified secondary backup. Must be longer than their
+   * interval. Default: 50.
+   */
+  maxAgeHours?: Input<number>;
+}
+
+/** Where secondary backups are stored. Must differ from backup.destination. */
+export interface SecondaryDestinationArgs {
+  /**
+   * Destination type: none (no secondary backups), s3, azure, gcs, volume (an existing claim)
+   * or directory (see path). Default: none.
+   */
+  kind?: SecondaryKind;
+  /** Settings for kind: volume. */
+  volume?: SecondaryVolumeArgs;
+  /** Settings for kind: s3. */
+  s3?: S3Args;
+  /** Settings for kind: azure. */
+  azure?: AzureArgs;
+  /** Settings for kind: gcs. */
+  gcs?: GcsArgs;
+  /**
+   * Path for kind: directory. It is relative to cluster.yaml or, on Kubernetes, under one of
+   * extraVolumeMounts.
+   */
+  path?: Input<string>;
+}
+
+/**
+ * Destination type: none (no secondary backups), s3, azure, gcs, volume (an existing claim) or
+ * directory (see path).
+ */
+export const SecondaryKind = {
+  none: 'none',
+  volume: 'volume',
+  s3: 's3',
+  azure: 'azure',
+  gcs: 'gcs',
+  directory: 'directory',
+} as const;
+export type SecondaryKind = (typeof SecondaryKind)[keyof typeof SecondaryKind];
+
+/** Settings for kind: volume. */
+export interface SecondaryVolumeArgs {
+  /** Existing PersistentVolumeClaim to use. */
+  existingClaim?: string;
+}
+
+/** Client-side encryption of secondary backups. */
+export interface SecondaryEncryptionArgs {
+  /**
+   * Secret whose "key" entry holds the encryption keys, one per line. If this and keyFile are
+   * empty, backup.encryption applies.
+   */
+  secret?: Input<string>;
+  /**
+   * Key file to use instead of a Secret. The path is relative to cluster.yaml or, on
+   * Kubernetes, under one of extraVolumeMounts.
+   */
+  keyFile?: Input<string>;
+}
+
+/** Compression of secondary backups. inherit uses backup.compression. */
+export const SecondaryCompression = { inherit: 'inherit', none: 'none', zstd: 'zstd' } as const;
+export type SecondaryCompression = (typeof SecondaryCompression)[keyof typeof SecondaryCompression];
 
 /** How a cluster without data starts. */
 export interface BootstrapArgs {

@@ -1,8 +1,9 @@
 // The Backup component.
 import k8s from '@pulumi/kubernetes';
 import * as pulumi from '@pulumi/pulumi';
+import { hasSecondary } from '../../node/src/cluster-config/secondary.ts';
 import { backupAccess } from '../objects/access.ts';
-import { backupBindingJob, backupClaim, backupCronJob } from '../objects/jobs.ts';
+import { backupBindingJob, backupClaim, backupCronJob, secondaryCronJob } from '../objects/jobs.ts';
 import { hasBootstrap, hasOwnBackupClaim } from '../objects/kit-json.ts';
 import { namesOf } from '../objects/names.ts';
 import { destinationPolicy, hasEgressPolicies } from '../objects/network-policy.ts';
@@ -99,6 +100,8 @@ function declareBackups(name: string, settings: Settings, parent: pulumi.Resourc
   const opts = { parent, dependsOn: needed, ...DELETE_FIRST };
   if (config.backup.enabled)
     new k8s.batch.v1.CronJob(`${name}-cron-job-backup`, from(backupCronJob), opts);
+  if (hasSecondary(config.backup))
+    new k8s.batch.v1.CronJob(`${name}-cron-job-secondary`, from(secondaryCronJob), opts);
   // These pods wait for the members, and the bootstrap Deployment scales itself to zero.
   if (config.backup.enabled && config.backup.continuous)
     new k8s.apps.v1.Deployment(

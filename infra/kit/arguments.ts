@@ -3,7 +3,7 @@ import { basename, extname } from 'node:path';
 import { rejectFlags } from '../../node/src/terminal/arguments.ts';
 import { UsageError } from '../../node/src/terminal/errors.ts';
 import { textFlag, type FlagSpec, type Flags } from '../../node/src/terminal/flags.ts';
-import { TIMELINE, backupCommandsOf } from '../../node/src/kubectl/backup-commands.ts';
+import { SECONDARY, TIMELINE, backupCommandsOf } from '../../node/src/kubectl/backup-commands.ts';
 import type { Command, Example, Program } from '../../node/src/terminal/program.ts';
 import type { Task } from '../../node/src/kubectl/task.ts';
 import {
@@ -122,7 +122,8 @@ export function kitProgram(run: (args: Arguments) => Promise<number>): Program {
     parameters: PARAMETERS[name] ?? '',
     examples: EXAMPLES[name as CommandName],
     run: async (words, flags) => {
-      process.exitCode = await run(argumentsOf(name as CommandName, words, flags)); // a key of COMMANDS
+      const own = name === 'backup' ? [SECONDARY] : [];
+      process.exitCode = await run(argumentsOf(name as CommandName, words, flags, own)); // a key of COMMANDS
     },
   }));
   const backupCommands = backupCommandsOf('npm run kit --').map(

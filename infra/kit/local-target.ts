@@ -23,6 +23,10 @@ export async function runLocally(args: Arguments, screen: Screen): Promise<numbe
     throw new Problem(
       `--config applies only to the kind and kubernetes targets; a local cluster uses ./${CONFIG_NAME}`,
     );
+  if (args.options.includes('--secondary'))
+    throw new Problem(
+      '--secondary applies only to the kind and kubernetes targets; a local cluster has one backup destination',
+    );
   switch (args.command) {
     case 'up':
       return binnacle(args, ['up', '--detach'], screen);

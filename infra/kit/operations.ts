@@ -11,6 +11,7 @@ import {
 } from '../../node/src/kubectl/cluster-operations.ts';
 import { settingsFile, setupOf } from './deployment.ts';
 import { isInstalled } from '../../node/src/kubectl/kubectl.ts';
+import { cronJobOf } from '../../node/src/kubectl/task.ts';
 import { kitCommand } from './next.ts';
 import type { Screen } from '../../node/src/kubectl/screen.ts';
 import { kubectlOf, requirePlace } from './place.ts';
@@ -35,8 +36,9 @@ export async function operate(args: Arguments, screen: Screen): Promise<number> 
   if (args.command === 'restore') return restoreOf(target, args, screen);
   const { task, isPlanOnly } = args;
   const what = task === undefined ? 'take a backup' : `run \`binnacle ${task.args.join(' ')}\``;
-  if (isPlanOnly) screen.line(`This would ${what} with a Job from CronJob ${target.name}-backup.`);
-  else if (task === undefined) return makeBackupOf(target, screen);
+  const cronJob = `${target.name}-${cronJobOf(task ?? { args: args.options })}`;
+  if (isPlanOnly) screen.line(`This would ${what} with a Job from CronJob ${cronJob}.`);
+  else if (task === undefined) return makeBackupOf(target, screen, args.options);
   else await runTask(target, task, screen);
   return 0;
 }

@@ -29,6 +29,12 @@ export function summarizeChange(
         ? 'backups: disabled; existing backups are kept'
         : 'backups: the new settings apply from the next backup',
     );
+  if (canonicalJson(before.secondaryBackup) !== canonicalJson(after.secondaryBackup))
+    changes.push(
+      after.secondaryBackup === undefined
+        ? 'secondary backups: disabled; existing backups are kept'
+        : 'secondary backups: the new settings apply from the next backup',
+    );
   return [...changes, ...clientChanges(before.clients ?? [], after.clients ?? [])];
 }
 

@@ -12,7 +12,13 @@ const at = (path: string): string => fileURLToPath(new URL(path, import.meta.url
 const text = (path: string): string => fs.readFileSync(at(path), 'utf8');
 
 const setup: ClusterSetup = {
-  config: clusterSchema.parse({ backup: { enabled: true, continuous: true } }),
+  config: clusterSchema.parse({
+    backup: {
+      enabled: true,
+      continuous: true,
+      secondary: { destination: { kind: 's3', s3: { bucket: 'far' } } },
+    },
+  }),
   namespace: 'shop',
   managedBy: 'Pulumi',
 };

@@ -1,5 +1,6 @@
 // Prometheus alerts. Each has a runbook in docs/alerts. Metric names and labels follow etcd.
 import type { ClusterConfig } from '../../node/src/cluster-config/index.ts';
+import { hasSecondary } from '../../node/src/cluster-config/secondary.ts';
 import { STALE_STATUS_MS } from '../../node/src/kubernetes/reconciler-status.ts';
 import type { AlertRule } from './manifest.ts';
 import type { ClusterSetup } from './types.ts';
@@ -15,7 +16,7 @@ export interface Alert {
   readonly expr: string;
   readonly summary: string;
   /** The alert exists only when this feature is enabled. */
-  readonly needs?: 'tls' | 'backup' | 'archive';
+  readonly needs?: 'tls' | 'backup' | 'secondary' | 'archive';
 }
 
 /** Per-cluster values. Numbers are strings too, so that the chart can pass placeholders. */
@@ -29,6 +30,8 @@ export interface AlertParams {
   readonly members: string;
   readonly backupHours: string;
   readonly backupSeconds: string;
+  readonly secondaryHours: string;
+  readonly secondarySeconds: string;
   /** The remaining certificate lifetime that indicates a failed renewal. */
   readonly certificateSeconds: string;
 }
@@ -208,11 +211,17 @@ function memory(params: AlertParams): Alert[] {
   ];
 }
 
-function maintenance(params: AlertParams): Alert[] {
-  const verified = `max(binnacle_backup_last_verified_timestamp_seconds${selector(params)})`;
+/** @param verified the series with the time of the newest verified backup */
+function backupAge(params: AlertParams, verified: string, windowHours: string): string {
   // Without a verified backup, measure from the earliest process start in the window, so that
   // restarts do not postpone the alert.
-  const begin = `min(min_over_time(process_start_time_seconds${selector(params)}[${params.backupHours}h]))`;
+  const begin = `min(min_over_time(process_start_time_seconds${selector(params)}[${windowHours}h]))`;
+  return `time() - (max(${verified}) or ${begin} or vector(0))`;
+}
+
+function maintenance(params: AlertParams): Alert[] {
+  const verified = `binnacle_backup_last_verified_timestamp_seconds${selector(params)}`;
+  const secondary = `binnacle_backup_secondary_last_verified_timestamp_seconds${selector(params)}`;
   return [
     {
       alert: 'BinnacleCertificateNearExpiry',
@@ -240,8 +249,17 @@ function maintenance(params: AlertParams): Alert[] {
       runbook: 'backup-not-verified',
       severity: 'critical',
       for: '15m',
-      expr: `time() - (${verified} or ${begin} or vector(0)) > ${params.backupSeconds}`,
+      expr: `${backupAge(params, verified, params.backupHours)} > ${params.backupSeconds}`,
       summary: `No backup has been verified in the last ${params.backupHours} hours.`,
+    },
+    {
+      alert: 'BinnacleSecondaryBackupNotVerified',
+      needs: 'secondary',
+      runbook: 'secondary-backup-not-verified',
+      severity: 'warning',
+      for: '15m',
+      expr: `${backupAge(params, secondary, params.secondaryHours)} > ${params.secondarySeconds}`,
+      summary: `No secondary backup has been verified in the last ${params.secondaryHours} hours.`,
     },
   ];
 }
@@ -304,11 +322,14 @@ export function alertsOf({ config, namespace }: ClusterSetup): Alert[] {
     members: String(members),
     backupHours: String(backup.maxAgeHours),
     backupSeconds: String(backup.maxAgeHours * 3600),
+    secondaryHours: String(backup.secondary.maxAgeHours),
+    secondarySeconds: String(backup.secondary.maxAgeHours * 3600),
     certificateSeconds: String(certificateSeconds(tls)),
   };
   const isOn = {
     tls: tls.mode !== 'plain',
     backup: backup.enabled && backup.verify,
+    secondary: hasSecondary(backup) && backup.verify,
     archive: backup.continuous,
   };
   return alertsIn(params).filter(({ needs }) => needs === undefined || isOn[needs]);

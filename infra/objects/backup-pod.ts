@@ -1,7 +1,12 @@
 // The pod that reaches both the members and the backup destination: of backup Jobs, the archiver and the bootstrap Deployment.
 import { backupResources } from './backup-resources.ts';
 import { credentialsOf } from './cloud-credentials.ts';
-import { BACKUP_KEY_DIR, BACKUP_VOLUME_PATH } from './kit-json.ts';
+import {
+  BACKUP_KEY_DIR,
+  BACKUP_VOLUME_PATH,
+  SECONDARY_KEY_DIR,
+  SECONDARY_VOLUME_PATH,
+} from './kit-json.ts';
 import type { DestinationConfig } from '../../node/src/cluster-config/destination.ts';
 import { namesOf } from './names.ts';
 import {
@@ -20,6 +25,7 @@ import {
   TLS_DIR,
 } from './pods.ts';
 import { withoutEmpty } from '../../node/src/kubernetes/without-empty.ts';
+import { secondaryOf } from '../../node/src/cluster-config/secondary.ts';
 import { resourcesOf } from '../../node/src/cluster-config/sizing.ts';
 import type { PodSpec, Volume, VolumeMount } from './manifest.ts';
 import type { ClusterSetup } from './types.ts';
@@ -32,17 +38,23 @@ export type Mounted = readonly [volume: Volume, mount: VolumeMount];
 interface BackupPodOptions {
   readonly name: 'backup' | 'archive' | 'bootstrap';
   readonly args: readonly string[];
-  /** A second destination that the pod reads. */
+  /** The pod gets the volume, key and credentials of backup.secondary instead of the first's. */
+  readonly isSecondary?: boolean;
+  /** Another destination that the pod reads. */
   readonly source?: DestinationConfig;
   readonly mounted?: readonly Mounted[];
 }
 
 export function backupPodSpec(
   setup: ClusterSetup,
-  { name, args, source, mounted = [] }: BackupPodOptions,
+  { name, args, isSecondary = false, source, mounted = [] }: BackupPodOptions,
 ): PodSpec {
   const names = namesOf(setup);
-  const { enabled, destination, encryption } = setup.config.backup;
+  const { backup } = setup.config;
+  const { enabled } = backup;
+  const { destination, encryption } = isSecondary ? secondaryOf(backup) : backup;
+  const volumePath = isSecondary ? SECONDARY_VOLUME_PATH : BACKUP_VOLUME_PATH;
+  const keyDir = isSecondary ? SECONDARY_KEY_DIR : BACKUP_KEY_DIR;
   const claimName = destination.volume.existingClaim || names.backup;
   const tls = projected('tls', [
     certificateSource(names.peerTls, 'peer'),
@@ -60,9 +72,9 @@ export function backupPodSpec(
     [{ name: 'client', secret: client }, mount('client', CLIENT_TLS_DIR)],
     [tls, mount('tls', TLS_DIR)],
     ...(enabled && destination.kind === 'volume'
-      ? claimAt('backup', claimName, BACKUP_VOLUME_PATH, false)
+      ? claimAt('backup', claimName, volumePath, false)
       : []),
-    ...(enabled ? secretAt('backup-key', encryption.secret, BACKUP_KEY_DIR) : []),
+    ...(enabled ? secretAt('backup-key', encryption.secret, keyDir) : []),
     ...mounted,
     ...credentials.flatMap(({ files }) =>
       files ? secretAt(files.volume, files.secret, files.path) : [],

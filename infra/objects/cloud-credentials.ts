@@ -1,5 +1,4 @@
 // How a backup pod gets the credentials of a destination: from a Secret, or from its workload identity.
-import type { ClusterConfig } from '../../node/src/cluster-config/index.ts';
 import type { DestinationConfig } from '../../node/src/cluster-config/destination.ts';
 import type { Container, EnvVar } from './manifest.ts';
 import { env } from './pods.ts';
@@ -45,9 +44,9 @@ export function credentialsOf(
   }
 }
 
-/** @param source a second destination, which falls back to the credentials of the first */
+/** @param source another destination, which falls back to the credentials of the first */
 export function identityLabels(
-  { enabled, destination }: ClusterConfig['backup'],
+  { enabled, destination }: { readonly enabled: boolean; readonly destination: DestinationConfig },
   source?: DestinationConfig,
 ): Record<string, string> {
   const first = [enabled ? destination : undefined, source].find((one) => one?.kind === 'azure');

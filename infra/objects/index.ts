@@ -1,6 +1,7 @@
 // All Kubernetes objects of a cluster as a list. Tests check that the Pulumi components and the chart create the same ones.
 import type { ClusterConfig } from '../../node/src/cluster-config/index.ts';
 import { clientEntries } from '../../node/src/cluster-config/clients.ts';
+import { hasSecondary } from '../../node/src/cluster-config/secondary.ts';
 import { backupAccess, memberAccess, reconcileAccess, type Access } from './access.ts';
 import {
   caCertificate,
@@ -13,7 +14,7 @@ import {
 } from './certificates.ts';
 import { clientAccess } from './clients.ts';
 import { disruptionBudget } from './disruption.ts';
-import { backupBindingJob, backupClaim, backupCronJob } from './jobs.ts';
+import { backupBindingJob, backupClaim, backupCronJob, secondaryCronJob } from './jobs.ts';
 import { hasBootstrap, hasOwnBackupClaim, kitConfigMap } from './kit-json.ts';
 import type { Manifest } from './manifest.ts';
 import { dashboardConfigMap, prometheusRule, serviceMonitor } from './monitoring.ts';
@@ -92,6 +93,7 @@ function backups(setup: ClusterSetup): Manifest[] {
       ? [backupClaim(setup), backupBindingJob(setup)]
       : []),
     ...(backup.enabled ? [backupCronJob(setup)] : []),
+    ...(hasSecondary(backup) ? [secondaryCronJob(setup)] : []),
     ...(backup.enabled && backup.continuous ? [archiveDeployment(setup)] : []),
     ...(isBootstrapped ? [bootstrapDeployment(setup)] : []),
   ];

@@ -1,4 +1,4 @@
-// The backup job, and the Jobs that bind its volume and check the image.
+// The backup CronJobs, and the Jobs that bind the backup volume and check the image.
 import { OUTLIVES_RELEASE } from '../../node/src/kubernetes/run-time-objects.ts';
 import { backupPodSpec } from './backup-pod.ts';
 import { identityLabels } from './cloud-credentials.ts';
@@ -45,25 +45,33 @@ export function withJobName(unnamed: Manifest<'Job'>, name: string): Manifest<'J
   };
 }
 
-export function backupCronJob(setup: ClusterSetup): Manifest<'CronJob'> {
+export const backupCronJob = (setup: ClusterSetup) => cronJobOf(setup, 'backup');
+
+export const secondaryCronJob = (setup: ClusterSetup) => cronJobOf(setup, 'secondary');
+
+/** Both have the component label `backup`, by which the NetworkPolicies select their pods. */
+function cronJobOf(setup: ClusterSetup, which: 'backup' | 'secondary'): Manifest<'CronJob'> {
   const { backup } = setup.config;
+  const isSecondary = which === 'secondary';
+  const { schedule, destination } = isSecondary ? backup.secondary : backup;
+  const args = ['backup', 'run', ...(isSecondary ? ['--secondary'] : [])];
   return {
     apiVersion: 'batch/v1',
     kind: 'CronJob',
-    metadata: metadataOf(setup, namesOf(setup).backup, 'backup'),
+    metadata: metadataOf(setup, namesOf(setup)[which], 'backup'),
     spec: {
       ...(setup.config.stopped && { suspend: true }),
-      ...cronSpec(backup.schedule, FAILED_BACKUPS_KEPT, 'Forbid', {
+      ...cronSpec(schedule, FAILED_BACKUPS_KEPT, 'Forbid', {
         backoffLimit: 3,
         activeDeadlineSeconds: BACKUP_DEADLINE_SECONDS * quotaSteps(setup.config, BACKUP_STEP_GIB),
         template: podTemplate(
           setup,
           'backup',
           {
-            ...backupPodSpec(setup, { name: 'backup', args: ['backup', 'run'] }),
+            ...backupPodSpec(setup, { name: 'backup', args, isSecondary }),
             restartPolicy: 'OnFailure',
           },
-          { labels: identityLabels(backup) },
+          { labels: identityLabels({ enabled: backup.enabled, destination }) },
         ),
       }),
     },

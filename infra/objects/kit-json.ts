@@ -9,9 +9,13 @@ import { withoutEmpty } from '../../node/src/kubernetes/without-empty.ts';
 import type { Manifest } from './manifest.ts';
 import type { ClusterSetup } from './types.ts';
 import { destinationOf } from '../../node/src/cluster-config/destination.ts';
+import { hasSecondary, secondaryOf } from '../../node/src/cluster-config/secondary.ts';
 
 export const BACKUP_VOLUME_PATH = '/backup';
 export const BACKUP_KEY_DIR = '/etc/binnacle/backup-key';
+/** Other paths than the first destination's, so that neither can be mistaken for the other. */
+export const SECONDARY_VOLUME_PATH = '/secondary-backup';
+export const SECONDARY_KEY_DIR = '/etc/binnacle/secondary-key';
 export const BOOTSTRAP_VOLUME_PATH = '/bootstrap';
 export const BOOTSTRAP_KEY_DIR = '/etc/binnacle/bootstrap-key';
 
@@ -31,6 +35,7 @@ export function kitFileOf(setup: ClusterSetup): KitFile {
     tls: tlsOf(setup),
     storage: storageOf(config.storage),
     backup: config.backup.enabled ? backupOf(setup) : null,
+    ...(hasSecondary(config.backup) && { secondaryBackup: secondaryBackupOf(setup) }),
     ...(hasBootstrap(config) && { bootstrap: bootstrapOf(setup) }),
     ...(hasClients(config) && { clients: kitClientsOf(config) }),
   };
@@ -89,6 +94,23 @@ function backupOf({ config, namespace }: ClusterSetup): KitBackup {
     verify,
     ...(waitForRestore && { waitForRestore }),
     ...(hasOwnBackupClaim(config.backup) && { pruneWhenFull: true }),
+  };
+}
+
+function secondaryBackupOf({
+  config,
+  namespace,
+}: ClusterSetup): NonNullable<KitFile['secondaryBackup']> {
+  const { destination, retention, encryption, compression, maxAgeHours } = secondaryOf(
+    config.backup,
+  );
+  return {
+    destination: destinationOf(destination, `${namespace}/${config.name}`, SECONDARY_VOLUME_PATH),
+    retention,
+    encryptionKeyFile: keyFileOf(encryption, SECONDARY_KEY_DIR),
+    ...(compression !== 'none' && { compression }),
+    verify: config.backup.verify,
+    maxAgeHours,
   };
 }
 

@@ -59,6 +59,7 @@ export function namesOf({ config: { name, tls } }: ClusterSetup) {
     status: statusConfigMap(name),
     clients: `${name}-clients`,
     backup: `${name}-backup`,
+    secondary: `${name}-secondary`,
     archive: `${name}-archive`,
     bootstrap: bootstrapName(name),
     dashboard: `${name}-dashboard`,

@@ -74,8 +74,9 @@ export function egressPolicy(setup: ClusterSetup): Manifest<'NetworkPolicy'> {
 
 /** The way to the backup destinations, which members do not need. */
 export function destinationPolicy(setup: ClusterSetup): Manifest<'NetworkPolicy'> {
-  const { backup, bootstrap } = kitFileOf(setup);
-  const ports = [backup?.destination, bootstrap?.destination].flatMap((destination) => {
+  const { backup, secondaryBackup, bootstrap } = kitFileOf(setup);
+  const ports = [backup, secondaryBackup, bootstrap].flatMap((section) => {
+    const destination = section?.destination;
     const endpoint =
       destination !== undefined && 'endpoint' in destination ? destination.endpoint : '';
     if (!URL.canParse(endpoint)) return [];

@@ -36,6 +36,13 @@ export const NOT_RUN: Readonly<Record<string, readonly string[]>> = {
   "needs copies of the nodes' volumes; test/e2e/scenarios/backups.e2e.test.ts runs the block": [
     'disaster-recovery#adopt-copied-volumes',
   ],
+  'needs two object stores; test/e2e/scenarios/secondary.e2e.test.ts runs the block': [
+    'disaster-recovery#restore-from-the-second-destination',
+    ...['', '/2', '/3', '/4'].map(
+      (number) =>
+        `disaster-recovery#recover-after-the-first-destination-and-the-namespace-are-lost${number}`,
+    ),
+  ],
   'test/e2e/scenarios/failures.e2e.test.ts runs the block': [
     'disaster-recovery#replace-a-member',
     'disaster-recovery#recover-from-quorum-loss',

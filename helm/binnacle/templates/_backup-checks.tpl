@@ -1,4 +1,4 @@
-{{- /* Continuous archiving, encryption and bootstrap.from, as in node/src/cluster-config/backup-checks.ts. */}}
+{{- /* Continuous archiving, encryption, backup.secondary and bootstrap.from, as in node/src/cluster-config/backup-checks.ts. */}}
 {{- define "binnacle.checkArchive" -}}
 {{- $found := list }}
 {{- $backup := .Values.backup }}
@@ -26,7 +26,7 @@
 {{- $found = append $found "backup.continuous: cannot use the default backup volume, which is ReadWriteOnce: the archiver and the backup Jobs may run on different nodes. Set backup.destination.kind: s3, azure or gcs, or name a ReadWriteMany claim in backup.destination.volume.existingClaim" }}
 {{- end }}
 {{- end }}
-{{- range $name, $section := dict "backup" $backup "bootstrap.from" .Values.bootstrap.from }}
+{{- range $name, $section := dict "backup" $backup "backup.secondary" $backup.secondary "bootstrap.from" .Values.bootstrap.from }}
 {{- if and $section.encryption.secret $section.encryption.keyFile }}
 {{- $found = append $found (printf "%s.encryption.keyFile: cannot be combined with secret; to use several keys, put them in one of the two, one per line" $name) }}
 {{- end }}
@@ -59,6 +59,33 @@
 {{- end }}
 {{- end }}
 {{- toJson $found }}
+{{- end }}
+
+{{- define "binnacle.checkSecondary" -}}
+{{- $destination := .Values.backup.secondary.destination }}
+{{- $found := include "binnacle.checkPlaces" (list "backup.secondary" $destination "volume.existingClaim" "s3.bucket" "azure.account" "azure.container" "gcs.bucket" "path") | fromJsonArray }}
+{{- if and $destination.s3.kmsKeyId (ne $destination.s3.serverSideEncryption "aws:kms") }}
+{{- $found = append $found "backup.secondary.destination.s3.kmsKeyId: has no effect unless serverSideEncryption is aws:kms" }}
+{{- end }}
+{{- if and (include "binnacle.hasSecondary" .) (eq (include "binnacle.placeId" (list . $destination)) (include "binnacle.placeId" (list . .Values.backup.destination))) }}
+{{- $found = append $found "backup.secondary.destination: is the same place as backup.destination, so each retention would delete the other's backups; use another bucket, prefix, claim or path" }}
+{{- end }}
+{{- toJson $found }}
+{{- end }}
+
+{{- /* Equal for two destinations that store their backups in the same place. (list $ DESTINATION) */}}
+{{- define "binnacle.placeId" -}}
+{{- $root := index . 0 }}
+{{- $destination := index . 1 }}
+{{- $name := include "binnacle.fullname" $root }}
+{{- if eq $destination.kind "volume" }}
+{{- printf "claim %s" ($destination.volume.existingClaim | default (printf "%s-backup" $name)) }}
+{{- else if eq $destination.kind "directory" }}
+{{- printf "directory %s" (clean $destination.path) }}
+{{- else }}
+{{- $place := include "binnacle.kitDestination" (list $destination (printf "%s/%s" $root.Release.Namespace $name) "") | fromJson }}
+{{- list $place.kind (regexReplaceAll "/+$" (lower $place.endpoint) "") $place.account $place.container $place.bucket (trimAll "/" $place.prefix) | toJson }}
+{{- end }}
 {{- end }}
 
 {{- define "binnacle.checkBootstrap" -}}

@@ -1,11 +1,12 @@
 {{- /*
 How a backup pod gets the credentials of its destinations, as in infra/objects/cloud-credentials.ts. The result is JSON with env,
-envFrom, volumes, volumeMounts and labels. (list $ COMPONENT)
+envFrom, volumes, volumeMounts and labels. (list $ backup|secondary|archive|bootstrap)
 */}}
 {{- define "binnacle.cloudCredentials" -}}
 {{- $values := (index . 0).Values }}
 {{- $destinations := dict }}
 {{- if $values.backup.enabled }}{{ $_ := set $destinations "backup" $values.backup.destination }}{{ end }}
+{{- if eq (index . 1) "secondary" }}{{ $_ := set $destinations "backup" $values.backup.secondary.destination }}{{ end }}
 {{- if eq (index . 1) "bootstrap" }}{{ $_ := set $destinations "bootstrap" $values.bootstrap.from.destination }}{{ end }}
 {{- $env := list }}
 {{- $envFrom := list }}

@@ -35,20 +35,24 @@ It is in the manifest when there is no release (helm template, Argo CD: lookups 
 {{- if ne $claim (include "binnacle.backupClaim" .) }}{{ $claim }}{{ end }}
 {{- end }}
 
-{{- /* The spec of a pod that reaches both the members and the backup destination. (list $ backup|archive|bootstrap ARGS) */}}
+{{- /* The spec of a pod that reaches both the members and the backup destination. (list $ backup|secondary|archive|bootstrap ARGS) */}}
 {{- define "binnacle.backupPodSpec" -}}
 {{- $root := index . 0 }}
-{{- $component := index . 1 }}
+{{- $isSecondary := eq (index . 1) "secondary" }}
+{{- $component := ternary "backup" (index . 1) $isSecondary }}
 {{- $name := include "binnacle.fullname" $root }}
 {{- $backup := $root.Values.backup }}
 {{- $from := $root.Values.bootstrap.from }}
 {{- /* What the pod has of each destination. */}}
 {{- $places := list }}
-{{- if $backup.enabled }}
-{{- $places = append $places (dict "name" "backup" "claim" (include "binnacle.backupClaim" $root) "key" $backup.encryption.secret) }}
+{{- if $isSecondary }}
+{{- $key := (include "binnacle.secondaryEncryption" $root | fromJson).secret }}
+{{- $places = append $places (dict "name" "backup" "path" "/secondary-backup" "keyDir" "secondary-key" "claim" $backup.secondary.destination.volume.existingClaim "key" $key) }}
+{{- else if $backup.enabled }}
+{{- $places = append $places (dict "name" "backup" "path" "/backup" "keyDir" "backup-key" "claim" (include "binnacle.backupClaim" $root) "key" $backup.encryption.secret) }}
 {{- end }}
 {{- if eq $component "bootstrap" }}
-{{- $places = append $places (dict "name" "bootstrap" "claim" (include "binnacle.bootstrapClaim" $root) "key" $from.encryption.secret) }}
+{{- $places = append $places (dict "name" "bootstrap" "path" "/bootstrap" "keyDir" "bootstrap-key" "claim" (include "binnacle.bootstrapClaim" $root) "key" $from.encryption.secret) }}
 {{- end }}
 {{- $credentials := include "binnacle.cloudCredentials" . | fromJson }}
 {{- $taken := list $root "BINNACLE_KIT_FILE" "BINNACLE_TLS_DIR" }}
@@ -87,14 +91,14 @@ containers:
       {{- range $places }}
       {{- if .claim }}
       - name: {{ .name }}
-        mountPath: /{{ .name }}
+        mountPath: {{ .path }}
         {{- if eq .name "bootstrap" }}
         readOnly: true
         {{- end }}
       {{- end }}
       {{- if .key }}
       - name: {{ .name }}-key
-        mountPath: /etc/binnacle/{{ .name }}-key
+        mountPath: /etc/binnacle/{{ .keyDir }}
         readOnly: true
       {{- end }}
       {{- end }}
@@ -131,12 +135,40 @@ volumes:
   {{- include "binnacle.commonVolumes" $root | nindent 2 }}
 {{- end }}
 
-{{- define "binnacle.backupPod" -}}
+{{- /* Both CronJobs have the component label "backup", by which the NetworkPolicies select their pods. (list $ backup|secondary) */}}
+{{- define "binnacle.backupCronJob" -}}
+{{- $root := index . 0 }}
+{{- $which := index . 1 }}
+{{- $backup := $root.Values.backup }}
+{{- $args := list "backup" "run" }}
+{{- if eq $which "secondary" }}
+{{- $backup = $backup.secondary }}
+{{- $args = append $args "--secondary" }}
+{{- end -}}
+apiVersion: batch/v1
+kind: CronJob
 metadata:
-  {{- include "binnacle.podMetadata" (list . "backup" (include "binnacle.cloudCredentials" (list . "backup") | fromJson).labels) | nindent 2 }}
+  {{- include "binnacle.metadata" (list $root (printf "%s-%s" (include "binnacle.fullname" $root) $which) "backup") | nindent 2 }}
 spec:
-  restartPolicy: OnFailure
-  {{- include "binnacle.backupPodSpec" (list . "backup" (list "backup" "run")) | nindent 2 }}
+  schedule: {{ $backup.schedule | toJson }}
+  timeZone: Etc/UTC
+  concurrencyPolicy: Forbid
+  {{- if $root.Values.stopped }}
+  suspend: true
+  {{- end }}
+  successfulJobsHistoryLimit: 1
+  failedJobsHistoryLimit: 3
+  jobTemplate:
+    spec:
+      backoffLimit: 3
+      # A backup that runs longer than six hours per 16 GiB of quota is considered stuck.
+      activeDeadlineSeconds: {{ include "binnacle.quotaSteps" (list $root 16) | mul 21600 }}
+      template:
+        metadata:
+          {{- include "binnacle.podMetadata" (list $root "backup" (include "binnacle.cloudCredentials" . | fromJson).labels) | nindent 10 }}
+        spec:
+          restartPolicy: OnFailure
+          {{- include "binnacle.backupPodSpec" (list $root $which $args) | nindent 10 }}
 {{- end }}
 
 {{- /* Selector and template of a Deployment whose pod restarts when its SETTINGS in kit.json change. (list $ COMPONENT SPEC SETTINGS) */}}

@@ -10,6 +10,7 @@
       (include "binnacle.checkClients" . | fromJsonArray)
       (include "binnacle.checkBackup" . | fromJsonArray)
       (include "binnacle.checkArchive" . | fromJsonArray)
+      (include "binnacle.checkSecondary" . | fromJsonArray)
       (include "binnacle.checkBootstrap" . | fromJsonArray)
       (include "binnacle.checkPods" . | fromJsonArray)
       (include "binnacle.checkAudit" . | fromJsonArray)
@@ -130,7 +131,7 @@ none has this name, so a normal upgrade does not need the list permission.
 
 {{- define "binnacle.checkSchedules" -}}
 {{- $found := list }}
-{{- range $key, $schedule := dict "tls.renewal.schedule" .Values.tls.renewal.schedule "backup.schedule" .Values.backup.schedule }}
+{{- range $key, $schedule := dict "tls.renewal.schedule" .Values.tls.renewal.schedule "backup.schedule" .Values.backup.schedule "backup.secondary.schedule" .Values.backup.secondary.schedule }}
 {{- with include "binnacle.scheduleProblem" $schedule }}
 {{- $found = append $found (printf "%s: %s" $key .) }}
 {{- end }}

@@ -36,6 +36,9 @@
 {{- if eq $tls.issuer "cert-manager" }}{{ $_ := set $kit.tls "certManager" (pick $tls.certManager "issuerName" "issuerKind") }}{{ end }}
 {{- if include "binnacle.hasProvidedSecrets" . }}{{ $_ := set $kit.tls "provided" $tls.provided }}{{ end }}
 {{- if $tls.trustBundle.name }}{{ $_ := set $kit.tls "trustBundle" $tls.trustBundle }}{{ end }}
+{{- if include "binnacle.hasSecondary" . }}
+{{- $_ := set $kit "secondaryBackup" (include "binnacle.kitSecondary" . | fromJson) }}
+{{- end }}
 {{- if include "binnacle.hasBootstrap" . }}
 {{- $_ := set $kit "bootstrap" (include "binnacle.kitBootstrap" . | fromJson) }}
 {{- end }}

@@ -60,6 +60,11 @@ To scale without downtime:
 Backups run on the schedule {{ .Values.backup.schedule }} (UTC). To take one now and check its status:
   kubectl -n {{ $ns }} create job --from=cronjob/{{ $name }}-backup {{ $name }}-backup-$(date +%s)
   kubectl -n {{ $ns }} get configmap {{ $name }}-backup-status -o jsonpath='{.data.status\.json}'
+{{- if include "binnacle.hasSecondary" . }}
+
+Secondary backups run on the schedule {{ .Values.backup.secondary.schedule }} (UTC). To take one now:
+  kubectl -n {{ $ns }} create job --from=cronjob/{{ $name }}-secondary {{ $name }}-secondary-$(date +%s)
+{{- end }}
 {{- else }}
 
 Backups are disabled. To take a verified backup to a volume every six hours:

@@ -3,26 +3,11 @@
 {{- $volume := $backup.destination.volume }}
 {{- $name := printf "%s-backup" (include "binnacle.fullname" .) }}
 {{- if $backup.enabled }}
-apiVersion: batch/v1
-kind: CronJob
-metadata:
-  {{- include "binnacle.metadata" (list . $name "backup") | nindent 2 }}
-spec:
-  schedule: {{ $backup.schedule | toJson }}
-  timeZone: Etc/UTC
-  concurrencyPolicy: Forbid
-  {{- if .Values.stopped }}
-  suspend: true
-  {{- end }}
-  successfulJobsHistoryLimit: 1
-  failedJobsHistoryLimit: 3
-  jobTemplate:
-    spec:
-      backoffLimit: 3
-      # A backup that runs longer than six hours per 16 GiB of quota is considered stuck.
-      activeDeadlineSeconds: {{ include "binnacle.quotaSteps" (list . 16) | mul 21600 }}
-      template:
-        {{- include "binnacle.backupPod" . | nindent 8 }}
+{{ include "binnacle.backupCronJob" (list . "backup") }}
+{{- if include "binnacle.hasSecondary" . }}
+---
+{{ include "binnacle.backupCronJob" (list . "secondary") }}
+{{- end }}
 {{- $owner := include "binnacle.backupClaimOwner" . }}
 {{- if has $owner (list "chart" "both") }}
 {{- $class := include "binnacle.backupClass" . }}

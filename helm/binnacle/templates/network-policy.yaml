@@ -55,7 +55,7 @@ spec:
 {{- if or .Values.backup.enabled (include "binnacle.hasBootstrap" .) }}
 {{- $kit := include "binnacle.kit" . | fromJson }}
 {{- $ports := list 443 }}
-{{- range list $kit.backup $kit.bootstrap }}
+{{- range list $kit.backup $kit.secondaryBackup $kit.bootstrap }}
 {{- with dig "destination" "endpoint" "" (. | default dict) }}
 {{- $port := regexFind ":[0-9]+$" (urlParse .).host | trimPrefix ":" | default (hasPrefix "http:" . | ternary 80 443) }}
 {{- $ports = append $ports (int $port) | uniq }}

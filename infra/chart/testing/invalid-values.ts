@@ -2,6 +2,7 @@
 import { CLIENT_CONTRADICTIONS, REFUSED_CLIENTS } from './clients.ts';
 import type { Values } from './helm.ts';
 import { RECOVERY_CONTRADICTIONS } from './recovery.ts';
+import { SECONDARY_CONTRADICTIONS } from './secondary.ts';
 
 const s3 = (more: object): Values => ({
   backup: { enabled: true, destination: { kind: 's3', s3: { bucket: 'backups', ...more } } },
@@ -16,6 +17,7 @@ export const CONTRADICTIONS: readonly Values[] = [
   { tls: { issuer: 'provided', mode: 'plain', caGeneration: 2, certificateGeneration: 2 } },
   { backup: { waitForRestore: true } },
   ...RECOVERY_CONTRADICTIONS,
+  ...SECONDARY_CONTRADICTIONS,
   ...CLIENT_CONTRADICTIONS,
   ...['/var/log/audit.log', '/var/lib/binnacle/../audit.log', '/var/lib/binnacle-x/a.log'].map(
     (path) => ({ audit: { path } }),

@@ -4,6 +4,7 @@ import { clusterSchema, type ClusterConfigInput } from '../../../node/src/cluste
 import { shownProperties, type JsonSchema } from '../schema.ts';
 import { CLIENTS } from './clients.ts';
 import { RECOVERY } from './recovery.ts';
+import { SECONDARY } from './secondary.ts';
 
 type Input = ClusterConfigInput;
 type Named = readonly [string, Input];
@@ -305,6 +306,7 @@ const SINGLE: readonly Input[] = [
   },
   { monitoring: { scrapedOtherwise: true } },
   ...RECOVERY,
+  ...SECONDARY,
   ...CLIENTS,
   { extraFlags: ['--heartbeat-interval=200', '--log-level=debug: "x"'] },
 ];

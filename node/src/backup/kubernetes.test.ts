@@ -91,6 +91,30 @@ test('the status is created and updated, and Events refer to the StatefulSet', a
   ]);
 });
 
+const STATUS = statusAfter(undefined, { backups: [], destination: 'd' }, new Date(0));
+const BOTH = { ...KIT, secondaryBackup: { ...KIT.backup!, maxAgeHours: 50 } };
+const first = (kit: KitFile) => kubernetesStatus(kit, () => {}, api);
+const second = () => kubernetesStatus({ ...BOTH, isSecondary: true }, () => {}, api);
+
+test('the Jobs of both destinations can create the ConfigMap at once', async () => {
+  await first(BOTH).write(STATUS);
+  fake.fail({ method: 'PATCH', status: 404, reason: 'NotFound', times: 1 });
+  await second().write({ ...STATUS, lastError: 'denied' });
+  expect(await first(BOTH).read()).toEqual(STATUS);
+  expect(await second().read()).toMatchObject({ lastError: 'denied' });
+});
+
+test('the status of a removed secondary is deleted, but not that of a new one', async () => {
+  await second().write({ ...STATUS, lastRunAt: new Date().toISOString() });
+  await first(KIT).write(STATUS);
+  expect(await second().read()).toBeDefined();
+  await second().write(STATUS);
+  await first(BOTH).write(STATUS);
+  expect(await second().read()).toBeDefined();
+  await first(KIT).write(STATUS);
+  expect(await second().read()).toBeUndefined();
+});
+
 test('a failure to write an Event is only logged', async () => {
   const notes: string[] = [];
   const sink = kubernetesStatus(KIT, (line) => notes.push(line), api);

@@ -11,10 +11,11 @@ import {
   STATEFUL_SETS,
   isKubernetesError,
   runTimeMetadata,
-  type KitFile,
+  type SelectedKit,
 } from '../kubernetes/index.ts';
 import { writeAtomically } from '../platform/atomic-file.ts';
 import { jsonRecordIn } from '../platform/json-record.ts';
+import { SECONDARY_STATUS_FILE, STATUS_FILE } from '../wire/backup-status-files.ts';
 import { storedBackupStatus, type BackupStatus } from '../wire/backup-status.ts';
 import { loadCatalog } from './catalog.ts';
 import type { Destination } from './destinations/destination.ts';
@@ -113,19 +114,27 @@ export function statusFile(path: string): StatusSink {
   };
 }
 
-const KEY = 'status.json';
+/** For a run whose outcome says nothing about the destinations that are monitored. */
+export const NO_STATUS: StatusSink = {
+  read: () => Promise.resolve(undefined),
+  write: () => Promise.resolve(),
+  emitEvent: () => Promise.resolve(),
+  close: () => {},
+};
 
 /**
  * The job's service account needs permission to read, create and patch the ConfigMap, and to write
  * Events.
  */
 export function kubernetesStatus(
-  kit: KitFile,
+  kit: SelectedKit,
   note: (line: string) => void,
   api: KubernetesApi = KubernetesApi.forJob(),
 ): StatusSink {
   const { name, namespace } = kit;
   const target = { namespace, name: `${name}-backup-status` };
+  const secondary = kit.isSecondary ? kit.secondaryBackup : undefined;
+  const key = secondary ? SECONDARY_STATUS_FILE : STATUS_FILE;
   const complain = (error: unknown): void => {
     note(`an Event could not be written: ${messageOf(error)}`);
   };
@@ -138,23 +147,43 @@ export function kubernetesStatus(
     return new EventRecorder(api, reference, 'binnacle-backup', complain);
   };
   return {
-    read: async () => parse((await api.find(CONFIG_MAPS, target))?.data?.[KEY]),
+    read: async () => parse((await api.find(CONFIG_MAPS, target))?.data?.[key]),
     async write(status) {
-      const data = { [KEY]: textOf(status) };
-      const metadata = runTimeMetadata(kit, target);
-      try {
-        await api.patch(CONFIG_MAPS, target, 'merge', { metadata, data });
-      } catch (error) {
-        if (!isKubernetesError(error, 'NotFound')) throw error;
-        await api.create(CONFIG_MAPS, { metadata, data });
-      }
+      const data = {
+        [key]: textOf({ ...status, ...(secondary && { maxAgeHours: secondary.maxAgeHours }) }),
+      };
+      const body = { metadata: runTimeMetadata(kit, target), data };
+      const patch = () => api.patch(CONFIG_MAPS, target, 'merge', body);
+      const stored = await patch()
+        .catch((error: unknown) => {
+          if (!isKubernetesError(error, 'NotFound')) throw error;
+          return api.create(CONFIG_MAPS, body);
+        })
+        .catch((error: unknown) => {
+          // The Job of the other destination has just created the ConfigMap.
+          if (!isKubernetesError(error, 'AlreadyExists')) throw error;
+          return patch();
+        });
+      if (isOfRemovedSecondary(kit, stored.data?.[SECONDARY_STATUS_FILE]))
+        await api.patch(CONFIG_MAPS, target, 'merge', { data: { [SECONDARY_STATUS_FILE]: null } });
     },
     emitEvent: (reason, message) =>
       recorder()
-        .then((events) => events.record({ reason, message }))
+        .then((events) =>
+          events.record({ reason, message: secondary ? `secondary: ${message}` : message }),
+        )
         .catch(complain),
     close: () => api.close(),
   };
+}
+
+/**
+ * `doctor` cannot read kit.json, so it would report a removed secondary destination as overdue
+ * forever. A status that is newer than this process may be of a destination that was just added.
+ */
+function isOfRemovedSecondary(kit: SelectedKit, text: string | undefined): boolean {
+  if (kit.secondaryBackup !== undefined || text === undefined) return false;
+  return !(Date.parse(parse(text)?.lastRunAt ?? '') > performance.timeOrigin);
 }
 
 function textOf(status: BackupStatus): string {

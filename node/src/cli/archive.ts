@@ -1,6 +1,5 @@
 // `binnacle archive`: continuously archives a cluster's log for point-in-time recovery.
 import {
-  kubernetesStatus,
   loadCatalog,
   membersByRecency,
   openDestination,
@@ -13,6 +12,7 @@ import { Client } from '../client/index.ts';
 import { archiveSummary } from '../client/archive-summary.ts';
 import type { KitFile } from '../kubernetes/index.ts';
 import { durationMs } from '../server-flags/duration.ts';
+import { kitStatus } from './backup/kit-status.ts';
 import { printBackups } from './backup/list.ts';
 import {
   CLUSTER_FLAGS,
@@ -103,7 +103,7 @@ async function archive(given: string, flags: Flags, kit: KitFile | undefined): P
   const access = await accessResolver(flags, kit);
   const destination = await openDestination(url);
   const isInPod = kit !== undefined && (process.env['KUBERNETES_SERVICE_HOST'] ?? '') !== '';
-  const status = isInPod ? kubernetesStatus(kit, note) : undefined;
+  const status = isInPod ? kitStatus(url, flags, kit, note) : undefined;
   try {
     const options = {
       access,

@@ -1,30 +1,17 @@
 // `binnacle backup`: verified backups of a running cluster in a directory or a bucket.
-import { createReadStream, createWriteStream, statSync } from 'node:fs';
-import { once } from 'node:events';
 import {
   choose,
-  importSnapshot,
-  kubernetesStatus,
   loadArchive,
-  loadCatalog,
   ownedBy,
   prune,
-  readSnapshot,
-  reserveSpace,
-  run,
-  save,
   startedAtMs,
-  statusFile,
   verify,
-  withTemporaryMember,
   type Manifest,
 } from '../backup/index.ts';
-import { exportLines } from '../client/export.ts';
-import { openClient } from '../cluster-access/access.ts';
-import { nodeBackup } from '../kubeadm/backup-settings.ts';
 import { sizeText } from '../base/index.ts';
 import { SOURCE_CLUSTER, archiveSource, sourceOwnerOf } from './backup/archive-flags.ts';
 import { CHANGES_FLAGS, printChanges } from './backup/changes.ts';
+import { runExport } from './backup/export.ts';
 import { printBackups, printCatalog } from './backup/list.ts';
 import { withLocalBackups } from './backup/local-defaults.ts';
 import {
@@ -32,22 +19,18 @@ import {
   COMPRESSION,
   KEY_FILE,
   RETENTION_FLAGS,
-  accessOf,
+  SECONDARY,
   choiceFlags,
-  choiceOf,
-  compressionOf,
   destinationArgument,
   destinationOf,
   keyOf,
-  kitFile,
   ownerOf,
-  isStartedByHand,
-  prunesWhenFull,
   retentionOf,
+  selectedKit,
 } from './backup/settings.ts';
-import { checkZone } from './backup/time.ts';
 import { concurrentBases, verifyArchive } from './backup/verify-archive.ts';
 import { openWatched } from './backup/watched-destination.ts';
+import { runSave, runSchedule } from './backup/write.ts';
 import { backupSelector, rejectFlags } from '../terminal/arguments.ts';
 import type { Command, Program } from '../terminal/commands.ts';
 import { boolFlag, intFlag, textFlag, type Flags } from '../terminal/flags.ts';
@@ -200,7 +183,7 @@ export const BACKUP: Program = {
   name: 'binnacle backup',
   summary:
     'Create and manage verified backups of a running cluster. A destination is a directory, s3://BUCKET/PREFIX, azure://ACCOUNT/CONTAINER/PREFIX or gs://BUCKET/PREFIX',
-  flags: [...CLUSTER_FLAGS, WRITE_OUT],
+  flags: [...CLUSTER_FLAGS, SECONDARY, WRITE_OUT],
   environmentPrefix: 'ETCDCTL_',
   commands: COMMANDS,
 };
@@ -213,74 +196,14 @@ function atDestination(
     work(...(await withLocalBackups(destinationArgument(args), flags, use)));
 }
 
-async function runSave(given: string, flags: Flags): Promise<void> {
-  const kit = await kitFile();
-  const access = await accessOf(flags, kit);
-  const key = await keyOf(flags, kit);
-  const compression = compressionOf(flags, kit);
-  using destination = await openWatched(destinationOf(given, kit));
-  const file = flags.text('snapshot-file');
-  const reserve = async (databaseBytes: number): Promise<void> => {
-    await reserveSpace(destination, {
-      prunesWhenFull: prunesWhenFull(destination.label, kit),
-      verifies: kit?.backup?.verify !== false,
-      owner: kit ?? access,
-      databaseBytes,
-      key,
-      note,
-    });
-  };
-  if (file !== '')
-    await reserve(file === '-' ? flags.number('snapshot-bytes') : statSync(file).size);
-  const saved =
-    file === ''
-      ? await save(access, destination, { reason: 'manual', key, compression, note, reserve })
-      : await importSnapshot(contentOf(file), access, destination, { key, compression, note });
-  printBackups(flags, [saved]);
-}
-
-async function* contentOf(file: string): AsyncGenerator<Uint8Array> {
-  yield* file === '-' ? process.stdin : createReadStream(file);
-}
-
-async function runSchedule(given: string, flags: Flags, accepts = false): Promise<void> {
-  const kit = await kitFile();
-  const access = await accessOf(flags, kit);
-  const url = destinationOf(given, kit);
-  const node = nodeBackup();
-  const isOfNode = node?.destination === url && !flags.isGiven('status-file');
-  const file = isOfNode ? node.statusFile : flags.text('status-file');
-  const status = kit === undefined ? statusFile(file) : kubernetesStatus(kit, note);
-  try {
-    const { backup } = await run({
-      access,
-      openDestination: () => openWatched(url),
-      destinationLabel: url,
-      readKey: () => keyOf(flags, kit),
-      compression: compressionOf(flags, kit),
-      retention: retentionOf(flags, kit),
-      verify: !flags.bool('skip-verify') && kit?.backup?.verify !== false,
-      accepts,
-      prunesWhenFull: prunesWhenFull(url, kit),
-      isManual: isStartedByHand(kit),
-      isForced: flags.bool('force'),
-      status,
-      note,
-    });
-    printBackups(flags, [backup]);
-  } finally {
-    status.close();
-  }
-}
-
 async function runList(given: string, flags: Flags): Promise<void> {
-  const kit = await kitFile();
+  const kit = await selectedKit(flags);
   using destination = await openWatched(destinationOf(given, kit));
   await printCatalog(destination, flags, kit);
 }
 
 async function runChanges(given: string, flags: Flags): Promise<void> {
-  const kit = await kitFile();
+  const kit = await selectedKit(flags);
   using destination = await openWatched(destinationOf(given, kit));
   await printChanges(destination, flags, kit);
 }
@@ -288,7 +211,7 @@ async function runChanges(given: string, flags: Flags): Promise<void> {
 async function runVerify(given: string, flags: Flags): Promise<void> {
   if (flags.bool('all')) rejectFlags(flags, ['name'], 'with --all');
   const name = backupSelector([], flags, ['name'])?.value;
-  const kit = await kitFile();
+  const kit = await selectedKit(flags);
   const key = await keyOf(flags, kit);
   using destination = await openWatched(destinationOf(given, kit));
   const catalog = await loadArchive(destination, flags.bool('all') ? { sinceMs: -Infinity } : {});
@@ -317,7 +240,7 @@ async function runVerify(given: string, flags: Flags): Promise<void> {
 }
 
 async function runPrune(given: string, flags: Flags): Promise<void> {
-  const kit = await kitFile();
+  const kit = await selectedKit(flags);
   using destination = await openWatched(destinationOf(given, kit));
   const dryRun = flags.bool('dry-run');
   const owner = ownerOf(flags, kit);
@@ -331,43 +254,4 @@ async function runPrune(given: string, flags: Flags): Promise<void> {
     `${verb} ${pruned.deleted.length} backups and ${pruned.leftovers} incomplete uploads; ${length} backups are kept\n`,
   );
   if (pruned.locked > 0) note(`${pruned.locked} expired backups are kept until their locks expire`);
-}
-
-async function runExport(given: string, flags: Flags): Promise<void> {
-  const kit = await kitFile();
-  const options = { revision: flags.number('revision'), prefix: flags.text('prefix') };
-  const output = flags.text('output');
-  if (given === '') {
-    const selectors = choiceFlags('at-revision').map(({ name }) => name);
-    rejectFlags(flags, selectors, 'without a destination, which exports the running cluster');
-    using client = openClient(await accessOf(flags, kit));
-    await writeLines(exportLines(client, options), output);
-    return;
-  }
-  const key = await keyOf(flags, kit);
-  if (flags.text('time') !== '') checkZone(flags, 'time', false);
-  using destination = await openWatched(destinationOf(given, kit));
-  const backup = choose(
-    await loadCatalog(destination),
-    { ...choiceOf(flags, 'at-revision'), owner: ownerOf(flags, kit) },
-    destination.label,
-  );
-  const snapshot = readSnapshot(destination, backup, key);
-  await withTemporaryMember(snapshot, ({ client, endpoint }) =>
-    writeLines(exportLines(client, { ...options, endpoint }), output),
-  );
-}
-
-async function writeLines(lines: AsyncIterable<string>, output: string): Promise<void> {
-  const target = output === '-' ? process.stdout : createWriteStream(output, { mode: 0o600 });
-  let count = 0;
-  for await (const line of lines) {
-    count++;
-    if (!target.write(line)) await once(target, 'drain');
-  }
-  if (target !== process.stdout) {
-    target.end();
-    await once(target, 'finish');
-  }
-  note(`${count} keys`);
 }

@@ -12,11 +12,12 @@ import {
 import {
   CLUSTER_FLAGS,
   KEY_FILE,
+  SECONDARY,
   choiceOf,
   destinationOf,
   keyOf,
-  kitFile,
   ownerOf,
+  selectedKit,
 } from './backup/settings.ts';
 import { openWatched } from './backup/watched-destination.ts';
 import { rejectFlags } from '../terminal/arguments.ts';
@@ -26,6 +27,7 @@ import { POLICY_FLAGS, checkUndo, modeOf, targetOf } from './restore/target.ts';
 import { printOutcome, terminalOperator } from './restore/terminal.ts';
 import { withLocalBackups } from './backup/local-defaults.ts';
 import { UsageError } from '../terminal/errors.ts';
+import { note } from '../terminal/progress.ts';
 import { soleCommand } from '../terminal/program.ts';
 
 /** The value from etcd's disaster recovery guide: more than a week at 1,500 writes per second. */
@@ -40,6 +42,7 @@ export const RESTORE_FLAGS: readonly FlagSpec[] = [
     '',
     'Backup location: a directory, or an s3://, azure:// or gs:// URL. Defaults to that of the local cluster in the current directory.',
   ),
+  SECONDARY,
   boolFlag(
     'latest',
     'Restore the latest archived point or, without an archive, the newest verified backup. This is the default.',
@@ -147,7 +150,7 @@ async function runRestore(args: readonly string[], typed: Flags): Promise<void> 
   if (wanted.name !== undefined) rejectFlags(flags, ['timeline'], 'with a backup name');
   if (flags.bool('undo')) checkUndo(args, flags);
   const mode = modeOf(flags);
-  const kit = await kitFile();
+  const kit = await selectedKit(flags);
   const key = await keyOf(flags, kit);
   const url = destinationOf(from, kit);
   using destination = await openWatched(url, OUTAGE_MS);
@@ -161,5 +164,10 @@ async function runRestore(args: readonly string[], typed: Flags): Promise<void> 
   };
   const formerName = target.kind === 'new-cluster' ? undefined : target.access.formerName;
   const operator = terminalOperator(flags, wanted.time !== undefined, formerName);
-  printOutcome(await restore(request, operator));
+  const outcome = await restore(request, operator);
+  printOutcome(outcome);
+  if (outcome.kind === 'in-place' && kit?.secondaryBackup !== undefined)
+    note(
+      'Take a secondary backup now, because a recovery from an older one could repeat revisions: kubectl binnacle backup --secondary',
+    );
 }

@@ -1,5 +1,9 @@
-// Contradictions among the keys for continuous archiving, encryption and bootstrap.from. The chart has the same in _backup-checks.tpl.
+// Contradictions among the keys for continuous archiving, encryption, backup.secondary and
+// bootstrap.from. The chart has the same in _backup-checks.tpl.
+import { posix } from 'node:path';
+import { destinationOf, type DestinationConfig } from './destination.ts';
 import { quantityValue, quotaBytes } from './quantity.ts';
+import { hasSecondary } from './secondary.ts';
 import type { ClusterConfig } from './shape.ts';
 import { DISK, databaseDisk } from './sizing.ts';
 
@@ -20,6 +24,7 @@ export function backupProblems(config: ClusterConfig): KeyProblem[] {
       : []),
     ...twoKeys('backup', backup.encryption),
     ...twoKeys('bootstrap.from', bootstrap.from.encryption),
+    ...secondaryProblems(backup.secondary),
     ...bootstrapProblems(config),
   ];
 }
@@ -47,6 +52,13 @@ const cloudPlaces = ({
   ['gcs', 'gcs.bucket', gcs.bucket],
 ];
 
+const allPlaces = (destination: DestinationConfig): Place[] => [
+  ['volume', 'volume.existingClaim', destination.volume.existingClaim],
+  ['s3', 's3.bucket', destination.s3.bucket],
+  ...cloudPlaces(destination),
+  ['directory', 'path', destination.path],
+];
+
 function placeProblems(section: string, kind: string, places: readonly Place[]): KeyProblem[] {
   return places.flatMap(([own, key, value]) => [
     ...when(
@@ -62,17 +74,35 @@ function placeProblems(section: string, kind: string, places: readonly Place[]):
   ]);
 }
 
-function bootstrapProblems({ bootstrap: { from } }: ClusterConfig): KeyProblem[] {
-  const { kind, volume, s3, path } = from.destination;
-  const selectors = (['name', 'time', 'revision'] as const).filter((key) => Boolean(from[key]));
-  const places = [
-    ['volume', 'volume.existingClaim', volume.existingClaim],
-    ['s3', 's3.bucket', s3.bucket],
-    ...cloudPlaces(from.destination),
-    ['directory', 'path', path],
-  ] as const;
+function secondaryProblems(secondary: ClusterConfig['backup']['secondary']): KeyProblem[] {
+  const { destination, encryption } = secondary;
   return [
-    ...placeProblems('bootstrap.from', kind, places),
+    ...placeProblems('backup.secondary', destination.kind, allPlaces(destination)),
+    ...when(
+      destination.s3.serverSideEncryption !== 'aws:kms' && destination.s3.kmsKeyId !== '',
+      'backup.secondary.destination.s3.kmsKeyId',
+      'has no effect unless serverSideEncryption is aws:kms',
+    ),
+    ...twoKeys('backup.secondary', encryption),
+  ];
+}
+
+/** Equal for two destinations that store their backups in the same place. */
+function placeId(destination: DestinationConfig, name: string, namespace: string): string {
+  if (destination.kind === 'volume')
+    return `claim ${destination.volume.existingClaim || `${name}-backup`}`;
+  const place = destinationOf(destination, `${namespace}/${name}`, '');
+  if (place.kind === 'volume') return `directory ${posix.join(place.path, '.', '/')}`;
+  const root = place.kind === 'azure' ? `${place.account}/${place.container}` : place.bucket;
+  const endpoint = place.endpoint.toLowerCase().replace(/\/+$/, '');
+  return `${place.kind} ${endpoint} ${root} ${place.prefix.replace(/^\/+|\/+$/g, '')}`;
+}
+
+function bootstrapProblems({ bootstrap: { from } }: ClusterConfig): KeyProblem[] {
+  const { kind } = from.destination;
+  const selectors = (['name', 'time', 'revision'] as const).filter((key) => Boolean(from[key]));
+  return [
+    ...placeProblems('bootstrap.from', kind, allPlaces(from.destination)),
     ...when(
       kind === 'none' && (selectors.length > 0 || from.cluster + from.timeline !== ''),
       'bootstrap.from.destination.kind',
@@ -87,9 +117,11 @@ function bootstrapProblems({ bootstrap: { from } }: ClusterConfig): KeyProblem[]
 }
 
 /** Only where the cluster runs in pods. */
-export function podBackupProblems(config: ClusterConfig): KeyProblem[] {
+export function podBackupProblems(config: ClusterConfig, namespace: string): KeyProblem[] {
   const { backup, bootstrap, extraVolumeMounts } = config;
   const { kind, volume } = backup.destination;
+  const { secondary } = backup;
+  const idOf = (destination: DestinationConfig) => placeId(destination, config.name, namespace);
   const mounts = extraVolumeMounts.map(({ mountPath }) => String(mountPath).replace(/\/*$/, '/'));
   const unmounted = (key: string, path: string): KeyProblem[] =>
     when(
@@ -113,6 +145,13 @@ export function podBackupProblems(config: ClusterConfig): KeyProblem[] {
       'backup.continuous',
       'cannot use the default backup volume, which is ReadWriteOnce: the archiver and the backup Jobs may run on different nodes. Set backup.destination.kind: s3, azure or gcs, or name a ReadWriteMany claim in backup.destination.volume.existingClaim',
     ),
+    ...when(
+      hasSecondary(backup) && idOf(secondary.destination) === idOf(backup.destination),
+      'backup.secondary.destination',
+      "is the same place as backup.destination, so each retention would delete the other's backups; use another bucket, prefix, claim or path",
+    ),
+    ...unmounted('backup.secondary.destination.path', secondary.destination.path),
+    ...unmounted('backup.secondary.encryption.keyFile', secondary.encryption.keyFile),
     ...unmounted('backup.destination.path', backup.destination.path),
     ...unmounted('backup.encryption.keyFile', backup.encryption.keyFile),
     ...unmounted('bootstrap.from.destination.path', bootstrap.from.destination.path),

@@ -96,6 +96,54 @@ const resources = section({
   ),
 });
 
+const maxAgeHours = wholeNumber('a number of hours', 1, 24 * 366);
+
+const secondaryVolume = section({
+  existingClaim: volume.shape.existingClaim.describe('Existing PersistentVolumeClaim to use.'),
+});
+
+const secondaryDestination = section({
+  ...destination.shape,
+  kind: choice('SecondaryKind', ['none', 'volume', 's3', 'azure', 'gcs', 'directory'])
+    .meta(structural)
+    .default('none')
+    .describe(
+      'Destination type: none (no secondary backups), s3, azure, gcs, volume (an existing claim) or directory (see path).',
+    ),
+  volume: secondaryVolume
+    .prefault({})
+    .meta({ argsName: 'SecondaryVolume' })
+    .describe('Settings for kind: volume.'),
+});
+
+const secondary = section({
+  destination: secondaryDestination
+    .prefault({})
+    .meta({ argsName: 'SecondaryDestination' })
+    .describe('Where secondary backups are stored. Must differ from backup.destination.'),
+  schedule: schedule('30 3 * * *')
+    .default('30 3 * * *')
+    .describe('Schedule of secondary backups in cron format (UTC).'),
+  retention: retention.prefault({}).describe('Retention policy of secondary backups.'),
+  encryption: section({
+    ...encryption.shape,
+    secret: encryption.shape.secret.describe(
+      'Secret whose "key" entry holds the encryption keys, one per line. If this and keyFile are empty, backup.encryption applies.',
+    ),
+  })
+    .prefault({})
+    .meta({ argsName: 'SecondaryEncryption' })
+    .describe('Client-side encryption of secondary backups.'),
+  compression: choice('SecondaryCompression', ['inherit', 'none', 'zstd'])
+    .default('inherit')
+    .describe('Compression of secondary backups. inherit uses backup.compression.'),
+  maxAgeHours: maxAgeHours
+    .default(50)
+    .describe(
+      'Alert after this many hours without a verified secondary backup. Must be longer than their interval.',
+    ),
+});
+
 export const backup = section({
   enabled: flag().meta(structural).default(false).describe('Enable scheduled backups.'),
   schedule: schedule('0 */6 * * *')
@@ -131,9 +179,14 @@ export const backup = section({
     .describe(
       'Make a new installation wait for a restore before serving clients, instead of starting empty. Has no effect on an existing cluster.',
     ),
-  maxAgeHours: wholeNumber('a number of hours', 1, 24 * 366)
+  maxAgeHours: maxAgeHours
     .default(26)
     .describe(
       'Alert after this many hours without a verified backup. Must be longer than the backup interval.',
+    ),
+  secondary: secondary
+    .prefault({})
+    .describe(
+      'A second destination, with its own backups, status and alert. Applies only to Kubernetes.',
     ),
 });

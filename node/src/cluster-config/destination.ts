@@ -3,7 +3,9 @@ import type { KitBackup } from '../kubernetes/index.ts';
 import type { ClusterConfig } from './shape.ts';
 
 export type DestinationConfig =
-  ClusterConfig['backup']['destination'] | ClusterConfig['bootstrap']['from']['destination'];
+  | ClusterConfig['backup']['destination']
+  | ClusterConfig['backup']['secondary']['destination']
+  | ClusterConfig['bootstrap']['from']['destination'];
 
 /**
  * @param cluster names the default prefix in a bucket

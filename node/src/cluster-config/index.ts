@@ -31,7 +31,7 @@ export type ClusterConfigInput = z.input<typeof clusterSchema>;
 
 const kubernetesSchema = (namespace: string) =>
   checkedBy((config) => {
-    const found = [...contradictions(config, namespace), ...podBackupProblems(config)];
+    const found = [...contradictions(config, namespace), ...podBackupProblems(config, namespace)];
     const { audit, extraVolumes, extraVolumeMounts } = config;
     const message = auditPathProblem(audit.path, extraVolumes, extraVolumeMounts);
     return message === undefined ? found : [...found, ['audit.path', message]];

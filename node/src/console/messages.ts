@@ -120,6 +120,8 @@ export interface Health {
   /** Absent if no backup job reports a status. */
   readonly backup:
     { lastVerifiedMs: number | undefined; lastError: string | undefined } | undefined;
+  /** Absent unless a job reports on backup.secondary. */
+  readonly secondaryBackup?: Health['backup'];
   /** The lag of the continuous archive, as text. Absent while archiving is off. */
   readonly archive?: string | undefined;
 }

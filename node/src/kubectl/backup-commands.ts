@@ -28,6 +28,11 @@ export const KEY_FLAGS: readonly FlagSpec[] = [
   textFlag('kubernetes-prefix', '/registry', 'The --etcd-prefix of that kube-apiserver.'),
 ];
 
+export const SECONDARY = boolFlag(
+  'secondary',
+  'Use backup.secondary instead of backup.destination.',
+);
+
 export const TIMELINE = textFlag('timeline', '', 'Timeline to use when several match.');
 
 const CHANGES_FLAGS: readonly FlagSpec[] = [
@@ -40,6 +45,7 @@ const CHANGES_FLAGS: readonly FlagSpec[] = [
 
 const LIST_FLAGS: readonly FlagSpec[] = [
   boolFlag('ranges', 'List only the recoverable time ranges and their gaps.'),
+  SECONDARY,
   WRITE_OUT,
 ];
 
@@ -65,15 +71,21 @@ export const backupCommandsOf = (program: string): BackupCommand[] => [
     summary: 'Verify a backup by restoring it into a temporary member',
     description: 'Without NAME, it verifies the newest backup and replays the archive.',
     examples: [`${program} backup verify`],
-    flags: [boolFlag('all', 'Verify all unverified backups, and replay the whole archive.')],
+    flags: [
+      boolFlag('all', 'Verify all unverified backups, and replay the whole archive.'),
+      SECONDARY,
+    ],
     taskOf: verifyTask,
   },
   {
     name: 'backup accept',
     summary: 'Accept a new cluster in place of the one that was backed up under its name',
     examples: [`${program} backup accept`],
-    flags: [],
-    taskOf: () => ({ title: 'accept', args: ['backup', 'accept'] }),
+    flags: [SECONDARY],
+    taskOf: (_, flags) => ({
+      title: 'accept',
+      args: ['backup', 'accept', ...givenFlags(flags, [SECONDARY])],
+    }),
   },
 ];
 
@@ -97,5 +109,8 @@ function verifyTask(args: readonly string[], flags: Flags): Task {
   if (name !== undefined && flags.bool('all'))
     throw new UsageError('give one of NAME and --all, not both');
   const which = name !== undefined ? [`--name=${name}`] : flags.bool('all') ? ['--all'] : [];
-  return { title: 'verify', args: ['backup', 'verify', ...which] };
+  return {
+    title: 'verify',
+    args: ['backup', 'verify', ...which, ...givenFlags(flags, [SECONDARY])],
+  };
 }

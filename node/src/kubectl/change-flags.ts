@@ -2,7 +2,7 @@
 import { backupSelector } from '../terminal/arguments.ts';
 import { UsageError } from '../terminal/errors.ts';
 import { boolFlag, textFlag, type FlagSpec, type Flags } from '../terminal/flags.ts';
-import { KEY_FLAGS, TIMELINE, givenFlags } from './backup-commands.ts';
+import { KEY_FLAGS, SECONDARY, TIMELINE, givenFlags } from './backup-commands.ts';
 
 /** Flags of commands that make changes. */
 export const CONFIRM_FLAGS: readonly FlagSpec[] = [
@@ -20,6 +20,7 @@ export const RESTORE_OPTIONS: readonly FlagSpec[] = [
   ),
   boolFlag('no-safety-backup', 'Do not back up the current state before a restore.'),
   boolFlag('allow-unverified', 'Also consider backups that were never verified.'),
+  SECONDARY,
   textFlag('from', '', 'Restore from this directory or bucket URL instead of backup.destination.'),
   textFlag(
     'source-cluster',

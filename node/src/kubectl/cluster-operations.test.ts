@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { memberNotes } from '../status/member-notes.ts';
 import { endpointOf, seen } from '../status/testing.ts';
-import { showStatusOf } from './cluster-operations.ts';
+import { makeBackupOf, showStatusOf } from './cluster-operations.ts';
 import { Kubectl } from './kubectl.ts';
 import { terminal } from './screen.ts';
 
@@ -33,4 +33,12 @@ test.each([
   const screen = { ...terminal, color: false, line: (line = '') => void lines.push(line) };
   expect(await showStatusOf(target, screen)).toBe(code);
   expect(lines.join('\n')).toMatch(text);
+});
+
+test('--secondary uses the pod of its own CronJob, and never that of the first', async () => {
+  const target = { name: 'db', kubectl: kubectlWith(3, []), commandLine: String };
+  const screen = { ...terminal, line: () => {} };
+  await expect(makeBackupOf(target, screen, ['--secondary'])).rejects.toThrow(
+    /CronJob db-secondary not found .* backup.secondary.destination/,
+  );
 });

@@ -86,7 +86,8 @@ export async function makeBackupOf(
 ): Promise<number> {
   screen.line('Taking a backup and verifying it by restoring it into a temporary member.');
   await runTask(target, { title: 'backup', args: ['backup', 'run', ...flags] }, screen);
-  screen.line(`\nTo preview a restore: ${target.commandLine('restore --plan')}`);
+  const preview = flags.includes('--secondary') ? 'restore --secondary --plan' : 'restore --plan';
+  screen.line(`\nTo preview a restore: ${target.commandLine(preview)}`);
   return 0;
 }
 

@@ -9,6 +9,7 @@ import { memberSlices, zonesOf } from '../kubernetes/failure-domains.ts';
 import type { EndpointSlice } from '../kubernetes/types.ts';
 import { jsonRecordIn } from '../platform/json-record.ts';
 import { clientStatuses } from '../status/clients.ts';
+import { SECONDARY_STATUS_FILE, STATUS_FILE } from '../wire/backup-status-files.ts';
 import { storedBackupStatus } from '../wire/backup-status.ts';
 import { gatherArchiveState } from './archive-state.ts';
 import { DAMAGED, type MemberRow, type StatusModel } from './status-model.ts';
@@ -34,6 +35,8 @@ const reported = z.object({
 type Reported = z.infer<typeof reported>;
 
 const storedPolicy = z.object({ accept: z.string(), advertise: z.string() });
+
+const withSecondary = z.object({ secondaryBackup: z.object({}) });
 
 /** The parts of kit.json that every release has. */
 const storedConfiguration = z
@@ -84,7 +87,10 @@ export async function gatherStatus(
     ...(clients !== undefined && {
       clients: clientStatuses(parseClientState(clients), Date.now()),
     }),
-    backup: recordOf(storedBackupStatus, backup['status.json']),
+    backup: recordOf(storedBackupStatus, backup[STATUS_FILE]),
+    secondary: jsonRecordIn(withSecondary, config['kit.json'] ?? '') && {
+      status: recordOf(storedBackupStatus, backup[SECONDARY_STATUS_FILE]),
+    },
   };
 }
 

@@ -4,7 +4,7 @@ import { exactly } from '../terminal/commands.ts';
 import { UsageError } from '../terminal/errors.ts';
 import { boolFlag, textFlag, type FlagSpec, type Flags } from '../terminal/flags.ts';
 import { LEAF_ONLY, RESTORE_FLAGS, restoreArguments } from './change-flags.ts';
-import { backupCommandsOf, givenFlags } from './backup-commands.ts';
+import { SECONDARY, backupCommandsOf, givenFlags } from './backup-commands.ts';
 import { makeBackupOf, restoreOf, runTask, type Target } from './cluster-operations.ts';
 import { salvageCommand } from './salvage.ts';
 import type { Screen } from './screen.ts';
@@ -36,9 +36,13 @@ export function jobCommands(find: () => Promise<Target>, screen: Screen): Comman
       name: 'backup',
       summary: 'Take a verified backup now',
       examples: ['kubectl binnacle backup -n db'],
-      flags: [FORCE],
+      flags: [FORCE, SECONDARY],
       run: async (_, flags) => {
-        process.exitCode = await makeBackupOf(await find(), screen, givenFlags(flags, [FORCE]));
+        process.exitCode = await makeBackupOf(
+          await find(),
+          screen,
+          givenFlags(flags, [FORCE, SECONDARY]),
+        );
       },
     },
     ...backupCommandsOf('kubectl binnacle').map(({ taskOf, ...command }) => ({
@@ -50,7 +54,7 @@ export function jobCommands(find: () => Promise<Target>, screen: Screen): Comman
       parameters: '<endpoints>',
       summary: "Save a snapshot of another etcd cluster to this cluster's backups",
       examples: ['kubectl binnacle backup import http://old-etcd:2379 -n db'],
-      flags: [SOURCE_NAME, ...SOURCE_FLAGS],
+      flags: [SOURCE_NAME, ...SOURCE_FLAGS, SECONDARY],
       run: asJob(importTask),
     },
     {
@@ -98,7 +102,7 @@ function importTask(args: readonly string[], flags: Flags): Task {
   const source = [`--endpoints=${endpoints}`, `--cluster-name=${flags.text(SOURCE_NAME.name)}`];
   return {
     title: 'import',
-    args: ['backup', 'save', ...source, ...givenFlags(flags, SOURCE_FLAGS)],
+    args: ['backup', 'save', ...source, ...givenFlags(flags, [...SOURCE_FLAGS, SECONDARY])],
   };
 }
 

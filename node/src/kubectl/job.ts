@@ -9,7 +9,7 @@ import { followLog } from './job-log.ts';
 import type { Kubectl } from './kubectl.ts';
 import { findPodProblems, podProblemPrinter } from './pod-watch.ts';
 import { jobState, type Job, type PrintedPod } from './objects.ts';
-import type { Task } from './task.ts';
+import { cronJobOf, type Task } from './task.ts';
 
 const INTERVAL_MS = 1_000;
 const RUN_LIMIT_MS = 6 * 3_600_000;
@@ -21,6 +21,12 @@ const START_LIMIT_MS = 10 * 60_000;
 const toleratedMs = ({ reason }: PodProblem): number =>
   reason === 'Unschedulable' ? 5 * 60_000 : reason === 'FailedCreate' ? 5_000 : 30_000;
 const JOB_NAME_LABEL = 'batch.kubernetes.io/job-name';
+
+/** For a missing CronJob, by the end of its name. */
+const FIXES: Partial<Record<string, string>> = {
+  backup: 'set backup.enabled=true and deploy',
+  secondary: 'set backup.enabled=true and backup.secondary.destination, and deploy',
+};
 
 export interface PodTemplate {
   readonly metadata?: { readonly labels?: Record<string, string> };
@@ -61,10 +67,11 @@ export interface JobListener {
 export async function runJob(
   kubectl: Kubectl,
   cluster: string,
-  { title, args, cronJob = 'backup', isReadOnly = false }: Task,
+  task: Task,
   { onProblem, onLog }: JobListener,
 ): Promise<JobOutcome> {
-  const template = await podTemplateOf(kubectl, `${cluster}-${cronJob}`);
+  const { title, args, isReadOnly = false } = task;
+  const template = await podTemplateOf(kubectl, `${cluster}-${cronJobOf(task)}`);
   const job = jobOf(template, args, `${cluster}-${title}`);
   const name = await startJob(kubectl, job, onProblem);
   const follower = followLog(kubectl, name, onLog);
@@ -78,7 +85,7 @@ export async function runJob(
 export async function podTemplateOf(kubectl: Kubectl, cronJob: string): Promise<PodTemplate> {
   const found = await kubectl.get<CronJob>('cronjob', cronJob);
   if (found !== undefined) return found.spec.jobTemplate.spec.template;
-  const fix = cronJob.endsWith('-backup') ? 'set backup.enabled=true and deploy' : 'deploy again';
+  const fix = FIXES[cronJob.split('-').at(-1) ?? ''] ?? 'deploy again';
   throw new Problem(`CronJob ${cronJob} not found in namespace ${kubectl.namespace}: ${fix}.`);
 }
 

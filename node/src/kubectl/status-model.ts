@@ -25,6 +25,8 @@ export interface MemberRow {
 /** A record that exists, but is invalid. */
 export const DAMAGED = 'damaged';
 
+export type BackupRecord = Partial<BackupStatus> | typeof DAMAGED | undefined;
+
 export interface StatusModel {
   readonly name: string;
   readonly image: string;
@@ -38,7 +40,9 @@ export interface StatusModel {
   /** Undefined if the configuration cannot be read. */
   readonly configured?: { readonly issuer: string; readonly hasBackups: boolean } | undefined;
   readonly reconciler: ReconcilerState | undefined;
-  readonly backup: Partial<BackupStatus> | typeof DAMAGED | undefined;
+  readonly backup: BackupRecord;
+  /** Only with backup.secondary. */
+  readonly secondary?: { readonly status: BackupRecord } | undefined;
   /** Only with backup.continuous. */
   readonly archive?: ArchiveState | undefined;
 }

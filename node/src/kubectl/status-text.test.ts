@@ -95,6 +95,12 @@ test.each<[Partial<StatusModel>, RegExp]>([
   [{ configured: { issuer: 'cert-manager', hasBackups: true } }, /renewed automatically/],
   [{ configured: undefined }, /\(365 days\)\n/],
   [{ backup: { lastVerified: null } }, /none verified yet/],
+  [{ secondary: { status: undefined } }, /verified: b1.*\n +secondary +no result recorded yet$/],
+  [
+    { secondary: { status: { lastError: 'denied' } } },
+    /secondary +none.*\n +the last run failed: denied$/,
+  ],
+  [{ secondary: { status: 'damaged' } }, /secondary.json is damaged/],
   [{ backup: 'damaged' }, /status.json is damaged/],
   [{ policy: 'damaged' }, /policy.json is damaged/],
   [{ backup: { lastError: 'disk full' } }, /the last run failed: disk full/],

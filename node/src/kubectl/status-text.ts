@@ -10,7 +10,8 @@ import {
 import { paint, type Paint } from '../terminal/paint.ts';
 import { ageText } from '../base/index.ts';
 import { alignedLines } from '../terminal/table.ts';
-import { DAMAGED, type MemberRow, type StatusModel } from './status-model.ts';
+import { SECONDARY_STATUS_FILE, STATUS_FILE } from '../wire/backup-status-files.ts';
+import { DAMAGED, type BackupRecord, type MemberRow, type StatusModel } from './status-model.ts';
 
 /** A footer line and its style. */
 type Line = readonly [text: string, style?: Paint | undefined];
@@ -78,7 +79,7 @@ function painted(line: string, { state, role }: MemberRow, color: boolean): stri
 }
 
 function upkeepLines(model: StatusModel, now: Date): Line[] {
-  const { reconciler, archive, alarms, members, clients = [] } = model;
+  const { reconciler, secondary, archive, alarms, members, clients = [] } = model;
   const lines: Line[] = alarms.map((alarm) => [`! ${alarm}`, 'red']);
   for (const { what, advice } of placementRisks(members.filter(({ role }) => role !== 'learner')))
     lines.push([`! ${what}`, 'yellow'], [`  → ${advice}`]);
@@ -87,6 +88,7 @@ function upkeepLines(model: StatusModel, now: Date): Line[] {
   for (const { state, summary } of clients)
     lines.push([`client      ${summary}`, state === 'ready' ? undefined : 'red']);
   lines.push(...backupLines(model, now));
+  if (secondary !== undefined) lines.push(...backupResultLines(secondary.status, now, 'secondary'));
   if (archive !== undefined)
     lines.push([`archive     ${archive.summary}`, archive.isHealthy ? undefined : 'red']);
   return lines;
@@ -133,18 +135,24 @@ function backupLines({ backup, configured }: StatusModel, now: Date): Line[] {
   return [['backup      disabled; set backup.enabled to schedule backups'], ...results];
 }
 
-function backupResultLines(backup: StatusModel['backup'], now: Date): Line[] {
-  if (backup === undefined) return [['backup      no result recorded yet']];
+function backupResultLines(
+  backup: BackupRecord,
+  now: Date,
+  which: 'backup' | 'secondary' = 'backup',
+): Line[] {
+  const label = which.padEnd(11);
+  const file = which === 'backup' ? STATUS_FILE : SECONDARY_STATUS_FILE;
+  if (backup === undefined) return [[`${label} no result recorded yet`]];
   if (backup === DAMAGED)
-    return [['backup      unknown: status.json is damaged; the next backup replaces it', 'red']];
+    return [[`${label} unknown: ${file} is damaged; the next backup replaces it`, 'red']];
   const { lastVerified = null, lastVerifiedAt = null, verifiedBackups = 0 } = backup;
   const { lastError = '', lastWarning = '', destination = 'the destination' } = backup;
   const lines: Line[] = [];
   if (lastVerified === null || lastVerifiedAt === null)
-    lines.push(['backup      none verified yet', 'yellow']);
+    lines.push([`${label} none verified yet`, 'yellow']);
   else
     lines.push([
-      `backup      verified: ${lastVerified.name}, ${ageText(now.getTime() - Date.parse(lastVerifiedAt))} ago, revision ${lastVerified.revision.toLocaleString('en-US')}, ${keysText(lastVerified.keys)}, ${sizeText(lastVerified.bytes)} · ${verifiedBackups} in ${destination}`,
+      `${label} verified: ${lastVerified.name}, ${ageText(now.getTime() - Date.parse(lastVerifiedAt))} ago, revision ${lastVerified.revision.toLocaleString('en-US')}, ${keysText(lastVerified.keys)}, ${sizeText(lastVerified.bytes)} · ${verifiedBackups} in ${destination}`,
     ]);
   if (lastError !== '') lines.push([`            the last run failed: ${lastError}`, 'red']);
   if (lastWarning !== '')

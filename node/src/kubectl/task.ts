@@ -5,10 +5,14 @@ export interface Task {
   readonly title: string;
   /** Arguments for `binnacle`. */
   readonly args: readonly string[];
-  /** The CronJob whose pod template is used. Defaults to `backup`. */
-  readonly cronJob?: 'backup' | 'reconcile';
+  /** The CronJob whose pod template is used. Defaults to that of the selected destination. */
+  readonly cronJob?: 'reconcile';
   /** A read-only Job is deleted once its log has been read. */
   readonly isReadOnly?: boolean;
   /** The warnings of a confirmed restore plan. Of the plan, only other warnings are printed again. */
   readonly knownWarnings?: readonly string[] | undefined;
 }
+
+/** The end of the CronJob's name. Only the secondary's pod has the secondary's credentials. */
+export const cronJobOf = ({ cronJob, args }: Pick<Task, 'cronJob' | 'args'>): string =>
+  cronJob ?? (args.includes('--secondary') ? 'secondary' : 'backup');

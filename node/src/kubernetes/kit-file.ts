@@ -99,6 +99,11 @@ const backup = z.object({
   claim: claim.exactOptional(),
 });
 
+/** What it inherits from `backup` is already applied. */
+const secondaryBackup = backup
+  .omit({ waitForRestore: true, pruneWhenFull: true, claim: true })
+  .extend({ maxAgeHours: integerFrom(1) });
+
 const bootstrap = z.object({
   destination,
   /** '' when the source has no keys of its own. */
@@ -149,6 +154,8 @@ export const kitFile = z.object({
   tls,
   storage,
   backup: backup.nullable().default(null),
+  /** backup.secondary; absent when it is not set. */
+  secondaryBackup: secondaryBackup.exactOptional(),
   /** bootstrap.from; absent when it is not set. */
   bootstrap: bootstrap.exactOptional(),
   /** Absent when no client is declared. */
@@ -162,6 +169,8 @@ function shapeOf<Key extends string, Value>(keys: readonly Key[], value: Value) 
 type Immutable<T> = { readonly [Key in keyof T]: Immutable<T[Key]> };
 
 export type KitFile = Immutable<z.output<typeof kitFile>>;
+/** With `isSecondary`, `backup` holds the settings of the secondary destination. */
+export type SelectedKit = KitFile & { readonly isSecondary?: true };
 export type KitTls = KitFile['tls'];
 export type KitBackup = NonNullable<KitFile['backup']>;
 export type KitBootstrap = NonNullable<KitFile['bootstrap']>;

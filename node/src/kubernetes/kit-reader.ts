@@ -12,7 +12,14 @@ export class KitFileError extends Error {
 }
 
 /** A section that is null is not set. */
-const SECTIONS = ['bootstrap', 'certManager', 'provided', 'trustBundle', 'claim'];
+const SECTIONS = [
+  'bootstrap',
+  'certManager',
+  'provided',
+  'trustBundle',
+  'claim',
+  'secondaryBackup',
+];
 const withoutNullSections = (key: string, value: unknown): unknown =>
   value === null && SECTIONS.includes(key) ? undefined : value;
 

@@ -10,8 +10,8 @@ import { readTextFileSync } from '../platform/user-files.ts';
 import { stateFinding, type Finding } from './finding.ts';
 import type { BackupObservation, NodeObservation, Observation } from './observation.ts';
 
-const DAY_MS = 24 * 3_600_000;
-const BACKUP_DUE_DAYS = 2;
+const HOUR_MS = 3_600_000;
+const BACKUP_DUE_HOURS = 48;
 
 /** Undefined if the file is missing: either no backup job runs, or its status is not visible from here. */
 export function observeBackup(file: string): BackupObservation | undefined {
@@ -24,6 +24,7 @@ export function observeBackup(file: string): BackupObservation | undefined {
       lastError: status.lastError || undefined,
       lastVerified: status.lastVerified ?? undefined,
       replaces: status.replaces,
+      maxAgeHours: status.maxAgeHours,
     };
   } catch (error) {
     if (!(error instanceof RecordError)) return undefined;
@@ -49,18 +50,31 @@ export function backupFindings(seen: Observation): Finding[] {
   return [
     ...(earlier ? [stateFinding('the cluster', 'cluster-replaced', earlier)] : []),
     ...nodeFindings(seen),
-    ...scheduleFindings(seen),
+    ...scheduleFindings('backup', seen.backup, seen.nowMs),
+    ...scheduleFindings('secondary backup', seen.secondaryBackup, seen.nowMs),
+    ...secondaryFindings(seen),
   ];
 }
 
-function replacedData({ archive, backup, endpoints }: Observation): string | undefined {
+/** A leader that is cut off has an old revision, which says nothing about the cluster. */
+const leaderStatus = ({ endpoints }: Observation) =>
+  endpoints.find(
+    ({ status, isConfirmed }) =>
+      isConfirmed !== false && status && status.leader === status.header.memberId,
+  )?.status;
+
+function replacedData(seen: Observation): string | undefined {
+  const { archive, backup } = seen;
   if (archive?.error.startsWith(REPLACED)) return archive.error.slice(REPLACED.length);
-  // A leader that is cut off has an old revision, which says nothing about the cluster.
-  const { status } =
-    endpoints.find(
-      ({ status, isConfirmed }) =>
-        isConfirmed !== false && status && status.leader === status.header.memberId,
-    ) ?? {};
+  return missingBackup(seen, backup);
+}
+
+/** Describes the backup whose data the cluster lacks, if there is one. */
+function missingBackup(
+  seen: Observation,
+  backup: BackupObservation | undefined,
+): string | undefined {
+  const status = leaderStatus(seen);
   if (status === undefined || backup === undefined) return undefined;
   const { revision } = status.header;
   if (isRestored({ revision, index: status.raftAppliedIndex })) return undefined;
@@ -68,6 +82,31 @@ function replacedData({ archive, backup, endpoints }: Observation): string | und
   if (replaces !== undefined) return `backup ${replaces}`;
   if (lastVerified === undefined || lastVerified.revision <= revision) return undefined;
   return `backup ${lastVerified.name} has revision ${lastVerified.revision}, but the cluster only ${revision}`;
+}
+
+function secondaryFindings(seen: Observation): Finding[] {
+  const earlier = missingBackup(seen, seen.secondaryBackup);
+  if (earlier !== undefined)
+    return [
+      {
+        ...stateFinding('the cluster', 'cluster-replaced', `secondary ${earlier}`),
+        advice:
+          'restore that data with `kubectl binnacle restore --secondary NAME`. If the new cluster is intended, run `kubectl binnacle backup accept --secondary`',
+      },
+    ];
+  const status = leaderStatus(seen);
+  const last = seen.secondaryBackup?.lastVerified;
+  if (status === undefined || last === undefined) return [];
+  // Without a restore, the revision cannot have grown by more than the number of log entries.
+  const growth = status.header.revision - last.revision;
+  if (!isRestored({ revision: growth, index: status.raftAppliedIndex })) return [];
+  return [
+    {
+      severity: 'warning',
+      what: `the cluster was restored after its last secondary backup (${last.name}), so a recovery from that backup could repeat revisions`,
+      advice: 'run `kubectl binnacle backup --secondary`',
+    },
+  ];
 }
 
 function nodeFindings({ node, archive, hasQuorum }: Observation): Finding[] {
@@ -102,19 +141,24 @@ function nodeFindings({ node, archive, hasQuorum }: Observation): Finding[] {
   return findings;
 }
 
-function scheduleFindings({ backup, nowMs }: Observation): Finding[] {
+function scheduleFindings(
+  kind: 'backup' | 'secondary backup',
+  backup: BackupObservation | undefined,
+  nowMs: number,
+): Finding[] {
   if (backup === undefined) return [];
-  const { file, lastVerifiedMs, lastError, damage } = backup;
+  const { file, lastVerifiedMs, lastError, damage, maxAgeHours = BACKUP_DUE_HOURS } = backup;
   const warning = (what: string): Finding[] => [
     {
       severity: 'warning',
       what: lastError === undefined ? what : `${what}: ${lastError}`,
-      advice: `check the log of the last backup job (${file})`,
+      advice: `check the log of the last ${kind} job (${file})`,
     },
   ];
-  if (damage !== undefined) return warning(`the backup status is damaged (${damage})`);
-  if (lastVerifiedMs === undefined) return warning('no backup has been verified yet');
-  const days = Math.floor((nowMs - lastVerifiedMs) / DAY_MS);
-  if (days >= BACKUP_DUE_DAYS) return warning(`the last verified backup is ${days} days old`);
-  return lastError === undefined ? [] : warning('the last backup failed');
+  if (damage !== undefined) return warning(`the ${kind} status is damaged (${damage})`);
+  if (lastVerifiedMs === undefined) return warning(`no ${kind} has been verified yet`);
+  const hours = Math.floor((nowMs - lastVerifiedMs) / HOUR_MS);
+  const age = hours < 48 ? `${hours} hours` : `${Math.floor(hours / 24)} days`;
+  if (hours >= maxAgeHours) return warning(`the last verified ${kind} is ${age} old`);
+  return lastError === undefined ? [] : warning(`the last ${kind} failed`);
 }

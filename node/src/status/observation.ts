@@ -76,6 +76,8 @@ export interface BackupObservation {
   readonly damage?: string;
   readonly lastVerified?: { readonly name: string; readonly revision: number } | undefined;
   readonly replaces?: string | undefined;
+  /** The age at which the newest backup is overdue, if the status has it. */
+  readonly maxAgeHours?: number | undefined;
 }
 
 /** The backup pod of a control plane node. */
@@ -104,6 +106,8 @@ export interface Observation {
   readonly alarmsError?: string;
   /** Undefined if no backup job writes a status file. */
   readonly backup: BackupObservation | undefined;
+  /** Undefined unless a job has reported on backup.secondary. */
+  readonly secondaryBackup?: BackupObservation | undefined;
   /** Undefined while continuous archiving is off. */
   readonly archive?: Omit<ArchiveStatus, 'header'> | undefined;
 }

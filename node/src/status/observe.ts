@@ -15,6 +15,7 @@ import {
   samplesIn,
 } from '../client/metrics-text.ts';
 import { serverNameOf } from '../platform/x509/trust.ts';
+import { secondaryStatusPath } from '../wire/backup-status-files.ts';
 import { observeBackup, observeNode } from './backups.ts';
 import { readMetrics, readStates } from '../client/member-pages.ts';
 import { firstToExpire, pathOf, presentedWith } from '../platform/x509/path.ts';
@@ -47,13 +48,14 @@ export async function observe(cluster: Connection, options: ObserveOptions): Pro
   const { endpoints } = cluster;
   // Read first, so that no backup is newer than the members' responses.
   const backup = observeBackup(options.backupStatusFile);
+  const secondaryBackup = observeBackup(secondaryStatusPath(options.backupStatusFile) ?? '');
   const node = cluster.node && (await observeNode(cluster.node));
   const given = await observeEndpoints(cluster, endpoints);
   const seen = given.some((one) => one.status !== undefined)
     ? await observeAll(cluster, options, given)
     : { endpoints: given, members: [], hasQuorum: false, alarms: [] };
   const placement = await observePlacement(seen.members);
-  return { ...seen, ...placement, node, nowMs: Date.now(), backup };
+  return { ...seen, ...placement, node, nowMs: Date.now(), backup, secondaryBackup };
 }
 
 async function observeAll(

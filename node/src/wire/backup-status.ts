@@ -28,6 +28,8 @@ export interface BackupStatus {
   readonly backups: number;
   readonly verifiedBackups: number;
   readonly destination: string;
+  /** Only for the secondary destination, whose backups may be days apart: when one is overdue. */
+  readonly maxAgeHours?: number;
 }
 
 const text = z.string().exactOptional();
@@ -58,4 +60,5 @@ export const storedBackupStatus: z.ZodType<Partial<BackupStatus>> = z.looseObjec
   backups: count,
   verifiedBackups: count,
   destination: text,
+  maxAgeHours: count,
 });

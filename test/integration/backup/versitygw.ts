@@ -34,7 +34,13 @@ export async function startVersitygw(
     region = 'us-east-1',
     tls,
     hasVersions = false,
-  }: { region?: string; tls?: CertificateFiles; hasVersions?: boolean } = {},
+    credentials = CREDENTIALS,
+  }: {
+    region?: string;
+    tls?: CertificateFiles;
+    hasVersions?: boolean;
+    credentials?: typeof CREDENTIALS;
+  } = {},
 ): Promise<S3Server> {
   const root = join(directory, 's3');
   mkdirSync(join(root, BUCKET), { recursive: true });
@@ -61,8 +67,8 @@ export async function startVersitygw(
       stdio: ['ignore', log, log],
       env: {
         ...process.env,
-        ROOT_ACCESS_KEY: CREDENTIALS.AWS_ACCESS_KEY_ID,
-        ROOT_SECRET_KEY: CREDENTIALS.AWS_SECRET_ACCESS_KEY,
+        ROOT_ACCESS_KEY: credentials.AWS_ACCESS_KEY_ID,
+        ROOT_SECRET_KEY: credentials.AWS_SECRET_ACCESS_KEY,
       },
     },
   );

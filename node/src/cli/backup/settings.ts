@@ -14,7 +14,7 @@ import { kitCluster } from '../../cluster-access/kit-cluster.ts';
 import type { ClusterAccess, ClusterTls } from '../../cluster-access/access.ts';
 import { nodeBackup } from '../../kubeadm/backup-settings.ts';
 import { nodeCluster, nodeDestination } from '../kubeadm/defaults.ts';
-import type { KitFile } from '../../kubernetes/index.ts';
+import type { KitFile, SelectedKit } from '../../kubernetes/index.ts';
 import { readKitFile } from '../../kubernetes/kit-reader.ts';
 import { backupSelector } from '../../terminal/arguments.ts';
 import { UsageError } from '../../terminal/errors.ts';
@@ -64,6 +64,11 @@ export const COMPRESSION: FlagSpec = {
   choices: COMPRESSIONS,
 };
 
+export const SECONDARY = boolFlag(
+  'secondary',
+  'Use backup.secondary instead of backup.destination. Only in a Job from CronJob NAME-secondary.',
+);
+
 export const RETENTION_FLAGS: readonly FlagSpec[] = [
   intFlag('keep', '28', 'Number of most recent backups to keep regardless of age.'),
   intFlag(
@@ -85,6 +90,24 @@ export const choiceFlags = (revision: string): readonly FlagSpec[] => [
   intFlag(revision, '', 'Use the newest verified backup at or below this revision.'),
   boolFlag('allow-unverified', 'Also consider backups that have not been verified.'),
 ];
+
+/**
+ * Like `kitFile`, but with --secondary, `backup` has the secondary's destination, key and retention.
+ * @throws KitFileError, UsageError
+ */
+export async function selectedKit(flags: Flags): Promise<SelectedKit | undefined> {
+  const kit = await kitFile();
+  if (!flags.bool(SECONDARY.name)) return kit;
+  if (kit === undefined)
+    throw new UsageError(
+      '--secondary applies only on Kubernetes: use it with `kubectl binnacle`, or name the destination by its URL',
+    );
+  if (kit.secondaryBackup === undefined)
+    throw new UsageError(
+      '--secondary is set, but there is no secondary destination: set backup.secondary.destination and deploy',
+    );
+  return { ...kit, backup: kit.secondaryBackup, isSecondary: true };
+}
 
 /**
  * Returns undefined outside the kit's jobs.
@@ -230,8 +253,11 @@ export function destinationArgument([given]: readonly string[]): string {
   return given ?? '';
 }
 
-/** A CronJob names its Jobs after the minute that they are scheduled for. */
+/**
+ * A CronJob names its Jobs after the minute that they are scheduled for. A pod's name keeps only 58
+ * characters of that, which cuts the end off for the secondary of a cluster with a long name.
+ */
 export function isStartedByHand(kit: KitFile | undefined): boolean {
   const pod = kit && process.env['POD_NAME'];
-  return pod ? !/-backup-\d{8}-\w{5}$/.test(pod) : process.stdin.isTTY;
+  return pod ? !/-(backup-\d{8}-|secondary-\d{7,8}-?)\w{5}$/.test(pod) : process.stdin.isTTY;
 }

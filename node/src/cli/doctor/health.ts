@@ -5,19 +5,29 @@ import type { Member } from '../../client/index.ts';
 import type { Health, MemberHealth } from '../../console/index.ts';
 import { diagnose } from '../../status/diagnose.ts';
 import { roleOf } from '../../status/member-notes.ts';
-import type { EndpointObservation, Observation } from '../../status/observation.ts';
+import type {
+  BackupObservation,
+  EndpointObservation,
+  Observation,
+} from '../../status/observation.ts';
 import { responds } from '../../status/rejections.ts';
 
 export function healthOf(seen: Observation): Health {
-  const { archive, backup, hasQuorum, endpoints } = seen;
+  const { archive, backup, secondaryBackup, hasQuorum, endpoints } = seen;
   return {
     hasQuorum,
     findings: diagnose(seen),
     members: endpoints.map((one) => memberOf(one, seen)),
     archive: archive && archiveSummary(archive),
-    backup: backup && { lastVerifiedMs: backup.lastVerifiedMs, lastError: backup.lastError },
+    backup: backup && backupOf(backup),
+    secondaryBackup: secondaryBackup && backupOf(secondaryBackup),
   };
 }
+
+const backupOf = ({ lastVerifiedMs, lastError }: BackupObservation) => ({
+  lastVerifiedMs,
+  lastError,
+});
 
 function memberOf(one: EndpointObservation, { endpoints, members }: Observation): MemberHealth {
   const { endpoint, status, error, tookMs, certificate, leaderChanges } = one;

@@ -16,6 +16,7 @@ export function planText(
   plan: RestorePlan,
   subject: PlanSubject,
   safety: string | undefined,
+  undoFlags = '--undo',
 ): string {
   const { cluster, participants, absent } = plan;
   const names = participants.map(({ name }) => name).join(', ');
@@ -34,7 +35,7 @@ export function planText(
       'safety',
       safety === undefined
         ? 'NO backup of the current state is taken'
-        : `the current state is first backed up to ${safety}; restore --undo returns to it`,
+        : `the current state is first backed up to ${safety}; restore ${undoFlags} returns to it`,
     ],
   ];
   return tableText(`Restore over the running cluster ${cluster}`, rows);

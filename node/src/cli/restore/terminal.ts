@@ -61,7 +61,8 @@ async function interruptible<T>(work: (signal: AbortSignal) => Promise<T>): Prom
 }
 
 function textOf(plan: Plan & { now: Date }, flags: Flags): string {
-  if (plan.kind === 'in-place') return planText(plan.plan, plan, plan.safety);
+  const undo = flags.bool('secondary') ? '--undo --secondary' : '--undo';
+  if (plan.kind === 'in-place') return planText(plan.plan, plan, plan.safety, undo);
   if (plan.kind === 'lost-cluster') return lostPlanText(plan);
   if (plan.kind === 'prefix') return prefixPlanText(plan, flags.bool('plan'));
   const [directory, isOneOfSeveral] = [flags.text('data-dir'), flags.text('member') !== ''];

@@ -60,7 +60,7 @@ export class HealthArea implements Area {
 }
 
 function healthView(health: Health, comparesContents: boolean): HTMLElement[] {
-  const { findings, members, backup, archive } = health;
+  const { findings, members, backup, secondaryBackup, archive } = health;
   const serious = findings.filter(({ severity }) => severity !== 'note').length;
   const compared = comparesContents ? ' All members have the same data.' : '';
   const verdict =
@@ -88,6 +88,7 @@ function healthView(health: Health, comparesContents: boolean): HTMLElement[] {
     make('div', { className: 'members' }, ...members.map(memberCard)),
     make('h2', {}, 'Backup'),
     make('p', {}, backupText(backup)),
+    ...(secondaryBackup ? [make('p', {}, backupText(secondaryBackup, 'secondary backup'))] : []),
     ...(archive === undefined ? [] : [make('p', {}, `The continuous archive is ${archive}.`)]),
   ];
 }
@@ -98,13 +99,13 @@ function withCommands(text: string): HTMLElement {
   return make('span', {}, ...parts.map((part, i) => (i % 2 === 1 ? make('code', {}, part) : part)));
 }
 
-function backupText(backup: Health['backup']): string {
+function backupText(backup: Health['backup'], kind = 'backup'): string {
   if (backup === undefined) return 'No backup job has reported a status.';
   const { lastVerifiedMs, lastError } = backup;
   const failure = lastError === undefined ? '' : ` The last attempt failed: ${lastError}`;
-  if (lastVerifiedMs === undefined) return `No backup has been verified yet.${failure}`;
+  if (lastVerifiedMs === undefined) return `No ${kind} has been verified yet.${failure}`;
   const ago = spanText((Date.now() - lastVerifiedMs) / 1000);
-  return `The last verified backup is ${ago} old.${failure}`;
+  return `The last verified ${kind} is ${ago} old.${failure}`;
 }
 
 function memberCard(member: MemberHealth): HTMLElement {

@@ -51,3 +51,11 @@ test('the metrics disappear with the status file', async () => {
   await rm(path);
   expect(await values()).toEqual({});
 });
+
+test('the secondary destination has a gauge of its own', async () => {
+  const lastVerified = { savedAt: '2026-11-21T07:00:00Z' };
+  await writeFile(join(directory, 'secondary.json'), JSON.stringify({ lastVerified }));
+  expect(await values()).toEqual({
+    binnacle_backup_secondary_last_verified_timestamp_seconds: 1_795_244_400,
+  });
+});

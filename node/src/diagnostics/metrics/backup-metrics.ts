@@ -3,6 +3,7 @@
 // invalid.
 import { readFile } from 'node:fs/promises';
 import type { Registry } from 'prom-client';
+import { secondaryStatusPath } from '../../wire/backup-status-files.ts';
 import { registerGauge } from './register.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -25,17 +26,26 @@ const GAUGES: readonly (readonly [name: string, help: string, field: string])[] 
 
 /** Reads the file on every scrape. */
 export function registerBackupMetrics(registry: Registry, path: string): void {
-  for (const [name, help, field] of GAUGES) {
-    registerGauge(registry, name, help, async () => {
-      try {
-        const { lastVerified } = JSON.parse(await readFile(path, 'utf8')) as Record<string, Fields>;
-        const savedMs = Date.parse(String(lastVerified?.['savedAt']));
-        // Reporting 0 would look like a backup from 1970.
-        if (Number.isNaN(savedMs)) return undefined;
-        return field === 'savedAt' ? savedMs / 1000 : Number(lastVerified?.[field] ?? 0);
-      } catch {
-        return undefined;
-      }
-    });
+  for (const [name, help, field] of GAUGES)
+    registerGauge(registry, name, help, () => lastVerifiedIn(path, field));
+  const secondary = secondaryStatusPath(path);
+  // With a label instead, one destination would hide the other from alerts that take the maximum.
+  registerGauge(
+    registry,
+    'binnacle_backup_secondary_last_verified_timestamp_seconds',
+    'Unix time at which the newest verified backup at the secondary destination was taken.',
+    () => (secondary === undefined ? undefined : lastVerifiedIn(secondary, 'savedAt')),
+  );
+}
+
+async function lastVerifiedIn(path: string, field: string): Promise<number | undefined> {
+  try {
+    const { lastVerified } = JSON.parse(await readFile(path, 'utf8')) as Record<string, Fields>;
+    const savedMs = Date.parse(String(lastVerified?.['savedAt']));
+    // Reporting 0 would look like a backup from 1970.
+    if (Number.isNaN(savedMs)) return undefined;
+    return field === 'savedAt' ? savedMs / 1000 : Number(lastVerified?.[field] ?? 0);
+  } catch {
+    return undefined;
   }
 }

@@ -1,0 +1,59 @@
+// `binnacle backup export`: keys of the running cluster or of a backup, as NDJSON.
+import { once } from 'node:events';
+import { createWriteStream } from 'node:fs';
+import { choose, loadCatalog, readSnapshot, withTemporaryMember } from '../../backup/index.ts';
+import { exportLines } from '../../client/export.ts';
+import { openClient } from '../../cluster-access/access.ts';
+import { rejectFlags } from '../../terminal/arguments.ts';
+import type { Flags } from '../../terminal/flags.ts';
+import { note } from '../../terminal/progress.ts';
+import {
+  accessOf,
+  choiceFlags,
+  choiceOf,
+  destinationOf,
+  keyOf,
+  ownerOf,
+  selectedKit,
+} from './settings.ts';
+import { checkZone } from './time.ts';
+import { openWatched } from './watched-destination.ts';
+
+export async function runExport(given: string, flags: Flags): Promise<void> {
+  const kit = await selectedKit(flags);
+  const options = { revision: flags.number('revision'), prefix: flags.text('prefix') };
+  const output = flags.text('output');
+  if (given === '' && !kit?.isSecondary) {
+    const selectors = choiceFlags('at-revision').map(({ name }) => name);
+    rejectFlags(flags, selectors, 'without a destination, which exports the running cluster');
+    using client = openClient(await accessOf(flags, kit));
+    await writeLines(exportLines(client, options), output);
+    return;
+  }
+  const key = await keyOf(flags, kit);
+  if (flags.text('time') !== '') checkZone(flags, 'time', false);
+  using destination = await openWatched(destinationOf(given, kit));
+  const backup = choose(
+    await loadCatalog(destination),
+    { ...choiceOf(flags, 'at-revision'), owner: ownerOf(flags, kit) },
+    destination.label,
+  );
+  const snapshot = readSnapshot(destination, backup, key);
+  await withTemporaryMember(snapshot, ({ client, endpoint }) =>
+    writeLines(exportLines(client, { ...options, endpoint }), output),
+  );
+}
+
+async function writeLines(lines: AsyncIterable<string>, output: string): Promise<void> {
+  const target = output === '-' ? process.stdout : createWriteStream(output, { mode: 0o600 });
+  let count = 0;
+  for await (const line of lines) {
+    count++;
+    if (!target.write(line)) await once(target, 'drain');
+  }
+  if (target !== process.stdout) {
+    target.end();
+    await once(target, 'finish');
+  }
+  note(`${count} keys`);
+}

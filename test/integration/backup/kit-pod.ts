@@ -1,0 +1,46 @@
+// Runs commands as the kit's backup pods do: with the kit.json that a configuration renders, and an
+// API server that keeps the status ConfigMap.
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { kitFileOf } from '../../../infra/objects/kit-json.ts';
+import { Client } from '../../../node/src/client/index.ts';
+import { clusterSchema, type ClusterConfigInput } from '../../../node/src/cluster-config/index.ts';
+import { FakeApi } from '../../../node/src/kubernetes/testing/fake-api.ts';
+import type { BackupStatus } from '../../../node/src/wire/backup-status.ts';
+import { startCluster } from '../../support/cluster.ts';
+import { runBinnacle } from '../../support/run-binnacle.ts';
+
+export async function startKitPod(stack: AsyncDisposableStack) {
+  const cluster = stack.adopt(await startCluster(), (one) => one.stop());
+  const client = stack.use(new Client({ endpoints: cluster.endpoints }));
+  await client.put('greeting', 'hello');
+  const api = stack.adopt(new FakeApi(), (one) => one.stop());
+  const kitFile = join(cluster.directory, 'kit.json');
+  const environment = {
+    BINNACLE_KIT_FILE: kitFile,
+    BINNACLE_TEST_KUBERNETES_API: await api.start(),
+    KUBERNETES_SERVICE_HOST: '127.0.0.1',
+    AWS_EC2_METADATA_DISABLED: 'true',
+  };
+  return {
+    directory: cluster.directory,
+    client,
+    api,
+    environment,
+    configure(backup: ClusterConfigInput['backup']): void {
+      const config = clusterSchema.parse({ backup: { enabled: true, ...backup } });
+      const kit = kitFileOf({ config, namespace: 'shop', managedBy: 'Pulumi' });
+      writeFileSync(kitFile, JSON.stringify(kit));
+    },
+    run: (args: readonly string[], credentials = {}) =>
+      runBinnacle([...args, `--endpoints=${cluster.endpoints.join()}`], {
+        ...environment,
+        ...credentials,
+      }),
+    status(entry: 'status.json' | 'secondary.json'): BackupStatus | undefined {
+      const stored = api.peek('configmaps', 'shop', 'binnacle-backup-status');
+      const text = (stored?.['data'] as Record<string, string> | undefined)?.[entry];
+      return text === undefined ? undefined : (JSON.parse(text) as BackupStatus);
+    },
+  };
+}

@@ -1,0 +1,98 @@
+// backup.secondary with two real S3 servers, each of which rejects the other's credentials.
+import { execFileSync } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import { readdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { repositoryDirectory } from '../../support/paths.ts';
+import { run } from '../../support/process.ts';
+import { startKitPod } from './kit-pod.ts';
+import { BUCKET, startVersitygw, versitygw } from './versitygw.ts';
+
+const RELEASE_0_7 = 'bb80ea42';
+const NEAR = { AWS_ACCESS_KEY_ID: 'near', AWS_SECRET_ACCESS_KEY: 'near-secret' };
+const FAR = { AWS_ACCESS_KEY_ID: 'far', AWS_SECRET_ACCESS_KEY: 'far-secret' };
+const SECONDARY_RUN = ['backup', 'run', '--secondary'];
+
+async function startBoth(stack: AsyncDisposableStack) {
+  const pod = await startKitPod(stack);
+  const start = async (credentials: typeof NEAR) => {
+    const directory = join(pod.directory, credentials.AWS_ACCESS_KEY_ID);
+    const server = stack.adopt(await startVersitygw(directory, { credentials }), (one) =>
+      one.stop(),
+    );
+    const s3 = { bucket: BUCKET, endpoint: `http://127.0.0.1:${server.port}` };
+    const manifests = () =>
+      readdirSync(join(server.directory, 'shop/binnacle')).filter((name) => name.endsWith('.json'));
+    return { stop: () => server.stop(), manifests, destination: { kind: 's3', s3 } as const };
+  };
+  const succeed = async (args: readonly string[], credentials: object): Promise<string> => {
+    const { code, stdout, stderr } = await pod.run(args, credentials);
+    expect(code, stderr).toBe(0);
+    return stdout;
+  };
+  const keyFile = join(pod.directory, 'key');
+  writeFileSync(keyFile, randomBytes(32).toString('hex'));
+  return { pod, near: await start(NEAR), far: await start(FAR), succeed, keyFile };
+}
+
+const options = { skip: versitygw === undefined, timeout: 600_000 };
+
+test('each destination has its own credentials, retention, key and status', options, async () => {
+  await using stack = new AsyncDisposableStack();
+  const { pod, near, far, succeed, keyFile } = await startBoth(stack);
+  const secondary = { destination: far.destination, encryption: { keyFile } };
+  pod.configure({ destination: near.destination, secondary });
+  await Promise.all([succeed(['backup', 'run'], NEAR), succeed(SECONDARY_RUN, FAR)]);
+  const first = pod.status('status.json');
+  expect(first).toMatchObject({ lastError: '', verifiedBackups: 1 });
+  expect(pod.status('secondary.json')).toMatchObject({ verifiedBackups: 1, maxAgeHours: 50 });
+
+  expect((await pod.run(SECONDARY_RUN, NEAR)).code).not.toBe(0);
+  expect(pod.status('secondary.json')?.lastError).not.toBe('');
+  await succeed([...SECONDARY_RUN, '--keep=1', '--keep-days=0'], FAR);
+  expect(pod.status('status.json')).toEqual(first);
+  expect(near.manifests()).toEqual([`${first?.lastVerified?.name}.json`]);
+  const second = pod.status('secondary.json');
+  expect(far.manifests()).toEqual([`${second?.lastVerified?.name}.json`]);
+
+  expect((await pod.run(['backup', 'run'], FAR)).code).not.toBe(0);
+  expect(pod.status('status.json')?.lastError).not.toBe('');
+  expect(pod.status('secondary.json')).toEqual(second);
+
+  await near.stop();
+  await pod.client.put('greeting', 'later');
+  expect((await pod.run(['backup', 'list'], FAR)).code).not.toBe(0);
+  const exported = await succeed(['backup', 'export', '--secondary'], FAR);
+  expect(exported).toMatch(new RegExp(`hello|${btoa('hello')}`));
+  pod.configure({ destination: near.destination, secondary: { destination: far.destination } });
+  expect((await pod.run(['backup', 'export', '--secondary'], FAR)).stderr).toMatch(/encrypted/);
+
+  pod.configure({ destination: far.destination, encryption: { keyFile } });
+  expect((await pod.run(SECONDARY_RUN, FAR)).stderr).toContain('no secondary destination');
+  await succeed(['backup', 'run'], FAR);
+  expect(pod.status('secondary.json')).toBeUndefined();
+});
+
+test('0.7.0 rejects --secondary, and restores such a backup by its URL', options, async () => {
+  await using stack = new AsyncDisposableStack();
+  const { pod, near, far, succeed, keyFile } = await startBoth(stack);
+  pod.configure({
+    destination: near.destination,
+    encryption: { keyFile },
+    compression: 'zstd',
+    secondary: { destination: far.destination, compression: 'none' },
+  });
+  const install = join(repositoryDirectory, 'test/compat/install.sh');
+  const old = join(String(execFileSync(install, [RELEASE_0_7])).trim(), 'node/bin/binnacle');
+  const rejected = await run(old, SECONDARY_RUN, { env: { ...pod.environment, ...FAR } });
+  expect(rejected.stderr).toMatch(/unknown flag.*--secondary/);
+  expect(pod.api.seen).toEqual([]);
+
+  await succeed(SECONDARY_RUN, FAR);
+  const from = `--from=${pod.status('secondary.json')?.destination}`;
+  const args = ['restore', from, `--data-dir=${join(pod.directory, 'restored')}`];
+  expect((await run(old, args, { env: FAR })).stderr).toMatch(/encrypted/);
+  const restored = await run(old, [...args, `--encryption-key-file=${keyFile}`], { env: FAR });
+  expect(restored.stdout, restored.stderr).toMatch(/Restored .*: 1 keys/);
+});
