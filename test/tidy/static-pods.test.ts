@@ -39,6 +39,7 @@ test('every backup setting reaches the agent', () => {
       retention: { count: 3, days: 2 },
       encryption: { keyFile: '/etc/kubernetes/binnacle/key' },
       verify: false,
+      compression: 'zstd',
     }),
   );
   const { flags } = parseLine(command.slice(2), BACKUP_AGENT.commands[0]!.flags!);
@@ -53,9 +54,10 @@ test('every backup setting reaches the agent', () => {
     'keep-days',
     'encryption-key-file',
     'skip-verify',
+    'compression',
   ];
   expect(names.map((name) => flags.text(name)).join('|')).toBe(
-    'prod|*/5 * * * *|true|500ms|30d|3|2|/etc/kubernetes/binnacle/key|true',
+    'prod|*/5 * * * *|true|500ms|30d|3|2|/etc/kubernetes/binnacle/key|true|zstd',
   );
 });
 

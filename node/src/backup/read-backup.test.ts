@@ -58,7 +58,8 @@ test('modified, truncated and extended objects are detected', async () => {
   };
   const flipped = Buffer.from(BYTES);
   flipped[5] = (flipped[5] ?? 0) ^ 1;
-  for (const bytes of [flipped, BYTES.subarray(0, -1), Buffer.concat([BYTES, Buffer.alloc(3)])]) {
+  const extended = Buffer.concat([BYTES, Buffer.alloc(3)]);
+  for (const bytes of [flipped, BYTES.subarray(0, -1), Buffer.alloc(0), extended]) {
     change(bytes);
     await expect(whole(readSnapshot(destination, manifest, undefined))).rejects.toMatchObject({
       code: 'Damaged',

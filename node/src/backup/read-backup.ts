@@ -101,12 +101,12 @@ async function* readResuming(
     try {
       for await (const piece of destination.read(object, from)) {
         position += piece.length;
-        failures = 0;
+        if (piece.length > 0) failures = 0;
         yield piece;
       }
       // An object that ends at the same offset twice is truncated. The checksum comparison reports
       // that, as well as excess data.
-      if (position >= bytes || (position === from && from > 0) || bytes === 0) return;
+      if (position >= bytes || (position === from && failures > 0)) return;
     } catch (error) {
       if (isBackupError(error, 'NotFound') || isBackupError(error, 'Damaged')) throw error;
       problem = error;

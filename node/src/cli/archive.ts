@@ -16,8 +16,10 @@ import { kitStatus } from './backup/kit-status.ts';
 import { printBackups } from './backup/list.ts';
 import {
   CLUSTER_FLAGS,
+  COMPRESSION,
   KEY_FILE,
   accessOf,
+  compressionOf,
   destinationArgument,
   destinationOf,
   keyOf,
@@ -41,6 +43,7 @@ const FLAGS = [
   intFlag('base-entries', '1000000', 'Take a new base backup after this many log entries.'),
   durationFlag('hold', '1h', 'How long members keep the log after the archiver has stopped.'),
   boolFlag('skip-verify', 'Do not restore base backups into a temporary member.'),
+  COMPRESSION,
   KEY_FILE,
   boolFlag(
     'allow-unencrypted',
@@ -99,6 +102,7 @@ async function archive(given: string, flags: Flags, kit: KitFile | undefined): P
     allowsUnencrypted: flags.bool('allow-unencrypted') || kit !== undefined,
   };
   if (settings.baseEntries < 100) throw new UsageError('--base-entries must be at least 100');
+  const compression = compressionOf(flags, kit);
   const url = destinationOf(given, kit);
   const access = await accessResolver(flags, kit);
   const destination = await openDestination(url);
@@ -109,6 +113,7 @@ async function archive(given: string, flags: Flags, kit: KitFile | undefined): P
       access,
       destination,
       readKey: () => keyOf(flags, kit),
+      compression,
       settings,
       verifies: !flags.bool('skip-verify') && kit?.backup?.verify !== false,
       status,

@@ -11,6 +11,7 @@ import {
 } from './backup/archive-flags.ts';
 import {
   CLUSTER_FLAGS,
+  COMPRESSION,
   KEY_FILE,
   SECONDARY,
   choiceOf,
@@ -70,6 +71,7 @@ export const RESTORE_FLAGS: readonly FlagSpec[] = [
   ),
   ...SELECTION_FLAGS,
   ...POLICY_FLAGS,
+  COMPRESSION,
   KEY_FILE,
   intFlag(
     'bump-revision',

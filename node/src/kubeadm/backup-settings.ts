@@ -16,6 +16,7 @@ export interface NodeBackup {
   readonly clusterName: string;
   readonly keyFile: string | undefined;
   readonly retention: { readonly count: number; readonly days: number };
+  readonly compression: 'none' | 'zstd';
   readonly isContinuous: boolean;
   readonly statusFile: string;
   /** Undefined if there is no such file. */
@@ -33,6 +34,7 @@ export function nodeBackup(paths = nodePaths()): NodeBackup | undefined {
     clusterName: flags.get('cluster-name') ?? 'binnacle',
     keyFile: flags.get('encryption-key-file'),
     retention: { count: Number(flags.get('keep') ?? 28), days: Number(flags.get('keep-days')) },
+    compression: flags.get('compression') === 'zstd' ? 'zstd' : 'none',
     isContinuous: ['', 'true'].includes(flags.get('continuous') ?? 'false'),
     statusFile: flags.get('status-file') ?? STATUS_FILE,
     credentialsFile: existsSync(credentialsFile) ? credentialsFile : undefined,

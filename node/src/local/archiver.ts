@@ -60,9 +60,10 @@ export class Archiver {
 
   /** Starts, restarts or stops the process to match the configuration. */
   async configure(config: ClusterConfig): Promise<void> {
-    const { continuous, archive } = config.backup;
+    const { continuous, archive, compression } = config.backup;
     const location = ownLocation(this.paths, config);
     const settings = [`--interval=${archive.interval}`, `--window=${archive.recoveryWindow}`];
+    if (compression !== 'none') settings.push(`--compression=${compression}`);
     const args = continuous ? ['archive', location.url, ...settings, ...keyFlags(location)] : [];
     if (args.join('\n') === this.args.join('\n')) return;
     await this.process.stop();

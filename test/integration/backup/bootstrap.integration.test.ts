@@ -51,7 +51,7 @@ afterEach(async () => {
   fs.rmSync(root, { recursive: true });
 });
 
-test('a clone starts from the archive, and after a total loss from its own', async () => {
+test('a clone starts from the archive, and after a total loss from its own compressed one', async () => {
   fs.writeFileSync(join(root, 'key'), `${'ab'.repeat(32)}\n`);
   const destination = { kind: 'directory', path: '../backups' };
   const backup = { continuous: true, destination, encryption: { keyFile: '../key' } };
@@ -59,8 +59,9 @@ test('a clone starts from the archive, and after a total loss from its own', asy
   expect(await startAndWrite('from-prod')).toEqual([]);
 
   const from = { destination: { kind: 'backup' }, cluster: 'prod' };
-  configure('staging', { backup, bootstrap: { from } });
+  configure('staging', { backup: { ...backup, compression: 'zstd' }, bootstrap: { from } });
   expect(await startAndWrite('from-staging')).toEqual(['from-prod']);
+  expect(fs.readdirSync(join(root, 'backups')).join()).toContain('.snapshot.zst.sealed');
 
   fs.rmSync(join(directory, '.binnacle', 'members'), { recursive: true });
   expect(await startAndWrite('more')).toEqual(['from-prod', 'from-staging']);

@@ -24,7 +24,11 @@ export type Verdict = { readonly base: BaseBackup } | { readonly problem: string
 
 interface Needed extends Omit<StoredObject, 'name'> {
   readonly object: string;
+  /** Of a base backup. Reading a compressed one takes as long as if it had this size. */
+  readonly snapshotBytes?: number;
 }
+
+const costOf = ({ bytes, snapshotBytes = 0 }: Needed): number => Math.max(bytes, snapshotBytes);
 
 export class ArchiveCheck {
   private readonly context: ArchiveContext;
@@ -61,10 +65,14 @@ export class ArchiveCheck {
       return { problem: gapReason(timeline, span) };
     }
     const stored = (name: string) => objects.find((object) => object.name === name)!;
-    const data = { ...stored(base.data.object), object: base.data.object };
+    const data = {
+      ...stored(base.data.object),
+      object: base.data.object,
+      snapshotBytes: base.snapshot.bytes,
+    };
     // Saving computed the checksum, so a large snapshot is read only if it has changed since.
     const isAsSaved = data.modifiedAtMs <= stored(manifestObject(base.name)).modifiedAtMs;
-    if (isAsSaved && data.bytes > REREAD.bytes && !this.versions.has(data.object))
+    if (isAsSaved && costOf(data) > REREAD.bytes && !this.versions.has(data.object))
       this.versions.set(data.object, versionOf(data));
     const segments = timeline.segments.filter(
       ({ first, last }) => last.index > base.archive.start.index && first.index < tail.index,
@@ -119,12 +127,12 @@ export class ArchiveCheck {
       else if (versionOf(object) !== version) changed.push(object);
       else if (
         rereads &&
-        object.bytes <= REREAD.bytes &&
+        costOf(object) <= REREAD.bytes &&
         bytes < REREAD.bytes &&
         again.length < REREAD.objects
       ) {
         again.push(object);
-        bytes += object.bytes;
+        bytes += costOf(object);
       }
     }
     return [...changed, ...needed.filter(({ object }) => !this.versions.has(object)), ...again];

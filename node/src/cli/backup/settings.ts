@@ -2,9 +2,11 @@
 // file, the local cluster in the working directory, and the static pods of a control plane node.
 import { URL_FORMS } from '../../backup/destinations/urls.ts';
 import {
+  COMPRESSIONS,
   kitDestination,
   readKeyFile,
   type Choice,
+  type Compression,
   type Owner,
   type Retention,
   type SealingKey,
@@ -52,8 +54,6 @@ export const KEY_FILE = repeatableFlag(
   'encryption-key-file',
   'File with 32-byte AES-256-GCM keys: raw, or one per line in hex or base64. May be repeated. The last key encrypts; all decrypt.',
 );
-
-const COMPRESSIONS = ['none', 'zstd'] as const;
 
 export const COMPRESSION: FlagSpec = {
   ...textFlag(
@@ -205,8 +205,10 @@ export async function keyOf(
  * The flag overrides the kit's job file. `withLocalBackups` sets its default for a local cluster.
  * @throws InvalidFlagError
  */
-export function compressionOf(flags: Flags, kit: KitFile | undefined): 'none' | 'zstd' {
-  const configured = flags.isGiven(COMPRESSION.name) ? undefined : kit?.backup?.compression;
+export function compressionOf(flags: Flags, kit: KitFile | undefined): Compression {
+  const configured = flags.isGiven(COMPRESSION.name)
+    ? undefined
+    : (kit?.backup ?? nodeBackup())?.compression;
   return configured ?? flags.choice(COMPRESSION.name, COMPRESSIONS);
 }
 

@@ -4,7 +4,7 @@ import { kubeadmMember } from '../../kubeadm/member.ts';
 import { STATUS_FILE } from '../../kubeadm/backup-settings.ts';
 import { parseSchedule } from '../../kubernetes/schedule.ts';
 import { printable } from '../../base/index.ts';
-import { RETENTION_FLAGS, destinationOf } from '../backup/settings.ts';
+import { COMPRESSION, RETENTION_FLAGS, compressionOf, destinationOf } from '../backup/settings.ts';
 import { UsageError } from '../../terminal/errors.ts';
 import { boolFlag, durationFlag, textFlag, type Flags } from '../../terminal/flags.ts';
 import { LOGIN_FLAGS, loginOf } from '../../terminal/login.ts';
@@ -16,6 +16,7 @@ const FLAGS = [
   textFlag('cluster-name', 'binnacle', 'Cluster name that identifies its backups.'),
   textFlag('schedule', '0 */6 * * *', 'Backup schedule in cron format (UTC).'),
   ...RETENTION_FLAGS,
+  COMPRESSION,
   textFlag('encryption-key-file', '', 'File with 32-byte AES-256-GCM keys. The last key encrypts.'),
   boolFlag('skip-verify', 'Do not restore backups into a temporary member.'),
   textFlag('status-file', STATUS_FILE, 'Path to the file that records the last backup.'),
@@ -52,7 +53,11 @@ async function run(flags: Flags): Promise<void> {
   }
   const passed = (...names: string[]): string[] =>
     names.filter((name) => flags.text(name) !== '').map((name) => `--${name}=${flags.text(name)}`);
-  const shared = [...passed('cluster-name', 'encryption-key-file', 'skip-verify'), destination];
+  const shared = [
+    ...passed('cluster-name', 'encryption-key-file', 'skip-verify'),
+    `--compression=${compressionOf(flags, undefined)}`,
+    destination,
+  ];
   const stopping = new AbortController();
   process.on('SIGINT', () => stopping.abort()).on('SIGTERM', () => stopping.abort());
   await runAgent({

@@ -9,7 +9,7 @@ import {
   type WritePolicy,
 } from '../../recovery/index.ts';
 import { selectionOf } from '../backup/archive-flags.ts';
-import { accessOf, tlsPaths } from '../backup/settings.ts';
+import { accessOf, compressionOf, tlsPaths } from '../backup/settings.ts';
 import { rejectFlags } from '../../terminal/arguments.ts';
 import { UsageError } from '../../terminal/errors.ts';
 import { textFlag, type FlagSpec, type Flags } from '../../terminal/flags.ts';
@@ -52,7 +52,7 @@ export function modeOf(flags: Flags): Target['kind'] {
     throw new UsageError('--bump-revision must not be negative');
   const { prefixes, namespaces } = selectionOf(flags);
   if (prefixes.length + namespaces.length > 0) {
-    const others = ['data-dir', ...NEW_CLUSTER_FLAGS, 'bump-revision', 'if-empty'];
+    const others = ['data-dir', ...NEW_CLUSTER_FLAGS, 'bump-revision', 'if-empty', 'compression'];
     rejectFlags(flags, others, 'when selected keys are restored into the running cluster');
     policyOf(flags);
     return 'prefix';
@@ -62,6 +62,7 @@ export function modeOf(flags: Flags): Target['kind'] {
   const hasDataDir = flags.text('data-dir') !== '';
   if (hasDataDir && !flags.bool('in-place')) {
     rejectFlags(flags, ['if-empty'], 'with --data-dir, which must always be empty');
+    rejectFlags(flags, ['compression'], 'with --data-dir, which takes no safety backup');
     return 'new-cluster';
   }
   if (hasDataDir || !(flags.bool('in-place') || flags.bool('plan') || flags.bool('undo'))) {
@@ -120,6 +121,7 @@ export async function targetOf(
     isUndo: flags.bool('undo'),
     revisionBump,
     takesSafetyBackup: !flags.bool('no-safety-backup'),
+    compression: compressionOf(flags, kit),
     allowsAbsent: flags.bool('allow-absent'),
     requiresEmpty: flags.bool('if-empty'),
   };

@@ -101,6 +101,7 @@ async function planAndRestore(
       access,
       destination: source.destination,
       key: source.key,
+      compression: cluster.compression,
       snapshot,
       checkCurrent: () => requireNoRevocation(access, cluster.current),
       space: cluster.space,

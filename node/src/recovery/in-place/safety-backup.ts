@@ -2,6 +2,7 @@
 // or in the cluster that keeps running.
 import { messageOf } from '../../base/index.ts';
 import type { ClusterAccess } from '../../cluster-access/access.ts';
+import type { Compression } from '../../backup/compression.ts';
 import type { Destination } from '../../backup/destinations/destination.ts';
 import type { SealingKey } from '../../backup/encryption.ts';
 import { BackupError, isBackupError } from '../../backup/errors.ts';
@@ -27,6 +28,7 @@ export interface SafetyOptions {
   readonly access: ClusterAccess;
   readonly destination: Destination;
   readonly key: SealingKey | undefined;
+  readonly compression?: Compression | undefined;
   readonly space?: SafetySpace;
   /** Cancels the restore, unless the commit has begun. */
   readonly signal?: AbortSignal;
@@ -60,6 +62,7 @@ export async function saveForSafety(
           restore: { clusterId: restoredClusterId, isUndo: plan.backup.reason === SAFETY_REASON },
           marks: options.space?.marks ?? {},
           key,
+          compression: options.compression,
           note,
           minAppliedIndex: held.appliedIndex,
         }),

@@ -77,7 +77,7 @@ export function backupPod(options: StaticPodOptions): object {
 }
 
 export function agentFlags({ name, backup }: ClusterConfig): string[] {
-  const { schedule, retention, encryption, verify, continuous, archive } = backup;
+  const { schedule, retention, compression, encryption, verify, continuous, archive } = backup;
   const place = destinationOf(backup.destination, name, '');
   return [
     `--destination=${urlOf(place)}`,
@@ -86,6 +86,7 @@ export function agentFlags({ name, backup }: ClusterConfig): string[] {
     `--keep=${retention.count}`,
     `--keep-days=${retention.days}`,
     ...(encryption.keyFile === '' ? [] : [`--encryption-key-file=${encryption.keyFile}`]),
+    ...(compression === 'none' ? [] : [`--compression=${compression}`]),
     ...(verify ? [] : ['--skip-verify']),
     ...(continuous
       ? ['--continuous', `--interval=${archive.interval}`, `--window=${archive.recoveryWindow}`]
