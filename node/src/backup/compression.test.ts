@@ -1,4 +1,5 @@
 // A compressed backup reads back exactly, or is reported as damaged.
+import { setTimeout as sleep } from 'node:timers/promises';
 import { zstdCompressSync } from 'node:zlib';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
@@ -135,8 +136,20 @@ test('an endless expansion stops at the size in the manifest, and closes its sou
   await closed.promise;
 });
 
+const noiseOf = (bytes: number) => whole(seal(streamOf(Buffer.alloc(bytes)), KEY, 'x'));
+
+test('a slow reader gets the right content, although the buffers are reused', async () => {
+  async function* slowly(stream: AsyncIterable<Uint8Array>) {
+    for await (const piece of stream) yield await sleep(5, piece);
+  }
+  const noise = await noiseOf(9 * MIB);
+  const frame = await whole(slowly(compress(streamOf(noise))));
+  const read = await whole(slowly(decompress(streamOf(frame), noise.length, 'x')));
+  expect(read.equals(noise)).toBe(true);
+});
+
 test('compression reads only a few pieces ahead of its reader', async () => {
-  const noise = await whole(seal(streamOf(Buffer.alloc(4 * MIB)), KEY, 'x'));
+  const noise = await noiseOf(4 * MIB);
   let readBytes = 0;
   async function* source() {
     for (let n = 0; n < 64; n++) {

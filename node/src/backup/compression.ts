@@ -1,10 +1,9 @@
 // Compresses a snapshot into one standard Zstandard frame (RFC 8878), which `zstd -d` can read.
 // Both directions are streams, and the codec runs in Node's thread pool.
-import { pipeline, Readable, type Transform } from 'node:stream';
+import { pipeline, type Transform } from 'node:stream';
 import { constants, createZstdCompress, createZstdDecompress } from 'node:zlib';
-import { codeOf, messageOf } from '../base/index.ts';
+import { codeOf, inBlocks, messageOf } from '../base/index.ts';
 import { BackupError } from './errors.ts';
-import { inPieces } from './pieces.ts';
 
 export const COMPRESSIONS = ['none', 'zstd'] as const;
 export type Compression = (typeof COMPRESSIONS)[number];
@@ -12,18 +11,16 @@ export type Compression = (typeof COMPRESSIONS)[number];
 type Bytes = AsyncIterable<Uint8Array>;
 
 const LEVEL = 1;
-/** Each piece of input and output costs a round trip to the thread pool. */
-const PIECE_BYTES = 1024 * 1024;
+/** Each block of input and output costs a round trip to the thread pool. */
+const BLOCK_BYTES = 1024 * 1024;
+/** With two blocks queued, the pipeline waits until the codec has read both, so neither is refilled too early. */
+const BUFFERING = { chunkSize: BLOCK_BYTES, writableHighWaterMark: 2 * BLOCK_BYTES };
 /** A frame's header says how much memory its decoder needs. 8 MiB is the limit that RFC 8878 recommends. */
 const MAX_WINDOW_LOG = 23;
 
 export function compress(content: Bytes): Bytes {
-  return through(content, () =>
-    createZstdCompress({
-      chunkSize: PIECE_BYTES,
-      params: { [constants.ZSTD_c_compressionLevel]: LEVEL },
-    }),
-  );
+  const params = { [constants.ZSTD_c_compressionLevel]: LEVEL };
+  return through(content, () => createZstdCompress({ ...BUFFERING, params }));
 }
 
 /**
@@ -38,7 +35,7 @@ export async function* decompress(
   const damaged = (what: string): BackupError =>
     new BackupError('Damaged', `the compressed data of ${object} is damaged: ${what}`);
   const options = {
-    chunkSize: PIECE_BYTES,
+    ...BUFFERING,
     params: { [constants.ZSTD_d_windowLogMax]: MAX_WINDOW_LOG },
     rejectGarbageAfterEnd: true,
   };
@@ -66,9 +63,8 @@ function isInvalidFrame(error: unknown): boolean {
 
 /** Reads `content` only once the result is read, and closes it if the reader stops early. */
 async function* through(content: Bytes, newCodec: () => Transform): Bytes {
-  async function* batches(): Bytes {
-    for await (const { bytes } of inPieces(content, PIECE_BYTES)) yield bytes;
-  }
+  // A new buffer for each block would cause many full garbage collections.
+  const blocks = inBlocks(content, [new Uint8Array(BLOCK_BYTES), new Uint8Array(BLOCK_BYTES)]);
   // The pipeline destroys the codec with any error, so the reader receives it.
-  yield* pipeline(Readable.from(batches(), { highWaterMark: 1 }), newCodec(), () => {});
+  yield* pipeline(blocks, newCodec(), () => {});
 }

@@ -55,18 +55,18 @@ function inBackground(work: Promise<void>): Promise<void> {
 }
 
 /** Fills the buffers alternately, so a block stays valid while the next one is filled. */
-async function* inBlocks(
+export async function* inBlocks(
   chunks: AsyncIterable<Uint8Array>,
   [filling, other]: readonly [Uint8Array, Uint8Array],
 ): AsyncGenerator<Uint8Array> {
   let used = 0;
   for await (const chunk of chunks) {
     for (let at = 0; at < chunk.length;) {
-      const part = chunk.subarray(at, at + BLOCK_BYTES - used);
+      const part = chunk.subarray(at, at + filling.length - used);
       filling.set(part, used);
       at += part.length;
       used += part.length;
-      if (used < BLOCK_BYTES) break;
+      if (used < filling.length) break;
       yield filling;
       [filling, other] = [other, filling];
       used = 0;
