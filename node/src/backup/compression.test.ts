@@ -1,4 +1,5 @@
 // A compressed backup reads back exactly, or is reported as damaged.
+import { buffer } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { zstdCompressSync } from 'node:zlib';
 import fc from 'fast-check';
@@ -19,8 +20,7 @@ const TEXT = Buffer.from('/registry/pods/default/web '.repeat(1_000));
 const FRAME = zstdCompressSync(TEXT);
 const DAMAGED = { code: 'Damaged' };
 
-const whole = async (stream: AsyncIterable<Uint8Array>): Promise<Buffer> =>
-  Buffer.concat(await Array.fromAsync(stream));
+const whole = (stream: AsyncIterable<Uint8Array>): Promise<Buffer> => buffer(stream);
 
 /** Runs of repeated bytes, so that frames have both literals and matches. */
 const contents = fc

@@ -106,3 +106,9 @@ test.for([UNVERIFIED, GOOD])('a restore deletes the newest import last: %j', asy
   expect(await restoreFirst([GOOD, imported, imported, GOOD], 200)).toEqual([1, 3]);
   expect(await restoreFirst([GOOD, GOOD, imported], 200)).toEqual([1]);
 });
+
+test('deleting a compressed backup frees only its stored size', async () => {
+  const snapshot = { bytes: 1_000, sha256: '0'.repeat(64) };
+  const compressed: Stored = { ...GOOD, format: 2, compression: 'zstd', snapshot };
+  expect(await remaining([compressed, compressed, GOOD, compressed], 200)).toEqual([3, 4]);
+});

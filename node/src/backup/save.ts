@@ -162,7 +162,7 @@ async function upload(
   const plain = new DigestedStream(snapshot, () => {
     if (!plain.endsWithOwnDigest) throw new Error('the snapshot does not match its checksum');
   });
-  let encoded = receipt?.record(name, plain) ?? plain;
+  let encoded: AsyncIterable<Uint8Array> = receipt?.record(name, plain) ?? plain;
   if (isCompressed) encoded = compress(encoded);
   if (key !== undefined) encoded = seal(encoded, key, name);
   const stored = isCompressed || key !== undefined ? new DigestedStream(encoded) : plain;
