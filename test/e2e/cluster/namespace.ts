@@ -36,18 +36,23 @@ export class Namespace extends Kubectl implements AsyncDisposable {
   static async create(prefix: string, needsAdministrator = false): Promise<Namespace> {
     const created = new Namespace(`${prefix}-${randomUUID().slice(0, 5)}`);
     created.#needsAdministrator = needsAdministrator;
-    await created.createNamespace();
-    await created.add('ResourceQuota', 'tenant', { spec: { hard: QUOTA } });
-    await created.add('ServiceAccount', 'tenant');
-    await created.run(
+    await created.provision();
+    return created;
+  }
+
+  /** Deletes the namespace if it exists, and creates it with only its tenant and quota. */
+  async provision(): Promise<void> {
+    await this.createNamespace();
+    await this.add('ResourceQuota', 'tenant', { spec: { hard: QUOTA } });
+    await this.add('ServiceAccount', 'tenant');
+    await this.run(
       'create',
       'rolebinding',
       'tenant',
       '--clusterrole=admin',
-      `--serviceaccount=${created.namespace}:tenant`,
+      `--serviceaccount=${this.namespace}:tenant`,
     );
-    await created.logIn('user');
-    return created;
+    await this.logIn('user');
   }
 
   /** Applies an object of the core API, with the required label. */

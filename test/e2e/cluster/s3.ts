@@ -17,12 +17,19 @@ export interface S3Server {
   stop(): Promise<void>;
 }
 
-/** @param address of this machine, which pods reach */
-export async function startS3(directory: string, address: string): Promise<S3Server> {
+/**
+ * @param address of this machine, which pods reach
+ * @param bucket also determines the credentials
+ */
+export async function startS3(
+  directory: string,
+  address: string,
+  bucket = 'backups',
+): Promise<S3Server> {
   const [port] = await freePorts(1);
-  const bucket = 'backups';
   mkdirSync(join(directory, 'data', bucket), { recursive: true });
-  const [access, secret] = ['kit-test', 'kit-test-secret'];
+  const access = `${bucket}-user`;
+  const secret = `${bucket}-secret`;
   const server = new Background(
     oracle('versitygw'),
     [

@@ -11,7 +11,7 @@ import type { Config } from '../installers/installer.ts';
 import { Store, type Effects } from './store.ts';
 
 /** A restore continues this far after the backup's revision. */
-const REVISION_BUMP = 1_000_000_000;
+export const REVISION_BUMP = 1_000_000_000;
 
 export interface Backup {
   readonly name: string;
@@ -73,22 +73,21 @@ export async function changeTlsMode(
   assert.ok(!(await served(!hasTls)).includes(true), 'a member still serves the old scheme');
 }
 
+export async function backupStatus({ namespace }: Store, entry: 'status' | 'secondary') {
+  const text = await namespace.field('configmap/binnacle-backup-status', `.data.${entry}\\.json`);
+  return JSON.parse(text) as { lastError: string; lastVerified: Backup };
+}
+
 export async function backUp(
   db: Store,
   by = (): Promise<unknown> => db.plugin('backup'),
 ): Promise<Backup> {
   const before = await db.members.revision();
   await db.step('back up', { keepsPods: true }, by);
-  const status = await db.namespace.field(
-    'configmap/binnacle-backup-status',
-    '.data.status\\.json',
-  );
-  const { lastError, lastVerified } = JSON.parse(status) as {
-    lastError: string;
-    lastVerified: Backup;
-  };
+  const status = await backupStatus(db, 'status');
+  const { lastError, lastVerified } = status;
   assert.equal(lastError, '');
-  assert.ok(lastVerified.revision >= before && lastVerified.keys > 0, status);
+  assert.ok(lastVerified.revision >= before && lastVerified.keys > 0, JSON.stringify(status));
   return lastVerified;
 }
 

@@ -24,7 +24,6 @@ export async function startKitPod(stack: AsyncDisposableStack) {
   };
   return {
     directory: cluster.directory,
-    client,
     api,
     environment,
     configure(backup: ClusterConfigInput['backup']): void {

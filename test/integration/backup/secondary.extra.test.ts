@@ -61,12 +61,13 @@ test('each destination has its own credentials, retention, key and status', opti
   expect(pod.status('secondary.json')).toEqual(second);
 
   await near.stop();
-  await pod.client.put('greeting', 'later');
   expect((await pod.run(['backup', 'list'], FAR)).code).not.toBe(0);
-  const exported = await succeed(['backup', 'export', '--secondary'], FAR);
-  expect(exported).toMatch(new RegExp(`hello|${btoa('hello')}`));
+  // With --endpoints, the backups belong to a cluster without a namespace.
+  const restore = ['restore', '--secondary', '--source-cluster=binnacle'];
+  const into = (name: string) => [...restore, `--data-dir=${join(pod.directory, name)}`];
+  expect(await succeed(into('restored'), FAR)).toContain(`Restored ${second?.lastVerified?.name}`);
   pod.configure({ destination: near.destination, secondary: { destination: far.destination } });
-  expect((await pod.run(['backup', 'export', '--secondary'], FAR)).stderr).toMatch(/encrypted/);
+  expect((await pod.run(into('without-key'), FAR)).stderr).toMatch(/encrypted/);
 
   pod.configure({ destination: far.destination, encryption: { keyFile } });
   expect((await pod.run(SECONDARY_RUN, FAR)).stderr).toContain('no secondary destination');

@@ -85,7 +85,7 @@ export async function startVersitygw(
     port,
     directory: join(root, BUCKET),
     stop: async () => {
-      if (child.exitCode !== null) return;
+      if (child.exitCode !== null || child.signalCode !== null) return;
       const ended = once(child, 'exit');
       child.kill('SIGKILL');
       await ended;

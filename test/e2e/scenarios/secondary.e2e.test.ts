@@ -1,0 +1,155 @@
+// A second backup destination, with the settings and commands of the manual.
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { parse } from 'yaml';
+import { blocksOf, commandsOf, withValues } from '../../support/manual.ts';
+import { oracle, repositoryDirectory } from '../../support/paths.ts';
+import { hostAddress } from '../cluster/kind.ts';
+import { startS3, type S3Server } from '../cluster/s3.ts';
+import { until } from '../commands.ts';
+import type { Config } from '../installers/installer.ts';
+import { Pulumi } from '../installers/pulumi.ts';
+import { scenario } from '../scenario.ts';
+import { backupStatus, REVISION_BUMP, untilArchived, type Backup } from '../store/operations.ts';
+import type { Store } from '../store/store.ts';
+
+const RECOVERY = 'disaster-recovery#recover-after-the-first-destination-and-the-namespace-are-lost';
+const RESTORED_SINCE = /restored after its last secondary backup/;
+
+scenario(
+  'recover from the second destination after losing the first and the namespace',
+  { all: ['helm', 'pulumi'] },
+  async (db) => {
+    const { namespace } = db;
+    const nearby = await startStore(db, 'nearby');
+    const offsite = await startStore(db, 'offsite');
+    await createSecrets(db, nearby, offsite);
+    const { backup = {} } = settingsOn('secondary-backups', nearby, offsite);
+    await db.install({ backup: { ...backup, secondary: undefined } });
+    await db.change({ backup }, { keepsPods: true });
+    await db.step('back up to both', { keepsPods: true }, async () => {
+      await untilArchived(db);
+      await db.plugin('backup');
+      await db.plugin('backup', '--secondary');
+    });
+
+    await db.step('stop the first store', { keepsPods: true }, async () => {
+      await nearby.stop();
+      await assert.rejects(db.plugin('backup'));
+      await db.plugin('backup', '--secondary');
+      assert.notEqual((await backupStatus(db, 'status')).lastError, '');
+      assert.equal((await backupStatus(db, 'secondary')).lastError, '');
+      assert.match(
+        await db.report('status'),
+        /backup +verified: .*nearby.*\n +the last run failed: .*\n +secondary +verified: .* 2 in .*offsite.*\n +archive /,
+      );
+    });
+
+    await restoreAndUndo(db);
+
+    const last = await lastSecondary(db);
+    const keys = await keysOf(db, last.revision, { revision: last.revision });
+    assert.equal(keys.length, last.keys);
+    assertCompressedAndEncrypted(join(namespace.directory, 'offsite'), last);
+    await db.step('lose the namespace, and recover', { disruption: 'outage' }, async () => {
+      const ca = db.secret.entry('ca.crt');
+      rmSync(join(namespace.directory, 'nearby'), { recursive: true });
+      await namespace.provision();
+      const seen = Math.max(...db.acknowledged);
+      await followRecoveryPage(db, offsite, last);
+      await until('the new CA', () => db.secret.entry('ca.crt') !== ca);
+      await db.restartClients();
+      db.expectRestored({ from: last.revision, to: seen });
+      assert.ok((await db.members.revision()) > seen, 'revisions repeat');
+    });
+    assert.deepEqual(await keysOf(db, last.revision), keys);
+  },
+);
+
+async function startStore(db: Store, bucket: string): Promise<S3Server> {
+  const store = await startS3(join(db.namespace.directory, bucket), await hostAddress(), bucket);
+  db.defer(() => store.stop());
+  return store;
+}
+
+/** Also writes the copies that the manual tells its reader to keep. */
+async function createSecrets({ namespace }: Store, nearby: S3Server, offsite: S3Server) {
+  const key = randomBytes(32).toString('hex');
+  const lines = Object.entries(offsite.credentials).map(([name, value]) => `${name}=${value}\n`);
+  writeFileSync(join(namespace.directory, 'offsite.env'), lines.join(''));
+  writeFileSync(join(namespace.directory, 'offsite.key'), key);
+  await namespace.add('Secret', 'nearby', { stringData: nearby.credentials });
+  await namespace.add('Secret', 'offsite', { stringData: offsite.credentials });
+  await namespace.add('Secret', 'offsite-key', { stringData: { key } });
+}
+
+/** The YAML block of a page, with the endpoints of these stores. */
+function settingsOn(page: string, ...stores: S3Server[]): Config {
+  const [block] = blocksOf(`docs/tasks/${page}.md`, 'yaml');
+  const endpoints = stores.map(({ bucket, endpoint }): [string, string] => [
+    `bucket: ${bucket},`,
+    `bucket: ${bucket}, endpoint: '${endpoint}',`,
+  ]);
+  return parse(withValues(block!.text, Object.fromEntries(endpoints))) as Config;
+}
+
+const lastSecondary = async (db: Store): Promise<Backup> =>
+  (await backupStatus(db, 'secondary')).lastVerified;
+
+/** Ends with a secondary backup of the resulting cluster. */
+async function restoreAndUndo(db: Store): Promise<void> {
+  const { name, revision } = await lastSecondary(db);
+  await db.step('restore from the second', { disruption: 'restart' }, async () => {
+    const output = await db.follow('disaster-recovery#restore-from-the-second-destination');
+    assert.match(output, new RegExp(`Restored ${name}.*\n.*Take a secondary backup now`));
+    db.expectRestored({ from: revision, to: revision + REVISION_BUMP });
+  });
+  await db.step('undo that', { disruption: 'restart' }, async () => {
+    const from = Math.max(...db.acknowledged.filter((each) => each < REVISION_BUMP));
+    const before = await db.members.revision();
+    await db.plugin('restore', '--undo', '--secondary', '--yes');
+    db.expectRestored({ from, to: before + REVISION_BUMP });
+  });
+  await until('the warning', async () => assert.match(await db.report('doctor'), RESTORED_SINCE));
+  await db.plugin('backup', '--secondary');
+  await until('the end of the warning', async () => {
+    const report = await db.report('doctor');
+    assert.match(report, /the last backup failed/);
+    assert.doesNotMatch(report, /secondary/);
+  });
+}
+
+/** Every key that was last written at or before the revision. */
+async function keysOf(db: Store, lastRevision: number, options: { revision?: number } = {}) {
+  const { kvs } = await db.members.call((client) => client.range('', { prefix: true, ...options }));
+  return kvs
+    .filter(({ modRevision }) => modRevision <= lastRevision)
+    .map((kv) => [kv.keyText(), kv.text(), kv.createRevision, kv.modRevision, kv.version]);
+}
+
+function assertCompressedAndEncrypted(directory: string, { name }: Backup): void {
+  const files = readdirSync(directory, { recursive: true, encoding: 'utf8' });
+  const manifest = files.find((path) => path.endsWith(`${name}.json`))!;
+  const text = readFileSync(join(directory, manifest), 'utf8');
+  assert.match(text, /zstd/);
+  assert.match(text, /aes-256-gcm/i);
+}
+
+async function followRecoveryPage(db: Store, offsite: S3Server, last: Backup): Promise<void> {
+  await db.follow(RECOVERY);
+  db.config = { ...db.config, backup: {} };
+  await db.configure(settingsOn('disaster-recovery', offsite));
+  if (db.installer instanceof Pulumi)
+    await db.installer.shell(commandsOf(`${RECOVERY}/2`), {
+      env: { PULUMI_SKIP_CONFIRMATIONS: 'true' },
+    });
+  else
+    await db.follow(`${RECOVERY}/3`, {
+      ' helm/binnacle': ` ${join(repositoryDirectory, 'helm/binnacle')}`,
+      'helm upgrade': `${oracle('helm')} upgrade`,
+      'values.yaml': 'values.json',
+    });
+  assert.match(await db.follow(`${RECOVERY}/4`), new RegExp(`Restored ${last.name}`));
+}
