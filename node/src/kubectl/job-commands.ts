@@ -15,6 +15,7 @@ const FORCE = boolFlag(
   'force',
   'Copy the database even if the last copies failed a short time ago.',
 );
+const RUN_FLAGS = [FORCE, SECONDARY];
 const SOURCE_NAME = textFlag('source-name', 'imported', 'Name of the source in `backup list`.');
 const SOURCE_FLAGS: readonly FlagSpec[] = [
   textFlag('cacert', '', "Path in the backup pod to the source's CA certificate."),
@@ -36,13 +37,9 @@ export function jobCommands(find: () => Promise<Target>, screen: Screen): Comman
       name: 'backup',
       summary: 'Take a verified backup now',
       examples: ['kubectl binnacle backup -n db'],
-      flags: [FORCE, SECONDARY],
+      flags: RUN_FLAGS,
       run: async (_, flags) => {
-        process.exitCode = await makeBackupOf(
-          await find(),
-          screen,
-          givenFlags(flags, [FORCE, SECONDARY]),
-        );
+        process.exitCode = await makeBackupOf(await find(), screen, givenFlags(flags, RUN_FLAGS));
       },
     },
     ...backupCommandsOf('kubectl binnacle').map(({ taskOf, ...command }) => ({

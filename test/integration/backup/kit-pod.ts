@@ -1,14 +1,33 @@
-// Runs commands as the kit's backup pods do: with the kit.json that a configuration renders, and an
-// API server that keeps the status ConfigMap.
+// Runs commands as the kit's backup pods do: with a kit.json, and an API server that keeps the
+// status ConfigMap.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { kitFileOf } from '../../../infra/objects/kit-json.ts';
 import { Client } from '../../../node/src/client/index.ts';
-import { clusterSchema, type ClusterConfigInput } from '../../../node/src/cluster-config/index.ts';
+import type { KitBackup } from '../../../node/src/kubernetes/index.ts';
 import { FakeApi } from '../../../node/src/kubernetes/testing/fake-api.ts';
 import type { BackupStatus } from '../../../node/src/wire/backup-status.ts';
 import { startCluster } from '../../support/cluster.ts';
 import { runBinnacle } from '../../support/run-binnacle.ts';
+
+const KIT = {
+  name: 'binnacle',
+  namespace: 'shop',
+  clusterDomain: 'cluster.local',
+  members: 1,
+  storage: { size: '8Gi' },
+  tls: {
+    mode: 'plain',
+    issuer: 'self',
+    caGeneration: 1,
+    caLifetimeDays: 3650,
+    certificateLifetimeDays: 365,
+    extraSans: [],
+    serverSecret: 's',
+    peerSecret: 'p',
+    clientSecret: 'c',
+  },
+};
+const BACKUP = { retention: { count: 28, days: 7 }, encryptionKeyFile: '', verify: true };
 
 export async function startKitPod(stack: AsyncDisposableStack) {
   const cluster = stack.adopt(await startCluster(), (one) => one.stop());
@@ -26,9 +45,9 @@ export async function startKitPod(stack: AsyncDisposableStack) {
     directory: cluster.directory,
     api,
     environment,
-    configure(backup: ClusterConfigInput['backup']): void {
-      const config = clusterSchema.parse({ backup: { enabled: true, ...backup } });
-      const kit = kitFileOf({ config, namespace: 'shop', managedBy: 'Pulumi' });
+    configure(backup: Partial<KitBackup>, secondary?: Partial<KitBackup>): void {
+      const secondaryBackup = secondary && { ...BACKUP, ...secondary, maxAgeHours: 50 };
+      const kit = { ...KIT, backup: { ...BACKUP, ...backup }, secondaryBackup };
       writeFileSync(kitFile, JSON.stringify(kit));
     },
     run: (args: readonly string[], credentials = {}) =>

@@ -11,7 +11,7 @@ test('no other backup hides a failing destination', { timeout: 300_000 }, async 
   const configured = join(obstacle, 'backups');
   const elsewhere = join(pod.directory, 'elsewhere');
   writeFileSync(obstacle, '');
-  pod.configure({ destination: { kind: 'directory', path: configured } });
+  pod.configure({ destination: { kind: 'volume', path: configured } });
   expect((await pod.run(['backup', 'run'])).code).not.toBe(0);
   const failure = pod.status('status.json');
   expect(failure).toMatchObject({ lastError: expect.stringMatching(/./), lastVerified: null });

@@ -21,10 +21,19 @@ async function startBoth(stack: AsyncDisposableStack) {
     const server = stack.adopt(await startVersitygw(directory, { credentials }), (one) =>
       one.stop(),
     );
-    const s3 = { bucket: BUCKET, endpoint: `http://127.0.0.1:${server.port}` };
+    const destination = {
+      kind: 's3',
+      bucket: BUCKET,
+      prefix: 'shop/binnacle/',
+      endpoint: `http://127.0.0.1:${server.port}`,
+      region: 'us-east-1',
+      forcePathStyle: true,
+      serverSideEncryption: 'none',
+      kmsKeyId: '',
+    } as const;
     const manifests = () =>
       readdirSync(join(server.directory, 'shop/binnacle')).filter((name) => name.endsWith('.json'));
-    return { stop: () => server.stop(), manifests, destination: { kind: 's3', s3 } as const };
+    return { stop: () => server.stop(), manifests, destination };
   };
   const succeed = async (args: readonly string[], credentials: object): Promise<string> => {
     const { code, stdout, stderr } = await pod.run(args, credentials);
@@ -41,8 +50,8 @@ const options = { skip: versitygw === undefined, timeout: 600_000 };
 test('each destination has its own credentials, retention, key and status', options, async () => {
   await using stack = new AsyncDisposableStack();
   const { pod, near, far, succeed, keyFile } = await startBoth(stack);
-  const secondary = { destination: far.destination, encryption: { keyFile } };
-  pod.configure({ destination: near.destination, secondary });
+  const secondary = { destination: far.destination, encryptionKeyFile: keyFile };
+  pod.configure({ destination: near.destination }, secondary);
   await Promise.all([succeed(['backup', 'run'], NEAR), succeed(SECONDARY_RUN, FAR)]);
   const first = pod.status('status.json');
   expect(first).toMatchObject({ lastError: '', verifiedBackups: 1 });
@@ -66,10 +75,10 @@ test('each destination has its own credentials, retention, key and status', opti
   const restore = ['restore', '--secondary', '--source-cluster=binnacle'];
   const into = (name: string) => [...restore, `--data-dir=${join(pod.directory, name)}`];
   expect(await succeed(into('restored'), FAR)).toContain(`Restored ${second?.lastVerified?.name}`);
-  pod.configure({ destination: near.destination, secondary: { destination: far.destination } });
+  pod.configure({ destination: near.destination }, { destination: far.destination });
   expect((await pod.run(into('without-key'), FAR)).stderr).toMatch(/encrypted/);
 
-  pod.configure({ destination: far.destination, encryption: { keyFile } });
+  pod.configure({ destination: far.destination, encryptionKeyFile: keyFile });
   expect((await pod.run(SECONDARY_RUN, FAR)).stderr).toContain('no secondary destination');
   await succeed(['backup', 'run'], FAR);
   expect(pod.status('secondary.json')).toBeUndefined();
@@ -78,12 +87,10 @@ test('each destination has its own credentials, retention, key and status', opti
 test('0.7.0 rejects --secondary, and restores such a backup by its URL', options, async () => {
   await using stack = new AsyncDisposableStack();
   const { pod, near, far, succeed, keyFile } = await startBoth(stack);
-  pod.configure({
-    destination: near.destination,
-    encryption: { keyFile },
-    compression: 'zstd',
-    secondary: { destination: far.destination, compression: 'none' },
-  });
+  pod.configure(
+    { destination: near.destination, compression: 'zstd' },
+    { destination: far.destination, encryptionKeyFile: keyFile },
+  );
   const install = join(repositoryDirectory, 'test/compat/install.sh');
   const old = join(String(execFileSync(install, [RELEASE_0_7])).trim(), 'node/bin/binnacle');
   const rejected = await run(old, SECONDARY_RUN, { env: { ...pod.environment, ...FAR } });
