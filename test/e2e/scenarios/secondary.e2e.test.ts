@@ -117,7 +117,7 @@ async function restoreAndUndo(db: Store): Promise<void> {
   await until('the end of the warning', async () => {
     const report = await db.report('doctor');
     assert.match(report, /the last backup failed/);
-    assert.doesNotMatch(report, /secondary/);
+    assert.doesNotMatch(report, RESTORED_SINCE);
   });
 }
 
