@@ -7,6 +7,7 @@ import { allFiles, ROOT, sources, textOf } from './tree.ts';
 
 const NOT_IN_A_PHASE = [
   // They print figures, and have no result that could fail.
+  'test/bench/compression/run.ts',
   'test/bench/rpc/run.ts',
   'test/bench/usage/run.ts',
   // A module of `npm run sim`.

@@ -270,6 +270,7 @@ const ENTRIES = new Map([
   ['infra/generate.ts', 'npm run generate'],
   ['test/bench/run.ts', 'npm run bench'],
   ['test/bench/audit.ts', 'docs/tasks/audit-logging.md'],
+  ['test/bench/compression/run.ts', 'docs/design/backup.md'],
   ['test/bench/rpc/run.ts', 'docs/design/dependencies.md'],
   ['test/bench/contention/run.ts', 'npm run bench:contention'],
   ['test/bench/contention/counter.ts', 'test/bench/contention/run.ts, by path'],
