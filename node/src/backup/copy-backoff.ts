@@ -35,7 +35,7 @@ export function copyDelay(
       .map(({ name }) => startedAtMs(name))
       .filter((ms) => ms > (good ? Date.parse(good.savedAt) : 0) && ms <= now.getTime()),
   ];
-  // A repair that worked counts half: the next fault may be a different one.
+  // A copy that turned out usable counts half, because the next fault may be a different one.
   const excess = Math.floor(timesMs.length - since.filter(isUsable).length / 2) - FREE_COPIES;
   const dueMs = Math.max(...timesMs) + Math.min(FIRST_DELAY_MS * 2 ** excess, LONGEST_DELAY_MS);
   if (excess < 0 || dueMs <= now.getTime()) return undefined;

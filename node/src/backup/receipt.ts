@@ -7,7 +7,7 @@ type Bytes = AsyncIterable<Uint8Array>;
 
 export class Receipt {
   private readonly key = randomBytes(16);
-  /** They never leave the process, so they can share a nonce. */
+  /** The tags never leave the process, so they can share a nonce. */
   private readonly tags = new Map<string, Buffer>();
 
   async *record(what: string, content: Bytes): AsyncGenerator<Uint8Array, void, undefined> {

@@ -9,7 +9,7 @@ const POLL_INTERVAL_MS = 2_000;
 
 type Access = Pick<ClusterAccess, 'tls'>;
 
-/** False if the member does not say, as etcd never does. */
+/** False for a member that does not report whether it advances, such as etcd. */
 export const isStalled = (endpoint: string, { tls }: Access): Promise<boolean> =>
   readMetrics(endpoint, tls?.client, REQUEST_TIMEOUT_MS).then(isStalledIn, () => false);
 

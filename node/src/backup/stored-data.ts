@@ -19,7 +19,8 @@ export async function checkStoredData(
     for await (const _ of readSnapshot(destination, backup, key));
     return undefined;
   } catch (error) {
-    // It may have been pruned meanwhile, and then its manifest must not come back.
+    // The backup may have been pruned meanwhile. Marking it as failed would then recreate its
+    // manifest.
     if (isBackupError(error, 'NotFound')) return `the data of backup ${backup.name} is missing`;
     if (!isBackupError(error, 'Damaged')) throw error;
     const failed = { at: now.toISOString(), reason: error.message };

@@ -11,7 +11,8 @@ function notify(this: AbortSignal): void {
     try {
       callback();
     } catch (error) {
-      // As with separate listeners, a failure is uncaught and does not affect the others.
+      // As with separate listeners, an error in one callback is uncaught, and does not affect the
+      // others.
       queueMicrotask(() => {
         throw error;
       });

@@ -5,7 +5,7 @@ import type { ArchiveStatus } from './archive.ts';
 /** An archiver reports every five seconds, but followers learn of it only every five minutes. */
 export const ARCHIVER_SILENCE_MS = 6 * 60_000;
 
-/** Starts an archiver's error if the archive itself works. */
+/** An archiver's error starts with this text if the archive itself works. */
 export const REPLACED = 'this cluster started empty, and lacks the data of ';
 
 /** Each revision takes a log entry, so only a restored cluster has more revisions than entries. */

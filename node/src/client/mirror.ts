@@ -36,9 +36,9 @@ export interface MirrorChange<T> {
 export interface MirrorEvents<T> {
   /** The mirror has moved to a new revision. The changes of one transaction arrive together. */
   change: [changes: MirrorChange<T>[]];
-  /** It has lost its watch. It keeps its values, and reconnects. */
+  /** The mirror has lost its watch. It keeps its values, and reconnects. */
   stale: [error: unknown];
-  /** It has caught up again. */
+  /** The mirror has caught up again. */
   current: [];
 }
 
@@ -56,7 +56,9 @@ export class Mirror<T = string> extends EventEmitter<MirrorEvents<T>> implements
   readonly #source: Source;
   readonly #prefix: Bytes;
   readonly #schema: Schema<T> | undefined;
-  /** A stream of its own, because a progress request reaches every watch of a stream. */
+  /**
+   * The mirror has a stream of its own, because a progress request reaches every watch of a stream.
+   */
   readonly #hub: WatchHub;
   readonly #closed = new AbortController();
   readonly #stored = new Map<string, Uint8Array>();
@@ -112,7 +114,9 @@ export class Mirror<T = string> extends EventEmitter<MirrorEvents<T>> implements
     return this.#revision;
   }
 
-  /** Whether it is receiving the store's changes. They arrive after a moment; see `sync`. */
+  /**
+   * Whether the mirror is receiving the store's changes. They arrive after a moment; see `sync`.
+   */
   get isCurrent(): boolean {
     return this.#isCurrent;
   }
@@ -213,13 +217,14 @@ export class Mirror<T = string> extends EventEmitter<MirrorEvents<T>> implements
     this.#closed.signal.throwIfAborted();
     for (const { key, value, error } of changes) {
       const kv = updates.get(key);
-      // A copy, because the value is a view of the whole response.
+      // The value is copied, because it is a view that would keep the whole response in memory.
       update(this.#stored, key, kv && new Uint8Array(kv.value));
       update(this.#values, key, value);
       update(this.#invalid, key, error);
     }
     this.#revision = revision;
-    // In a task of its own, a listener's exception is uncaught instead of passing for a lost watch.
+    // Listeners run in a task of their own. Otherwise a listener's exception would look like a lost
+    // watch.
     if (changes.length > 0) queueMicrotask(() => this.emit('change', changes));
   }
 

@@ -25,7 +25,10 @@ export class QueueAudit {
   readonly #client: Client;
   readonly #lease: Lease;
   readonly #queues: Queues;
-  /** The least recently used comes first. The lease's other keys belong to the program. */
+  /**
+   * The queue keys that this session has used, least recently used first. The lease's other keys
+   * belong to the program.
+   */
   readonly #used = new Set<string>();
   #keysPerRequest = KEYS_PER_REQUEST;
   #isRunning = false;

@@ -199,7 +199,8 @@ export class Transaction {
     const ids = readsOnConflict ? this.readKeys : [];
     const rereads = ids.map((id) => op.get(keyOf(id)));
     const required = this.#client.txn().if(...this.#required);
-    // Without conditions it is left out, so that 128 reads stay within the limit of operations.
+    // The recheck is omitted without conditions, so that 128 reads stay within the limit of
+    // operations.
     const recheck = this.#required.length > 0 ? [op.txn(required)] : [];
     const call = { ...this.#callOptions(), attempts: newAttempts() };
     const result = await this.#client

@@ -44,7 +44,10 @@ export class WatchHub {
   readonly #byId = new Map<bigint, Watcher>();
   /** Watchers awaiting confirmation on this stream. The server responds in this order. */
   readonly #creating = new Set<Watcher>();
-  /** Follows the set as it changes. It is never advanced past the end, which would finish it. */
+  /**
+   * An iterator that follows `#creating` as it changes. It is never advanced past the end, which
+   * would finish it.
+   */
   readonly #nextCreated = this.#creating.values();
   #call: Call | undefined;
   #connecting = false;

@@ -84,7 +84,8 @@ export async function act(context: ActionContext, action: Action): Promise<void>
     case 'request-reissue':
       return requestReissue(context.api, context.snapshot.secrets.get(action.secret));
     case 'write-leaf': {
-      // A rollback lowers the setting. Raising it to the same value again must not rotate twice.
+      // A rollback lowers tls.caGeneration. Keep the highest value, so that raising the setting to
+      // that value again does not rotate twice.
       const generation = Math.max(
         context.kit.tls.certificateGeneration ?? 1,
         context.snapshot.observed.leaves[action.role]?.generation ?? 1,

@@ -17,7 +17,7 @@ export interface AuthorityState {
   readonly current: Pair;
   /** Whether the newest CA only replaces one that was old or lost, without a request. */
   readonly isAutomatic?: boolean | undefined;
-  /** Set from the start of a rotation until every member and client trusts it. */
+  /** The next CA, from the start of a rotation until every member and client trusts it. */
   readonly next?: { readonly pair: Pair; readonly generation: number };
 }
 

@@ -19,7 +19,7 @@ export const backupTask = (deps: TaskDeps): Task => ({
 async function lastRuns({ api }: TaskDeps, kit: KitFile): Promise<Outcome> {
   const place = { namespace: kit.namespace, name: `${kit.name}-backup-status` };
   const unreadable = degraded(`cannot read ConfigMap ${place.name}`);
-  // A chart before 0.6 does not grant access to it, which must not fail a deployment.
+  // A chart before 0.6 does not grant access to this ConfigMap, which must not fail a deployment.
   const found = await api.find(CONFIG_MAPS, place).catch(() => null);
   if (found === null) return unreadable;
   const runs = [lastRun('backup', found?.data?.[STATUS_FILE]) ?? unreadable];

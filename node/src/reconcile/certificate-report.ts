@@ -50,7 +50,10 @@ export function withRemarks(
   };
 }
 
-/** Some issuers charge for each certificate, so they are asked more than daily only as an expiry comes close. */
+/**
+ * Some issuers charge for each certificate, so an issuer is probed more than once a day only when
+ * an expiry is close.
+ */
 export function probeIntervalMs(observed: Observed, now: Date): number {
   const first = firstOf(observed);
   const leftMs = first === undefined ? Infinity : endMs(first) - now.getTime();
@@ -60,7 +63,7 @@ export function probeIntervalMs(observed: Observed, now: Date): number {
 const READ_ONCE =
   "applications that read ca.crt only at startup, such as kube-apiserver and other users of etcd's Go client,";
 
-/** For a new CA that the old one cannot sign. */
+/** Tells the operator to restart applications, for a new CA that the old one cannot sign. */
 export const restartNotice = (switchAt: Date | undefined): string =>
   switchAt === undefined
     ? `the old CA has not signed the new one, so ${READ_ONCE} cannot reconnect if they started before this rotation; restart them now`

@@ -31,7 +31,7 @@ import {
 
 type CertificateDeps = Omit<TaskDeps, 'queryPod'> & GraceDeps;
 
-/** Repeated, because a kubelet may sync before its cache has the new Secret. */
+/** A pod refresh is repeated, because a kubelet may sync before its cache has the new Secret. */
 const REFRESH_EVERY_MS = 5000;
 const NOTICE_MS = 24 * 3_600_000;
 /**
@@ -162,7 +162,7 @@ export class CertificateTask implements Task {
 
   private async planStep(kit: KitFile, retired: readonly string[]) {
     const snapshot = await observe(this.world.api, kit, this.world.now());
-    // Another process may have made the change.
+    // Another process may have written the Secrets, and the members must load its change too.
     if (this.grace.noteWrites(snapshot.observed)) this.hasChanged = true;
     if (snapshot.observed.policy === undefined) this.isInstalling = !snapshot.observed.hasRecord;
     const { rejections, remarks } = await reviewCertificates(

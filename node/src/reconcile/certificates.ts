@@ -11,13 +11,13 @@ export interface StoredLeaf {
   readonly bundle: string;
   /** The end of tls.crt, which `pair` does not include. See links.ts. */
   readonly links?: string;
-  /** When the reconciler last wrote it. */
+  /** When the reconciler last wrote the Secret. */
   readonly writtenAt?: Date;
-  /** The highest tls.certificateGeneration that it was issued for. Defaults to 1. */
+  /** The highest tls.certificateGeneration that the certificate was issued for. Defaults to 1. */
   readonly generation?: number;
-  /** The serial of trust.json when the reconciler last wrote it. */
+  /** The serial of trust.json when the reconciler last wrote the Secret. */
   readonly serial?: number;
-  /** If cert-manager wrote it: the issuer, as `KIND/NAME`. */
+  /** The issuer, as `KIND/NAME`, if cert-manager wrote the Secret. */
   readonly issuedBy?: string;
 }
 
@@ -93,6 +93,6 @@ export function newestCopies(cas: readonly X509Certificate[], now: Date): X509Ce
   return [...newest.values()];
 }
 
-/** Successive CAs often have the same subject. */
+/** Names a CA in messages. The subject is not enough, because successive CAs often share it. */
 export const caName = (ca: X509Certificate): string =>
   `"${ca.subject.split('\n').join(', ')}" (${idOf(ca).slice(0, 8)})`;

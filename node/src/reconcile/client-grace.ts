@@ -55,14 +55,15 @@ export class ClientGrace {
   }
 
   isOver(notBefore: Date, durationMs: number): boolean {
-    // A process with a slow clock may have written them.
+    // The Secrets' write times come from another process. If its clock was behind, the grace period
+    // would end early, so also wait from the moment when this process first saw the writes.
     const seenMs = this.seen.sinceMs + Math.min(durationMs, MAX_SKEW_WAIT_MS);
     const clientsMs = (this.passedOn?.writtenMs ?? 0) + durationMs;
     return this.deps.now().getTime() >= Math.max(notBefore.getTime(), seenMs, clientsMs);
   }
 }
 
-/** First for kubelets to deliver the Secret, then for applications to load it. */
+/** The grace period has two parts: kubelets deliver the Secret, and then applications load it. */
 export function graceMs(
   { tls: { clientGraceSeconds } }: KitFile,
   { clientGraceMs }: Pick<TaskOptions, 'clientGraceMs'>,

@@ -20,7 +20,7 @@ export interface MemberReport {
   readonly advertise: readonly string[];
   readonly server: LoadedCertificates | undefined;
   readonly peer: LoadedCertificates | undefined;
-  /** Undefined before 0.6. */
+  /** The certificates that clients use. Undefined for a member before 0.6. */
   readonly clients?: ClientCertificates | undefined;
   /** The peer URLs of all members, as known to this one. */
   readonly knownPeerUrls: readonly string[];
@@ -41,8 +41,8 @@ export interface MemberConditions {
   readonly leaves?: Readonly<Record<Port, string>>;
   readonly oldCas?: readonly string[] | undefined;
   /**
-   * Ignores members that are down or have no certificates. While a Secret has none to start with,
-   * they could never meet the gate.
+   * Ignores members that are down or have no certificates. While a Secret has no certificate to
+   * start with, such members could never meet the gate.
    */
   readonly onlyRunning?: boolean;
   /** Ignores members that are down or starting. They load the current files before they serve. */

@@ -15,7 +15,7 @@ import type { Observed } from './step.ts';
 interface Generation {
   readonly setting: GenerationSetting;
   readonly configured: number | undefined;
-  /** The highest number that starts nothing. */
+  /** The highest number that was already used, and so starts nothing. */
   readonly used: number;
 }
 
@@ -41,7 +41,10 @@ export async function recordGenerations(
   return notices;
 }
 
-/** Omits those that cannot be told while a Secret is missing. */
+/**
+ * The generation settings of TLS. A setting is omitted while its Secret is missing, because its
+ * used number is then unknown.
+ */
 export function tlsGenerations(kit: KitFile, { authority, trust, leaves }: Observed): Generation[] {
   const { issuer, caGeneration, certificateGeneration } = kit.tls;
   const ofSigners = trust.signers.flatMap((one) => (one.issuer === issuer ? one.generation : []));

@@ -8,7 +8,10 @@ import { canIssue, chainsTo } from './checks.ts';
 import type { Offer } from './issuers/offer.ts';
 import type { Action, PlanInput } from './step.ts';
 
-/** Each adds 450 bytes and a signature check to a handshake, and Java accepts only five intermediates. */
+/**
+ * Each link adds 450 bytes and a signature check to a handshake, and Java accepts only five
+ * intermediate certificates.
+ */
 const MAX_LINKS = 4;
 const EXPIRY_MARGIN_MS = 3_600_000;
 const NO_PAIR: Pair = { certificate: '', key: '' };

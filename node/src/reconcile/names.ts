@@ -22,7 +22,10 @@ export const secretNames = ({ tls }: KitFile): Record<Role, string> =>
 export const sourceNames = ({ name, tls }: KitFile): Record<Role, string> =>
   byRole((role) => tls.provided?.[`${role}Secret`] ?? `${name}-${role}-issued`);
 
-/** cert-manager reissues it in each run of the reconciler, which shows the CA that it would sign with next. */
+/**
+ * The Secret of the probe certificate. cert-manager reissues it in each run of the reconciler,
+ * which shows the CA that it would sign with next.
+ */
 export const probeSecret = ({ name }: KitFile): string => `${name}-probe-issued`;
 
 export const authoritySecret = ({ name }: KitFile): string => `${name}-ca`;

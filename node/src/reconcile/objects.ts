@@ -42,7 +42,7 @@ export type ClientApi = Api & Pick<KubernetesApi, 'apply'>;
 export const WRITTEN_AT = 'binnacle.dev/written-at';
 export const GENERATION = 'binnacle.dev/certificate-generation';
 export const SERIAL = 'binnacle.dev/trust-serial';
-/** The operator sets it on the policy's ConfigMap, and the reconciler removes it. */
+/** The operator sets this annotation on the policy's ConfigMap, and the reconciler removes it. */
 export const REINSTATE = 'binnacle.dev/reinstate-ca';
 export const LINKS_KEY = 'links.crt';
 const POLICY_KEY = 'policy.json';
@@ -85,7 +85,8 @@ export async function observe(api: Api, kit: KitFile, now: Date): Promise<Snapsh
     Promise.all(
       names.map(async (name) => secrets.set(name, await api.find(SECRETS, { namespace, name }))),
     );
-  // Before the others, so that a plan from older objects cannot overwrite it.
+  // The CA's copy is read before the other Secrets, so that a plan that is based on older objects
+  // cannot overwrite it.
   await read([caCopySecret(kit)]).catch(unlessForbidden);
   const [record, statefulSet] = await Promise.all([
     api.find(CONFIG_MAPS, { namespace, name: recordConfigMap(kit) }),
@@ -100,7 +101,7 @@ export async function observe(api: Api, kit: KitFile, now: Date): Promise<Snapsh
   const policyWrittenAt = writtenAt(policyMap);
   const stored = [...policyMaps.values()].map((map) => map?.data ?? {});
   const copies = stored.flatMap((data) => parsePolicy(data[POLICY_KEY] ?? '') ?? []);
-  // A copy alone is left over from an earlier installation.
+  // Without the policy's own ConfigMap or a cluster, a copy is left from an earlier installation.
   const policy = (policyMap ?? record) && mergePolicies(copies, targetPolicy(kit.tls.mode));
   const { trust, leaves } = trustFrom({
     copies: policy ? stored.flatMap((data) => parseTrust(data[TRUST_KEY]) ?? []) : [],
@@ -142,7 +143,7 @@ function caCopyIn(secret: Secret | undefined): Observed['caCopy'] {
   return { pair: { certificate, key }, links };
 }
 
-/** For an object that the Role of an older chart does not include. */
+/** Ignores the error for an object that the Role of an older chart does not include. */
 export function unlessForbidden(error: unknown): void {
   if (!isKubernetesError(error, 'Forbidden')) throw error;
 }

@@ -25,7 +25,7 @@ export function plan(input: PlanInput): Step {
   const next = nextPolicy(policy, target);
   // A change of the TLS mode follows the grace period, and is not applied until then.
   if (step?.inBackground && next) return { ...step, inBackground: undefined };
-  // Clients can take months, so everything else comes first.
+  // Waiting for the old CA's clients can take months, so every other step comes first.
   const isDeferred = (step?.clients?.idleMs ?? 0) > 0;
   const gate = policyGate(observed, policy);
   // Members need not load unused certificates, but all of them must have stopped using TLS first.
@@ -69,7 +69,7 @@ function planFirstPolicy(input: PlanInput, target: Policy): Step {
   const isPlain = target.accept === 'plain' && !(observed.hasRecord && hasLeaves);
   if (!isPlain && mountedProblems(input) !== '') {
     const step = planCertificates(input, observed.hasRecord);
-    // The steps of a rotation are recorded with the policy, so they wait for it.
+    // The steps of a rotation are recorded with the policy, so they wait until it exists.
     if (step !== undefined && !('trust' in step.action)) return step;
   }
   const policy: Policy =

@@ -19,7 +19,10 @@ import {
   type Rotation,
 } from './rotation-state.ts';
 
-/** For an automatic rotation, unless tls.oldCaIdleMinutes is set. It covers clients that connect daily. */
+/**
+ * How long an automatic rotation waits for clients, unless tls.oldCaIdleMinutes is set. It covers
+ * clients that connect daily.
+ */
 const AUTOMATIC_IDLE_MINUTES = 25 * 60;
 
 export function idleMinutesOf({ kit: { tls }, observed }: PlanInput): number {
@@ -29,7 +32,8 @@ export function idleMinutesOf({ kit: { tls }, observed }: PlanInput): number {
 
 function oldSigners(rotation: Rotation): Signer[] {
   const isFinal = ({ ca, role, stage }: Signer) => {
-    // Members trust an active CA, so the root that only clients keep must not stay one.
+    // Members trust every active CA. With tls.pinIssuer, the root that only clients keep must
+    // therefore not stay active.
     const isPinned = rotation.kit.tls.pinIssuer === true && stage === 'active';
     const sides = sidesOf(role).filter((side) => !isPinned || side !== 'client');
     return sides.some((side) => hasCa(finalCas(rotation, side), ca));

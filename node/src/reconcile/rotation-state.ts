@@ -14,7 +14,7 @@ export const sidesOf = (role: Role): readonly Role[] =>
 
 export interface Rotation extends PlanInput {
   readonly offer: Offer;
-  /** With the offered CAs. */
+  /** The recorded trust, with the offered CAs added. */
   readonly trust: Trust;
   /** Whether members use the certificates, and so must confirm each step. */
   readonly isInUse: boolean;

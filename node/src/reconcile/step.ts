@@ -11,7 +11,7 @@ import type { Trust } from './trust.ts';
 
 /** The state in the cluster's Secrets and ConfigMaps. */
 export interface Observed {
-  /** Undefined until the first installation writes it. */
+  /** The TLS policy. Undefined until the first installation writes it. */
   readonly policy: Policy | undefined;
   readonly trust: Trust;
   /** Whether both of the policy's ConfigMaps contain `policy` and `trust`. */
@@ -142,7 +142,10 @@ export interface Step {
   readonly notBefore?: Date;
   /** Applies once the gate is met. */
   readonly clients?: ClientWait;
-  /** Set if nobody needs to watch the grace period: the wait that follows it. */
+  /**
+   * Set if a deployment need not wait for the grace period. It describes the wait for clients that
+   * follows.
+   */
   readonly inBackground?: ClientWait | undefined;
   /** What people must do because of this step. */
   readonly notice?: string | undefined;

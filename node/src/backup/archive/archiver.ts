@@ -154,7 +154,7 @@ export class Archiver {
       if (this.writer?.isStale === false) this.writer.tend();
       // A new leader may have missed the last progress.
       this.reported = '';
-      // The main loop reports it if the cluster is unreachable.
+      // A failed report is ignored here, because the main loop reports an unreachable cluster.
       const next = (): void => this.keepAlive();
       source.report({ holdMs: settings.holdMs, error }).then(next, next);
     });

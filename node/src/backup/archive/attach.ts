@@ -42,7 +42,8 @@ export async function attach(context: ArchiveContext, abandoned?: string): Promi
     const discontinuities = new Map<Timeline, Discontinuity>();
     let purged: Timeline | undefined;
     for (const timeline of own.toReversed()) {
-      // Before a timeline whose log is purged, only that of another cluster with the same name can still continue.
+      // Of the timelines that are older than one whose log is purged, only that of another cluster
+      // with the same name can still continue.
       if (purged !== undefined && timeline.end.timeMs <= purged.start.timeMs) continue;
       const torn = await tornEnd(context, timeline);
       if (torn !== undefined) {
@@ -103,7 +104,7 @@ async function dropsEncryption(context: ArchiveContext, timeline: Timeline): Pro
 async function begin(
   context: ArchiveContext,
   { timelines, brokenTimelines }: ArchiveCatalog,
-  /** Of the cluster's timelines, newest first. */
+  /** Why each of the cluster's timelines cannot be continued, newest first. */
   discontinuities: ReadonlyMap<Timeline, Discontinuity>,
 ): Promise<Timeline> {
   const { destination, source, settings, owner, random, note } = context;
@@ -114,7 +115,7 @@ async function begin(
   const response = await source.report({ timeline: id, holdMs, wantsTimestamp: true });
   const start = pointIn(response);
   const clusterId = formatId(response.header?.clusterId ?? 0n);
-  // The newest timeline may be that of a copy.
+  // The newest timeline may belong to a copy of this cluster.
   const tried = [...discontinuities.keys()];
   const isOwn = (one: Timeline): boolean =>
     one.cluster.id === clusterId && one.end.revision <= start.revision;

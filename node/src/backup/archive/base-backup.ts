@@ -113,7 +113,7 @@ async function renewSegments(
       const blocks = await readSegment(destination, segment, current);
       await writeSegment(destination, { ...segment, keyId: current?.id }, blocks, current);
     } catch (error) {
-      // The next check finds out whether another segment covers it.
+      // The next check finds out whether another segment covers the one that is unreadable.
       if (!isBackupError(error) || error.code === 'Destination') throw error;
     }
   }

@@ -20,7 +20,7 @@ export interface TimelineRecord {
   readonly previous: string | null;
   /** Where `previous` ended when this one began. Version 0.3 does not record it. */
   readonly previousEndIndex?: number | undefined;
-  /** Where its first segment starts. */
+  /** Where the timeline's first segment starts. */
   readonly start: Point;
 }
 
@@ -30,6 +30,6 @@ export interface BaseLink {
   readonly start: Point;
   /** The earliest point that this backup is known to precede. */
   readonly end: Point;
-  /** Version 0.3 does not record it. */
+  /** A copy of the timeline's record. Version 0.3 does not store it. */
   readonly record?: TimelineRecord | undefined;
 }

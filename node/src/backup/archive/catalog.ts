@@ -23,15 +23,15 @@ import {
   type Timeline,
 } from './timeline.ts';
 
-/** Listing costs one for each object, and this much for each request. */
+/** In a listing's budget, each object costs one, and each request costs this much. */
 const REQUEST_COST = 25;
 /** About seven weeks of merged segments, or a day or two if their parts are never deleted. */
 const DEFAULT_BUDGET = 15_000;
-/** For a part of the log that the caller does not need. */
+/** The most segments to list in a part of the log that the caller does not need. */
 const SEGMENT_LIMIT = 20_000;
 
 export interface ArchiveCatalog extends Catalog {
-  /** Of all clusters at the destination, oldest first. */
+  /** The timelines of all clusters at the destination, oldest first. */
   readonly timelines: readonly Timeline[];
   /** Timelines that have neither a valid record nor a base backup. Each is also listed in `unreadable`. */
   readonly brokenTimelines: readonly string[];
@@ -134,7 +134,7 @@ export class TimelineLoader {
       const [base, next] = [bases[i], bases[i + 1]];
       const fromIndex = (base ?? linked.at(-1))?.archive.start.index ?? 0;
       const span = { fromIndex, toIndex: next?.archive.end.index ?? Infinity };
-      // The listing of the next part started early enough to include this one.
+      // The listing of the next part of the log started early enough to include this part.
       if (startsBefore(listed, fromIndex)) continue;
       const isNeeded = base !== undefined && this.isNeeded(base, next);
       listed = [];

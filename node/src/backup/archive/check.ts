@@ -14,9 +14,12 @@ import type { TimelineRecord } from './base-link.ts';
 import { markDamaged, readSegment } from './segment.ts';
 import { baseFor, gapReason, withKeys, type BaseBackup, type Segment } from './timeline.ts';
 
-/** On a volume, each check also reads this much again, least recently read first, for damage that changes neither size nor time. */
+/**
+ * On a volume, each check also reads this much again, least recently read first. That finds damage
+ * that changes neither an object's size nor its time.
+ */
 const REREAD = { bytes: 64 * 1024 ** 2, objects: 1_000 };
-/** What is not read by then is left for the next check. */
+/** Objects that a check has not read within this time are left for the next check. */
 const READING_MS = 40_000;
 
 /** The base backup that a restore of the latest point would use, or why there is none. */
@@ -35,9 +38,9 @@ export class ArchiveCheck {
   private readonly record: TimelineRecord;
   /** The size and time that each object had when it was read, least recently read first. */
   private readonly versions = new Map<string, string>();
-  /** By name and version. */
+  /** Cached manifests, by name and version. */
   private manifests = new Map<string, Uint8Array>();
-  /** Also those whose marker could not be written. */
+  /** The damaged objects, including those whose damage marker could not be written. */
   private readonly damaged = new Set<string>();
 
   constructor(context: ArchiveContext, record: TimelineRecord) {
@@ -89,7 +92,7 @@ export class ArchiveCheck {
         );
         if (problem !== undefined) return { problem };
       } else if (!(await this.isIntact(object))) {
-        // Other segments may cover its entries.
+        // Check again, because other segments may cover the entries of the damaged one.
         return this.run(known, tail);
       }
       this.versions.delete(object.object);
@@ -114,7 +117,7 @@ export class ArchiveCheck {
     };
   }
 
-  /** Changed objects first, then new ones, then some of the others. */
+  /** The objects to read: changed ones first, then new ones, then some of the others. */
   private dueAmong<T extends Needed>(needed: readonly T[]): T[] {
     const byName = new Map(needed.map((one) => [one.object, one]));
     const { rereads = false } = this.context.settings;
@@ -144,7 +147,8 @@ export class ArchiveCheck {
       await readSegment(destination, segment, await key());
       return true;
     } catch (error) {
-      // It was merged since the listing, or the next listing shows that it is missing.
+      // The segment was merged since the listing. If it is really missing, the next listing shows
+      // that.
       if (isBackupError(error, 'NotFound')) return true;
       if (!isBackupError(error, 'Damaged')) throw error;
       note(`${segment.object} is damaged`);

@@ -11,7 +11,7 @@ import { pointOf } from './segment.ts';
 import type { ClusterSource } from './source.ts';
 
 export interface ArchiveSettings {
-  /** Between uploads. */
+  /** The time between uploads. */
   readonly intervalMs: number;
   /** Every point of this period stays restorable; 0 keeps everything. */
   readonly windowMs: number;

@@ -15,7 +15,7 @@ export function compareTimelines(a: string, b: string): number {
   return parseInt(a) - parseInt(b) || Number(a > b) - Number(a < b);
 }
 
-/** Nothing was ever written to the cluster. */
+/** Whether nothing was ever written to the timeline's cluster. */
 export function isEmpty({ end }: Timeline): boolean {
   return end.revision <= 1;
 }
@@ -61,7 +61,7 @@ export function concurrentHistories(timelines: readonly Timeline[], timeline: Ti
 function endsBefore(a: History, b: History): boolean {
   const [{ start, previous, previousEndIndex }] = b;
   const last = a.at(-1)!;
-  // This holds even if the two leaders' clocks differ.
+  // Comparing indexes works even if the two leaders' clocks differ.
   if (previous === last.id && last.end.index <= (previousEndIndex ?? -1)) return true;
   return endMsOf(a) <= start.timeMs;
 }

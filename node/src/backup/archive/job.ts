@@ -6,7 +6,7 @@ const FIRST_RETRY_MS = 2_000;
 const LONGEST_RETRY_MS = 4 * 60_000;
 
 export class Job {
-  /** Of the last run; empty if it succeeded. */
+  /** The error of the last run. Empty if that run succeeded. */
   error = '';
   isRunning = false;
   private readonly context: Pick<ArchiveContext, 'clock' | 'note'>;

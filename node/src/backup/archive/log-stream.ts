@@ -12,7 +12,7 @@ import type { Segment } from './timeline.ts';
 const SEGMENT_BYTES = 8 * 1024 ** 2;
 /** So much log without a timestamp entry was written while archiving was off. A new base backup is cheaper than holding it. */
 const MAX_PENDING_BYTES = 128 * 1024 ** 2;
-/** An upload that takes longer is repeated. It does no harm if the first one completes later. */
+/** An upload that takes longer is repeated. If the first one completes later, that does no harm. */
 const UPLOAD_TIMEOUT_MS = 15_000;
 const SLOWEST_BYTES_PER_MS = 50;
 /** A shorter interruption is not listed as a pause, although a restore into it still warns. */
@@ -30,7 +30,7 @@ export class LogStream {
   private readonly context: ArchiveContext;
   private readonly timeline: string;
   private readonly onSegment: (segment: Segment) => void;
-  /** Read but not uploaded; starts with the entry at `tail`. */
+  /** Entries that were read but not uploaded. The first is the entry at `tail`. */
   private pending: Entry[] = [];
 
   constructor(
@@ -50,7 +50,8 @@ export class LogStream {
     try {
       return await this.fill();
     } finally {
-      // Also if the cluster is gone: what was read during an outage of the destination may be the only copy.
+      // Upload even if the cluster is gone. Entries that were read during an outage of the
+      // destination may be the only copy.
       await this.uploadPending();
     }
   }
@@ -80,7 +81,10 @@ export class LogStream {
     }
   }
 
-  /** Each upload is acknowledged in a timestamp entry, so those alone must not cause the next upload. */
+  /**
+   * Each upload is acknowledged in a timestamp entry, so timestamp entries alone must not cause the
+   * next upload.
+   */
   private isWorthUploading(entries: readonly Entry[]): boolean {
     if (this.tail.index < this.wantedIndex) return true;
     return entries.some((entry) => {

@@ -31,18 +31,21 @@ export interface SegmentInfo {
   readonly timeline: string;
   readonly first: Omit<Point, 'timeMs'>;
   readonly last: Point;
-  /** Over all of its timestamp entries. They differ from the first and last time if a clock jumped. */
+  /**
+   * The range of times in the segment's timestamp entries. If a clock jumped, it differs from the
+   * first and the last time.
+   */
   readonly minTimeMs: number;
   readonly maxTimeMs: number;
   readonly isMerged: boolean;
-  /** Undefined if it is not encrypted. */
+  /** The segment's encryption key. Undefined if it is not encrypted. */
   readonly keyId: string | undefined;
 }
 
 /** Writes without timestamps: a time in between has no known state. */
 export interface Pause {
   readonly timeline: string;
-  /** Of the timestamp entry that ends it. */
+  /** The index of the timestamp entry that ends the pause. */
   readonly index: number;
   readonly fromMs: number;
   readonly toMs: number;

@@ -14,7 +14,7 @@ export interface Interval {
   readonly next: Point;
   /** Archiving was turned off, or its hold time had expired. */
   readonly wasOff: boolean;
-  /** It has writes that may have been acknowledged at any time in it. */
+  /** The interval has writes, which may have been acknowledged at any time in it. */
   readonly isUntimed: boolean;
 }
 

@@ -50,7 +50,7 @@ export async function pruneArchive(
   const cutoffMs = agreedMs - Math.max(settings.windowMs || Infinity, LEFTOVER_AGE_MS);
   for (const backup of backups) {
     const isUnlinked = backup.reason === 'archive' && backup.archive === undefined;
-    // That of another cluster ID may be the only copy of its data.
+    // A timeline with another cluster ID may be the only copy of that cluster's data.
     if (
       isUnlinked &&
       backup.cluster.id === current.cluster.id &&
@@ -64,7 +64,10 @@ export async function pruneArchive(
   return true;
 }
 
-/** In an order that leaves the archive consistent if the deletion is interrupted. Returns the number of objects. */
+/**
+ * Deletes in an order that leaves the archive consistent if it is interrupted. Returns the number
+ * of deleted objects.
+ */
 async function expire(destination: Destination, expiry: Expiry): Promise<number> {
   let { untilIndex } = expiry;
   let count = 0;

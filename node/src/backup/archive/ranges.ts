@@ -46,7 +46,10 @@ export function recoverableRanges(timelines: readonly Timeline[]): RecoverableRa
   );
 }
 
-/** The newest one that can be decrypted; otherwise the newest, whose download then names the missing key. */
+/**
+ * The newest base backup that can be decrypted. If there is none, it returns the newest, whose
+ * download then names the missing key.
+ */
 export function baseAmong(
   bases: readonly BaseBackup[],
   key: SealingKey | undefined,

@@ -20,7 +20,7 @@ import type { ArchiveSettings } from './context.ts';
 import { ClusterSource, type MemberLink } from './source.ts';
 import type { BaseBackup } from './timeline.ts';
 
-/** Short, because finding a new leader waits this long for the old one. */
+/** This timeout is short, because finding a new leader waits this long for the old one. */
 const SURVEY_TIMEOUT_MS = 1_000;
 const CALL_TIMEOUT_MS = 5_000;
 const ACCESS_RELOAD_MS = 2_000;
@@ -159,7 +159,7 @@ class Connection {
     this.timeoutMs = CALL_TIMEOUT_MS;
     const recent = await membersByRecency(client, timeoutMs);
     this.timeoutMs = SURVEY_TIMEOUT_MS;
-    // The first decides whether the history has changed, so it must remain the most recent.
+    // The first member decides whether the history has changed, so it must remain the most recent.
     const others = await withProgress(recent.slice(1), this.access);
     const members = [...recent.slice(0, 1), ...others.sort(stalledLast)];
     return members.map(({ id, role, endpoint }) => {
@@ -185,7 +185,7 @@ class Connection {
       const previous = this.client;
       this.client = openClient(access);
       this.access = access;
-      // Calls may still be in flight.
+      // Close the previous client later, because its calls may still be in flight.
       setTimeout(() => previous.close(), CALL_TIMEOUT_MS).unref();
     }
     return this.client;

@@ -10,7 +10,7 @@ const SHORT_PAGE_OBJECTS = 10;
 const LOOKAHEAD_OBJECTS = 3;
 /** Names sort by their first index, and a merged segment can start long before the wanted one. */
 const LOOKBACK_ENTRIES = [20_000, 400_000, 8_000_000];
-/** Enough to show that the parts of a merged segment have not been deleted. */
+/** Listing one part is enough to show that the parts of a merged segment have not been deleted. */
 const KEPT_PARTS = 1;
 
 export interface SegmentQuery {
@@ -25,7 +25,7 @@ export interface SegmentQuery {
 export interface ListedSegments {
   /** May include segments outside the span. */
   readonly segments: readonly Segment[];
-  /** What the limit has cut off. */
+  /** The part of the log that was not listed because of the limit. */
   readonly unlisted: Span | undefined;
 }
 

@@ -16,7 +16,7 @@ const PAGE_BYTES = 4 * 1024 ** 2;
 
 /** Calls to one member. */
 export interface MemberLink {
-  /** As in a manifest. */
+  /** The member's ID, in the form that a manifest uses. */
   readonly id: string;
   readonly isLeader: boolean;
   readLog(request: ReadLogRequest): Promise<ReadLogResponse>;
@@ -33,7 +33,7 @@ export type Discover = () => Promise<readonly MemberLink[]>;
 export type Discontinuity = 'diverged' | 'purged';
 
 export interface Page {
-  /** The first is the one that the read started at. */
+  /** The first entry is the one that the read started at. */
   readonly entries: readonly Entry[];
   readonly appliedIndex: number;
 }

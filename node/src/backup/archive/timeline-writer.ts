@@ -80,7 +80,7 @@ export class TimelineWriter {
     };
   }
 
-  /** For the leader. Nothing is restorable without a base backup. */
+  /** The progress to report to the leader. Nothing is restorable without a base backup. */
   get progress(): { timeline: string; archivedIndex: number; archivedMs: number } {
     const { index, timeMs } = this.stream.tail;
     const archivedMs = this.base === undefined ? 0 : timeMs;
@@ -158,7 +158,8 @@ export class TimelineWriter {
     const verdict = await this.checker.run(base, this.stream.tail);
     if (this.base !== base) return;
     if ('base' in verdict) {
-      // Another archiver's base backup counts once this one has reached its end.
+      // Another archiver's base backup counts once this archiver's log has reached that backup's
+      // end.
       if (verdict.base.archive.end.index <= this.stream.tail.index) this.base = verdict.base;
       this.checkDueMs = startedMs + CHECK_INTERVAL_MS;
       return;
@@ -197,7 +198,7 @@ export class TimelineWriter {
     } catch (error) {
       if (!isBackupError(error) || error.code === 'Destination') throw error;
       this.context.note(`not merging ${group.length} segments: ${error.message}`);
-      // A second archiver may have merged them; the check shows whether they are needed.
+      // A second archiver may have merged these segments. A check shows whether they are needed.
       this.checkDueMs = -Infinity;
     }
     this.unmerged = this.unmerged.slice(group.length);
@@ -216,7 +217,7 @@ export class TimelineWriter {
 
   private async prune(): Promise<void> {
     const { clock, settings } = this.context;
-    // Also after a failure: credentials that cannot delete fail every time.
+    // Wait after a failure too, because credentials that cannot delete fail every time.
     this.pruneDueMs =
       clock.monotonicMs() + Math.min(PRUNE_INTERVAL_MS, settings.windowMs || Infinity);
     if (!(await pruneArchive(this.context, this.id, this.stream.tail))) this.checkDueMs = -Infinity;

@@ -10,7 +10,7 @@ export interface Segment extends SegmentInfo {
   readonly object: string;
   readonly bytes: number;
   readonly modifiedAtMs: number;
-  /** Why it cannot be read, if that is known. */
+  /** Why the segment cannot be read, if that is known. */
   readonly defect?: string | undefined;
 }
 
@@ -43,7 +43,7 @@ export interface TimelineContent {
 }
 
 export interface Timeline extends TimelineRecord, TimelineContent {
-  /** It is `unrelated`, and the operator has accepted the new cluster. */
+  /** The timeline is `unrelated`, and the operator has accepted the new cluster. */
   readonly isAccepted?: boolean;
   /** The segments to read, in order. They may overlap. */
   readonly segments: readonly Segment[];

@@ -8,10 +8,10 @@ import { isUnlisted, type Timeline } from './timeline.ts';
 const CONCURRENT_KEPT_MS = 7 * 24 * 3_600_000;
 
 export interface WindowInput {
-  /** Of one cluster, oldest first. */
+  /** The timelines of one cluster, oldest first. */
   readonly timelines: readonly Timeline[];
   readonly backups: readonly Manifest[];
-  /** The one that is being written. */
+  /** The timeline that is being written. */
   readonly current: Timeline;
   readonly windowMs: number;
   readonly nowMs: number;

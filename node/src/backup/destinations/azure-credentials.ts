@@ -44,7 +44,7 @@ async function readVariables(): Promise<Variables> {
 
 /** The default chain is the last resort, because after a refusal it would continue with the node's identity. */
 async function identityOf(variables: Variables): Promise<TokenCredential> {
-  // Not needed with a key.
+  // The SDK is loaded on demand, because an account key does not need it.
   const sdk = await import('@azure/identity');
   const {
     AZURE_TENANT_ID: tenantId = '',

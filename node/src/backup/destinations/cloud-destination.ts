@@ -8,7 +8,10 @@ import { pagedListing } from './paged-listing.ts';
 
 /** A multiple of 256 KiB, as Google requires. Azure's 50,000 blocks hold 780 GiB. */
 const PART_BYTES = 16 << 20;
-/** Both services start a listing at a name, not after it. No name of ours continues with a lower character. */
+/**
+ * Both services start a listing at a name, not after it. Appending this character skips the name
+ * itself, because none of Binnacle's names continues with a lower one.
+ */
 const SUCCESSOR = '!';
 
 export class CloudDestination implements Destination {
@@ -56,7 +59,10 @@ export class CloudDestination implements Destination {
     }
   }
 
-  /** One request, because two archivers may write the same name, and on Azure one's commit would discard the other's blocks. */
+  /**
+   * Writes in one request, because two archivers may write the same name. On Azure, one archiver's
+   * commit would discard the other's blocks.
+   */
   put(name: string, content: Uint8Array): Promise<void> {
     const bytes = Buffer.from(content.buffer, content.byteOffset, content.length);
     return this.requests.send(

@@ -19,7 +19,9 @@ export interface Timing {
 export const DEFAULT_TIMING: Timing = { outageMs: 0, silenceMs: 60_000, firstDelayMs: 100 };
 
 const MAX_ATTEMPTS = 6;
-/** About half a minute. A throttling service is scaling up, so it is worth waiting for. */
+/**
+ * The attempts take about half a minute. A service that throttles is scaling up, so waiting helps.
+ */
 const MAX_THROTTLED_ATTEMPTS = 12;
 const LONGEST_DELAY_MS = 5_000;
 const SLOWEST_BYTES_PER_MS = 64;
@@ -115,7 +117,7 @@ export class CloudRequests {
     const details = oneLine(message || messageOf(error));
     const route = proxy === undefined ? '' : ` through the proxy ${proxy.url.origin}`;
     const text = advice === undefined ? details : `${advice}. Details: ${details}`;
-    // No cause, because the SDKs attach the request with its credentials.
+    // The error gets no `cause`, because the SDKs attach the request, which has the credentials.
     return new BackupError('Destination', `cannot ${what} ${where}${route}: ${text}`);
   }
 
@@ -140,7 +142,7 @@ export class CloudRequests {
 
   private isWorthRepeating(error: unknown, attempt: number, deadlineMs: number): boolean {
     const isInOutage = performance.now() < deadlineMs;
-    // Until a request has succeeded, these more likely mean wrong settings.
+    // Until a request has succeeded, these errors more likely mean wrong settings than an outage.
     if (error instanceof IdentityError) return this.hasSucceeded && isInOutage;
     if (error instanceof TimeoutError && !this.hasSucceeded) return false;
     const { status } = this.service.failureOf(error);

@@ -11,7 +11,7 @@ export const CREDENTIALS_FILE_VARIABLES: Readonly<Record<Service, string>> = {
 };
 
 const SOURCE = /^BOOTSTRAP_((?:AWS|AZURE|GOOGLE)_.+)$/;
-/** Each would take precedence over another kind of Azure credentials. */
+/** Each of these variables would take precedence over another kind of Azure credentials. */
 const AZURE_SECRETS = ['AZURE_STORAGE_KEY', 'AZURE_STORAGE_SAS_TOKEN', 'AZURE_CLIENT_SECRET'];
 
 /** The environment for reading bootstrap.from. Without a credentialsSecret, that is the pod's own. */

@@ -62,7 +62,9 @@ export interface Destination {
   close(): void;
 }
 
-/** For the data of a backup, whose name no other name resembles. */
+/**
+ * Whether an object exists. Use it only for the data of a backup, whose name no other resembles.
+ */
 export async function isStored(destination: Destination, name: string): Promise<boolean> {
   const [first] = await destination.openListing()(name.slice(0, -1), 1);
   return first?.name === name;

@@ -21,7 +21,7 @@ const LOGIN_URLS = ['oauth2', 'www', 'sts', 'iamcredentials'].map(
   (name) => `https://${name}.googleapis.com`,
 );
 const FIELDS = 'kind,nextPageToken,items(name,size,timeCreated)';
-/** Only closes the connection of an upload that has been given up on. */
+/** This timeout only closes the connection of an upload that was already abandoned. */
 const UPLOAD_TIMEOUT_MS = 30 * 60_000;
 
 export function gcsService(place: GcsBucket): CloudService {
@@ -149,7 +149,7 @@ function identityError(error: unknown): IdentityError {
   const reason = typeof data === 'string' ? data : JSON.stringify(data);
   const file = process.env['GOOGLE_APPLICATION_CREDENTIALS'];
   if (file) {
-    // The message of a syntax error quotes the key.
+    // The message of a syntax error would quote the private key.
     const details = error instanceof SyntaxError ? 'it is not valid JSON' : reason;
     return new IdentityError(`Google issued no token for the credentials in ${file}`, details);
   }

@@ -10,7 +10,7 @@ export type ListPage = (request: {
 
 /** @param canSeek false if the server rejects StartAfter; everything is then listed once */
 export function pagedListing(listPage: ListPage, canSeek = true): Listing {
-  /** Set if one page holds everything, or if the server does not sort. */
+  /** The whole listing. It is set if one page holds everything, or if the server does not sort. */
   let all: readonly StoredObject[] | undefined;
   return async (after, limit) => {
     if (!canSeek) all ??= await pagedListing(listPage)('', Infinity);

@@ -10,7 +10,10 @@ const MIB = 1 << 20;
 const TOO_LARGE =
   'the request is too large for the S3 server or a proxy in front of it: lower partSizeMiB, or raise the size limit';
 
-/** Amazon adds a version or a delete marker instead. These come from buckets without versions: versitygw's, Cloudflare's and Google's. */
+/**
+ * The errors for an immutable object in a bucket without versions, from versitygw, Cloudflare and
+ * Google. Amazon adds a version or a delete marker instead.
+ */
 const IMMUTABLE =
   /protected by object lock|^(ObjectLockedByBucketPolicy|RetentionPolicyNotMet|ObjectUnderActiveHold) /i;
 

@@ -8,7 +8,7 @@ const FIRST_DELAY_MS = 100;
 const LONGEST_DELAY_MS = 3_000;
 /** Credentials that lack one permission are rejected all the time, and a reload may query STS. */
 const RELOAD_INTERVAL_MS = 1_000;
-/** S3 sends these with status 400. */
+/** S3 sends these error codes with status 400. */
 const REJECTED_TOKEN = ['ExpiredToken', 'InvalidToken', 'TokenRefreshRequired'];
 const DAMAGED_IN_TRANSIT = ['IncompleteBody', 'BadDigest', 'RequestTimeout'];
 /** Not Implemented and Insufficient Storage. */

@@ -45,7 +45,8 @@ export class S3Transport {
     };
     const proxyEnv = proxyUrl === '' ? {} : { HTTP_PROXY: proxyUrl, HTTPS_PROXY: proxyUrl };
     const options = { keepAlive: true, proxyEnv };
-    // Instances, not options: otherwise the SDK sends large uploads through a new agent without the proxy.
+    // Pass agents rather than their options. Otherwise the SDK sends large uploads through a new
+    // agent, which bypasses the proxy.
     return new NodeHttpHandler({
       ...timeouts,
       httpAgent: new http.Agent(options),

@@ -187,7 +187,7 @@ export class S3Destination implements Destination {
     this.client.destroy();
   }
 
-  /** Returns false if another process has aborted it since the listing. */
+  /** Returns false if another process has aborted the upload since the listing. */
   private async abort(Key: string, UploadId: string): Promise<boolean> {
     const { bucket: Bucket } = this.place;
     try {

@@ -82,7 +82,7 @@ function parseRest(url: string, from: number): { prefix: string; endpoint: strin
   } catch {
     throw wrong(url, 'the prefix has an invalid escape; write % as %25');
   }
-  // URLs resolve these, so objects would be written outside the prefix that is listed.
+  // A URL resolves empty and dot segments, so objects would be written outside the listed prefix.
   if (prefix !== '' && (/(^|\/)\.{0,2}(\/|$)/.test(prefix) || prefix.includes('\\')))
     throw wrong(url, 'the prefix must not contain a backslash, //, or . or .. between slashes');
   return { prefix, endpoint: endpoint.replace(/\/+$/, '') };

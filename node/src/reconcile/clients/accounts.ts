@@ -48,14 +48,14 @@ export interface Assignment {
 }
 
 export interface Problem {
-  /** Undefined if it affects all clients. */
+  /** The client that has the problem. Undefined if the problem affects all clients. */
   readonly client?: string;
   readonly message: string;
   /** The client has no working credentials. */
   readonly isLockedOut?: boolean;
 }
 
-/** Starts with the path of the setting. */
+/** Formats a problem, starting with the path of its setting. */
 export const problemText = ({ client, message }: Problem): string =>
   `clients${client === undefined ? '' : `.${client}`}: ${message}`;
 

@@ -69,7 +69,7 @@ export async function requestCertificate(
     ? { pair: issued.pair, follows: leafFingerprint(root), reason: `copied from Secret ${name}` }
     : kept && { pair: kept, follows };
   if (issued !== undefined) {
-    // Like those of the built-in CA, it is reissued whenever the root certificate is.
+    // As with the built-in CA, a client's certificate is reissued whenever the root user's is.
     const isSuperseded = !isNew && follows !== leafFingerprint(root);
     const next = nextCas(kit, observed, now);
     const hasOldCa =

@@ -134,7 +134,10 @@ export class ClientJob {
     this.keeper.close();
   }
 
-  /** Reads the state before the configuration, so that it is never advanced to an older one. */
+  /**
+   * Reads the state before the configuration. In the other order, a state that another run had just
+   * advanced could be set back to an older configuration.
+   */
   private async read(): Promise<Stored & { kit: KitFile }> {
     const stored = await this.readState();
     const kit = await newestKit(this.world.api, this.mounted);

@@ -16,7 +16,7 @@ import { syncAccounts, type SyncOptions } from './sync-accounts.ts';
 
 export interface KeeperPass
   extends Declaration, Pick<SyncOptions, 'admin' | 'rootPassword' | 'checkAdmin' | 'beforeChange'> {
-  /** For an administrator. */
+  /** The connection must authenticate as an administrator. */
   readonly connection: ClientOptions;
   readonly state: ClientState;
   readonly seed: string;
@@ -31,7 +31,10 @@ export interface KeeperResult {
 
 export class AccountKeeper {
   private open: { readonly key: string; readonly client: Client } | undefined;
-  /** The last pass that found nothing to change. Reading users goes through Raft, so it is not repeated. */
+  /**
+   * The last pass that found nothing to change. Reading users goes through Raft, so a pass is not
+   * repeated while its version is the same.
+   */
   private verified: { readonly version: string; readonly result: KeeperResult } | undefined;
 
   private last: KeeperPass | undefined;
@@ -85,7 +88,7 @@ async function syncStore(
   onChange: SyncOptions['onChange'],
 ): Promise<KeeperResult> {
   const owned = await Ownership.read(client);
-  // Either copy may have been lost or rolled back.
+  // Either copy of the ledger may have been lost or rolled back, so both are combined.
   const { ledger, users, problems } = assignUsers(
     mergeLedgers(pass.state.ledger, owned.ledger),
     pass,

@@ -50,7 +50,7 @@ export class Ownership {
     );
   }
 
-  /** Each as its name and its subject. */
+  /** The managed limits, each as its name and its subject. */
   get limits(): [string, string][] {
     const whole = this.names('limits').flatMap((subject) =>
       (subject.startsWith('user/') ? RATE_LIMITS : PREFIX_LIMITS).map((name): [string, string] => [

@@ -10,7 +10,7 @@ import { ROOT } from './store.ts';
 export interface StoredLogin {
   readonly user: string;
   readonly password: string;
-  /** When the reconciler created it, if pods may have been running without it. */
+  /** When the reconciler created the login Secret, if pods may have been running without it. */
   readonly writtenAt: Date | undefined;
 }
 
@@ -47,7 +47,7 @@ export async function ensureLogin(
       ? await ensureSecret(api, kit, name, texts, annotations)
       : await api.find(SECRETS, { namespace: kit.namespace, name });
   if (secret === undefined) return undefined;
-  // Pods drop a trailing newline too.
+  // Pods drop a trailing newline from the login, so the reconciler must do the same.
   const read = (key: string): string => (textsOf(secret)[key] ?? '').replace(/\r?\n$/, '');
   if (read('username') === '' || read('password') === '')
     throw new Error(`Secret ${name} needs the keys username and password. Add them, or delete it`);

@@ -65,7 +65,7 @@ export interface Contents extends Omit<OwnCertificate, 'pair'> {
   readonly texts: Readonly<Record<string, string>>;
 }
 
-/** It does not change when the cluster scales. */
+/** The endpoint that clients get. It does not change when the cluster scales. */
 export const endpointOf = (kit: KitFile, { advertise }: Policy): string =>
   `${advertise}://${shortServiceHost(kit)}:${CLIENT_PORT}`;
 
@@ -175,7 +175,7 @@ async function selfIssued(
 ): Promise<OwnCertificate> {
   const { authority, leaves } = observed;
   const [root] = readableCertificates(leaves.client?.pair.certificate ?? '');
-  // Members certainly trust the CA that issued the root certificate.
+  // Sign with the CA that issued the root user's certificate, because members certainly trust it.
   const signer = [authority?.current, authority?.next?.pair].find(
     (one) =>
       one !== undefined &&

@@ -45,7 +45,8 @@ export async function writeSecrets(
       result.problems.push(problemFrom(kit, client, error));
     }
   };
-  // Read before the CA, so that stale contents fail the write instead of replacing newer ones.
+  // The Secrets are read before the CA. A write of stale contents then fails with a conflict,
+  // instead of replacing newer contents.
   const found = new Map<SecretTarget, Secret | undefined>();
   for (const target of targets)
     await attempt(target, async () => found.set(target, await ownSecret(api, kit, target.client)));
@@ -55,7 +56,8 @@ export async function writeSecrets(
   if (policy === undefined) return result;
   const reports = query ? (await queryAll(api, kit, observed.replicas, query)).values() : [];
   const loaded = [...reports].flatMap((one) => (typeof one === 'string' ? [] : (one.policy ?? [])));
-  // Concurrently, because a webhook that is down can delay a write for 30 seconds.
+  // The Secrets are written concurrently, because a webhook that is down can delay each write for
+  // 30 seconds.
   const writes = [...found].map(([target, before]) =>
     attempt(target, async () => {
       const held = textsOf(before);

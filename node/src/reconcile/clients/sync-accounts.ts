@@ -14,7 +14,7 @@ import {
   type AdminClient,
 } from './store.ts';
 
-/** More than any role needs for each of its old and new permissions. */
+/** Bounds the changes to a role. No role needs this many for each old and new permission. */
 const MAX_CHANGES_PER_GRANT = 8;
 
 export interface SyncOptions {
@@ -22,13 +22,13 @@ export interface SyncOptions {
   readonly owned: Ownership;
   readonly accounts: readonly Account[];
   readonly ledger: Ledger;
-  /** Includes clients that have no account. */
+  /** Whether any client is declared, including those that have no account. */
   readonly hasClients: boolean;
   /** The store was rolled back, so it may not know the users that were revoked. */
   readonly isOutdated?: boolean;
   /** The user that the cluster's own jobs and tools authenticate as. */
   readonly admin: string;
-  /** For the root user, if it does not exist. */
+  /** The password with which the root user is created, if that user does not exist. */
   readonly rootPassword: string;
   /**
    * Called before authentication is enabled.

@@ -16,7 +16,10 @@ import {
 import { problemText } from './accounts.ts';
 import { NotYet, type ClientJob } from './job.ts';
 
-/** A new Role takes a moment to be created and to take effect, and cert-manager to issue a certificate. */
+/**
+ * How long a client's problem is tolerated. A new Role takes a moment to take effect, and
+ * cert-manager takes a moment to issue a certificate.
+ */
 const PROBLEM_WAIT_MS = 30_000;
 
 export class ClientTask implements Task {

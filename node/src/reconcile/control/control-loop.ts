@@ -30,7 +30,10 @@ export interface ControlLoopOptions extends TaskOptions {
   readonly tasks: Tasks;
   readonly mounted: KitFile;
   readonly identity: string;
-  /** Whether `mounted` applies while its ConfigMap is missing. In a process that runs for long, it is outdated. */
+  /**
+   * Whether `mounted` applies while its ConfigMap is missing. In a long-running process, the
+   * mounted configuration may be outdated.
+   */
   readonly trustsMounted: boolean;
   readonly reissue: readonly string[];
   readonly onStatus: (status: ReconcilerStatus) => void;
@@ -156,7 +159,7 @@ export class ControlLoop {
   }
 
   private async publish(api: TaskDeps['api']): Promise<void> {
-    // A chart before 0.6 does not grant access to it.
+    // A chart before 0.6 does not grant access to the status ConfigMap.
     const stored = await readStatus(api, this.options.mounted).catch(unlessForbidden);
     if (stored && stored.request.serial !== this.request.serial) this.wakeTasks();
     this.request = stored?.request ?? this.request;

@@ -68,7 +68,7 @@ export class ReconcilerLease {
     } finally {
       over.abort();
       await renewing;
-      // If this fails, the next holder waits until it expires.
+      // If releasing the Lease fails, the next holder waits until the Lease expires.
       if (this.held) await this.api.replace(LEASES, { ...this.held, spec: {} }).catch(() => {});
     }
   }
@@ -83,7 +83,7 @@ export class ReconcilerLease {
     while (!signal.aborted && (await this.renew().catch(() => false)));
   }
 
-  /** Reads the Lease only if it has changed. */
+  /** Renews the Lease. It is read first only if another process has changed it. */
   private async renew(): Promise<boolean> {
     return (await this.acquire(this.held).catch(() => false)) || this.acquire();
   }

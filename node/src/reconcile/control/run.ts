@@ -23,7 +23,7 @@ const AWAITED: readonly ConditionType[] = ['Certificates', 'Clients', 'Volumes',
 
 export interface RunOptions extends Omit<ControlLoopOptions, 'trustsMounted'> {
   readonly signal: AbortSignal;
-  /** For the commands of a chart before 0.6, whose Role does not include the Lease. */
+  /** Set for the commands of a chart before 0.6, whose Role does not include the Lease. */
   readonly isLeaseOptional: boolean;
 }
 
@@ -66,12 +66,12 @@ export async function runOnce(deps: ControlLoopDeps, options: RunOptions): Promi
 
 /**
  * Reconciles until the signal is aborted or the Lease is lost.
- * @returns false if another process has it
+ * @returns false if another process holds the Lease
  */
 async function lead(deps: ControlLoopDeps, options: RunOptions & ControlLoopOptions) {
   const lease = new ReconcilerLease(deps.api, options.mounted, options.identity);
   const work = (signal: AbortSignal) => {
-    // Each watch listens to it.
+    // Every watch listens to the signal, which exceeds Node's default limit of listeners.
     setMaxListeners(0, signal);
     return new ControlLoop(deps, options, signal).run();
   };
@@ -91,7 +91,7 @@ function follower({ api, now, print }: ControlLoopDeps, options: RunOptions): ()
   return async () => {
     const stored = await readStatus(api, options.mounted);
     const { status, request } = stored;
-    // Also after the ConfigMap was deleted.
+    // The request is also written again if the status ConfigMap was deleted.
     if (request.serial < serial) {
       const reissue = options.reissue.length > 0 ? [...options.reissue] : request.reissue;
       try {

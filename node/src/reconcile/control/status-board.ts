@@ -45,7 +45,7 @@ export class StatusBoard {
       reconciler: this.identity,
       observedConfiguration: current.configuration,
       observedRequest: isCurrent ? current.request : 0,
-      // Rounded down, so that one round of checks causes one write.
+      // The time is rounded down to a minute, so that one round of checks causes one write.
       lastProbeTime: new Date(oldestMs - (oldestMs % 60_000)).toISOString(),
       conditions: CONDITION_TYPES.map((type, index): StatusCondition => {
         const result = results[index];

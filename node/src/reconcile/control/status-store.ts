@@ -47,7 +47,7 @@ export async function readStatus(api: Api, kit: KitFile): Promise<StoredStatus> 
   };
 }
 
-/** For an object that Kubernetes deletes together with the configuration. */
+/** The metadata of an object that Kubernetes deletes together with the configuration. */
 export async function ownedMetadata(api: Api, kit: KitFile, name: string): Promise<ObjectMeta> {
   const owner = { apiVersion: 'v1', kind: 'ConfigMap', name: kitConfigMap(kit) };
   const found = await api.find(CONFIG_MAPS, { namespace: kit.namespace, name: owner.name });

@@ -14,14 +14,17 @@ import type { Wakeup } from './wakeup.ts';
 
 const POLL_MS = 1_000;
 const SLOW_POLL_MS = 10_000;
-/** Covers what no watch reports, such as a certificate that becomes due. */
+/** A periodic step finds what no watch reports, such as a certificate that becomes due. */
 const RESYNC_MS = 3 * 60_000;
 const DEFERRED_POLL_MS = 30_000;
-/** A deployment updates the Role and the configuration one at a time. */
+/**
+ * Errors are tolerated for this long, because a deployment updates the Role and the configuration
+ * one at a time.
+ */
 const ERROR_GRACE_MS = 30_000;
 /** Events expire after an hour, so a lasting problem is reported again. */
 const EVENT_INTERVAL_MS = 30 * 60_000;
-/** More than any task needs without waiting once. */
+/** Stops a task that loops. No task needs this many changes without waiting once. */
 const MAX_CHANGES_IN_A_ROW = 100;
 
 type Deps = Pick<TaskDeps, 'now' | 'print' | 'emitEvent'>;

@@ -82,7 +82,8 @@ function reasonToRotate(
   if (ca === undefined || !canIssue(current))
     return 'the CA key is missing, corrupt or of an unsupported type';
   if ((signerOf(trust, ca)?.issuer ?? 'self') !== 'self') return 'tls.issuer changed to self';
-  // By key, because cert-manager renames the CA if its Certificate is deleted only after the reconciler.
+  // CAs are compared by key, because cert-manager renames the CA if its Certificate is deleted only
+  // after the reconciler has run.
   const isKnown = trust.signers.some((one) => one.ca.publicKey.equals(ca.publicKey));
   if (!isKnown && trust.signers.length > 0)
     return 'the certificates in use were issued by a CA that is not in the CA Secret';

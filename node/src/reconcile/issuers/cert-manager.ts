@@ -41,7 +41,7 @@ export function certManagerOffer(input: PlanInput): Offer | Action {
   const obstacle = (hasOwnCa(kit) ? planOwnCa(input) : planRenewedCa(input)) ?? planSources(input);
   if (obstacle !== undefined) return obstacle;
   const cas = nextCas(kit, observed, now);
-  // The operator may have given the issuer another CA since.
+  // The operator may have given the issuer another CA since it signed with the retired one.
   if (probe !== undefined && cas.some((ca) => isRetired(observed.trust, ca))) {
     const step = planProbe(input);
     if (step !== undefined) return step;
@@ -59,7 +59,10 @@ export function certManagerOffer(input: PlanInput): Offer | Action {
   return byRole((role) => ({ ...offer[role], alsoTrusted: [...offer[role].alsoTrusted, ...cas] }));
 }
 
-/** Has cert-manager sign once in each run. Returns undefined when the result is there and valid. */
+/**
+ * Makes cert-manager sign a probe certificate once in each run. Returns undefined when that
+ * certificate exists and is valid.
+ */
 export function planProbe({ kit, observed, now, probe }: PlanInput): Action | undefined {
   if (kit.tls.certManager === undefined || probe === undefined) return undefined;
   const name = probeSecret(kit);
@@ -69,7 +72,10 @@ export function planProbe({ kit, observed, now, probe }: PlanInput): Action | un
   return problem === undefined ? undefined : waitFor(kit, `Secret ${name} ${problem}`);
 }
 
-/** The CAs that the issuer signs with now: its own Secret shows them, or else its newest certificate. */
+/**
+ * The CAs that the issuer signs with now. They come from the issuer's own Secret if there is one,
+ * and otherwise from its newest certificate.
+ */
 export function nextCas(kit: KitFile, observed: Observed, now: Date): readonly X509Certificate[] {
   if (hasOwnCa(kit)) return readableCertificates(observed.authority?.current.certificate);
   const newest = newestIssued(kit, observed);

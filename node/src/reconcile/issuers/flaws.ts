@@ -27,8 +27,8 @@ function neededNames(cluster: Cluster, role: Role): NeededName[] {
 }
 
 /**
- * What a deployment fails without. Other flaws of a certificate in use are only warnings, because
- * earlier releases accepted them.
+ * What a certificate must have, or the deployment fails. Other flaws of a certificate in use are
+ * only warnings, because earlier releases accepted them.
  */
 export function requiredLeaf(kit: KitFile, role: Role): WantedLeaf {
   const wanted = wantedLeaves(kit)[role];

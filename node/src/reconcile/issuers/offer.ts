@@ -7,7 +7,7 @@ import type { NewLeaf, PlanInput } from '../step.ts';
 export interface Renewal {
   readonly reason: string;
   readonly leaf: NewLeaf;
-  /** The CAs that it chains to. */
+  /** The CAs that the new certificate chains to. */
   readonly cas: readonly X509Certificate[];
 }
 

@@ -12,7 +12,10 @@ import type { Observed, Rejection } from '../step.ts';
 import { flawsOf, flawsText, requiredLeaf, type Cluster, type Flaw } from './flaws.ts';
 import { alsoTrustedWith, casOf, providedProblem } from './supplied.ts';
 
-/** This long before the certificate in use expires, one that lacks names is better than none. */
+/**
+ * This long before the certificate in use expires, a renewal that lacks names is deployed anyway,
+ * because it is better than none.
+ */
 const LAST_RESORT_MS = 3_600_000;
 
 export interface Remark {
@@ -102,7 +105,10 @@ async function reviewRole(subject: Subject): Promise<Review> {
   };
 }
 
-/** With the CAs that its ca.crt would have. Undefined if it is invalid, which the issuer reports. */
+/**
+ * The issuer's certificate, with the CAs that its ca.crt would have once deployed. Undefined if the
+ * certificate is invalid, which the issuer reports.
+ */
 function sourceAsDeployed({ cluster, observed, now, role }: Subject): StoredLeaf | undefined {
   const source = observed.sources[role];
   if (source === undefined || providedProblem(cluster, role, observed, now) !== undefined)
@@ -131,7 +137,7 @@ const isAboutToExpire = (leaf: StoredLeaf, now: Date): boolean =>
     (one) => expiresSoon(one, now.getTime()) && endMs(one) - now.getTime() < LAST_RESORT_MS,
   );
 
-/** About a certificate that is in use, or is about to be. */
+/** The remarks on a certificate that is in use, or is about to be. */
 function remarksOn(
   { cluster, now, role }: Subject,
   secret: string,

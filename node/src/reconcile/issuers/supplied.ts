@@ -19,7 +19,10 @@ export function providedOffer(input: PlanInput): Offer | Action {
   return { kind: 'fail', message: `tls.issuer is provided, but ${problems}` };
 }
 
-/** Leaves the names to review.ts, which compares them with those of the certificate in use. */
+/**
+ * Checks a provided Secret, except for its names. review.ts compares those with the names of the
+ * certificate in use.
+ */
 export function providedProblem(kit: KitFile, role: Role, observed: Observed, now: Date) {
   const wanted = { ...requiredLeaf(kit, role), commonName: '', subjectNames: [] };
   return problemOf(sourceOf(observed, role), wanted, now);
@@ -78,7 +81,7 @@ function problemsOf(
 export const alsoTrustedWith = ({ tls }: KitFile, role: Role, { bundle }: StoredLeaf) =>
   tls.pinIssuer && role !== 'client' ? [] : readableCertificates(bundle);
 
-/** Requires valid sources. */
+/** What cert-manager or the user offers. The source Secrets must be valid. */
 export function suppliedOffer(input: PlanInput): Offer {
   const { kit, observed, now } = input;
   return byRole((role) => {

@@ -14,7 +14,7 @@ import {
 import { PROBE_ROUTES } from '../../wire/probe-routes.ts';
 import { getProbe } from '../pods.ts';
 
-/** Exported by every version that drives rollouts. */
+/** Every version that drives its own rollouts exports this metric. */
 const LATER_METRIC = 'binnacle_wanted_members';
 
 /**

@@ -42,7 +42,10 @@ export function membersTask(deps: TaskDeps, { gateTimeoutMs }: TaskOptions): Tas
   };
 }
 
-/** Members need a quorum to leave, so those that were scaled away without one still count. */
+/**
+ * Members need a quorum to leave. A member that was scaled away without a quorum therefore still
+ * counts as a voter.
+ */
 async function quorumRemedy({ api }: TaskDeps, { kit, members }: ClusterState): Promise<string> {
   if (viewsOf(members).length > 0 || members.some(({ report }) => typeof report === 'string'))
     return '';

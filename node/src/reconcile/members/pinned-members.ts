@@ -14,9 +14,14 @@ import {
 import { claimName } from '../names.ts';
 import type { TaskDeps } from '../task.ts';
 
-/** On claims that were placed before the constraint, so that later restarts are let through too. */
+/**
+ * Marks a claim that was placed before the spread constraint existed, so that later restarts of its
+ * pod are admitted too.
+ */
 const PREDATES_SPREAD = 'binnacle.dev/predates-spread';
-/** The pod that it replaces may still be counted for a moment. */
+/**
+ * A new pod may be Pending for this long, because the scheduler still counts the pod it replaces.
+ */
 const PENDING_MS = 15_000;
 
 type World = Pick<TaskDeps, 'api' | 'now' | 'print' | 'emitEvent'>;

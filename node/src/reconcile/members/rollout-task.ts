@@ -70,7 +70,7 @@ export class RolloutTask implements Task {
       return deferred(`${updated}; the partition holds back the others`);
     if (nextChange({ set, members: await withClaims(api, kit, pods) }) === 'relocate')
       return progressing(`${updated}; the others are updated when their volumes are replaced`);
-    // A running member does this itself, once it is sure that there is no leader.
+    // A running member replaces outdated pods itself, once it is sure that there is no leader.
     if (pods.some((pod) => pod && isOld(pod) && !runsMember(pod))) await this.restart(kit, pods);
     if (await startRolloutOfFirstRelease(api, kit, this.readMetrics))
       this.deps.print('started the rollout, because version 0.1 members cannot start it');
@@ -96,7 +96,7 @@ export class RolloutTask implements Task {
     const { api, now } = this.deps;
     const missing = pods.indexOf(undefined);
     const claim = missing < 0 ? undefined : (await withClaims(api, kit, pods))[missing]?.claim;
-    // That pod waits for its new volume.
+    // A pod whose claim is being deleted is not missing: it waits for its new volume.
     if (claim?.metadata.deletionTimestamp !== undefined) this.missing.reset();
     const missingMs = this.missing.elapsedMs(`${missing}`);
     const isStarved = missingMs > MISSING_POD_MS && missing >= 0;
@@ -106,7 +106,8 @@ export class RolloutTask implements Task {
     const gate = { namespace: kit.namespace, name };
     // The Role may be that of an older chart, or still name the previous gate.
     await setGate(api, gate, isOpen ? 'open' : 'closed').catch(unlessForbidden);
-    // Each write can fail a conditional one of the volume task, so they back off.
+    // Each wake-up writes the StatefulSet, which can fail a conditional write of the volume task.
+    // The wake-ups therefore back off.
     if (!isStarved || now().getTime() - this.wokenMs < missingMs / 2) return;
     this.wokenMs = now().getTime();
     await wakeController(api, kit, now());

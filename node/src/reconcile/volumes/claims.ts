@@ -37,7 +37,7 @@ export const isCreatedByReconciler = ({ metadata }: Claim): boolean =>
 
 export const sizeOf = ({ spec }: Claim): string => spec?.resources?.requests?.['storage'] ?? '';
 
-/** Whether it has the configured class and size. */
+/** Whether the claim has the configured class and size. */
 export function isAsConfigured(claim: Claim, { storage }: KitFile, set: StatefulSet): boolean {
   const [template] = set.spec?.volumeClaimTemplates ?? [];
   const requested =
@@ -47,7 +47,7 @@ export function isAsConfigured(claim: Claim, { storage }: KitFile, set: Stateful
   return hasClass && parseQuantity(sizeOf(claim)) === parseQuantity(storage.size);
 }
 
-/** Whether it has no volume yet, and will not get one that has data. */
+/** Whether the claim has no volume yet, and will not get one that has data. */
 export function isUnused({ spec, status }: Claim): boolean {
   const source = spec?.volumeName ?? spec?.selector ?? spec?.dataSource ?? spec?.dataSourceRef;
   return status?.phase === 'Pending' && source === undefined;

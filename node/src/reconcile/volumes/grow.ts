@@ -73,7 +73,7 @@ export async function growVolumes(api: Api, kit: KitFile): Promise<VolumeResult>
   return result;
 }
 
-/** @param withWarnings they last, so they are not repeated at each step */
+/** @param withWarnings whether to report the warnings. They persist, so most steps omit them */
 export async function reportGrowth(
   { print, emitEvent }: Pick<TaskDeps, 'print' | 'emitEvent'>,
   { lines, warnings, classWarning }: VolumeResult,

@@ -4,7 +4,7 @@ import { DATA_EPOCH } from './claims.ts';
 import type { ClusterState, Slot } from './observe.ts';
 import type { Marks, VolumeStep } from './steps.ts';
 
-/** The operator sets it on a claim, and the reconciler removes it. */
+/** The operator sets this annotation on a claim, and the reconciler removes it. */
 export const DISCARD_OLD_DATA = 'binnacle.dev/discard-old-data';
 
 export function mayHoldOldData({ claim }: Slot, { epoch }: ClusterState): boolean {

@@ -74,7 +74,8 @@ function mayContinue(target: Slot, state: ClusterState): boolean {
   // The settings were corrected while the member was failing to join on its new volume.
   if (!needsMove(target, state))
     return isAbsent && isCreatedByReconciler(claim) && !isAsConfigured(claim, kit, set);
-  // Until the member depends on it, the temporary member must prove the current settings.
+  // Until the member depends on the temporary one, the temporary member must have the current
+  // settings, to prove that they work.
   const isCurrent =
     isAsConfigured(spare.claim, kit, set) &&
     fits(lastPodOf(spare.claim)?.placement ?? {}, set.spec?.template?.spec) &&

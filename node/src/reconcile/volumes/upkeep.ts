@@ -54,7 +54,7 @@ function annotate(slot: Slot, marks: Marks): VolumeStep | undefined {
   return isSame ? undefined : { kind: 'annotate', slot, marks };
 }
 
-/** The others may need its vote, or its data. */
+/** Restarts the temporary member, because the other members may need its vote or its data. */
 function reviveSpare(state: ClusterState): VolumeStep | undefined {
   const { set, members, spare, change } = state;
   const { pod, claim } = spare;

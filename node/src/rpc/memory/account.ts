@@ -20,18 +20,21 @@ export class MemoryAccount {
   readonly socket: Socket;
   readonly reading = new Progress();
   readonly sending = new Progress();
-  /** Set by a transport that is not notified of every write that completes. */
+  /**
+   * Updates the account's byte counts. A transport sets it if it is not notified of every write
+   * that completes.
+   */
   recount = ignore;
   /** Set by a transport that must end its calls before the account closes. */
   onEvicted = ignore;
   /** Headers and bodies that arrived without a reservation. */
   requestBytes = 0;
-  /** What its open streams keep, and the calls that wait for a lock. */
+  /** What the connection's open streams keep, including the calls that wait for a lock. */
   streamBytes = 0;
-  /** Built, but not accepted by the kernel yet. */
+  /** Responses that are built, but that the kernel has not accepted yet. */
   responseBytes = 0;
   reservedBytes = 0;
-  /** The number of its calls in the queue, and the position of the last. */
+  /** The number of this connection's calls in the queue, and the position of the last one. */
   waiters = 0;
   position = 0;
   private readonly peer: Parameters<typeof holderOf>[0];
@@ -69,14 +72,17 @@ export class MemoryAccount {
     return this.responseBytes + this.reservedBytes;
   }
 
-  /** A connection that already holds memory must leave some for others like it. */
+  /**
+   * A connection that already holds memory must leave some of `freeBytes` for other connections.
+   */
   fitsIn(freeBytes: number, bytes: number): boolean {
     return bytes + Math.min(this.ownBytes, PARTS * bytes) <= freeBytes;
   }
 
   /**
-   * A connection may hold an eighth of what is left to lend, so large requests never exhaust it for
-   * smaller ones. Its client's loans count twice, so one client never exhausts it for others.
+   * Lends from the part that is reserved for small requests. A connection may hold an eighth of
+   * what is left there, so large requests never exhaust it. The loans of the connection's client
+   * count twice, so one client never exhausts it for others.
    */
   tryBorrow(bytes: number): boolean {
     const { loans, partBytes } = this.budget;
@@ -162,7 +168,9 @@ export class MemoryAccount {
     if (others > 0) budget.heldBytes -= change * buffer.length;
   }
 
-  /** `overflow` is for a protocol that cannot reject one request. */
+  /**
+   * Closes the connection. The reason `overflow` is for a protocol that cannot reject one request.
+   */
   evict(reason: keyof ProcessBudget['evictions'] = 'overflow'): void {
     if (this.isClosed) return;
     this.budget.evictions[reason]++;

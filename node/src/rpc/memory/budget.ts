@@ -10,9 +10,12 @@ import { writeBytesFor } from './short-writes.ts';
 import { Stalls } from './stalls.ts';
 import { Tally } from './tally.ts';
 
-/** Another is lent to connections that hold little, and the last is for what arrives unasked. */
+/**
+ * All connections share six of the budget's eight parts. The seventh is lent to connections that
+ * hold little, and the eighth is for requests that arrive without a reservation.
+ */
 const COMMON_PARTS = 6;
-/** A long queue is examined less often, so that this takes about a tenth of the CPU at most. */
+/** A long queue is examined less often, so that examining it takes at most a tenth of the CPU. */
 const WAITERS_PER_MS = 500;
 const SAMPLE_MS = 20;
 
@@ -43,12 +46,12 @@ export class ProcessBudget {
   heldBytes = 0;
   /** The part of `heldBytes` that clients sent without a reservation. */
   requestBytes = 0;
-  /** The part that may not have been allocated yet. */
+  /** The part of `heldBytes` that is reserved, and may not have been allocated yet. */
   reservedBytes = 0;
   /** The bytes that open streams hold. They reduce the headroom, as connections do. */
   streamBytes = 0;
   connectionBytes = 0;
-  /** The common memory is kept for a call in the queue. */
+  /** Whether the common memory is kept for a call in the queue. */
   isBlocked = false;
   private readonly queue = new Set<Reservation>();
   /** The virtual time of weighted fair queuing, in bytes. */
@@ -74,7 +77,7 @@ export class ProcessBudget {
     return writeBytesFor(this.options.minBytes, this.accounts.size);
   }
 
-  /** Lets the paths of every request skip the arithmetic. */
+  /** While the budget is idle, requests skip its arithmetic. */
   get isIdle(): boolean {
     return this.usedBytes < this.options.minBytes / PARTS;
   }
@@ -84,7 +87,10 @@ export class ProcessBudget {
     return this.isIdle ? freeBytes : Math.min(freeBytes, this.measuredFreeBytes);
   }
 
-  /** The headroom is an estimate, which knows nothing of garbage and fragmentation. */
+  /**
+   * What the process can still allocate. The headroom is only an estimate, which ignores garbage
+   * and fragmentation.
+   */
   private get measuredFreeBytes(): number {
     const { clock, measureFreeBytes } = this.options;
     if (measureFreeBytes && clock.monotonicMs() >= this.sample.untilMs) {
@@ -103,7 +109,8 @@ export class ProcessBudget {
   /** Grants the reservation what it wants, if that is possible now. */
   tryGrant(reservation: Reservation): boolean {
     const { account, missingBytes } = reservation;
-    // It would hold more while it waits than it needs to finish.
+    // A call that already holds more than it lacks may pass the queue. Making it wait would tie up
+    // more memory than letting it finish.
     const isNearlyDone = missingBytes <= reservation.bytes;
     const isCommon =
       (isNearlyDone || !this.isBlocked) && account.fitsIn(this.freeCommonBytes, missingBytes);
@@ -136,8 +143,8 @@ export class ProcessBudget {
   }
 
   /**
-   * The calls that arrived along with evicted ones are likely to stall too, so a later client should
-   * not have to wait for each of them to be found out.
+   * Moves the newest calls to the front of the queue. Calls that arrived together with evicted ones
+   * are likely to stall too, and a later client should not wait until each of them has timed out.
    */
   preferNewest(): void {
     let { position } = this;

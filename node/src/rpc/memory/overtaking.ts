@@ -47,7 +47,10 @@ export class Overtaking {
     this.calls.delete(call);
   }
 
-  /** An unsent response outlives its reservation, so its connection shows if it is held. */
+  /**
+   * An unsent response outlives its reservation, so the connection's account shows whether a call
+   * still holds memory.
+   */
   private heldBytes(): number {
     const byAccount = new Tally<Call['account']>();
     for (const [call, bytes] of this.calls) {

@@ -11,7 +11,7 @@ export class Reservation implements Backpressure {
   readonly account: MemoryAccount;
   bytes = 0;
   missingBytes = 0;
-  /** In the budget's queue. */
+  /** The reservation's position in the budget's queue. */
   position = 0;
   private waiter: PromiseWithResolvers<void> | undefined = undefined;
   private isReceiving = false;
@@ -37,7 +37,7 @@ export class Reservation implements Backpressure {
     return this.waiter?.promise;
   }
 
-  /** While this is true, it is up to the client to use the memory. */
+  /** While a request is being received, only its client can put the reserved memory to use. */
   setReceiving(isReceiving: boolean): void {
     this.stopWaiting();
     this.countUpload(-1);

@@ -5,7 +5,10 @@ import type { MemoryAccount } from './account.ts';
 import type { ProcessBudget } from './budget.ts';
 
 const CHECK_MS = 1000;
-/** Less than this is no progress, or a byte now and then could hold the memory forever. */
+/**
+ * Fewer bytes than this do not count as progress. Otherwise a client that transfers a byte now and
+ * then could hold its memory forever.
+ */
 const PROGRESS_BYTES = 4 * 1024;
 /** Every connection may have this much in requests, so that a flood cannot lock it out. */
 export const FEW_CALLS_BYTES = 16 * 1024;
@@ -120,7 +123,7 @@ export class Stalls {
       const unsent = sending.stillChecks >= checks ? this.owedBytes(account, this.hasRejected) : 0;
       return { account, unread, bytes: unread || unsent };
     });
-    // What remains is too little to hold up the queue.
+    // Stalled connections may keep half a part, which is too little to hold up the queue.
     let excessBytes = stalled.reduce((sum, { bytes }) => sum + bytes, -budget.partBytes / 2);
     if (excessBytes > 0) budget.preferNewest();
     for (const { account, unread, bytes } of stalled.sort((a, b) => b.bytes - a.bytes)) {
