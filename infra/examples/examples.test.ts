@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { capture, type Registration } from '../components/testing/capture.ts';
-import { clusterProgram, deployCluster } from './automation.ts';
+import { clusterProgram } from './automation.ts';
 import { program } from './etcd-for-an-application.ts';
 
 const find = (resources: readonly Registration[], type: string): Registration =>
@@ -24,5 +24,4 @@ it('deploys a cluster alongside the application that uses it', async () => {
 it('is a program of the Automation API', async () => {
   const { outputs } = await capture(clusterProgram({ members: 1, namespace: 'shop' }));
   expect(outputs['memberEndpoints']).toHaveLength(1);
-  expect(deployCluster).toBeTypeOf('function');
 });

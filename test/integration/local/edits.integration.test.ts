@@ -43,7 +43,11 @@ test('raising tls.caGeneration replaces the CA, and status lists what has no eff
 
 test('top takes --json', async () => {
   const { stdout } = await project.binnacle('top', '--json', '--interval=100ms');
-  expect(JSON.parse(stdout)).toBeTypeOf('object');
+  expect(JSON.parse(stdout)).toMatchObject({
+    members: [{ name: 'm1', id: expect.stringMatching(/^[0-9a-f]+$/) }],
+    prefixes: expect.any(Array),
+    clients: expect.any(Array),
+  });
 });
 
 test('the cluster frees its ports when .binnacle is deleted', async () => {
