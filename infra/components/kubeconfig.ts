@@ -24,7 +24,7 @@ export function contextProblem(
   return `there is no context ${context} in ${files.join(', ')}; ${known}`;
 }
 
-/** Those that exist. */
+/** The kubeconfig files that exist. */
 export function kubeconfigFiles({
   KUBECONFIG,
   HOME,

@@ -60,7 +60,8 @@ export function ownedBy(
       const [name, uid] = (await identity) ?? [];
       if (uid === undefined || typeof own.annotations !== 'object') return own;
       const marked = { ...own, annotations: { ...own.annotations, [OWNER]: uid } };
-      // Their names change with the settings, so no later update may meet them. Kubernetes deletes them with the account.
+      // The names of these objects change with the settings, so a later update may never meet them.
+      // Kubernetes deletes them with the account.
       const isNamedByHash =
         type.endsWith(':Job') || own.labels['app.kubernetes.io/component'] === 'rollout';
       const ownerReferences = [{ apiVersion: 'v1', kind: 'ServiceAccount', name, uid }];

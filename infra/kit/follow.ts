@@ -15,7 +15,7 @@ const PROBLEMS_INTERVAL_MS = 3_000;
 const LIMIT_PER_QUOTA_STEP_MS = 20 * 60_000;
 
 /**
- * Also prints why pods are not starting.
+ * Follows a deployment, and prints why pods are not starting.
  * @throws Problem if the Job fails or the time limit passes
  */
 export async function follow(deployment: Deployment): Promise<void> {

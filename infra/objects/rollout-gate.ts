@@ -14,7 +14,7 @@ const DEADLINE_SECONDS = 2_400;
 export function rolloutGate(setup: ClusterSetup): Manifest<'Deployment'> {
   const name = rolloutGateName(setup);
   const labels = { [ROLLOUT_GATE]: name };
-  // It never runs, but must pass admission like any other pod.
+  // The gate's pod never runs, but it must pass admission like any other pod.
   const pod: PodSpec = {
     ...podSpec(setup, namesOf(setup).members, []),
     schedulingGates: [{ name: 'binnacle.dev/rollout' }],

@@ -49,7 +49,7 @@ const ZEROS = new Uint8Array(4096);
  * table lookups only once.
  */
 export class Crc32cStream {
-  /** Of everything before the accumulator's chunk. */
+  /** The CRC of everything before the accumulator's chunk. */
   private crc = 0;
   private unfoldedBytes = 0;
   private accumulator: CrcAccumulator | null | undefined;

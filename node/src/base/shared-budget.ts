@@ -8,7 +8,7 @@ const NEW_CONNECTIONS_PART = 15 / 16;
 /** Holding less than this counts as almost nothing. */
 const LITTLE_PART = 1 / 1024;
 
-/** Both are compared by identity. */
+/** The client and the connection are compared by identity. */
 export interface Holder {
   readonly client: unknown;
   readonly connection: unknown;

@@ -40,7 +40,7 @@ export async function writeStream(
       position += block.length;
     }
   } finally {
-    // Also after a failure, because the caller then closes the file.
+    // Wait for the file operations after a failure too, because the caller then closes the file.
     await Promise.allSettled([writing, syncing]);
     buffers.forEach(freeBytes);
   }

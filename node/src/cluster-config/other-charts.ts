@@ -118,7 +118,7 @@ export const PARENT_VALUES = {
     'auth.tls.enabled',
     'autoCompactionMode',
     'autoCompactionRetention',
-    // Its entries are honored or listed one by one.
+    // The entries of extraEnvVars are honored or listed one by one.
     'extraEnvVars',
     'persistence.enabled',
     'persistence.size',

@@ -28,7 +28,7 @@ const REPOSITORY = /^([a-zA-Z0-9][a-zA-Z0-9.-]*(:\d+)?\/)?[a-z0-9]+([._/-]+[a-z0
 /** A Kubernetes label value that is not empty. */
 const ZONE = /^[A-Za-z0-9]([A-Za-z0-9_.-]{0,61}[A-Za-z0-9])?$/;
 
-/** Also accepts the pod spec form, {name: registry-login}. */
+/** A Secret's name, as a string or in the form of a pod spec: {name: registry-login}. */
 const secretName = z.union(
   [
     objectName('the name of a Secret').min(1),

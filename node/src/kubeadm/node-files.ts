@@ -24,7 +24,7 @@ export interface RecordedMember {
 }
 
 export interface NodeRecord {
-  /** Of this node's member. */
+  /** The peer URLs of this node's member. */
   readonly peerUrls: readonly string[];
   /** The other members. Undefined if the cluster is known only from its backups. */
   readonly peers?: readonly RecordedMember[] | undefined;

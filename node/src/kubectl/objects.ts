@@ -21,7 +21,7 @@ export type Job = Printed<{ readonly status: { readonly conditions?: readonly Co
 
 export interface JobState {
   readonly state: 'running' | 'done' | 'failed';
-  /** Why it failed. */
+  /** Why the Job failed. */
   readonly message: string;
 }
 

@@ -9,7 +9,7 @@ export interface NeededName {
   readonly verifiedBy: string;
   /** The cluster works without it, although some connections fail. */
   readonly isOptional?: boolean;
-  /** It belongs to a pod that is about to leave the cluster. */
+  /** The name belongs to a pod that is about to leave the cluster. */
   readonly isTemporary?: boolean;
 }
 

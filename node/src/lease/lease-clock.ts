@@ -18,7 +18,10 @@ export class LeaseClock {
     this.toleratedMs = TOLERATED_INTERVALS * intervalMs;
   }
 
-  /** Also correct between the end of a pause and the next tick, when queued renewals arrive. */
+  /**
+   * The time is correct even between the end of a pause and the next tick, when queued renewals
+   * arrive.
+   */
   monotonicMs(): number {
     return Math.min(this.clock.monotonicMs(), this.runsUntilMs) - this.pausedMs;
   }

@@ -39,7 +39,7 @@ export function unusedBackupSettings(paths: Paths, config: ClusterConfig): strin
   return notes;
 }
 
-/** Of bootstrap.from. */
+/** The location that bootstrap.from names. */
 export function sourceLocation(paths: Paths, config: ClusterConfig): BackupLocation {
   const { destination, cluster, encryption } = config.bootstrap.from;
   const source = destination.kind === 'backup' ? config.backup.destination : destination;

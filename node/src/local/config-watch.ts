@@ -67,7 +67,7 @@ export function checkFlags(
 export class ConfigWatch {
   /** The last valid configuration. */
   config: ClusterConfig;
-  /** Its settings that have no effect. */
+  /** The file's settings that have no effect. */
   notes: string[] = [];
   /** The last content that was processed, valid or not. */
   settled: string;

@@ -48,7 +48,7 @@ export function nextStep(situation: Situation): Step {
     const successor = known.id === leaderId ? successorOf(situation, known.id) : undefined;
     return { kind: 'remove', member: leaving, id: known.id, successor };
   }
-  // Another client removed it.
+  // A member that the cluster no longer lists was removed by another client.
   const gone = members.find(
     (member) => member.phase === 'member' && inCluster(member) === undefined,
   );

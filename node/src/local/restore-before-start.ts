@@ -100,7 +100,7 @@ async function sourceFlags(
   config: ClusterConfig,
   notices: Notices,
 ): Promise<readonly string[]> {
-  // It loads the backup code, which other starts do not need.
+  // This module is loaded on demand, because other starts do not need the backup code.
   const { bootstrapSource } = await import('../recovery/bootstrap-from/source.ts');
   const { from } = config.bootstrap;
   const { flags, override } = await bootstrapSource({

@@ -14,7 +14,7 @@ const ORPHAN_GRACE_MS = 10_000;
 
 const configStatus = z.object({
   state: z.enum(['applied', 'applying', 'rejected']),
-  /** Why it was rejected, and what is left to do. */
+  /** Why the configuration was rejected, and what is left to do. */
   details: z.array(z.string()),
   /** The settings that have no effect. */
   notes: z.array(z.string()),
@@ -28,7 +28,7 @@ const runSchema = z.object({
   /** Running members by name. */
   pids: z.record(z.string(), z.int()),
   configuration: configStatus.optional(),
-  /** Of the cluster.yaml that `configuration` describes. */
+  /** The digest of the cluster.yaml that `configuration` describes. */
   configDigest: z.string().optional(),
 });
 

@@ -72,7 +72,7 @@ export function checkServer(options: DialTls) {
     (isAllowed(certificate, options) ? undefined : notAllowedError(certificate));
 }
 
-/** It starts with etcd's message. */
+/** The error's text starts with etcd's message. */
 function notAllowedError(certificate: PeerCertificate): Error {
   const message = `client certificate authentication failed: the certificate of "${commonNameIn(certificate)}" does not have an allowed name`;
   return Object.assign(new Error(message), { code: 'CERT_REJECTED' });

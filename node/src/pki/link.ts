@@ -9,7 +9,7 @@ import { BACKDATE_MS, loadX509, sign } from './signing.ts';
 const COPIED_EXTENSIONS = ['2.5.29.14', '2.5.29.15', '2.5.29.19', '2.5.29.30'];
 
 /**
- * It is valid only for servers, so it never authenticates a client or a peer.
+ * A link is valid only for servers, so it never authenticates a client or a peer.
  * @returns PEM
  */
 export async function issueLink(previous: Authority, next: X509Certificate, now: Date) {

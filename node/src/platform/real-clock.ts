@@ -34,7 +34,7 @@ export const realClock: Clock = {
   afterBatch: (callback) => afterBatch(callback, eventLoopLoad),
 };
 
-/** Its timers do not keep the process running. For short delays only. */
+/** A clock whose timers do not keep the process running. Use it only for short delays. */
 export const backgroundClock: Clock = {
   ...realClock,
   after(delayMs, callback) {

@@ -58,7 +58,7 @@ export interface ClaimState {
   /** Nothing has ever been written to the volume. */
   readonly isBlank: boolean;
   readonly isRetiring: boolean;
-  /** It was not created for the configured storage.generation. */
+  /** The claim was not created for the configured storage.generation. */
   readonly isOutdated: boolean;
 }
 

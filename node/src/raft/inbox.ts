@@ -117,7 +117,7 @@ export class Inbox {
   private passesFence(message: Message): boolean {
     if (message.term !== this.state.term) return false;
     const feed = this.elections.leading?.feedTo(message.from);
-    // Its responses may be queued after many proposals.
+    // A proposal counts as contact, because the follower's responses may be queued after many.
     feed?.onHeard();
     return feed?.proposals.accepts(message) === true;
   }

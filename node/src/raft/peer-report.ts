@@ -17,7 +17,10 @@ export interface PeerReport {
    */
   readonly mayBeCommitted: EntryId;
   readonly commitIndex: number;
-  /** Whether it is a voter with a working disk, and so can be elected and replicate its entries. */
+  /**
+   * Whether the peer is a voter with a working disk, and so can be elected and replicate its
+   * entries.
+   */
   readonly isElectable: boolean;
   /**
    * The voters as of `appliedIndex`, plus those added by unapplied changes. With a single voter its

@@ -20,7 +20,7 @@ export interface BootstrapClaim {
   readonly ownUrl: string;
   /** Identifies what bootstrap.from selects. */
   readonly selection: readonly string[];
-  /** It selects the data of another cluster or destination. */
+  /** Whether bootstrap.from selects the data of another cluster or destination. */
   readonly isClone: boolean;
 }
 

@@ -84,7 +84,7 @@ export interface BackupObservation {
 export interface NodeObservation {
   readonly destination: string;
   readonly isContinuous: boolean;
-  /** It has recorded the member's cluster. */
+  /** The backup pod has recorded the member's cluster. */
   readonly isRecorded: boolean;
   readonly isOnNodeDisk: boolean;
   readonly mountError: string | undefined;

@@ -10,7 +10,7 @@ const SOME_LEADER = 2n ** 64n - 1n;
 
 const TIMEOUT_MS = 900;
 
-/** Both are undefined if the member does not respond. */
+/** Both results are undefined if the member does not respond. */
 export async function pollMember(
   name: string,
   client: Client,

@@ -18,7 +18,7 @@ export interface Command {
   readonly description?: string;
   readonly examples?: readonly Example[];
   readonly flags?: readonly FlagSpec[];
-  /** Its arguments can be binary, and it reads them with `bytesFromEscaped`. */
+  /** The program's arguments can be binary, and it reads them with `bytesFromEscaped`. */
   readonly takesBytes?: boolean;
   /** The command keeps running when its output is closed. */
   readonly survivesClosedOutput?: boolean;

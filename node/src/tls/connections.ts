@@ -24,7 +24,7 @@ export interface Holder {
   path: readonly X509Certificate[];
   /** The trusted certificates that vouch for it. */
   anchors: readonly X509Certificate[];
-  /** When it last connected, on the monotonic clock. */
+  /** When the client last connected, on the monotonic clock. */
   connectedMs: number;
 }
 

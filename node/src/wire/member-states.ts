@@ -39,7 +39,7 @@ export type MemberProgress = 'advancing' | 'stalled' | 'unreachable';
 /** One member's view of the cluster. IDs are in hexadecimal. */
 export interface ProgressReport {
   readonly isLeader: boolean;
-  /** It has a leader under which entries are committed. */
+  /** The member has a leader under which entries are committed. */
   readonly canCommit: boolean;
   readonly voters: readonly {
     readonly memberId: string;

@@ -11,7 +11,7 @@ export interface Route {
   readonly methods: readonly [Method, ...Method[]];
   /** Other methods reach the handler too, instead of being rejected with 405. */
   readonly passesAnyMethod?: boolean;
-  /** Of the request body. */
+  /** The content type of the request body. */
   readonly contentType?: string;
   /** A larger response is an error. Default: 64 KiB. */
   readonly maxResponseBytes?: number;

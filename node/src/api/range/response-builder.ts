@@ -20,7 +20,7 @@ const UNSPLITTABLE_BYTES = 12;
 const KVS_TAG = 18;
 
 export interface ResponseMemory {
-  /** Of PIECE_BYTES buffers. */
+  /** A pool of buffers of PIECE_BYTES. */
   readonly pool: MemoryPool;
   /** Called before each key is added. It throws to abandon the response. */
   use(bytes: number): void;

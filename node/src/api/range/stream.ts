@@ -59,7 +59,8 @@ export async function streamRange(
     responses.send({ rangeResponse });
     return;
   }
-  // It is kept to the end, because the revision may be compacted if the call queues again.
+  // The reservation is kept to the end of the stream. If the call had to queue again, its revision
+  // could be compacted meanwhile.
   await reserve(call, Math.min(size.bufferBytes, MAX_CHUNK_BYTES + member.maxRequestBytes));
   const { revision } = store;
   const chunks = new Chunks(responses, pool, Math.min(member.maxRequestBytes, MAX_CHUNK_BYTES));

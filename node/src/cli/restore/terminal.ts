@@ -69,7 +69,7 @@ function textOf(plan: Plan & { now: Date }, flags: Flags): string {
   return newClusterPlanText(plan, { directory, isOneOfSeveral, bump: plan.bump });
 }
 
-/** Also sets the exit status. */
+/** Prints the outcome, and sets the exit status. */
 export function printOutcome(outcome: Outcome): void {
   switch (outcome.kind) {
     case 'planned':

@@ -78,11 +78,11 @@ export class Neighbor {
   isMember = false;
   readonly stream = new Pulse();
   readonly post = new Pulse();
-  /** Its reports, as forwarded by others. */
+  /** The neighbor's reports, as forwarded by other members. */
   readonly relay = new Pulse();
   readonly size = new SizeCheck();
   readonly congestion = new Congestion();
-  /** Its latest report. Undefined if it has sent none, as etcd never does. */
+  /** The neighbor's latest report. Undefined if it has sent none, as etcd never does. */
   report: LinkReport | undefined = undefined;
   /** How the neighbor receives from this member. Undefined if it receives nothing. */
   outbound: Reception | undefined = undefined;
@@ -95,7 +95,7 @@ export class Neighbor {
   arrivesByDetour = false;
   /** Something other than an append was sent on its stream in this heartbeat interval. */
   wasSentTo = false;
-  /** How long it has been running while this member could not connect to it. */
+  /** How long the neighbor has been running while this member could not connect to it. */
   undialableMs = 0;
   private degradedMs = 0;
   private reportAgeMs = 0;

@@ -4,7 +4,7 @@ import { createHash } from 'node:crypto';
 
 export const DIGEST_BYTES = 32;
 
-/** It can be read once. The results are valid after that. */
+/** The stream can be read once. Its digests are valid after that. */
 export class DigestedStream implements AsyncIterable<Uint8Array> {
   bytes = 0;
   /** Wrapping the stream for this would hide it from `of`. */
@@ -35,7 +35,7 @@ export class DigestedStream implements AsyncIterable<Uint8Array> {
     this.atEnd?.();
   }
 
-  /** Of the whole stream, in hex. */
+  /** The SHA-256 of the whole stream, in hex. */
   get sha256(): string {
     return this.hash.copy().update(this.tail).digest('hex');
   }

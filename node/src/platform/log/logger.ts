@@ -31,7 +31,7 @@ export interface LoggerOptions {
 
 /** The process-wide logger. */
 export interface RootLogger extends Logger {
-  /** It only logs. The caller must exit. */
+  /** Only logs the message. The caller must exit. */
   fatal(message: string, fields?: LogFields): void;
 }
 

@@ -42,12 +42,14 @@ export interface Certificate {
   readonly isCa: boolean;
   /** How many intermediates may follow it. */
   readonly maxPathLength: number;
-  /** Its key usage, if it has one, includes signing certificates. */
+  /** The certificate's key usage, if it has one, includes signing certificates. */
   readonly maySign: boolean;
   /** What its extended key usage allows. */
   readonly roles: readonly Role[];
   readonly hasStrongSignature: boolean;
-  /** It has constraints, or a critical extension, that this module does not evaluate. */
+  /**
+   * The certificate has constraints, or a critical extension, that this module does not evaluate.
+   */
   readonly hasUnhandledExtension: boolean;
 }
 

@@ -26,7 +26,7 @@ export interface RolloutPod {
         /** Terminating for longer than its grace period: its node is unreachable. */
         readonly isStuck: boolean;
         readonly isReady: boolean;
-        /** Its template does not allow the node where its volume is. */
+        /** The pod's template does not allow the node where its volume is. */
         readonly isStranded: boolean;
       }
     | undefined;

@@ -10,7 +10,10 @@ const NO_OPERATIONS: readonly KeyOperation[] = [];
 export class ClientRequest {
   readonly method: ApiMethod;
   readonly call: CallContext;
-  /** Its bytes are reused once the request is proposed, so copy what is needed later. This also applies to `operations`. */
+  /**
+   * The message's bytes are reused once the request is proposed, so copy what is needed later. This
+   * also applies to `operations`.
+   */
   readonly message: unknown;
   /** '' while authentication is disabled, and for a client that is not logged in. */
   user: string;

@@ -30,7 +30,7 @@ export interface KeyDifference {
   readonly modRevision: number;
   /** The key had a lease that no longer exists. */
   readonly hasExpiredLease: boolean;
-  /** Of a Kubernetes object at the restore point. */
+  /** The metadata at the restore point, if the value is a Kubernetes object. */
   readonly metadata: ObjectMetadata | undefined;
   readonly isEncrypted: boolean;
 }
@@ -43,7 +43,7 @@ export interface Difference {
 
 interface Sortable extends KeyDifference {
   readonly createRevision: number;
-  /** Its last change before the restore point. */
+  /** The key's last change before the restore point. */
   readonly pastRevision: number;
 }
 

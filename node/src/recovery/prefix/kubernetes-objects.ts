@@ -5,7 +5,7 @@ import { Reader } from '../../wire/index.ts';
 export interface ObjectMetadata {
   readonly uid: string;
   readonly ownerUids: readonly string[];
-  /** It has a deletionTimestamp. */
+  /** The object has a deletionTimestamp. */
   readonly isTerminating: boolean;
 }
 

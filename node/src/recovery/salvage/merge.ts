@@ -21,7 +21,7 @@ const COMPACTION_KEYS = ['scheduledCompactRev', 'finishedCompactRev'].map(utf8Fr
 /** One commit of one database. */
 export class Source {
   readonly file: DamagedFile;
-  /** Its applied index; undefined if that is lost. */
+  /** The database's applied index. Undefined if that is lost. */
   readonly index: number | undefined;
   /** The scheduled and the finished compaction. */
   readonly compactions: readonly number[];

@@ -44,7 +44,7 @@ export class Stream {
   sink: StreamSink | undefined = undefined;
   /** Reference count: the connection until the stream closes, and the handler until it settles. */
   users = 2;
-  /** Its headers are charged as an open stream instead of as a request. */
+  /** The stream's headers are charged as an open stream instead of as a request. */
   isKept = false;
   /** Bytes the client may still send, and bytes received but not yet consumed. */
   receiveWindow: number;

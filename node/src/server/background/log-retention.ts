@@ -3,7 +3,10 @@ import { parseSegmentName, fileSize } from '../../storage/index.ts';
 import { dataPaths } from '../../server-flags/index.ts';
 import type { Member } from '../member/member.ts';
 
-/** Of the space that would be free without the retained files. The rest is for the database to grow and be defragmented. */
+/**
+ * The retained files may take this share of the space that would be free without them. The rest is
+ * for the database to grow and be defragmented.
+ */
 const FREE_SPACE_SHARE = 0.25;
 
 export class LogRetention {

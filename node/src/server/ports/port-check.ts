@@ -15,7 +15,7 @@ export async function bindTargetOf(url: string): Promise<BindTarget> {
 }
 
 /**
- * Also removes stale Unix sockets.
+ * Checks that each URL can be bound, and removes stale Unix sockets.
  * @throws ConfigError that names the URL that cannot be bound
  */
 export async function assertPortsFree(urls: readonly string[]): Promise<void> {

@@ -143,7 +143,7 @@ export class Progress {
     return this.seesStalled(id) || this.links?.isReportedStalled(id) ? 'stalled' : 'advancing';
   }
 
-  /** Whether it advances, and needs no detour for that. Links to `ignored` do not count. */
+  /** Whether the member advances, and needs no detour for that. Links to `ignored` do not count. */
   isSound(id: MemberId, ignored?: MemberId): boolean {
     const ends = this.links?.brokenLinks().map(({ from, to }) => [from, to]) ?? [];
     const isBroken = ends.some((link) => link.includes(id) && !link.some((end) => end === ignored));

@@ -186,7 +186,7 @@ interface ReplayDeps {
   readonly leaseTable: LeaseTable;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** Of commits, which run in the background. */
+  /** The errors of commits, which run in the background. */
   readonly failures: readonly unknown[];
 }
 

@@ -18,7 +18,7 @@ import type { Page } from './page.ts';
 import type { PageStore } from './page-store.ts';
 import { bucketsOf } from './scan.ts';
 
-/** Also the format version: with another value, no frame is valid. */
+/** This value is also the format version: with another one, no frame is valid. */
 const FIRST_CRC = 0x62_63_70_01;
 export const INDEX_FRAME = 1;
 export const COMMIT_FRAME = 2;

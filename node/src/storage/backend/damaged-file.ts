@@ -24,7 +24,7 @@ export interface LostPage {
 }
 
 export interface KeyBounds {
-  /** Both are exclusive, and undefined for no limit. */
+  /** Both bounds are exclusive, and undefined for no limit. */
   readonly after: Uint8Array | undefined;
   readonly before: Uint8Array | undefined;
 }

@@ -46,7 +46,7 @@ export interface Write {
   readonly value: Uint8Array | undefined;
 }
 
-/** Its keys are revisions, so they always ascend. */
+/** The keys of this bucket are revisions, so they always ascend. */
 const SEQUENTIAL_BUCKET = 'key';
 
 /**

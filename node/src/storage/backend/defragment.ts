@@ -60,7 +60,7 @@ export async function defragmentInto(
       if (journal.length <= SMALL_JOURNAL) break;
     }
   } finally {
-    // Also after a failure, because the caller then closes the file.
+    // Wait for the commit after a failure too, because the caller then closes the file.
     await committing;
   }
   await checkFreeSpace(bytes);
