@@ -3,7 +3,7 @@ import k8s from '@pulumi/kubernetes';
 import type * as pulumi from '@pulumi/pulumi';
 import type { Access } from '../objects/access.ts';
 import type { ClusterSetup } from '../objects/index.ts';
-import { DISPOSABLE } from './provider-options.ts';
+import { DISPOSABLE } from './workarounds/provider-options.ts';
 import type { Settings } from './settings/index.ts';
 
 export function declareAccess(

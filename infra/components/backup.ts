@@ -10,8 +10,8 @@ import { destinationPolicy, hasEgressPolicies } from '../objects/network-policy.
 import { archiveDeployment, bootstrapDeployment } from '../objects/recovery.ts';
 import { declareAccess } from './access.ts';
 import type { ClusterArgs } from './args.ts';
-import { warnOfProviderNamespace } from './connection.ts';
-import { warnOfClass } from './existing.ts';
+import { warnOfProviderNamespace } from './workarounds/connection.ts';
+import { warnOfClass } from './workarounds/existing.ts';
 import {
   DELETE_FIRST,
   DISPOSABLE,
@@ -19,7 +19,7 @@ import {
   RETRY_FAILED,
   SKIP_AWAIT,
   TEMPORARY,
-} from './provider-options.ts';
+} from './workarounds/provider-options.ts';
 import { settingsOf, type Settings } from './settings/index.ts';
 
 /** Arguments for the Backup component. */

@@ -11,24 +11,24 @@ import { imageOf, namesOf, releaseOf } from '../objects/names.ts';
 import type { ClusterArgs } from './args.ts';
 import { Backup } from './backup.ts';
 import { BinnacleImage } from './binnacle-image.ts';
-import { warnOfProviderNamespace } from './connection.ts';
-import { RECORDED_FIELDS, sameCluster, withStorageLabel } from './existing.ts';
-import { after } from './known-value.ts';
-import { leftoverHooks, ownedBy } from './leftovers.ts';
+import { warnOfProviderNamespace } from './workarounds/connection.ts';
+import { RECORDED_FIELDS, sameCluster, withStorageLabel } from './workarounds/existing.ts';
+import { after } from './workarounds/known-value.ts';
+import { leftoverHooks, ownedBy } from './workarounds/leftovers.ts';
 import { declareMembers } from './members.ts';
 import { Monitoring } from './monitoring.ts';
-import { canAwaitMembers } from './needed-objects.ts';
-import { reportNotices } from './notices.ts';
+import { canAwaitMembers } from './workarounds/needed-objects.ts';
+import { reportNotices } from './workarounds/notices.ts';
 import {
   DELETE_FIRST,
   DISPOSABLE,
   JOB_TIMEOUT,
   RETRY_FAILED,
   TEMPORARY,
-} from './provider-options.ts';
+} from './workarounds/provider-options.ts';
 import { Reconciler } from './reconciler.ts';
 import { settingsOf, type Settings } from './settings/index.ts';
-import { validAndUnique } from './unique-name.ts';
+import { validAndUnique } from './workarounds/unique-name.ts';
 
 /**
  * Cluster settings and namespace. All are optional; the default is three members with mutual TLS.

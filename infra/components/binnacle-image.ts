@@ -4,7 +4,7 @@ import * as pulumi from '@pulumi/pulumi';
 import { Problem } from '../../images/problem.ts';
 import { image as imageShape } from '../../node/src/cluster-config/pods.ts';
 import { BEGINS_WITH_REGISTRY, repositoryOf } from '../objects/names.ts';
-import { BuiltImage, LoadedImage } from './docker-cli.ts';
+import { BuiltImage, LoadedImage } from './workarounds/docker-cli.ts';
 import {
   dockerImage,
   dockerSdk,
@@ -13,8 +13,8 @@ import {
   warnOfUnusableDaemon,
 } from './docker-provider.ts';
 import { currentCommit, prepareBuild, type ImageBuild } from './image-context.ts';
-import { knownValue } from './known-value.ts';
-import { rejection, stopDeployment } from './stop.ts';
+import { knownValue } from './workarounds/known-value.ts';
+import { rejection, stopDeployment } from './workarounds/stop.ts';
 
 /** What builds the image. */
 export const ImageBuilder = { auto: 'auto', command: 'command', provider: 'provider' } as const;

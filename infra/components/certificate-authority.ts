@@ -2,7 +2,7 @@
 // includes only classes that extend ComponentResource directly.
 import * as pulumi from '@pulumi/pulumi';
 import type { ClusterArgs } from './args.ts';
-import { warnOfProviderNamespace } from './connection.ts';
+import { warnOfProviderNamespace } from './workarounds/connection.ts';
 import { declareReconciler } from './reconciler.ts';
 import { settingsOf } from './settings/index.ts';
 

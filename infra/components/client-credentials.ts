@@ -2,7 +2,7 @@
 import kubernetes from '@pulumi/kubernetes';
 import * as pulumi from '@pulumi/pulumi';
 import type { BinnacleCluster } from './binnacle-cluster.ts';
-import { knownValue } from './known-value.ts';
+import { knownValue } from './workarounds/known-value.ts';
 
 /** PEM-encoded client credentials. */
 export interface ClientCredentials {

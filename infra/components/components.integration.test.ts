@@ -3,8 +3,8 @@ import { describe, expect, it } from 'vitest';
 import { configurations } from '../chart/testing/matrix.ts';
 import { clusterSchema } from '../../node/src/cluster-config/index.ts';
 import { clusterObjects } from '../objects/index.ts';
-import { STORAGE_LABEL } from './existing.ts';
-import { JOB_ANNOTATION } from './job-name.ts';
+import { STORAGE_LABEL } from './workarounds/existing.ts';
+import { JOB_ANNOTATION } from './workarounds/job-name.ts';
 import { BinnacleCluster, readClientCredentials, type BinnacleClusterArgs } from './index.ts';
 import { capture, manifestOf, type Capture, type Registration } from './testing/capture.ts';
 

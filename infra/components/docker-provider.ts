@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import type docker from '@pulumi/docker';
 import * as pulumi from '@pulumi/pulumi';
 import { Problem } from '../../images/problem.ts';
-import type { Args, Publication } from './docker-cli.ts';
-import { isNodeProject } from './host.ts';
+import type { Args, Publication } from './workarounds/docker-cli.ts';
+import { isNodeProject } from './workarounds/host.ts';
 
 const INFO_TIMEOUT_MS = 10_000;
 

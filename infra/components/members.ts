@@ -2,17 +2,17 @@
 import k8s from '@pulumi/kubernetes';
 import type * as pulumi from '@pulumi/pulumi';
 import { memberAccess } from '../objects/access.ts';
-import { disruptionBudget } from '../objects/disruption.ts';
-import type { ClusterSetup, Manifest } from '../objects/index.ts';
+import type { ClusterSetup } from '../objects/index.ts';
 import { hasBootstrap } from '../objects/kit-json.ts';
 import { egressPolicy, hasEgressPolicies, networkPolicy } from '../objects/network-policy.ts';
 import { bootstrappedStatefulSet } from '../objects/recovery.ts';
 import { rolloutGate } from '../objects/rollout-gate.ts';
-import { clientService, headlessService, memberService } from '../objects/services.ts';
 import { statefulSet } from '../objects/stateful-set.ts';
 import { declareRole } from './access.ts';
-import { sameVolumes, warnOfClass } from './existing.ts';
-import { DELETE_FIRST, DISPOSABLE, SKIP_AWAIT, TEMPORARY } from './provider-options.ts';
+import { declareClientServices, declarePeerDiscovery } from './discovery.ts';
+import { declareDisruptionBudget } from './disruption-budget.ts';
+import { sameVolumes, warnOfClass } from './workarounds/existing.ts';
+import { DELETE_FIRST, DISPOSABLE, TEMPORARY } from './workarounds/provider-options.ts';
 import type { Settings } from './settings/index.ts';
 
 /** @returns the client Service, which is created when the members are ready */
@@ -41,32 +41,26 @@ export function declareMembers(
       claim,
     );
 
-  // The members are ready by then, yet Pulumi would give their endpoints ten more seconds to settle.
-  const endpoints = ({ spec }: Manifest<'Service'>) =>
-    config.stopped || spec.type !== 'LoadBalancer' ? SKIP_AWAIT : {};
   const running = { ...opts, dependsOn: [sameVolumes(members, settings)] };
   new k8s.apps.v1.Deployment(`${name}-deployment-rollout`, from(rolloutGate, GATE_OPEN), {
     ...running,
     ...GATE,
     ...moving,
   });
-  for (let ordinal = 0; config.memberServices.enabled && ordinal < config.members; ordinal++) {
-    const service = from((known) => memberService(known, ordinal), endpoints);
-    new k8s.core.v1.Service(`${name}-service-${ordinal}`, service, { ...running, ...DISPOSABLE });
-  }
-  return new k8s.core.v1.Service(`${name}-service`, from(clientService, endpoints), running);
+  return declareClientServices(name, settings, running);
 }
 
 function declarePrerequisites(
   name: string,
-  { config, from }: Settings,
+  settings: Settings,
   opts: pulumi.CustomResourceOptions,
 ): pulumi.Resource[] {
+  const { config, from } = settings;
   const optional = { ...opts, ...DISPOSABLE };
   const access = (known: ClusterSetup) => memberAccess(known, hasBootstrap(config));
   const needed: pulumi.Resource[] = [
     ...declareRole(name, '', from, access, opts),
-    new k8s.core.v1.Service(`${name}-service-headless`, from(headlessService), opts),
+    declarePeerDiscovery(name, settings, opts),
   ];
   if (config.networkPolicy.enabled)
     needed.push(
@@ -81,13 +75,7 @@ function declarePrerequisites(
       ),
     );
   if (config.disruptionBudget.enabled)
-    needed.push(
-      new k8s.policy.v1.PodDisruptionBudget(
-        `${name}-pod-disruption-budget`,
-        from(disruptionBudget),
-        optional,
-      ),
-    );
+    needed.push(declareDisruptionBudget(name, settings, optional));
   return needed;
 }
 

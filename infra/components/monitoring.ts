@@ -4,8 +4,8 @@ import * as pulumi from '@pulumi/pulumi';
 import { alertsOf } from '../objects/alerts.ts';
 import { dashboardConfigMap, prometheusRule, serviceMonitor } from '../objects/monitoring.ts';
 import type { ClusterArgs } from './args.ts';
-import { warnOfProviderNamespace } from './connection.ts';
-import { DELETE_FIRST, DISPOSABLE } from './provider-options.ts';
+import { warnOfProviderNamespace } from './workarounds/connection.ts';
+import { DELETE_FIRST, DISPOSABLE } from './workarounds/provider-options.ts';
 import { settingsOf } from './settings/index.ts';
 
 const apiVersion = 'monitoring.coreos.com/v1';

@@ -18,9 +18,9 @@ import { reconcileCronJob, reconcileJob, reconcilerDeployment } from '../objects
 import { namesOf } from '../objects/names.ts';
 import { declareAccess, declareRole } from './access.ts';
 import type { ClusterArgs } from './args.ts';
-import { warnOfProviderNamespace } from './connection.ts';
-import { countingJobs, withUniqueName } from './job-name.ts';
-import { after, unlessNew } from './known-value.ts';
+import { warnOfProviderNamespace } from './workarounds/connection.ts';
+import { countingJobs, withUniqueName } from './workarounds/job-name.ts';
+import { after, unlessNew } from './workarounds/known-value.ts';
 import {
   DELETE_FIRST,
   DISPOSABLE,
@@ -28,7 +28,7 @@ import {
   RETRY_FAILED,
   SKIP_AWAIT,
   TEMPORARY,
-} from './provider-options.ts';
+} from './workarounds/provider-options.ts';
 import { settingsOf, type Settings } from './settings/index.ts';
 
 /** Arguments for the Reconciler component. */

@@ -1,6 +1,6 @@
 // The Kubernetes cluster and namespace to deploy to. Either may have to be created first.
 import { Problem } from '../../node/src/terminal/problem.ts';
-import { contextProblem } from '../components/kubeconfig.ts';
+import { contextProblem } from '../components/workarounds/kubeconfig.ts';
 import type { Arguments } from './arguments.ts';
 import {
   HOW_TO_GET_KIND,

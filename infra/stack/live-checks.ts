@@ -15,7 +15,7 @@ import {
   type ObjectMeta,
 } from '../../node/src/kubernetes/index.ts';
 import type { StackSettings } from './keys.ts';
-import { kubeconfigFiles } from '../components/kubeconfig.ts';
+import { kubeconfigFiles } from '../components/workarounds/kubeconfig.ts';
 
 /** The words that `kubectl get` prints, or undefined if it fails. */
 function get({ context }: StackSettings, ...args: string[]): string[] | undefined {

@@ -2,7 +2,7 @@
 import kubernetes from '@pulumi/kubernetes';
 import * as pulumi from '@pulumi/pulumi';
 import { BinnacleCluster, adoptRetained } from '../components/index.ts';
-import { rejection } from '../components/stop.ts';
+import { rejection } from '../components/workarounds/stop.ts';
 import { stackImage } from './image.ts';
 import {
   checkClientNamespaces,

@@ -12,7 +12,7 @@ import {
   type WorkloadEvent,
 } from '../../node/src/kubernetes/index.ts';
 import type { BinnacleCluster } from '../components/index.ts';
-import { isNodeProject } from '../components/host.ts';
+import { isNodeProject } from '../components/workarounds/host.ts';
 import { Kubectl } from '../../node/src/kubectl/kubectl.ts';
 import { selectorOf } from '../../node/src/kubectl/member-pod.ts';
 import { podProblemPrinter, readable } from '../../node/src/kubectl/pod-watch.ts';

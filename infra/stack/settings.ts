@@ -1,7 +1,7 @@
 // Reads the configuration of the current Pulumi stack.
 import * as pulumi from '@pulumi/pulumi';
 import { checkStack, stackValue, type StackSettings } from './keys.ts';
-import { contextProblem } from '../components/kubeconfig.ts';
+import { contextProblem } from '../components/workarounds/kubeconfig.ts';
 
 /** @throws pulumi.RunError listing every unknown or invalid key */
 export function readSettings(): StackSettings {

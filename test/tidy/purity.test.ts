@@ -106,7 +106,7 @@ const EXCEPTIONS: { path: string; may: readonly Impurity[]; because: string }[] 
     because: 'the environment says which kubeconfig is meant',
   },
   {
-    path: 'infra/components/connection.ts',
+    path: 'infra/components/workarounds/connection.ts',
     may: ['environment'],
     because: 'the environment names the kubeconfig',
   },
@@ -146,7 +146,7 @@ const EXCEPTIONS: { path: string; may: readonly Impurity[]; because: string }[] 
     because: 'it is both a module and a command',
   },
   {
-    path: 'infra/components/docker-cli.ts',
+    path: 'infra/components/workarounds/docker-cli.ts',
     may: ['environment'],
     because: 'the environment configures the docker command',
   },
@@ -156,7 +156,7 @@ const EXCEPTIONS: { path: string; may: readonly Impurity[]; because: string }[] 
     because: 'DOCKER_HOST overrides the Docker context',
   },
   {
-    path: 'infra/components/host.ts',
+    path: 'infra/components/workarounds/host.ts',
     may: ['environment'],
     because: 'only the environment shows which language host runs the program',
   },

@@ -11,8 +11,8 @@ import { problemsOf } from '../../../node/src/cluster-config/problems.ts';
 import { clusterShape } from '../../../node/src/cluster-config/shape.ts';
 import { clusterObjects, type ClusterSetup } from '../../objects/index.ts';
 import type { ClusterArgs } from '../args.ts';
-import { knownValue } from '../known-value.ts';
-import { stopDeployment } from '../stop.ts';
+import { knownValue } from '../workarounds/known-value.ts';
+import { stopDeployment } from '../workarounds/stop.ts';
 import { isMapping, valueAt, withValueAt, type Path } from './paths.ts';
 import { samplesAt, settingsAt } from './samples.ts';
 

@@ -7,7 +7,7 @@ import { configurations } from '../../chart/testing/matrix.ts';
 import { clusterObjects, type ClusterSetup } from '../../objects/index.ts';
 import { statefulSet } from '../../objects/stateful-set.ts';
 import type { ClusterArgs } from '../args.ts';
-import { knownValue } from '../known-value.ts';
+import { knownValue } from '../workarounds/known-value.ts';
 import { settingsOf } from './index.ts';
 import { isMapping, valueAt, withValueAt, type Path } from './paths.ts';
 import { plainConfig, resolve } from './resolve.ts';

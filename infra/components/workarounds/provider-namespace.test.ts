@@ -1,8 +1,8 @@
 import kubernetes from '@pulumi/kubernetes';
 import * as pulumi from '@pulumi/pulumi';
 import { afterEach, expect, test, vi } from 'vitest';
-import { Backup, BinnacleCluster, Monitoring, Reconciler } from './index.ts';
-import { capture, manifestOf } from './testing/capture.ts';
+import { Backup, BinnacleCluster, Monitoring, Reconciler } from '../index.ts';
+import { capture, manifestOf } from '../testing/capture.ts';
 
 afterEach(() => vi.restoreAllMocks());
 

@@ -1,16 +1,17 @@
-// Outputs such as `endpoint` wait for the members. A program that puts them in an object that the
-// members need would deadlock, so they stop waiting if such an object does not appear.
+// Pulumi does not detect a deadlock between outputs and pods. Outputs such as `endpoint` wait for
+// the members, so a program that puts them in an object that the members need would wait forever.
+// The outputs therefore stop waiting if such an object does not appear.
 import { setTimeout as sleep } from 'node:timers/promises';
 import * as pulumi from '@pulumi/pulumi';
-import { kitClientsOf } from '../../node/src/cluster-config/clients.ts';
-import type { ClusterSetup } from '../objects/index.ts';
-import { hasBootstrap } from '../objects/kit-json.ts';
-import { namesOf } from '../objects/names.ts';
-import { bootstrapDeployment } from '../objects/recovery.ts';
-import { memberTemplate } from '../objects/stateful-set.ts';
+import { kitClientsOf } from '../../../node/src/cluster-config/clients.ts';
+import type { ClusterSetup } from '../../objects/index.ts';
+import { hasBootstrap } from '../../objects/kit-json.ts';
+import { namesOf } from '../../objects/names.ts';
+import { bootstrapDeployment } from '../../objects/recovery.ts';
+import { memberTemplate } from '../../objects/stateful-set.ts';
 import { withKubectl } from './connection.ts';
 import { knownValue } from './known-value.ts';
-import type { Settings } from './settings/index.ts';
+import type { Settings } from '../settings/index.ts';
 
 /** Time for the program to create the objects that do not depend on the outputs. */
 const CREATION_MS = 20_000;

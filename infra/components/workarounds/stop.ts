@@ -1,5 +1,5 @@
-// Stops a deployment after its program has started to register resources. Throwing is not enough: with
-// an inline program of the Automation API, Pulumi would hang, or delete the resources that are still waiting.
+// Throwing does not stop an inline program of the Automation API once it has registered resources:
+// Pulumi hangs, or deletes the resources that are still waiting. This stops a deployment safely.
 import * as pulumi from '@pulumi/pulumi';
 import { currentUpdate } from './host.ts';
 import { knownValue } from './known-value.ts';

@@ -1,13 +1,14 @@
-// Recovers from a killed update. Pulumi records an object only when it is ready, so the next update
-// would try to create it again, and fail with "already exists".
+// Pulumi records an object only when it is ready. After a killed update, the next one would try to
+// create the object again, and fail with "already exists".
 //
-// Each object is marked with the UID of the members' ServiceAccount, which only this stack has in its
-// state. When Pulumi is about to create an object that exists with that mark, a hook removes it first.
+// Each object is marked with the UID of the members' ServiceAccount, which only this stack has in
+// its state. When Pulumi is about to create an object that exists with that mark, a hook removes it
+// first.
 import { randomUUID } from 'node:crypto';
 import type k8s from '@pulumi/kubernetes';
 import * as pulumi from '@pulumi/pulumi';
-import type { Kubectl } from '../../node/src/kubectl/kubectl.ts';
-import type { Metadata } from '../objects/manifest.ts';
+import type { Kubectl } from '../../../node/src/kubectl/kubectl.ts';
+import type { Metadata } from '../../objects/manifest.ts';
 import { withKubectl } from './connection.ts';
 import { STORAGE_LABEL } from './existing.ts';
 import { isPlugin } from './host.ts';

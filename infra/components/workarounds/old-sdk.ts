@@ -1,5 +1,6 @@
-// The fallback for SDKs and CLIs before 3.182, which have no hooks, and the only code that uses SDK internals.
-// CI's pulumi phase runs engine.pulumi.test.ts with the oldest and the newest SDK of the peer range.
+// SDKs and CLIs before 3.182 have no resource hooks. This is the fallback for them, and the only
+// code that uses the SDK's internals. CI's pulumi phase runs engine.pulumi.test.ts with the oldest
+// and the newest SDK of the peer range.
 import * as pulumi from '@pulumi/pulumi';
 import * as state from '@pulumi/pulumi/runtime/state.js';
 

@@ -6,8 +6,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import kubernetes from '@pulumi/kubernetes';
 import * as pulumi from '@pulumi/pulumi';
 import { afterAll, expect, test, vi } from 'vitest';
-import { BinnacleCluster, type BinnacleClusterArgs } from './index.ts';
-import { capture } from './testing/capture.ts';
+import { BinnacleCluster, type BinnacleClusterArgs } from '../index.ts';
+import { capture } from '../testing/capture.ts';
 
 const bin = mkdtempSync(join(tmpdir(), 'binnacle-needed-'));
 afterAll(() => {

@@ -1,4 +1,5 @@
-// Retained resources still exist when a destroyed stack is deployed again, so they must be adopted.
+// The Kubernetes provider fails to create an object that exists. Retained resources still exist
+// when a destroyed stack is deployed again, so they need a provider that adopts them.
 import type * as pulumi from '@pulumi/pulumi';
 
 /**

@@ -1,4 +1,5 @@
-// What runs the components: a Node.js project, an inline program, or a plugin for another language.
+// Pulumi's SDK does not tell a component what runs it: a Node.js project, an inline program, or a
+// plugin for another language. This infers it from the runtime's state.
 import * as pulumi from '@pulumi/pulumi';
 
 /** The stack's root resource is in the process of the program. */

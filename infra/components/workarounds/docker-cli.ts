@@ -1,11 +1,13 @@
-// Dynamic resources that build, push and load the image with the docker command. Unlike Pulumi's Docker
-// provider, they follow the user's Docker context without storing it, and need a daemon only for a new image.
+// Pulumi's Docker provider stores the daemon's address in the state, and connects to it at every
+// refresh. These dynamic resources build, push and load the image with the docker command instead.
+// They follow the user's Docker context without storing it, and need a daemon only for a new image.
 //
-// The text of these functions is stored in the state and runs in another process, so they may use only each other.
+// The text of these functions is stored in the state and runs in another process, so they may use
+// only each other.
 import * as pulumi from '@pulumi/pulumi';
 
 interface Build {
-  /** Its tag ends in a hash of everything below. */
+  /** The image's tag ends in a hash of everything below. */
   readonly image: string;
   readonly context: string;
   readonly platform: string;

@@ -1,3 +1,6 @@
+// Using an output makes a resource depend on the output's resources, so Pulumi cascades their
+// replacement, and hides the value in a preview. These functions read and delay outputs without
+// that.
 import * as pulumi from '@pulumi/pulumi';
 
 /**

@@ -1,9 +1,10 @@
-// Reads the settings of a resource's Kubernetes provider, and runs kubectl against its cluster.
+// The Kubernetes provider cannot read an object that may be missing, or its logs. This runs kubectl
+// instead, against the cluster that a resource's provider is configured for.
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import * as pulumi from '@pulumi/pulumi';
-import { Kubectl } from '../../node/src/kubectl/kubectl.ts';
+import { Kubectl } from '../../../node/src/kubectl/kubectl.ts';
 import { knownValue } from './known-value.ts';
 import { kubeconfigFiles } from './kubeconfig.ts';
 

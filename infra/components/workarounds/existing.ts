@@ -1,11 +1,12 @@
-// Checks the program against the immutable properties of what it has already deployed: the
-// cluster's name and namespace, and its volumes. It uses only Pulumi's state, so it works in a preview.
+// Pulumi replaces a resource whose name or immutable fields have changed, which would abandon the
+// cluster's data. This checks the program against the name, namespace and volumes that it has
+// already deployed. It uses only Pulumi's state, so it works in a preview.
 import type k8s from '@pulumi/kubernetes';
 import * as pulumi from '@pulumi/pulumi';
-import { volumesProblem } from '../../node/src/cluster-config/store.ts';
-import type { Manifest } from '../objects/index.ts';
+import { volumesProblem } from '../../../node/src/cluster-config/store.ts';
+import type { Manifest } from '../../objects/index.ts';
 import { knownValue } from './known-value.ts';
-import type { Settings } from './settings/index.ts';
+import type { Settings } from '../settings/index.ts';
 import { stopDeployment } from './stop.ts';
 
 export const STORAGE_LABEL = 'binnacle.dev/storage';

@@ -2,10 +2,10 @@
 import kubernetes from '@pulumi/kubernetes';
 import * as pulumi from '@pulumi/pulumi';
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { clusterSchema, type ClusterConfigInput } from '../../node/src/cluster-config/index.ts';
-import { clusterObjects, type KubernetesObject } from '../objects/index.ts';
-import { BinnacleCluster, type BinnacleClusterArgs } from './index.ts';
-import { capture, type CaptureOptions } from './testing/capture.ts';
+import { clusterSchema, type ClusterConfigInput } from '../../../node/src/cluster-config/index.ts';
+import { clusterObjects, type KubernetesObject } from '../../objects/index.ts';
+import { BinnacleCluster, type BinnacleClusterArgs } from '../index.ts';
+import { capture, type CaptureOptions } from '../testing/capture.ts';
 
 const deploy = (args: BinnacleClusterArgs, options?: CaptureOptions) =>
   capture(() => void new BinnacleCluster('db', args), options);

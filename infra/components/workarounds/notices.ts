@@ -1,7 +1,8 @@
-// Prints what an update leaves for later, or for people to do.
+// Pulumi shows nothing of a Job that succeeds. This prints what the reconcile Job has left for
+// later, or for people to do.
 import * as pulumi from '@pulumi/pulumi';
-import { gatherReconcilerState } from '../../node/src/kubectl/reconciler-state.ts';
-import { conditionLine, noticeLines } from '../../node/src/kubernetes/index.ts';
+import { gatherReconcilerState } from '../../../node/src/kubectl/reconciler-state.ts';
+import { conditionLine, noticeLines } from '../../../node/src/kubernetes/index.ts';
 import { withKubectl } from './connection.ts';
 
 /**

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, expect, test, vi } from 'vitest';
 import { BuiltImage, LoadedImage } from './docker-cli.ts';
-import { capture } from './testing/capture.ts';
+import { capture } from '../testing/capture.ts';
 
 const directory = fs.mkdtempSync(join(tmpdir(), 'binnacle-docker-'));
 const [THEIRS, OURS] = ['1', '2'].map((digit) => `sha256:${digit.repeat(64)}`);

@@ -1,11 +1,11 @@
-// Checks that a kubeconfig context exists. Pulumi's provider checks only when it deploys, so a
-// preview would pass without one.
+// The Kubernetes provider checks its kubeconfig context only when it deploys, so a preview would
+// pass with a context that does not exist. This checks it first.
 import { existsSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { parse } from 'yaml';
-import { withLineFeeds } from '../../node/src/base/text-decoding.ts';
-import { readTextFileSync } from '../../node/src/platform/user-files.ts';
+import { withLineFeeds } from '../../../node/src/base/text-decoding.ts';
+import { readTextFileSync } from '../../../node/src/platform/user-files.ts';
 
 /**
  * Returns an error message, or undefined if the context exists or there is no kubeconfig.

@@ -1,4 +1,5 @@
-// Annotations and options that tell the Kubernetes provider how to wait for an object and replace it.
+// By default, the Kubernetes provider waits for every object, keeps a failed Job, and creates a
+// replacement before it deletes the old object. These annotations and options change that.
 
 export const SKIP_AWAIT = { 'pulumi.com/skipAwait': 'true' };
 

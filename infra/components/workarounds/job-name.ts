@@ -1,13 +1,14 @@
-// Gives each reconcile Job a name that no earlier one had. A failed update leaves the previous Job
-// in place, so reverting to its name would fail with "already exists". The Job cannot be deleted
-// first: in stacks from 0.2.0, Pulumi would also delete everything that uses clientSecretName.
+// A failed update leaves the previous reconcile Job in place, so reverting to its name would fail
+// with "already exists". The Job cannot be deleted first: in stacks from 0.2.0, Pulumi would also
+// delete everything that uses clientSecretName. Each Job therefore gets a name that no earlier one
+// had.
 import type k8s from '@pulumi/kubernetes';
 import * as pulumi from '@pulumi/pulumi';
-import type { Manifest } from '../objects/index.ts';
-import { withJobName } from '../objects/jobs.ts';
-import { jobHash } from '../objects/kit-json.ts';
+import type { Manifest } from '../../objects/index.ts';
+import { withJobName } from '../../objects/jobs.ts';
+import { jobHash } from '../../objects/kit-json.ts';
 import { knownValue } from './known-value.ts';
-import type { ArgsOf, Mutable } from './settings/index.ts';
+import type { ArgsOf, Mutable } from '../settings/index.ts';
 
 export const JOB_ANNOTATION = 'binnacle.dev/reconcile-job';
 

@@ -1,10 +1,11 @@
-// Rejects two components of one program that describe the same cluster. Object names come from the
-// `name` argument, whose default is the same for every component.
+// Pulumi rejects two resources with one URN, but not two that describe the same Kubernetes objects.
+// Object names come from the `name` argument, whose default is the same for every component. This
+// rejects two components of one program that describe the same cluster.
 import { setImmediate as nextIteration } from 'node:timers/promises';
 import * as pulumi from '@pulumi/pulumi';
 import { currentUpdate } from './host.ts';
 import { knownValue } from './known-value.ts';
-import type { Settings } from './settings/index.ts';
+import type { Settings } from '../settings/index.ts';
 import { stopDeployment } from './stop.ts';
 
 /** For each update, the URNs of the components that describe each cluster. */
