@@ -18,7 +18,8 @@ export function linePartsOf(text: string, map: SourceMapPayload): Part[] {
     // Lines that the bundler added have no source and must not split a range.
     if (!('originalSource' in entry) || !entry.originalSource) continue;
     const source = entry.originalSource.replace(/^(?:\.\.\/)+/, '');
-    const [bundleLine, original] = [i + 1, entry.originalLine + 1];
+    const bundleLine = i + 1;
+    const original = entry.originalLine + 1;
     const part = parts.at(-1);
     if (part?.[2] !== source) {
       parts.push([bundleLine, bundleLine, source, `0:${original}`]);

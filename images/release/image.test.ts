@@ -24,7 +24,9 @@ const imageOf = (...layers: Buffer[]): ImageArchive => ({
 });
 
 test('the drop-in image gets the layers of the image, whatever their timestamps', () => {
-  const [shared, rebuilt, top] = [layerOf('server', 1), layerOf('server', 2), layerOf('links', 2)];
+  const shared = layerOf('server', 1);
+  const rebuilt = layerOf('server', 2);
+  const top = layerOf('links', 2);
   expect(rebuilt.equals(shared)).toBe(false);
   expect(withSharedLayers(imageOf(rebuilt, top), imageOf(shared)).layers).toEqual([shared, top]);
 });

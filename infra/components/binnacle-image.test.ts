@@ -76,11 +76,9 @@ test('the members run the pushed digest, after a Job has run it', async () => {
 });
 
 test('the repository and credentials can be outputs, and the password becomes a secret', async () => {
-  const [repository, username, password] = [
-    pulumi.output(REPOSITORY),
-    pulumi.output('AWS'),
-    'token',
-  ];
+  const repository = pulumi.output(REPOSITORY);
+  const username = pulumi.output('AWS');
+  const password = 'token';
   const named = await deploy({ repository, username, password });
   const { inputs, secrets } = named('image');
   expect(inputs['registry']).toEqual({ server: 'registry.example.com', username: 'AWS', password });

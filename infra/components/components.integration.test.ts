@@ -37,7 +37,8 @@ function distinctConfigurations() {
   const usual = keysOf({});
   const seen = new Set<string>();
   return configurations().filter(([, input]) => {
-    const [keys, before] = [keysOf(input), seen.size];
+    const keys = keysOf(input);
+    const before = seen.size;
     for (const key of keys) seen.add(key);
     for (const key of usual) if (!keys.includes(key)) seen.add(`no ${key}`);
     return seen.size > before;

@@ -74,7 +74,8 @@ function backupLine({ task }: Arguments): string[] {
 }
 
 function backupsHere(): BackupLocation {
-  const [paths, config] = [new Paths('.'), configHere()];
+  const paths = new Paths('.');
+  const config = configHere();
   for (const note of unusedBackupSettings(paths, config))
     process.stderr.write(`Warning: ${note}.\n`);
   return ownLocation(paths, config);

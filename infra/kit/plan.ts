@@ -79,7 +79,8 @@ function memberChanges(from: number, to: number): string[] {
 }
 
 function tlsChanges(before: KitFile, after: KitFile): string[] {
-  const [was, is] = [before.tls, after.tls];
+  const was = before.tls;
+  const is = after.tls;
   const changes: string[] = [];
   if (was.mode !== is.mode)
     changes.push(
@@ -89,7 +90,8 @@ function tlsChanges(before: KitFile, after: KitFile): string[] {
     changes.push(
       `CA: generation ${was.caGeneration} → ${is.caGeneration}; trust both CAs, reissue certificates, remove the old CA; no restart${is.mode === 'mutual' ? `; ${rotationKindText(is.oldCaIdleMinutes ?? 0)}` : ''}`,
     );
-  const [from, to] = [was.certificateGeneration ?? 1, is.certificateGeneration ?? 1];
+  const from = was.certificateGeneration ?? 1;
+  const to = is.certificateGeneration ?? 1;
   if (to > from)
     changes.push(
       `certificates: generation ${from} → ${to}; new keys under the same CA, no restart`,

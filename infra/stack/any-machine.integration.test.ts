@@ -51,7 +51,8 @@ function install({ user, clone, umask, time }: Machine): string {
   const directory = join(root, user, clone);
   const list = ['ls-files', '-z', '--cached', '--others', '--exclude-standard', ...SOURCES];
   for (const path of execFileSync('git', list, { cwd: PROJECT, encoding: 'utf8' }).split('\0')) {
-    const [from, to] = [join(PROJECT, path), join(directory, path)];
+    const from = join(PROJECT, path);
+    const to = join(directory, path);
     const entry = fs.lstatSync(from, { throwIfNoEntry: false });
     if (entry?.isFile() !== true) continue;
     fs.mkdirSync(dirname(to), { recursive: true });

@@ -33,7 +33,8 @@ function lastSuccess(stack: string): Update & { readonly isLatest: boolean } {
 function fetchSettings(stack: string): void {
   const { config, startTime, isLatest } = lastSuccess(stack);
   const base = `Pulumi.${stack.split('/').at(-1)}`;
-  const [file, copy] = [`${base}.yaml`, `${base}.${Date.now()}.yaml`];
+  const file = `${base}.yaml`;
+  const copy = `${base}.${Date.now()}.yaml`;
   const secrets = Object.keys(config).filter((key) => config[key]!.secret);
   // A later update may have replaced the key that decrypts them.
   if (secrets.length > 0 && !isLatest)

@@ -39,7 +39,8 @@ export async function progressReporter({
   // An interrupted update can leave a Job that is stuck, which must not fail this one.
   const earlier = new Set((await observe().catch(() => [])).map(({ metadata }) => metadata.uid));
 
-  let [shown, isDone] = ['', false];
+  let shown = '';
+  let isDone = false;
   const show = (line: string, resource: pulumi.Resource) =>
     line !== shown && pulumi.log.info((shown = line), resource, undefined, true);
 

@@ -62,7 +62,8 @@ async function measure(
 }
 
 async function publish(options: Options): Promise<void> {
-  const [now, stored] = [currentProvenance(options.scale), readResults()];
+  const now = currentProvenance(options.scale);
+  const stored = readResults();
   const { commit } = options.shouldResume && isSameCode(stored.commit) ? stored : now;
   const start = startingResults({ ...now, commit }, stored, options);
   const workloads = publishedWorkloads(allWorkloads(), options.isMainOnly);
@@ -79,7 +80,8 @@ async function publish(options: Options): Promise<void> {
 
 /** Adds rows to the stored results. If those are from another run, the new rows name their own. */
 async function publishFailures(options: Options): Promise<void> {
-  const [now, stored] = [currentProvenance(options.scale), readResults()];
+  const now = currentProvenance(options.scale);
+  const stored = readResults();
   checkCommitted(now, options);
   const origin = isDeepStrictEqual({ ...stored, ...now }, stored) ? {} : { origin: now };
   const rows = await measure(chosen(failureWorkloads(), options), options, {

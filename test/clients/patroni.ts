@@ -77,7 +77,8 @@ export class Patroni implements Subject {
 
   async isReady(): Promise<boolean> {
     for (const place of PLACES) {
-      const [lock, log] = [await this.#get(place, 'leader'), this.#log(place)];
+      const lock = await this.#get(place, 'leader');
+      const log = this.#log(place);
       if (lock === undefined || !log.endsWith('the leader with the lock\n')) return false;
       this.#before.set(place, { logLength: log.length, lockRevision: lock.createRevision });
     }

@@ -39,7 +39,9 @@ async function applyOne(cluster: EtcdctlCluster, random: (limit: number) => numb
     }
     case 2: {
       // A transaction may not put the same key twice.
-      const [a, b, c] = [random(10), 10 + random(10), 20 + random(10)];
+      const a = random(10);
+      const b = 10 + random(10);
+      const c = 20 + random(10);
       const script = `version("history/${a}") > "0"\n\nput history/${b} ${value()}\ndel history/${c}\n\nput history/${a} ${value()}\nput history/${c} ${value()}\n\n`;
       const outcome = await cluster.etcdctl(['txn'], { input: script });
       if (outcome.code !== 0) throw new Error(`txn: ${outcome.stderr}`);

@@ -85,7 +85,8 @@ test('any bytes survive export and import', { timeout: 120_000 }, async () => {
       await Promise.all(
         pairs.map(([key, value]) => client.put(Buffer.concat([Buffer.from('k/'), key]), value)),
       );
-      const [before, text] = [await stored(), await exported()];
+      const before = await stored();
+      const text = await exported();
       await clear();
       await run('', { file: chunksOf(encode(text), chunkBytes) });
       expect(await stored()).toEqual(before);

@@ -10,7 +10,8 @@ if (missingBrowser !== undefined) console.warn(`skipped: ${missingBrowser}`);
 
 const KEYS = 1_000_000;
 /** Operations per transaction, and concurrent transactions. */
-const [BATCH, CONCURRENCY] = [128, 16];
+const BATCH = 128;
+const CONCURRENCY = 16;
 
 /** A tenth in one folder, the rest in a thousand. */
 const nameOf = (i: number): string => (i % 10 === 0 ? `flat/${i}` : `tree/${i % 1_000}/${i}`);

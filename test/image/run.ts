@@ -120,7 +120,8 @@ async function testRunning(image: Image): Promise<void> {
 async function testMember(image: Image, volume: string): Promise<void> {
   const [client, peer] = await freePorts(2);
   const endpoint = `127.0.0.1:${client}`;
-  const [peerUrl, clientUrl] = [`http://127.0.0.1:${peer}`, `http://${endpoint}`];
+  const peerUrl = `http://127.0.0.1:${peer}`;
+  const clientUrl = `http://${endpoint}`;
   const startMember = (...flags: string[]): Container =>
     image.start(
       ['--data-dir', '/var/lib/binnacle/data', '--initial-cluster', `default=${peerUrl}`].concat(

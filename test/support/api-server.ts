@@ -54,7 +54,8 @@ export class ApiServer implements AsyncDisposable {
 
   private constructor(directory: string, port: number, binary: string, flags: readonly string[]) {
     mkdirSync(directory, { recursive: true });
-    const [keyFile, tokenFile] = [join(directory, 'signing.key'), join(directory, 'tokens.csv')];
+    const keyFile = join(directory, 'signing.key');
+    const tokenFile = join(directory, 'tokens.csv');
     const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'prime256v1' });
     writeFileSync(keyFile, privateKey.export({ type: 'sec1', format: 'pem' }));
     writeFileSync(tokenFile, `${this.#token},admin,admin,system:masters\n`);
@@ -133,7 +134,8 @@ export class ApiServer implements AsyncDisposable {
         { ':method': method, ':path': path, ...headers },
         { endStream: false, signal },
       );
-      let [status, text] = [0, ''];
+      let status = 0;
+      let text = '';
       stream.setEncoding('utf8');
       stream.on('response', (response) => (status = response[':status'] ?? 0));
       stream.on('data', (chunk: string) => (text += chunk));

@@ -65,7 +65,8 @@ export class EtcdctlCluster extends TestCluster {
 
   placeOf(index: number): Required<Pick<Place, 'launch'>> & Place {
     const { binary, binaries, hosts, inPlaceOf } = this.#options;
-    const [host, former] = [hosts?.[index], inPlaceOf?.members[index]];
+    const host = hosts?.[index];
+    const former = inPlaceOf?.members[index];
     const command = host?.command ?? [];
     return {
       ...(host && { address: host.address }),

@@ -21,7 +21,8 @@ function application({ endpoint, clientSecretName, certificateRevision }: Binnac
 
 export async function renderedStack(root: string, initial: Args, opts?: Options) {
   const directory = mkdtempSync(join(root, 'stack-'));
-  const [state, objects] = [join(directory, 'state'), join(directory, 'objects')];
+  const state = join(directory, 'state');
+  const objects = join(directory, 'objects');
   mkdirSync(state);
   const stack = await LocalWorkspace.createStack(
     { projectName: 'binnacle', stackName: 'test', program: () => Promise.resolve() },

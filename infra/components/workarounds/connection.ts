@@ -16,7 +16,8 @@ export async function withKubectl<T>(
 ): Promise<T | undefined> {
   const setting = (key: string) => providerSetting(resource, key);
   if ((await setting('renderYamlToDirectory')) || (await setting('cluster'))) return undefined;
-  const [context, kubeconfig] = [await setting('context'), await setting('kubeconfig')];
+  const context = await setting('context');
+  const kubeconfig = await setting('kubeconfig');
   if (kubeconfig === '' || kubeconfig === process.env['KUBECONFIG']) {
     const isInPod = process.env['KUBERNETES_SERVICE_HOST'] !== undefined;
     const isConfigured = isInPod || kubeconfigFiles(process.env).length > 0;

@@ -55,7 +55,8 @@ beforeAll(async () => {
     const code = createRequire(import.meta.url)(join(directory, `${name}.cjs`));
     return (code as { handler: () => typeof image }).handler();
   };
-  [image, loader] = [load('image'), load('loaded')];
+  image = load('image');
+  loader = load('loaded');
   vi.stubEnv('PATH', `${directory}:/usr/bin:/bin`);
 });
 beforeEach(() => {

@@ -60,7 +60,8 @@ test('a member without a waiting client makes the same changes and returns no ke
     txn.filter(isProposed).map((one) => ({ txn: one })),
   );
   const property = fc.asyncProperty(fc.array(request, { minLength: 15 }), async (requests) => {
-    const [origin, other] = [await ApplierUnderTest.start(), await ApplierUnderTest.start()];
+    const origin = await ApplierUnderTest.start();
+    const other = await ApplierUnderTest.start();
     for (const one of requests) {
       const { error, response } = other.apply(one, false);
       expect(error?.message).toBe(origin.apply(one).error?.message);

@@ -127,7 +127,8 @@ export class Membership {
   }
 
   setClusterVersion(version: string): void {
-    const [from, to] = [this.clusterVersion, majorMinor(version)];
+    const from = this.clusterVersion;
+    const to = majorMinor(version);
     if (from === undefined)
       this.log('the cluster has agreed on its first version', { 'cluster-version': to });
     else this.log('the cluster version has changed', { from: majorMinor(from), to });
@@ -173,7 +174,8 @@ export class Membership {
       const isRemoved = next.removed.has(id);
       if (isRemoved !== removed.has(id))
         this.store('members_removed', key, isRemoved ? 'removed' : undefined);
-      const [before, after] = [members.get(id), next.members.get(id)];
+      const before = members.get(id);
+      const after = next.members.get(id);
       if (before === after) continue;
       this.store('members', key, after && jsonFromMember(after));
       const { name, peerUrls, isLearner } = (after ?? before)!; // they differ, so one exists

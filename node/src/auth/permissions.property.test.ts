@@ -17,7 +17,8 @@ const permission = fc
 type Range = Pick<Permission, 'key' | 'rangeEnd'>;
 
 function covers({ key, rangeEnd }: Range, one: string): boolean {
-  const [begin, end] = [latin1FromBytes(key), latin1FromBytes(rangeEnd)];
+  const begin = latin1FromBytes(key);
+  const end = latin1FromBytes(rangeEnd);
   if (end === '') return one === begin;
   return one >= begin && (end === '\0' || one < end);
 }

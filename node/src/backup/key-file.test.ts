@@ -35,7 +35,8 @@ it('explains an unusable key file', async () => {
 
 it('encrypts with the last of several keys, and finds each one for decryption', async () => {
   const keys = ['a', 'b', 'c'].map((fill) => sealingKey(Buffer.alloc(32, fill)));
-  const [raw, lines] = [join(directory, 'raw,key'), join(directory, 'lines')];
+  const raw = join(directory, 'raw,key');
+  const lines = join(directory, 'lines');
   writeFileSync(raw, keys[0]!.bytes);
   writeFileSync(
     lines,

@@ -11,7 +11,8 @@ test('only the same bytes are confirmed, however they are split', async () => {
   const confirm = (...pieces: Uint8Array[]) =>
     buffer(receipt.confirm('object', Readable.from(pieces)));
   for (let at = 1; at < bytes.length; at++) {
-    const [head, tail] = [bytes.subarray(0, at), bytes.subarray(at)];
+    const head = bytes.subarray(0, at);
+    const tail = bytes.subarray(at);
     expect(await confirm(head, tail)).toEqual(bytes);
     for (const other of [
       [head],

@@ -72,7 +72,10 @@ const name = (text: string): number[] => [text.length, ...utf8FromText(text)];
  * Positions are passed minus LONGEST so that no offset is negative.
  */
 function assemble(): Uint8Array<ArrayBuffer> {
-  const [place, to, apart, target] = [0, 1, 2, 3];
+  const place = 0;
+  const to = 1;
+  const apart = 2;
+  const target = 3;
   const load = (base: number, at: number): number[] => [
     LOCAL_GET,
     base,

@@ -57,7 +57,8 @@ function checkStream(stream: Crc32cStream): void {
   const lengths = [0, 1, 3, 17, 290, 700, 4096, 10_000, 16_384, 16_385, 39_000];
   let expected = 0;
   for (let i = 0; i < 400; i++) {
-    const [start, end] = [i, i + lengths[(i * 7) % lengths.length]!];
+    const start = i;
+    const end = i + lengths[(i * 7) % lengths.length]!;
     stream.add(noise, start, end);
     expected = crc32c(expected, noise, start, end);
     expect(stream.value).toBe(expected);
@@ -73,7 +74,9 @@ test('a part of bytes with a known CRC counts like any other piece', () => {
   stream.add(new Uint8Array(2 << 20));
   let expected = stream.value;
   for (let i = 0; i < 300; i++) {
-    const [start, length, padding] = [(i * 7) % 90, (i * 131) % 30_000, (i * 61) % 5000];
+    const start = (i * 7) % 90;
+    const length = (i * 131) % 30_000;
+    const padding = (i * 61) % 5000;
     const page = noise.slice(i, i + start + length + padding);
     if (i % 5 !== 0) page.fill(0, start + length);
     stream.addPart(page, start, start + length, crc32c(0, page) | 0);
@@ -84,7 +87,8 @@ test('a part of bytes with a known CRC counts like any other piece', () => {
 
 test('a part that only zeros follow is not read', () => {
   const page = noise.slice(0, 4096).fill(0, 3000);
-  const [crcOfAll, expected] = [crc32c(0, page), crc32c(0, page, 32, 3000)];
+  const crcOfAll = crc32c(0, page);
+  const expected = crc32c(0, page, 32, 3000);
   const stream = new Crc32cStream();
   stream.addPart(page.fill(1, 32, 3000), 32, 3000, crcOfAll);
   expect(stream.value).toBe(expected);

@@ -85,7 +85,8 @@ test.each(['end', 'error'])('a socket with "%s" before its first byte is closed'
 });
 
 test('closeAll closes only the sockets that have sent nothing', () => {
-  const [started, silent] = [read(), read()];
+  const started = read();
+  const silent = read();
   started.emit('data', 1);
   firstBytes.closeAll();
   expect(started.calls).not.toContain('destroy');

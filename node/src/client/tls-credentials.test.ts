@@ -58,7 +58,8 @@ test('the initial certificates must be valid', () => {
 });
 
 test('replaced files are reloaded, and an incomplete pair keeps the previous one in use', () => {
-  const [certFile, keyFile] = [path('used.crt'), path('used.key')];
+  const certFile = path('used.crt');
+  const keyFile = path('used.key');
   copyFileSync(path('old.crt'), certFile);
   copyFileSync(path('old.key'), keyFile);
   const context = new TlsContext({ certFile, keyFile, caFile: certFile });

@@ -208,7 +208,8 @@ export function warningsOf(config: ClusterConfig): string[] {
     found.push(
       `storage.size: ${storage.size} is too small for a second copy of a ${storage.quota} database, which an in-place restore needs`,
     );
-  const [usual, auto] = [autoMemory(1), autoMemory(quotaSteps(config))];
+  const usual = autoMemory(1);
+  const auto = autoMemory(quotaSteps(config));
   for (const kind of ['limits', 'requests'] as const)
     if (config.resources[kind].memory === usual[kind] && usual[kind] !== auto[kind])
       found.push(

@@ -130,7 +130,8 @@ function intervalOf({ prefix, key = '', rangeEnd }: KitPermission): [string, str
 }
 
 function overlap(one: KitPermission, other: KitPermission): boolean {
-  const [[start, end], [otherStart, otherEnd]] = [intervalOf(one), intervalOf(other)];
+  const [start, end] = intervalOf(one);
+  const [otherStart, otherEnd] = intervalOf(other);
   return start < otherEnd && otherStart < end;
 }
 

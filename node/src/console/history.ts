@@ -93,7 +93,8 @@ export async function differenceOf(
     const [kv] = (await reads.range(key, { signal }, { revision, isStale })).kvs;
     return kv === undefined ? '' : `${(await showValue(kv.value, undefined)).shown}\n`;
   };
-  const [before, after] = [await textAt(from), await textAt(to)];
+  const before = await textAt(from);
+  const after = await textAt(to);
   const name = keyText(key);
   const patch = structuredPatch(name, name, before, after, undefined, undefined, {
     context: 3,

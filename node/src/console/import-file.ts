@@ -45,7 +45,9 @@ async function* linesOf(file: Chunks): AsyncGenerator<[string, number], void, vo
       if (at % lineFeed.length !== 0) continue; // the match spans two characters
       const end = at + lineFeed.length;
       yield [decoded([...begun, chunk.subarray(start, end)], line, utf16Mark), line++];
-      [begun, begunBytes, start] = [[], 0, end];
+      begun = [];
+      begunBytes = 0;
+      start = end;
     }
     begun.push(chunk.subarray(start));
     begunBytes += chunk.length - start;
@@ -93,7 +95,8 @@ function itemOf(text: string, line: number): Item {
   }
   if ('problem' in fields) invalid('shows that the export failed there', 'Export the keys again.');
   const bytesOf = (name: string): Uint8Array => {
-    const [plain, base64] = [fields[name], fields[`${name}Base64`]];
+    const plain = fields[name];
+    const base64 = fields[`${name}Base64`];
     if (plain !== undefined && base64 !== undefined)
       return invalid(`has both "${name}" and "${name}Base64"`);
     if (typeof base64 === 'string')

@@ -235,7 +235,8 @@ async function* batches(file: Chunks): AsyncGenerator<Item[], void, void> {
     // A transaction may put each key only once.
     if (items.size >= BATCH_KEYS || bytes + sizeOf(item) > BATCH_BYTES || items.has(name)) {
       if (items.size > 0) yield [...items.values()];
-      [items, bytes] = [new Map(), 0];
+      items = new Map();
+      bytes = 0;
     }
     items.set(name, item);
     bytes += sizeOf(item);

@@ -114,13 +114,15 @@ export const ROUTES: Readonly<Record<string, Route>> = {
   ),
   put: change(
     once(async (parameters, { client, body, signal }) => {
-      const [key, expected] = [parameters.key('key'), parameters.count('expected')];
+      const key = parameters.key('key');
+      const expected = parameters.count('expected');
       return putKey(client, { key, value: await buffer(body), expected }, signal);
     }),
   ),
   'put-back': change(
     once(async (parameters, { client, signal }) => {
-      const [key, expected] = [parameters.key('key'), parameters.count('expected')];
+      const key = parameters.key('key');
+      const expected = parameters.count('expected');
       const old = await client.get(key, { revision: parameters.count('revision'), signal });
       if (old === undefined)
         throw new RequestError('request', 'The key did not exist at that revision.');

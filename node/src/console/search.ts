@@ -11,7 +11,8 @@ import { firstKey } from './tree.ts';
 /** Per response; the page requests more as needed. */
 const MAX_HITS = 1_000;
 /** Bytes of context before a match, and from its start. The list is narrow, so both are small. */
-const [BEFORE, FROM_THERE] = [10, 110];
+const BEFORE = 10;
+const FROM_THERE = 110;
 
 export interface Search {
   readonly prefix: Uint8Array;
@@ -27,7 +28,8 @@ export async function* searchKeys(
   signal: AbortSignal,
 ): AsyncGenerator<SearchLine, void, void> {
   const view = await reads.view();
-  const [key, rangeEnd] = [from ?? firstKey(prefix), prefixEnd(prefix)];
+  const key = from ?? firstKey(prefix);
+  const rangeEnd = prefixEnd(prefix);
   const { count: total } = await reads.range(key, { rangeEnd, countOnly: true, signal }, view);
   const matches = matcher(text);
   const keysOnly = where !== 'value';

@@ -9,7 +9,8 @@ import type { Entry, TreeLine } from './messages.ts';
 
 const SLASH = 0x2f;
 const FIRST_LIMIT = 64;
-const [MIN_LIMIT, MAX_LIMIT] = [16, 1_000];
+const MIN_LIMIT = 16;
+const MAX_LIMIT = 1_000;
 /** Per response; the page requests more as the user scrolls. */
 const MAX_ENTRIES = 1_000;
 

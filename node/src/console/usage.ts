@@ -8,7 +8,8 @@ import { firstKey } from './tree.ts';
 
 const SLASH = 0x2f;
 /** The number of prefixes listed individually, and the number tracked. */
-const [MAX_LISTED, MAX_KEPT] = [300, 10_000];
+const MAX_LISTED = 300;
+const MAX_KEPT = 10_000;
 const REPORT_INTERVAL_MS = 400;
 
 type Size = { -readonly [Field in keyof PrefixSize]: PrefixSize[Field] };
@@ -20,7 +21,8 @@ export async function* countPrefixes(
   signal: AbortSignal,
 ): AsyncGenerator<CountLine, void, void> {
   const view = await reads.view();
-  const [key, rangeEnd] = [firstKey(prefix), prefixEnd(prefix)];
+  const key = firstKey(prefix);
+  const rangeEnd = prefixEnd(prefix);
   const { count } = await reads.range(key, { rangeEnd, countOnly: true, signal }, view);
   const sizes = new Map<string, Size>();
   const other: Size = { prefix: '', isKey: false, keys: 0, bytes: 0, writes: 0 };

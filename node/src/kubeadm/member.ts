@@ -64,7 +64,8 @@ export function kubeadmMember(paths = nodePaths()): KubeadmMember | undefined {
  * @throws Error if neither is readable
  */
 export function soleMember({ flags, peer }: KubeadmMember): string {
-  const [name, urls] = [flags.get('name'), flags.get('initial-advertise-peer-urls')];
+  const name = flags.get('name');
+  const urls = flags.get('initial-advertise-peer-urls');
   if (name && urls) return urls.replaceAll(/[^,]+/g, (url) => `${name}=${url}`);
   try {
     const { subject, subjectAltName = '' } = new X509Certificate(readFileSync(peer.certFile));

@@ -22,14 +22,16 @@ export function isInstalled(program: string): boolean {
 export function finish(program: string, args: readonly string[], input = ''): Promise<Finished> {
   return new Promise((resolve, reject) => {
     const child = spawn(program, args, { stdio: ['pipe', 'pipe', 'pipe'] });
-    const [stdout, stderr] = [[] as Buffer[], [] as Buffer[]];
+    const stdout = [] as Buffer[];
+    const stderr = [] as Buffer[];
     child.stdout.on('data', (chunk: Buffer) => stdout.push(chunk));
     child.stderr.on('data', (chunk: Buffer) => stderr.push(chunk));
     child.stdin.on('error', () => undefined); // it may exit without reading all input
     child.stdin.end(input);
     child.once('error', (error) => reject(new Problem(`${program}: ${error.message}`)));
     child.once('close', (code) => {
-      const [out, err] = [Buffer.concat(stdout).toString(), Buffer.concat(stderr).toString()];
+      const out = Buffer.concat(stdout).toString();
+      const err = Buffer.concat(stderr).toString();
       resolve({ code: code ?? -1, stdout: out, stderr: err });
     });
   });

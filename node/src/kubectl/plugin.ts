@@ -120,7 +120,8 @@ export function programFor(find: () => Promise<Target>): Program {
 async function findCluster(given: (flag: string) => string): Promise<Target> {
   if (!isInstalled('kubectl'))
     throw new Problem('kubectl is not on PATH; see kubernetes.io/docs/tasks/tools to install it');
-  const [context, kubeconfig] = [given('context'), given('kubeconfig')];
+  const context = given('context');
+  const kubeconfig = given('kubeconfig');
   const namespace = given('namespace') || (await namespaceOf(context, kubeconfig));
   const kubectl = new Kubectl(context, namespace, kubeconfig);
   const sets = await kubectl.list<PrintedSet>('statefulsets', 'app.kubernetes.io/name=binnacle');

@@ -49,7 +49,8 @@ function translate(term: string, { least, most }: Field): string | undefined {
   const { from, to, step } = groups;
   if (Number(from) > most || Number(to) > most) return undefined;
   if (from === undefined && Number(step ?? 1) === 1) return '*';
-  const [first, last] = [from ?? least, to ?? (step === undefined ? from : most)];
+  const first = from ?? least;
+  const last = to ?? (step === undefined ? from : most);
   // croner rejects a step that is longer than the field, and reads `mon-sun` as ending on day 7.
   const stride = Math.min(Number(step ?? 1), most - least + 1);
   return `${first}-${last}/${stride}`.replace(/-sun\//i, '-0/');

@@ -65,7 +65,8 @@ const hasToleration = ({ tolerations = [] }: PodPlacement, wanted: Toleration): 
 
 /** Whether `wanted` certainly allows every node that `known` does. */
 export function fits(known: PodPlacement, wanted: PodPlacement | undefined): boolean {
-  const [from, to] = [placementOf(known), placementOf(wanted)];
+  const from = placementOf(known);
+  const to = placementOf(wanted);
   const hasAffinity = Object.keys(to.affinity?.nodeAffinity ?? {}).length > 0;
   return (
     Object.entries(to.nodeSelector ?? {}).every(([key, is]) => from.nodeSelector?.[key] === is) &&

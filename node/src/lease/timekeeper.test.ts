@@ -211,7 +211,8 @@ test('a lease lasts for its TTL after each successful renewal, and then expires'
       });
       const promisedMs = new Map([1n, 2n].map((id) => [id, clock.monotonicMs() + 900_000]));
       for (const [action, amount] of [...actions, ['wait', 9], ['apply', Infinity]] as const) {
-        const [id, sentMs] = [BigInt(1 + (amount & 1)), clock.monotonicMs()];
+        const id = BigInt(1 + (amount & 1));
+        const sentMs = clock.monotonicMs();
         if (action === 'renew')
           timekeeper.renew(id).then(
             (ttl) => promisedMs.set(id, sentMs + 1000 * ttl),

@@ -50,7 +50,9 @@ export function configNotes(paths: Paths, text: string, config: ClusterConfig, b
 }
 
 function certificateNotes(paths: Paths, config: ClusterConfig, before: ClusterConfig): string[] {
-  const [{ tls }, old, used] = [config, before.tls, readRotations(paths, before)];
+  const { tls } = config;
+  const old = before.tls;
+  const used = readRotations(paths, before);
   const notes: string[] = [];
   for (const key of ['caGeneration', 'certificateGeneration'] as const)
     if (tls[key] < used[key] || (tls[key] === used[key] && tls[key] !== old[key]))

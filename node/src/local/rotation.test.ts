@@ -69,7 +69,8 @@ it('trusts both CAs, switches, and removes the old one, twice', async () => {
 });
 
 it('signs with the old CA until members and declared clients trust the new one', async () => {
-  const [tls, key] = [{ caGeneration: 2 }, read('ca.key')];
+  const tls = { caGeneration: 2 };
+  const key = read('ca.key');
   fs.cpSync(paths.certFile('client'), join(paths.clientDir('shop'), 'tls.crt'));
   await step(tls);
   expect(await step(tls)).toMatch(/1\/3.*waiting for m1, client shop$/);

@@ -92,7 +92,8 @@ async function awaitedBy({ paths, config, state }: RotationHost, { outdated }: R
 }
 
 async function presents(paths: Paths, name: string, host: string, port: number): Promise<boolean> {
-  const [cert, key] = [read(paths.certFile(name)), read(paths.keyFile(name))];
+  const cert = read(paths.certFile(name));
+  const key = read(paths.keyFile(name));
   const socket = connect({ host, port, cert, key, ca: read(paths.caFile) }).on('error', () => {});
   try {
     await once(socket, 'secureConnect', { signal: AbortSignal.timeout(HANDSHAKE_TIMEOUT_MS) });

@@ -76,7 +76,8 @@ function isZombie(pid: number): boolean {
     const stat = fs.readFileSync(`/proc/${pid}/stat`, 'utf8');
     // The second field, the command name, can contain spaces and parentheses.
     const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
-    const [state, threads] = [fields[0], fields[17]];
+    const state = fields[0];
+    const threads = fields[17];
     // While other threads are still in fsync, the process keeps its files and its lock.
     return state === 'Z' && threads === '1';
   } catch {

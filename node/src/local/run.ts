@@ -113,7 +113,8 @@ function endOf(supervisor: Supervisor, notices: Notices): End {
 /** The members would keep their ports, and acknowledge writes to files that no longer exist. */
 function whenDeleted({ lockFile, stateFile }: Paths, react: () => void): void {
   // Relative paths stay valid when the project's directory is renamed.
-  const [lock, state] = [relative('.', lockFile), relative('.', stateFile)];
+  const lock = relative('.', lockFile);
+  const state = relative('.', stateFile);
   const held = identityOf(lock);
   setInterval(() => {
     if (identityOf(lock) !== held && !existsSync(state)) react();

@@ -157,7 +157,8 @@ describe.skipIf(missing)('with etcd as the leader', () => {
     const both = await cluster('http', 2, []);
     const [follower] = both.followers as [TestMember];
     await eventually('etcd is up', () => both.etcd.log.includes('serving peer traffic'));
-    const [from, to] = [follower.id, both.etcdId];
+    const from = follower.id;
+    const to = both.etcdId;
     const vote = Message.create({ type: MessageType.MsgPreVoteResp, from, to, term: 1 });
     const headers = identityHeaders({
       memberId: from,

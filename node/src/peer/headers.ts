@@ -38,7 +38,8 @@ export function findIncompatibility(
     const detail = `the peer has version "${version}" and requires ${minimum}; this member has ${local.serverVersion}`;
     return { text: 'incompatible version', detail };
   }
-  const [theirs, ours] = [headerOf(headers, 'x-etcd-cluster-id'), formatId(local.clusterId)];
+  const theirs = headerOf(headers, 'x-etcd-cluster-id');
+  const ours = formatId(local.clusterId);
   const detail = `the peer belongs to cluster ${theirs}, and this member to ${ours}`;
   return theirs === ours ? undefined : { text: 'cluster ID mismatch', detail };
 }

@@ -62,7 +62,8 @@ test.each([
 });
 
 test('a removed member gets 410 and is told to stop once', async () => {
-  const [a, b] = [new TestMember(1n), new TestMember(2n)];
+  const a = new TestMember(1n);
+  const b = new TestMember(2n);
   await listening(a, b);
   a.removed.add(2n);
   b.transport.addPeer(1n, [a.url]);
@@ -73,7 +74,8 @@ test('a removed member gets 410 and is told to stop once', async () => {
 });
 
 test('an unknown sender becomes a remote and is reached through the pipeline', async () => {
-  const [a, b] = [new TestMember(1n), new TestMember(2n)];
+  const a = new TestMember(1n);
+  const b = new TestMember(2n);
   await listening(a, b);
   // b advertises its URL; a does not know b yet.
   const response = await peerGet(a.url, '/raft/stream/message/2', {
@@ -137,7 +139,8 @@ test('a failing handler responds with 500, and the sender reports the message as
   const process = (): void => {
     throw new Error('raft is stopped');
   };
-  const [a, b] = [new TestMember(1n), new TestMember(2n, {}, { process })];
+  const a = new TestMember(1n);
+  const b = new TestMember(2n, {}, { process });
   await listening(a, b);
   // b does not know a, so no stream is established and the message is posted.
   a.transport.addPeer(2n, [b.url]);
@@ -179,7 +182,8 @@ test('serves additional routes by exact path, or by subtree for a trailing slash
 test('responds to probes, and probes its peers', async () => {
   const times: number[] = [];
   const metrics = { roundTripSeconds: (_to: bigint, seconds: number) => void times.push(seconds) };
-  const [a, b] = [new TestMember(1n, { metrics }), new TestMember(2n)];
+  const a = new TestMember(1n, { metrics });
+  const b = new TestMember(2n);
   await listening(a, b);
   const beforeMs = Date.now();
   const response = await peerGet(a.url, '/raft/probing');

@@ -18,7 +18,8 @@ afterEach(async () => {
 const PIECE_BYTES = 64 * 1024;
 
 async function pair(overrides: Partial<PeerHandlers>): Promise<[TestMember, TestMember]> {
-  const [a, b] = [new TestMember(1n), new TestMember(2n, {}, overrides)];
+  const a = new TestMember(1n);
+  const b = new TestMember(2n, {}, overrides);
   members = [a, b];
   for (const member of members) await member.listen();
   a.transport.addPeer(2n, [b.url]);
@@ -27,7 +28,8 @@ async function pair(overrides: Partial<PeerHandlers>): Promise<[TestMember, Test
 
 test('a 50 MB database arrives intact, before its message, in bounded memory', async () => {
   const pieces = 800;
-  const [sent, saved] = [createHash('sha1'), createHash('sha1')];
+  const sent = createHash('sha1');
+  const saved = createHash('sha1');
   let produced = 0;
   let consumed = 0;
   let farthest = 0;

@@ -28,7 +28,8 @@ afterEach(async () => {
 });
 
 async function startPair(scheme: string, options: Partial<PeerTransportOptions>) {
-  const [a, b] = [new TestMember(1n, options), new TestMember(2n, options)];
+  const a = new TestMember(1n, options);
+  const b = new TestMember(2n, options);
   members = [a, b];
   for (const member of members) await member.listen(`${scheme}://${directory}/${member.id}.sock`);
   return { a, b };

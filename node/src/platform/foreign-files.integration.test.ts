@@ -26,7 +26,8 @@ beforeEach(async (context) => {
 });
 
 test('files of another user can be locked, opened and replaced', async () => {
-  const [path, database] = [join(directory, 'lock'), join(directory, 'db')];
+  const path = join(directory, 'lock');
+  const database = join(directory, 'db');
   const lock = await disk.lock(path, database);
   await expect(disk.lock(path)).rejects.toThrow(LockedError);
   await lock.release();

@@ -3,7 +3,8 @@ import { expect, test } from 'vitest';
 import { LoadMeter, afterBatch } from './load.ts';
 
 test('the load is that of the last complete window, and startup counts as busy', () => {
-  let [nowMs, idleMs] = [0, 0];
+  let nowMs = 0;
+  let idleMs = 0;
   const meter = new LoadMeter({ nowMs: () => nowMs, idleMs: () => idleMs });
   const isLightAfter = (spanMs: number, busyMs: number): boolean => {
     nowMs += spanMs;

@@ -37,7 +37,8 @@ export function proxyFor(target: RequestTarget, env: Environment): ProxySetting 
 /** gRPC in Go uses HTTPS_PROXY with and without TLS, prefers upper case, and never proxies loopback. */
 export function grpcProxyFor(address: string, env: Environment): URL | undefined {
   const colon = address.lastIndexOf(':');
-  const [hostname, port] = [address.slice(0, colon), Number(address.slice(colon + 1))];
+  const hostname = address.slice(0, colon);
+  const port = Number(address.slice(colon + 1));
   const settings = {
     HTTPS_PROXY: env['HTTPS_PROXY'] || env['https_proxy'],
     NO_PROXY: `localhost,127.0.0.0/8,::1,${env['NO_PROXY'] || env['no_proxy'] || ''}`,

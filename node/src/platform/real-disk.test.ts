@@ -190,7 +190,8 @@ test('a lock fails while another program holds a flock, as etcd does on its data
   skip,
 }) => {
   skip(process.platform !== 'linux', 'only Linux has flock(1) and /proc/locks');
-  const [path, foreign] = [join(directory, 'lock'), join(directory, 'db')];
+  const path = join(directory, 'lock');
+  const foreign = join(directory, 'db');
   await (await disk.lock(path, foreign)).release();
   // Holds the lock until its input ends.
   const child = spawn('flock', [foreign, 'sh', '-c', 'echo locked; cat']);
@@ -207,7 +208,8 @@ test('a lock fails while another program holds a flock, as etcd does on its data
 });
 
 test('a database that is open for writing is exclusive, and blocks the directory lock', async () => {
-  const [path, database] = [join(directory, 'lock'), join(directory, 'db')];
+  const path = join(directory, 'lock');
+  const database = join(directory, 'db');
   // There is none before the first start.
   await (await disk.lock(path, database)).release();
   fs.writeFileSync(database, 'data');
@@ -224,7 +226,8 @@ test('a database that is open for writing is exclusive, and blocks the directory
 test.each(['ffi', 'sqlite'])(
   'a Node without node:%s locks nothing, and so opens nothing for writing',
   async (module) => {
-    const [lock, database] = [join(directory, 'lock'), join(directory, 'db')];
+    const lock = join(directory, 'lock');
+    const database = join(directory, 'db');
     fs.writeFileSync(database, 'data');
     const code = `const { RealDisk } = await import(${JSON.stringify(join(import.meta.dirname, 'real-disk.ts'))});
       await new RealDisk().lock(${JSON.stringify(lock)}, ${JSON.stringify(database)}).then(

@@ -54,7 +54,9 @@ beforeEach(async () => {
   fake = new FakeApi();
   api = KubernetesApi.fromOptions({ server: await fake.start() });
   clock = new FakeClock();
-  [others, over, warnings] = [[running(), running()], [], []];
+  others = [running(), running()];
+  over = [];
+  warnings = [];
   staged = undefined;
   records = new RecordStore(api, pods);
   await records.create(FOUNDED);

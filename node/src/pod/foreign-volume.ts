@@ -18,7 +18,8 @@ export function foreignVolume(
   const self = members.find(({ id }) => id === memberId);
   const owner = self === undefined ? undefined : pods.ordinalOf(self);
   if (owner === undefined || owner === pods.ordinal) return undefined;
-  const [name, other] = [pods.nameOf(pods.ordinal), pods.nameOf(owner)];
+  const name = pods.nameOf(pods.ordinal);
+  const other = pods.nameOf(owner);
   return {
     code: 'ForeignVolume',
     reason: `the volume of ${name} holds the data of ${other}. If the volumes were swapped, attach each to its own pod. If this one is a copy, delete the PersistentVolumeClaim and pod of ${name}; the member then rejoins with an empty volume`,

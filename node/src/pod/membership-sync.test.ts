@@ -32,7 +32,9 @@ beforeEach(async () => {
     spec: { replicas: 3 },
   } as never); // the fake keeps any object
   clock = new FakeClock();
-  [state, looks, removed] = [SILENT, 0, []];
+  state = SILENT;
+  looks = 0;
+  removed = [];
   const kubernetes = { statefulSet: 'b', service: 'b-headless', clusterDomain: 'cluster.local' };
   const pods = podsOf(kubernetes, { POD_NAME: 'b-0', POD_NAMESPACE: 'shop' });
   const options = { clusterId: 0xc1n, localId: 1n, maxLearners: 1, logger: SILENT_LOGGER };

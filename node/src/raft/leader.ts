@@ -110,7 +110,10 @@ export class Leader {
     for (let { type, data } of proposed) {
       const index = log.lastIndex + 1;
       if (type === EntryType.EntryConfChange && this.canChangeMembers) this.lastChange = index;
-      else if (type !== EntryType.EntryNormal) [type, data] = [EntryType.EntryNormal, EMPTY_BYTES];
+      else if (type !== EntryType.EntryNormal) {
+        type = EntryType.EntryNormal;
+        data = EMPTY_BYTES;
+      }
       const entry = Entry.create();
       entry.term = term;
       entry.index = index;

@@ -35,7 +35,8 @@ export class ClientGrace {
   /** @returns whether something was written since the last call */
   noteWrites({ leaves, policyWrittenAt }: Observed): boolean {
     const times = [policyWrittenAt, ...ROLES.map((role) => leaves[role]?.writtenAt)];
-    const [before, writes] = [this.seen.writes, times.map((time) => time?.toISOString()).join()];
+    const before = this.seen.writes;
+    const writes = times.map((time) => time?.toISOString()).join();
     if (writes === before) return false;
     this.seen = { writes, sinceMs: this.deps.now().getTime() };
     return before !== '';

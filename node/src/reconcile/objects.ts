@@ -194,7 +194,8 @@ export function storedLeaf(secret: Secret | undefined): StoredLeaf | undefined {
   const texts = textsOf(secret);
   const at = writtenAt(secret);
   const { annotations = {} } = secret.metadata;
-  const [generation, serial] = [Number(annotations[GENERATION]), Number(annotations[SERIAL])];
+  const generation = Number(annotations[GENERATION]);
+  const serial = Number(annotations[SERIAL]);
   const issuer = annotations['cert-manager.io/issuer-name'];
   const kind = annotations['cert-manager.io/issuer-kind'] || 'Issuer';
   const [certificate, links] = splitLinks(texts['tls.crt'] ?? '');

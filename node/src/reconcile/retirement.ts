@@ -84,7 +84,8 @@ export function planRemoval(rotation: Rotation): Step | undefined {
 
 /** After a rollback, a CA that was announced as old can be the current one again. */
 export function planReturn(rotation: Rotation): Step | undefined {
-  const [{ trust }, old] = [rotation, oldSigners(rotation)];
+  const { trust } = rotation;
+  const old = oldSigners(rotation);
   const back = trust.signers.filter(
     (one) => one.clients && one.stage === 'active' && !old.includes(one),
   );

@@ -74,7 +74,8 @@ function planSecret(rotation: Rotation, role: Role): Step | undefined {
   const linksOf = (cas: readonly X509Certificate[]) =>
     role === 'server' ? bundleOf(linksFrom(rotation, cas)) : '';
   if (renewal !== undefined) {
-    const [{ reason }, links] = [renewal, linksOf(renewal.cas)];
+    const { reason } = renewal;
+    const links = linksOf(renewal.cas);
     const action = { kind: 'write-leaf', role, reason, leaf: renewal.leaf, links, bundle } as const;
     const hasExpired = pair && neededFor(leaf).some(({ validToDate }) => validToDate < now);
     if (hasExpired || areActive(trust, renewal.cas, role)) return { action };
@@ -110,7 +111,8 @@ function planActivation(rotation: Rotation): Step | undefined {
   });
   const action = recorded('activate-ca', { ...trust, signers }, ready);
   if (!isInUse) return { action };
-  const [gate, isLinked] = [trustGate(observed), keepsOldClients(rotation, offer)];
+  const gate = trustGate(observed);
+  const isLinked = keepsOldClients(rotation, offer);
   // Not every library finds the link in a chain that also has the user's own intermediates or root.
   if (isLinked && observed.authority !== undefined) return { gate, action };
   const notBefore = afterGrace(rotation);

@@ -13,7 +13,8 @@ test('IDs match those that etcd 3.7.3 computes', () => {
 });
 
 test('the order of URLs and of members does not matter; token and time do', () => {
-  const [a, b] = ['http://a:1', 'http://b:1'];
+  const a = 'http://a:1';
+  const b = 'http://b:1';
   expect(memberIdOf([a, b], TOKEN)).toBe(memberIdOf([b, a], TOKEN));
   expect(clusterIdOf([1n, 2n])).toBe(clusterIdOf([2n, 1n]));
   expect(memberIdOf([a], 'other')).not.toBe(memberIdOf([a], TOKEN));

@@ -40,7 +40,8 @@ function observed({ fates, versions = [], needsLogin = false }: Cluster): Observ
   const first = fates.findIndex((fate) => PROGRESS[fate] === 'advancing');
   const leaderId = isQuorum(fates, 'advancing', 'stalled') ? BigInt(first + 1) : 0n;
   const endpoints = fates.map((fate, at): EndpointObservation => {
-    const [i, version] = [at + 1, versions[at] ?? 'current'];
+    const i = at + 1;
+    const version = versions[at] ?? 'current';
     if (fate === 'down' || fate === 'hidden') return silent(i);
     const isCutOff = PROGRESS[fate] === 'unreachable';
     const status = statusOf(i, { leader: isCutOff ? 0n : leaderId });

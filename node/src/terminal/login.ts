@@ -28,7 +28,8 @@ export const LOGIN_FLAGS: readonly FlagSpec[] = [
  * @throws UsageError
  */
 export async function loginOf(flags: Flags): Promise<Login> {
-  const [given, password] = [flags.text('user'), flags.text('password')];
+  const given = flags.text('user');
+  const password = flags.text('password');
   const token = flags.text('auth-jwt-token');
   if (given !== '' && token !== '')
     throw new UsageError('--user and --auth-jwt-token are mutually exclusive');

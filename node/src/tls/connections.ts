@@ -49,7 +49,8 @@ export class TlsConnections {
 
   /** Call after a successful handshake. */
   add(socket: TrackedSocket, leaf: X509Certificate, remoteAddress: string): void {
-    const [presented, host] = [presentedWith(leaf), withoutPort(remoteAddress)];
+    const presented = presentedWith(leaf);
+    const host = withoutPort(remoteAddress);
     const key = [host, ...presented.map((one) => one.fingerprint256)].join();
     const holder: Holder = this.byKey.get(key) ?? {
       user: [leaf.toLegacyObject().subject?.CN ?? ''].flat().at(-1) ?? '',

@@ -64,7 +64,8 @@ test('a directory that appears later is loaded once it is complete', async () =>
 });
 
 test('each change is reported once, and certificates stay in use if the directory disappears', async () => {
-  const [first, second] = [await secret('a'), await secret('b')];
+  const first = await secret('a');
+  const second = await secret('b');
   fs.symlinkSync(first, join(root, 'tls'));
   const { directory, changes } = open();
   const swapTo = (target: string): void => {

@@ -202,7 +202,8 @@ test('a key that is too short for TLS is rejected with its certificate’s path'
     ['sign', 'verify'],
   );
   const certificate = await X509CertificateGenerator.createSelfSigned({ keys });
-  const [certFile, keyFile] = [join(directory, 'short.crt'), join(directory, 'short.key')];
+  const certFile = join(directory, 'short.crt');
+  const keyFile = join(directory, 'short.key');
   fs.writeFileSync(certFile, certificate.toString('pem'));
   const key = KeyObject.from(keys.privateKey).export({ type: 'pkcs8', format: 'pem' });
   fs.writeFileSync(keyFile, key);

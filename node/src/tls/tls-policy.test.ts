@@ -155,7 +155,8 @@ test.each([
 });
 
 test('certificates that trust a retired CA are not loaded, before or after a restart', async () => {
-  const [server, old] = [join(directory, 'server'), join(directory, 'old')];
+  const server = join(directory, 'server');
+  const old = join(directory, 'old');
   await fill('server');
   await fill('peer');
   const retiredCas = open().server.current?.summary().trust;

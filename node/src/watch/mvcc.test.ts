@@ -86,7 +86,8 @@ test('a very large revision is delivered in one message, even to a watcher added
   write([['b', '1']]);
   write(Array.from({ length: 12_000 }, (_, i) => [`a${i}`, 'x'] as const));
   write([['b', '2']]);
-  const [first, second] = [watch(1), watch(3)];
+  const first = watch(1);
+  const second = watch(3);
   for (let i = 0; i < 3; i++) await Promise.resolve();
   const late = watch(2);
   await settle();

@@ -61,7 +61,8 @@ async function measureStart(cluster: Cluster, objects: number, isStream: boolean
   const sampler = setInterval(() => {
     peakAnonymousBytes = Math.max(peakAnonymousBytes, memoryOf(cluster).anonymousBytes);
   }, SAMPLE_MS);
-  const [beganMs, usedCpuUs] = [performance.now(), startCpuMeter(cluster)];
+  const beganMs = performance.now();
+  const usedCpuUs = startCpuMeter(cluster);
   let server: ApiServer | undefined;
   try {
     server = await startApiServer(cluster, flags);

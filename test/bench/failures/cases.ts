@@ -28,7 +28,8 @@ const casesWith =
     endpoints,
     fault,
   });
-const [all, local] = [casesWith('all'), casesWith('local')];
+const all = casesWith('all');
+const local = casesWith('local');
 
 const POWER_LOSS = cut(LEADER, LOCAL, FOLLOWER, 'clients');
 

@@ -6,7 +6,9 @@ import { delaySyncs } from '../lib/delay-syncs.ts';
 import type { Cluster } from '../lib/workload.ts';
 
 /** Indexes of the members. An API server with a single endpoint uses LOCAL, a follower. */
-export const [LOCAL, LEADER, FOLLOWER] = [0, 1, 2];
+export const LOCAL = 0;
+export const LEADER = 1;
+export const FOLLOWER = 2;
 
 interface Site {
   readonly cluster: Cluster;

@@ -30,9 +30,11 @@ export function growths(rows: readonly GrowthRow[]): Growth[] {
   }
   return [...groups.values()].flatMap((points) => {
     const sorted = points.sort((a, b) => a.value - b.value);
-    const [first, last] = [sorted[0], sorted.at(-1)];
+    const first = sorted[0];
+    const last = sorted.at(-1);
     if (first === undefined || last === undefined || first === last) return [];
-    const [ours, etcd] = [last.ours / first.ours, last.etcd / first.etcd];
+    const ours = last.ours / first.ours;
+    const etcd = last.etcd / first.etcd;
     return [
       { axis: first.axis, from: first.value, to: last.value, ours, etcd, ratio: ours / etcd },
     ];

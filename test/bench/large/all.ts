@@ -111,7 +111,8 @@ function join(putsPerSecond: number): Steps {
       return { ...sample, figures: { ...sample.figures, timedOut } };
     },
     finish: async () => {
-      const [ending, leaving] = [load, leave];
+      const ending = load;
+      const leaving = leave;
       load = leave = undefined;
       await ending?.end();
       await leaving?.();

@@ -39,7 +39,8 @@ export class LargeDatabase implements Dataset {
 
   checkSpace(scale: number): void {
     const { bavail, bsize } = statfsSync(tmpdir());
-    const [free, needed] = [bavail * bsize, SPACE_PER_VALUE * this.keysAt(scale) * this.valueBytes];
+    const free = bavail * bsize;
+    const needed = SPACE_PER_VALUE * this.keysAt(scale) * this.valueBytes;
     if (free >= needed) return;
     const gb = (bytes: number): string => `${(bytes / 1e9).toFixed(1)} GB`;
     throw new Error(

@@ -52,7 +52,8 @@ export function resetPeak(cluster: EtcdctlCluster): void {
  * exited is omitted.
  */
 export function used(before: Snapshot, after: Snapshot): Usage {
-  let [cpuUs, peakBytes] = [0, 0];
+  let cpuUs = 0;
+  let peakBytes = 0;
   for (const [pid, now] of after.processes) {
     cpuUs += now.cpuUs - (before.processes.get(pid)?.cpuUs ?? 0);
     peakBytes += now.peakBytes;
@@ -75,7 +76,8 @@ export function memoryOf(cluster: EtcdctlCluster): {
  * member. Only the process's clock ticks include threads that have exited, so they are a lower bound.
  */
 export function startCpuMeter(cluster: EtcdctlCluster): () => number {
-  const [threadsBefore, before] = [threadCpuUs(cluster), snapshot(cluster)];
+  const threadsBefore = threadCpuUs(cluster);
+  const before = snapshot(cluster);
   return () => {
     let sumUs = 0;
     for (const [id, us] of threadCpuUs(cluster)) sumUs += us - (threadsBefore.get(id) ?? 0);
@@ -115,7 +117,8 @@ function processIds(cluster: EtcdctlCluster): number[] {
  */
 function writtenTo(path: string): number | undefined {
   const { dev } = statSync(path);
-  const [major, minor] = [(dev >>> 8) & 0xfff, (dev & 0xff) | ((dev >>> 12) & 0xfff00)];
+  const major = (dev >>> 8) & 0xfff;
+  const minor = (dev & 0xff) | ((dev >>> 12) & 0xfff00);
   try {
     const fields = readFileSync(`/sys/dev/block/${major}:${minor}/stat`, 'utf8')
       .trim()

@@ -25,7 +25,9 @@ async function simulate(
   broken: readonly string[] = [],
 ) {
   const [steps, saved]: [string[], (readonly Row[])[]] = [[], []];
-  let [elapsedMs, opened, closed] = [0, 0, 0];
+  let elapsedMs = 0;
+  let opened = 0;
+  let closed = 0;
   const session = new Session({
     rounds: 1,
     longRounds: 1,

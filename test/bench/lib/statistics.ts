@@ -37,7 +37,8 @@ export interface Comparison {
  */
 export function compare(rounds: readonly Round[], figure: string): Comparison | undefined {
   const pairs = rounds.flatMap(({ ours, etcd }) => {
-    const [mine, other] = [ours[figure], etcd[figure]];
+    const mine = ours[figure];
+    const other = etcd[figure];
     return mine === undefined || other === undefined ? [] : [{ mine, other }];
   });
   if (pairs.length === 0) return undefined;

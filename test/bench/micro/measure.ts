@@ -75,7 +75,8 @@ async function warmUp(operation: Operation, calls: number): Promise<void> {
   for (let batch = 0; batch < MAX_WARM_UP_BATCHES; batch++) {
     latest.push((await runBatch(operation, calls)).bytes);
     if (latest.length > WARM_BATCHES) latest.shift();
-    const [least, most] = [Math.min(...latest), Math.max(...latest)];
+    const least = Math.min(...latest);
+    const most = Math.max(...latest);
     if (batch >= MIN_WARM_UP_BATCHES && most - least <= 4 + most / 100) return;
   }
 }

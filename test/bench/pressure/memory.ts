@@ -73,7 +73,9 @@ export async function measureMemory(
     return sessions;
   };
   const errors: string[] = [];
-  let [peakMib, bystanderMaxMs, isOver] = [0, 0, false];
+  let peakMib = 0;
+  let bystanderMaxMs = 0;
+  let isOver = false;
   try {
     const bystander = (await dial(1))[0]!;
     const write = async (session: ClientHttp2Session, name: string, value = VALUE) =>
@@ -83,7 +85,8 @@ export async function measureMemory(
     const watch = (one: ClientHttp2Session) =>
       once(call(one, rpc.WatchService.watch, { createRequest }), 'data');
     const watchers = await dial(load.watchers, watch);
-    const [readers, writers] = [await dial(load.readers), await dial(load.writers)];
+    const readers = await dial(load.readers);
+    const writers = await dial(load.writers);
     for (const one of await dial(load.stalled)) call(one, range, LIST);
     void Promise.allSettled([
       ...readers.map(async (one) => errors.push(await errorOf(call(one, range, LIST)))),

@@ -51,7 +51,8 @@ const memoryText = ({ isKilled, failures, peakMib, bystanderMaxMs }: MemoryOutco
 
 const { values } = parseArgs({ options: { only: { type: 'string', default: '' } } });
 const isSelected = ({ name }: { name: string }) => new RegExp(values.only).test(name);
-const [loads, memoryLoads] = [LOADS.filter(isSelected), MEMORY_LOADS.filter(isSelected)];
+const loads = LOADS.filter(isSelected);
+const memoryLoads = MEMORY_LOADS.filter(isSelected);
 if (loads.length + memoryLoads.length === 0)
   throw new Error(`no load matches --only ${values.only}`);
 const reason = noBadNetwork() ?? noTrafficControl();

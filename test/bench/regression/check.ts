@@ -33,7 +33,8 @@ export async function checkRegressions(
     ),
   });
   for (let round = 1; ; round++) {
-    const [ours, theirs] = [contender(serverBinary), contender(baseline)];
+    const ours = contender(serverBinary);
+    const theirs = contender(baseline);
     if (ours.stages.length === 0) break;
     for (const [index, { title }] of ours.stages.entries()) {
       log(`round ${round}: ${title}`);

@@ -45,7 +45,8 @@ export function findingOf(rows: readonly Row[], name: string, figure: string): F
 }
 
 function ratioAsShown(figure: string, { ours, etcd }: Comparison): number {
-  const [mine, other] = [asShown(figure, ours), asShown(figure, etcd)];
+  const mine = asShown(figure, ours);
+  const other = asShown(figure, etcd);
   return mine === other ? 1 : mine / other;
 }
 

@@ -21,7 +21,8 @@ const FIGURES = [
 
 /** @throws Error if the markers are missing */
 export function withFigures(readme: string, results: Results): string {
-  const [from, to] = [readme.indexOf(BEGIN), readme.indexOf(END)];
+  const from = readme.indexOf(BEGIN);
+  const to = readme.indexOf(END);
   if (from < 0 || to < from) throw new Error(`README.md must contain ${BEGIN} and ${END}`);
   const { commit, machine, versions, rows } = results;
   const findings = FIGURES.map(([name, figure]) => findingOf(rows, name, figure));

@@ -114,7 +114,8 @@ function runCtl(words: readonly string[]): Workload['run'] {
     const [program, ...first] = server === 'ours' ? [serverBinary, 'ctl'] : [oracle('etcdctl')];
     const args = [...first, ...cluster.etcdctlArgs(words)];
     const operations = Math.ceil(COMMANDS * scale);
-    const [beganMs, cpuBeforeUs] = [performance.now(), endedChildrenCpuUs()];
+    const beganMs = performance.now();
+    const cpuBeforeUs = endedChildrenCpuUs();
     for (let n = 0; n < operations; n++) {
       const { code, stderr } = await run(program, args);
       if (code !== 0) throw new Error(stderr);

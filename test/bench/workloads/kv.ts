@@ -28,10 +28,8 @@ interface Kind {
 
 const puts = ['--key-size', '32', '--key-space-size', '100000'];
 const key = 'fill/000005000';
-const [pageFrom, pageTo] = [
-  'fill/000002000',
-  `fill/${String(2000 + LISTED_KEYS).padStart(9, '0')}`,
-];
+const pageFrom = 'fill/000002000';
+const pageTo = `fill/${String(2000 + LISTED_KEYS).padStart(9, '0')}`;
 const reads = { 1: 3_000, 100: 20_000, 1000: 40_000 } as const;
 /**
  * The 100-client run comes first and warms up this kind of request. The garbage from 1,000 clients

@@ -48,7 +48,8 @@ test('a full database, a limit and a blocked audit log', { timeout: TEST_MS }, a
 
 test('an empty cluster has replaced one that has only backups', { timeout: TEST_MS }, async () => {
   const { cluster, operator, m1 } = await operate();
-  const [backups, file] = [join(cluster.directory, 'backups'), join(cluster.directory, 'status')];
+  const backups = join(cluster.directory, 'backups');
+  const file = join(cluster.directory, 'status');
   const status = `--backup-status-file=${file}`;
   const backUp = () =>
     operator.run('backup', 'run', backups, `--status-file=${file}`, '--keep=1', '--keep-days=0');

@@ -82,7 +82,8 @@ test('a database that fills up is still backed up and restored', async () => {
 
 test('the destination of backups and the archive fails', async () => {
   const { cluster, operator, m1 } = await operate();
-  const [backups, file] = [join(cluster.directory, 'backups'), join(cluster.directory, 'status')];
+  const backups = join(cluster.directory, 'backups');
+  const file = join(cluster.directory, 'status');
   const status = `--backup-status-file=${file}`;
   const backUp = ['backup', 'run', backups, `--status-file=${file}`];
   const login = `--user=${LOGIN.user}:${LOGIN.password}`;

@@ -130,7 +130,8 @@ describe.skipIf(reason !== undefined)(`a lossy disk (${reason ?? 'gcc is there'}
   });
 
   test('a process can die before, during or after a change', async () => {
-    const [older, newer] = ['x'.repeat(1_500), 'y'.repeat(1_500)];
+    const older = 'x'.repeat(1_500);
+    const newer = 'y'.repeat(1_500);
     const halfway = newer.slice(0, 512) + older.slice(512);
     const expected = { before: older, halfway, after: newer } as const;
     for (const moment of ['before', 'halfway', 'after'] as const) {

@@ -59,7 +59,8 @@ async function pause(members: readonly TestMember[], stoppedMs: number, runningM
 async function rotateAuthority({ certificates }: TestCluster): Promise<void> {
   const files = present(certificates, 'the cluster uses TLS');
   const next = await Authority.create('next');
-  const [server, client] = [await next.issueServer(), await next.issueClient()];
+  const server = await next.issueServer();
+  const client = await next.issueClient();
   const steps = [
     { [files.caFile]: readFileSync(files.caFile, 'utf8') + next.pem },
     {

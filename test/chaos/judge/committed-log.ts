@@ -99,7 +99,8 @@ export class LogIndex {
   /** The first entry after which the store is at `revision`, or 0 if it never is. */
   ofRevision(revision: number): number {
     if (revision > this.model.revision) return 0;
-    let [lo, hi] = [0, this.entries.length];
+    let lo = 0;
+    let hi = this.entries.length;
     while (lo < hi) {
       const middle = (lo + hi) >>> 1;
       if ((this.model.revisionAt(middle + 1) ?? Infinity) >= revision) hi = middle;

@@ -29,7 +29,8 @@ export function runTxns(
   prefix: string,
   signal: AbortSignal,
 ): Promise<void> {
-  const [left, right] = [`${prefix}left`, `${prefix}right`];
+  const left = `${prefix}left`;
+  const right = `${prefix}right`;
   let modRevision = 0;
   return loop(signal, async (count) => {
     if (count % 8 === 7) return client.delete(prefix, { prefix: true, prevKv: true });

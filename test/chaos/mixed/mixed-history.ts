@@ -49,7 +49,8 @@ export async function expectLinearizableWith(
       repeat(2 * FAULTS.length, async (round) => {
         const fault = FAULTS[round >> 1] ?? random.pick(FAULTS);
         const side = round % 2;
-        const [leader, follower] = [cluster.member(side), cluster.member(1 - side)];
+        const leader = cluster.member(side);
+        const follower = cluster.member(1 - side);
         const spare = placeOf(binaries[1 - side]!, 3, network);
         await moveLeaderTo(leader, cluster);
         await fault({ cluster, load, random, network, leader, follower, spare });

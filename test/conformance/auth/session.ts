@@ -91,7 +91,8 @@ async function testTakeOver(
 ): Promise<void> {
   const one = { members: 1, tls: false, flags, user: 'root:secret' };
   // Each server starts on the other's data.
-  const [binary, other] = [serverBinary, oracle('etcd')];
+  const binary = serverBinary;
+  const other = oracle('etcd');
   const onTheirs = { ...one, binary, directory: join(directory, 'etcd'), inPlaceOf: etcd };
   const onOurs = { ...one, binary: other, directory: join(directory, 'ours'), inPlaceOf: ours };
   const clusters: EtcdctlCluster[] = [];
@@ -111,7 +112,8 @@ async function testTakeOver(
 async function testCertificateNames(report: Report, directory: string): Promise<void> {
   const start = (binary: string, name: string): Promise<EtcdctlCluster> =>
     EtcdctlCluster.start({ binary, members: 1, flags, directory: join(directory, name) });
-  const [etcd, ours] = [await start(oracle('etcd'), 'cn-etcd'), await start(serverBinary, 'cn')];
+  const etcd = await start(oracle('etcd'), 'cn-etcd');
+  const ours = await start(serverBinary, 'cn');
   const commands = [
     ...['user add root:secret', 'user add client --no-password', 'role add r'],
     ...['role grant-permission r readwrite mine', 'user grant-role client r', 'auth enable'],
@@ -161,7 +163,8 @@ async function compareSigned(
       flags: signed,
       directory: join(directory, `${method}-${of}`),
     });
-  const [etcd, ours] = [await start(oracle('etcd'), 'etcd'), await start(serverBinary, 'ours')];
+  const etcd = await start(oracle('etcd'), 'etcd');
+  const ours = await start(serverBinary, 'ours');
   const commands = [
     ...['user add root:secret', 'user add alice:a1', 'auth enable'],
     ...['--user=root:secret put a 1', '--user=alice:a1 get a', '--user=alice:no get a'],

@@ -14,11 +14,9 @@ const PASSWORD_HASH = '$2b$04$ZWJ2m1ZLRVz/hInMbbPaiuXPUnqwe.l9wBZIR1qBHt265SJ95A
 export async function startRegistry(): Promise<AsyncDisposable & { readonly host: string }> {
   const directory = scratchDirectory('registry');
   const port = await freePort();
-  const [host, users, file] = [
-    `localhost:${port}`,
-    join(directory, 'users'),
-    join(directory, 'config'),
-  ];
+  const host = `localhost:${port}`;
+  const users = join(directory, 'users');
+  const file = join(directory, 'config');
   writeFileSync(users, `${LOGIN.username}:${PASSWORD_HASH}\n`);
   const config = {
     version: '0.1',

@@ -34,7 +34,8 @@ const PLUGINS = {
 
 /** Adds stand-ins for the plugins that a Pulumi lacks if it was built from its Go module. */
 export function pulumiEnvironment(directory: string): Record<string, string> {
-  const [env, bin] = [engineEnvironment(directory), join(directory, 'bin')];
+  const env = engineEnvironment(directory);
+  const bin = join(directory, 'bin');
   mkdirSync(bin, { recursive: true });
   if (!isBuiltFromSource) return env;
   const path = env['PATH']!.split(delimiter);
@@ -107,7 +108,8 @@ export class Pulumi implements Installer {
       : Checkout.ofCommit(RELEASES[version], directory));
     const isNew = this.#version === undefined;
     if (!isNew) copyFileSync(this.checkout.path(STACK), next.path(STACK));
-    [this.checkout, this.#version] = [next, version];
+    this.checkout = next;
+    this.#version = version;
     await this.run('stack', isNew ? 'init' : 'select', 'kind');
   }
 

@@ -34,10 +34,8 @@ scenario('rotate twice under kube-apiserver', { all: ['helm'] }, async (db) => {
   ]);
   const finished = new AbortController();
   const write = async () => {
-    const [path, body] = [
-      '/api/v1/namespaces/default/configmaps',
-      { metadata: { generateName: 'a' } },
-    ];
+    const path = '/api/v1/namespaces/default/configmaps';
+    const body = { metadata: { generateName: 'a' } };
     for (; !finished.signal.aborted; await sleep(200))
       await server.send({ method: 'POST', path, body });
   };
@@ -85,11 +83,9 @@ scenario('rotate under libraries that never reload', { all: ['helm'] }, async (d
 });
 
 async function startSubjects(db: Store, store: Client): Promise<(Driver | Patroni)[]> {
-  const [{ directory }, commands, url] = [
-    db.namespace,
-    await installDrivers(),
-    await endpointOf(db),
-  ];
+  const { directory } = db.namespace;
+  const commands = await installDrivers();
+  const url = await endpointOf(db);
   const endpoints = Object.fromEntries(PLACES.map((place) => [place, [url]])) as Record<
     Place,
     string[]
@@ -103,7 +99,8 @@ async function startSubjects(db: Store, store: Client): Promise<(Driver | Patron
     return new Driver(name, command, endpoints, join(directory, `${name}.log`));
   });
   // Patroni reads its files for each connection, so it gets a copy that is never updated.
-  const [secret, files] = [await db.mount('binnacle-patroni'), join(directory, 'copy')];
+  const secret = await db.mount('binnacle-patroni');
+  const files = join(directory, 'copy');
   cpSync(secret.directory, files, { recursive: true });
   const patroni = new Patroni('patroni', directory, store);
   await patroni.start(await install('gateway'), endpoints, {

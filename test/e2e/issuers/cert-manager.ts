@@ -71,10 +71,8 @@ export function putSecret(namespace: Namespace, name: string, pair: Pair, ca = p
 
 /** Writes three Secrets from a new CA, and returns the settings that use them. */
 export async function provide(namespace: Namespace) {
-  const [ca, wanted] = [
-    await newCa(),
-    wantedLeaves({ ...testKit(), namespace: namespace.namespace }),
-  ];
+  const ca = await newCa();
+  const wanted = wantedLeaves({ ...testKit(), namespace: namespace.namespace });
   for (const role of ROLES) {
     const pair = await issueLeaf(await readAuthority(ca), wanted[role], new Date());
     await putSecret(namespace, `my-${role}`, pair, ca);

@@ -48,14 +48,18 @@ export async function whileConnecting(
   secrets: readonly MountedSecret[],
   work: () => Promise<unknown>,
 ): Promise<void> {
-  const [failures, finished] = [new Set<string>(), new AbortController()];
+  const failures = new Set<string>();
+  const finished = new AbortController();
   const clients = secrets.map(async (secret) => {
     for (
       let [late, loadedMs] = [secret.tls, Date.now()];
       !finished.signal.aborted;
       await sleep(500)
     ) {
-      if (Date.now() - loadedMs > LATE_RELOAD_MS) [late, loadedMs] = [secret.tls, Date.now()];
+      if (Date.now() - loadedMs > LATE_RELOAD_MS) {
+        late = secret.tls;
+        loadedMs = Date.now();
+      }
       for (const files of [secret.tls, late]) failures.add(await handshake(db, files));
     }
   });
@@ -69,7 +73,8 @@ export async function replacingCa(
   secrets: readonly MountedSecret[],
   work: () => Promise<unknown>,
 ): Promise<void> {
-  const [old, [before]] = [db.secret.tls, casOf(db)];
+  const old = db.secret.tls;
+  const [before] = casOf(db);
   db.bystanders.delete(db.oldClient);
   db.oldClient[Symbol.dispose]();
   const restart = () =>

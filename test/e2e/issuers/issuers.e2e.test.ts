@@ -39,7 +39,8 @@ async function install(db: Store, tls: Config['tls'], members = 1) {
 scenario("renew and rotate with cert-manager's own CA", WITH_HELM, async (db) => {
   const { namespace } = db;
   const secrets = await install(db, { issuer }, 3);
-  const [first, [served]] = [casOf(db), await db.members.certificates()];
+  const first = casOf(db);
+  const [served] = await db.members.certificates();
   await whileConnecting(db, secrets, async () => {
     await renew(namespace, 'binnacle-server-tls');
     await until('the renewal', async () =>

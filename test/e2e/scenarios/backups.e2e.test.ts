@@ -30,7 +30,8 @@ scenario(
     });
     const { destination } = (await archiveInS3(db)).backup;
     await db.install({ backup: { enabled: true, destination } });
-    const [older, newer] = [await backUp(db), await backUp(db)];
+    const older = await backUp(db);
+    const newer = await backUp(db);
     for (const args of [
       ['backup', 'lst'],
       ['restore', older.name, newer.name, '--yes'],
@@ -148,7 +149,8 @@ async function copyVolume(pod: Pod, from: Namespace, to: Namespace): Promise<voi
   const name = `data-${pod.metadata.name}`;
   const claim = (await from.get<Stored>('pvc', name))!;
   const { spec } = (await from.get<Stored>('pv', claim.spec.volumeName))!;
-  const [volumeName, path] = [`${claim.spec.volumeName}-copy`, `${spec.hostPath.path}-copy`];
+  const volumeName = `${claim.spec.volumeName}-copy`;
+  const path = `${spec.hostPath.path}-copy`;
   await signalMember(pod, 'STOP');
   await onNode(pod.spec.nodeName, `cp -a ${spec.hostPath.path} ${path}`).finally(() =>
     signalMember(pod, 'CONT'),
@@ -162,7 +164,8 @@ async function copyVolume(pod: Pod, from: Namespace, to: Namespace): Promise<voi
 scenario('copy the namespace as Velero does, and adopt the copy', { all: ['helm'] }, async (db) => {
   await db.install();
   const copy = await secondStore(db);
-  const [from, to] = [db.namespace, copy.namespace];
+  const from = db.namespace;
+  const to = copy.namespace;
   const { key, revision } = db.oldClient.ledger.writes.at(-1)!;
   await db.step('copy and adopt', { keepsPods: true }, async () => {
     const objects = await from.list<Stored>(

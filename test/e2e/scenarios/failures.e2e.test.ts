@@ -52,7 +52,8 @@ scenario('drain, kill and lose members', { all: ['helm'], disruptsNodes: true },
   // It has bootstrapped the cluster, and must not do so again.
   const firstId = async () =>
     (await members.list()).members.find(({ name }) => name === 'binnacle-0')?.id;
-  const [id, [volume]] = [await firstId(), await members.volumes()];
+  const id = await firstId();
+  const [volume] = await members.volumes();
   await db.step('replace the first member', {}, () =>
     db.follow('disaster-recovery#replace-a-member', { 'binnacle-1': 'binnacle-0' }),
   );

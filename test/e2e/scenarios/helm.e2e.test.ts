@@ -41,7 +41,8 @@ scenario('upgrade in every mode', { all: ['helm'], needsAdministrator: true }, a
   await assert.rejects(withMissingNamespace(), /namespace missing does not exist; create/);
   await db.install();
 
-  const [installed, processes] = [await fingerprint(db), await db.members.processes()];
+  const installed = await fingerprint(db);
+  const processes = await db.members.processes();
   for (const [index, mode] of MODES.entries()) {
     const before = await jobs();
     await helm.upgrade(mode);

@@ -83,7 +83,8 @@ scenario('revert an interrupted update and a failed one', { all: ['pulumi'] }, a
   const { namespace, installer: pulumi } = db;
   const names = async (kind: string) => (await namespace.run('get', kind, '-o=name')).split('\n');
   await db.install();
-  const [jobs, deployments] = [await names('jobs'), await names('deployments')];
+  const jobs = await names('jobs');
+  const deployments = await names('deployments');
 
   // An added field, which a refresh does not read back.
   await db.configure({

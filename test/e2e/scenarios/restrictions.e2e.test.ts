@@ -107,10 +107,8 @@ scenario(
 
     // A client that retries could hide a denied connection, and so could a pod's first seconds, in which
     // some networks do not restrict it yet.
-    const [policies, connections] = [
-      await namespace.list<Policy>('networkpolicies'),
-      log.from(namespace.namespace),
-    ];
+    const policies = await namespace.list<Policy>('networkpolicies');
+    const connections = log.from(namespace.namespace);
     const sources = connections.map(({ from }) => from.pod?.labels['app.kubernetes.io/component']);
     for (const source of ['member', 'reconciler', 'backup', 'archive'])
       assert.ok(sources.includes(source), source);

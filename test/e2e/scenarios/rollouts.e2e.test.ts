@@ -67,7 +67,8 @@ scenario(
   async (db) => {
     const { namespace, members, installer } = db;
     await db.install();
-    const [[first], [, ...others]] = [await members.pods(), await members.processes()];
+    const [first] = await members.pods();
+    const [, ...others] = await members.processes();
     await whileCordoned(first!.spec.nodeName, async () => {
       await namespace.run('delete', 'pod', 'binnacle-0');
       await deployMissingImage(db, '--force');

@@ -56,11 +56,9 @@ scenario(
   async (db) => {
     const { namespace, members } = db;
     const changesNothing = async (mistake: Config['storage'], reason: string, text: string) => {
-      const [{ storage }, volumes, processes] = [
-        db.config,
-        await members.volumes(),
-        await members.processes(),
-      ];
+      const { storage } = db.config;
+      const volumes = await members.volumes();
+      const processes = await members.processes();
       await begin(db, { storage: mistake });
       await namespace.untilEvent(reason, text);
       await db.change({ storage });

@@ -58,8 +58,10 @@ export class Bystander implements Disposable {
     const revision = Number(number);
     if (what === 'sent') this.ledger.unknown.add(key);
     else if (what === 'stale') this.#staleReads.push({ key, revision });
-    else if (what === 'compacted') [this.#compactedRevision, this.#wasCompacted] = [revision, true];
-    else if (what === 'ok') {
+    else if (what === 'compacted') {
+      this.#compactedRevision = revision;
+      this.#wasCompacted = true;
+    } else if (what === 'ok') {
       this.ledger.add({ key, revision });
       this.longestPauseMs = Math.max(this.longestPauseMs, performance.now() - this.#acknowledgedMs);
       this.#acknowledgedMs = performance.now();

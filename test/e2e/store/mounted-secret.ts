@@ -27,7 +27,9 @@ export class MountedSecret implements AsyncDisposable {
   /** For the TypeScript client. Server certificates name localhost, but no addresses. */
   get tls() {
     const bytes = (key: string) => Buffer.from(this.entry(key));
-    const [ca, cert, key] = [bytes('ca.crt'), bytes('tls.crt'), bytes('tls.key')];
+    const ca = bytes('ca.crt');
+    const cert = bytes('tls.crt');
+    const key = bytes('tls.key');
     return { ca, cert, key, serverName: 'localhost' };
   }
 

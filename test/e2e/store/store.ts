@@ -141,16 +141,15 @@ export class Store<Tool extends Installer = Installer> extends AsyncDisposableSt
     );
     await this.members.assertConsistent(this.config.members ?? 3);
     const seen = await Promise.all([...this.bystanders].map((each) => this.#check(each, effects)));
-    [this.#clusterId, this.#wasRestored] = [clusterId, false];
+    this.#clusterId = clusterId;
+    this.#wasRestored = false;
     print(`  ok   ${this.namespace.namespace}: ${title}: ${seen[0]} (${Date.now() - beganMs} ms)`);
   }
 
   async #check(bystander: Bystander, { disruption = 'none' }: Effects): Promise<string> {
     await this.members.call((client) => bystander.verify(client, this.#wasRestored));
-    const [failures, pauseMs] = [
-      bystander.failures.splice(0),
-      Math.round(bystander.longestPauseMs),
-    ];
+    const failures = bystander.failures.splice(0);
+    const pauseMs = Math.round(bystander.longestPauseMs);
     bystander.longestPauseMs = 0;
     if (disruption === 'none') assert.deepEqual(failures, []);
     assert.ok(pauseMs <= PAUSE_LIMITS_MS[disruption], `no write succeeded for ${pauseMs} ms`);

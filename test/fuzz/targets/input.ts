@@ -50,7 +50,8 @@ export function partOf(bytes: Uint8Array | string): Uint8Array {
 
 /** Fails when the two differ; both are shown. */
 export function expectSame(what: string, actual: unknown, expected: unknown): void {
-  const [a, b] = [shown(actual), shown(expected)];
+  const a = shown(actual);
+  const b = shown(expected);
   if (a !== b) throw new Error(`${what}: ${clipped(a)} instead of ${clipped(b)}`);
 }
 

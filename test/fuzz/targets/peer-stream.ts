@@ -82,7 +82,9 @@ function checkWritten(
 /** Appends that either continue from the previous one or start at a new index. */
 function appends(parts: Parts): Message[] {
   const messages: Message[] = [];
-  let [term, logTerm, index] = [1, 1, 0];
+  let term = 1;
+  let logTerm = 1;
+  let index = 0;
   while (!parts.isEmpty && messages.length < 20) {
     const choice = parts.byte();
     if (choice % 4 === 0) index = parts.byte();

@@ -82,7 +82,9 @@ describe.for(available(DIRECTORY, S3, AZURE, GCS))('$name', (store) => {
   });
 
   test('a listing starts after any name, in order, without the objects of other prefixes', async () => {
-    const [own, nested, sibling] = [await open('list'), await open('list/m'), await open('list-2')];
+    const own = await open('list');
+    const nested = await open('list/m');
+    const sibling = await open('list-2');
     const names = ['1.json', '1.json.accepted', 'log-1', 'log-2', 'm-1', 'm0', 'pause-1', 'z'];
     for (const name of names.toReversed())
       await Promise.all([own, nested, sibling].map((each) => each.put(name, Buffer.from(name))));

@@ -24,7 +24,9 @@ test('a member that rejects new keys for lack of memory', async () => {
 
 test('with TLS, members that fail to start or wait for their peers', async () => {
   const cluster = await started({ members: 3, tls: true });
-  const [first, second, third] = [cluster.member(0), cluster.member(1), cluster.member(2)];
+  const first = cluster.member(0);
+  const second = cluster.member(1);
+  const third = cluster.member(2);
   await third.stop();
   third.start([`--auth-token=jwt,pub-key=${third.dataDir}/missing.pem,sign-method=RS256`]);
   await third.ended();

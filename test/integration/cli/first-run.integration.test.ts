@@ -37,7 +37,8 @@ function checkOut(dependencies: Record<string, string>): void {
   };
   const all = { ...dependencies, ...root.devDependencies, ...node.optionalDependencies };
   for (const [name, version] of Object.entries(all)) {
-    const [archive, bin] = [`${name}-${version}.tgz`, { [name]: 'run' }];
+    const archive = `${name}-${version}.tgz`;
+    const bin = { [name]: 'run' };
     write('package/package.json', { name, version, bin });
     write('package/run', `#!/bin/sh\necho ${name} ${version}\n`);
     execFileSync('tar', ['-czf', archive, 'package'], { cwd: clone });
@@ -51,7 +52,8 @@ function checkOut(dependencies: Record<string, string>): void {
 
 beforeEach(async () => {
   clone = fs.mkdtempSync(join(tmpdir(), 'binnacle first run-'));
-  [state, requests] = ['online', 0];
+  state = 'online';
+  requests = 0;
   const server = createServer(({ url = '' }, response) => {
     requests++;
     if (state === 'offline') response.destroy();

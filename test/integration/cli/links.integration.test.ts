@@ -26,7 +26,8 @@ test.each([
 test('etcdctl has the commands that moved to etcdutl after 3.5', async () => {
   const cluster = await startCluster();
   onTestFinished(() => cluster.stop());
-  const [file, dataDir] = [join(directory, 'saved.db'), join(directory, 'restored')];
+  const file = join(directory, 'saved.db');
+  const dataDir = join(directory, 'restored');
   const endpoints = `--endpoints=${cluster.endpoints.join()}`;
   await run('etcdctl', endpoints, 'snapshot', 'save', file);
   const { stdout } = await run('etcdctl', '--write-out=table', 'snapshot', 'status', file);

@@ -18,7 +18,9 @@ interface Held {
   release(options: CallOptions): Promise<void>;
 }
 
-const [SESSIONS, TASKS, ROUNDS] = [3, 4, 4];
+const SESSIONS = 3;
+const TASKS = 4;
+const ROUNDS = 4;
 const FAULT = fc.record({
   direction: fc.constantFrom('up', 'down'),
   afterBytes: fc.integer({ min: 1, max: 1500 }),

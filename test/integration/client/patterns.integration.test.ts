@@ -66,7 +66,8 @@ describe.each([
 
   test('a lost lock or leadership is noticed, fenced, and can be taken again', async () => {
     await using session = await client.session();
-    const [mutex, election] = [new Mutex(session, 'lock'), new Election(session, 'election')];
+    const mutex = new Mutex(session, 'lock');
+    const election = new Election(session, 'election');
     const lost = await mutex.lock();
     await expect(mutex.lock({ timeoutMs: 400 })).rejects.toThrow('the same session holds');
     await Promise.all([mutex.lock(), client.delete(lost.key)]);
@@ -93,12 +94,11 @@ describe.each([
   test('while members are killed, transfers keep their sum, and a mirror equals the store at its revision', async () => {
     await client.put('bank/broken', '{');
     using mirror = await client.mirror('bank/', { schema: Amount });
-    const [states, replayed] = [new Map<number, Map<string, number>>(), new Map<string, unknown>()];
-    const [counts, random, done] = [
-      { applied: 0, unknown: 0, stale: 0 },
-      randomFrom(1),
-      new AbortController(),
-    ];
+    const states = new Map<number, Map<string, number>>();
+    const replayed = new Map<string, unknown>();
+    const counts = { applied: 0, unknown: 0, stale: 0 };
+    const random = randomFrom(1);
+    const done = new AbortController();
     mirror
       .on('stale', () => counts.stale++)
       .on('change', (changes) => {

@@ -33,7 +33,8 @@ test('a member of a two-member cluster is ready only once both are running', asy
     );
   const name = join(directory, 'notify');
   using socket = new NotifySocket(name);
-  const [service, other] = [memberOf(0, { NOTIFY_SOCKET: name }), memberOf(1, {})];
+  const service = memberOf(0, { NOTIFY_SOCKET: name });
+  const other = memberOf(1, {});
   try {
     service.start();
     await eventually('the port for peers', async () => (await fetch(`${peer(0)}/version`)).ok);

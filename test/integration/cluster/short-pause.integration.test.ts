@@ -17,7 +17,8 @@ beforeAll(async () => {
 afterAll(() => cluster.stop());
 
 test('a member keeps its clients while the others are paused', async () => {
-  const [member, others] = [cluster.member(0), cluster.members.slice(1)];
+  const member = cluster.member(0);
+  const others = cluster.members.slice(1);
   const redirections = () => readFileSync(member.logFile, 'utf8').split('sending clients').length;
   using client = new Client({ endpoints: [member.clientUrl], timeoutMs: 60_000 });
   const before = redirections();

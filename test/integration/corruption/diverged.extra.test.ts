@@ -39,7 +39,9 @@ test.for([
   const flags = how === 'appends' ? [] : SHORT_LOG;
   await using mixed = await MixedCluster.start(['binnacle', other, other], flags);
   const { cluster } = mixed;
-  const [holder, absent, victim] = [cluster.member(0), cluster.member(1), cluster.member(2)];
+  const holder = cluster.member(0);
+  const absent = cluster.member(1);
+  const victim = cluster.member(2);
   await Promise.all(cluster.members.map((member) => member.kill()));
   // The copy is from before an election, so the new history can use the same term.
   await cp(victim.dataDir, `${victim.dataDir}-old`, { recursive: true });
@@ -76,7 +78,9 @@ test.for([
 test('a member whose log has lost its end waits for the other holder of its writes', async () => {
   await using mixed = await MixedCluster.start(['binnacle', 'binnacle', 'binnacle']);
   const { cluster } = mixed;
-  const [holder, absent, victim] = [cluster.member(0), cluster.member(1), cluster.member(2)];
+  const holder = cluster.member(0);
+  const absent = cluster.member(1);
+  const victim = cluster.member(2);
   await absent.stop();
   await put(holder, 'balance', 'ACKNOWLEDGED');
   await commitDatabase(victim);

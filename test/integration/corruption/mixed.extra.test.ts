@@ -12,7 +12,9 @@ test('a damaged leader lets etcd send the snapshot, and is replaced', TIMEOUT, a
   skip(ETCD['3.7'] === undefined, NOT_BUILT);
   await using mixed = await MixedCluster.start(['drop-in', '3.7', '3.7'], FREQUENT_SNAPSHOTS);
   const { cluster } = mixed;
-  const [damaged, intact, lagging] = [cluster.member(0), cluster.member(1), cluster.member(2)];
+  const damaged = cluster.member(0);
+  const intact = cluster.member(1);
+  const lagging = cluster.member(2);
   const client = mixed.client();
   onTestFinished(() => client.close());
   const valueAt = async ({ clientUrl: endpoint }: TestMember) =>

@@ -57,11 +57,9 @@ export class Installation {
     const [clientUrl = '', peerUrl = '', probeUrl = ''] = ports.map(
       (port) => `http://127.0.0.1:${port}`,
     );
-    const [name, dataDir, logFile] = [
-      'binnacle-0',
-      join(this.directory, 'data'),
-      join(this.directory, 'log'),
-    ];
+    const name = 'binnacle-0';
+    const dataDir = join(this.directory, 'data');
+    const logFile = join(this.directory, 'log');
     this.address = new URL(clientUrl).host;
     this.probeUrl = probeUrl;
     this.member = new TestMember({ name, dataDir, logFile, clientUrl, peerUrl }, [

@@ -13,7 +13,8 @@ const SHOP = testClient({ name: 'shop', permissions: [{ prefix: '/a/', access: '
 async function declareLater(cluster: Installation, mode: 'mutual' | 'server') {
   await cluster.deploy({ mode }, []);
   await cluster.runTlsJob();
-  const [backup, revertVolume] = [await cluster.backUp(), await cluster.copyVolume()];
+  const backup = await cluster.backUp();
+  const revertVolume = await cluster.copyVolume();
   await cluster.deploy({}, [SHOP]);
   await cluster.reconcile();
   return { backup, revertVolume, held: cluster.credentialsOf('shop') };

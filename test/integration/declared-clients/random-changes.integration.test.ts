@@ -134,7 +134,8 @@ class Scenario {
 
   /** @returns the changes */
   async run(writesLeft = Infinity): Promise<string[]> {
-    const [before, after] = [await accessIn(this.root), this.declared];
+    const before = await accessIn(this.root);
+    const after = this.declared;
     const check = async (): Promise<void> => {
       for (const [user, rights] of await accessIn(this.root)) {
         const isWithin = (limit: string[] = []) => rights.every((right) => limit.includes(right));

@@ -18,7 +18,8 @@ const untilLogged = (nodes: readonly TestNode[], text: string): Promise<TestNode
 
 /** Also gives the nodes the bucket's credentials. */
 async function generateManifest(nodes: readonly TestNode[], directory: string, port: number) {
-  const [keyFile, file] = [join(directory, 'key'), join(directory, 'backup.yaml')];
+  const keyFile = join(directory, 'key');
+  const file = join(directory, 'backup.yaml');
   writeFileSync(keyFile, randomBytes(32).toString('hex'));
   const destination = {
     kind: 's3',

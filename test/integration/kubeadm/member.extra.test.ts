@@ -53,7 +53,8 @@ test('commands need no flags, and a data directory that is a mount point is rest
   skip,
 }) => {
   const root = mkdtempSync(join(tmpdir(), 'binnacle-node-'));
-  const [dataDir, backups] = [join(root, 'etcd'), join(root, 'backups')];
+  const dataDir = join(root, 'etcd');
+  const backups = join(root, 'backups');
   onTestFinished(() => rmSync(root, { recursive: true }));
   mkdirSync(dataDir);
   const problem = mountSmallDisk(dataDir, 1024 * MIB);

@@ -25,7 +25,8 @@ export async function protectedNodes(members: number, continuous: boolean) {
   }
   await client.auth.enable();
   await client.put('key', 'value');
-  const [path, file] = [join(cluster.directory, 'backups'), join(cluster.directory, 'backup.yaml')];
+  const path = join(cluster.directory, 'backups');
+  const file = join(cluster.directory, 'backup.yaml');
   const destination = { kind: 'directory', path };
   const backup = { enabled: true, continuous, schedule: '@yearly', destination };
   writeFileSync(file, JSON.stringify({ name: 'prod', backup }));

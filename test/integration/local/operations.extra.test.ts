@@ -38,7 +38,8 @@ test('two CA rotations, a reissue and a new member fail no write', async () => {
     // Like a Go program that has read ca.crt once.
     () => etcdctlPut(project, { ...project.filesOf(), caFile: project.path('old/ca.crt') }),
   ];
-  const [failures, done] = [new Array<unknown>(), new AbortController()];
+  const failures = new Array<unknown>();
+  const done = new AbortController();
   const load = writers.map(async (write) => {
     let count = 0;
     for (; !done.signal.aborted; count++)

@@ -11,7 +11,8 @@ const original = new TestStatefulSet('127.0.86');
 const copy = new TestStatefulSet('127.0.87', [], 'staging');
 const clientOf = (set: TestStatefulSet) =>
   new Client({ endpoints: set.members(2).map((pod) => pod.clientUrl) });
-const [ofOriginal, ofCopy] = [clientOf(original), clientOf(copy)];
+const ofOriginal = clientOf(original);
+const ofCopy = clientOf(copy);
 
 afterAll(async () => {
   ofOriginal.close();

@@ -172,7 +172,9 @@ test('a bootstrapping member that died between the ConfigMap and its first file 
 });
 
 test('a learner whose cluster loses its quorum joins the recovered member', async () => {
-  const [survivor, lost, learner] = [set.pod(0), set.pod(1), set.pod(2)];
+  const survivor = set.pod(0);
+  const lost = set.pod(1);
+  const learner = set.pod(2);
   await learner.stop('SIGKILL');
   learner.wipe();
   await remove(await idOf(learner.name));

@@ -63,7 +63,8 @@ test('there is nothing to recover while there is a quorum', async () => {
 });
 
 test('a late recovery request loses nothing when its survivor restarts', async () => {
-  const [before, members] = [set.record, await ids()];
+  const before = set.record;
+  const members = await ids();
   const { clusterId: id, generation: from } = before ?? {};
   const order = { kind: 'recover', survivor: 'store-2', from, clusterId: id, generation: 2 };
   set.putRecord({ ...before, order });
@@ -78,7 +79,8 @@ test('a late recovery request loses nothing when its survivor restarts', async (
 });
 
 test('members that were only unreachable cancel a recovery and keep all their data', async () => {
-  const [before, members] = [set.record, await ids()];
+  const before = set.record;
+  const members = await ids();
   const silent = [set.pod(0), set.pod(1)];
   for (const pod of silent) pod.signal('SIGSTOP');
   const outcome = await eventually('a recovery that can be ordered', async () => {

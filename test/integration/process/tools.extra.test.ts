@@ -66,7 +66,8 @@ describe.skipIf(!canCompare)('etcdctl (needs Linux and etcd)', () => {
   let member: Member;
   let variables: Record<string, string>;
   beforeAll(async () => {
-    [etcd, binnacle] = [new Installation('etcd'), new Installation('binnacle')];
+    etcd = new Installation('etcd');
+    binnacle = new Installation('binnacle');
     member = await etcd.member();
     variables = {
       PORT: String(member.port),

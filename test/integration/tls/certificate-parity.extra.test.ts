@@ -26,7 +26,9 @@ else console.warn(`skipped: etcd or etcdctl is not there (test/conformance/build
 const ciphers = 'DEFAULT:@SECLEVEL=0';
 const ROWS_PER_BATCH = 15;
 const directory = mkdtempSync(join(tmpdir(), 'certificate-parity-'));
-const [CA, CERT, KEY] = [join(directory, 'ca'), join(directory, 'cert'), join(directory, 'key')];
+const CA = join(directory, 'ca');
+const CERT = join(directory, 'cert');
+const KEY = join(directory, 'key');
 const cleanups: (() => unknown)[] = [];
 let table: Table;
 
@@ -47,7 +49,8 @@ function start(command: string, args: readonly string[]): void {
 
 async function startMember(server: string, flags: readonly string[], peerUrls: string[] = []) {
   const [clientPort = 0, peerPort = 0] = await freePorts(2);
-  const [client, peer] = [`https://127.0.0.1:${clientPort}`, `https://127.0.0.1:${peerPort}`];
+  const client = `https://127.0.0.1:${clientPort}`;
+  const peer = `https://127.0.0.1:${peerPort}`;
   const members = [peer, ...peerUrls].map((url, index) => `m${index}=${url}`);
   const dataDir = mkdtempSync(join(directory, 'data'));
   const member = { name: 'm0', dataDir, clientUrl: client, peerUrl: peer };
@@ -77,7 +80,8 @@ function responds(port: number, { cert, key }: Pick<Row, 'cert' | 'key'>): Promi
 /** A server with the row's certificate. A client that accepts it sends a request; one that does not keeps reconnecting. */
 async function serve({ cert, key, host }: Row, isExpected: boolean) {
   const sockets = new Set<Socket>();
-  let [isAccepted, closed] = [false, 0];
+  let isAccepted = false;
+  let closed = 0;
   // On a busy machine a dial may time out, so a certificate that should be accepted gets any number of attempts.
   const isDecided = (): boolean => isAccepted || (!isExpected && closed >= 2);
   const secure = createTlsServer({ cert, key, ciphers, ALPNProtocols: ['http/1.1', 'h2'] });

@@ -13,8 +13,10 @@ const MUTUAL = { accept: 'mutual', advertise: 'https' } as const;
 const UPGRADE = `GET /v3/watch HTTP/1.1\r\nHost: localhost\r\nConnection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\nSec-WebSocket-Key: ${btoa('0123456789abcdef')}\r\n\r\n`;
 
 test('a client with new files sees no failure, and the others are named and then disconnected', async () => {
-  const [old, next] = [await Authority.create('old'), await Authority.create('next')];
-  const [oldPair, nextPair] = [await old.issueServer(PEER_NAME), await next.issueServer(PEER_NAME)];
+  const old = await Authority.create('old');
+  const next = await Authority.create('next');
+  const oldPair = await old.issueServer(PEER_NAME);
+  const nextPair = await next.issueServer(PEER_NAME);
   const both = old.pem + next.pem;
   const sides = (pair: PemPair, trust: string) => ({
     server: { pair, trust },

@@ -42,12 +42,14 @@ describe('links', () => {
           bundle: entry('ca.crt'),
         };
       };
-      const [firstServer, earlier] = [side('server'), [side('client')]];
+      const firstServer = side('server');
+      const earlier = [side('client')];
       await site.configure({ caGeneration: 2 });
       earlier.push(side('client'));
       await site.configure({ caGeneration: 3 });
       await site.configure({ certificateGeneration: 2 });
-      const [server, client] = [side('server'), side('client')];
+      const server = side('server');
+      const client = side('client');
       for (const { bundle } of [...earlier, client])
         expect(await handshake(server, { ...client, bundle }, 'localhost')).toBeUndefined();
       for (const old of earlier) expect(await handshake(server, old, 'localhost')).toBeDefined();
@@ -145,7 +147,8 @@ describe("a company's PKI", () => {
 
   test('the trust bundle does not add the root above a dedicated CA for peers', async () => {
     const site = await install(ISSUER_SETTINGS.provided);
-    const [root, ca] = [site.entry('company', 'ca.crt'), site.entry('company', 'tls.crt')];
+    const root = site.entry('company', 'ca.crt');
+    const ca = site.entry('company', 'tls.crt');
     site.api.put(CONFIG_MAPS, { metadata: { name: 'cas' }, data: { pem: root } });
     site.change('my-peer', { 'ca.crt': ca });
     await site.configure({ trustBundle: { kind: 'ConfigMap', name: 'cas', key: 'pem' } });
@@ -174,6 +177,7 @@ test.each([
   site.nowMs += days * DAY_MS;
   await site.outside.renew();
   expect((await site.settle()).reason).toBe('UpToDate');
-  const [chain, cas] = [site.file('peer', 'tls.crt'), site.file('peer', 'ca.crt')];
+  const chain = site.file('peer', 'tls.crt');
+  const cas = site.file('peer', 'ca.crt');
   expect(hasValidChain(chain, cas, 'client', site.nowMs)).toBe(true);
 });

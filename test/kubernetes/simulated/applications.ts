@@ -112,7 +112,8 @@ export class Applications extends Planner {
 
   private connect(kind: Kind): void {
     this.running.get(kind)?.socket.destroy();
-    const [files, socket] = [this.filesOf(kind), new Socket()];
+    const files = this.filesOf(kind);
+    const socket = new Socket();
     this.running.set(kind, { ...files, socket });
     const leaf = files.chain.reduceRight((value, { raw }) =>
       Object.defineProperty(new X509Certificate(raw), 'issuerCertificate', { value }),
@@ -126,7 +127,8 @@ export class Applications extends Planner {
   }
 
   private load(): void {
-    const [server, trusted] = [this.file('server', 'tls.crt'), this.file('server', 'ca.crt')];
+    const server = this.file('server', 'tls.crt');
+    const trusted = this.file('server', 'ca.crt');
     if (trusted !== this.trusted) this.connections.trust((this.trusted = trusted));
     this.clients.announce(this.policy ?? {});
     this.clients.askIfDue();

@@ -23,7 +23,8 @@ test.each([
   ['provided', {}],
 ] as const)('%s %j', { timeout: 900_000 }, async (issuer, more) => {
   const tls = { ...ISSUER_SETTINGS[issuer], ...more, oldCaIdleMinutes: 60, caLifetimeDays: 1800 };
-  const [site, random] = [new Applications(testKit(tls, 1)), randomFrom(SEED)];
+  const site = new Applications(testKit(tls, 1));
+  const random = randomFrom(SEED);
   site.outside.intermediateDays = INTERMEDIATE_DAYS;
   await site.install();
   const isOutside = issuer === 'own Issuer' || issuer === 'provided';
@@ -41,7 +42,8 @@ test.each([
     }
   };
   const nextRotationMs = () => site.nowMs + (1.5 + 4 * random()) * YEAR_MS;
-  let [renewedMs, rotationMs] = [site.nowMs, nextRotationMs()];
+  let renewedMs = site.nowMs;
+  let rotationMs = nextRotationMs();
   for (const lastMs = site.nowMs + YEARS * YEAR_MS; site.nowMs < lastMs;) {
     site.nowMs += Math.floor((15 + 13 * random()) * DAY_MS);
     if (site.nowMs > rotationMs) {

@@ -49,7 +49,9 @@ export const diverged: Scenario = {
   blocks: { 'diverged-member': ['find-the-lost-writes', 'find-the-lost-writes/2'] },
   async run(reader) {
     const cluster = await startMembers(reader, { members: 3 });
-    const [absent, holder, victim] = [cluster.member(0), cluster.member(1), cluster.member(2)];
+    const absent = cluster.member(0);
+    const holder = cluster.member(1);
+    const victim = cluster.member(2);
     await Promise.all(cluster.members.map((member) => member.kill()));
     cpSync(victim.dataDir, `${victim.dataDir}-old`, { recursive: true });
     for (const member of [holder, victim]) member.start();

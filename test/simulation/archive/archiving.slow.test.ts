@@ -297,7 +297,8 @@ story('two archivers that start together end up in one timeline', async () => {
 
 story('a run of the archive profile passes and is reproducible', async () => {
   const scenario = { ...scenarioOf(1, 'archive'), faultMs: 8_000 };
-  const [first, second] = [await runScenario(scenario), await runScenario(scenario)];
+  const first = await runScenario(scenario);
+  const second = await runScenario(scenario);
   expect(first.violations).toEqual([]);
   expect(second.traceHash).toBe(first.traceHash);
 });

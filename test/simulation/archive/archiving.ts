@@ -101,7 +101,8 @@ export class SimArchiving {
 
   private observeClients(): void {
     const { checks } = this.options;
-    const [called, returned] = [checks.called.bind(checks), checks.returned.bind(checks)];
+    const called = checks.called.bind(checks);
+    const returned = checks.returned.bind(checks);
     checks.called = (record) => {
       this.check.called(record);
       called(record);

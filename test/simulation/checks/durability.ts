@@ -113,7 +113,8 @@ function firstDifference(
   expected: readonly KeyValue[],
 ): string | undefined {
   for (let i = 0; i < Math.max(found.length, expected.length); i++) {
-    const [seen, due] = [textOfKeyValue(found[i]), textOfKeyValue(expected[i])];
+    const seen = textOfKeyValue(found[i]);
+    const due = textOfKeyValue(expected[i]);
     if (seen === due) continue;
     const key = latin1FromBytes((expected[i] ?? found[i])!.key);
     return `at ${JSON.stringify(key)} it holds ${seen}, due is ${due}`;

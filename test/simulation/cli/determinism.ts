@@ -44,7 +44,8 @@ export function firstDifference(
   right: readonly TraceEvent[],
 ): string | undefined {
   for (let i = 0; i < Math.max(left.length, right.length); i++) {
-    const [a, b] = [eventText(left[i]), eventText(right[i])];
+    const a = eventText(left[i]);
+    const b = eventText(right[i]);
     if (a !== b) return `first at event ${i}:\n    ${a}\n    ${b}`;
   }
   return undefined;

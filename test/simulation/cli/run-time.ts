@@ -7,7 +7,8 @@ import { readdirSync, readFileSync } from 'node:fs';
  * statistics, it measures wall-clock time.
  */
 export function startRunTime(pid: number | undefined): () => number {
-  const [startMs, before] = [performance.now(), schedulerTimes(pid)];
+  const startMs = performance.now();
+  const before = schedulerTimes(pid);
   return () => {
     const { runningMs, waitingMs } = schedulerTimes(pid);
     const elapsedMs = performance.now() - startMs;

@@ -5,7 +5,8 @@ import { LeaseGrantRequest } from '../../../node/src/wire/gen/rpc.ts';
 import { memberOn, Story } from '../testing/story.ts';
 import type { Host } from './host.ts';
 
-const [REVOKED, OTHER] = [1n, 2n];
+const REVOKED = 1n;
+const OTHER = 2n;
 
 async function withLeases() {
   const story = new Story({ members: 3 });

@@ -24,7 +24,8 @@ function reactionsOf(hosts: readonly Host[]): Set<string> {
   const reactions = new Set<string>();
   for (const host of hosts) {
     const member = memberOn(host);
-    const [router, transport] = [host.process!.router!, host.process!.transport!];
+    const router = host.process!.router!;
+    const transport = host.process!.transport!;
     const { leader, progress } = member;
     const sent = new Set<string>();
     const transmit = transport.transmit.bind(transport);

@@ -223,7 +223,8 @@ export class SimProcess implements Endpoint {
     });
     const endpoints = peerEndpoints(member, this.parts.version);
     const router = newRouter({ member, calls, endpoints, direct: this.transport });
-    const [send, sendSnapshot] = [router.send.bind(router), router.sendSnapshot.bind(router)];
+    const send = router.send.bind(router);
+    const sendSnapshot = router.sendSnapshot.bind(router);
     router.send = (messages) => {
       for (const message of messages) if (!isPacket(message)) sent(message);
       send(messages);

@@ -97,7 +97,8 @@ test('server streams wait, because no client repeats them', async () => {
     call(hosts[1], rpc.KVService.rangeStream, rpc.RangeRequest.create({ key: KEY }), GO);
   const observe = () => call(hosts[1], ElectionService.observe, { name: KEY }, GO);
   cut(ISOLATE[1]);
-  const [early, observer] = [range(), observe()];
+  const early = range();
+  const observer = observe();
   await story.forMs(2_000);
   const ranges = Promise.all([early, range()]);
   expect(await within(500, Promise.race([ranges, observer, observe()]))).toBe('waiting');

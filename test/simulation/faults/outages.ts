@@ -123,7 +123,8 @@ export function outageScenario(seed: number, how: string, members = 3): Scenario
 
 export const outage: FaultMaker = (fault, nemesis) => {
   const { cluster, random, scheduler } = nemesis.parts;
-  const [leader, victim] = [cluster.leader(), nemesis.target(fault)];
+  const leader = cluster.leader();
+  const victim = nemesis.target(fault);
   if (!leader || !victim || nemesis.disturbances > 0 || !nemesis.allServe()) return undefined;
   if (victim.staysLearner) return undefined;
   const { how = random.pick(OUTAGE_NAMES) } = fault;

@@ -95,7 +95,8 @@ export class Ledger implements MemberObserver {
     if (voter === undefined || host === undefined || candidate?.replica.status.term !== term)
       return;
     const isShorter = candidate.replica.log.lastIndex < voter.state.consistentIndex.index;
-    const [own, other] = [historyOf(voter), historyOf(candidate)];
+    const own = historyOf(voter);
+    const other = historyOf(candidate);
     const isOther = own.some((key, at) => at < other.length && other[at] !== key);
     if (isShorter || (isOther && !this.deps.isLikeEtcd(host)))
       this.deps.violated('votedAgainstDisk', `${name} voted for ${host.name} in term ${term}`);

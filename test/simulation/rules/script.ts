@@ -18,7 +18,11 @@ import { peerUrlOf } from '../cluster/directory.ts';
 export const TOKEN = 'rules';
 export const NAMES = ['self', 'a', 'b', 'c', 'd'];
 export const idOf = (name: string): MemberId => memberIdOf([peerUrlOf(name)], TOKEN);
-export const [SELF, A, B, C, D] = [idOf('self'), idOf('a'), idOf('b'), idOf('c'), idOf('d')];
+export const SELF = idOf('self');
+export const A = idOf('a');
+export const B = idOf('b');
+export const C = idOf('c');
+export const D = idOf('d');
 export const TRANSFER = utf8FromText('CampaignTransfer');
 
 export type Kind = keyof typeof MessageType;

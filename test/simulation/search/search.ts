@@ -91,7 +91,8 @@ class Search {
     if (first !== undefined) {
       this.take({ members, queue: rest, delayed, left }, first);
       const more = [...delayed, first].sort((one, other) => one.number - other.number);
-      const [afterDelay, afterRepeat] = [spend('delay'), spend('repeat')];
+      const afterDelay = spend('delay');
+      const afterRepeat = spend('repeat');
       if (afterDelay) this.visit({ members, queue: rest, delayed: more, left: afterDelay });
       if (afterRepeat && first.event.kind === 'receive')
         this.take({ members, queue: rest, delayed: more, left: afterRepeat }, first);
@@ -121,7 +122,8 @@ class Search {
     const { state, caused } = this.graph.outcome(members[step.at]!, step);
     if (step.event.kind === 'crash') {
       const survives = ({ at, event }: Step): boolean => at !== step.at || event.kind === 'receive';
-      [queue, delayed] = [queue.filter(survives), delayed.filter(survives)];
+      queue = queue.filter(survives);
+      delayed = delayed.filter(survives);
     }
     return { members: members.with(step.at, state), queue: queue.concat(caused), delayed, left };
   }

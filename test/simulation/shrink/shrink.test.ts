@@ -112,7 +112,8 @@ describe('shrink', () => {
   test('gives the same result for any number of parallel runs', async () => {
     const fails = ({ faults, clients }: Scenario): boolean =>
       faults.some(({ atMs }) => atMs % 7 === 3) || (clients.watch > 0 && faults.length % 3 === 1);
-    const [alone, together] = [await shrinkWhere(fails, 1), await shrinkWhere(fails, 4)];
+    const alone = await shrinkWhere(fails, 1);
+    const together = await shrinkWhere(fails, 4);
     expect(together.scenario).toEqual(alone.scenario);
   });
 

@@ -24,7 +24,8 @@ function checkedResponse(sizes: number[], count: number, memory?: MemoryPool) {
 
 test('values of any size span pooled buffers, which are returned after sending', () => {
   const memory = new MemoryPool(new FakeClock(), PIECE_BYTES);
-  const [take, release] = [vi.spyOn(memory, 'take'), vi.spyOn(memory, 'release')];
+  const take = vi.spyOn(memory, 'take');
+  const release = vi.spyOn(memory, 'release');
   const sizes = [0, 1, 500, 16_000, 20_000, 94_900, 5, 1, 0, 70_000, 300_000, 130_000, 131_000, 7];
   const message = checkedResponse(sizes, 14, memory);
   expect(release).not.toHaveBeenCalled();

@@ -261,7 +261,8 @@ function sorted(kvs: KeyValue[], { sortOrder, sortTarget }: RangeRequest): KeyVa
   const field = FIELD_OF.get(sortTarget)!;
   const sign = sortOrder === SortOrder.DESCEND ? -1 : 1;
   return kvs.toSorted((a, b) => {
-    const [x, y] = [field(a), field(b)];
+    const x = field(a);
+    const y = field(b);
     return x === y ? 0 : x < y ? -sign : sign;
   });
 }

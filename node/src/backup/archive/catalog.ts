@@ -60,7 +60,8 @@ export async function loadArchive(
   const ids = new Set(await timelinesWithSegments(listing));
   const pauses: Pause[] = [];
   for await (const { name } of objectsBetween(listing, 'pause-', 'timeline.')) {
-    const [id, pause] = [timelineOfRecord(name), parsePauseObject(name)];
+    const id = timelineOfRecord(name);
+    const pause = parsePauseObject(name);
     if (id !== undefined) ids.add(id);
     if (pause !== undefined) pauses.push(pause);
   }
@@ -131,7 +132,8 @@ export class TimelineLoader {
     const unlisted: Span[] = [];
     let listed: readonly Segment[] = [];
     for (let i = Math.max(bases.length - 1, 0); i >= 0; i--) {
-      const [base, next] = [bases[i], bases[i + 1]];
+      const base = bases[i];
+      const next = bases[i + 1];
       const fromIndex = (base ?? linked.at(-1))?.archive.start.index ?? 0;
       const span = { fromIndex, toIndex: next?.archive.end.index ?? Infinity };
       // The listing of the next part of the log started early enough to include this part.

@@ -70,7 +70,8 @@ function addTimeline(spans: Coverage[], timeline: Timeline): void {
 
 function withoutPauses({ timeline, from, to, firstRevision }: RecoverableRange): Coverage[] {
   const spans: Coverage[] = [];
-  let [fromMs, fromRevision] = [from.timeMs, firstRevision];
+  let fromMs = from.timeMs;
+  let fromRevision = firstRevision;
   const addUntil = (toMs: number, revision: number): void => {
     const toRevision = Math.max(revision, fromRevision);
     spans.push({
@@ -84,7 +85,8 @@ function withoutPauses({ timeline, from, to, firstRevision }: RecoverableRange):
   for (const pause of pauses.sort((a, b) => a.index - b.index)) {
     addUntil(pause.fromMs, pause.fromRevision);
     spans.push({ ...spanOf(timeline, pause.fromMs, pause.toMs), state: 'gap', reason: PAUSED });
-    [fromMs, fromRevision] = [pause.toMs, Math.max(pause.toRevision, fromRevision)];
+    fromMs = pause.toMs;
+    fromRevision = Math.max(pause.toRevision, fromRevision);
   }
   addUntil(to.timeMs, to.revision);
   return spans;

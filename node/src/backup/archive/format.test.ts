@@ -156,7 +156,8 @@ describe('the latest timeline', () => {
     const destination = new MemoryDestination();
     for (const [i, [reason, revision]] of history.entries()) {
       const log = new TestLog(0, revision);
-      const [start, end] = [log.timestamp(i * 1e6), log.timestamp(i * 1e6 + 1000)];
+      const start = log.timestamp(i * 1e6);
+      const end = log.timestamp(i * 1e6 + 1000);
       const id = `000${i + 1}-00000000`;
       const writer = await TestTimeline.create(destination, {
         id,

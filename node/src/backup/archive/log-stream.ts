@@ -116,7 +116,8 @@ export class LogStream {
 
   private pausesIn(entries: readonly Entry[]): Pause[] {
     return new Intervals().add(entries).flatMap(({ point, next, wasOff, isUntimed }) => {
-      const [fromMs, toMs] = [point.timeMs, next.timeMs];
+      const fromMs = point.timeMs;
+      const toMs = next.timeMs;
       const isPause = isUntimed && toMs - fromMs > (wasOff ? 0 : LONGEST_ELECTION_MS);
       const revisions = { fromRevision: point.revision, toRevision: next.revision };
       return isPause

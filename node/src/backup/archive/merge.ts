@@ -31,7 +31,8 @@ export function nextGroup(segments: readonly Segment[], count: number): Segment[
  * @throws BackupError
  */
 export async function merge(context: ArchiveContext, group: readonly Segment[]): Promise<void> {
-  const [first, last] = [group[0], group.at(-1)];
+  const first = group[0];
+  const last = group.at(-1);
   if (first === undefined || last === undefined) return;
   const key = await context.key();
   const blocks: Uint8Array[] = [];
@@ -72,7 +73,8 @@ export async function* replacedObjects(
       if (!isBackupError(error) || error.code === 'Destination') throw error;
       continue;
     }
-    const [from, to] = [segmentPrefix(id, outer.first.index), segmentPrefix(id, outer.last.index)];
+    const from = segmentPrefix(id, outer.first.index);
+    const to = segmentPrefix(id, outer.last.index);
     for await (const { name } of objectsBetween(listing, from, to)) {
       const part = parseSegmentObject(segmentOfMarker(name) ?? name);
       if (part !== undefined && isPart(part)) yield name;

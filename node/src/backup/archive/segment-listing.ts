@@ -74,7 +74,8 @@ class Walk {
 
   async run(fromIndex: number, toIndex: number): Promise<void> {
     const { savesRequests = false, limit = Infinity } = this.query;
-    [this.reachedIndex, this.mergedIndex] = [0, 0];
+    this.reachedIndex = 0;
+    this.mergedIndex = 0;
     let after = segmentPrefix(this.timeline, fromIndex);
     let size = PAGE_OBJECTS;
     /** Where the last skips started. */
@@ -89,7 +90,8 @@ class Walk {
       if (skipped !== undefined && (hasHole || isShort)) {
         // A second archiver's segment can start inside a merged one and be the only one that continues the log.
         noSkipBefore = next ?? '~';
-        [after, skips] = [skipped, []];
+        after = skipped;
+        skips = [];
         continue;
       }
       if (next === undefined) return;
@@ -100,7 +102,8 @@ class Walk {
       const target = segmentPrefix(this.timeline, this.mergedIndex);
       after = next;
       if (target <= next || next <= noSkipBefore) continue;
-      [after, skips] = [target, [...skips.slice(-1), next]];
+      after = target;
+      skips = [...skips.slice(-1), next];
       if (!savesRequests) size = SHORT_PAGE_OBJECTS;
     }
   }
@@ -142,8 +145,10 @@ class Walk {
       if (defect !== undefined) continue;
       hasHole ||= first.index > this.reachedIndex;
       this.reachedIndex = Math.max(this.reachedIndex, last.index);
-      if (isMerged && last.index > this.mergedIndex)
-        [this.mergedIndex, this.parts] = [last.index, 0];
+      if (isMerged && last.index > this.mergedIndex) {
+        this.mergedIndex = last.index;
+        this.parts = 0;
+      }
     }
     return hasHole;
   }

@@ -65,7 +65,8 @@ async function readBatch(
 }
 
 function indexAfter(names: readonly string[], name: string): number {
-  let [low, high] = [0, names.length];
+  let low = 0;
+  let high = names.length;
   while (low < high) {
     const middle = (low + high) >>> 1;
     if (names[middle]! <= name) low = middle + 1;

@@ -100,7 +100,8 @@ test('an outage is waited out beyond the retries of the SDK', async () => {
 });
 
 test('an outage that lasts is reported, and a permanent error is not retried', async () => {
-  let [status, requests] = [524, 0];
+  let status = 524;
+  let requests = 0;
   const destination = await open((_, response) => {
     requests++;
     fail(response, status, 'Broken');

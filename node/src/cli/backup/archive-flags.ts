@@ -33,7 +33,8 @@ const NAMESPACE = /^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/;
 
 /** @throws UsageError */
 export function selectionOf(flags: Flags): KeySelection {
-  const [prefixes, namespaces] = [flags.all('prefix'), flags.all('kubernetes-namespace')];
+  const prefixes = flags.all('prefix');
+  const namespaces = flags.all('kubernetes-namespace');
   // An unset shell variable must not select every key.
   if (prefixes.includes('')) throw new UsageError('--prefix is empty: specify a prefix');
   const invalid = namespaces.find((name) => !NAMESPACE.test(name));

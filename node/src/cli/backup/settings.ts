@@ -157,7 +157,9 @@ export function hasEndpointOf(cluster: ClusterAccess, endpoints: readonly string
 /** @param prefix precedes the flag names `cacert`, `cert` and `key` */
 export function tlsPaths(flags: Flags, prefix = ''): ClusterTls['client'] {
   const path = (name: string): string => flags.text(prefix + name);
-  const [caFile, certFile, keyFile] = [path('cacert'), path('cert'), path('key')];
+  const caFile = path('cacert');
+  const certFile = path('cert');
+  const keyFile = path('key');
   if ((certFile === '') !== (keyFile === ''))
     throw new UsageError(`--${prefix}cert and --${prefix}key must be used together`);
   return { ...(caFile !== '' && { caFile }), ...(certFile !== '' && { certFile, keyFile }) };

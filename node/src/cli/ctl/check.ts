@@ -83,7 +83,8 @@ function command(name: string, experiment: Experiment, summary: string): Command
 }
 
 async function conduct(experiment: Experiment, flags: Flags): Promise<void> {
-  const [load, prefix] = [flags.text('load'), flags.text('prefix')];
+  const load = flags.text('load');
+  const prefix = flags.text('prefix');
   const size = SIZES.find(({ name, short }) => load === name || load === short);
   if (size === undefined)
     throw new UnsupportedError(`--load=${load} is not a known size; use s, m, l or xl`);

@@ -71,7 +71,8 @@ async function makeMirror(args: readonly string[], flags: Flags): Promise<void> 
 }
 
 function renaming(flags: Flags): Rename {
-  const [prefix, given] = [flags.text('prefix'), flags.text('dest-prefix')];
+  const prefix = flags.text('prefix');
+  const given = flags.text('dest-prefix');
   const isLeftOut = flags.bool('no-dest-prefix');
   if (isLeftOut && given !== '')
     throw new UsageError('use only one of --dest-prefix and --no-dest-prefix');
@@ -83,7 +84,8 @@ function renaming(flags: Flags): Rename {
 async function destinationOptions(flags: Flags, endpoint: string): Promise<ClientOptions> {
   const files = tlsFiles(['dest-cacert', 'dest-cert', 'dest-key'], flags);
   const tls = files ?? (flags.bool('dest-insecure-transport') ? undefined : {});
-  const [user, password] = [flags.text('dest-user'), flags.text('dest-password')];
+  const user = flags.text('dest-user');
+  const password = flags.text('dest-password');
   return {
     endpoints: [endpoint],
     ...limitsOf(flags),

@@ -80,7 +80,8 @@ const TARGETS = {
 } as const;
 
 export function getRequest(args: readonly Uint8Array[], flags: Flags): RangeRequest {
-  const [keysOnly, countOnly] = [flags.bool('keys-only'), flags.bool('count-only')];
+  const keysOnly = flags.bool('keys-only');
+  const countOnly = flags.bool('count-only');
   if (keysOnly && countOnly) throw new UsageError('use only one of --keys-only and --count-only');
   const range = { ...keyRangeOf('get', args, flags), ...sortOf(flags) };
   const [minCreateRevision, maxCreateRevision] = between(flags, 'min-create-rev', 'max-create-rev');
@@ -129,7 +130,8 @@ function chosen<Value>(flags: Flags, name: string, values: Readonly<Record<strin
 }
 
 function between(flags: Flags, least: string, most: string): [min: number, max: number] {
-  const [min, max] = [flags.number(least), flags.number(most)];
+  const min = flags.number(least);
+  const max = flags.number(most);
   if (max > 0 && min > max)
     throw new UnsupportedError(`--${least}=${min} is greater than --${most}=${max}`);
   return [min, max];

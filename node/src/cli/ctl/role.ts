@@ -91,7 +91,8 @@ function roleText(name: string, granted: readonly Permission[]): string {
     permissions
       .filter(({ permType }) => permType === type || permType === PermissionType.READWRITE)
       .map((one) => `\t${rangeText(one)}`);
-  const [read, write] = [to(PermissionType.READ), to(PermissionType.WRITE)];
+  const read = to(PermissionType.READ);
+  const write = to(PermissionType.WRITE);
   return [`Role ${name}`, 'KV Read:', ...read, 'KV Write:', ...write, ''].join('\n');
 }
 

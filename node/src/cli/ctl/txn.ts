@@ -80,7 +80,8 @@ const COMPARISON = new RegExp(`^(\\w+)\\((${QUOTED})\\)\\s*(=|!=|<|>)\\s*(${QUOT
 function parseCompare(line: string): Compare {
   const match = COMPARISON.exec(line);
   const [, target = '', quotedKey = '', relation = '', quotedValue = ''] = match ?? [];
-  const [key, value] = [unquoted(quotedKey), unquoted(quotedValue)];
+  const key = unquoted(quotedKey);
+  const value = unquoted(quotedValue);
   if (key === undefined || value === undefined)
     throw invalidLine(line, 'write a comparison as in mod("key") > "0", with both quotes');
   const is = relation as Relation; // guaranteed by the pattern

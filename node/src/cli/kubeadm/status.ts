@@ -39,7 +39,8 @@ async function printStatus(flags: Flags): Promise<void> {
   };
   const backupStatusFile = nodeDefaults(flags)['backup-status-file'] ?? '';
   const seen = await observe(cluster, { withHash: false, backupStatusFile });
-  const [members, backup] = [membersOf(seen), backupText(seen)];
+  const members = membersOf(seen);
+  const backup = backupText(seen);
   const archive = !seen.hasQuorum
     ? 'unknown, because there is no leader'
     : seen.archive

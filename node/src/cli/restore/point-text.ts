@@ -125,7 +125,8 @@ function namesText(then: readonly string[], now: readonly string[] = then): stri
     const excluded = new Set(others);
     return names.filter((name) => !excluded.has(name));
   };
-  const [recreated, deleted] = [without(then, now), without(now, then)];
+  const recreated = without(then, now);
+  const deleted = without(now, then);
   return [
     listText(then) || 'none',
     ...(recreated.length > 0 ? [`recreated: ${listText(recreated)}`] : []),

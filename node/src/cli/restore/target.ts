@@ -105,7 +105,8 @@ export async function targetOf(
   }
   const access = await accessOf(flags, kit);
   if (kind === 'prefix') {
-    const [selection, policy] = [selectionOf(flags), policyOf(flags)];
+    const selection = selectionOf(flags);
+    const policy = policyOf(flags);
     return {
       kind,
       access,

@@ -65,7 +65,8 @@ function textOf(plan: Plan & { now: Date }, flags: Flags): string {
   if (plan.kind === 'in-place') return planText(plan.plan, plan, plan.safety, undo);
   if (plan.kind === 'lost-cluster') return lostPlanText(plan);
   if (plan.kind === 'prefix') return prefixPlanText(plan, flags.bool('plan'));
-  const [directory, isOneOfSeveral] = [flags.text('data-dir'), flags.text('member') !== ''];
+  const directory = flags.text('data-dir');
+  const isOneOfSeveral = flags.text('member') !== '';
   return newClusterPlanText(plan, { directory, isOneOfSeveral, bump: plan.bump });
 }
 

@@ -31,8 +31,13 @@ export function squarified(sizes: readonly number[], bounds: Rectangle): Rectang
       );
       at += length;
     }
-    if (isUpright) [left, width] = [left + depth, width - depth];
-    else [top, height] = [top + depth, height - depth];
+    if (isUpright) {
+      left = left + depth;
+      width = width - depth;
+    } else {
+      top = top + depth;
+      height = height - depth;
+    }
     rest -= sum;
     i += row.length;
   }

@@ -137,7 +137,8 @@ export class Neighbor {
   }
 
   get inbound(): Reception {
-    const [stream, post] = [this.stream.cost(STREAM_COST), this.post.cost(POST_COST)];
+    const stream = this.stream.cost(STREAM_COST);
+    const post = this.post.cost(POST_COST);
     const cost = Math.min(stream, post) + (this.dropsLargePackets ? SMALL_ONLY_COST : 0);
     return {
       from: this.id,

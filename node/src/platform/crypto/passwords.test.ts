@@ -16,7 +16,8 @@ test('a password matches only its own hash', async () => {
 
 test('only a repeated, correct and unchanged password skips bcrypt', async () => {
   const hashOf = async (text: string) => Buffer.from(await passwords.hash(text, STAYING), 'base64');
-  const [old, changed] = [await hashOf('old'), await hashOf('new')];
+  const old = await hashOf('old');
+  const changed = await hashOf('new');
   using bcrypt = vi.spyOn(Worker.prototype, 'postMessage');
   const logIn = async (password: string, hash: Buffer) => {
     bcrypt.mockClear();

@@ -66,7 +66,8 @@ export class Passwords {
     caller: Caller,
     user = '',
   ): Promise<boolean> => {
-    const [password, hash] = [beginningOf(whole), Buffer.from(stored)];
+    const password = beginningOf(whole);
+    const hash = Buffer.from(stored);
     return this.queue.run(caller, async () => {
       const digest = createHmac('sha256', this.digestKey).update(hash).update(password).digest();
       const known = this.verified.get(user);

@@ -12,9 +12,13 @@ export interface Records {
   readonly failure?: number;
 }
 
-const [A, PTR, AAAA, SRV] = [1, 12, 28, 33];
+const A = 1;
+const PTR = 12;
+const AAAA = 28;
+const SRV = 33;
 const HEADER_BYTES = 12;
-const [FOUND, NO_SUCH_NAME] = [0x8580, 0x8583];
+const FOUND = 0x8580;
+const NO_SUCH_NAME = 0x8583;
 
 export class DnsServer {
   readonly zone = new Map<string, Records>();

@@ -69,7 +69,10 @@ beforeEach(async () => {
   fake = new FakeApi();
   api = KubernetesApi.fromOptions({ server: await fake.start() });
   clock = new FakeClock();
-  [away, leads, leader, told] = [new Set(), true, 2n, []];
+  away = new Set();
+  leads = true;
+  leader = 2n;
+  told = [];
   isLeaderReachable = true;
   const voters = [0, 1, 2].map((i) => ({ id: BigInt(i + 1), name: `b-${i}`, peerUrls: [] }));
   const member = {
@@ -205,7 +208,9 @@ test('a follower continues a rollout that a leader of an older release has stall
   putSet('v2', 'v1');
   await pass(1);
   expect(strategy()).toEqual(partition(2));
-  [leads, leader, isLeaderReachable] = [false, 1n, false];
+  leads = false;
+  leader = 1n;
+  isLeaderReachable = false;
   await pass(45);
   expect(strategy()).toEqual(HELD);
   isLeaderReachable = true;
@@ -220,7 +225,8 @@ test('a follower continues a rollout that a leader of an older release has stall
 test('without a quorum, broken pods of an old template are replaced', async () => {
   away.add(0);
   await pass(1);
-  [leads, leader] = [false, 0n];
+  leads = false;
+  leader = 0n;
   putSet('v2', 'v1');
   putPod(0, 'v1', false);
   putPod(2, 'v1', false);

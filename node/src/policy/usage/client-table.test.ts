@@ -98,7 +98,8 @@ test('held memory and watchers are reported with their clients', () => {
 });
 
 test('CPU time is charged to the right client: exactly under light load, on average under heavy load', () => {
-  const [a, b] = [peerAt('10.0.0.1:1'), peerAt('10.0.0.2:1')];
+  const a = peerAt('10.0.0.1:1');
+  const b = peerAt('10.0.0.2:1');
   callFrom(a);
   callFrom(b);
   const { work } = table;
@@ -114,7 +115,8 @@ test('CPU time is charged to the right client: exactly under light load, on aver
   expect([a.client?.workMs, b.client?.workMs]).toEqual([30, 10]);
   // Alternate, so that every second piece of work belongs to the same client.
   for (let i = 0; i < 400_000; i++) piece(i % 2 === 0 ? a : b, i % 2 === 0 ? 0.003 : 0.001);
-  const [ofA, ofB] = [(a.client?.workMs ?? 0) - 30, (b.client?.workMs ?? 0) - 10];
+  const ofA = (a.client?.workMs ?? 0) - 30;
+  const ofB = (b.client?.workMs ?? 0) - 10;
   expect(ofA / 600).toBeGreaterThan(0.9);
   expect(ofA / 600).toBeLessThan(1.1);
   expect(ofB / 200).toBeGreaterThan(0.9);

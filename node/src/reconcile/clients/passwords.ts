@@ -38,7 +38,8 @@ export async function ensureLogin(
   seed: string,
   runningAt: Date | undefined,
 ): Promise<StoredLogin | undefined> {
-  const [name, isNeeded] = [loginSecret(kit), kit.tls.mode !== 'mutual'];
+  const name = loginSecret(kit);
+  const isNeeded = kit.tls.mode !== 'mutual';
   if (!isNeeded && kit.clients === undefined) return undefined;
   const texts = { username: ROOT, password: passwordOf(seed, ROOT) };
   const annotations = runningAt === undefined ? {} : { [WRITTEN_AT]: runningAt.toISOString() };

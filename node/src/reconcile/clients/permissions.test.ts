@@ -19,7 +19,8 @@ const heldGrants = fc.uniqueArray(
 test('a role keeps what old and new permissions share, and never exceeds both', () => {
   const declared = declaredPermissions.map((all) => all.map(grantOf));
   const property = fc.property(fc.oneof(heldGrants, declared), declared, (first, wanted) => {
-    const [before, after] = [rightsOf(first), rightsOf(wanted)];
+    const before = rightsOf(first);
+    const after = rightsOf(wanted);
     const shared = before.filter((right) => after.includes(right));
     let held: readonly Grant[] = first;
     for (let steps = 0; steps < 40; steps++) {

@@ -134,7 +134,8 @@ export interface OwnCertificate {
 }
 
 function heldPair({ held, client: { secret } }: ContentsInput): Pair | undefined {
-  const [certificate, key] = [held[secret.keys.certificate], held[secret.keys.key]];
+  const certificate = held[secret.keys.certificate];
+  const key = held[secret.keys.key];
   return certificate === undefined || key === undefined ? undefined : { certificate, key };
 }
 

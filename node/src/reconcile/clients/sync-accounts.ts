@@ -51,7 +51,8 @@ export interface SyncOptions {
  */
 export async function syncAccounts(options: SyncOptions): Promise<Map<string, string>> {
   const { auth } = options.client;
-  const [users, roles] = [new Set(await auth.users()), new Set(await auth.roles())];
+  const users = new Set(await auth.users());
+  const roles = new Set(await auth.roles());
   return new AccountSync(options, users, roles).run();
 }
 

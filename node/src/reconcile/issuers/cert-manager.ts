@@ -112,7 +112,8 @@ function planSources(input: PlanInput): Action | undefined {
   const problems = sourceProblems(input);
   if (problems !== '') return waitFor(kit, problems);
   for (const role of ROLES) {
-    const [name, source] = [sourceNames(kit)[role], observed.sources[role]];
+    const name = sourceNames(kit)[role];
+    const source = observed.sources[role];
     const problem = issuerProblem(kit, source);
     if (problem !== undefined) return waitFor(kit, `Secret ${name} ${problem}`);
     if (source && chainsTo(source.pair, readableCertificates(source.pair.certificate).slice(0, 1)))

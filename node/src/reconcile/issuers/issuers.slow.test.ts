@@ -168,7 +168,8 @@ describe('a trust bundle', () => {
 
   it('must exist, supplies a missing ca.crt, and is not trusted by peers', async () => {
     const kit = testKit({ ...ISSUER_SETTINGS.provided, trustBundle });
-    const [ca, other] = [await newCa('A'), await newCa('X')];
+    const ca = await newCa('A');
+    const other = await newCa('X');
     await provide(ca);
     for (const role of ROLES) planner.change(`my-${role}`, { 'ca.crt': '' });
     expect(await planner.next(kit)).toMatch(/^fail: tls.trustBundle: ConfigMap cas does not exist/);

@@ -29,7 +29,8 @@ export function reasonToReissue(
 ): string | undefined {
   const leaf = observed.leaves[role];
   if (leaf === undefined) return undefined;
-  const [wanted, issued] = [kit.tls.certificateGeneration ?? 1, leaf.generation ?? 1];
+  const wanted = kit.tls.certificateGeneration ?? 1;
+  const issued = leaf.generation ?? 1;
   if (wanted > issued) return `tls.certificateGeneration changed from ${issued} to ${wanted}`;
   return retired?.includes(leafFingerprint(leaf)) === true ? 'rotation was requested' : undefined;
 }

@@ -93,7 +93,8 @@ export class CertManager {
   }
 
   private async selfSign(spec: CertificateSpec, now: Date): Promise<Pair & { ca: string }> {
-    const [subject, terms] = [`CN=${spec.commonName}`, { lifetimeDays: daysOf(spec), now }];
+    const subject = `CN=${spec.commonName}`;
+    const terms = { lifetimeDays: daysOf(spec), now };
     const held = this.pairIn(spec.secretName);
     const pair = held
       ? {

@@ -14,7 +14,8 @@ import { hasSigned } from '../../platform/x509/path.ts';
 import { readableCertificates } from '../certificates.ts';
 
 export async function createIntermediate(root: Pair, terms: AuthorityTerms): Promise<Pair> {
-  const [x509, signer] = [await loadX509(), await readAuthority(root)];
+  const x509 = await loadX509();
+  const signer = await readAuthority(root);
   const pair = await createAuthority('CN=Issuing CA', terms);
   const own = new x509.X509Certificate(pair.certificate);
   const { subject, notBefore, notAfter, publicKey } = own;

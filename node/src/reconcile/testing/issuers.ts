@@ -65,7 +65,8 @@ export class OutsideCa {
 
   async renew(): Promise<void> {
     const { api, kit, now } = this.cluster;
-    const [root, lifetimeDays] = [this.current!, this.intermediateDays];
+    const root = this.current!;
+    const lifetimeDays = this.intermediateDays;
     const ca = lifetimeDays ? await createIntermediate(root, { lifetimeDays, now }) : root;
     const extraSans = ['a.example.com', '10.0.0.5'];
     const wanted = wantedLeaves({ ...kit, tls: { ...kit.tls, extraSans } });

@@ -135,7 +135,8 @@ export class SimulatedStatefulSet {
 
   /** A volume is created in the pool of its first pod, and stays there. */
   protected schedule(ordinal: number): void {
-    const [claim, pod] = [this.claim(ordinal), this.pod(ordinal)];
+    const claim = this.claim(ordinal);
+    const pod = this.pod(ordinal);
     if (claim === undefined || pod === undefined || pod.spec?.nodeName !== undefined) return;
     if (pod.metadata.deletionTimestamp !== undefined) return;
     const failure = { type: 'PodScheduled', status: 'False', reason: 'Unschedulable' };

@@ -143,7 +143,8 @@ export class SimulatedVolumes extends SimulatedStatefulSet {
 
   /** Follows pod/decide.ts and pod/shutdown.ts. */
   private runPod(ordinal: number): void {
-    const [claim, pod] = [this.claim(ordinal), this.pod(ordinal)];
+    const claim = this.claim(ordinal);
+    const pod = this.pod(ordinal);
     if (pod === undefined || this.down.has(ordinal)) return;
     const { uid = '', name = '', deletionTimestamp } = pod.metadata;
     if (deletionTimestamp !== undefined) {

@@ -93,7 +93,8 @@ export async function observeCluster(
   );
   const [spare, ...slots] = await Promise.all(
     all.map(async (ordinal, index): Promise<Slot> => {
-      const [claim, pod] = [claims[index], pods[index]];
+      const claim = claims[index];
+      const pod = pods[index];
       const report = await queryPod(pod, query);
       return { ordinal, name: podName(kit, ordinal), claim, pod, report };
     }),

@@ -62,7 +62,8 @@ async function read(access: ClusterAccess, options: { timeoutMs: number }): Prom
       rangeEnd: one.rangeEnd,
     }));
   const { enabled: isEnabled, authRevision: revision } = await auth.status(options);
-  const [users, roles] = [await auth.users(options), await auth.roles(options)];
+  const users = await auth.users(options);
+  const roles = await auth.roles(options);
   const managed = roles.includes(MANAGED_ROLE) ? keysOf(await permissionsOf(MANAGED_ROLE)) : [];
   const declaredRoles = new Map<string, Permission[]>();
   for (const role of managedNames(managed, 'role'))

@@ -42,7 +42,8 @@ export async function listChanges(
   const segments = range.segments.filter(
     ({ minTimeMs, maxTimeMs }) => maxTimeMs >= sinceMs && minTimeMs <= lastMs,
   );
-  const [first, last] = [segments[0], segments.at(-1)];
+  const first = segments[0];
+  const last = segments.at(-1);
   if (first === undefined || last === undefined) return;
   const base = range.bases.findLast(({ archive }) => archive.end.index <= first.first.index);
   const { timeline } = range;

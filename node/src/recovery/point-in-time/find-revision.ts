@@ -71,7 +71,8 @@ async function isSettled(
   { timeline, from, to, segments }: RecoverableRange,
 ): Promise<boolean> {
   const fromIndex = Math.max(segments.at(-1)?.first.index ?? to.index, from.index);
-  let [writtenIndex, appliedIndex] = [fromIndex - 1, 0];
+  let writtenIndex = fromIndex - 1;
+  let appliedIndex = 0;
   for await (const batch of readEntries(destination, timeline, fromIndex, to.index, key)) {
     writtenIndex = batch.findLast(isWrite)?.index ?? writtenIndex;
     appliedIndex = timestampOf(batch.at(-1)!)?.appliedIndex ?? 0;

@@ -18,7 +18,8 @@ async function loaded(days: number, scope?: Scope) {
 }
 
 test('90 days of one-second segments cost as much to list as 7, and the rest is not claimed', async () => {
-  const [week, months] = [await loaded(7), await loaded(90)];
+  const week = await loaded(7);
+  const months = await loaded(90);
   expect(months.cost[0]).toBeLessThan(700);
   expect(months.cost[1]).toBeLessThan(week.cost[1]! * 1.1);
   expect(months.timeline.all.length).toBeLessThan(3_000);
@@ -55,7 +56,8 @@ test('skipping the parts of merged segments never changes which entries are avai
     const destination = new MemoryDestination(() => 0);
     const available = new Set<number>();
     const add = (from: number, length: number, isDamaged = false): void => {
-      const [first, last] = [pointAtSecond(from), pointAtSecond(from + length)];
+      const first = pointAtSecond(from);
+      const last = pointAtSecond(from + length);
       const info = { timeline: '0001-00000000', first, last, minTimeMs: 0, maxTimeMs: 0 };
       const name = segmentObject({ ...info, isMerged: length > 1, keyId: undefined });
       for (const one of isDamaged ? [name, damageMarker(name)] : [name])

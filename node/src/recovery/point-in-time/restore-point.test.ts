@@ -265,7 +265,8 @@ test('the highest revision covers every timeline, so that a second restore jumps
 });
 
 test('segments are decrypted with a key that has been replaced', async () => {
-  const [old, newest] = [sealingKey(Buffer.alloc(32, 1)), sealingKey(Buffer.alloc(32, 2))];
+  const old = sealingKey(Buffer.alloc(32, 1));
+  const newest = sealingKey(Buffer.alloc(32, 2));
   const cluster = await start();
   await cluster.archive(10, {}, old);
   await writeAt(cluster, 11);

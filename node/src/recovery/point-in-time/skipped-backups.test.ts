@@ -13,7 +13,9 @@ function backupOn(day: number, more: Partial<Manifest> = {}): Manifest {
   return { ...manifest, content: { ...manifest.content, revision: day } };
 }
 
-const [OLD, MIDDLE, NEW] = [backupOn(10), backupOn(12), backupOn(14)];
+const OLD = backupOn(10);
+const MIDDLE = backupOn(12);
+const NEW = backupOn(14);
 
 async function stored(manifests: readonly Manifest[], damaged?: Manifest) {
   const destination = new MemoryDestination();

@@ -19,7 +19,8 @@ const undo = (currentId: string, ...backups: Manifest[]) =>
 test('the safety backup of the last restore is chosen, whatever is newer', () => {
   const wanted = safety(2, 'b', 'c');
   const base = manifestAt('2026-01-05T00:00:00Z', { reason: 'archive' });
-  const [ofNamesake, ofFailedRestore] = [safety(4, 'x', 'y'), safety(3, 'c', 'd')];
+  const ofNamesake = safety(4, 'x', 'y');
+  const ofFailedRestore = safety(3, 'c', 'd');
   const { backup } = undo('c', base, ofNamesake, ofFailedRestore, wanted, safety(1, 'a', 'b'));
   expect(backup).toBe(wanted);
 });

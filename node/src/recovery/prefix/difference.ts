@@ -91,7 +91,8 @@ class Comparison {
   }
 
   async add({ from, to }: SelectedRange): Promise<void> {
-    const [start, rangeEnd] = [bytesFromLatin1(from), bytesFromLatin1(to)];
+    const start = bytesFromLatin1(from);
+    const rangeEnd = bytesFromLatin1(to);
     const { kvs } = this.past.store.range(start, rangeEnd, { keysOnly: true });
     const missing = new Set(kvs.map(({ key }) => latin1FromBytes(key)));
     const options = { rangeEnd, pageSize: PAGE_KEYS, timeoutMs: READ_TIMEOUT_MS };

@@ -15,7 +15,8 @@ type FieldPath = Readonly<Record<string, number>>;
 const PROTOBUF_MAGIC = 'k8s\0';
 /** The field of the envelope that holds the object. */
 const RAW = 2;
-const [VARINT, LENGTH_DELIMITED] = [0, 2];
+const VARINT = 0;
+const LENGTH_DELIMITED = 2;
 
 const startsWith = (value: Uint8Array, text: string): boolean =>
   latin1FromRange(value, 0, Math.min(value.length, text.length)) === text;

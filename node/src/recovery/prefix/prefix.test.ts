@@ -219,7 +219,8 @@ describe('a Kubernetes namespace', () => {
   const SECRET = '/registry/secrets/shop/password';
 
   test('has an encrypted Secret written directly after whatever may have adopted it', async () => {
-    const [owner, later] = ['/registry/example.com/apps/shop/db', '/registry/pods/shop/later'];
+    const owner = '/registry/example.com/apps/shop/db';
+    const later = '/registry/pods/shop/later';
     past.put(SECRET, 'k8s:enc:unowned');
     past.put(owner, json('db'));
     past.put(SECRET, 'k8s:enc:adopted');

@@ -96,7 +96,8 @@ function* batchesOf(past: PastState, keys: readonly KeyDifference[]): Generator<
     const size = 2 * difference.key.length + (value?.length ?? 0);
     if (batch.length === BATCH.keys || (batch.length > 0 && bytes + size > BATCH.bytes)) {
       yield batch;
-      [batch, bytes] = [[], 0];
+      batch = [];
+      bytes = 0;
     }
     batch.push({ difference, key: bytesFromLatin1(difference.key), value, lease });
     bytes += size;

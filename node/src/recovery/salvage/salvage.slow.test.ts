@@ -21,7 +21,8 @@ const newRootPassword = async () => bytes('new hash');
 const EXPECTED = new Map<string, string>();
 
 const ENTRIES = Array.from({ length: 240 }, (_, i) => {
-  const [key, value] = [`key-${(i * 37) % 150}`, `${i}-`.repeat(40)];
+  const key = `key-${(i * 37) % 150}`;
+  const value = `${i}-`.repeat(40);
   const isDeletion = i % 7 === 6;
   if (isDeletion) EXPECTED.delete(key);
   else EXPECTED.set(key, value);

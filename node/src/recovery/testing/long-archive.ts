@@ -46,7 +46,8 @@ export class LongArchive extends MemoryDestination {
   }
 
   private segmentsAfter(after: string, limit: number): StoredObject[] {
-    let [low, high] = [0, this.seconds];
+    let low = 0;
+    let high = this.seconds;
     while (low < high) {
       const middle = (low + high) >>> 1;
       if (segmentsAt(middle).at(-1)!.name <= after) low = middle + 1;
@@ -62,7 +63,8 @@ export class LongArchive extends MemoryDestination {
 /** In name order. */
 function segmentsAt(second: number): StoredObject[] {
   return (second % MERGED_SECONDS === 0 ? [1, MERGED_SECONDS] : [1]).map((length) => {
-    const [first, last] = [pointAtSecond(second), pointAtSecond(second + length)];
+    const first = pointAtSecond(second);
+    const last = pointAtSecond(second + length);
     const times = { minTimeMs: first.timeMs, maxTimeMs: last.timeMs };
     const info = {
       timeline: TIMELINE,

@@ -15,9 +15,12 @@ function fields(...pairs: readonly number[]): Buffer {
 export function zipOf(files: Readonly<Record<string, Buffer>>, { isZip64 = false } = {}): Buffer {
   const small = (value: number): number => (isZip64 ? 0xffffffff : value);
   const common = fields(2, 20, 2, 8, 2, 8, 4, 0);
-  let [body, directory] = [Buffer.alloc(0), Buffer.alloc(0)];
+  let body = Buffer.alloc(0);
+  let directory = Buffer.alloc(0);
   for (const [text, content] of Object.entries(files)) {
-    const [name, stored, crc] = [Buffer.from(text), deflateRawSync(content), crc32(content)];
+    const name = Buffer.from(text);
+    const stored = deflateRawSync(content);
+    const crc = crc32(content);
     const extra = isZip64
       ? fields(2, 1, 2, 24, 8, content.length, 8, stored.length, 8, body.length)
       : fields();

@@ -31,7 +31,8 @@ function countingPool() {
   const memory = outputMemory(new FakeClock());
   const counted = { memory, taken: [] as number[], made: new Set(), lent: new Set() };
   for (const pool of Object.values(memory)) {
-    const [take, give] = [pool.take.bind(pool), pool.release.bind(pool)];
+    const take = pool.take.bind(pool);
+    const give = pool.release.bind(pool);
     pool.take = () => {
       const slab = take();
       counted.taken.push(slab.length);

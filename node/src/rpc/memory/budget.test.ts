@@ -41,7 +41,8 @@ test('the budget follows the headroom, and small calls proceed when it has shrun
   const { open, pass } = setUp(() => headroomBytes);
   expect(granted(times(7, () => reserve(open('a'), 100 * MB)))).toHaveLength(7);
   headroomBytes = 0;
-  const [small, large] = [reserve(open('b'), MB), reserve(open('c'), 20 * MB)];
+  const small = reserve(open('b'), MB);
+  const large = reserve(open('c'), 20 * MB);
   expect([small.isWaiting, large.isWaiting, open('d').tryAdd(MB)]).toEqual([false, true, true]);
   headroomBytes = 1000 * MB;
   await pass(2);
@@ -82,7 +83,8 @@ test('slow calls that overtake a large one delay it only once, and block no smal
   for (let i = 0; i < 12; i++) (await start(5 * MB)).close();
   const first = await start(25 * MB);
   earlier.close();
-  const [second, small] = [await start(25 * MB), await start(5 * MB)];
+  const second = await start(25 * MB);
+  const small = await start(5 * MB);
   expect(granted([large, first, second, small])).toEqual([first, small]);
   first.close();
   await pass(1);

@@ -22,7 +22,8 @@ export async function claimRestoredData(
   logger: Logger,
 ): Promise<void> {
   const given = resolve(dataDir);
-  const [from, to] = [join(dirname(given), 'member'), join(given, 'member')];
+  const from = join(dirname(given), 'member');
+  const to = join(given, 'member');
   if (basename(given) !== name || existsSync(to) || existsSync(join(from, 'lock'))) return;
   // The parent directory may be another user's.
   if ((await readIfExists(join(from, RESTORED_AS)).catch(() => undefined)) !== name) return;

@@ -18,7 +18,8 @@ test('signed tokens are valid for five minutes, or for the configured TTL', asyn
   const clock = new FakeClock();
   const method = `jwt,sign-method=HS256,priv-key=${secret}`;
   const identity = { username: 'alice', authRevision: 1 };
-  const [usual, short] = [signedTokensOf(method, clock), signedTokensOf(`${method},ttl=2s`, clock)];
+  const usual = signedTokensOf(method, clock);
+  const short = signedTokensOf(`${method},ttl=2s`, clock);
   const tokens = [await usual?.issue(identity), await short?.issue(identity)];
   const read = () => tokens.map((token) => usual?.read(token ?? '')?.username);
   clock.advance(1_000);

@@ -100,7 +100,8 @@ test('records that are read from the file have the same hash as in memory', asyn
   await fc.assert(
     fc.asyncProperty(history, fc.nat(), fc.nat(), async (writes, compacted, hashed) => {
       const disk = new MemoryDisk();
-      const [written, inMemory] = [await openStore(disk), await open()];
+      const written = await openStore(disk);
+      const inMemory = await open();
       for (const store of [written.store, inMemory]) {
         put(store, 'first', '');
         for (const [i, [key, bytes]] of writes.entries()) {

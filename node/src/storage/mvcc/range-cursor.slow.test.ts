@@ -24,7 +24,8 @@ async function scattered(count: number, valueBytes: number) {
     txn.end();
   }
   const memory = new MemoryPool(clock, 64 * 1024);
-  const [take, release] = [vi.spyOn(memory, 'take'), vi.spyOn(memory, 'release')];
+  const take = vi.spyOn(memory, 'take');
+  const release = vi.spyOn(memory, 'release');
   const read: number[] = [];
   const add = (encoded: Uint8Array) =>
     void read.push(Number(textFromUtf8(decode(KeyValue, encoded).value.subarray(0, 5))));

@@ -102,7 +102,8 @@ test('a cursor reads the revision at which it was opened, until that is compacte
     txn.end();
   };
   put('1');
-  const [early, late] = [store.openRange(...ALL), store.openRange(...ALL)];
+  const early = store.openRange(...ALL);
+  const late = store.openRange(...ALL);
   put('2');
   expect(readAll(early).map(({ value }) => textFromUtf8(value))).toEqual(['1']);
   await store.compact(3);
@@ -118,7 +119,8 @@ test('a cursor returns the same data as a range, encoded, and both count beyond 
   }
   for (const options of [{}, { limit: 1 }, { revision: 2 }]) {
     const cursor = store.openRange(...ALL, options);
-    const [{ count }, { revision }] = [cursor, store];
+    const { count } = cursor;
+    const { revision } = store;
     expect({ kvs: readAll(cursor), count, revision }).toEqual(store.range(...ALL, options));
   }
   expect(store.count(...ALL)).toBe(2);

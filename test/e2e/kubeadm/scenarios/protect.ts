@@ -53,7 +53,8 @@ export const namespaceSteps = ({ node }: Cluster): Steps => ({
   },
 
   async 'a deleted namespace is restored, and its pods run again'() {
-    const [objects, container] = [await node.run(LIST_OBJECTS), await runningContainer(node)];
+    const objects = await node.run(LIST_OBJECTS);
+    const container = await runningContainer(node);
     assert.equal(objects.split('\n').length, 3);
     await node.run(`kubectl delete namespace ${NAMESPACE} --wait=false`);
     const [restore = '', find = ''] = PAGE.blocks('Restore a deleted namespace');

@@ -71,7 +71,8 @@ export async function checkListedPoints(site: Site): Promise<void> {
   for (const span of [spans.at(-1)!, random.pick(spans)]) {
     const { timeline, fromRevision, toRevision } = span;
     const { model } = site.clusterOf(timelines.find(({ id }) => id === timeline)!.cluster.id);
-    const [fromMs, toMs] = [Date.parse(span.from), Date.parse(span.to)];
+    const fromMs = Date.parse(span.from);
+    const toMs = Date.parse(span.to);
     const afterWrites = model.history.map(({ timeMs }) => timeMs + 200);
     const timeMs = random.pick([
       fromMs,

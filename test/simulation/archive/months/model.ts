@@ -69,7 +69,8 @@ export const addUser = (name: string): Partial<InternalRaftRequest> => ({
 
 /** About half of the changes create no revision, and some of those look like writes. */
 export function randomChange(random: SimRandom, state: State): Change {
-  const [key, value] = [random.pick(['a', 'b', 'c']), String(random.below(1e6))];
+  const key = random.pick(['a', 'b', 'c']);
+  const value = String(random.below(1e6));
   const lease = random.pick([1, 2]);
   const put = PutRequest.create({ key: Buffer.from(key), value: Buffer.from(value) });
   const written = (name: string): State => ({

@@ -271,7 +271,8 @@ describe('incorrect histories are detected', () => {
     const run = told();
     run.put('a', '1');
     run.put('b', '1');
-    const [a, b] = [kv('a', '1', [2, 2]), kv('b', '1', [3, 3])];
+    const a = kv('a', '1', [2, 2]);
+    const b = kv('b', '1', [3, 3]);
     const both = range('a', { rangeEnd: bytes('c') });
     run.read(both, rangeResponse(3, [a]));
     run.read(range('a'), rangeResponse(3, [a, b]));

@@ -121,11 +121,9 @@ test('leases and locks are acquired, held and released', async () => {
 
 test('the same seed gives the same run, and another seed a different one', async () => {
   const counts = { kv: 2, txn: 1, watch: 1, lease: 1, lock: 1 };
-  const [first, second, other] = [
-    await run(counts, 10_000),
-    await run(counts, 10_000),
-    await run(counts, 10_000, 2),
-  ];
+  const first = await run(counts, 10_000);
+  const second = await run(counts, 10_000);
+  const other = await run(counts, 10_000, 2);
   expect(second.trace.hash()).toBe(first.trace.hash());
   expect(other.trace.hash()).not.toBe(first.trace.hash());
 });

@@ -11,7 +11,8 @@ describe('archiving', () => {
   function cluster() {
     const duties = [0, 1, 2].map(() => new ArchiverDuty());
     const state = { term: 1, leader: 0 as number | undefined, broken: new Set<number>() };
-    let [nowMs, active] = [0, [] as number[]];
+    let nowMs = 0;
+    let active = [] as number[];
     /** Returns the nodes that archive at the end, and for how long none did. */
     const pass = (ms: number) => {
       let pauseMs = 0;
@@ -36,7 +37,8 @@ describe('archiving', () => {
     expect(pass(HOUR_MS)).toEqual({ active: [0], pauseMs: 0 });
     state.leader = undefined;
     expect(pass(HOUR_MS)).toEqual({ active: [0], pauseMs: 0 });
-    [state.term, state.leader] = [2, 2];
+    state.term = 2;
+    state.leader = 2;
     expect(pass(2_000).active).toEqual([0, 2]);
     expect(pass(HANDOVER_MS)).toEqual({ active: [2], pauseMs: 0 });
   });

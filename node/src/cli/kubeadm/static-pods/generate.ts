@@ -46,11 +46,9 @@ export function manifestOf(
  * @throws ConfigFileError, UsageError
  */
 export function generate(path: string, flags: Flags): { file: string; target: string }[] {
-  const [image, certificatesDir, output] = [
-    flags.text('image'),
-    flags.text('certificates-dir'),
-    flags.text('output'),
-  ];
+  const image = flags.text('image');
+  const certificatesDir = flags.text('certificates-dir');
+  const output = flags.text('output');
   if (!posix.isAbsolute(certificatesDir))
     throw new UsageError('--certificates-dir must be an absolute path on the node');
   if (!/^\S+$/.test(image))
