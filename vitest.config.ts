@@ -19,7 +19,9 @@ function workersThatFit(): number {
   return Math.max(1, Math.min(availableParallelism(), Math.floor(memoryBytes / WORKER_BYTES)));
 }
 
-/** NAME.TIER.test.ts belongs to that tier, and any other test file to `unit`. See test/README.md. */
+/**
+ * NAME.TIER.test.ts belongs to that tier, and any other test file to `unit`. See test/README.md.
+ */
 const TIERS = {
   unit: {
     // Sharing processes halves the run time, most of which is spent loading modules.

@@ -31,7 +31,8 @@ const loadedLater = (name: string): string[] =>
 test('every lazily loaded file loads', async () => {
   // The entry file loads the command line, which would start running.
   const [commandLine = ''] = loadedLater(PROGRAM);
-  // @peculiar/x509 is last, because it requires platform/x509/reflect-metadata.ts to be loaded first.
+  // @peculiar/x509 is last, because it requires platform/x509/reflect-metadata.ts to be loaded
+  // first.
   const isLast = (name: string): boolean => texts.get(name)!.includes('// node_modules/tsyringe/');
   const files = [...texts.keys()]
     .filter((name) => name !== PROGRAM)
@@ -74,7 +75,8 @@ test('a member and its threads load only the code that they run', () => {
   expect(packages).toEqual(expect.arrayContaining(['node_modules/yaml', 'node_modules/bcryptjs']));
   expect(packages).not.toContain('node_modules/vitest');
   for (const text of texts.values()) {
-    // A CommonJS package that is loaded lazily would be in a file without named exports, which esbuild does not warn of.
+    // A CommonJS package that is loaded lazily would be in a file without named exports, which
+    // esbuild does not warn of.
     expect(text).not.toMatch(/^export default require_/m);
     // The image has neither the local supervisor nor the kubectl plugin.
     expect(text).not.toMatch(/^\/\/ node\/src\/(local|kubectl|cluster-config)\//m);

@@ -24,7 +24,10 @@ import {
 import { linePartsOf, type LineMap } from './line-map.ts';
 import { Problem } from './problem.ts';
 
-/** The kernel passes only one option. This one closes the debugger, so it must survive a user's NODE_OPTIONS. */
+/**
+ * The kernel passes only one option. This one closes the debugger, so it must survive a user's
+ * NODE_OPTIONS.
+ */
 const INTERPRETER = '#!/usr/local/bin/node --disable-sigusr1';
 /** Bundled CommonJS packages need `require`, which ES modules lack. */
 const REQUIRE = [
@@ -170,7 +173,8 @@ function withPlaces(outputs: readonly OutputFile[]): Map<string, Uint8Array> {
   for (const [name, { text }] of all) {
     if (name.endsWith('.map')) continue;
     files.set(name, Buffer.from(asAscii(text)));
-    const map = JSON.parse(all.get(`${name}.map`)!.text) as SourceMapPayload; // esbuild writes version 3
+    // esbuild writes version 3.
+    const map = JSON.parse(all.get(`${name}.map`)!.text) as SourceMapPayload;
     lineMap[name] = linePartsOf(text, map);
   }
   return files.set(LINE_MAP, Buffer.from(JSON.stringify(lineMap)));

@@ -13,7 +13,8 @@ export interface LockedNode {
   readonly integrity: string;
 }
 
-const readJson = <T>(...path: string[]): T => JSON.parse(readFileSync(join(...path), 'utf8')) as T; // written by npm
+// Written by npm.
+const readJson = <T>(...path: string[]): T => JSON.parse(readFileSync(join(...path), 'utf8')) as T;
 
 export interface LockedPackage {
   readonly version: string;

@@ -106,14 +106,20 @@ function buildCommand(tool: Tool, { sourceDateEpoch, isolation }: BuildOptions):
   return ['buildx', 'build', ...plain, '--load'];
 }
 
-/** The flags of `docker buildx build`; undefined without buildx, where Docker prints its general help instead. */
+/**
+ * The flags of `docker buildx build`; undefined without buildx, where Docker prints its general
+ * help instead.
+ */
 function buildxFlags(): string[] | undefined {
   const { stdout } = spawnSync('docker', ['buildx', 'build', '--help'], { encoding: 'utf8' });
   const flags: string[] = stdout.match(/--[a-z-]+/g) ?? [];
   return flags.includes('--load') ? flags : undefined;
 }
 
-/** Writes the image as a Docker archive, which docker, podman, containerd and `kind load image-archive` read. */
+/**
+ * Writes the image as a Docker archive, which docker, podman, containerd and
+ * `kind load image-archive` read.
+ */
 export function save(tool: Tool, tag: string, archive: string): void {
   if (tool === 'buildah') run(tool, ['push', '--quiet', tag, `docker-archive:${archive}:${tag}`]);
   else if (tool === 'podman')

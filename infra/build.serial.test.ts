@@ -1,4 +1,5 @@
-// What `npm run build:infra` compiles: the program that Pulumi starts, and the package for programs in other languages.
+// What `npm run build:infra` compiles: the program that Pulumi starts, and the package for programs
+// in other languages.
 import { spawnSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { fileURLToPath } from 'node:url';

@@ -1,5 +1,5 @@
-// `npm run build:infra`: compiles the Pulumi program and package, and creates missing settings files. With --image
-// [--platform linux/arm64], also writes the image build context to dist/image.
+// `npm run build:infra`: compiles the Pulumi program and package, and creates missing settings
+// files. With --image [--platform linux/arm64], also writes the image build context to dist/image.
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';

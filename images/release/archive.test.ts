@@ -49,5 +49,6 @@ test('archives are reproducible regardless of time and umask', () => {
     ['run', 0o755, 1_500_000_000, 'run'],
   ]);
   writeFileSync(join(directory, 'made.tgz'), made);
-  expect(spawnSync('tar', ['-tzf', 'made.tgz'], { cwd: directory }).status).toBe(0); // its checksums hold
+  // Its checksums hold.
+  expect(spawnSync('tar', ['-tzf', 'made.tgz'], { cwd: directory }).status).toBe(0);
 });

@@ -144,7 +144,9 @@ function find(objects: readonly KubernetesObject[], kind: string, name: string):
   return found!;
 }
 
-/** Everything below `path`, flattened to text: for values that have to be somewhere in an object. */
+/**
+ * Everything below `path`, flattened to text: for values that have to be somewhere in an object.
+ */
 const textOf = (objects: unknown): string => JSON.stringify(objects);
 
 describe.concurrent('conventions', () => {

@@ -1,4 +1,5 @@
-// The examples of the production checklist, and what the chart does with the platform that it finds.
+// The examples of the production checklist, and what the chart does with the platform that it
+// finds.
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';

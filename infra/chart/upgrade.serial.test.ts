@@ -21,7 +21,8 @@ interface StatefulSetSpec {
 function statefulSetIn(objects: readonly KubernetesObject[]): StatefulSetSpec {
   const found = objects.filter(({ kind }) => kind === 'StatefulSet');
   expect(found).toHaveLength(1);
-  return found[0]!['spec'] as StatefulSetSpec; // the chart's own object, which the comparison checks
+  // The chart's own object, which the comparison checks.
+  return found[0]!['spec'] as StatefulSetSpec;
 }
 
 const jobIn = (objects: readonly KubernetesObject[]): KubernetesObject =>

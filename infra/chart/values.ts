@@ -17,7 +17,10 @@ const HEAD = `# Default values for the Binnacle chart. The keys are the same as 
  */
 const COMMENTED_OUT = 'members storage.size storage.quota tls.mode autoCompaction.mode'.split(' ');
 
-/** These cannot be commented out, because the chart takes a missing amount for `null`, which sets none. */
+/**
+ * These cannot be commented out, because the chart takes a missing amount for `null`, which sets
+ * none.
+ */
 const WRITTEN_AS_AUTO = ['resources.requests.memory', 'resources.limits.memory'];
 
 export function valuesYaml(): string {

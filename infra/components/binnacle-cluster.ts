@@ -1,4 +1,5 @@
-// The main component: a complete cluster. Renaming a resource requires an alias; a test pins the names.
+// The main component: a complete cluster. Renaming a resource requires an alias; a test pins the
+// names.
 import k8s from '@pulumi/kubernetes';
 import * as pulumi from '@pulumi/pulumi';
 import { CLIENT_PORT, podHosts, serviceHost } from '../../node/src/kubernetes/addresses.ts';
@@ -71,8 +72,8 @@ export class BinnacleCluster extends pulumi.ComponentResource {
   /** The Secret of each declared client, in its namespace. Resolves once the Secrets exist. */
   readonly clientSecretNames: pulumi.Output<{ [client: string]: string }>;
   /**
-   * Changes with each setting that replaces the clients' certificates, once they are issued. As a pod
-   * annotation, it restarts an application that reads them only at startup.
+   * Changes with each setting that replaces the clients' certificates, once they are issued. As a
+   * pod annotation, it restarts an application that reads them only at startup.
    */
   readonly certificateRevision: pulumi.Output<string>;
   /** The Job that applies the current configuration. Resolves once the Job has completed. */

@@ -24,7 +24,9 @@ export type ImageBuilder = (typeof ImageBuilder)[keyof typeof ImageBuilder];
 export interface BinnacleImageArgs {
   /** The registry to push to, such as registry.example.com/team. */
   registry?: pulumi.Input<string>;
-  /** The repository. It can include the registry, as ECR's repositoryUrl does. Default: binnacle. */
+  /**
+   * The repository. It can include the registry, as ECR's repositoryUrl does. Default: binnacle.
+   */
   repository?: pulumi.Input<string>;
   /** The user name for the push. Default: the one in Docker's configuration. */
   username?: pulumi.Input<string>;
@@ -43,7 +45,8 @@ export interface BinnacleImageArgs {
   /**
    * `provider` uses docker.Image from @pulumi/docker, which needs a daemon for every operation.
    * `command` runs the docker command, only for a new image, and requires a Node.js project.
-   * Default: auto, which is the command unless it cannot be used or a Docker provider is configured.
+   * Default: auto, which is the command unless it cannot be used or a Docker provider is
+   * configured.
    */
   builder?: ImageBuilder;
 }

@@ -1,5 +1,5 @@
-// The released name of Reconciler. It is not a subclass, because Pulumi's schema for other languages
-// includes only classes that extend ComponentResource directly.
+// The released name of Reconciler. It is not a subclass, because Pulumi's schema for other
+// languages includes only classes that extend ComponentResource directly.
 import * as pulumi from '@pulumi/pulumi';
 import type { ClusterArgs } from './args.ts';
 import { warnOfProviderNamespace } from './workarounds/connection.ts';

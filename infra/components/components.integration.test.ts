@@ -45,7 +45,10 @@ function distinctConfigurations() {
   });
 }
 
-/** The kind and the object's name, without the cluster's name, a hash or the end of a client Role's name. */
+/**
+ * The kind and the object's name, without the cluster's name, a hash or the end of a client Role's
+ * name.
+ */
 function releasedName(resource: Registration, cluster: string): string {
   const kind = resource.type.split(':').at(-1)!;
   const word = kind.replaceAll(/(?<=[a-z])[A-Z]/g, '-$&').toLowerCase();
@@ -84,7 +87,8 @@ describe('BinnacleCluster', () => {
     const keyed = (objects: readonly object[]) =>
       Object.fromEntries(
         objects.map((each) => {
-          const { kind, metadata } = each as { kind: string; metadata: { name: string } }; // all have them
+          // All have them.
+          const { kind, metadata } = each as { kind: string; metadata: { name: string } };
           return [`${kind} ${metadata.name}`, each];
         }),
       );

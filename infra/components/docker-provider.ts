@@ -14,7 +14,10 @@ const isConfigured = (component: pulumi.Resource): boolean =>
   component.getProvider('docker:index:Image') !== undefined ||
   Object.keys(pulumi.runtime.allConfig()).some((key) => key.startsWith('docker:'));
 
-/** Other programs usually have no @pulumi/pulumi in their directory, from which dynamic providers are started. */
+/**
+ * Other programs usually have no @pulumi/pulumi in their directory, from which dynamic providers
+ * are started.
+ */
 export const needsDockerProvider = (component: pulumi.Resource, isPushed: boolean): boolean =>
   isConfigured(component) || (isPushed && !isNodeProject());
 
@@ -26,7 +29,10 @@ interface DockerContext {
   readonly Storage: { readonly TLSPath: string };
 }
 
-/** A provider for the daemon that the docker command uses, because docker.Image ignores Docker contexts. */
+/**
+ * A provider for the daemon that the docker command uses, because docker.Image ignores Docker
+ * contexts.
+ */
 export function followingContext(
   name: string,
   parent: pulumi.Resource,
@@ -38,7 +44,8 @@ export function followingContext(
 function currentDaemon(): docker.ProviderArgs {
   const { status, stdout } = spawnSync('docker', ['context', 'inspect'], { encoding: 'utf8' });
   const [context] = status === 0 ? (JSON.parse(stdout) as DockerContext[]) : [];
-  // The provider finds these daemons itself. Without this `host`, the SDK would store DOCKER_HOST in the state.
+  // The provider finds these daemons itself. Without this `host`, the SDK would store DOCKER_HOST
+  // in the state.
   if (context === undefined || context.Name === 'default' || process.env['DOCKER_HOST'])
     return { host: pulumi.output(undefined) };
   return {

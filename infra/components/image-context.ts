@@ -1,4 +1,5 @@
-// The build context, tag and build arguments of the image, for BinnacleImage and the kubectl engine.
+// The build context, tag and build arguments of the image, for BinnacleImage and the kubectl
+// engine.
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { chmodSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -29,7 +30,10 @@ interface BuildRequest {
   readonly platform?: string;
   readonly base?: string;
   readonly tagPrefix?: string;
-  /** The Dockerfile does not name this machine's architecture, so the builder must set BUILDPLATFORM. */
+  /**
+   * The Dockerfile does not name this machine's architecture, so the builder must set
+   * BUILDPLATFORM.
+   */
   readonly isPortable?: boolean;
   readonly recordsCommit?: boolean;
 }
@@ -83,7 +87,8 @@ function updateContext({ directory, isPortable }: BuildRequest, architecture: Ar
 
 /** A clone bundles its sources in a process that can run TypeScript. */
 function currentContents(): ImageContents {
-  const parse = (json: Buffer) => JSON.parse(json.toString()) as ImageContents; // from images/contents.ts
+  // From images/contents.ts.
+  const parse = (json: Buffer) => JSON.parse(json.toString()) as ImageContents;
   if (!isClone()) return parse(brotliDecompressSync(readFileSync(join(ROOT, PACKED_CONTENTS))));
   const { status, stdout, stderr } = spawnSync(RUNNER, ['images/contents.ts'], {
     maxBuffer: Infinity,

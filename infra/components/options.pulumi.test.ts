@@ -1,4 +1,5 @@
-// Pulumi's standard resource options and unknown values, through create, update and destroy on the real engine.
+// Pulumi's standard resource options and unknown values, through create, update and destroy on the
+// real engine.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

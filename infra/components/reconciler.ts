@@ -40,9 +40,9 @@ export interface ReconcilerArgs {
 }
 
 /**
- * The reconciler of a cluster. It issues and renews certificates, rotates the CA, changes the
- * TLS mode, expands and replaces volumes and maintains declared clients, all without downtime. Private keys are
- * generated inside Kubernetes and never enter Pulumi's state.
+ * The reconciler of a cluster. It issues and renews certificates, rotates the CA, changes the TLS
+ * mode, expands and replaces volumes and maintains declared clients, all without downtime. Private
+ * keys are generated inside Kubernetes and never enter Pulumi's state.
  */
 export class Reconciler extends pulumi.ComponentResource {
   /** The client Secret (tls.crt, tls.key and ca.crt). Resolves once the Secret exists. */
@@ -107,8 +107,9 @@ export function declareReconciler(name: string, settings: Settings, parent: pulu
   });
 
   // The Secret names wait for the Job without depending on it. Otherwise, when the provider
-  // recreates a failed Job, Pulumi would first delete every workload that mounts a Secret.
-  // A preview hides the name of a Secret that does not exist yet, so that programs do not try to read it.
+  // recreates a failed Job, Pulumi would first delete every workload that mounts a Secret. A
+  // preview hides the name of a Secret that does not exist yet, so that programs do not try to read
+  // it.
   const secretName = (reader: pulumi.CustomResource, nameOf: (setup: ClusterSetup) => string) =>
     after([job], derive(nameOf)).apply((known) => unlessNew(reader, known));
   const ofClients = clients.map(

@@ -1,4 +1,5 @@
-// The image program: builds and pushes the image with docker.Image. Cluster stacks name its stack in build.fromStack.
+// The image program: builds and pushes the image with docker.Image. Cluster stacks name its stack
+// in build.fromStack.
 import * as pulumi from '@pulumi/pulumi';
 import { BinnacleImage } from '../components/binnacle-image.ts';
 

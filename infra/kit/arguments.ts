@@ -123,7 +123,8 @@ export function kitProgram(run: (args: Arguments) => Promise<number>): Program {
     examples: EXAMPLES[name as CommandName],
     run: async (words, flags) => {
       const own = name === 'backup' ? [SECONDARY] : [];
-      process.exitCode = await run(argumentsOf(name as CommandName, words, flags, own)); // a key of COMMANDS
+      // A key of COMMANDS.
+      process.exitCode = await run(argumentsOf(name as CommandName, words, flags, own));
     },
   }));
   const backupCommands = backupCommandsOf('npm run kit --').map(

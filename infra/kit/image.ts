@@ -1,4 +1,5 @@
-// Builds the image and loads it into kind, for the kubectl engine. Pulumi does this with BinnacleImage.
+// Builds the image and loads it into kind, for the kubectl engine. Pulumi does this with
+// BinnacleImage.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';

@@ -1,4 +1,5 @@
-// The kit's decisions on kind, with stand-ins for the programs. test/kubernetes/kind runs it on the real ones.
+// The kit's decisions on kind, with stand-ins for the programs. test/kubernetes/kind runs it on the
+// real ones.
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -62,7 +62,8 @@ export async function existingObjects(
     throw new Problem(`kubectl get: ${stderr.trim()}`);
   }
   if (stdout.trim() === '') return new Map();
-  const found = JSON.parse(stdout) as KubernetesObject & { items?: KubernetesObject[] }; // a single object or a List
+  // A single object or a List.
+  const found = JSON.parse(stdout) as KubernetesObject & { items?: KubernetesObject[] };
   return new Map((found.items ?? [found]).map((object) => [keyOfObject(object), object]));
 }
 
@@ -82,7 +83,8 @@ export async function owned(kubectl: Kubectl, cluster: string): Promise<Kubernet
   return found.filter(
     ({ metadata }) =>
       !hasController(metadata) &&
-      // A client's Role names its cluster's namespace, and another cluster may have the same labels.
+      // A client's Role names its cluster's namespace, and another cluster may have the same
+      // labels.
       (metadata.name.split(':')[1] ?? kubectl.namespace) === kubectl.namespace,
   );
 }

@@ -35,7 +35,10 @@ export function kubectlOf({ target }: Arguments, { context, build, namespace }: 
   return new Kubectl(isDefault ? `kind-${build.kindCluster}` : context, namespace);
 }
 
-/** @param mayBeAbsent the command only prints a plan, which is useful even if the cluster is unreachable */
+/**
+ * @param mayBeAbsent the command only prints a plan, which is useful even if the cluster is
+ * unreachable
+ */
 export async function placeOf(
   args: Arguments,
   settings: Settings,

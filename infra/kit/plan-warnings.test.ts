@@ -11,7 +11,8 @@ const volumes = (storageClassName?: string) => ({
 function remarks(spec: object, wanted: ClusterConfigInput): Promise<string[]> {
   const sets = [{ metadata: { name: 'binnacle' }, spec }];
   const kubectl = { namespace: 'db', list: () => Promise.resolve(sets) };
-  return planWarnings(clusterSchema.parse(wanted), kubectl as unknown as Kubectl); // all that is asked
+  // All that is asked.
+  return planWarnings(clusterSchema.parse(wanted), kubectl as unknown as Kubectl);
 }
 
 it('names the cluster that a name change would abandon', async () => {

@@ -5,7 +5,8 @@ import { canonicalJson } from '../objects/kit-json.ts';
 import { KitFileError } from '../../node/src/kubernetes/kit-reader.ts';
 
 /**
- * @param before the deployed configuration, why it is invalid, or undefined if the cluster is not deployed
+ * @param before the deployed configuration, why it is invalid, or undefined if the cluster is not
+ * deployed
  * @param keptVolumes member claims retained from an earlier deployment
  */
 export function summarizeChange(

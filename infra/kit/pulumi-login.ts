@@ -14,7 +14,8 @@ export function backendUrl(): string | undefined {
 }
 
 /**
- * Sets the passphrase for all Pulumi commands of this run, each of which would otherwise prompt for it.
+ * Sets the passphrase for all Pulumi commands of this run, each of which would otherwise prompt for
+ * it.
  * @param isTrial a new stack gets an empty passphrase. Its state holds no keys.
  * @throws Problem if the passphrase is wrong, or is needed without a terminal
  */
@@ -42,7 +43,9 @@ async function prompt(salt: string): Promise<string> {
   throw new Problem('Nothing was changed: the passphrases differ.');
 }
 
-/** Pulumi's `encryptionsalt` is v1:SALT:v1:NONCE:TEXT, where TEXT is encrypted with the passphrase. */
+/**
+ * Pulumi's `encryptionsalt` is v1:SALT:v1:NONCE:TEXT, where TEXT is encrypted with the passphrase.
+ */
 function matches(passphrase: string, encryptionSalt: string): boolean {
   // Pulumi itself checks any other format.
   if (!/^v1:.+:v1:.+:.{24,}$/.test(encryptionSalt)) return passphrase !== '';

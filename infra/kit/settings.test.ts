@@ -71,7 +71,8 @@ test('a change replaces the file atomically, and keeps its mode and symbolic lin
   const file = new SettingsFile(link);
   file.set('members', 5);
   file.save();
-  expect(readFileSync(reader, 'utf8')).toBe('members: 3\n'); // an open reader still sees the whole file
+  // An open reader still sees the whole file.
+  expect(readFileSync(reader, 'utf8')).toBe('members: 3\n');
   closeSync(reader);
   expect(readFileSync(path, 'utf8')).toBe('members: 5\n');
   expect(statSync(path).mode & 0o777).toBe(0o640);

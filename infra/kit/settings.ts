@@ -82,7 +82,9 @@ export class SettingsFile {
     return { config, namespace, context, build };
   }
 
-  /** How Pulumi encrypts the stack's secrets. Both are empty for a new stack and with Pulumi Cloud. */
+  /**
+   * How Pulumi encrypts the stack's secrets. Both are empty for a new stack and with Pulumi Cloud.
+   */
   get encryption(): { readonly salt: string; readonly provider: string } {
     const { encryptionsalt = '', secretsprovider = '' } = this.document.toJS() as Record<
       string,
@@ -136,7 +138,8 @@ export class SettingsFile {
   }
 
   private plainValues(): Values {
-    return { values: this.document.toJS() as Values['values'], problems: [] }; // the constructor checked that it is a map
+    // The constructor checked that it is a map.
+    return { values: this.document.toJS() as Values['values'], problems: [] };
   }
 
   /**
@@ -144,7 +147,8 @@ export class SettingsFile {
    * project.
    */
   private stackValues(): Values {
-    const { config, ...others } = this.document.toJS() as Record<string, unknown>; // the constructor checked that it is a map
+    // The constructor checked that it is a map.
+    const { config, ...others } = this.document.toJS() as Record<string, unknown>;
     const problems: ConfigProblem[] = [];
     const values: Record<string, unknown> = {};
     for (const key of Object.keys(others).filter((each) => !STACK_FILE_KEYS.includes(each)))

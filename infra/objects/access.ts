@@ -33,8 +33,8 @@ const EVENTS = rule('', 'events', ['create', 'patch']);
 const ordinals = Array.from({ length: SPARE_ORDINAL + 1 }, (_, ordinal) => ordinal);
 
 /**
- * Members drive rollouts, look up their peers' addresses and zones, check whether their volume is being
- * replaced, and maintain the cluster state ConfigMap.
+ * Members drive rollouts, look up their peers' addresses and zones, check whether their volume is
+ * being replaced, and maintain the cluster state ConfigMap.
  */
 function memberRules(setup: ClusterSetup): PolicyRule[] {
   const { statefulSet, record, status } = namesOf(setup);
@@ -53,8 +53,8 @@ function memberRules(setup: ClusterSetup): PolicyRule[] {
 }
 
 /**
- * The reconciler reads the configuration, issues certificates, writes the TLS policy, triggers mount
- * refreshes, and expands and replaces volumes.
+ * The reconciler reads the configuration, issues certificates, writes the TLS policy, triggers
+ * mount refreshes, and expands and replaces volumes.
  */
 function reconcileRules(setup: ClusterSetup): PolicyRule[] {
   const { statefulSet, headless, config, record, policy, status, backupStatus, reconciler } =
@@ -86,7 +86,10 @@ function reconcileRules(setup: ClusterSetup): PolicyRule[] {
   ];
 }
 
-/** The reconciler reads what the issuer supplies. It deletes a Secret of cert-manager to have it reissued. */
+/**
+ * The reconciler reads what the issuer supplies. It deletes a Secret of cert-manager to have it
+ * reissued.
+ */
 function issuerRules(setup: ClusterSetup): PolicyRule[] {
   const { name, tls } = setup.config;
   const { ca, issued } = namesOf(setup);

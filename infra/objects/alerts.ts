@@ -279,7 +279,9 @@ function archiveLag(params: AlertParams): Alert {
   };
 }
 
-/** Backups have their own alerts. The reconciler retries, so a failure may not show at every scrape. */
+/**
+ * Backups have their own alerts. The reconciler retries, so a failure may not show at every scrape.
+ */
 function notConverged(params: AlertParams): Alert {
   const probed = `binnacle_reconciler_last_probe_timestamp_seconds${selector(params)}`;
   const isFailing = selector(params).replace('}', ',reason=~"Failed|Degraded",type!="Backups"}');

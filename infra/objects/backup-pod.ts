@@ -1,4 +1,5 @@
-// The pod that reaches both the members and the backup destination: of backup Jobs, the archiver and the bootstrap Deployment.
+// The pod that reaches both the members and the backup destination: of backup Jobs, the archiver
+// and the bootstrap Deployment.
 import { backupResources } from './backup-resources.ts';
 import { credentialsOf } from './cloud-credentials.ts';
 import {
@@ -59,7 +60,8 @@ export function backupPodSpec(
   const tls = projected('tls', [
     certificateSource(names.peerTls, 'peer'),
     loginSource(names.login),
-    // Deployments start during the installation. The policy is written last, so they start with their certificates.
+    // Deployments start during the installation. The policy is written last, so they start with
+    // their certificates.
     ...policySources(names.policy, name === 'backup'),
   ]);
   const client = { secretName: names.clientTls, defaultMode: SECRET_MODE, optional: true };

@@ -1,4 +1,5 @@
-// The resources of backup pods. They open a copy of the database, so their limits are a member's, but they must fit alongside the members.
+// The resources of backup pods. They open a copy of the database, so their limits are a member's,
+// but they must fit alongside the members.
 import { quantityValue, type ClusterConfig } from '../../node/src/cluster-config/index.ts';
 import { autoMemory } from '../../node/src/cluster-config/quantity.ts';
 import { DISK, quotaSteps } from '../../node/src/cluster-config/sizing.ts';

@@ -1,5 +1,5 @@
-// cert-manager objects. With `issuer: cert-manager`, they issue the certificates, and the reconciler
-// copies each to the Secret that pods mount once its CA is trusted.
+// cert-manager objects. With `issuer: cert-manager`, they issue the certificates, and the
+// reconciler copies each to the Secret that pods mount once its CA is trusted.
 import { peerNames, serverNames } from '../../node/src/kubernetes/addresses.ts';
 import { clientUser, issuedSecretName } from '../../node/src/kubernetes/kit-clients.ts';
 import { runTimeMetadata } from '../../node/src/kubernetes/run-time-objects.ts';

@@ -1,5 +1,5 @@
-// Objects for declared clients. The Secrets themselves are written at run time, so that private keys
-// never enter a manifest.
+// Objects for declared clients. The Secrets themselves are written at run time, so that private
+// keys never enter a manifest.
 import { clientRoleName } from '../../node/src/kubernetes/kit-clients.ts';
 import { clientEntries, kitClientsOf } from '../../node/src/cluster-config/clients.ts';
 import { RBAC, rule, boundRole, type Access } from './access.ts';
@@ -14,7 +14,8 @@ export function clientAccess(setup: ClusterSetup, clientName: string): Omit<Acce
   const namespace = client.namespace || setup.namespace;
   const metadata = { ...metadataOf(setup, name, 'clients'), namespace };
   const rules = [
-    // `create` is restricted by name too, because the reconciler creates the Secret by server-side apply.
+    // `create` is restricted by name too, because the reconciler creates the Secret by server-side
+    // apply.
     rule('', 'secrets', ['get', 'watch', 'create', 'update', 'patch'], [client.secret.name]),
     rule(RBAC, 'roles', ['get'], [name]),
   ];

@@ -1,4 +1,5 @@
-// How a backup pod gets the credentials of a destination: from a Secret, or from its workload identity.
+// How a backup pod gets the credentials of a destination: from a Secret, or from its workload
+// identity.
 import type { DestinationConfig } from '../../node/src/cluster-config/destination.ts';
 import type { Container, EnvVar } from './manifest.ts';
 import { env } from './pods.ts';
@@ -15,7 +16,10 @@ export interface Credentials {
 
 const NONE: Credentials = { variables: [], envFrom: [] };
 
-/** The variables of bootstrap.from have a prefix, which `binnacle bootstrap` removes for the restore. */
+/**
+ * The variables of bootstrap.from have a prefix, which `binnacle bootstrap` removes for the
+ * restore.
+ */
 export function credentialsOf(
   destination: DestinationConfig | undefined,
   owner: 'backup' | 'bootstrap',

@@ -1,4 +1,5 @@
-// All Kubernetes objects of a cluster as a list. Tests check that the Pulumi components and the chart create the same ones.
+// All Kubernetes objects of a cluster as a list. Tests check that the Pulumi components and the
+// chart create the same ones.
 import type { ClusterConfig } from '../../node/src/cluster-config/index.ts';
 import { clientEntries } from '../../node/src/cluster-config/clients.ts';
 import { hasSecondary } from '../../node/src/cluster-config/secondary.ts';

@@ -18,8 +18,8 @@ const BACKUP_STEP_GIB = 16;
 const IMAGE_CHECK_DEADLINE_SECONDS = 600;
 
 /**
- * A Job with its own selector: `helm upgrade --force` and `kubectl replace` would remove a generated
- * one, which is immutable.
+ * A Job with its own selector: `helm upgrade --force` and `kubectl replace` would remove a
+ * generated one, which is immutable.
  * @param inputs what the name's hash covers besides the spec
  */
 export function job(

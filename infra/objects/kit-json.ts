@@ -122,7 +122,10 @@ export function hasOwnBackupClaim({ destination }: ClusterConfig['backup']): boo
 export const hasBootstrap = ({ bootstrap }: ClusterConfig): boolean =>
   bootstrap.from.destination.kind !== 'none';
 
-/** The claim that only the bootstrap pod mounts; '' for none. A pod must not mount one claim as two volumes. */
+/**
+ * The claim that only the bootstrap pod mounts; '' for none. A pod must not mount one claim as two
+ * volumes.
+ */
 export function bootstrapClaimOf(setup: ClusterSetup): string {
   const { existingClaim } = setup.config.bootstrap.from.destination.volume;
   const { enabled, destination } = setup.config.backup;

@@ -23,7 +23,8 @@ export function memberPlacement(
 ): Pick<PodSpec, 'affinity' | 'topologySpreadConstraints'> {
   const { topologySpreadConstraints: own, affinity } = setup.config.placement;
   const constraints = own.length > 0 ? verbatim<SpreadConstraint>(own) : usualConstraints(setup);
-  // Autopilot rejects anti-affinity in pods that request less than 500m of CPU. Its nodes all have zones.
+  // Autopilot rejects anti-affinity in pods that request less than 500m of CPU. Its nodes all have
+  // zones.
   const hasAntiAffinity = own.length === 0 && setup.config.platform !== 'gke-autopilot';
   return {
     ...withoutEmpty({ affinity: hasAntiAffinity ? withAntiAffinity(setup, affinity) : affinity }),
@@ -49,15 +50,16 @@ function usualConstraints(setup: ClusterSetup): SpreadConstraint[] {
   return topologyKeysOf(setup).map((topologyKey) => {
     if (topologyKey !== chosen || whenUnsatisfiable !== 'DoNotSchedule')
       return { maxSkew: 1, topologyKey, whenUnsatisfiable: 'ScheduleAnyway' };
-    // With fewer domains than this, each takes one member. The member count would restart the members when it changes.
+    // With fewer domains than this, each takes one member. The member count would restart the
+    // members when it changes.
     const minDomains = topologyKey === NODE_LABEL ? MAX_MEMBERS : MIN_DOMAINS;
     return { maxSkew: 1, topologyKey, whenUnsatisfiable, minDomains };
   });
 }
 
 /**
- * The scheduler ignores all soft constraints on a node that lacks the label of one, such as the zone.
- * Anti-affinity has no such rule. It also keeps free capacity from outweighing the zone.
+ * The scheduler ignores all soft constraints on a node that lacks the label of one, such as the
+ * zone. Anti-affinity has no such rule. It also keeps free capacity from outweighing the zone.
  */
 function withAntiAffinity(setup: ClusterSetup, affinity: Affinity): Affinity {
   const labelSelector = ignoring(members(setup), SPARE_LABEL);

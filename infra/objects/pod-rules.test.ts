@@ -1,4 +1,5 @@
-// The rules that admission policies and autoscalers apply, checked on every pod of every configuration.
+// The rules that admission policies and autoscalers apply, checked on every pod of every
+// configuration.
 import { expect, test } from 'vitest';
 import { configurations } from '../chart/testing/matrix.ts';
 import {

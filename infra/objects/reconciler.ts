@@ -35,7 +35,8 @@ export function reconcilerDeployment(setup: ClusterSetup): Manifest<'Deployment'
     metadata: metadataOf(setup, namesOf(setup).reconciler, 'reconciler'),
     spec: {
       replicas: 1,
-      // A second pod may not fit a ResourceQuota, and Recreate would wait for a pod on a failed node.
+      // A second pod may not fit a ResourceQuota, and Recreate would wait for a pod on a failed
+      // node.
       strategy: { type: 'RollingUpdate', rollingUpdate: { maxSurge: 0, maxUnavailable: 1 } },
       selector: { matchLabels: selectorOf(setup, 'reconciler') },
       template: podTemplate(setup, 'reconciler', pod),

@@ -1,5 +1,6 @@
-// The Deployments of point-in-time recovery: the archiver, and the one that restores bootstrap.from. Neither runs in the members'
-// pods, so turning them on or off restarts no member, and members never hold the destination's credentials.
+// The Deployments of point-in-time recovery: the archiver, and the one that restores
+// bootstrap.from. Neither runs in the members' pods, so turning them on or off restarts no member,
+// and members never hold the destination's credentials.
 import { BOOTSTRAP_MEMBERS } from '../../node/src/kubernetes/bootstrap-deployment.ts';
 import { backupPodSpec, claimAt, secretAt } from './backup-pod.ts';
 import { identityLabels } from './cloud-credentials.ts';
@@ -45,7 +46,8 @@ export function bootstrapDeployment(setup: ClusterSetup): Manifest<'Deployment'>
   });
   return deployment(setup, 'bootstrap', {
     pod,
-    // No replicas: it starts with one pod and scales itself to zero (node/src/kubernetes/bootstrap-deployment.ts).
+    // No replicas: it starts with one pod and scales itself to zero
+    // (node/src/kubernetes/bootstrap-deployment.ts).
     spec: { strategy: { type: 'Recreate' } },
     settings: { backup, bootstrap },
   });

@@ -8,7 +8,9 @@ export interface JsonObject {
   readonly [key: string]: Json;
 }
 
-/** An object of any kind, as kubectl or Helm prints it. Those that the kit builds are a `Manifest`. */
+/**
+ * An object of any kind, as kubectl or Helm prints it. Those that the kit builds are a `Manifest`.
+ */
 export interface KubernetesObject {
   readonly apiVersion: string;
   readonly kind: string;
@@ -28,7 +30,10 @@ export interface ClusterSetup extends Deployment {
   readonly config: ClusterConfig;
 }
 
-/** Whether another object has created this one, as a CronJob does its Jobs. Pulumi's Jobs belong to a ServiceAccount. */
+/**
+ * Whether another object has created this one, as a CronJob does its Jobs. Pulumi's Jobs belong to
+ * a ServiceAccount.
+ */
 export const hasController = (metadata: object): boolean =>
   (metadata as { ownerReferences?: { kind?: string }[] }).ownerReferences?.some(
     ({ kind }) => kind !== 'ServiceAccount',

@@ -1,4 +1,5 @@
-// Nothing about the machine reaches a resource's inputs or the image. Two clones run the program under Pulumi's mocks.
+// Nothing about the machine reaches a resource's inputs or the image. Two clones run the program
+// under Pulumi's mocks.
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import * as fs from 'node:fs';

@@ -1,5 +1,5 @@
-// `npm run settings [STACK]`: writes the settings of a stack's last successful update to its settings
-// file. `pulumi config refresh` takes those of the last update, even if it was rejected.
+// `npm run settings [STACK]`: writes the settings of a stack's last successful update to its
+// settings file. `pulumi config refresh` takes those of the last update, even if it was rejected.
 import { spawnSync } from 'node:child_process';
 import { copyFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { parse, stringify } from 'yaml';

@@ -30,7 +30,10 @@ const stackShape = section({
   /** Identifies the settings file; see same-settings.ts. */
   settingsId: text('the ID of the settings').default(''),
   build: section({
-    /** Deploys the image of another stack instead of building one. Takes precedence over the keys below. */
+    /**
+     * Deploys the image of another stack instead of building one. Takes precedence over the keys
+     * below.
+     */
     fromStack: text('a stack, such as binnacle-image/v1').default(''),
     builder: choice('ImageBuilder', ['auto', 'command', 'provider']).default('auto'),
     /** Builds the image and pushes it to this registry. Takes precedence over `enabled`. */

@@ -41,7 +41,8 @@ async function declareStack(): Promise<Record<string, unknown>> {
   const reportProgress = await progressReporter(settings);
   const { commit, image } = await stackImage(settings);
   const connection = {
-    // Otherwise the SDK stores the path in KUBECONFIG in the state. The provider still reads the variable.
+    // Otherwise the SDK stores the path in KUBECONFIG in the state. The provider still reads the
+    // variable.
     kubeconfig: pulumi.output(undefined),
     ...(settings.context === '' ? {} : { context: settings.context }),
     // Update these in place. Otherwise the provider replaces them and everything that depends on

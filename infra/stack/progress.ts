@@ -1,5 +1,5 @@
-// Shows the current step of an update, where the provider would only show "Waiting for Job". It uses
-// kubectl, because the provider cannot list objects. Without kubectl, it shows nothing.
+// Shows the current step of an update, where the provider would only show "Waiting for Job". It
+// uses kubectl, because the provider cannot list objects. Without kubectl, it shows nothing.
 import { setTimeout as sleep } from 'node:timers/promises';
 import * as pulumi from '@pulumi/pulumi';
 import {

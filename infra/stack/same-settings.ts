@@ -1,5 +1,5 @@
-// Rejects an update from a clone that lacks the stack's settings. It would reset them all, and could
-// remove members or deploy to another Kubernetes cluster.
+// Rejects an update from a clone that lacks the stack's settings. It would reset them all, and
+// could remove members or deploy to another Kubernetes cluster.
 import { isDeepStrictEqual } from 'node:util';
 import * as pulumi from '@pulumi/pulumi';
 import { checkStack, type StackSettings } from './keys.ts';

@@ -123,7 +123,8 @@ describe('the stack’s configuration', () => {
     await expect(run('context: nope')).rejects.toThrow(
       /^binnacle:context: there is no context nope in \S+; use one of dev, prod$/,
     );
-    vi.stubEnv('KUBECONFIG', '/nowhere'); // nothing to look at: the provider may find its cluster by itself
+    // Nothing to look at: the provider may find its cluster by itself.
+    vi.stubEnv('KUBECONFIG', '/nowhere');
     expect((await run('context: nope')).resources).not.toEqual([]);
   });
 

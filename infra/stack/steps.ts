@@ -1,4 +1,5 @@
-// Describes what an update is doing and what it waits for, from the cluster's workloads and the reconciler's status.
+// Describes what an update is doing and what it waits for, from the cluster's workloads and the
+// reconciler's status.
 import type { ReconcilerState } from '../../node/src/kubectl/reconciler-state.ts';
 import {
   conditionLine,
@@ -57,7 +58,10 @@ function hasPulledOnceWithoutSecret(object: string, events: readonly WorkloadEve
   );
 }
 
-/** Whether retrying cannot help. A registry that is unreachable, or a quota that is used up, can recover. */
+/**
+ * Whether retrying cannot help. A registry that is unreachable, or a quota that is used up, can
+ * recover.
+ */
 export const isPermanent = (
   { object, reason, detail }: PodProblem,
   events: readonly WorkloadEvent[],
@@ -66,6 +70,8 @@ export const isPermanent = (
     ? REJECTED_PULL.test(detail) && !hasPulledOnceWithoutSecret(object, events)
     : reason === 'FailedCreate' && detail.includes('violates PodSecurity');
 
-/** Whether the problem is that of the Job or of one of its pods, whose names start with the Job's. */
+/**
+ * Whether the problem is that of the Job or of one of its pods, whose names start with the Job's.
+ */
 export const concerns = ({ object }: PodProblem, { metadata: { name } }: Workload): boolean =>
   object === `job/${name}` || object.startsWith(`pod/${name}-`);

@@ -1,4 +1,5 @@
-// Creates the settings files of the stacks kind and kubernetes. They belong to the user, so Git ignores them.
+// Creates the settings files of the stacks kind and kubernetes. They belong to the user, so Git
+// ignores them.
 import { randomBytes } from 'node:crypto';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 

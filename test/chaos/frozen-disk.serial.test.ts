@@ -1,4 +1,5 @@
-// A frozen file system blocks every write, rename and sync, including those of the member's own log.
+// A frozen file system blocks every write, rename and sync, including those of the member's own
+// log.
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -82,7 +82,8 @@ async function readFromFormerLeader(cluster: TestCluster, round: number): Promis
     const read = () =>
       caller.unary(KVService.range, { key: utf8FromText(KEY) }, HEALTHY_MS).then(
         ({ kvs }) => textFromUtf8(kvs[0]?.value ?? new Uint8Array()),
-        (error: unknown) => `refused: ${(error as Partial<ServiceError>).details}`, // grpc-js's error type
+        // grpc-js's error type.
+        (error: unknown) => `refused: ${(error as Partial<ServiceError>).details}`,
       );
     expect(await read()).toBe(`old ${round}`);
     const reads: Promise<string | undefined>[] = [];

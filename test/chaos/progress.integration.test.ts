@@ -1,4 +1,5 @@
-// Faults that heartbeats and reads do not show, as an operator sees them with authentication enabled.
+// Faults that heartbeats and reads do not show, as an operator sees them with authentication
+// enabled.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';

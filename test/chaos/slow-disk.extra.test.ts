@@ -1,4 +1,5 @@
-// Real members whose syncs are delayed. test/simulation/cluster/slow-disk.slow.test.ts checks the latencies.
+// Real members whose syncs are delayed. test/simulation/cluster/slow-disk.slow.test.ts checks the
+// latencies.
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { Client } from '../../node/src/client/index.ts';
 import { startCluster } from '../support/cluster.ts';

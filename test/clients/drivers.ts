@@ -1,9 +1,9 @@
 /**
  * Runs the programs in test/conformance/clients that drive a library. For each `NAME=URL,URL` in
  * PLACES, a program creates a client that watches SIGNAL_KEY and grants a lease of TTL_SECONDS. The
- * client then writes and renews, each with TIMEOUT_SECONDS and a pause of INTERVAL_SECONDS. It relies
- * on the library to retry and to reopen its watch. python-etcd3 and jetcd use the certificates in
- * TLS_DIR, if it is set. The program prints these lines:
+ * client then writes and renews, each with TIMEOUT_SECONDS and a pause of INTERVAL_SECONDS. It
+ * relies on the library to retry and to reopen its watch. python-etcd3 and jetcd use the
+ * certificates in TLS_DIR, if it is set. The program prints these lines:
  *
  *   NAME watch ok VALUE
  *   NAME write|lease ok

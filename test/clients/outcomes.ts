@@ -1,6 +1,8 @@
 /** Classifies what a client saw, and compares it with what the same client saw with etcd. */
 
-/** The member that a client has as its only endpoint, by its role before the fault, or all three. */
+/**
+ * The member that a client has as its only endpoint, by its role before the fault, or all three.
+ */
 export const PLACES = ['bystander', 'leader', 'follower', 'all'] as const;
 export type Place = (typeof PLACES)[number];
 
@@ -40,8 +42,8 @@ export function merge(into: Table, from: Table): void {
 }
 
 /**
- * With three endpoints, chance decides which member these clients, or their streams, stay with. They
- * can then fare as with any single endpoint.
+ * With three endpoints, chance decides which member these clients, or their streams, stay with.
+ * They can then fare as with any single endpoint.
  */
 const PICKS_AT_RANDOM =
   /^((patroni-\S+|python-etcd3|aetcd) all \w+|(go|npm-etcd3|jetcd|etcd-client-py) all (watch|lease))$/;

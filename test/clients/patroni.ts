@@ -1,5 +1,6 @@
 /**
- * One version of Patroni, with a PostgreSQL primary in each place. They keep running between faults.
+ * One version of Patroni, with a PostgreSQL primary in each place. They keep running between
+ * faults.
  *
  * - write is lost if Patroni demotes PostgreSQL.
  * - lease is lost if the leader key is deleted.

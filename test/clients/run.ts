@@ -1,6 +1,6 @@
 /**
- * `npm run test:clients` takes real clients through each failure, and fails if one fares worse than it
- * does with etcd. It requires root. The last line is `N passed, N failed`.
+ * `npm run test:clients` takes real clients through each failure, and fails if one fares worse than
+ * it does with etcd. It requires root. The last line is `N passed, N failed`.
  *
  *   --only REGEXP  only these faults
  *   --record       runs etcd instead, and updates etcd.txt with the worst of three runs

@@ -16,7 +16,10 @@ import type { Subject } from './subject.ts';
 
 /** These only end a wait for something that is broken, so they allow for a busy machine. */
 const READY_MS = 180_000;
-/** npm's etcd3 backs off for up to 30 seconds before it reopens a watch, after 5 for its circuit breaker. */
+/**
+ * npm's etcd3 backs off for up to 30 seconds before it reopens a watch, after 5 for its circuit
+ * breaker.
+ */
 const RECOVERY_MS = 60_000;
 const POLL_MS = 300;
 
@@ -60,7 +63,9 @@ export class Site {
     return site;
   }
 
-  /** @param isAwaited false for a cell that need not recover, because it does not with etcd either */
+  /**
+   * @param isAwaited false for a cell that need not recover, because it does not with etcd either
+   */
   async run(one: Case, isAwaited: (cell: string) => boolean): Promise<Round> {
     const endpoints = this.#endpoints(one.victim);
     const drivers = Object.entries(await installDrivers()).map(

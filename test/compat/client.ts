@@ -1,5 +1,6 @@
-// A program that uses every export, method and option of the released client. surface.sh type-checks
-// it against the working tree and compares its output between versions, so the output is deterministic.
+// A program that uses every export, method and option of the released client. surface.sh
+// type-checks it against the working tree and compares its output between versions, so the output
+// is deterministic.
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
   AuthClient,

@@ -1,6 +1,6 @@
 /**
- * Installs the client libraries in ../clients. Each is cached, with a copy of its directory, under the
- * checksum of the files that pin its dependencies.
+ * Installs the client libraries in ../clients. Each is cached, with a copy of its directory, under
+ * the checksum of the files that pin its dependencies.
  */
 import { createHash } from 'node:crypto';
 import { cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';

@@ -2,9 +2,9 @@
  * `npm run conformance [-- --all | PART...]` tests the server with etcd's own tools and suites.
  *
  * The parts are etcdctl, auth, gateway, files, clients, behaviour and e2e, and --all adds
- * binnacle-ctl and check-perf. `sample` is the default parts, with only some tests of etcd's suites.
- * BINNACLE_BIN selects another server, such as etcd to validate the
- * tests. The last line is `N passed, N failed`.
+ * binnacle-ctl and check-perf. `sample` is the default parts, with only some tests of etcd's
+ * suites. BINNACLE_BIN selects another server, such as etcd to validate the tests. The last line is
+ * `N passed, N failed`.
  */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,5 +1,5 @@
-// `npm run bench:deploy`: times `pulumi up` on the README's stack, alternating between the last release and
-// this checkout, and writes the table. It needs an idle machine.
+// `npm run bench:deploy`: times `pulumi up` on the README's stack, alternating between the last
+// release and this checkout, and writes the table. It needs an idle machine.
 import { writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { VERSION } from '../../node/src/cluster-config/version.ts';

@@ -51,7 +51,8 @@ async function main(): Promise<number> {
   }
   const load = async (name: string): Promise<Target> => {
     const module = isPath(name) ? import(pathToFileURL(name).href) : TARGETS[name]?.();
-    return ((await module) as { readonly target: Target }).target; // every target's module exports one
+    // Every target's module exports one.
+    return ((await module) as { readonly target: Target }).target;
   };
   if (values.replay !== undefined) return await replay(await load(names[0] ?? ''), values.replay);
   const seconds = number(

@@ -55,7 +55,10 @@ export class Image {
     return new Container(this.runtime, id, child);
   }
 
-  /** What containerd makes of a pod with readOnlyRootFilesystem and all capabilities dropped (runtime-spec 1.0). */
+  /**
+   * What containerd makes of a pod with readOnlyRootFilesystem and all capabilities dropped
+   * (runtime-spec 1.0).
+   */
   private specification(args: readonly string[], volume: string): object {
     const { Entrypoint = [], Env = [], User } = this.image.config.config;
     const [uid, gid] = (User ?? '0:0').split(':').map(Number);

@@ -9,7 +9,10 @@ import type { Store } from './store.ts';
 
 const NAME_FLAG = '--name=binnacle-test';
 
-/** How often the API server compacts the store: every 5 minutes by default, here often enough to be seen. */
+/**
+ * How often the API server compacts the store: every 5 minutes by default, here often enough to be
+ * seen.
+ */
 export const compactionIntervalMs = 30_000;
 
 export class Kubernetes {

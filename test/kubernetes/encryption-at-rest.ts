@@ -1,7 +1,9 @@
 /**
- * Follows the encryption-at-rest recipe of docs/tasks/security.md with a real kube-apiserver on one member. Needs neither root nor nodes.
+ * Follows the encryption-at-rest recipe of docs/tasks/security.md with a real kube-apiserver on one
+ * member. Needs neither root nor nodes.
  *
- * KUBERNETES_CACHE names the directory that has bin/kube-apiserver and bin/kubectl. The last line is `N passed, N failed`.
+ * KUBERNETES_CACHE names the directory that has bin/kube-apiserver and bin/kubectl. The last line
+ * is `N passed, N failed`.
  */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';

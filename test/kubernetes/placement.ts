@@ -1,7 +1,8 @@
 /**
  * Lets the real scheduler place the members on nodes that exist only as objects.
  *
- * KUBERNETES_CACHE names the directory whose bin/ has kube-apiserver, kube-scheduler and kubectl, unless they are on PATH.
+ * KUBERNETES_CACHE names the directory whose bin/ has kube-apiserver, kube-scheduler and kubectl,
+ * unless they are on PATH.
  */
 import assert from 'node:assert/strict';
 import type { ClusterConfigInput } from '../../node/src/cluster-config/index.ts';

@@ -1,7 +1,9 @@
 /**
- * Runs two kube-apiservers as declared clients of one local cluster, as docs/tasks/declare-clients.md describes.
+ * Runs two kube-apiservers as declared clients of one local cluster, as
+ * docs/tasks/declare-clients.md describes.
  *
- * KUBERNETES_CACHE names the directory that has bin/kube-apiserver and bin/kubectl. The last line is `N passed, N failed`.
+ * KUBERNETES_CACHE names the directory that has bin/kube-apiserver and bin/kubectl. The last line
+ * is `N passed, N failed`.
  */
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';

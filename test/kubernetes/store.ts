@@ -11,7 +11,10 @@ export interface Store {
   readonly caFile: string;
   readonly certFile: string;
   readonly keyFile: string;
-  /** Kills the leader with SIGKILL. Returns its endpoint and how long no other member led, in milliseconds. */
+  /**
+   * Kills the leader with SIGKILL. Returns its endpoint and how long no other member led, in
+   * milliseconds.
+   */
   killLeader(): Promise<{ endpoint: string; leaderlessMs: number }>;
   /** Resolves when all members serve a linearizable read. */
   untilHealthy(): Promise<void>;

@@ -1,4 +1,7 @@
-/** Deployments with a rolling update, StatefulSets with volumes, and CronJobs, while the store's leader dies. */
+/**
+ * Deployments with a rolling update, StatefulSets with volumes, and CronJobs, while the store's
+ * leader dies.
+ */
 import assert from 'node:assert/strict';
 import { eventually } from '../../node/src/platform/testing/waiting.ts';
 import type { Report } from '../support/report.ts';

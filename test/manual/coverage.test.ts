@@ -1,4 +1,5 @@
-// Each shell block of the pages in RUN_PAGES is run by a scenario, or listed in not-run.ts with the reason.
+// Each shell block of the pages in RUN_PAGES is run by a scenario, or listed in not-run.ts with the
+// reason.
 import { expect, test } from 'vitest';
 import { RUN_PAGES, blocksOf } from '../support/manual.ts';
 import { NOT_RUN } from './not-run.ts';

@@ -14,7 +14,10 @@ export const WAIT_MS = 240_000;
 
 export interface Scenario {
   readonly title: string;
-  /** By page: the anchors of the blocks that it runs, with `/2` for the second block under a heading. */
+  /**
+   * By page: the anchors of the blocks that it runs, with `/2` for the second block under a
+   * heading.
+   */
   readonly blocks: Readonly<Record<string, readonly string[]>>;
   /** From test/conformance/build-oracles.sh. */
   readonly programs?: readonly string[];

@@ -79,7 +79,9 @@ async function compile(
   assert.equal(stdout, '', JSON.stringify(settings));
 }
 
-/** Runs what a page prints, without Pulumi's engine: every resource is taken as it was asked for. */
+/**
+ * Runs what a page prints, without Pulumi's engine: every resource is taken as it was asked for.
+ */
 const UNDER_MOCKS = `
 const pulumi = require('@pulumi/pulumi');
 const newResource = ({ name, inputs }) => ({ id: name, state: { ...inputs, repoDigest: 'image@sha256:' + '0'.repeat(64) } });

@@ -15,7 +15,9 @@ interface Manager {
   readonly script: string;
   /** Suppresses the manager's own output. */
   readonly quiet: readonly string[];
-  /** They let the install script of the test's addon run, and keep caches out of the home directory. */
+  /**
+   * They let the install script of the test's addon run, and keep caches out of the home directory.
+   */
   settings(cache: string, registry: string): Record<string, string>;
 }
 

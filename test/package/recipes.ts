@@ -1,4 +1,5 @@
-// Runs the programs of the recipes page with the project's Node.js. A comment after a log call is its output.
+// Runs the programs of the recipes page with the project's Node.js. A comment after a log call is
+// its output.
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { blocksOf } from '../support/manual.ts';

@@ -1,4 +1,5 @@
-// The Node that an installed package downloads on first use, and what happens when it cannot be downloaded or started.
+// The Node that an installed package downloads on first use, and what happens when it cannot be
+// downloaded or started.
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { chmodSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
@@ -13,7 +14,10 @@ const BINNACLE = 'node_modules/.bin/binnacle';
 /** These tests run on the pinned Node. */
 const NODE_VERSION_LINE = `Node Version: ${process.version}\n`;
 
-/** An environment in which the dynamic loader fails on libatomic, as it does on slim Debian and Ubuntu images. */
+/**
+ * An environment in which the dynamic loader fails on libatomic, as it does on slim Debian and
+ * Ubuntu images.
+ */
 export function withoutLibatomic(): Record<string, string> {
   const directory = scratchDirectory('no-libatomic');
   chmodSync(directory, 0o755);

@@ -1,4 +1,5 @@
-// A real kube-apiserver without nodes or controllers, from KUBERNETES_CACHE or PATH. It needs no root.
+// A real kube-apiserver without nodes or controllers, from KUBERNETES_CACHE or PATH. It needs no
+// root.
 import { generateKeyPairSync, randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { connect, type ClientHttp2Session } from 'node:http2';

@@ -1,6 +1,7 @@
 /**
  * A TestCluster that is operated with etcdctl, for the suites that compare Binnacle with etcd. It
- * uses mutual TLS by default, and its directory outlives it, so that another server can open the data.
+ * uses mutual TLS by default, and its directory outlives it, so that another server can open the
+ * data.
  */
 import { existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';

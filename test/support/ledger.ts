@@ -34,7 +34,10 @@ export class Ledger {
     return this.#rolledBack.some(({ from, to }) => revision > from && revision <= to);
   }
 
-  /** What is wrong with the keys below `prefix`; nothing when every acknowledged write is there, once. */
+  /**
+   * What is wrong with the keys below `prefix`; nothing when every acknowledged write is there,
+   * once.
+   */
   async verify(client: Client, prefix: string): Promise<string[]> {
     const found = new Map<string, KeyValue>();
     // A write that is acknowledged during the read may or may not be included.

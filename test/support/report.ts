@@ -1,5 +1,6 @@
 /**
- * Counts what passed and what failed, prints each as it happens, and ends with `N passed, N failed`.
+ * Counts what passed and what failed, prints each as it happens, and ends with
+ * `N passed, N failed`.
  */
 
 export class Report {

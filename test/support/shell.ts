@@ -33,7 +33,9 @@ export function shellFor(cluster: TestCluster, variables: NodeJS.ProcessEnv = {}
   return { cwd: cluster.directory, env };
 }
 
-/** Resolves whatever the exit status is, because `diff` and `doctor` report their findings with it. */
+/**
+ * Resolves whatever the exit status is, because `diff` and `doctor` report their findings with it.
+ */
 export function runInShell(
   commands: string,
   shell: Shell,

@@ -1,4 +1,5 @@
-// One unary call over each transport that a member serves under mutual TLS: gRPC, JSON over HTTP, and JSON over a WebSocket.
+// One unary call over each transport that a member serves under mutual TLS: gRPC, JSON over HTTP,
+// and JSON over a WebSocket.
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { Agent, request as httpsRequest } from 'node:https';

@@ -55,7 +55,10 @@ export class Writer {
     return this.ledger.verify(this.#client, KEY_PREFIX);
   }
 
-  /** Waits for new acknowledged writes, then compares all writes so far with the store. Returns the counts. */
+  /**
+   * Waits for new acknowledged writes, then compares all writes so far with the store. Returns the
+   * counts.
+   */
   async verify(limitMs = LIMIT_MS): Promise<string> {
     await this.untilWritten(5, limitMs);
     const violations = await eventually('a read of all keys', () => this.violations(), limitMs);

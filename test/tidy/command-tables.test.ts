@@ -1,4 +1,5 @@
-// Every command of every program uses an argument or rejects it. The commands come from the programs' own tables.
+// Every command of every program uses an argument or rejects it. The commands come from the
+// programs' own tables.
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { ABOUT } from '../../node/src/cli/about.ts';
 import { maxArguments } from '../../node/src/terminal/arguments.ts';

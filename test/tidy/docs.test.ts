@@ -62,7 +62,9 @@ test('pages that sources, scripts and messages refer to exist', () => {
   expect(named.filter(({ page }) => !isThere(page))).toEqual([]);
 });
 
-/** Sources in backticks, with as much of their path as the page gives: `decide.ts`, `pod/decide.ts`. */
+/**
+ * Sources in backticks, with as much of their path as the page gives: `decide.ts`, `pod/decide.ts`.
+ */
 function sourcesNamedIn(page: string): string[] {
   return [...textOf(page).matchAll(/`(?<path>[\w./-]+\.(?:ts|go|c))`/g)].map(
     (match) => match.groups!['path']!,

@@ -1,4 +1,5 @@
-// Prints one line for each reason to skip tests, and the files, which CI runs again with more tools.
+// Prints one line for each reason to skip tests, and the files, which CI runs again with more
+// tools.
 import type { Reporter, TestModule } from 'vitest/node';
 
 export default class SkippedReporter implements Reporter {

@@ -18,7 +18,10 @@ function walk(directory: string): string[] {
   });
 }
 
-/** All files of the project, relative to its root, without what is built, installed or kept by a cluster at run time. */
+/**
+ * All files of the project, relative to its root, without what is built, installed or kept by a
+ * cluster at run time.
+ */
 export const allFiles: readonly string[] = walk('.').sort();
 
 const directories = new Set(

@@ -1,5 +1,6 @@
-// Prints the commands of a random history of the store, for a seed: `node random-history.ts 1 > …/testdata/random-1.txt`,
-// then `node mvcc.ts --write` adds the responses of etcd.
+// Prints the commands of a random history of the store, for a seed:
+// `node random-history.ts 1 > …/testdata/random-1.txt`, then `node mvcc.ts --write` adds the
+// responses of etcd.
 
 const seed = Number(process.argv[2] ?? 1);
 const COMMANDS = 80;
@@ -45,7 +46,10 @@ function txn(): string {
   return ['txn', `  put first ${below(100)}`, ...writes].join('\n');
 }
 
-/** Mostly a revision that can be read. Deletions make the guess of the newest one too low, and that is fine. */
+/**
+ * Mostly a revision that can be read. Deletions make the guess of the newest one too low, and that
+ * is fine.
+ */
 function somewhere(): number {
   return Math.max(1, compacted - 1 + below(revision - compacted + 3));
 }

@@ -1,4 +1,5 @@
-// Configurations with declared clients, for comparing the chart with the schema and the Pulumi program.
+// Configurations with declared clients, for comparing the chart with the schema and the Pulumi
+// program.
 import type { ClusterConfigInput } from '../../../node/src/cluster-config/index.ts';
 import type { Values } from './helm.ts';
 

@@ -1,4 +1,5 @@
-// Configurations with continuous archiving and bootstrap.from, for comparing the chart with the Pulumi program.
+// Configurations with continuous archiving and bootstrap.from, for comparing the chart with the
+// Pulumi program.
 import type { ClusterConfigInput } from '../../../node/src/cluster-config/index.ts';
 
 const s3 = { bucket: 'backups', credentialsSecret: 'own-login' };

@@ -1,7 +1,8 @@
-// Connects a component's arguments, which may contain Outputs, to the pure builders in infra/objects.
+// Connects a component's arguments, which may contain Outputs, to the pure builders in
+// infra/objects.
 //
-// The objects' properties do not depend on the resources behind those Outputs. If they did, Pulumi would
-// delete the members before it replaces, say, a role that a pod annotation names.
+// The objects' properties do not depend on the resources behind those Outputs. If they did, Pulumi
+// would delete the members before it replaces, say, a role that a pod annotation names.
 import { isDeepStrictEqual } from 'node:util';
 import * as pulumi from '@pulumi/pulumi';
 import type { ClusterConfig } from '../../../node/src/cluster-config/index.ts';
@@ -13,7 +14,10 @@ import { withUnknowns } from './samples.ts';
 /** The SDK's argument types have mutable arrays, although it never modifies them. */
 export type Mutable<T> = { -readonly [Key in keyof T]: Mutable<T[Key]> };
 
-/** A manifest as constructor arguments. Its `kind` makes the constructor of another kind a type error. */
+/**
+ * A manifest as constructor arguments. Its `kind` makes the constructor of another kind a type
+ * error.
+ */
 export type ArgsOf<Of extends Manifest> = Pick<Of, 'kind'> & {
   readonly [Field in Exclude<keyof Of, 'apiVersion' | 'kind'>]: pulumi.Output<Mutable<Of[Field]>>;
 };
@@ -21,7 +25,9 @@ export type ArgsOf<Of extends Manifest> = Pick<Of, 'kind'> & {
 type Annotations = Readonly<Record<string, string>>;
 
 export interface Settings {
-  /** Accurate for the keys that determine which resources exist. Outputs are replaced by defaults. */
+  /**
+   * Accurate for the keys that determine which resources exist. Outputs are replaced by defaults.
+   */
   readonly config: ClusterConfig;
   /** Resolves once all settings have passed validation. */
   readonly namespace: pulumi.Output<string>;
@@ -40,7 +46,10 @@ export interface Settings {
   ) => ArgsOf<Of>;
 }
 
-/** The configuration overrides changes by other tools, such as `kubectl scale`, instead of reporting a conflict. */
+/**
+ * The configuration overrides changes by other tools, such as `kubectl scale`, instead of reporting
+ * a conflict.
+ */
 const OVERRIDE = { 'pulumi.com/patchForce': 'true' };
 
 /**
@@ -85,7 +94,8 @@ function evaluate<T>(
   const others = othersIn(unknownVariants);
   const value = others.length === 0 ? result : merge([result, ...others]);
   const isSecret = othersIn(secretVariants).length > 0;
-  return (isSecret ? pulumi.secret(value) : pulumi.output(value)) as pulumi.Output<T>; // an unknown has every type
+  // An unknown has every type.
+  return (isSecret ? pulumi.secret(value) : pulumi.output(value)) as pulumi.Output<T>;
 }
 
 function annotated<Of extends Manifest>(

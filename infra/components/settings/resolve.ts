@@ -1,4 +1,5 @@
-// Validates a component's arguments: the plain values at once, and all of them once the Outputs have resolved.
+// Validates a component's arguments: the plain values at once, and all of them once the Outputs
+// have resolved.
 import { isDeepStrictEqual } from 'node:util';
 import * as pulumi from '@pulumi/pulumi';
 import type { z } from 'zod';
@@ -91,7 +92,10 @@ export async function resolve(
 const hasSameResources = (one: ClusterConfig, other: ClusterConfig): boolean =>
   isDeepStrictEqual(one, other) || isDeepStrictEqual(resourcesOf(one), resourcesOf(other));
 
-/** The objects, without the variable ends of their names, and the settings that select resource options. */
+/**
+ * The objects, without the variable ends of their names, and the settings that select resource
+ * options.
+ */
 function resourcesOf(config: ClusterConfig): unknown[] {
   const objects = clusterObjects(config, { namespace: 'default', managedBy: 'Pulumi' });
   return [

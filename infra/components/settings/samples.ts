@@ -7,7 +7,10 @@ import { clusterShape } from '../../../node/src/cluster-config/shape.ts';
 import type { JsonSchema } from '../../chart/schema.ts';
 import { isMapping, type Path } from './paths.ts';
 
-/** How Pulumi's protocol encodes an unknown. Unlike `pulumi.unknown`, it leaves the Output around it known. */
+/**
+ * How Pulumi's protocol encodes an unknown. Unlike `pulumi.unknown`, it leaves the Output around it
+ * known.
+ */
 const UNKNOWN = pulumi.runtime.unknownValue;
 
 /** The kinds of text that the builders tell apart: large and small sizes, a URL, and none. */
@@ -18,7 +21,8 @@ const KEYS = [UNKNOWN, 'memory', 'ephemeral-storage', 'nodeAffinity'];
 let root: JsonSchema | undefined;
 
 function schemaAt(path: Path): JsonSchema {
-  root ??= z.toJSONSchema(clusterShape, { io: 'input', unrepresentable: 'any' }) as JsonSchema; // a subset
+  // A subset.
+  root ??= z.toJSONSchema(clusterShape, { io: 'input', unrepresentable: 'any' }) as JsonSchema;
   return path.reduce(
     ({ properties, additionalProperties: entry }, key) =>
       properties?.[key] ?? (isMapping(entry) ? entry : {}),
@@ -36,7 +40,10 @@ export function settingsAt(path: Path): Path[] {
   return Object.keys(properties).flatMap((key) => settingsAt([...path, key]));
 }
 
-/** At least two values of the setting's type. The first is not empty, so that it hides no other setting. */
+/**
+ * At least two values of the setting's type. The first is not empty, so that it hides no other
+ * setting.
+ */
 export const samplesAt = (path: Path): unknown[] => samplesOf(schemaAt(path));
 
 function samplesOf(schema: JsonSchema): unknown[] {

@@ -23,7 +23,10 @@ const pathsIn = (value: unknown, path: Path = []): Path[] =>
     ...pathsIn(each, [...path, key]),
   ]);
 
-/** Each key once: from the first of the chart's test configurations that sets it, or else with its default. */
+/**
+ * Each key once: from the first of the chart's test configurations that sets it, or else with its
+ * default.
+ */
 const cases = new Map<string, [Path, ClusterArgs]>();
 for (const input of [...configurations().map(([, each]) => each), clusterShape.parse({})])
   for (const path of checkKubernetesConfig(input, 'db').success ? pathsIn(input) : [])

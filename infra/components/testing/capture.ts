@@ -173,7 +173,8 @@ function registrationOf(request: RegisterResourceRequest): Registration {
     name: request.getName(),
     parent,
     isCustom: request.getCustom(),
-    inputs: withoutSecrets(wire, '', secrets) as Record<string, unknown>, // an object stays an object
+    // An object stays an object.
+    inputs: withoutSecrets(wire, '', secrets) as Record<string, unknown>,
     secrets,
     provider: request.getProvider(),
     dependencies: request.getDependenciesList(),

@@ -8,7 +8,10 @@ const cache =
   process.env['PULUMI_CACHE'] ??
   join(process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache'), 'pulumi');
 
-/** It has only the Kubernetes provider, and downloads no plugins. The mapping file is installed last. */
+/**
+ * It has only the Kubernetes provider, and downloads no plugins. The mapping file is installed
+ * last.
+ */
 export const isBuiltFromSource = existsSync(join(cache, 'bin/kubernetes-terraform-mapping.json'));
 
 export const HOW_TO_GET_ENGINE = 'pulumi is not on PATH; see pulumi.com/docs/install';

@@ -1,4 +1,5 @@
-// Serves the components as a plugin, as for a program in another language, and plays Pulumi's engine.
+// Serves the components as a plugin, as for a program in another language, and plays Pulumi's
+// engine.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createRequire } from 'node:module';

@@ -1,4 +1,5 @@
-// A cluster and an application on Pulumi's real engine. The Kubernetes provider renders to files instead of a cluster.
+// A cluster and an application on Pulumi's real engine. The Kubernetes provider renders to files
+// instead of a cluster.
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import kubernetes from '@pulumi/kubernetes';

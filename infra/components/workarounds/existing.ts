@@ -30,8 +30,8 @@ export function withStorageLabel(
 }
 
 /**
- * For `dependsOn`. Resolves to the members' ServiceAccount if the program still describes the cluster
- * that it records, and otherwise stops the deployment.
+ * For `dependsOn`. Resolves to the members' ServiceAccount if the program still describes the
+ * cluster that it records, and otherwise stops the deployment.
  */
 export async function sameCluster(
   account: k8s.core.v1.ServiceAccount,

@@ -28,7 +28,9 @@ export function countingJobs(
   return { ...cronJob, spec };
 }
 
-/** Mixes the CronJob's generation, which a preview also reports, into the hash in the Job's name. */
+/**
+ * Mixes the CronJob's generation, which a preview also reports, into the hash in the Job's name.
+ */
 export function withUniqueName(
   job: ArgsOf<Manifest<'Job'>>,
   cronJob: k8s.batch.v1.CronJob,

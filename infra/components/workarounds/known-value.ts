@@ -14,7 +14,10 @@ export async function knownValue<T>(output: pulumi.OutputInstance<T>): Promise<T
   return known;
 }
 
-/** Delays a value until the resources are up to date, without depending on them. A preview does not hide it. */
+/**
+ * Delays a value until the resources are up to date, without depending on them. A preview does not
+ * hide it.
+ */
 export function after<T>(
   resources: readonly pulumi.CustomResource[],
   value: pulumi.OutputInstance<T>,

@@ -40,7 +40,8 @@ export function leftoverHooks(account: () => pulumi.Resource): pulumi.CustomReso
   // engine looks up only the delete hooks of a state.
   const id = isPlugin() ? randomUUID() : number;
   const hook = new pulumi.ResourceHook(`binnacle-leftovers-${id}`, async ({ newInputs }) => {
-    const wanted = (await knownValue(pulumi.output(newInputs))) as Wanted; // without the wrappers of secrets
+    // Without the wrappers of secrets.
+    const wanted = (await knownValue(pulumi.output(newInputs))) as Wanted;
     const remove = (kubectl: Kubectl) => removeLeftover(kubectl, wanted);
     // The provider reports an object that is still there.
     await withKubectl(account(), wanted.metadata.namespace, remove).catch(() => undefined);
@@ -89,7 +90,10 @@ async function removeLeftover(kubectl: Kubectl, wanted: Wanted): Promise<void> {
   await kubectl.run(['delete', resource, metadata.name, `--cascade=${cascade}`, '--timeout=5m']);
 }
 
-/** The account is created first, so it has no mark. It is a leftover if its cluster has nothing else yet. */
+/**
+ * The account is created first, so it has no mark. It is a leftover if its cluster has nothing else
+ * yet.
+ */
 async function isUnusedAccount(
   kubectl: Kubectl,
   { labels = {} }: Partial<Metadata>,

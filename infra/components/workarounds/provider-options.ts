@@ -10,7 +10,8 @@ export const JOB_TIMEOUT = { customTimeouts: { create: '20m' } };
 
 /**
  * For an object that keeps its name, or can return to an earlier one: creating it first would fail
- * with "already exists". It must be explicit, because the `transforms` option turns the default into false.
+ * with "already exists". It must be explicit, because the `transforms` option turns the default
+ * into false.
  */
 export const DELETE_FIRST = { deleteBeforeReplace: true };
 
@@ -20,5 +21,8 @@ export const DELETE_FIRST = { deleteBeforeReplace: true };
  */
 export const DISPOSABLE = { ...DELETE_FIRST, protect: false };
 
-/** For a Job or a rollout gate, of which a cluster with `retainOnDelete` would otherwise keep one for each update. */
+/**
+ * For a Job or a rollout gate, of which a cluster with `retainOnDelete` would otherwise keep one
+ * for each update.
+ */
 export const TEMPORARY = { protect: false, retainOnDelete: false };

@@ -30,10 +30,14 @@ async function failHook(reason: string): Promise<never> {
   return stopWithoutHooks(error);
 }
 
-/** An error that Pulumi prints without a stack trace, and without the name of every dependent output. */
+/**
+ * An error that Pulumi prints without a stack trace, and without the name of every dependent
+ * output.
+ */
 export function rejection(message: string): Error {
   const readOnly = { get: () => message, set: () => undefined };
-  // Node 20 can take minutes to format the SDK's source-mapped stack frames, which the SDK does even then.
+  // Node 20 can take minutes to format the SDK's source-mapped stack frames, which the SDK does
+  // even then.
   const error = Object.assign(new pulumi.RunError(), { stack: message });
   return Object.defineProperty(error, 'message', readOnly);
 }

@@ -13,7 +13,8 @@ const claims = new WeakMap<object, Map<string, Set<string>>>();
 
 /**
  * Resolves once all arguments are valid and no other component has claimed the cluster.
- * @param first returns the component's first resource, to which a transformation can assign a provider
+ * @param first returns the component's first resource, to which a transformation can assign a
+ * provider
  */
 export async function validAndUnique(
   component: pulumi.Resource,

@@ -91,6 +91,7 @@ export class Programs {
   get objects(): Record<string, KubernetesObject> {
     const { FAKE_STATE = '' } = this.environment;
     if (!existsSync(FAKE_STATE)) return {};
-    return JSON.parse(readFileSync(FAKE_STATE, 'utf8')) as Record<string, KubernetesObject>; // written by the fake kubectl
+    // Written by the fake kubectl.
+    return JSON.parse(readFileSync(FAKE_STATE, 'utf8')) as Record<string, KubernetesObject>;
   }
 }

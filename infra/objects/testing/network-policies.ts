@@ -1,4 +1,5 @@
-// Evaluates NetworkPolicies as the Kubernetes API defines them, for clusters that do not enforce them.
+// Evaluates NetworkPolicies as the Kubernetes API defines them, for clusters that do not enforce
+// them.
 import { BlockList, isIPv6 } from 'node:net';
 import type { Manifest, NetworkPeer, NetworkPort } from '../manifest.ts';
 

@@ -99,7 +99,10 @@ export class AccessControl {
     return username ? this.identityAt(username) : undefined;
   }
 
-  /** etcd's gateway presents its own certificate for every client, so a certificate never logs in a JSON call. */
+  /**
+   * etcd's gateway presents its own certificate for every client, so a certificate never logs in a
+   * JSON call.
+   */
   private nameInCertificate(call: Credentials): string | undefined {
     if (!this.deps.namesInCertificates || call.isJson === true) return undefined;
     return call.header('grpcgateway-accept') === undefined ? call.certificateCommonName : undefined;
@@ -119,8 +122,10 @@ export class AccessControl {
   }
 
   /**
-   * As in etcd, any trusted certificate passes, which health probes rely on, unless clients are declared.
-   * @throws EtcdError UserEmpty if the client sent no credentials, PermissionDenied, InvalidAuthToken
+   * As in etcd, any trusted certificate passes, which health probes rely on, unless clients are
+   * declared.
+   * @throws EtcdError UserEmpty if the client sent no credentials, PermissionDenied,
+   * InvalidAuthToken
    */
   async requireLogin(call: CallContext): Promise<Identity> {
     if (!this.isEnabled) return ANONYMOUS;

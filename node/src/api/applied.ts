@@ -151,7 +151,8 @@ export async function rejectNoSpace(member: MemberApi): Promise<never> {
 function responseOf<Res extends WithHeader>(member: MemberApi, applied: Applied): Res {
   if (applied.error !== undefined) throw applied.error;
   assert(applied.response !== undefined, 'an applied request has a response or an error');
-  const response = applied.response as WithHeader as Res; // the applier returns the matching response type
+  // The applier returns the matching response type.
+  const response = applied.response as WithHeader as Res;
   response.header = headerOf(member, response.header?.revision ?? 0);
   return response;
 }

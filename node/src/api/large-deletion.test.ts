@@ -1,4 +1,5 @@
-// A deletion's previous values stay encoded after the first few hundred. The client must not notice.
+// A deletion's previous values stay encoded after the first few hundred. The client must not
+// notice.
 import { expect, test } from 'vitest';
 import type { Deletion } from '../apply/index.ts';
 import { ApplierUnderTest } from '../apply/testing/applier-under-test.ts';

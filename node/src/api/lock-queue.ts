@@ -141,7 +141,9 @@ export class LockQueues {
     return { header: headerOf(this.member, header?.revision), kv: kvs[0] };
   }
 
-  /** Returns the front of the queue once nothing is ahead of the place, which may be vacant by then. */
+  /**
+   * Returns the front of the queue once nothing is ahead of the place, which may be vacant by then.
+   */
   async reach(call: CallContext, prefix: string, { rev }: Place): ReturnType<LockQueues['front']> {
     const front = await this.front(call, prefix);
     if (front.kv === undefined || front.kv.createRevision >= rev) return front;

@@ -73,7 +73,9 @@ export interface MemberApi {
    * low. `outcome` is not notified in these cases.
    */
   submit(request: Partial<InternalRaftRequest>, outcome: Outcome, caller?: Identity): void;
-  /** @throws StatusError ResourceExhausted if this member has no memory for a response of this size */
+  /**
+   * @throws StatusError ResourceExhausted if this member has no memory for a response of this size
+   */
   admitResult(size: ResultSize): void;
   /**
    * Resolves once a local read is linearizable.

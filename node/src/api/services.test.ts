@@ -337,7 +337,8 @@ describe('Maintenance', () => {
     const sha256 = createHash('sha256');
     api = {
       ...api,
-      stored: () => ({ storageVersion: '3.7.0' }) as ReturnType<MemberApi['stored']>, // a snapshot uses only these methods
+      // A snapshot uses only these methods.
+      stored: () => ({ storageVersion: '3.7.0' }) as ReturnType<MemberApi['stored']>,
       newDigest: () => ({
         update: (bytes) => void sha256.update(bytes),
         digest: () => sha256.digest(),

@@ -6,7 +6,8 @@ import type { AccessControl } from './access.ts';
 
 /**
  * Whether a call may still read a range that it watches. An expired token does not end a watch.
- * Enabling authentication ends an anonymous one only if clients are declared, because etcd keeps it.
+ * Enabling authentication ends an anonymous one only if clients are declared, because etcd keeps
+ * it.
  * @param user the user that the watch was authorized for, or '' if authentication was disabled
  */
 export function mayStillWatch(

@@ -1,4 +1,5 @@
-// Admits writes to keys. All waiting happens before the proposal, so a rejected write was not applied.
+// Admits writes to keys. All waiting happens before the proposal, so a rejected write was not
+// applied.
 import {
   checkOperations,
   proposalOperations,

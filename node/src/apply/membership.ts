@@ -218,7 +218,8 @@ export function majorMinor(version: string): string {
 
 function downgradeFrom(value: Uint8Array | undefined): DowngradeInfo {
   if (value === undefined) return { enabled: false, targetVersion: '' };
-  const parsed = JSON.parse(textFromUtf8(value) ?? '{}') as Record<string, unknown>; // JSON objects have string keys
+  // JSON objects have string keys.
+  const parsed = JSON.parse(textFromUtf8(value) ?? '{}') as Record<string, unknown>;
   return {
     enabled: parsed['enabled'] === true,
     targetVersion: String(parsed['target-version'] ?? ''),

@@ -16,7 +16,8 @@ export interface V2Content {
 
 /** @throws Error if `data` is not a v2 store */
 export function v2ContentOf(data: Uint8Array): V2Content {
-  const { Root } = JSON.parse(textFromUtf8(data) ?? '') as { Root: V2Node }; // written by etcd or v2-store.ts
+  // Written by etcd or v2-store.ts.
+  const { Root } = JSON.parse(textFromUtf8(data) ?? '') as { Root: V2Node };
   const cluster = Root.Children?.['0']?.Children;
   const childrenOf = (name: string) => Object.entries(cluster?.[name]?.Children ?? {});
   const members = childrenOf('members').map(([id, { Children }]) => {

@@ -46,7 +46,10 @@ export class AuthStore {
     this.notify();
   }
 
-  /** Calls `listener` after each change that can revoke access. Returns a function that unsubscribes. */
+  /**
+   * Calls `listener` after each change that can revoke access. Returns a function that
+   * unsubscribes.
+   */
   onChange(listener: () => void): () => void {
     this.listeners.add(listener);
     return () => this.listeners.delete(listener);
@@ -150,7 +153,10 @@ export class AuthStore {
     return this.accessOf(username) !== undefined;
   }
 
-  /** Whether a configuration declares the clients, or once did. Only known users then have any access. */
+  /**
+   * Whether a configuration declares the clients, or once did. Only known users then have any
+   * access.
+   */
   get isManaged(): boolean {
     return this.roleNames().includes(MANAGED_ROLE);
   }

@@ -15,7 +15,8 @@ const path = new URL('testdata/etcd-interval-tree.jsonl', import.meta.url);
 
 test('the same ranges are permitted as in etcd', () => {
   for (const line of readFileSync(path, 'utf8').trim().split('\n')) {
-    const { intervals, queries, responses } = JSON.parse(line) as Recorded; // as generate.go writes it
+    // As generate.go writes it.
+    const { intervals, queries, responses } = JSON.parse(line) as Recorded;
     const granted = intervals.map(([begin, end]) =>
       Permission.create({ key: bytes(begin), rangeEnd: bytes(end || '\0') }),
     );

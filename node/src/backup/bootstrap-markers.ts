@@ -1,5 +1,5 @@
-// A bootstrap marker records that bootstrap.from was applied. Every backup rewrites the markers, so that a lifecycle rule cannot
-// expire one while the cluster still has a backup.
+// A bootstrap marker records that bootstrap.from was applied. Every backup rewrites the markers, so
+// that a lifecycle rule cannot expire one while the cluster still has a backup.
 import { createHash } from 'node:crypto';
 import { objectsBetween, type Destination } from './destinations/destination.ts';
 import { isBackupError, unlessImmutable } from './errors.ts';
@@ -11,7 +11,10 @@ export function bootstrapMarker(identity: readonly string[]): string {
   return `bootstrap-${hash.slice(0, 16)}.json`;
 }
 
-/** Each marker's objects, oldest first. Where a marker is immutable, it is renewed as a copy with a backup's name appended. */
+/**
+ * Each marker's objects, oldest first. Where a marker is immutable, it is renewed as a copy with a
+ * backup's name appended.
+ */
 export async function listMarkers(destination: Destination): Promise<Map<string, string[]>> {
   const markers = new Map<string, string[]>();
   for await (const { name } of objectsBetween(
@@ -25,7 +28,10 @@ export async function listMarkers(destination: Destination): Promise<Map<string,
   return markers;
 }
 
-/** A failure must not fail the backup. It is returned, and the manifest then does not vouch for the markers. */
+/**
+ * A failure must not fail the backup. It is returned, and the manifest then does not vouch for the
+ * markers.
+ */
 export async function renewMarkers(
   destination: Destination,
   backup: string,

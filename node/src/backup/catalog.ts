@@ -16,7 +16,10 @@ const PARALLEL = 8;
 
 const ACCEPTED = '.accepted';
 
-/** Exists once the operator has accepted the new cluster that replaced this backup, or that began this timeline. */
+/**
+ * Exists once the operator has accepted the new cluster that replaced this backup, or that began
+ * this timeline.
+ */
 export const acceptanceOf = (name: string): string => `${name}${ACCEPTED}`;
 
 export const isAccepted = (objects: readonly StoredObject[], name: string): boolean =>
@@ -25,7 +28,10 @@ export const isAccepted = (objects: readonly StoredObject[], name: string): bool
 export interface Catalog {
   /** Newest first. */
   readonly backups: readonly Manifest[];
-  /** Objects without a manifest: of an upload that was interrupted or is still in progress, or of a partly deleted backup. */
+  /**
+   * Objects without a manifest: of an upload that was interrupted or is still in progress, or of a
+   * partly deleted backup.
+   */
   readonly orphans: readonly StoredObject[];
   /** Why a backup's data cannot be what its manifest describes, by the backup's name. */
   readonly incomplete: ReadonlyMap<string, string>;
@@ -133,7 +139,10 @@ export interface Choice {
   readonly allowUnverified?: boolean;
 }
 
-/** @throws BackupError NotFound; Damaged if the choice may mean a backup whose manifest is unreadable */
+/**
+ * @throws BackupError NotFound; Damaged if the choice may mean a backup whose manifest is
+ * unreadable
+ */
 export function choose(
   catalog: Catalog,
   choice: Choice,
@@ -196,7 +205,10 @@ export function skippedBackups(catalog: Catalog, choice: Choice, chosen: Manifes
   return [...new Set(withoutManifest), ...unusable].sort().reverse();
 }
 
-/** The same cluster has another name when it is reached in another way. An equal ID does not prove that, so it is only reported. */
+/**
+ * The same cluster has another name when it is reached in another way. An equal ID does not prove
+ * that, so it is only reported.
+ */
 export function newerUnderOtherName(
   { backups }: Catalog,
   choice: Choice,
@@ -221,8 +233,9 @@ function fits({ savedAt, content }: Manifest, { time, revision = Infinity }: Cho
 }
 
 /**
- * Tests whether an object may belong to a backup that suits the choice better than `chosen`. Without a manifest only the time in
- * its name is known, and the neighboring backups bound its revision.
+ * Tests whether an object may belong to a backup that suits the choice better than `chosen`.
+ * Without a manifest only the time in its name is known, and the neighboring backups bound its
+ * revision.
  */
 function laterThan(
   chosen: Manifest | undefined,

@@ -13,9 +13,15 @@ type Bytes = AsyncIterable<Uint8Array>;
 const LEVEL = 1;
 /** Each block of input and output costs a round trip to the thread pool. */
 const BLOCK_BYTES = 1024 * 1024;
-/** With two blocks queued, the pipeline waits until the codec has read both, so neither is refilled too early. */
+/**
+ * With two blocks queued, the pipeline waits until the codec has read both, so neither is refilled
+ * too early.
+ */
 const BUFFERING = { chunkSize: BLOCK_BYTES, writableHighWaterMark: 2 * BLOCK_BYTES };
-/** A frame's header says how much memory its decoder needs. 8 MiB is the limit that RFC 8878 recommends. */
+/**
+ * A frame's header says how much memory its decoder needs. 8 MiB is the limit that RFC 8878
+ * recommends.
+ */
 const MAX_WINDOW_LOG = 23;
 
 export function compress(content: Bytes): Bytes {

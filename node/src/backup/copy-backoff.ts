@@ -1,5 +1,5 @@
-// Keeps retries from uploading the database again and again. It counts what is at the destination, so it also holds when the retry
-// is a new process, as after a crash.
+// Keeps retries from uploading the database again and again. It counts what is at the destination,
+// so it also holds when the retry is a new process, as after a crash.
 import type { Catalog } from './catalog.ts';
 import { backupOf, startedAtMs, type Manifest } from './manifest.ts';
 import { isOwnedBy, type Owner } from './owner.ts';

@@ -40,7 +40,8 @@ export interface SealingKey {
 }
 
 /**
- * Reads key files. Each holds 32 raw bytes, or one key per line in hex or base64. The last key is the newest.
+ * Reads key files. Each holds 32 raw bytes, or one key per line in hex or base64. The last key is
+ * the newest.
  * @throws BackupError Key
  */
 export async function readKeyFile(path: string, ...morePaths: string[]): Promise<SealingKey> {

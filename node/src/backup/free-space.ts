@@ -1,4 +1,5 @@
-// Chooses the backups to delete early from a volume that is too small for the retention policy. Space for two copies is enough.
+// Chooses the backups to delete early from a volume that is too small for the retention policy.
+// Space for two copies is enough.
 import type { Catalog } from './catalog.ts';
 import { BackupError } from './errors.ts';
 import type { Manifest } from './manifest.ts';

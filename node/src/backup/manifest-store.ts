@@ -1,4 +1,5 @@
-// Reads, updates and deletes stored manifests. Where a manifest cannot be replaced, each update is a numbered amendment next to it.
+// Reads, updates and deletes stored manifests. Where a manifest cannot be replaced, each update is
+// a numbered amendment next to it.
 import { messageOf } from '../base/index.ts';
 import type { Destination } from './destinations/destination.ts';
 import { BackupError, isBackupError, unlessImmutable } from './errors.ts';
@@ -15,8 +16,9 @@ import {
 const MAX_TAKEN_NUMBERS = 20;
 
 /**
- * Returns the manifest, the reason it is unusable, or undefined if it has been deleted since the listing.
- * An amendment cannot change how the data is read, so nobody can make a locked backup unrestorable by adding one.
+ * Returns the manifest, the reason it is unusable, or undefined if it has been deleted since the
+ * listing. An amendment cannot change how the data is read, so nobody can make a locked backup
+ * unrestorable by adding one.
  */
 export async function loadManifest(
   destination: Pick<Destination, 'get'>,

@@ -69,7 +69,10 @@ export interface Manifest {
   readonly reason: string;
   /** In a safety backup: the restore that it precedes. Version 0.3 does not record it. */
   readonly restore?: RestoreLink | undefined;
-  /** The last backup of an earlier cluster with this name, whose data this cluster lacks. See replaced.ts. */
+  /**
+   * The last backup of an earlier cluster with this name, whose data this cluster lacks. See
+   * replaced.ts.
+   */
   readonly replaces?: string | undefined;
   /** The member's state just before the snapshot. The snapshot contains at least this. */
   readonly content: ContentMark;
@@ -90,7 +93,10 @@ export interface Manifest {
    * automatically.
    */
   readonly failed: null | { readonly at: string; readonly reason: string };
-  /** The bootstrap markers at the destination are no older than this backup's data. Version 0.3 does not renew them. */
+  /**
+   * The bootstrap markers at the destination are no older than this backup's data. Version 0.3 does
+   * not renew them.
+   */
   readonly renewedMarkers?: boolean | undefined;
   /** Set if it is a base backup of an archive's timeline. */
   readonly archive?: BaseLink;
@@ -100,7 +106,10 @@ export interface Manifest {
   readonly isManual?: boolean;
   /** It was saved to a volume from which backups are deleted early when space runs out. */
   readonly prunesWhenFull?: boolean;
-  /** The numbers of its amendments, in ascending order. They come from the listing, and are not stored. */
+  /**
+   * The numbers of its amendments, in ascending order. They come from the listing, and are not
+   * stored.
+   */
   readonly amendments?: readonly number[] | undefined;
 }
 

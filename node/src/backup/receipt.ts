@@ -1,5 +1,6 @@
-// Proves that a backup reads back as this process has just written it. The SHA-256 of those bytes is already checked, and a GMAC
-// with a random key detects any difference at a fraction of its cost.
+// Proves that a backup reads back as this process has just written it. The SHA-256 of those bytes
+// is already checked, and a GMAC with a random key detects any difference at a fraction of its
+// cost.
 import { createCipheriv, randomBytes } from 'node:crypto';
 import { BackupError } from './errors.ts';
 

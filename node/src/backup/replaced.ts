@@ -1,6 +1,6 @@
-// Notices when a cluster that started empty has taken the place of a backed-up one. Its ID proves nothing, because the same flags
-// give the same ID. Until the operator restores the data or accepts the new cluster, the earlier backups are kept, and a restore
-// does not choose between the two.
+// Notices when a cluster that started empty has taken the place of a backed-up one. Its ID proves
+// nothing, because the same flags give the same ID. Until the operator restores the data or accepts
+// the new cluster, the earlier backups are kept, and a restore does not choose between the two.
 import { formatId, isEtcdError } from '../base/index.ts';
 import type { Client } from '../client/index.ts';
 import { loadArchive } from './archive/catalog.ts';

@@ -32,7 +32,10 @@ export interface RunOptions {
   readonly verify: boolean;
   /** Accepts this cluster as the successor of one whose data it lacks. */
   readonly accepts?: boolean;
-  /** Deletes backups before their retention ends if the next one would not fit. Only for a directory. */
+  /**
+   * Deletes backups before their retention ends if the next one would not fit. Only for a
+   * directory.
+   */
   readonly prunesWhenFull?: boolean;
   /** Copies the database even though the last copies were in vain. */
   readonly isForced?: boolean;

@@ -115,8 +115,8 @@ export function chooseMember(
 
 /**
  * Fingerprints a member's content at `revision`, or at its current revision. For the revision of a
- * compaction, the member returns the hash that it kept from before that compaction, with the earlier
- * `compactRevision`. Only the default is always computed from the current data.
+ * compaction, the member returns the hash that it kept from before that compaction, with the
+ * earlier `compactRevision`. Only the default is always computed from the current data.
  * @throws EtcdError Compacted, FutureRev
  */
 export async function contentMark(

@@ -70,7 +70,8 @@ export function statusAfter(
 }
 
 /**
- * Records backups that were verified outside a scheduled run, such as the archiver's. The outcome of the last run is kept.
+ * Records backups that were verified outside a scheduled run, such as the archiver's. The outcome
+ * of the last run is kept.
  * @throws BackupError Destination, and as the sink
  */
 export async function recordVerified(
@@ -190,6 +191,9 @@ function textOf(status: BackupStatus): string {
   return `${JSON.stringify(status, undefined, 2)}\n`;
 }
 
-/** An invalid status is treated as missing, and the next run replaces it from the destination's contents. */
+/**
+ * An invalid status is treated as missing, and the next run replaces it from the destination's
+ * contents.
+ */
 const parse = (text: string | undefined): Partial<BackupStatus> | undefined =>
   jsonRecordIn(storedBackupStatus, text);

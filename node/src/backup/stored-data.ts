@@ -1,4 +1,5 @@
-// Compares a backup's stored data with its checksums, which is much cheaper than verifying it in a temporary member.
+// Compares a backup's stored data with its checksums, which is much cheaper than verifying it in a
+// temporary member.
 import { messageOf } from '../base/index.ts';
 import { updateManifest } from './manifest-store.ts';
 import { isBackupError } from './errors.ts';

@@ -91,7 +91,9 @@ export function nextCapacity(before: number, needed: number, announced: number):
 
 let onAllocation: ((bytes: number) => void) | undefined;
 
-/** Reports the size of each later `uninitializedBytes`, so that garbage can be collected in time. */
+/**
+ * Reports the size of each later `uninitializedBytes`, so that garbage can be collected in time.
+ */
 export function observeAllocations(observer: (bytes: number) => void): void {
   onAllocation = observer;
 }

@@ -16,7 +16,9 @@ export interface FlagSyntax {
    * last value wins.
    */
   readonly isList?: boolean;
-  /** May be repeated, with values that can contain commas. They are joined by `REPEAT_SEPARATOR`. */
+  /**
+   * May be repeated, with values that can contain commas. They are joined by `REPEAT_SEPARATOR`.
+   */
   readonly isRepeatable?: boolean;
 }
 

@@ -80,8 +80,8 @@ export class Crc32cStream {
   }
 
   /**
-   * Like `add`, for a part of bytes whose CRC is known. If only zeros follow the part, its effect is
-   * derived from the CRC of what precedes it, and the part itself is not read.
+   * Like `add`, for a part of bytes whose CRC is known. If only zeros follow the part, its effect
+   * is derived from the CRC of what precedes it, and the part itself is not read.
    */
   addPart(bytes: Uint8Array, start: number, end: number, crcOfAll: number): void {
     const padding = bytes.subarray(end);

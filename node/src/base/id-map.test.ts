@@ -70,7 +70,8 @@ test('unlike a Map, does not retain deleted entries until a full collection', ()
         map.delete(id - 10);
       }
     };
-    // A full collection that was already due would free other tests' garbage during the measurement.
+    // A full collection that was already due would free other tests' garbage during the
+    // measurement.
     collect({ type: 'major' });
     pass(0, 1000);
     for (let i = 0; i < 4; i++) collectYoung(); // what the map is made of grows old

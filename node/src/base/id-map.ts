@@ -92,7 +92,8 @@ export class IdMap<K extends number | bigint, V> {
   /** In insertion order. */
   *values(): Generator<V, void, undefined> {
     for (let slot = this.first; slot < this.end; slot++) {
-      if (this.keys[slot] !== undefined) yield this.slots[slot] as V; // a slot with a key has a value
+      // A slot with a key has a value.
+      if (this.keys[slot] !== undefined) yield this.slots[slot] as V;
     }
   }
 

@@ -1,5 +1,5 @@
-// Structured logging. The implementation (platform/log/logger.ts) writes zap's JSON format, which test
-// harnesses and log shippers parse.
+// Structured logging. The implementation (platform/log/logger.ts) writes zap's JSON format, which
+// test harnesses and log shippers parse.
 
 export type LogFields = Readonly<Record<string, unknown>>;
 

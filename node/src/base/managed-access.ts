@@ -1,11 +1,13 @@
-// The store's record of what the configuration's `clients` manage: a role that nobody holds, with one
-// permission per entry. Only root can change it, deleting keys does not affect it, and backups contain it.
+// The store's record of what the configuration's `clients` manage: a role that nobody holds, with
+// one permission per entry. Only root can change it, deleting keys does not affect it, and backups
+// contain it.
 
 export const MANAGED_ROLE = 'binnacle-managed';
 
 /**
  * - `user`, `role`: was created from the configuration
- * - `limit`: `NAME/SUBJECT`, one limit of a user or prefix; `limits`: all of a subject's, from version 0.3
+ * - `limit`: `NAME/SUBJECT`, one limit of a user or prefix; `limits`: all of a subject's, from
+ *   version 0.3
  * - `credential`: `GENERATION/USER`, an entry of the ledger of users
  * - `password`: a restore has cleared this user's generated password
  * - `serial`: counts the changes of access that the store has received

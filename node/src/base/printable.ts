@@ -1,11 +1,14 @@
 // Makes user-supplied text safe to print to a terminal.
 
-/** Control characters, invisible format characters (such as U+202E, which reverses text), line separators, lone surrogates. */
+/**
+ * Control characters, invisible format characters (such as U+202E, which reverses text), line
+ * separators, lone surrogates.
+ */
 const UNPRINTABLE = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\p{Cs}]/gu;
 
 /**
- * Replaces each character that a terminal would interpret or hide with a `\uXXXX` escape. This is JSON's notation, so JSON
- * text keeps its meaning.
+ * Replaces each character that a terminal would interpret or hide with a `\uXXXX` escape. This is
+ * JSON's notation, so JSON text keeps its meaning.
  * @param kept characters that the program's own layout uses, such as `\n`
  */
 export function printable(text: string, kept = ''): string {

@@ -10,7 +10,10 @@ export interface ResourceShares {
   /** Requests and responses get the member's headroom, but at least this much. */
   readonly requestBytes: number;
   readonly watcherBytes: number;
-  /** With TLS and a watch, each takes about 90 KB, mostly outside the heap. One without TLS counts half. */
+  /**
+   * With TLS and a watch, each takes about 90 KB, mostly outside the heap. One without TLS counts
+   * half.
+   */
   readonly connections: number;
   /** Streams, and calls that wait for a lock. Each takes about 7 KB of the heap. */
   readonly longCalls: number;

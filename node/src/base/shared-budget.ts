@@ -1,6 +1,6 @@
-// A budget that no client can use up. Anyone can take its first seven eighths. The next sixteenth is
-// for connections that hold almost nothing, because many clients can share an address. The last is
-// for clients that hold almost nothing, because one client can open many connections.
+// A budget that no client can use up. Anyone can take its first seven eighths. The next sixteenth
+// is for connections that hold almost nothing, because many clients can share an address. The last
+// is for clients that hold almost nothing, because one client can open many connections.
 import { withoutPort, type CallContext } from './call.ts';
 
 const OPEN_PART = 7 / 8;

@@ -1,10 +1,14 @@
-// Decodes the text files that users supply. This module has no imports, so the console's page can use it too.
+// Decodes the text files that users supply. This module has no imports, so the console's page can
+// use it too.
 declare class TextDecoder {
   constructor(label: string, options: { fatal: boolean; ignoreBOM: boolean });
   decode(bytes: Uint8Array): string;
 }
 
-/** The file is not text in a supported encoding. The message names the file, the line and the likely encoding. */
+/**
+ * The file is not text in a supported encoding. The message names the file, the line and the likely
+ * encoding.
+ */
 export class TextDecodingError extends Error {
   constructor(fileName: string, line: number, problem: string) {
     super(`${fileName}: line ${line} ${problem}. Save the file as UTF-8`);
@@ -13,7 +17,8 @@ export class TextDecodingError extends Error {
 }
 
 /**
- * Decodes UTF-8 with or without a byte order mark, and UTF-16 with one. The mark is removed; line endings are kept.
+ * Decodes UTF-8 with or without a byte order mark, and UTF-16 with one. The mark is removed; line
+ * endings are kept.
  * @param fileName how errors should name the file
  * @param firstLine the line at which `bytes` start, if they are part of a UTF-8 stream
  * @throws TextDecodingError for any other content; nothing is replaced silently
@@ -98,7 +103,10 @@ function tryDecode(encoding: string, bytes: Uint8Array): string | undefined {
   }
 }
 
-/** Length of the UTF-8 character at `offset` (RFC 3629, section 4); 0 if it is invalid, NUL or past the end. */
+/**
+ * Length of the UTF-8 character at `offset` (RFC 3629, section 4); 0 if it is invalid, NUL or past
+ * the end.
+ */
 function characterLength(bytes: Uint8Array, offset: number): number {
   const first = bytes[offset] ?? 0;
   if (first < 0x80) return first === 0 ? 0 : 1;
@@ -122,7 +130,10 @@ function lineAt(end: number, unitAt: (index: number) => number | undefined): num
   return line;
 }
 
-/** Bytes that Windows-1252 does not assign; the DOS and Macintosh code pages use them for accented letters. */
+/**
+ * Bytes that Windows-1252 does not assign; the DOS and Macintosh code pages use them for accented
+ * letters.
+ */
 const NOT_WINDOWS_1252 = new Set([0x81, 0x8d, 0x8f, 0x90, 0x9d]);
 const SAMPLE_BYTES = 4096;
 

@@ -1,4 +1,5 @@
-// `binnacle bootstrap`: the process of Deployment R-bootstrap, which restores bootstrap.from when the members request it.
+// `binnacle bootstrap`: the process of Deployment R-bootstrap, which restores bootstrap.from when
+// the members request it.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { sourceEnvironment } from '../backup/destinations/credential-variables.ts';
 import { kitDestination, kubernetesStatus } from '../backup/index.ts';
@@ -19,7 +20,10 @@ import { soleCommand } from '../terminal/program.ts';
 
 const POLL_MS = 1_000;
 const LONGEST_RETRY_MS = 30_000;
-/** On a new installation the members request the restore within this time, which saves starting a second pod. */
+/**
+ * On a new installation the members request the restore within this time, which saves starting a
+ * second pod.
+ */
 const FIRST_REQUEST_MS = 60_000;
 
 export const BOOTSTRAP = soleCommand({

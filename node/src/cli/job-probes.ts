@@ -1,5 +1,5 @@
-// Answers the kubelet's probes in the pods of jobs and Deployments. A response shows that the process
-// is running and that its event loop is not stuck.
+// Answers the kubelet's probes in the pods of jobs and Deployments. A response shows that the
+// process is running and that its event loop is not stuck.
 import { http } from '../platform/http.ts';
 import { PROBE_ROUTES } from '../wire/probe-routes.ts';
 

@@ -6,8 +6,8 @@ import { nodeDefaults } from './kubeadm/defaults.ts';
 import type { Flags } from '../terminal/flags.ts';
 
 /**
- * Defaults for the endpoint, certificate and login flags. The cluster's credentials are presented only to
- * its own members.
+ * Defaults for the endpoint, certificate and login flags. The cluster's credentials are presented
+ * only to its own members.
  * @throws BackupError if the state file is corrupt
  */
 export async function localDefaults(

@@ -1,5 +1,5 @@
-// The commands that the image leaves out: `up`, `status`, `stop` and `env`, which manage the cluster
-// in the current directory, and `kubectl` and `static-pods`.
+// The commands that the image leaves out: `up`, `status`, `stop` and `env`, which manage the
+// cluster in the current directory, and `kubectl` and `static-pods`.
 import { join } from 'node:path';
 import { messageOf, printableLines } from '../base/index.ts';
 import { rejectFlags } from '../terminal/arguments.ts';

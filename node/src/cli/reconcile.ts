@@ -59,7 +59,8 @@ async function run(flags: Flags): Promise<void> {
   );
   const watch = flags.bool('watch') || flags.bool('watch-clients');
   const stopped = new AbortController();
-  // A step can be interrupted at any point. Finishing it only saves the successor a wait for the Lease.
+  // A step can be interrupted at any point. Finishing it only saves the successor a wait for the
+  // Lease.
   process.on('SIGTERM', () => {
     stopped.abort();
     setTimeout(() => process.exit(watch ? 0 : 1), SHUTDOWN_MS);

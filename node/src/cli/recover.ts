@@ -1,5 +1,5 @@
-// `binnacle recover`: shows which surviving disk is newest and what would be lost, and prompts before recovery/quorum turns that disk
-// into a single-member cluster.
+// `binnacle recover`: shows which surviving disk is newest and what would be lost, and prompts
+// before recovery/quorum turns that disk into a single-member cluster.
 import { formatId, sizeText } from '../base/index.ts';
 import { keepOnlyMember } from '../cluster-access/local-cluster.ts';
 import { commandLineFor } from '../platform/index.ts';

@@ -1,4 +1,5 @@
-// `binnacle restore`: turns the command line into a request for recovery/restore.ts, and prints the outcome.
+// `binnacle restore`: turns the command line into a request for recovery/restore.ts, and prints the
+// outcome.
 import { existsSync } from 'node:fs';
 import { restore } from '../recovery/index.ts';
 import {

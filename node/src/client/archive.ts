@@ -10,14 +10,20 @@ import type { CallOptions } from './options.ts';
 import { headerOf, type Header } from './results.ts';
 import type { Transport } from './transport.ts';
 
-/** How far the archive is. Only the leader knows `error`; a follower's `sinceReportMs` can be five minutes too high. */
+/**
+ * How far the archive is. Only the leader knows `error`; a follower's `sinceReportMs` can be five
+ * minutes too high.
+ */
 export interface ArchiveStatus {
   readonly header: Header;
   readonly timeline: string;
   /** No archiver reported within its hold time: members no longer keep the log for it. */
   readonly isExpired: boolean;
   readonly archivedIndex: number;
-  /** The latest point that can be restored, in milliseconds since the Unix epoch; 0 until there is a base backup. */
+  /**
+   * The latest point that can be restored, in milliseconds since the Unix epoch; 0 until there is a
+   * base backup.
+   */
   readonly archivedMs: number;
   /** The age of the oldest write that is not archived; 0 if there is none. */
   readonly lagMs: number;
@@ -47,7 +53,8 @@ export class ArchiveClient {
   }
 
   /**
-   * Turns archiving off: members stop writing timestamps and keeping the log. A running archiver turns it on again.
+   * Turns archiving off: members stop writing timestamps and keeping the log. A running archiver
+   * turns it on again.
    * @param leader the leader's client URL
    * @throws EtcdError NotLeader
    */

@@ -1,5 +1,5 @@
-// Checks the arguments of public methods, by name: a name has the same type wherever it appears. A value
-// that cannot be encoded would otherwise break the stream that it shares with other calls.
+// Checks the arguments of public methods, by name: a name has the same type wherever it appears. A
+// value that cannot be encoded would otherwise break the stream that it shares with other calls.
 import { inspect } from 'node:util';
 
 type Test = (value: unknown) => boolean;

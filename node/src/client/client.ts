@@ -156,11 +156,11 @@ export class Client extends KvClient implements Disposable {
   }
 
   /**
-   * Runs `work` as a serializable transaction, and returns its result. After a conflict, `work` runs
-   * again, so it must have no other effects. Transactions of this client that write the same
-   * key take turns. The timeout covers all runs and the wait. A `timeoutMs` or `signal` that is passed
-   * here also ends the call while `work` is waiting. Servers limit a transaction to 128 reads and 128
-   * writes by default.
+   * Runs `work` as a serializable transaction, and returns its result. After a conflict, `work`
+   * runs again, so it must have no other effects. Transactions of this client that write the same
+   * key take turns. The timeout covers all runs and the wait. A `timeoutMs` or `signal` that is
+   * passed here also ends the call while `work` is waiting. Servers limit a transaction to 128
+   * reads and 128 writes by default.
    * @throws what `work` throws, ConditionFailedError, the server's refusal, or UnknownOutcomeError.
    * Only after the last may something have been written.
    */
@@ -213,8 +213,8 @@ export class Client extends KvClient implements Disposable {
   }
 
   /**
-   * Waits for a lock, runs `work`, and releases the lock however `work` ends. The lock has a session
-   * of its own. `timeoutMs` limits only the wait, and `signal` is also passed on to `work`.
+   * Waits for a lock, runs `work`, and releases the lock however `work` ends. The lock has a
+   * session of its own. `timeoutMs` limits only the wait, and `signal` is also passed on to `work`.
    * @example await client.withLock('locks/report', ({ signal }) => buildReport({ signal }));
    * @throws what `work` or `Mutex.lock` throws
    */

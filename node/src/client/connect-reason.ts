@@ -18,7 +18,8 @@ export function connectReason(details: string): string {
     )?.[1];
   if (text === undefined) return details;
   if (text.startsWith('Failed to connect')) return CLOSED;
-  // 40A3E9036F7F0000:error:0A00045C:SSL routines:ssl3_read_bytes:tlsv13 alert certificate required:../deps/…
+  // 40A3E9036F7F0000:error:0A00045C:SSL routines:ssl3_read_bytes:tlsv13 alert certificate
+  // required:../deps/…
   const ofTls = /^[0-9A-F]+:error:[0-9A-F]+:SSL routines:[^:]*:([^:]+):/.exec(text)?.[1];
   return ofTls === undefined ? withoutAdvice(text) : `TLS: ${ofTls}`;
 }

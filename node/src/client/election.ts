@@ -56,10 +56,10 @@ export class Election {
   }
 
   /**
-   * Joins the election with a value and waits until this call is the leader. Another campaign of the
-   * same session waits until this one resigns. A call that fails withdraws its candidacy.
-   * @throws the signal's reason if `signal` is aborted, StatusError with the status DeadlineExceeded
-   * after `timeoutMs`, LeaseLostError if the session ends, or LockLostError
+   * Joins the election with a value and waits until this call is the leader. Another campaign of
+   * the same session waits until this one resigns. A call that fails withdraws its candidacy.
+   * @throws the signal's reason if `signal` is aborted, StatusError with the status
+   * DeadlineExceeded after `timeoutMs`, LeaseLostError if the session ends, or LockLostError
    */
   async campaign(value: Bytes, options: CallOptions = {}): Promise<Leadership> {
     return this.#leadership(await this.#session.queues.acquire(this.#prefix, value, options));

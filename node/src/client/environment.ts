@@ -10,9 +10,9 @@ const FILES = [
 ] as const;
 
 /**
- * Reads the variables that etcdctl uses: ETCDCTL_ENDPOINTS, _CACERT, _CERT, _KEY, _USER and _PASSWORD.
- * If a certificate file does not exist, a variable with the file's name can hold its contents, as
- * with `envFrom` and no volume. Only files are reloaded when a certificate is renewed.
+ * Reads the variables that etcdctl uses: ETCDCTL_ENDPOINTS, _CACERT, _CERT, _KEY, _USER and
+ * _PASSWORD. If a certificate file does not exist, a variable with the file's name can hold its
+ * contents, as with `envFrom` and no volume. Only files are reloaded when a certificate is renewed.
  * @example const client = new Client(optionsFromEnvironment());
  * @throws Error if ETCDCTL_ENDPOINTS is not set
  */
@@ -42,7 +42,8 @@ export function optionsFromEnvironment(
 }
 
 /**
- * Reads the mounted Secret of a declared client. Its certificates are reloaded when they are renewed.
+ * Reads the mounted Secret of a declared client. Its certificates are reloaded when they are
+ * renewed.
  * @example const client = new Client(optionsFromDirectory('/etc/binnacle'));
  * @throws Error if the directory does not contain such a Secret
  */

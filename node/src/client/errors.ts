@@ -31,7 +31,10 @@ export class LeaseLostError extends Error {
   }
 }
 
-/** The key of a lock or a candidacy was deleted, or a restore changed its queue. The session continues. */
+/**
+ * The key of a lock or a candidacy was deleted, or a restore changed its queue. The session
+ * continues.
+ */
 export class LockLostError extends Error {
   readonly key: string;
 

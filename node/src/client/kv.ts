@@ -90,7 +90,10 @@ export class KvClient {
     for await (const { kvs } of this.pages(key, options)) yield* kvs;
   }
 
-  /** Like `getAll`, a page at a time. There is at least one, and each has the revision that was read. */
+  /**
+   * Like `getAll`, a page at a time. There is at least one, and each has the revision that was
+   * read.
+   */
   async *pages(key: Bytes, options: GetAllOptions = {}): AsyncGenerator<RangeResult, void, void> {
     checkOptions(options, [...RANGE_OPTIONS, 'pageSize']);
     const { pageSize = 1_000, prefix: _p, fromKey: _f, ...rest } = options;

@@ -84,7 +84,10 @@ export class Lease extends EventEmitter<LeaseEvents> implements AsyncDisposable 
     keeper.add(this.#kept);
   }
 
-  /** @internal Makes the lease end when it is renewed by a cluster other than the one that granted it. */
+  /**
+   * @internal Makes the lease end when it is renewed by a cluster other than the one that granted
+   * it.
+   */
   endAtRestore(): void {
     this.#endsAtRestore = true;
   }

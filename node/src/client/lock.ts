@@ -48,8 +48,8 @@ export class Mutex {
 
   /**
    * Waits until the lock is acquired, without a limit unless `timeoutMs` is passed here.
-   * @throws the signal's reason if `signal` is aborted, StatusError with the status DeadlineExceeded
-   * after `timeoutMs`, LeaseLostError if the session ends, or LockLostError
+   * @throws the signal's reason if `signal` is aborted, StatusError with the status
+   * DeadlineExceeded after `timeoutMs`, LeaseLostError if the session ends, or LockLostError
    */
   async lock(options: CallOptions = {}): Promise<HeldLock> {
     return this.#held(await this.#session.queues.acquire(this.#prefix, '', options));

@@ -1,5 +1,5 @@
-// A live copy of a prefix. It lists again after every interruption, because a watch that resumes cannot
-// tell whether the store was restored from a snapshot in the meantime.
+// A live copy of a prefix. It lists again after every interruption, because a watch that resumes
+// cannot tell whether the store was restored from a snapshot in the meantime.
 import { EventEmitter } from 'node:events';
 import { equalBytes } from '../base/bytes.ts';
 import { GrpcStatus, isEtcdError, StatusError } from '../base/errors.ts';

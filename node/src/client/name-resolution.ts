@@ -1,4 +1,5 @@
-// Makes grpc-js resolve endpoints with NameResolver, so that a slow name does not delay the other endpoints.
+// Makes grpc-js resolve endpoints with NameResolver, so that a slow name does not delay the other
+// endpoints.
 import { experimental, Metadata, status, type ChannelOptions } from '@grpc/grpc-js';
 import { messageOf } from '../base/thrown.ts';
 import type { NameResolver } from '../platform/dns/resolver.ts';

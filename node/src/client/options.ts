@@ -57,8 +57,9 @@ export interface Login {
 /** Endpoints, credentials and timeouts of a client. */
 export interface ClientOptions extends Login {
   /**
-   * Client URLs of one or more members: `https://10.0.0.1:2379`, `http://…`, `unixs://path`, or `host:port` and
-   * `unix://path`, which use TLS if `tls` is set. Calls are distributed round-robin and skip unreachable endpoints.
+   * Client URLs of one or more members: `https://10.0.0.1:2379`, `http://…`, `unixs://path`, or
+   * `host:port` and `unix://path`, which use TLS if `tls` is set. Calls are distributed round-robin
+   * and skip unreachable endpoints.
    */
   readonly endpoints: readonly string[];
   readonly tls?: TlsOptions;
@@ -89,7 +90,9 @@ export interface ClientOptions extends Login {
   readonly maxReconnectDelayMs?: number;
   /** Additional grpc-js channel options, which override the client's own. */
   readonly channelOptions?: Partial<ChannelOptions>;
-  /** Returns the HTTP proxy through which to reach `host:port`. By default, connections are direct. */
+  /**
+   * Returns the HTTP proxy through which to reach `host:port`. By default, connections are direct.
+   */
   readonly proxyFor?: (address: string) => URL | undefined;
 }
 

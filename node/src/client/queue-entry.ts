@@ -91,7 +91,9 @@ export class QueueEntry {
     this.#woken.abort();
   }
 
-  /** Tells the entry's task that it no longer has its place, and passes the key to the next task. */
+  /**
+   * Tells the entry's task that it no longer has its place, and passes the key to the next task.
+   */
   lose(): void {
     if (!this.#isLeaving) this.#lost.abort(new LockLostError(this.key));
     this.#woken.abort();

@@ -21,8 +21,8 @@ const REJECTED: readonly unknown[] = [
 ];
 
 /**
- * The ResourceExhausted errors that precede a proposal. Others can follow an applied write: NoSpace,
- * and a response that is too large for the server to send or for the client to receive.
+ * The ResourceExhausted errors that precede a proposal. Others can follow an applied write:
+ * NoSpace, and a response that is too large for the server to send or for the client to receive.
  */
 const EXHAUSTED_BEFORE_PROPOSAL = [
   'etcdserver: limit ',

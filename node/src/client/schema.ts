@@ -9,7 +9,10 @@ interface Issue {
 type Verdict<T> =
   { readonly value: T; readonly issues?: undefined } | { readonly issues: readonly Issue[] };
 
-/** A Standard Schema, as zod, Valibot and ArkType create. It turns the stored `Input` into an `Output`. */
+/**
+ * A Standard Schema, as zod, Valibot and ArkType create. It turns the stored `Input` into an
+ * `Output`.
+ */
 export interface Schema<Output, Input = unknown> {
   readonly '~standard': {
     readonly validate: (value: unknown) => Verdict<Output> | Promise<Verdict<Output>>;

@@ -20,7 +20,9 @@ export class ConditionFailedError extends Error {
   }
 }
 
-/** @internal Keys as a failed commit found them, by `idOf`. Undefined means that a key is missing. */
+/**
+ * @internal Keys as a failed commit found them, by `idOf`. Undefined means that a key is missing.
+ */
 export interface Snapshot {
   readonly revision: number;
   readonly kvs: ReadonlyMap<string, KeyValue | undefined>;
@@ -50,7 +52,10 @@ const idOf = (key: Bytes): string => Buffer.from(toBytes(key)).toString('latin1'
 const keyOf = (id: string): Bytes => Buffer.from(id, 'latin1');
 const textOf = (bytes: Bytes): string => Buffer.from(bytes).toString();
 
-/** One run of the function of `Client.transaction`. Reads see one revision, and the run's own writes. */
+/**
+ * One run of the function of `Client.transaction`. Reads see one revision, and the run's own
+ * writes.
+ */
 export class Transaction {
   readonly #client: KvClient;
   readonly #callOptions: () => CallOptions;
@@ -144,7 +149,10 @@ export class Transaction {
     this.#writes.set(idOf(key), { value: toBytes(value), op: op.put(key, value, options) });
   }
 
-  /** If the schema rejects the value, the transaction fails with InvalidValueError, and writes nothing. */
+  /**
+   * If the schema rejects the value, the transaction fails with InvalidValueError, and writes
+   * nothing.
+   */
   putJson<T>(
     key: Bytes,
     schema: Schema<unknown, T>,
@@ -164,7 +172,10 @@ export class Transaction {
     this.#writes.set(idOf(key), { value: undefined, op: op.delete(key) });
   }
 
-  /** Fails the transaction with ConditionFailedError unless these hold at the commit, such as `lock.isHeld()`. */
+  /**
+   * Fails the transaction with ConditionFailedError unless these hold at the commit, such as
+   * `lock.isHeld()`.
+   */
   require(...conditions: readonly Compare[]): void {
     this.#check({ conditions });
     this.#required.push(...conditions);

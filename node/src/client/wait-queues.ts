@@ -164,7 +164,9 @@ export class WaitQueues {
     }
   }
 
-  /** Deletes the key that a failed put may have created, now and whenever it may be applied late. */
+  /**
+   * Deletes the key that a failed put may have created, now and whenever it may be applied late.
+   */
   async #clearLatePut(key: string): Promise<void> {
     const put = Symbol(key);
     this.#latePuts.set(key, put);
@@ -196,8 +198,8 @@ export class WaitQueues {
   }
 
   /**
-   * This goes through the Raft log even if there is nothing to delete, so it is ordered after any put
-   * that the leader has received.
+   * This goes through the Raft log even if there is nothing to delete, so it is ordered after any
+   * put that the leader has received.
    * @returns the key's createRevision if it has another one, or else 0
    */
   async #delete(key: string, createRevision: number, options: CallOptions): Promise<number> {

@@ -23,8 +23,8 @@ export interface WatchOptions extends KeySelector {
   /** Lets the server split large responses, which the client reassembles. Default: true. */
   readonly fragment?: boolean;
   /**
-   * Fails the watch if it is not established within this time. By default, it waits for members that are
-   * down, and fails after the client's `timeoutMs` only if the TLS settings are wrong.
+   * Fails the watch if it is not established within this time. By default, it waits for members
+   * that are down, and fails after the client's `timeoutMs` only if the TLS settings are wrong.
    */
   readonly timeoutMs?: number;
   /** Cancels the watch and ends the iteration. */

@@ -54,7 +54,8 @@ export async function localCluster(directory: string): Promise<ClusterAccess | u
 }
 
 /**
- * Records that a recovery has removed all other members, so that the next start replaces them instead of waiting for them.
+ * Records that a recovery has removed all other members, so that the next start replaces them
+ * instead of waiting for them.
  * @returns false if the data directory is not that of a local cluster
  */
 export async function keepOnlyMember(dataDir: string): Promise<boolean> {
@@ -73,7 +74,8 @@ export async function keepOnlyMember(dataDir: string): Promise<boolean> {
 
 function parse(text: string, file: string): LocalState {
   try {
-    const state = JSON.parse(text) as LocalState; // written by npm start; only the fields used here are checked
+    // Written by npm start; only the fields used here are checked.
+    const state = JSON.parse(text) as LocalState;
     if (state.members.length > 0 && typeof state.host === 'string') return state;
     throw new Error('it lists no members');
   } catch (error) {

@@ -37,7 +37,9 @@ export function clientWarnings(config: ClusterConfig): string[] {
     );
 }
 
-/** Names of the kit's users and roles, and the common names of members on Kubernetes and locally. */
+/**
+ * Names of the kit's users and roles, and the common names of members on Kubernetes and locally.
+ */
 function isReserved(cluster: string, name: string): boolean {
   const own = ['binnacle-managed', 'binnacle-compaction', `${cluster}-server`, `${cluster}-peer`];
   return own.includes(name) || /^(root|m\d+)$/.test(name);

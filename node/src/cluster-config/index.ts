@@ -1,5 +1,5 @@
-// Validates the cluster configuration, shared by cluster.yaml (`npm start`), the Pulumi stacks and the
-// chart's values. Its keys are in shape.ts, and unknown keys are errors.
+// Validates the cluster configuration, shared by cluster.yaml (`npm start`), the Pulumi stacks and
+// the chart's values. Its keys are in shape.ts, and unknown keys are errors.
 import { z } from 'zod';
 import { auditPathProblem } from './audit.ts';
 import { podBackupProblems } from './backup-checks.ts';

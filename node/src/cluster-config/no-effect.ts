@@ -1,5 +1,5 @@
-// Settings that other settings switch off. They are warnings, because a shared values file may set them
-// for another environment. The chart reads the same table.
+// Settings that other settings switch off. They are warnings, because a shared values file may set
+// them for another environment. The chart reads the same table.
 import { isDeepStrictEqual } from 'node:util';
 import { clusterShape, type ClusterConfig } from './shape.ts';
 

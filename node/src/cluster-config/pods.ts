@@ -85,7 +85,10 @@ export const image = section({
 
 const MUST_BE_AMOUNTS = 'must be a map of resource quantities, such as {cpu: 250m, memory: 1Gi}';
 
-/** `auto` only marks the memory as unset, so the schema lists the amount that the default quota gets. */
+/**
+ * `auto` only marks the memory as unset, so the schema lists the amount that the default quota
+ * gets.
+ */
 const memoryOf = (kind: 'requests' | 'limits', example: string, usual: string) =>
   usual === AUTO
     ? quantityOrAuto(example)

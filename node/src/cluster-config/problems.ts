@@ -48,7 +48,8 @@ function shapeOf(
   schema: z.core.$ZodType | undefined,
   entry: string | number = 0,
 ): Readonly<Record<string, z.core.$ZodType>> {
-  const definition = (schema as z.core.$ZodTypes | undefined)?._zod.def; // the union covers every schema
+  // The union covers every schema.
+  const definition = (schema as z.core.$ZodTypes | undefined)?._zod.def;
   switch (definition?.type) {
     case 'object':
       return definition.shape;

@@ -6,7 +6,9 @@ type Backup = ClusterConfig['backup'];
 export const hasSecondary = ({ enabled, secondary }: Backup): boolean =>
   enabled && secondary.destination.kind !== 'none';
 
-/** The key is inherited, so a secondary backup is encrypted whenever the first destination's are. */
+/**
+ * The key is inherited, so a secondary backup is encrypted whenever the first destination's are.
+ */
 export function secondaryOf({ secondary, encryption, compression }: Backup) {
   const hasOwnKey = secondary.encryption.secret !== '' || secondary.encryption.keyFile !== '';
   return {

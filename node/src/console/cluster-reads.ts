@@ -129,6 +129,9 @@ export function isWithoutQuorum(error: unknown): boolean {
   return status === GrpcStatus.Unavailable || status === GrpcStatus.DeadlineExceeded;
 }
 
-/** In blocking mode, a member that cannot write its audit log responds with UNAVAILABLE although it has a quorum. */
+/**
+ * In blocking mode, a member that cannot write its audit log responds with UNAVAILABLE although it
+ * has a quorum.
+ */
 export const isAuditFailure = (error: unknown): boolean =>
   error instanceof StatusError && error.message.includes('the audit log');

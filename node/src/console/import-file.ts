@@ -86,7 +86,8 @@ function itemOf(text: string, line: number): Item {
   };
   let fields: Record<string, unknown> = {};
   try {
-    fields = Object(JSON.parse(text)) as Record<string, unknown>; // Object() makes any value safe to index
+    // Object() makes any value safe to index.
+    fields = Object(JSON.parse(text)) as Record<string, unknown>;
   } catch {
     if (/\}\r+\{/.test(text)) invalid('has CR line ends', 'Save it with LF or CR LF line ends.');
     const space = unusualSpaceInJson(text);

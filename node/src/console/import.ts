@@ -9,11 +9,17 @@ import type { ImportLine, ImportedKey } from './messages.ts';
 import { RequestError } from './parameters.ts';
 import { isTooLarge } from './problems.ts';
 
-/** By default, etcd accepts 128 operations and 1.5 MiB per transaction. Batches are split where it accepts less. */
+/**
+ * By default, etcd accepts 128 operations and 1.5 MiB per transaction. Batches are split where it
+ * accepts less.
+ */
 const BATCH_KEYS = 100;
 const BATCH_BYTES = 1_000_000;
 const DEFAULT_MAX_REQUEST_BYTES = 1.5 * 1024 * 1024;
-/** A file up to this size is held in memory and checked again before the first write; a larger one relies on its preview. */
+/**
+ * A file up to this size is held in memory and checked again before the first write; a larger one
+ * relies on its preview.
+ */
 const RECHECKED_BYTES = 16 * 1024 * 1024;
 const MAX_NAMED = 200;
 
@@ -26,7 +32,10 @@ export interface ImportOptions {
   readonly revision: number;
   /** Import keys whose lease has expired as permanent keys, instead of skipping them. */
   readonly keepsExpired?: boolean;
-  /** A read-only console must not send the trial transactions with which the preview tests sizes and permissions. */
+  /**
+   * A read-only console must not send the trial transactions with which the preview tests sizes and
+   * permissions.
+   */
   readonly isReadOnly?: boolean;
 }
 
@@ -192,7 +201,10 @@ class Import {
     });
   }
 
-  /** The condition is never true, so nothing is written. It makes the request at least as large as the real one. */
+  /**
+   * The condition is never true, so nothing is written. It makes the request at least as large as
+   * the real one.
+   */
   async #try(items: readonly { key: Uint8Array; value: Uint8Array | string }[]): Promise<void> {
     await this.#client
       .txn()

@@ -64,7 +64,9 @@ export class HashPoll {
     return [...this.ballots.keys()].filter((id) => this.ballots.get(id) !== hash);
   }
 
-  /** The members that a majority contradicts. `NO_MEMBER` stands for a dispute without a majority. */
+  /**
+   * The members that a majority contradicts. `NO_MEMBER` stands for a dispute without a majority.
+   */
   outvoted(): MemberId[] {
     if (this.dissenters().length === 0) return [];
     const minorities = [...this.ballots.values()].map((hash) => this.dissenters(hash));

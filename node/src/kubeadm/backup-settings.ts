@@ -1,5 +1,5 @@
-// The settings of the backup static pod. Its command line is their only copy, so the kubelet restarts it when they change, and
-// every command on the node uses the same destination and key.
+// The settings of the backup static pod. Its command line is their only copy, so the kubelet
+// restarts it when they change, and every command on the node uses the same destination and key.
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { hasLocalCluster, nodePaths, podFlags } from './pod-flags.ts';

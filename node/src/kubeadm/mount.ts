@@ -1,5 +1,5 @@
-// A mount point looks like a new destination while its file system is not mounted. So the node marks its backup directory when it
-// first uses it, and requires that mark from then on.
+// A mount point looks like a new destination while its file system is not mounted. So the node
+// marks its backup directory when it first uses it, and requires that mark from then on.
 import { mkdir, readFile, readdir, stat, writeFile } from 'node:fs/promises';
 import { dirname, isAbsolute, join, resolve } from 'node:path';
 import { codeOf } from '../base/index.ts';
@@ -13,7 +13,9 @@ const claimOf = ({ statusFile }: NodeBackup): string => join(dirname(statusFile)
 const isClaimed = async (node: NodeBackup): Promise<boolean> =>
   (await readFile(claimOf(node), 'utf8').catch(() => '')) === resolve(node.destination);
 
-/** @param hadBackups the node has seen backups there, so an empty directory is not the destination */
+/**
+ * @param hadBackups the node has seen backups there, so an empty directory is not the destination
+ */
 export async function markDestination(node: NodeBackup, hadBackups: boolean): Promise<void> {
   const { destination } = node;
   if (!isAbsolute(destination) || (await isClaimed(node))) return;

@@ -1,5 +1,6 @@
-// The files that the member and the backup pod of a kubeadm node share. They are stored with etcd's certificates, because kubeadm
-// mounts that directory in the member's pod, it outlives the data directory, and `kubeadm reset` empties it.
+// The files that the member and the backup pod of a kubeadm node share. They are stored with etcd's
+// certificates, because kubeadm mounts that directory in the member's pod, it outlives the data
+// directory, and `kubeadm reset` empties it.
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 

@@ -1,4 +1,5 @@
-// Reads the command line of a static pod: on the node from its manifest, and in the pod from process 1.
+// Reads the command line of a static pod: on the node from its manifest, and in the pod from
+// process 1.
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { workingDirectory } from '../platform/process/invocation.ts';
@@ -48,7 +49,10 @@ function textOf(path: string): string {
   }
 }
 
-/** The flags in YAML block sequences, as kubeadm writes them. A YAML parser would slow down every `etcdctl` probe. */
+/**
+ * The flags in YAML block sequences, as kubeadm writes them. A YAML parser would slow down every
+ * `etcdctl` probe.
+ */
 function listItems(yaml: string): string[] {
   const item = /^ *- +(?:"(--(?:[^"\\]|\\["\\])*)"|'(--(?:[^']|'')*)'|(--.*?))(?: +#.*)? *\r?$/gm;
   return [...yaml.matchAll(item)].map(

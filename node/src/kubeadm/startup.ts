@@ -1,5 +1,6 @@
-// On a kubeadm node that has backups, an empty data directory is a loss and not a new installation. The member then waits for
-// `binnacle recover-node`, which adds it to its cluster again or restores its data.
+// On a kubeadm node that has backups, an empty data directory is a loss and not a new installation.
+// The member then waits for `binnacle recover-node`, which adds it to its cluster again or restores
+// its data.
 import { existsSync, watchFile } from 'node:fs';
 import { cp, open, readdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -54,7 +55,10 @@ export async function configOnNode(deps: NodeDeps): Promise<ServerConfig> {
   };
 }
 
-/** Another cluster on the same node, such as one for Events, has the same certificates but other ports. */
+/**
+ * Another cluster on the same node, such as one for Events, has the same certificates but other
+ * ports.
+ */
 function isSecondStore({ advertisePeerUrls }: ServerConfig, files: NodeFiles): boolean {
   const portOf = (url: string) => URL.parse(url)?.port;
   const ports = readNodeRecord(files)?.peerUrls.map(portOf) ?? [];
@@ -88,7 +92,10 @@ async function recovered(deps: NodeDeps, files: NodeFiles): Promise<Partial<Serv
   return {};
 }
 
-/** The peer's members in the format of --initial-cluster, if this one was added and has never started. */
+/**
+ * The peer's members in the format of --initial-cluster, if this one was added and has never
+ * started.
+ */
 async function invitationFrom({ config, membersAt }: NodeDeps, url: string) {
   const members = await membersAt(url).catch(() => []);
   const own = members.find(({ peerUrls }) => areSameUrls(peerUrls, config.advertisePeerUrls));

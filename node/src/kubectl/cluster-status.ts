@@ -94,7 +94,10 @@ export async function gatherStatus(
   };
 }
 
-/** The members are reachable only inside the cluster, so their status is collected in one of the pods. */
+/**
+ * The members are reachable only inside the cluster, so their status is collected in one of the
+ * pods.
+ */
 async function askMembers(kubectl: Kubectl, pod: string | undefined): Promise<Reported[]> {
   if (pod === undefined) return [];
   const { stdout } = await kubectl.tryInPod(pod, ['doctor', '--skip-hash', '-w', 'json']);

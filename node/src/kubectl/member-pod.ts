@@ -18,7 +18,10 @@ export async function reachablePod(kubectl: Kubectl, cluster: string): Promise<s
   return undefined;
 }
 
-/** Pods on a dead node stay Ready for almost a minute, and `exec` hangs there. `logs` takes the same path and honors a timeout. */
+/**
+ * Pods on a dead node stay Ready for almost a minute, and `exec` hangs there. `logs` takes the same
+ * path and honors a timeout.
+ */
 async function isNodeReachable(kubectl: Kubectl, pod: string): Promise<boolean> {
   const args = ['logs', pod, '-c', 'binnacle', '--tail=0', '--request-timeout=5s'];
   const { code, stderr } = await kubectl.try(args);

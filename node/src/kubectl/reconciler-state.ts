@@ -1,4 +1,5 @@
-// Reads the reconciler's status with kubectl, and checks that it describes the deployed configuration.
+// Reads the reconciler's status with kubectl, and checks that it describes the deployed
+// configuration.
 import {
   STATUS_KEY,
   configurationId,

@@ -1,5 +1,5 @@
-// `kubectl binnacle salvage`: combines the readable data of all volumes into one backup. They are combined on this machine,
-// because no node can mount the volumes of several zones.
+// `kubectl binnacle salvage`: combines the readable data of all volumes into one backup. They are
+// combined on this machine, because no node can mount the volumes of several zones.
 import { mkdir, readdir, stat } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { messageOf, sizeText } from '../base/index.ts';

@@ -9,7 +9,9 @@ export interface Task {
   readonly cronJob?: 'reconcile';
   /** A read-only Job is deleted once its log has been read. */
   readonly isReadOnly?: boolean;
-  /** The warnings of a confirmed restore plan. Of the plan, only other warnings are printed again. */
+  /**
+   * The warnings of a confirmed restore plan. Of the plan, only other warnings are printed again.
+   */
   readonly knownWarnings?: readonly string[] | undefined;
 }
 

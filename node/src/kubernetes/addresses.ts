@@ -51,7 +51,9 @@ export function serverNames(release: Release): string[] {
   ];
 }
 
-/** Peer certificate names. Members verify the pods' full names, and other tools may use the rest. */
+/**
+ * Peer certificate names. Members verify the pods' full names, and other tools may use the rest.
+ */
 export const peerNames = (release: Release): string[] => [
   'localhost',
   ...podNames(release),

@@ -196,8 +196,8 @@ export class KubernetesApi {
   }
 
   /**
-   * Calls `onChange` once the watch is established, and whenever the object may have changed. Resolves
-   * when the watch ends, for whatever reason.
+   * Calls `onChange` once the watch is established, and whenever the object may have changed.
+   * Resolves when the watch ends, for whatever reason.
    */
   watch(
     of: Resource<KubernetesObject>,

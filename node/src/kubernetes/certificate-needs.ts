@@ -15,7 +15,9 @@ export interface NeededName {
 
 export interface Topology extends Release {
   readonly members: number;
-  /** The ordinals of other pods: those of a scale-down, and the temporary member of a volume move. */
+  /**
+   * The ordinals of other pods: those of a scale-down, and the temporary member of a volume move.
+   */
   readonly otherPods?: readonly number[];
 }
 

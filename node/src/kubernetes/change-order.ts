@@ -1,5 +1,5 @@
-// Orders scaling, rollouts and volume moves. The leader and the reconciler both follow `nextChange`, so
-// neither waits for the other.
+// Orders scaling, rollouts and volume moves. The leader and the reconciler both follow
+// `nextChange`, so neither waits for the other.
 import { isOutdated, revisionOf } from './member-pods.ts';
 import type { PersistentVolumeClaim, Pod, StatefulSet } from './types.ts';
 import { MOVING, storageGenerationOf } from './volume-marks.ts';
@@ -18,7 +18,8 @@ export interface ClusterObjects {
 
 /**
  * In order of precedence:
- * - `relocate`: the new template may not run where a volume is, so members get it with their new volume.
+ * - `relocate`: the new template may not run where a volume is, so members get it with their new
+ *   volume.
  * - `scale`: surplus members leave.
  * - `rollout`: members restart with the new template, which a move may depend on.
  * - `move`: volumes are replaced.
@@ -42,7 +43,9 @@ export function needsMove(member: MemberObjects, cluster: ClusterObjects): boole
   );
 }
 
-/** Whether storage.generation was raised or reverted, or the move that this started is unfinished. */
+/**
+ * Whether storage.generation was raised or reverted, or the move that this started is unfinished.
+ */
 export const isMoveRequested = ({ set, members }: ClusterObjects): boolean =>
   members.some(
     ({ claim }) =>

@@ -268,7 +268,8 @@ export function parseRecord(object: ConfigMap, title: string): ClusterRecord {
 function orderFrom(value: unknown): RestoreRequest | null {
   const mark = markFrom(value);
   if (mark === undefined) return null;
-  const { kind, survivor, from, force, at, backup } = value as Record<string, unknown>; // markFrom checked that it is an object
+  // markFrom checked that it is an object.
+  const { kind, survivor, from, force, at, backup } = value as Record<string, unknown>;
   return {
     ...mark,
     kind: textIn(kind),

@@ -51,7 +51,8 @@ export function errorFromResponse(
 ): KubernetesError {
   const fallback = REASON_BY_STATUS[status] ?? 'BadResponse';
   try {
-    const { reason, message } = JSON.parse(body) as { reason?: unknown; message?: unknown }; // checked below
+    // Checked below.
+    const { reason, message } = JSON.parse(body) as { reason?: unknown; message?: unknown };
     return new KubernetesError(
       status,
       typeof reason === 'string' && reason !== '' ? reason : fallback,

@@ -22,7 +22,10 @@ const ADVICE: Readonly<Record<Domain, string>> = {
   zone: `make sure that nodes in three zones have free capacity, ${MOVE}`,
 };
 
-/** Selects the EndpointSlices that list every member pod with its zone. Reading nodes would need a ClusterRole. */
+/**
+ * Selects the EndpointSlices that list every member pod with its zone. Reading nodes would need a
+ * ClusterRole.
+ */
 export const memberSlices = (cluster: string): string =>
   `kubernetes.io/service-name=${cluster}-headless`;
 

@@ -1,5 +1,5 @@
-// Settings whose increase starts an operation. Each number does so only once, because rolling forward
-// after a rollback must change nothing. The chart has the same texts in _generations.tpl.
+// Settings whose increase starts an operation. Each number does so only once, because rolling
+// forward after a rollback must change nothing. The chart has the same texts in _generations.tpl.
 import { ageText } from '../base/index.ts';
 import type { KubernetesObject } from './types.ts';
 
@@ -10,7 +10,10 @@ const OPERATIONS = {
 };
 export type GenerationSetting = keyof typeof OPERATIONS;
 
-/** On the ConfigMap <name>-tls: the highest number, followed by ` reverted` once the setting was lower. */
+/**
+ * On the ConfigMap <name>-tls: the highest number, followed by ` reverted` once the setting was
+ * lower.
+ */
 export const usedGenerationKey = (setting: GenerationSetting): string =>
   `binnacle.dev/used-${setting}`;
 

@@ -12,7 +12,10 @@ export interface KitPermission {
 
 /** Limits on the client's user. */
 export const RATE_LIMITS = ['requestsPerSecond', 'bytesPerSecond', 'watchers'] as const;
-/** Limits on each prefix that the client can write, because the store does not record a key's author. */
+/**
+ * Limits on each prefix that the client can write, because the store does not record a key's
+ * author.
+ */
 export const PREFIX_LIMITS = ['keys', 'storedBytes'] as const;
 
 export type KitLimits = Readonly<
@@ -56,8 +59,8 @@ export function splitClientUser(user: string): { client: string; serial: number 
 }
 
 /**
- * The Role that lets the job write a client's Secret. It owns the Secret, so a client that is removed
- * or gets another Secret name leaves none behind.
+ * The Role that lets the job write a client's Secret. It owns the Secret, so a client that is
+ * removed or gets another Secret name leaves none behind.
  */
 export const clientRoleName = (
   cluster: { readonly name: string; readonly namespace: string },
@@ -68,6 +71,9 @@ export const clientRoleName = (
 export const issuedSecretName = (cluster: string, client: string): string =>
   `${cluster}-client-${client}-tls`;
 
-/** The Certificate and Secret that the job adds when a client's user is not named after its generation. */
+/**
+ * The Certificate and Secret that the job adds when a client's user is not named after its
+ * generation.
+ */
 export const reissuedSecretName = (cluster: string, client: string): string =>
   `${cluster}-client-${client}-reissued`;

@@ -29,7 +29,9 @@ const tls = z.object({
   certificateLifetimeDays: integerFrom(1),
   extraSans: z.array(z.string()),
   ...secrets.shape,
-  /** Set with that issuer, except by releases before 0.5, whose members mount the issuer's Secrets. */
+  /**
+   * Set with that issuer, except by releases before 0.5, whose members mount the issuer's Secrets.
+   */
   certManager: certManager.exactOptional(),
   provided: secrets.exactOptional(),
   /** Further CAs to trust. */
@@ -163,7 +165,8 @@ export const kitFile = z.object({
 });
 
 function shapeOf<Key extends string, Value>(keys: readonly Key[], value: Value) {
-  return Object.fromEntries(keys.map((key) => [key, value])) as Record<Key, Value>; // every key is set
+  // Every key is set.
+  return Object.fromEntries(keys.map((key) => [key, value])) as Record<Key, Value>;
 }
 
 type Immutable<T> = { readonly [Key in keyof T]: Immutable<T[Key]> };

@@ -35,7 +35,9 @@ export async function findClaim(
   }
 }
 
-/** For the marks on a pod's claim. A release that cannot read claims does not act on them either. */
+/**
+ * For the marks on a pod's claim. A release that cannot read claims does not act on them either.
+ */
 export async function readableClaim(
   api: Api,
   pod: ObjectName,

@@ -1,4 +1,5 @@
-// How a restore in a Job passes its plan to the command that started it: as one line of JSON in the pod's log.
+// How a restore in a Job passes its plan to the command that started it: as one line of JSON in the
+// pod's log.
 import { z } from 'zod';
 import { jsonRecordIn } from '../platform/json-record.ts';
 

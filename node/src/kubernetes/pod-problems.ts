@@ -31,14 +31,20 @@ export interface WorkloadEvent {
 export interface PodProblem {
   /** In kubectl's format: `pod/binnacle-0`, `job/binnacle-backup-1`. */
   readonly object: string;
-  /** Kubernetes' reason. It is stable while the problem lasts: ImagePullBackOff is reported as ErrImagePull. */
+  /**
+   * Kubernetes' reason. It is stable while the problem lasts: ImagePullBackOff is reported as
+   * ErrImagePull.
+   */
   readonly reason: string;
   /** One line, without control characters. */
   readonly detail: string;
   readonly fix: string;
 }
 
-/** Members start before the reconcile Job has issued their certificates, so a mount may fail for a while. */
+/**
+ * Members start before the reconcile Job has issued their certificates, so a mount may fail for a
+ * while.
+ */
 const MOUNT_GRACE_MS = 120_000;
 /** A member exits once on purpose, for example during a restore. */
 const CRASH_LOOP_RESTARTS = 2;
@@ -96,7 +102,10 @@ function unschedulable({ status }: Workload, kubectl: string): Found {
   return { reason: 'Unschedulable', detail, fix: schedulingFix(detail, kubectl) };
 }
 
-/** The scheduler lists a cause for every node; a tainted control plane is usually among them, so taints come last. */
+/**
+ * The scheduler lists a cause for every node; a tainted control plane is usually among them, so
+ * taints come last.
+ */
 function schedulingFix(message: string, kubectl: string): string {
   if (/Insufficient|Too many pods/.test(message))
     return 'Lower the resource requests in the configuration (resources.requests for members), or add a node.';
@@ -170,7 +179,10 @@ function failedMount(
   };
 }
 
-/** The bootstrap pod keeps running while it retries, and reports each failure in an Event of the StatefulSet. */
+/**
+ * The bootstrap pod keeps running while it retries, and reports each failure in an Event of the
+ * StatefulSet.
+ */
 function failedBootstrap(
   { metadata: { labels = {}, creationTimestamp } }: Workload,
   events: readonly WorkloadEvent[],
@@ -194,7 +206,10 @@ function failedBootstrap(
   };
 }
 
-/** Events outlive their cause, so one only counts while a pod is missing and none has been created since. */
+/**
+ * Events outlive their cause, so one only counts while a pod is missing and none has been created
+ * since.
+ */
 function failedCreate(owner: Workload, events: readonly WorkloadEvent[], kubectl: string): Found {
   const event = events.findLast(({ reason }) => reason === 'FailedCreate');
   if (event === undefined || !lacksPods(owner)) return undefined;

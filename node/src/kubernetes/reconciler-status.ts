@@ -1,5 +1,5 @@
-// The status that the reconciler publishes in the ConfigMap <name>-status. Members read it too, so it is
-// parsed without zod.
+// The status that the reconciler publishes in the ConfigMap <name>-status. Members read it too, so
+// it is parsed without zod.
 import { createHash } from 'node:crypto';
 
 export const STATUS_KEY = 'status.json';
@@ -26,7 +26,9 @@ export type ConditionReason =
   /** Not checked since the configuration changed. */
   | 'Pending'
   | 'Progressing'
-  /** Waits for something that has no deadline, such as a restore. A deployment does not wait for it. */
+  /**
+   * Waits for something that has no deadline, such as a restore. A deployment does not wait for it.
+   */
   | 'Deferred'
   /** Needs attention, but does not fail a deployment. */
   | 'Degraded'
@@ -53,7 +55,9 @@ export interface ReconcilerStatus {
   readonly reconciler: string;
   /** The `configurationId` that the conditions refer to. */
   readonly observedConfiguration: string;
-  /** The last request of `binnacle reconcile` that every condition reflects, or 0 while some do not. */
+  /**
+   * The last request of `binnacle reconcile` that every condition reflects, or 0 while some do not.
+   */
   readonly observedRequest: number;
   /** The time of the oldest condition's last check. */
   readonly lastProbeTime: string;
@@ -81,7 +85,9 @@ export const noticeLines = (condition: StatusCondition): string[] =>
     .flat()
     .map((message) => conditionLine({ ...condition, message }));
 
-/** Returns undefined if the text is missing or invalid. A later version may add types and reasons. */
+/**
+ * Returns undefined if the text is missing or invalid. A later version may add types and reasons.
+ */
 export function parseReconcilerStatus(text: string | undefined): ReconcilerStatus | undefined {
   try {
     const status = JSON.parse(text ?? '') as ReconcilerStatus; // checked below

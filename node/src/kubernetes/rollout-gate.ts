@@ -40,7 +40,8 @@ export async function setGate(
     found.spec?.replicas === replicas
       ? found
       : await api.patch(DEPLOYMENTS, gate, 'merge', { spec: { replicas } });
-  // The next upgrade scales a closed gate to zero, which server-side apply must not see as a conflict.
+  // The next upgrade scales a closed gate to zero, which server-side apply must not see as a
+  // conflict.
   if (state === 'closed') await releaseFieldOwnership(api, gate, gated, DEPLOYMENTS);
   return true;
 }

@@ -1,5 +1,5 @@
-// The StatefulSet's `spec.updateStrategy`. The manifest holds every rollout, and the leader opens it for one pod at a time, so
-// applying or replacing the manifest can only close it.
+// The StatefulSet's `spec.updateStrategy`. The manifest holds every rollout, and the leader opens
+// it for one pod at a time, so applying or replacing the manifest can only close it.
 import type { KubernetesApi, ObjectName } from './api.ts';
 import { isKubernetesError } from './errors.ts';
 import { releaseFieldOwnership } from './field-owners.ts';
@@ -8,13 +8,19 @@ import { HELD_PARTITION } from './rollout-fields.ts';
 import type { StatefulSet } from './types.ts';
 
 /**
- * - `hold`: as in the manifest. No pod is replaced, and a deleted pod is recreated from the previous template.
- * - a number: the partition. The controller replaces outdated pods from the highest ordinal down to this one.
- * - `replace`: OnDelete. No pod is replaced, and a deleted pod is recreated from the newest template.
+ * - `hold`: as in the manifest. No pod is replaced, and a deleted pod is recreated from the
+ *   previous template.
+ * - a number: the partition. The controller replaces outdated pods from the highest ordinal down to
+ *   this one.
+ * - `replace`: OnDelete. No pod is replaced, and a deleted pod is recreated from the newest
+ *   template.
  */
 export type Strategy = 'hold' | 'replace' | number;
 
-/** The user's partition, below which no pod is updated. Its presence also marks an OnDelete as set by the members. */
+/**
+ * The user's partition, below which no pod is updated. Its presence also marks an OnDelete as set
+ * by the members.
+ */
 const USER_PARTITION = 'binnacle.dev/partition';
 /** The partition that a member set. Any other value was set by the user. */
 const STEP = 'binnacle.dev/rollout-step';

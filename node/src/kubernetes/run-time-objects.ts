@@ -18,14 +18,15 @@ export type CommonMetadata = Pick<ObjectMeta, 'labels' | 'annotations'>;
 export const COMMON_METADATA = 'binnacle.dev/common-metadata';
 
 export const commonMetadataOf = (set: StatefulSet | undefined) =>
-  JSON.parse(set?.metadata.annotations?.[COMMON_METADATA] ?? '{}') as CommonMetadata; // the API server validates its use
+  // The API server validates its use.
+  JSON.parse(set?.metadata.annotations?.[COMMON_METADATA] ?? '{}') as CommonMetadata;
 
 /** Tools select objects by these labels, so commonLabels does not replace them. */
 const RESERVED_LABEL = /^app\.kubernetes\.io\/(name|instance|component|managed-by)$/;
 
 /**
- * Adds the release's labels and annotations, although the release does not own the object. Use it for
- * updates too, because an admission policy may be newer than the object.
+ * Adds the release's labels and annotations, although the release does not own the object. Use it
+ * for updates too, because an admission policy may be newer than the object.
  */
 export function runTimeMetadata(
   { name, common }: { readonly name: string; readonly common?: CommonMetadata },

@@ -1,4 +1,5 @@
-// Cron schedules in UTC, as a Kubernetes CronJob reads them: five fields, or a macro such as @daily.
+// Cron schedules in UTC, as a Kubernetes CronJob reads them: five fields, or a macro such as
+// @daily.
 import { Cron } from 'croner';
 
 const MACRO = /^@(yearly|annually|monthly|weekly|daily|midnight|hourly)$/;

@@ -6,7 +6,9 @@ import type { KubernetesObject } from './types.ts';
 /** The temporary member is outside the range of the StatefulSet, so scaling never reaches it. */
 export const SPARE_ORDINAL = MAX_MEMBERS;
 
-/** On the StatefulSet: the configured storage.generation. On a claim: the one it was created for. */
+/**
+ * On the StatefulSet: the configured storage.generation. On a claim: the one it was created for.
+ */
 export const STORAGE_GENERATION = 'binnacle.dev/storage-generation';
 
 /** On a claim that is about to be deleted. Its member leaves when it stops, and does not rejoin. */

@@ -1,5 +1,5 @@
-// Where a volume can be used. Reading nodes or PersistentVolumes would need a ClusterRole, so the evidence
-// is the last pod that was scheduled with it.
+// Where a volume can be used. Reading nodes or PersistentVolumes would need a ClusterRole, so the
+// evidence is the last pod that was scheduled with it.
 import { isDeepStrictEqual } from 'node:util';
 import type { PersistentVolumeClaim, Pod, PodPlacement, PodTemplate } from './types.ts';
 
@@ -18,7 +18,8 @@ export interface LastPod {
 
 export function lastPodOf(claim: PersistentVolumeClaim | undefined): LastPod | undefined {
   try {
-    const last = JSON.parse(claim?.metadata.annotations?.[LAST_POD] ?? '') as LastPod; // checked below
+    // Checked below.
+    const last = JSON.parse(claim?.metadata.annotations?.[LAST_POD] ?? '') as LastPod;
     return { ...last, revision: String(last.revision), placement: placementOf(last.placement) };
   } catch {
     return undefined;
@@ -40,9 +41,9 @@ export function placementOf(spec: PodPlacement = {}): PodPlacement {
 }
 
 /**
- * The placement of a claim's pod, without the tolerations that admission added to it. Admission adds
- * them to the next pod too, so a template that lacks them excludes no node. They can be recognized
- * only if the claim records a template.
+ * The placement of a claim's pod, without the tolerations that admission added to it. Admission
+ * adds them to the next pod too, so a template that lacks them excludes no node. They can be
+ * recognized only if the claim records a template.
  * @param pod defaults to the recorded pod
  */
 export function requestedPlacement(

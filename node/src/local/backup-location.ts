@@ -8,7 +8,10 @@ import type { Paths } from './paths.ts';
 
 type Encryption = ClusterConfig['backup']['encryption'];
 
-/** A cluster.yaml that is shared with Kubernetes may name a bucket, which a local cluster writes to only when it archives. */
+/**
+ * A cluster.yaml that is shared with Kubernetes may name a bucket, which a local cluster writes to
+ * only when it archives.
+ */
 export function ownLocation(paths: Paths, config: ClusterConfig): BackupLocation {
   const { destination, continuous, encryption } = config.backup;
   const used = continuous || destination.kind === 'directory';
@@ -61,7 +64,10 @@ function locationOf(
 export const keyFlags = ({ keyFile }: BackupLocation): string[] =>
   keyFile === '' ? [] : [`--encryption-key-file=${keyFile}`];
 
-/** Settings in use that name Kubernetes objects. Ignoring them would, for example, archive without encryption. */
+/**
+ * Settings in use that name Kubernetes objects. Ignoring them would, for example, archive without
+ * encryption.
+ */
 export function localBackupProblems({ backup, bootstrap: { from } }: ClusterConfig): string[] {
   const problems: string[] = [];
   const useKeyFile = 'a local cluster cannot read a Secret; use encryption.keyFile';

@@ -1,4 +1,5 @@
-// The directory of a declared client, .binnacle/clients/NAME. It has the entries of its Secret on Kubernetes.
+// The directory of a declared client, .binnacle/clients/NAME. It has the entries of its Secret on
+// Kubernetes.
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { kitClientsOf } from '../cluster-config/clients.ts';

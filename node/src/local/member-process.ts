@@ -129,7 +129,10 @@ export class MemberProcess {
   }
 }
 
-/** Without variables that act as flags: ETCD_ ones would apply to every member, and the others may name another cluster. */
+/**
+ * Without variables that act as flags: ETCD_ ones would apply to every member, and the others may
+ * name another cluster.
+ */
 export function childEnvironment(): NodeJS.ProcessEnv {
   const isFlag = /^(ETCD_|ETCDCTL_(?!USER$|PASSWORD$))/;
   const entries = Object.entries(process.env).filter(([name]) => !isFlag.test(name));

@@ -20,7 +20,8 @@ afterEach(() => fs.rmSync(directory, { recursive: true }));
 
 it('fills an empty cluster.yaml with the defaults on the first start', async () => {
   fs.writeFileSync(paths.configFile, '\n');
-  const prepared = await prepare(paths, new Notices()).catch(() => undefined); // its ports may be taken
+  // Its ports may be taken.
+  const prepared = await prepare(paths, new Notices()).catch(() => undefined);
   await prepared?.lock.release();
   expect(fs.readFileSync(paths.configFile, 'utf8')).toBe(CLUSTER_TEMPLATE);
 });

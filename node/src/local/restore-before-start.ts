@@ -30,7 +30,8 @@ export function needsBootstrap(
 }
 
 /**
- * Restores the data of all members of the new `state`, and saves the state. The data appears in one rename.
+ * Restores the data of all members of the new `state`, and saves the state. The data appears in one
+ * rename.
  * @throws Problem when the restore fails
  */
 export async function bootstrapCluster(

@@ -74,7 +74,10 @@ export interface PeerTls {
    * unchanged.
    */
   dialUrls?(urls: readonly string[]): readonly string[];
-  /** Called for each connection, dialed or accepted, whose certificate is valid. It may destroy the socket. */
+  /**
+   * Called for each connection, dialed or accepted, whose certificate is valid. It may destroy the
+   * socket.
+   */
   onVerified?(socket: tls.TLSSocket, leaf: X509Certificate): void;
   /** Resolves peer host names. Default: DNS. */
   readonly lookup?: LookupFunction;

@@ -100,7 +100,8 @@ export class OutboundStream {
     const { queue, encoder } = this;
     let size = 0;
     let to = from;
-    while (to < queue.length && size < BATCH_BYTES) size += encoder.measure(queue[to++]!); // in range
+    // In range.
+    while (to < queue.length && size < BATCH_BYTES) size += encoder.measure(queue[to++]!);
     const chunk = newChunk(size);
     const writer = new Writer(chunk, CHUNK_HEAD_BYTES);
     for (let i = from; i < to; i++) encoder.write(queue[i]!, writer); // in range

@@ -1,5 +1,5 @@
-// A link is a cross-certificate: a new CA's name and key, signed by the previous CA. With it, a client
-// that trusts only the previous CA accepts a server certificate of the new one.
+// A link is a cross-certificate: a new CA's name and key, signed by the previous CA. With it, a
+// client that trusts only the previous CA accepts a server certificate of the new one.
 import { randomBytes, type X509Certificate } from 'node:crypto';
 import { LINK_SERIAL_PREFIX, endMs } from '../platform/x509/path.ts';
 import type { Authority } from './authority.ts';

@@ -33,7 +33,9 @@ export function fingerprintOf(certificate: X509Certificate): string {
   return certificate.fingerprint256.replaceAll(':', '').toLowerCase();
 }
 
-/** SHA-256 of the name and the key, which is how TLS identifies a CA. A renewal does not change it. */
+/**
+ * SHA-256 of the name and the key, which is how TLS identifies a CA. A renewal does not change it.
+ */
 export function caIdOf({ subject, publicKey }: X509Certificate): string {
   const key = publicKey.export({ type: 'spki', format: 'der' });
   return createHash('sha256').update(key).update(subject).digest('hex');

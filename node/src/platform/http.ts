@@ -80,5 +80,8 @@ export async function readText(message: IncomingMessage, limitBytes: number): Pr
   return new TextDecoder().decode(await readBody(message, limitBytes));
 }
 
-/** The kernel lowers this to its maximum. Node's default of 511 drops connections when many clients reconnect. */
+/**
+ * The kernel lowers this to its maximum. Node's default of 511 drops connections when many clients
+ * reconnect.
+ */
 export const LISTEN_BACKLOG = 2 ** 31 - 1;

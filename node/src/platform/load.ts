@@ -41,7 +41,9 @@ export const eventLoopLoad = new LoadMeter({
 });
 
 const RESOLVED = Promise.resolve();
-/** Longer than the chain from an applied write to its response, which shares a write with events. */
+/**
+ * Longer than the chain from an applied write to its response, which shares a write with events.
+ */
 const PROMISE_DEPTH = 8;
 
 /** See `Clock.afterBatch`. */

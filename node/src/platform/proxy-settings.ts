@@ -1,5 +1,6 @@
-// Which proxy a request uses, from HTTPS_PROXY, HTTP_PROXY and NO_PROXY. Node's own support reads them differently from curl, Go and
-// the AWS CLI: it ignores a proxy without a scheme, and in NO_PROXY it matches neither subdomains nor CIDR ranges.
+// Which proxy a request uses, from HTTPS_PROXY, HTTP_PROXY and NO_PROXY. Node's own support reads
+// them differently from curl, Go and the AWS CLI: it ignores a proxy without a scheme, and in
+// NO_PROXY it matches neither subdomains nor CIDR ranges.
 import { BlockList, isIP } from 'node:net';
 
 type Environment = Readonly<Record<string, string | undefined>>;
@@ -34,7 +35,9 @@ export function proxyFor(target: RequestTarget, env: Environment): ProxySetting 
   return { url: parseProxyUrl(variable, env[variable]!.trim()), variable };
 }
 
-/** gRPC in Go uses HTTPS_PROXY with and without TLS, prefers upper case, and never proxies loopback. */
+/**
+ * gRPC in Go uses HTTPS_PROXY with and without TLS, prefers upper case, and never proxies loopback.
+ */
 export function grpcProxyFor(address: string, env: Environment): URL | undefined {
   const colon = address.lastIndexOf(':');
   const hostname = address.slice(0, colon);
@@ -72,7 +75,10 @@ function isDecodable(text: string): boolean {
   }
 }
 
-/** An entry is `*`, a CIDR range, or an address or domain with an optional port. A domain includes its subdomains. */
+/**
+ * An entry is `*`, a CIDR range, or an address or domain with an optional port. A domain includes
+ * its subdomains.
+ */
 function matches(entry: string, host: string, port: number): boolean {
   if (entry === '*') return true;
   const range = /^(?<network>[^/]+)\/(?<bits>\d+)$/.exec(entry)?.groups;

@@ -72,7 +72,8 @@ test('a single sync blocks once the disk is known to be fast, and reports errors
     await synced;
     return wasOver;
   };
-  // The clock is simulated, because the real disk may never be fast: macOS flushes the drive's cache.
+  // The clock is simulated, because the real disk may never be fast: macOS flushes the drive's
+  // cache.
   const nowMs = performance.now();
   const clock = vi.spyOn(performance, 'now').mockReturnValue(nowMs);
   onTestFinished(() => clock.mockRestore());

@@ -24,7 +24,10 @@ const LIMIT_BYTES = {
 
 export type FileKind = keyof typeof LIMIT_BYTES;
 
-/** The file exists but cannot be used. Errors from opening it, such as ENOENT, are passed on unchanged. */
+/**
+ * The file exists but cannot be used. Errors from opening it, such as ENOENT, are passed on
+ * unchanged.
+ */
 class UserFileError extends Error {
   override name = 'UserFileError';
 }
@@ -48,8 +51,9 @@ export function readPemFileSync(path: string, kind: FileKind): Buffer {
 }
 
 /**
- * Converts PEM to UTF-8 without byte order marks, which concatenated files also have in the middle. Text outside the PEM blocks may
- * be in any encoding, as in etcd. Content without a PEM block, such as DER, is returned unchanged.
+ * Converts PEM to UTF-8 without byte order marks, which concatenated files also have in the middle.
+ * Text outside the PEM blocks may be in any encoding, as in etcd. Content without a PEM block, such
+ * as DER, is returned unchanged.
  */
 export function normalizePem(content: Uint8Array, name: string): Buffer {
   const bytes = Buffer.from(content);
@@ -122,7 +126,10 @@ export function checkSize(sizeBytes: number, name: string, kind: FileKind): void
   );
 }
 
-/** Linux cannot open /dev/stdin when it is a socket, as it is under systemd's socket units and Node's `spawn`. */
+/**
+ * Linux cannot open /dev/stdin when it is a socket, as it is under systemd's socket units and
+ * Node's `spawn`.
+ */
 function isSocketInput(path: string, error: unknown): boolean {
   return path === '/dev/stdin' && codeOf(error) === 'ENXIO';
 }

@@ -1,5 +1,6 @@
-// Turns data that was copied from another cluster into a new cluster of one member, with new cluster and member IDs. Nothing here
-// uses the network: the data still names the original's members.
+// Turns data that was copied from another cluster into a new cluster of one member, with new
+// cluster and member IDs. Nothing here uses the network: the data still names the original's
+// members.
 import { createHash, randomBytes } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';

@@ -101,7 +101,8 @@ function withDataAndRecord(situation: Situation, disk: Data, record: ClusterReco
       `its data comes from a restore or recovery (generation ${disk.generation}) that was canceled because the cluster still had quorum`,
     );
   }
-  if (disk.generation > record.generation) return { kind: 'resume' }; // the ConfigMap is updated after startup
+  // The ConfigMap is updated after startup.
+  if (disk.generation > record.generation) return { kind: 'resume' };
   if (disk.generation < record.generation) return withOlderData(situation, disk, record);
   if (disk.clusterId !== record.clusterId) {
     return refuse(

@@ -93,7 +93,8 @@ const copies = async (): Promise<string[]> =>
   (await readdir(directory))
     .filter((name) => name.startsWith('old-'))
     .map((name) => join(directory, name));
-const nextMillisecond = () => new Promise((resolve) => setTimeout(resolve, 2)); // names of copies have it
+// Names of copies have it.
+const nextMillisecond = () => new Promise((resolve) => setTimeout(resolve, 2));
 
 test('renamed data is kept until there is newer data', async () => {
   expect(await volume.setAside()).toBeUndefined();

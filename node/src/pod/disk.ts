@@ -100,7 +100,10 @@ export class Volume {
     return { kind: isEmpty ? 'empty' : 'partial' };
   }
 
-  /** Whether the volume is as it was provisioned. Anything on it, even an audit log, may be the only copy. */
+  /**
+   * Whether the volume is as it was provisioned. Anything on it, even an audit log, may be the only
+   * copy.
+   */
   async isBlank(): Promise<boolean> {
     const names = await this.world.disk.list(siblingPaths(this.config.dataDir).directory);
     return names.every((name) => name === 'lost+found');

@@ -11,7 +11,9 @@ import { ClusterStateSync, type ClusterStateSyncDeps } from './cluster-state-syn
 import { isScaledBelow, wantedMembers, type Scale } from './stateful-set.ts';
 
 const INTERVAL_MS = 10_000;
-/** The temporary member must cancel a restore that overlooked it before that restore serves clients. */
+/**
+ * The temporary member must cancel a restore that overlooked it before that restore serves clients.
+ */
 const SPARE_INTERVAL_MS = 500;
 /** A learner within this many entries is promoted, because the rest is already in flight. */
 const MAX_LAG_ENTRIES = 1_000;
@@ -158,6 +160,7 @@ export class MembershipSync {
     )
       return;
     const reason = 'it has caught up';
-    await member.promoteMember(other.id, reason).catch(() => {}); // not in sync yet, or already promoted
+    // Not in sync yet, or already promoted.
+    await member.promoteMember(other.id, reason).catch(() => {});
   }
 }

@@ -1,5 +1,5 @@
-// Data gives way only to a restore that a person asked for. bootstrap.from assumes that no volume has
-// data, and a member of an older release does not know about the temporary member's.
+// Data gives way only to a restore that a person asked for. bootstrap.from assumes that no volume
+// has data, and a member of an older release does not know about the temporary member's.
 import {
   awaitsRestore,
   isAbandoned,
@@ -27,7 +27,10 @@ export const overlookedData = (name: string, { generation }: Data): Decision => 
   reason: `${name} has data (generation ${generation}) from before an automatic restore, and may hold writes that the backup lacks. To discard it, delete its PersistentVolumeClaim and pod. To continue from it, see "Data that a restore overlooked" in docs/tasks/upgrade.md`,
 });
 
-/** Cancels an automatic restore in favor of data that has quorum. Undefined once it may have served clients. */
+/**
+ * Cancels an automatic restore in favor of data that has quorum. Undefined once it may have served
+ * clients.
+ */
 export function withoutPlaceholder(
   record: ClusterRecord,
   data: DataMark,

@@ -99,7 +99,9 @@ function probeEndpoints(state: () => ProbeState): Endpoint[] {
   ];
 }
 
-/** kubectl prints the body of a 500 but replaces that of a 503. The kubelet treats both as failures. */
+/**
+ * kubectl prints the body of a 500 but replaces that of a 503. The kubelet treats both as failures.
+ */
 function outcome(problem: string | undefined): EndpointResponse {
   return problem === undefined ? plain(200, 'ok\n') : plain(500, `${problem}\n`);
 }

@@ -18,7 +18,10 @@ const REFRESH_MS = 10_000;
 /** Undefined until it has been read, and under the Role of a release that has no reconciler. */
 type Known = { readonly status: ReconcilerStatus | undefined } | undefined;
 
-/** Returns the last result and starts the next read, because a scrape must not wait for the API server. */
+/**
+ * Returns the last result and starts the next read, because a scrape must not wait for the API
+ * server.
+ */
 export function statusCache(
   api: Pick<KubernetesApi, 'find'>,
   { namespace, statefulSet }: Pick<Pods, 'namespace' | 'statefulSet'>,

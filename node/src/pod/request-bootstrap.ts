@@ -1,5 +1,6 @@
-// The members' part of bootstrap.from: when no volume has data, the first pod records that the cluster awaits a restore, and the
-// waiting pods start the Deployment that performs it (kubernetes/bootstrap-deployment.ts).
+// The members' part of bootstrap.from: when no volume has data, the first pod records that the
+// cluster awaits a restore, and the waiting pods start the Deployment that performs it
+// (kubernetes/bootstrap-deployment.ts).
 import { messageOf } from '../base/index.ts';
 import {
   bootstrapName,
@@ -14,7 +15,10 @@ import { wantedMembers } from './stateful-set.ts';
 
 const WAKE_INTERVAL_MS = 5_000;
 
-/** Replaces the decision to start empty, or to give up, when bootstrap.from is set. It never assumes that a volume is empty. */
+/**
+ * Replaces the decision to start empty, or to give up, when bootstrap.from is set. It never assumes
+ * that a volume is empty.
+ */
 export function decideBootstrap(situation: Situation, members: number): Decision {
   const { ordinal, peers, replicas = 0 } = situation;
   const reason = 'bootstrap.from applies only when every volume is known to be empty';
@@ -55,7 +59,10 @@ export async function requestBootstrap(
 
 type WakerDeps = Pick<GatherDeps, 'api' | 'pods' | 'world' | 'logger'>;
 
-/** Called repeatedly while the cluster awaits a restore, because the Deployment may be scaling itself down at the same moment. */
+/**
+ * Called repeatedly while the cluster awaits a restore, because the Deployment may be scaling
+ * itself down at the same moment.
+ */
 export class BootstrapWaker {
   private readonly deps: WakerDeps;
   private nextMs = -Infinity;

@@ -1,6 +1,6 @@
 // Graceful shutdown in a pod. The member transfers leadership. If the StatefulSet was scaled down
-// past it, or its volume is being replaced, it also leaves the cluster, provided that the others keep
-// quorum.
+// past it, or its volume is being replaced, it also leaves the cluster, provided that the others
+// keep quorum.
 import {
   EtcdError,
   formatId,

@@ -1,5 +1,5 @@
-// What is counted, recorded and limited for each request. Read requests/pipeline.ts first. The audit
-// log is loaded only when it is enabled, so this file exports no value from it.
+// What is counted, recorded and limited for each request. Read requests/pipeline.ts first. The
+// audit log is loaded only when it is enabled, so this file exports no value from it.
 export type { Audit } from './audit/audit.ts';
 export { ClientLimits } from './limits/limits.ts';
 export { registerLimitMetrics } from './limits/metrics.ts';

@@ -11,7 +11,9 @@ export const NoWatchers = {
   },
 };
 
-/** In an append or a heartbeat: the leader accepts fenced proposals, receipts and probe requests. */
+/**
+ * In an append or a heartbeat: the leader accepts fenced proposals, receipts and probe requests.
+ */
 export const ExtendedLeader = {
   isSetIn: ({ rejectHint }: Message): boolean => rejectHint === 1,
   set(message: Message): void {
@@ -54,7 +56,9 @@ export const ProbeRequest = {
   },
 };
 
-/** In a heartbeat response: an append is arriving, so the follower advances although it is quiet. */
+/**
+ * In a heartbeat response: an append is arriving, so the follower advances although it is quiet.
+ */
 export const AppendArriving = {
   isSetIn: ({ rejectHint }: Message): boolean => rejectHint === 1,
   set(response: Message): void {

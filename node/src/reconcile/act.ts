@@ -1,5 +1,5 @@
-// Executes one planned action by writing one object, or the policy and its copy. An object that changed after it was read is
-// not overwritten; the reconciler plans again instead.
+// Executes one planned action by writing one object, or the policy and its copy. An object that
+// changed after it was read is not overwritten; the reconciler plans again instead.
 import {
   CONFIG_MAPS,
   SECRETS,
@@ -165,7 +165,10 @@ async function saveLeaf(
   await api.replace(SECRETS, after);
 }
 
-/** A Secret that cert-manager used to write gets the release's labels, and must outlive its Certificate. */
+/**
+ * A Secret that cert-manager used to write gets the release's labels, and must outlive its
+ * Certificate.
+ */
 function adopted({ metadata }: Secret, kit: KitFile, annotations: Texts = {}): ObjectMeta {
   const isOwn = (key: string) => !key.includes('cert-manager.io/');
   const { ownerReferences, ...rest } = metadata;

@@ -25,7 +25,9 @@ export type Leaves = Readonly<Record<Role, StoredLeaf | undefined>>;
 
 const MAX_CACHED = 256;
 
-/** A waiting job checks the same few certificates every second, and OpenSSL is slow to parse them. */
+/**
+ * A waiting job checks the same few certificates every second, and OpenSSL is slow to parse them.
+ */
 export function cached<Args extends string[], T>(
   compute: (...texts: Args) => T,
 ): (...texts: Args) => T {

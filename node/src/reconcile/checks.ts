@@ -13,7 +13,10 @@ import {
   type StoredLeaf,
 } from './certificates.ts';
 
-/** The curve of a key that matches the first certificate, '' for another type, or why it does not match. */
+/**
+ * The curve of a key that matches the first certificate, '' for another type, or why it does not
+ * match.
+ */
 const inspectKey = cached((certificate: string, key: string): { curve: string } | string => {
   try {
     const privateKey = createPrivateKey(key);
@@ -33,8 +36,8 @@ function keyProblem({ certificate, key }: Pair): string | undefined {
 export const keyMatches = (pair: Pair): boolean => keyProblem(pair) === undefined;
 
 /**
- * Whether the reconciler can issue with this CA: the key matches and is ECDSA P-256. A CA from another
- * issuer may not be.
+ * Whether the reconciler can issue with this CA: the key matches and is ECDSA P-256. A CA from
+ * another issuer may not be.
  */
 export function canIssue({ certificate, key }: Pair): boolean {
   const found = inspectKey(certificate, key);
@@ -85,7 +88,10 @@ export function anchorsOf(
     .filter((one) => trusted.includes(one));
 }
 
-/** Includes an old copy of a trusted intermediate CA, which a client that trusts only the root relies on. */
+/**
+ * Includes an old copy of a trusted intermediate CA, which a client that trusts only the root
+ * relies on.
+ */
 export function neededFor(leaf: StoredLeaf | undefined): X509Certificate[] {
   const presented = readableCertificates(leaf?.pair.certificate);
   const path = pathOf(presented, readableCertificates(leaf?.bundle));

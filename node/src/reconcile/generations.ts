@@ -1,4 +1,5 @@
-// Remembers that a generation was lowered, so that the status can say why raising it again does nothing.
+// Remembers that a generation was lowered, so that the status can say why raising it again does
+// nothing.
 import {
   CONFIG_MAPS,
   usedGeneration,

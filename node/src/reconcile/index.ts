@@ -1,6 +1,7 @@
 /**
- * The reconciler, which keeps a release's certificates, TLS policy, clients and
- * volumes as kit.json describes them. All its state is in Secrets and ConfigMaps, so it can be interrupted at any point.
+ * The reconciler, which keeps a release's certificates, TLS policy, clients and volumes as kit.json
+ * describes them. All its state is in Secrets and ConfigMaps, so it can be interrupted at any
+ * point.
  *
  * testing/rbac.ts lists the API permissions that it needs, and a test checks that it uses no
  * others.

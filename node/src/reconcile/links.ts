@@ -1,5 +1,5 @@
-// Many clients read ca.crt only at startup. The previous CA therefore signs a link to the new one, and
-// members present the links after their server certificate.
+// Many clients read ca.crt only at startup. The previous CA therefore signs a link to the new one,
+// and members present the links after their server certificate.
 import type { X509Certificate } from 'node:crypto';
 import type { Pair } from '../pki/index.ts';
 import { endMs, hasSigned, pathOf } from '../platform/x509/path.ts';
@@ -35,8 +35,8 @@ export function linksFrom(
 }
 
 /**
- * Keeps a copy of the key that signed the server certificate, and of no other. cert-manager replaces
- * the original before the new CA is known.
+ * Keeps a copy of the key that signed the server certificate, and of no other. cert-manager
+ * replaces the original before the new CA is known.
  */
 export function planCaCopy({ observed }: PlanInput): Action | undefined {
   const { caCopy, authority, leaves } = observed;
@@ -60,7 +60,10 @@ export function planLink(input: PlanInput, offer: Offer): Action | undefined {
   return { kind: 'link-ca', signer, ca, earlier: linksFrom(input, [previous]) };
 }
 
-/** Whether a client that has loaded only the CAs from before the rotation accepts the new server certificate. */
+/**
+ * Whether a client that has loaded only the CAs from before the rotation accepts the new server
+ * certificate.
+ */
 export function keepsOldClients(input: PlanInput, offer: Offer): boolean {
   const { cas } = offer.server;
   const links = linksFrom(input, cas);

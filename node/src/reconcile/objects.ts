@@ -61,7 +61,10 @@ export async function newestKit(api: Api, mounted: KitFile): Promise<KitFile | u
   return (await readConfiguration(api, mounted))?.kit;
 }
 
-/** Reads the current configuration, if its ConfigMap exists. The mounted file can be a minute behind. */
+/**
+ * Reads the current configuration, if its ConfigMap exists. The mounted file can be a minute
+ * behind.
+ */
 export async function readConfiguration(
   api: Api,
   mounted: KitFile,

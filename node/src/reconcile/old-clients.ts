@@ -1,4 +1,5 @@
-// Decides from the members' reports whether an old CA may be retired, and names the clients that need it.
+// Decides from the members' reports whether an old CA may be retired, and names the clients that
+// need it.
 import { ageText } from '../base/index.ts';
 import { clientName, outdatedText, type OutdatedClient } from '../wire/client-certificates.ts';
 import type { Reports } from './gates.ts';

@@ -60,8 +60,9 @@ function planCertificates(input: PlanInput, isInUse: boolean): Step | undefined 
 }
 
 /**
- * Members do not start without a policy. If both of its ConfigMaps were deleted, the previous one is
- * unknown. A TLS mode then applies at once: members dial their peers with TLS whatever their URLs are.
+ * Members do not start without a policy. If both of its ConfigMaps were deleted, the previous one
+ * is unknown. A TLS mode then applies at once: members dial their peers with TLS whatever their
+ * URLs are.
  */
 function planFirstPolicy(input: PlanInput, target: Policy): Step {
   const { observed } = input;

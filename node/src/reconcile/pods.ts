@@ -101,7 +101,10 @@ export async function refresh(
   );
 }
 
-/** The StatefulSet controller backs off when it cannot create a pod, and watches neither claims nor quotas. */
+/**
+ * The StatefulSet controller backs off when it cannot create a pod, and watches neither claims nor
+ * quotas.
+ */
 export async function wakeController(api: Api, kit: KitFile, now: Date): Promise<void> {
   const annotations = { [REFRESH]: now.toISOString() };
   await api.patch(STATEFUL_SETS, kit, 'merge', { metadata: { annotations } });

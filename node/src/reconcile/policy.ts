@@ -33,7 +33,9 @@ export function nextPolicy(from: Policy, to: Policy): Policy | undefined {
   return { accept: 'both', advertise: to.advertise };
 }
 
-/** Copies differ after a rollback or an interrupted write. The one nearest to the target applies. */
+/**
+ * Copies differ after a rollback or an interrupted write. The one nearest to the target applies.
+ */
 export function mergePolicies(copies: readonly Policy[], target: Policy): Policy | undefined {
   const nearest =
     copies.find((copy) => samePolicy(copy, target)) ??

@@ -274,7 +274,8 @@ it('makes only requests that its rules allow', async () => {
     expect(at, JSON.stringify(request)).toBeGreaterThanOrEqual(0);
     used.add(at);
   }
-  // These are for the other tasks, Events and the Lease. Everything else in the rules is needed here.
+  // These are for the other tasks, Events and the Lease. Everything else in the rules is needed
+  // here.
   const unused = rules.filter((_, i) => !used.has(i)).flatMap(({ resources }) => resources);
   expect(unused).toEqual([
     'persistentvolumeclaims',

@@ -52,7 +52,10 @@ const TASKS: Tasks = {
   Backups: backupTask,
 };
 
-/** @throws ReconcileError if the configuration cannot be applied; KubernetesError if a request is rejected */
+/**
+ * @throws ReconcileError if the configuration cannot be applied; KubernetesError if a request is
+ * rejected
+ */
 export async function reconcile(
   api: KubernetesApi,
   mounted: KitFile,

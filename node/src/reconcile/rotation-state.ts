@@ -55,7 +55,10 @@ export function loadedGate(observed: Observed, title: string): MemberConditions 
   return { ...trustGate(observed), title, leaves };
 }
 
-/** The reconciler cannot check when kubelets deliver Secrets to clients, so it waits for a grace period. */
+/**
+ * The reconciler cannot check when kubelets deliver Secrets to clients, so it waits for a grace
+ * period.
+ */
 export function afterGrace({ observed, clientGraceMs }: PlanInput): Date {
   const written = ROLES.map((role) => observed.leaves[role]?.writtenAt?.getTime() ?? 0);
   return new Date(Math.max(...written) + clientGraceMs);

@@ -1,5 +1,5 @@
-// Brings the Secrets that members and clients mount to what the issuer offers. Whatever the issuer, a
-// new CA takes three steps:
+// Brings the Secrets that members and clients mount to what the issuer offers. Whatever the issuer,
+// a new CA takes three steps:
 //
 //   1 trust both  add the new CA to every ca.crt         gate: members trust it; clients had time, or have a link
 //   2 reissue     write the certificates that it signed  gate: members present them; clients had time, and reconnected

@@ -1,6 +1,6 @@
 // Members reload late, die and return, the configuration changes, and the Job dies between any two
-// writes. After every write, no client or member may be locked out, and no retired CA or revoked user
-// may be back.
+// writes. After every write, no client or member may be locked out, and no retired CA or revoked
+// user may be back.
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { isFullRun } from '../platform/testing/variants.ts';
@@ -105,7 +105,8 @@ test.each(ISSUERS)(
       'LeavesReissued',
       'RotationDone',
     ]);
-    // The stages that members can be at, at the same time: any two within one stage of the rotation.
+    // The stages that members can be at, at the same time: any two within one stage of the
+    // rotation.
     const stages = stagesOf(seen);
     expect(stages.length).toBe(4);
     for (const [i, stage] of stages.entries()) {

@@ -33,7 +33,9 @@ export interface Observed {
   readonly leaves: Leaves;
   /** The Secret <name>-ca, unless the CA is the user's. */
   readonly authority: AuthorityState | undefined;
-  /** The Secret <name>-ca-copy, which may be empty. Undefined if the Role is older than that Secret. */
+  /**
+   * The Secret <name>-ca-copy, which may be empty. Undefined if the Role is older than that Secret.
+   */
   readonly caCopy: { readonly pair: Pair; readonly links: string } | undefined;
   /** What cert-manager or the user supply. */
   readonly sources: Leaves;
@@ -62,7 +64,9 @@ export interface PlanInput {
   readonly retired?: readonly string[] | undefined;
   /** From issuers/review.ts. The built-in CA has none. */
   readonly rejections?: readonly Rejection[];
-  /** How far this run is in checking what cert-manager would sign next. Undefined if it does not. */
+  /**
+   * How far this run is in checking what cert-manager would sign next. Undefined if it does not.
+   */
   readonly probe?: 'due' | 'requested' | undefined;
 }
 

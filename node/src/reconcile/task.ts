@@ -1,5 +1,5 @@
-// A task brings one part of the cluster to its configuration, one step at a time. It never waits: it
-// reports what it is waiting for, and is called again.
+// A task brings one part of the cluster to its configuration, one step at a time. It never waits:
+// it reports what it is waiting for, and is called again.
 import type {
   ConditionReason,
   EventText,

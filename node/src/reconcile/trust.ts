@@ -1,5 +1,5 @@
-// trust.json: the CAs that sign the cluster's certificates, and how far each is in its rotation. It is
-// stored with the TLS policy, so that no issuer and no old copy of a Secret can change it.
+// trust.json: the CAs that sign the cluster's certificates, and how far each is in its rotation. It
+// is stored with the TLS policy, so that no issuer and no old copy of a Secret can change it.
 import { createHash, type X509Certificate } from 'node:crypto';
 import { z } from 'zod';
 import { mergeRetirements, type OldCas, type Retirements } from '../server-flags/tls-policy.ts';
@@ -12,8 +12,8 @@ import { ROLES, byRole, type Role } from './names.ts';
 export const TRUST_KEY = 'trust.json';
 
 /**
- * `pending`: in ca.crt, but not every member and client has loaded it. `active`: its certificates may
- * be presented. `removed`: leaving ca.crt, and retired once no Secret contains it.
+ * `pending`: in ca.crt, but not every member and client has loaded it. `active`: its certificates
+ * may be presented. `removed`: leaving ca.crt, and retired once no Secret contains it.
  */
 const STAGES = ['pending', 'active', 'removed'] as const;
 
@@ -30,7 +30,9 @@ export interface Signer {
 }
 
 export interface Trust extends Retirements {
-  /** Increases with each step. The Secrets are annotated with it, which reveals an outdated record. */
+  /**
+   * Increases with each step. The Secrets are annotated with it, which reveals an outdated record.
+   */
   readonly serial: number;
   readonly signers: readonly Signer[];
 }
@@ -114,8 +116,8 @@ export interface TrustSources {
 }
 
 /**
- * Combines the record with what the Secrets show, because either can be missing or outdated. A Secret
- * that trusts a retired CA counts as missing, as it does for the members.
+ * Combines the record with what the Secrets show, because either can be missing or outdated. A
+ * Secret that trusts a retired CA counts as missing, as it does for the members.
  */
 export function trustFrom(sources: TrustSources): { trust: Trust; leaves: Leaves } {
   const { copies, retirements, origin, now } = sources;

@@ -1,5 +1,6 @@
-// A fixed point in time, or another cluster's backups, in bootstrap.from apply once: the setting stays in the configuration, and
-// applying it again after a later loss would discard everything that the cluster has backed up since.
+// A fixed point in time, or another cluster's backups, in bootstrap.from apply once: the setting
+// stays in the configuration, and applying it again after a later loss would discard everything
+// that the cluster has backed up since.
 import {
   bootstrapMarker,
   isBackupError,

@@ -1,5 +1,6 @@
-// A restore, from top to bottom: list the destination, select a point, and write that point to one of three targets. Each target
-// shows its plan before it changes anything. docs/design/backup.md describes the steps.
+// A restore, from top to bottom: list the destination, select a point, and write that point to one
+// of three targets. Each target shows its plan before it changes anything. docs/design/backup.md
+// describes the steps.
 import {
   isOwnedBy,
   loadArchive,
@@ -42,7 +43,9 @@ async function selectPoint(
   return { ...point, warnings: [...point.warnings, warning] };
 }
 
-/** A new cluster that has no backups of its own is a clone of the only cluster at the destination. */
+/**
+ * A new cluster that has no backups of its own is a clone of the only cluster at the destination.
+ */
 function defaultOwner(
   { owner, target }: RestoreRequest,
   { backups }: ArchiveCatalog,

@@ -38,7 +38,8 @@ async function send(
   size: number,
   handler: (request: PutRequest, call: CallContext) => HandlerResult<PutRequest>,
 ): Promise<Buffer> {
-  const erased = (request: unknown, call: CallContext) => handler(request as PutRequest, call); // the codec's own type
+  // The codec's own type.
+  const erased = (request: unknown, call: CallContext) => handler(request as PutRequest, call);
   fixture = await startServer([method('/t.S/Echo', 'unary', erased, PutRequest, PutRequest)]);
   const client = await RawClient.open(fixture.port, [[4, 0x7fff_ffff]]);
   client.send(headersFrame(1, REQUEST));

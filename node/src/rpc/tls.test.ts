@@ -9,6 +9,7 @@ test.each([
   [{}, undefined],
   [null, undefined],
 ])('the common name is the one that Go picks: %j is %s', (certificate, name) => {
-  const socket = { getPeerCertificate: () => certificate } as unknown as TLSSocket; // all that is asked
+  // All that is asked.
+  const socket = { getPeerCertificate: () => certificate } as unknown as TLSSocket;
   expect(commonNameOf(socket)).toBe(name);
 });

@@ -23,7 +23,10 @@ export interface TlsOptions {
    * (--client-crl-file).
    */
   readonly revocationOf?: (shown: X509Certificate) => string | undefined;
-  /** --client-cert-allowed-hostname: when not empty, the certificate must be valid for one of these hosts. */
+  /**
+   * --client-cert-allowed-hostname: when not empty, the certificate must be valid for one of these
+   * hosts.
+   */
   readonly allowedHostnames?: readonly string[];
   /** Called for each client whose certificate was accepted. It may destroy the socket. */
   readonly onVerified?: (socket: TLSSocket, leaf: X509Certificate, remoteAddress: string) => void;
@@ -136,7 +139,10 @@ interface Refusal {
   readonly code?: string | undefined;
 }
 
-/** Only the first call on a connection returns the whole chain. It is slow, so it is made only when needed. */
+/**
+ * Only the first call on a connection returns the whole chain. It is slow, so it is made only when
+ * needed.
+ */
 function certificateOf(
   socket: TLSSocket,
   handle: VerifyingHandle | undefined,

@@ -163,7 +163,8 @@ function grpcCall(
       (bytes) => decode(PutRequest, bytes),
       request,
       { deadline: Date.now() + 5000 },
-      (error, value) => (error === null ? resolve(value as PutRequest) : reject(error)), // there is a value then
+      // There is a value then.
+      (error, value) => (error === null ? resolve(value as PutRequest) : reject(error)),
     );
   });
 }

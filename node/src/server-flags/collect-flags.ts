@@ -24,7 +24,9 @@ export interface FlagSource extends FileListeners {
   readonly onFormerFlag?: OnFormerFlag;
 }
 
-/** The command line overrides the environment. For etcd's flags, a configuration file replaces both. */
+/**
+ * The command line overrides the environment. For etcd's flags, a configuration file replaces both.
+ */
 export function collectFlags(source: FlagSource): FlagValues {
   return withSuccessors(givenFlags(source), source.onFormerFlag);
 }

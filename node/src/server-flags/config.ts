@@ -245,8 +245,8 @@ function retention(read: FlagReader, mode: 'periodic' | 'revision'): number {
   // A bare number means hours or revisions.
   if (/^\+?\d+$/.test(text)) return Number(text) * (mode === 'periodic' ? 3_600_000 : 1);
   const ms = durationMs(text);
-  // etcd takes a duration's nanoseconds as the number of revisions, so it never compacts.
-  // It also accepts a negative duration, which has no meaning. Keeping the history is the safe reading.
+  // etcd takes a duration's nanoseconds as the number of revisions, so it never compacts. It also
+  // accepts a negative duration, which has no meaning. Keeping the history is the safe reading.
   if (ms !== undefined) return mode === 'periodic' ? Math.max(0, ms) : 0;
   throw new ConfigError(
     `--auto-compaction-retention: ${JSON.stringify(text)} is not a ${mode === 'periodic' ? 'duration such as 30m, or a number of hours' : 'number of revisions'}`,

@@ -1,4 +1,5 @@
-// Parses Go's duration syntax, which etcd's flags use: `100ms`, `1m30s`, `2h0m0s`. It also accepts days.
+// Parses Go's duration syntax, which etcd's flags use: `100ms`, `1m30s`, `2h0m0s`. It also accepts
+// days.
 
 const UNIT_MS: Readonly<Record<string, number>> = {
   ns: 1e-6,

@@ -34,7 +34,9 @@ function faultOf(text: string): string | undefined {
   }
 }
 
-/** Member IDs are derived from URLs, so this matches Go's url.Parse, which lowercases the scheme. */
+/**
+ * Member IDs are derived from URLs, so this matches Go's url.Parse, which lowercases the scheme.
+ */
 function normalizedUrl(url: string): string {
   return url.replace(/^\w+:/, (scheme) => scheme.toLowerCase()).replace(/\/$/, '');
 }

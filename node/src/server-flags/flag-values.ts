@@ -3,7 +3,9 @@
 
 /** The configuration is invalid. The message names the setting and what was expected. */
 export class ConfigError extends Error {
-  /** Set if the flag is unknown or its value cannot be parsed, as opposed to a wrong combination. */
+  /**
+   * Set if the flag is unknown or its value cannot be parsed, as opposed to a wrong combination.
+   */
   readonly malformedFlag: string | undefined;
 
   constructor(message: string, malformedFlag?: string) {

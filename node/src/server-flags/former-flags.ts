@@ -95,7 +95,8 @@ export const FORMER_FLAGS: readonly FormerFlag[] = [
     former(name, 'bool', (value) => ['feature-gates', `${gate}=${value}`]),
   ),
   former('debug', 'bool', (value) => (booleanOf(value) ? ['log-level', 'debug'] : undefined)),
-  // v2 discovery only matters without data, and ignoring it then would bootstrap a separate cluster.
+  // v2 discovery only matters without data, and ignoring it then would bootstrap a separate
+  // cluster.
   former('discovery', 'string', (url) => (url === '' ? undefined : ['forbid-bootstrap', 'true'])),
   former('proxy', 'string', (mode) => {
     // YAML reads an unquoted `off` as false.

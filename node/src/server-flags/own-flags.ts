@@ -1,4 +1,5 @@
-// The flags that etcd does not have. They apply alongside --config-file, so that the file can stay as etcd needs it.
+// The flags that etcd does not have. They apply alongside --config-file, so that the file can stay
+// as etcd needs it.
 import { FLAG_SPECS } from './flag-specs.ts';
 
 const OWN_GROUPS = ['Audit log', 'Kubernetes'];

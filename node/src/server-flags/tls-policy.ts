@@ -13,7 +13,10 @@ import { readTextFileSync } from '../platform/user-files.ts';
 export type TlsAccept = (typeof ACCEPTED)[number];
 
 export interface OldCas {
-  /** Fingerprints of CAs that are about to be retired. Their clients are asked to reconnect, and are reported. */
+  /**
+   * Fingerprints of CAs that are about to be retired. Their clients are asked to reconnect, and are
+   * reported.
+   */
   readonly oldCas?: readonly string[];
   /** Only report them, because a client that has not reloaded ca.crt could not reconnect. */
   readonly keepsConnections?: boolean;
@@ -23,15 +26,24 @@ export interface TlsPolicy extends OldCas {
   readonly accept: TlsAccept;
   /** The scheme of the members' own peer and client URLs. */
   readonly advertise: 'http' | 'https';
-  /** IDs and fingerprints of CAs that a rotation has replaced. Certificates that trust one are not loaded. */
+  /**
+   * IDs and fingerprints of CAs that a rotation has replaced. Certificates that trust one are not
+   * loaded.
+   */
   readonly retiredCas?: readonly string[];
-  /** How often the operator has removed a CA from `retiredCas`. Lists with a lower count are outdated. */
+  /**
+   * How often the operator has removed a CA from `retiredCas`. Lists with a lower count are
+   * outdated.
+   */
   readonly reinstatements?: number;
 }
 
 /** The file name within `--tls-dir`. */
 export const POLICY_FILE = 'policy.json';
-/** Optional. The kit mounts it from a second ConfigMap, so that an old version of one cannot open a port. */
+/**
+ * Optional. The kit mounts it from a second ConfigMap, so that an old version of one cannot open a
+ * port.
+ */
 export const POLICY_COPY_FILE = 'policy-copy.json';
 
 const EXAMPLE = 'an object such as {"accept":"both","advertise":"http"}';

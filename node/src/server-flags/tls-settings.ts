@@ -1,4 +1,5 @@
-// Translates the names of TLS versions and cipher suites in the flags, which are Go's, to OpenSSL's.
+// Translates the names of TLS versions and cipher suites in the flags, which are Go's, to
+// OpenSSL's.
 import { DEFAULT_CIPHERS, type SecureVersion } from 'node:tls';
 
 const VERSIONS: Readonly<Record<string, SecureVersion>> = {

@@ -3,12 +3,15 @@ import { LineCounter, parseDocument, Scalar, visit } from 'yaml';
 import { nameOfUnusualSpace, UNUSUAL_SPACE, withLineFeeds } from '../base/text-decoding.ts';
 
 const SPACE = UNUSUAL_SPACE.source;
-/** Where only a space is valid: in the indentation, next to an indicator, or at the end of a line. */
+/**
+ * Where only a space is valid: in the indentation, next to an indicator, or at the end of a line.
+ */
 const MISPLACED_SPACE = new RegExp(`(?<=^ *-?|:)${SPACE}|${SPACE}+(?:$|:|#)`, 'm');
 
 /**
- * Finds a character that looks like a space but became part of a key or value, as happens to YAML that is copied from a web
- * page. Such YAML can be valid, so call this only to explain why a file was rejected.
+ * Finds a character that looks like a space but became part of a key or value, as happens to YAML
+ * that is copied from a web page. Such YAML can be valid, so call this only to explain why a file
+ * was rejected.
  * @returns a message with the position and the fix
  */
 function misplacedSpaceIn(content: string, path: string): string | undefined {
@@ -28,7 +31,10 @@ function misplacedSpaceIn(content: string, path: string): string | undefined {
   return message;
 }
 
-/** Runs `read`. If it fails and the text has a misplaced space, that is reported instead of its effects. */
+/**
+ * Runs `read`. If it fails and the text has a misplaced space, that is reported instead of its
+ * effects.
+ */
 export function blamingSpaces<T>(
   { text, path }: { readonly text: string; readonly path: string },
   errorOf: (message: string) => Error,

@@ -118,7 +118,9 @@ export interface StartExtras {
    * not start serving.
    */
   readonly beforeServing?: ((member: Member) => Promise<boolean>) | undefined;
-  /** Receives the reports of the data check and automatic defragmentation, which are also logged. */
+  /**
+   * Receives the reports of the data check and automatic defragmentation, which are also logged.
+   */
   readonly report?: ((reason: EventReason, message: string) => void) | undefined;
 }
 

@@ -1,4 +1,5 @@
-// The state of continuous archiving as `binnacle archive --status` reports it, for the status of local and Kubernetes clusters.
+// The state of continuous archiving as `binnacle archive --status` reports it, for the status of
+// local and Kubernetes clusters.
 import { z } from 'zod';
 import { jsonRecordIn } from '../platform/json-record.ts';
 

@@ -13,7 +13,10 @@ import type { BackupObservation, NodeObservation, Observation } from './observat
 const HOUR_MS = 3_600_000;
 const BACKUP_DUE_HOURS = 48;
 
-/** Undefined if the file is missing: either no backup job runs, or its status is not visible from here. */
+/**
+ * Undefined if the file is missing: either no backup job runs, or its status is not visible from
+ * here.
+ */
 export function observeBackup(file: string): BackupObservation | undefined {
   if (file === '') return undefined;
   try {

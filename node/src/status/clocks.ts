@@ -1,4 +1,5 @@
-// Findings about clocks that differ. Latency only widens the measured range, so it is never taken for skew.
+// Findings about clocks that differ. Latency only widens the measured range, so it is never taken
+// for skew.
 import { ageText } from '../base/humanize.ts';
 import type { Finding } from './finding.ts';
 import { nameOf } from './names.ts';

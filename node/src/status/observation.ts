@@ -15,7 +15,10 @@ export interface EndpointObservation {
   /** Undefined if the request failed; `error` has the reason. */
   readonly status: StatusResult | undefined;
   readonly error: string | undefined;
-  /** From the metrics. A login is a Raft entry, so a member that cannot apply one returns no `status`. */
+  /**
+   * From the metrics. A login is a Raft entry, so a member that cannot apply one returns no
+   * `status`.
+   */
   readonly progress?: Pick<StatusResult, 'leader' | 'raftIndex' | 'raftAppliedIndex'> | undefined;
   /** A linearizable read through this endpoint succeeded, so a quorum follows its leader. */
   readonly isConfirmed?: boolean;

@@ -224,7 +224,8 @@ async function withHashes(
       if (one.status === undefined) return one;
       return withEndpoint(cluster, one.endpoint, async (client) => {
         const { maintenance } = client;
-        // For a revision that was compacted, a member may return the hash that it kept from that compaction.
+        // For a revision that was compacted, a member may return the hash that it kept from that
+        // compaction.
         const isCurrent = revisions.every((each) => each === revision);
         const hashed = await maintenance.hashKv(one.endpoint, {
           revision: isCurrent ? 0 : revision,
@@ -256,8 +257,8 @@ async function alarmsOf(cluster: Connection, endpoints: readonly EndpointObserva
 }
 
 /**
- * The first certificate of the server's chain to expire, or undefined without TLS. The client verifies
- * the chain separately.
+ * The first certificate of the server's chain to expire, or undefined without TLS. The client
+ * verifies the chain separately.
  */
 function certificateOf(endpoint: string): Promise<CertificateObservation | undefined> {
   if (!endpoint.startsWith('https://')) return Promise.resolve(undefined);

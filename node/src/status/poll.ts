@@ -1,4 +1,5 @@
-// A member's status for a display that refreshes every second, over a connection that the caller keeps open.
+// A member's status for a display that refreshes every second, over a connection that the caller
+// keeps open.
 import { parseId } from '../base/index.ts';
 import type { Client, TlsOptions } from '../client/index.ts';
 import { readMetrics } from '../client/member-pages.ts';
@@ -28,7 +29,10 @@ export async function pollMember(
   return { status: { ...status, errors: [...status.errors, `${name}: ${audit.reason}`] }, metrics };
 }
 
-/** Unlike the Status request, metrics need no credentials. Undefined if the text is not a member's metrics. */
+/**
+ * Unlike the Status request, metrics need no credentials. Undefined if the text is not a member's
+ * metrics.
+ */
 export function statusFromMetrics(metrics: string): StatusResponse | undefined {
   const value = (name: string): number => samplesIn(metrics, name)[0]?.value ?? 0;
   const memberId = parseId(samplesIn(metrics, 'etcd_server_id')[0]?.labels['server_id'] ?? '');

@@ -35,7 +35,9 @@ const CODES: Partial<Record<Fate, ReportedCode>> = {
 const isQuorum = (fates: readonly Fate[], ...counted: MemberProgress[]): boolean =>
   2 * fates.filter((fate) => counted.includes(PROGRESS[fate])).length > fates.length;
 
-/** What doctor sees. A leader remains while a quorum responds to heartbeats, as in older versions. */
+/**
+ * What doctor sees. A leader remains while a quorum responds to heartbeats, as in older versions.
+ */
 function observed({ fates, versions = [], needsLogin = false }: Cluster): Observation {
   const first = fates.findIndex((fate) => PROGRESS[fate] === 'advancing');
   const leaderId = isQuorum(fates, 'advancing', 'stalled') ? BigInt(first + 1) : 0n;

@@ -71,7 +71,10 @@ export function reconcilerFindings(
   return [...open, ...notices];
 }
 
-/** Empty outside a member's pod, and if the status cannot be read, as under the Role of an older release. */
+/**
+ * Empty outside a member's pod, and if the status cannot be read, as under the Role of an older
+ * release.
+ */
 export async function ownReconcilerFindings(): Promise<Finding[]> {
   const { POD_NAMESPACE: namespace, POD_NAME: pod = '' } = process.env;
   const cluster = /^(.+)-\d$/.exec(pod)?.[1];

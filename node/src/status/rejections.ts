@@ -1,4 +1,5 @@
-// Findings about members that are up but reject requests, which must not be mistaken for members that are down.
+// Findings about members that are up but reject requests, which must not be mistaken for members
+// that are down.
 import type { Member } from '../client/index.ts';
 import { isMembers } from './names.ts';
 import type { EndpointObservation, Observation } from './observation.ts';

@@ -44,7 +44,10 @@ export class UnsupportedError extends ExitError {
   }
 }
 
-/** Scripts match etcdctl's whole message, so under that name the cause of a timeout gets its own line. */
+/**
+ * Scripts match etcdctl's whole message, so under that name the cause of a timeout gets its own
+ * line.
+ */
 export function failureText(error: unknown): string {
   const text = messageOf(error);
   const cause = /(No connection established.*): (?=context deadline exceeded)/s.exec(text);

@@ -1,7 +1,9 @@
 // The description of a program and its commands, from which parsing, help and completion work.
 import { Flags, type FlagSpec } from './flags.ts';
 
-/** A command line. Its caption is not a shell comment, because an interactive zsh would run that. */
+/**
+ * A command line. Its caption is not a shell comment, because an interactive zsh would run that.
+ */
 export type Example = string | { readonly caption: string; readonly line: string };
 
 export interface Command {

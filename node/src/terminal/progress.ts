@@ -64,7 +64,10 @@ export function note(line: string): void {
   process.stderr.write(`${process.stderr.isTTY ? ERASE_LINE : ''}${line}\n`);
 }
 
-/** Shows how many items are done: in place on a terminal, and otherwise as an occasional line, for the log of a Job. */
+/**
+ * Shows how many items are done: in place on a terminal, and otherwise as an occasional line, for
+ * the log of a Job.
+ */
 export function counter(
   title: string,
   terminal: Pick<WriteStream, 'isTTY' | 'write'> = process.stderr,

@@ -10,12 +10,14 @@ const config = (flags: Record<string, string> = {}) =>
   buildConfig(new Map(Object.entries({ 'tls-dir': '/tls', ...flags })));
 
 const context = createSecureContext();
-const files = { secureContext: () => context, clientContext: () => context } as TlsFiles; // only these fields are used
+// Only these fields are used.
+const files = { secureContext: () => context, clientContext: () => context } as TlsFiles;
 
 function certificatesUnder(accept: TlsPolicy['accept'], loaded = true): Certificates {
   const advertise = accept === 'plain' ? 'http' : 'https';
   const side = { current: loaded ? files : undefined };
-  const live = { current: { accept, advertise }, server: side, peer: side } as LiveTls; // only these fields are used
+  // Only these fields are used.
+  const live = { current: { accept, advertise }, server: side, peer: side } as LiveTls;
   return { live, client: undefined, peer: undefined, close() {} };
 }
 

@@ -1,5 +1,5 @@
-// Finds the clients whose certificate is from an old CA or expires soon, and asks them to reconnect. Those
-// that have new files then use them, and the others are reported.
+// Finds the clients whose certificate is from an old CA or expires soon, and asks them to
+// reconnect. Those that have new files then use them, and the others are reported.
 import type { Clock } from '../base/index.ts';
 import type { OldCas } from '../server-flags/tls-policy.ts';
 import { fingerprintOf } from '../pki/pem.ts';

@@ -32,7 +32,9 @@ export interface TlsFilesOptions extends TlsPaths {
    * @throws Error to reject it
    */
   readonly check?: (trusted: readonly X509Certificate[]) => void;
-  /** Whether an empty certificate and key keep the loaded ones, so that only the CAs are reloaded. */
+  /**
+   * Whether an empty certificate and key keep the loaded ones, so that only the CAs are reloaded.
+   */
   readonly allowsTrustAlone?: boolean;
   /** For tests. */
   readonly pollIntervalMs?: number | undefined;

@@ -62,7 +62,9 @@ export class Watcher {
   readonly options: WatchOptions;
   /** Events before this revision were already delivered or were not requested. */
   minRevision = 0;
-  /** Where a client would resume it: after the last event or progress notification that it was sent. */
+  /**
+   * Where a client would resume it: after the last event or progress notification that it was sent.
+   */
   resumeRevision = 0;
   state: WatcherState = 'ended';
   /** Number of events sent to this watcher. */
@@ -129,7 +131,10 @@ export interface WatchSink {
     revision: number,
     events: readonly SharedEvent[],
   ): boolean;
-  /** The watcher, or with INVALID_WATCH_ID every watcher of the stream, has seen everything up to `revision`. */
+  /**
+   * The watcher, or with INVALID_WATCH_ID every watcher of the stream, has seen everything up to
+   * `revision`.
+   */
   sendProgress(watchId: WatchId, revision: number): boolean;
   /** The watcher was canceled because its next revision is compacted. */
   sendCompacted(watchId: WatchId, compactRevision: number): boolean;

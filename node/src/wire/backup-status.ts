@@ -36,7 +36,10 @@ const text = z.string().exactOptional();
 const time = z.string().nullable().exactOptional();
 const count = z.number().exactOptional();
 
-/** As any release has written it. Unknown fields are kept, because the archiver writes the status again. */
+/**
+ * As any release has written it. Unknown fields are kept, because the archiver writes the status
+ * again.
+ */
 export const storedBackupStatus: z.ZodType<Partial<BackupStatus>> = z.looseObject({
   lastRunAt: text,
   lastSuccessAt: time,

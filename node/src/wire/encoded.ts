@@ -18,8 +18,8 @@ export class EncodedMessage {
 }
 
 /**
- * A message whose parts other calls send too. Each part holds whole values of one field, so the JSON
- * gateway can convert it once for all of them.
+ * A message whose parts other calls send too. Each part holds whole values of one field, so the
+ * JSON gateway can convert it once for all of them.
  */
 export class SharedMessage extends EncodedMessage {
   constructor(parts: readonly Uint8Array[]) {

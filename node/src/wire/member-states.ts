@@ -1,5 +1,5 @@
-// The JSON in which a member reports why it, or a peer, does not serve. Like /metrics, it requires no
-// authentication.
+// The JSON in which a member reports why it, or a peer, does not serve. Like /metrics, it requires
+// no authentication.
 
 export const STATES_PATH = '/binnacle/states';
 const MAX_DETAIL_CHARACTERS = 2_000;

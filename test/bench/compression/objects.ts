@@ -1,4 +1,7 @@
-/** Fills a database through kube-apiserver, with what the controllers and kubelets of a cluster write. */
+/**
+ * Fills a database through kube-apiserver, with what the controllers and kubelets of a cluster
+ * write.
+ */
 import { createHash, randomBytes, randomUUID } from 'node:crypto';
 import type { ApiServer } from '../../support/api-server.ts';
 import { renewal } from '../apiserver/node-load.ts';

@@ -18,7 +18,9 @@ export function snapshotSave(puts: readonly string[]): Steps {
   });
 }
 
-/** The backup job copies either server's database to a local S3 server, and verifies it from there. */
+/**
+ * The backup job copies either server's database to a local S3 server, and verifies it from there.
+ */
 export function backupJob(puts: readonly string[]): Steps {
   return intoDirectory(puts, async ({ endpoints }, directory) => {
     const s3 = await startVersitygw(directory);

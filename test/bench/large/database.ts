@@ -51,7 +51,8 @@ export class LargeDatabase implements Dataset {
 
   async open(binary: string, scale: number): Promise<EtcdctlCluster> {
     const { directory, creator } = await (this.#filled ??= this.#fill(scale));
-    // Both servers begin with the database in the page cache, whatever the previous turn left there.
+    // Both servers begin with the database in the page cache, whatever the previous turn left
+    // there.
     const file = join(creator.members[0]!.dataDir, 'member/snap/db');
     await command('dd', `if=${file}`, 'of=/dev/null', 'bs=4M');
     return EtcdctlCluster.start({

@@ -1,4 +1,6 @@
-/** Delays a member's syncs with strace, because a preloaded library has no effect on a Go program. */
+/**
+ * Delays a member's syncs with strace, because a preloaded library has no effect on a Go program.
+ */
 import type { TestMember } from '../../support/member.ts';
 import { Background } from '../../support/process.ts';
 

@@ -10,7 +10,10 @@ import type { Cluster, Sample, Server } from './workload.ts';
 
 /** Short enough that a load that hangs leaves time for the rest of the run. */
 const TIMEOUT_MS = 2 * 60_000;
-/** The slowest step is the backup job of 10 GB, which shares one disk with the member and the bucket. */
+/**
+ * The slowest step is the backup job of 10 GB, which shares one disk with the member and the
+ * bucket.
+ */
 export const LONG_TIMEOUT_MS = 20 * 60_000;
 /**
  * etcd's `benchmark` has opened its connections after a tenth of its work. A run that first reports

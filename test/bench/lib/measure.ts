@@ -73,7 +73,8 @@ export function memoryOf(cluster: EtcdctlCluster): {
 
 /**
  * Returns a function that reports the members' CPU time since now, precisely enough for an idle
- * member. Only the process's clock ticks include threads that have exited, so they are a lower bound.
+ * member. Only the process's clock ticks include threads that have exited, so they are a lower
+ * bound.
  */
 export function startCpuMeter(cluster: EtcdctlCluster): () => number {
   const threadsBefore = threadCpuUs(cluster);

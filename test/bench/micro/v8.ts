@@ -32,7 +32,10 @@ export const NO_INLINING: readonly string[] = [
   '--max-maglev-inlined-bytecode-size-small=0',
 ];
 
-/** Bytes in use on the heap and outside of it (array buffers). Exact with the flags above, up to a constant. */
+/**
+ * Bytes in use on the heap and outside of it (array buffers). Exact with the flags above, up to a
+ * constant.
+ */
 export function usedBytes(): number {
   const { heapUsed, external } = process.memoryUsage();
   return heapUsed + external;

@@ -1,6 +1,7 @@
 /**
  * `npm run bench:pressure` runs healthy loads on slow links and with CPU or memory limits, against
- * Binnacle and etcd. It prints a table, and fails if Binnacle fails a load that etcd serves. It requires root.
+ * Binnacle and etcd. It prints a table, and fails if Binnacle fails a load that etcd serves. It
+ * requires root.
  *
  *   --only REGEXP  only these loads
  */

@@ -1,4 +1,7 @@
-/** What continuous archiving costs, and what it loses in a disaster: three members, 2,000 writes a second, a real S3 server. */
+/**
+ * What continuous archiving costs, and what it loses in a disaster: three members, 2,000 writes a
+ * second, a real S3 server.
+ */
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer, request } from 'node:http';
@@ -66,7 +69,10 @@ export async function archiveCells(scale: number): Promise<Cells> {
   }
 }
 
-/** Rounds with and without archiving alternate on one cluster. Each is compared with both neighbours, which cancels drift. */
+/**
+ * Rounds with and without archiving alternate on one cluster. Each is compared with both
+ * neighbours, which cancels drift.
+ */
 async function cpuCells(
   cluster: TestCluster,
   client: Client,

@@ -1,4 +1,7 @@
-/** The command line against months of one-second segments that were never deleted. A stub of S3 computes their names on demand. */
+/**
+ * The command line against months of one-second segments that were never deleted. A stub of S3
+ * computes their names on demand.
+ */
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
 import { rmSync } from 'node:fs';

@@ -1,4 +1,7 @@
-/** `binnacle restore --data-dir` on a generated archive: a base backup of 1 GB and 1,000,000 entries. */
+/**
+ * `binnacle restore --data-dir` on a generated archive: a base backup of 1 GB and 1,000,000
+ * entries.
+ */
 import { spawnSync } from 'node:child_process';
 import { createHash, randomBytes } from 'node:crypto';
 import { appendFileSync, createReadStream, mkdirSync, rmSync, statSync } from 'node:fs';

@@ -1,4 +1,6 @@
-/** Whether compaction keeps up with overwrites at half the maximum rate, so the file stops growing. */
+/**
+ * Whether compaction keeps up with overwrites at half the maximum rate, so the file stops growing.
+ */
 import type { Workload } from '../lib/workload.ts';
 import { loadWorkload, scaledDuration } from '../workloads/kv.ts';
 

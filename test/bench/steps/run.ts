@@ -24,7 +24,10 @@ const WRITES = 2_480;
 const CONNECTIONS = 30;
 /** Startup work has ended by then. */
 const SETTLE_MS = 15_000;
-/** A member can make one burst of hundreds of calls in its first minute, so the median period counts. */
+/**
+ * A member can make one burst of hundreds of calls in its first minute, so the median period
+ * counts.
+ */
 const IDLE = { periods: 7, seconds: 4 } as const;
 
 type Counts = Record<string, Steps>;

@@ -1,4 +1,7 @@
-/** Puts, ranges, transactions and mixed loads: one member and three, plain and mTLS, 1, 100 and 1,000 clients. */
+/**
+ * Puts, ranges, transactions and mixed loads: one member and three, plain and mTLS, 1, 100 and
+ * 1,000 clients.
+ */
 import { etcdBenchmark, fill, startLoad, type ReadyLoad } from '../lib/generator.ts';
 import type { Cluster, Workload } from '../lib/workload.ts';
 

@@ -1,4 +1,5 @@
-// Each test of this directory creates states that doctor reports, follows the advice, and ends with a healthy cluster.
+// Each test of this directory creates states that doctor reports, follows the advice, and ends with
+// a healthy cluster.
 import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

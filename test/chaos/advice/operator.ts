@@ -1,4 +1,5 @@
-// An operator of a cluster that requires a password, who runs `binnacle doctor` and the commands in its advice.
+// An operator of a cluster that requires a password, who runs `binnacle doctor` and the commands in
+// its advice.
 import { renameSync } from 'node:fs';
 import { expect, onTestFinished } from 'vitest';
 import { Client } from '../../../node/src/client/index.ts';
@@ -144,7 +145,9 @@ export class Operator {
     member.start(['--initial-cluster-state=existing']);
   }
 
-  /** Every member has the data, accepts a new key and requires a login, and doctor finds no problem. */
+  /**
+   * Every member has the data, accepts a new key and requires a login, and doctor finds no problem.
+   */
   async hasHealthyCluster(...flags: string[]): Promise<void> {
     for (const clientUrl of this.#endpoints) {
       await this.on({ clientUrl }, (client) => client.put(`new/${performance.now()}`, ''));

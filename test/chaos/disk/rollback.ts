@@ -220,7 +220,8 @@ class NameUndo {
         return;
       case RecordKind.Rename: {
         const target = join(this.#pathOf(second) ?? '', other);
-        if (inodeAt(target) !== this.#now(inode)) return; // the process was killed before making this change
+        // The process was killed before making this change.
+        if (inodeAt(target) !== this.#now(inode)) return;
         renameSync(target, path);
         if (first > 0) renameSync(join(this.#grave, String(first)), target);
         return;

@@ -34,7 +34,9 @@ export async function readCommittedLog(dataDir: string, commitIndex: number): Pr
     .sort((a, b) => a.index - b.index);
 }
 
-/** etcd 3.5 publishes member attributes and versions this way: an ID, then the method as field 2. */
+/**
+ * etcd 3.5 publishes member attributes and versions this way: an ID, then the method as field 2.
+ */
 function isV2Request({ data }: Entry): boolean {
   const afterId = data.findIndex((byte, at) => at > 0 && byte < 0x80) + 1;
   return data[0] === 0x08 && data[afterId] === 0x12;

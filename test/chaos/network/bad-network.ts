@@ -160,7 +160,8 @@ export class BadNetwork {
   }
 
   async stats(): Promise<NetworkStats> {
-    return JSON.parse(await this.#command('stats')) as NetworkStats; // the format of native/bad-network.c
+    // The format of native/bad-network.c.
+    return JSON.parse(await this.#command('stats')) as NetworkStats;
   }
 
   async close(): Promise<void> {

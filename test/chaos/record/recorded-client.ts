@@ -132,7 +132,8 @@ class Attempts {
 
 /** Calls `sent` with each message before it is written. */
 function onWrite<Req, Res>(call: ClientDuplexStream<Req, Res>, sent: (message: Req) => void): void {
-  const write = call.write.bind(call) as (message: Req) => boolean; // the only overload that the client uses
+  // The only overload that the client uses.
+  const write = call.write.bind(call) as (message: Req) => boolean;
   call.write = (message: Req): boolean => {
     sent(message);
     return write(message);

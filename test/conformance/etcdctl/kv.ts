@@ -1,4 +1,6 @@
-/** etcdctl put, get in all its forms, del and txn: the output is asserted, not only the exit code. */
+/**
+ * etcdctl put, get in all its forms, del and txn: the output is asserted, not only the exit code.
+ */
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import type { EtcdctlCluster } from '../../support/etcdctl-cluster.ts';

@@ -86,7 +86,9 @@ export async function testSnapshot(
   );
 }
 
-/** Restores a snapshot file with etcdutl, starts etcd itself on it, and compares all current keys. */
+/**
+ * Restores a snapshot file with etcdutl, starts etcd itself on it, and compares all current keys.
+ */
 async function restoreIntoEtcd(
   cluster: EtcdctlCluster,
   file: string,

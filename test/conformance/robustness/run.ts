@@ -1,14 +1,15 @@
 /**
- * `npm run test:robustness`: etcd's robustness suite. Each scenario sends traffic to a cluster, injects a fault, and checks that the
- * history is linearizable and that watches kept their guarantees.
+ * `npm run test:robustness`: etcd's robustness suite. Each scenario sends traffic to a cluster,
+ * injects a fault, and checks that the history is linearizable and that watches kept their
+ * guarantees.
  *
  *   --only REGEXP  run the scenarios whose names match, such as `dropPeerNetwork`
  *   --repeat N     run each scenario N times
  *   --workers N    run N scenarios at a time (default 3)
  *   --list         print the names of the scenarios
  *
- * BINNACLE_BIN names another server to test, such as etcd. The last line is `N passed, N failed`. The exit status is 1 when a scenario
- * failed or none ran.
+ * BINNACLE_BIN names another server to test, such as etcd. The last line is `N passed, N failed`.
+ * The exit status is 1 when a scenario failed or none ran.
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -88,7 +89,10 @@ async function selectScenarios(): Promise<string[]> {
   throw new Error(`none of the ${names.length} scenarios matches ${options.only}; see --list`);
 }
 
-/** Go also exits with status 0 for a test that was skipped or not found, so only the scenario's own PASS line counts. */
+/**
+ * Go also exits with status 0 for a test that was skipped or not found, so only the scenario's own
+ * PASS line counts.
+ */
 async function runScenario(name: string, logFile: string, prefix: string[]): Promise<void> {
   const test = `TestFaults/${name}`;
   const pattern = test.replaceAll(/[^/]+/g, '^$&$');

@@ -1,4 +1,5 @@
-// Opens the console in the system's Chromium with Playwright, and names its controls as a user sees them.
+// Opens the console in the system's Chromium with Playwright, and names its controls as a user sees
+// them.
 import { existsSync } from 'node:fs';
 import { chromium, type Browser, type Locator, type Page } from 'playwright-core';
 import { expect } from 'vitest';

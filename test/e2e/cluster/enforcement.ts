@@ -1,4 +1,5 @@
-// Makes the nodes enforce NetworkPolicies, and probes them from a pod that is not part of a release.
+// Makes the nodes enforce NetworkPolicies, and probes them from a pod that is not part of a
+// release.
 import { join } from 'node:path';
 import { repositoryDirectory } from '../../support/paths.ts';
 import { succeed } from '../commands.ts';
@@ -7,7 +8,9 @@ import { KIND_CLUSTER, NODES, onNode } from './kind.ts';
 import type { Namespace } from './namespace.ts';
 import { TEAM } from './policies.ts';
 
-/** kube-router leaves its rules behind, and they would apply to later pods with the same address. */
+/**
+ * kube-router leaves its rules behind, and they would apply to later pods with the same address.
+ */
 const STOP_ENFORCER = `systemctl is-active -q kube-router || exit 0
 systemctl stop kube-router
 iptables-save -t filter | grep -vE 'KUBE-(ROUTER|POD-FW|NWPLCY)' | iptables-restore`;
@@ -17,7 +20,9 @@ const DIAL = `const end = (state) => () => process.stdout.write(state, () => pro
 const [, host, port] = process.argv;
 net.connect(port, host, end('open')).on('error', end('closed')).setTimeout(5000, end('closed'));`;
 
-/** It affects the whole cluster, so the scenario must run alone. kind's own network always enforces. */
+/**
+ * It affects the whole cluster, so the scenario must run alone. kind's own network always enforces.
+ */
 export async function enforceNetworkPolicies(): Promise<AsyncDisposable> {
   await succeed(join(repositoryDirectory, '.ci/with-tools'), ['--enforce', KIND_CLUSTER]);
   return {
@@ -28,7 +33,8 @@ export async function enforceNetworkPolicies(): Promise<AsyncDisposable> {
 }
 
 /**
- * Starts a pod that may open any connection, so that only the policies of its target can refuse one.
+ * Starts a pod that may open any connection, so that only the policies of its target can refuse
+ * one.
  * @returns a function that tells whether the pod reaches a port
  */
 export async function startOutsider(

@@ -1,5 +1,5 @@
-// A scenario's namespace, and the user who deploys there. That is a tenant: the namespace's `admin`,
-// with Pod Security `restricted`, a ResourceQuota and a required label.
+// A scenario's namespace, and the user who deploys there. That is a tenant: the namespace's
+// `admin`, with Pod Security `restricted`, a ResourceQuota and a required label.
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { appendFileSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';

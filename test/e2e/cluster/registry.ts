@@ -1,4 +1,5 @@
-// A real image registry with a password, which Docker and the kind nodes all know as localhost:PORT.
+// A real image registry with a password, which Docker and the kind nodes all know as
+// localhost:PORT.
 import { writeFileSync } from 'node:fs';
 import { connect, createServer } from 'node:net';
 import { join } from 'node:path';

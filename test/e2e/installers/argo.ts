@@ -1,5 +1,5 @@
-// Installs the chart as Argo CD does: rendered without cluster access, and synced by its engine with
-// selfHeal, no pruning and no ignore rule. Kustomize sets the image.
+// Installs the chart as Argo CD does: rendered without cluster access, and synced by its engine
+// with selfHeal, no pruning and no ignore rule. Kustomize sets the image.
 import assert from 'node:assert/strict';
 import { hash } from 'node:crypto';
 import { writeFileSync } from 'node:fs';

@@ -125,7 +125,9 @@ export class Pulumi implements Installer {
     return this.run('destroy', '--yes', '--skip-preview');
   }
 
-  /** Starts an update, and kills it with its plugins when `moment` resolves, as a CI timeout does. */
+  /**
+   * Starts an update, and kills it with its plugins when `moment` resolves, as a CI timeout does.
+   */
   async killUpdate(moment: (update: Background) => Promise<unknown>): Promise<void> {
     const update = new Background('pulumi', UP, this.options);
     await moment(update).finally(() => {

@@ -14,7 +14,9 @@ const PUT = Buffer.from('\0\0\0\0\x09\x0a\x07/shop/a', 'latin1');
 /** The scenarios' grace period is 31 seconds. */
 const LATE_RELOAD_MS = 25_000;
 
-/** Resolves with '' if a member has accepted the certificate and its user, or else with the error. */
+/**
+ * Resolves with '' if a member has accepted the certificate and its user, or else with the error.
+ */
 export function handshake({ members }: Store, files: Files): Promise<string> {
   const session = connect(`https://${members.address}:2379`, { ...files, servername: 'localhost' });
   return new Promise<string>((resolve) => {
@@ -42,7 +44,9 @@ export const untilRejected = (db: Store, old: Files): Promise<void> =>
 
 export const casOf = ({ secret }: Store) => readableCertificates(secret.entry('ca.crt')).map(idOf);
 
-/** Each Secret must work for a client that reloads it at once, and for one that is almost too late. */
+/**
+ * Each Secret must work for a client that reloads it at once, and for one that is almost too late.
+ */
 export async function whileConnecting(
   db: Store,
   secrets: readonly MountedSecret[],

@@ -1,5 +1,5 @@
-// Makes the same changes under the real cert-manager and under the stand-in of the default tests, and
-// compares what each does to its Secrets.
+// Makes the same changes under the real cert-manager and under the stand-in of the default tests,
+// and compares what each does to its Secrets.
 import assert from 'node:assert/strict';
 import { CERTIFICATES, SECRETS, type Secret } from '../../../node/src/kubernetes/index.ts';
 import { createAuthority } from '../../../node/src/pki/index.ts';

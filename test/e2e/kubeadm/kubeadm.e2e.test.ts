@@ -62,7 +62,8 @@ if (isFullRun) {
     { name: 'kubeadm-four-nodes', store: 'etcd', workers: 3 },
     [threeNodeSteps],
   );
-  // In this order, the archive must survive a certificate renewal, an upgrade and a restored snapshot.
+  // In this order, the archive must survive a certificate renewal, an upgrade and a restored
+  // snapshot.
   onCluster('protect a control plane', { name: 'kubeadm-on-binnacle', store: 'binnacle' }, [
     namespaceSteps,
     lifecycleSteps,

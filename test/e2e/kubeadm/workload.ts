@@ -52,7 +52,9 @@ export async function deployWorkload(node: Node, namespace: string): Promise<voi
   await scaleWorkload(node, namespace, 1);
 }
 
-/** Succeeds only if the API server, the controller manager, the scheduler and the kubelet all work. */
+/**
+ * Succeeds only if the API server, the controller manager, the scheduler and the kubelet all work.
+ */
 export async function scaleWorkload(node: Node, namespace: string, pods: number): Promise<void> {
   await node.until(`kubectl -n ${namespace} scale deployment web --replicas ${pods}`);
   const ready = `kubectl -n ${namespace} get deployment web -o jsonpath='{.status.readyReplicas}'`;

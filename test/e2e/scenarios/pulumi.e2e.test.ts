@@ -112,7 +112,9 @@ scenario('revert an interrupted update and a failed one', { all: ['pulumi'] }, a
 
 const OPERATION = /kubernetes:\S+ \S+ +(creating|updating|deleting)[a-z ]* \(0s\) *$/gm;
 
-/** Each update continues the one before. PROPERTY_SEED selects the points at which they are killed. */
+/**
+ * Each update continues the one before. PROPERTY_SEED selects the points at which they are killed.
+ */
 async function killRepeatedly(
   pulumi: Pulumi,
   numRuns: number,

@@ -105,8 +105,8 @@ scenario(
     await namespace.runCronJob('binnacle-reconcile');
     await db.change({ storage: { generation: 3 } });
 
-    // A client that retries could hide a denied connection, and so could a pod's first seconds, in which
-    // some networks do not restrict it yet.
+    // A client that retries could hide a denied connection, and so could a pod's first seconds, in
+    // which some networks do not restrict it yet.
     const policies = await namespace.list<Policy>('networkpolicies');
     const connections = log.from(namespace.namespace);
     const sources = connections.map(({ from }) => from.pod?.labels['app.kubernetes.io/component']);

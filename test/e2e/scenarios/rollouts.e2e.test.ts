@@ -72,7 +72,8 @@ scenario(
     await whileCordoned(first!.spec.nodeName, async () => {
       await namespace.run('delete', 'pod', 'binnacle-0');
       await deployMissingImage(db, '--force');
-      // As Argo CD's Replace=true does, but with the annotations by which Helm recognizes the object.
+      // As Argo CD's Replace=true does, but with the annotations by which Helm recognizes the
+      // object.
       const owner = `$&\n    meta.helm.sh/release-name: binnacle\n    meta.helm.sh/release-namespace: ${namespace.namespace}`;
       const input = (await installer.run('get', 'manifest', 'binnacle'))
         .split(/^---$/m)

@@ -78,7 +78,9 @@ export class Bystander implements Disposable {
     await until(`writes to ${this.prefix}`, check, PROGRESS_MS);
   }
 
-  /** Checks that no acknowledged write or event was lost or repeated, and that no read was stale. */
+  /**
+   * Checks that no acknowledged write or event was lost or repeated, and that no read was stale.
+   */
   async verify(client: Client, wasRestored: boolean): Promise<void> {
     const isKept = ({ revision }: Write) => !this.ledger.isRolledBack(revision);
     await this.untilProgress();

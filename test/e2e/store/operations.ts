@@ -180,7 +180,10 @@ export const TENANT_CONTAINER = {
   },
 };
 
-/** Runs `binnacle ctl` in a pod whose only settings come from a client's Secret, and returns its output. */
+/**
+ * Runs `binnacle ctl` in a pod whose only settings come from a client's Secret, and returns its
+ * output.
+ */
 export async function ctlInPod(
   namespace: Namespace,
   secretName: string,

@@ -1,5 +1,5 @@
-// Stored inputs. A corpus is one file per target, with one base64 input per line. Each crasher has a
-// file of its own, named after its content, so that `--replay` can take it.
+// Stored inputs. A corpus is one file per target, with one base64 input per line. Each crasher has
+// a file of its own, named after its content, so that `--replay` can take it.
 import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -61,7 +61,8 @@ class Fuzzer {
     this.target = target;
     this.bounds = bounds;
     this.random = new FuzzRandom(bounds.seed);
-    this.words = (target.dictionary ?? []).map((word) => Buffer.from(word as Uint8Array)); // from() takes text as well
+    // from() takes text as well.
+    this.words = (target.dictionary ?? []).map((word) => Buffer.from(word as Uint8Array));
   }
 
   async run(seeds: readonly Uint8Array[]): Promise<Outcome> {

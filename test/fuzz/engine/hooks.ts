@@ -1,4 +1,5 @@
-// Instruments the project's own modules as they are loaded. Uses module.registerHooks, which runs in this thread.
+// Instruments the project's own modules as they are loaded. Uses module.registerHooks, which runs
+// in this thread.
 import { readFileSync } from 'node:fs';
 import { registerHooks } from 'node:module';
 import { fileURLToPath } from 'node:url';

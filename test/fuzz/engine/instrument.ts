@@ -107,7 +107,8 @@ class Instrumenter {
   private countClause(node: ts.CaseOrDefaultClause, text: string): string {
     const first = node.statements[0];
     if (first === undefined) return `${text} ${this.call(node)};`;
-    // Nothing in front of the statements is longer than in the source but the expression of a `case`.
+    // Nothing in front of the statements is longer than in the source but the expression of a
+    // `case`.
     const head = ts.isCaseClause(node)
       ? this.source.slice(node.pos, node.expression.pos) +
         this.textOf(node.expression) +

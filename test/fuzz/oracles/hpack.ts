@@ -23,7 +23,10 @@ export class PlainHpack {
     this.maxListSize = maxListSize;
   }
 
-  /** The fields of a block up to the limit of the list, and whether there were more; undefined for a malformed block. */
+  /**
+   * The fields of a block up to the limit of the list, and whether there were more; undefined for a
+   * malformed block.
+   */
   decode(bytes: Uint8Array): { fields: Field[]; tooLarge: boolean } | undefined {
     this.bytes = bytes;
     this.at = 0;

@@ -1,7 +1,10 @@
 // A parser with planted bugs, for testing the engine. Random input cannot find them, but coverage
 // can.
 
-/** Reads `BUG` | version | u16 length | checksum | body; breaks on a body whose length is 1000 or more too long. */
+/**
+ * Reads `BUG` | version | u16 length | checksum | body; breaks on a body whose length is 1000 or
+ * more too long.
+ */
 export function parsePlanted(input: Uint8Array): string {
   if (input[0] !== 0x42 || input[1] !== 0x55 || input[2] !== 0x47) return 'no magic';
   const version = input[3];

@@ -12,7 +12,8 @@ export class FakeSocket extends EventEmitter {
 
   /** The part of node:net's socket that connections use. */
   asSocket(): Socket {
-    return this as unknown as Socket; // a connection asks for nothing else; what is missing would throw
+    // A connection asks for nothing else; what is missing would throw.
+    return this as unknown as Socket;
   }
 
   get output(): Uint8Array {
@@ -26,7 +27,8 @@ export class FakeSocket extends EventEmitter {
 
   write(bytes: Uint8Array): boolean {
     if (this.isOver) throw new Error('written behind the end');
-    this.written.push(Uint8Array.from(bytes)); // slice of a Buffer is a view, and its memory is used again
+    // Slice of a Buffer is a view, and its memory is used again.
+    this.written.push(Uint8Array.from(bytes));
     return true;
   }
 

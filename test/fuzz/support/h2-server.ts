@@ -51,7 +51,8 @@ function method(path: string, kind: string, handler: unknown): MethodEntry {
     request: PutRequest as Codec<unknown>, // the handlers above are written for it
     response: PutResponse as Codec<unknown>, // as above
   };
-  return { path, kind, handler, method: { path, kind, ...codecs } } as MethodEntry; // kinds match their handlers below
+  // Kinds match their handlers below.
+  return { path, kind, handler, method: { path, kind, ...codecs } } as MethodEntry;
 }
 
 const METHODS = [

@@ -61,7 +61,8 @@ function plainBody(body: Uint8Array): Body {
     if (missing > 0) {
       return { messages, betweenMessages: false, missingBytes: missing, refused: undefined };
     }
-    messages.push([body[at] as number, body.slice(at + 5, at + 5 + length)]); // five bytes are there
+    // Five bytes are there.
+    messages.push([body[at] as number, body.slice(at + 5, at + 5 + length)]);
     at += 5 + length;
   }
   return { messages, betweenMessages: at === body.length, missingBytes: 0, refused: undefined };
@@ -81,7 +82,8 @@ async function checkInflate(compressed: Uint8Array): Promise<void> {
   try {
     expected = gunzipSync(compressed, { maxOutputLength: LIMIT_BYTES });
   } catch (error) {
-    const isLong = (error as { code?: string }).code === 'ERR_BUFFER_TOO_LARGE'; // node:zlib's errors have a code
+    // node:zlib's errors have a code.
+    const isLong = (error as { code?: string }).code === 'ERR_BUFFER_TOO_LARGE';
     expected = isLong ? 'too large' : 'malformed';
   }
   let actual: typeof expected;

@@ -111,7 +111,8 @@ function mutateFrames(input: Uint8Array, random: FuzzRandom): Uint8Array {
       const part = parts[at];
       if (part === undefined || part.length < 9) break;
       const payload = part.slice(9, random.below(part.length + 8));
-      parts[at] = frame(part[3] as number, part[4] as number, part[8] as number, payload); // nine bytes
+      // Nine bytes.
+      parts[at] = frame(part[3] as number, part[4] as number, part[8] as number, payload);
       break;
     }
     default:

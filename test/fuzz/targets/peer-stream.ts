@@ -169,7 +169,8 @@ function seeds(): Uint8Array[] {
   };
   const head = 'HTTP/1.1 200 OK\r\nX-Server-Version: 3.7.3\r\nTransfer-Encoding: chunked\r\n\r\n';
   const input = (kind: number, bytes: Uint8Array | string): Uint8Array =>
-    concatBytes([Uint8Array.of(kind, 3), Buffer.from(bytes as Uint8Array)]); // from() takes text as well
+    // from() takes text as well.
+    concatBytes([Uint8Array.of(kind, 3), Buffer.from(bytes as Uint8Array)]);
   return [
     input(0, written(new MessageEncoder())),
     input(1, written(new MsgAppV2Encoder())),

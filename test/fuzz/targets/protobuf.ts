@@ -1,4 +1,5 @@
-// Every message type: what protobufjs accepts is accepted and means the same, all else is a DecodeError.
+// Every message type: what protobufjs accepts is accepted and means the same, all else is a
+// DecodeError.
 import { readFileSync, readdirSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
 import protobuf from 'protobufjs';

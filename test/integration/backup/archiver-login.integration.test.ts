@@ -1,4 +1,5 @@
-// Declared clients in password mode: a login appears in the archiver's pod, and then authentication is enabled.
+// Declared clients in password mode: a login appears in the archiver's pod, and then authentication
+// is enabled.
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { openDestination, runArchiver } from '../../../node/src/backup/index.ts';

@@ -25,7 +25,10 @@ function configure(name: string, settings: object): void {
   fs.writeFileSync(join(directory, 'cluster.yaml'), JSON.stringify(config));
 }
 
-/** Starts the cluster, writes a key, and stops once it is archived. Returns the keys that the cluster started with. */
+/**
+ * Starts the cluster, writes a key, and stops once it is archived. Returns the keys that the
+ * cluster started with.
+ */
 async function startAndWrite(key: string): Promise<string[]> {
   await binnacle('up', '--detach');
   const client = new Client({ endpoints: [`http://${HOST}:${PORT}`] });

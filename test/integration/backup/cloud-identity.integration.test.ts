@@ -1,4 +1,5 @@
-// Workload identity on each cloud. The token services exist only there, so stubs on loopback stand in for them and for the storage.
+// Workload identity on each cloud. The token services exist only there, so stubs on loopback stand
+// in for them and for the storage.
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -28,7 +28,8 @@ beforeAll(async () => {
   cluster = await startCluster({ members: 3, tls: true, startTimeoutMs: TIMEOUT_MS });
   client = new Client({ endpoints: cluster.endpoints, tls: cluster.clientTls! });
   const options = { timeoutMs: TIMEOUT_MS };
-  // On a busy machine, thousands of calls that wait for a connection delay its handshake until it times out.
+  // On a busy machine, thousands of calls that wait for a connection delay its handshake until it
+  // times out.
   await client.range('key-0', options);
   const puts = Array.from({ length: KEYS }, (_, i) =>
     client.put(`key-${i}`, `before ${i}`, options),
@@ -175,7 +176,8 @@ test('all members have the same data, and the old data is kept next to it', asyn
 
 test('the safety backup has the previous state', async () => {
   const { stdout } = await binnacle('backup', 'list', destination, '-w', 'json');
-  const [safety] = JSON.parse(stdout) as { name: string; reason: string }[]; // the command's own output
+  // The command's own output.
+  const [safety] = JSON.parse(stdout) as { name: string; reason: string }[];
   expect(safety!.reason).toBe('before-restore');
   const exported = await binnacle(
     ...['backup', 'export', destination, '--name', safety!.name, '--prefix', 'lost'],

@@ -1,5 +1,6 @@
-// An archive of a million objects, through each SDK. The emulators cannot hold that many, so a stub computes the names and speaks
-// each service's listing protocol, with its page limits. The contract test checks the same requests against the emulators.
+// An archive of a million objects, through each SDK. The emulators cannot hold that many, so a stub
+// computes the names and speaks each service's listing protocol, with its page limits. The contract
+// test checks the same requests against the emulators.
 import { afterEach, expect, test, vi } from 'vitest';
 import { loadArchive } from '../../../node/src/backup/archive/catalog.ts';
 import type { StoredObject } from '../../../node/src/backup/destinations/destination.ts';

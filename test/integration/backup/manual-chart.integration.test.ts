@@ -1,4 +1,5 @@
-// Renders the chart with the Helm commands of the backup and recovery pages, which needs no cluster.
+// Renders the chart with the Helm commands of the backup and recovery pages, which needs no
+// cluster.
 import { existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

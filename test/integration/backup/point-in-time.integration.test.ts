@@ -1,4 +1,5 @@
-// Point-in-time recovery with real members, authentication, a real S3 server and a rotated encryption key.
+// Point-in-time recovery with real members, authentication, a real S3 server and a rotated
+// encryption key.
 import { randomBytes } from 'node:crypto';
 import { appendFileSync, existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,4 +1,5 @@
-// What the command line reports as restorable can be restored, and a restore picks the point that the operator means.
+// What the command line reports as restorable can be restored, and a restore picks the point that
+// the operator means.
 import { readFileSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';

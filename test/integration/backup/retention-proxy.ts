@@ -1,5 +1,6 @@
-// Puts a retention policy in front of a storage server, because Azurite and fake-gcs-server enforce none. The responses have the
-// services' documented statuses and codes. As on Azure, an object can never be replaced, and can be deleted once its lock has expired.
+// Puts a retention policy in front of a storage server, because Azurite and fake-gcs-server enforce
+// none. The responses have the services' documented statuses and codes. As on Azure, an object can
+// never be replaced, and can be deleted once its lock has expired.
 import { request, type IncomingMessage, type ServerResponse } from 'node:http';
 import { buffer } from 'node:stream/consumers';
 import { startStub } from './http-stub.ts';

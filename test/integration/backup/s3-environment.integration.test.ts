@@ -1,4 +1,5 @@
-// Proxy variables and the AWS profile, against a real S3 server. STS and SSO are mocks: they exist only at Amazon.
+// Proxy variables and the AWS profile, against a real S3 server. STS and SSO are mocks: they exist
+// only at Amazon.
 import { createHash, randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';

@@ -1,4 +1,5 @@
-// One server for each storage service, with an empty bucket: versitygw, Azurite and fake-gcs-server.
+// One server for each storage service, with an empty bucket: versitygw, Azurite and
+// fake-gcs-server.
 import { spawn } from 'node:child_process';
 import { createHmac } from 'node:crypto';
 import { once } from 'node:events';
@@ -48,7 +49,10 @@ export const S3: Store = {
     `s3://${bucket}/${prefix}?endpoint=http://127.0.0.1:${port}&region=us-east-1`,
 };
 
-/** versitygw's own Object Lock. With versions it behaves as Amazon's, and without them it rejects changes. */
+/**
+ * versitygw's own Object Lock. With versions it behaves as Amazon's, and without them it rejects
+ * changes.
+ */
 export const lockedS3 = (hasVersions: boolean): Store => ({
   ...S3,
   name: `S3 Object Lock ${hasVersions ? 'with' : 'without'} versions`,

@@ -1,4 +1,5 @@
-// Locks whose keys change behind their session's back, and the conveniences, on Binnacle and on etcd.
+// Locks whose keys change behind their session's back, and the conveniences, on Binnacle and on
+// etcd.
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';

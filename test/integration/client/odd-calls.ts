@@ -101,7 +101,10 @@ function inTransaction(client: Client): object {
   return new Proxy({}, { get });
 }
 
-/** The methods of each object, with their parameters. Options are in braces, besides those of every call. */
+/**
+ * The methods of each object, with their parameters. Options are in braces, besides those of every
+ * call.
+ */
 const signatures = (api: Api, client: Client, session: Session): [string, object, string][] => [
   [
     'client',

@@ -86,7 +86,10 @@ async function timesApplied(cluster: TestCluster, key: string, login = {}): Prom
   return (await client.get(key))?.version ?? 0;
 }
 
-/** Runs etcdctl through a proxy that shortens the deadline, so that it always passes on the server first. Counts the requests. */
+/**
+ * Runs etcdctl through a proxy that shortens the deadline, so that it always passes on the server
+ * first. Counts the requests.
+ */
 async function putsSentByEtcdctl(member: TestMember, key: string): Promise<number> {
   const upstream = connect(member.clientUrl);
   let puts = 0;

@@ -65,7 +65,8 @@ async function rollBack(member: TestMember, between: () => Promise<void>): Promi
 }
 
 test('with an outdated disk it does not elect a member that lacks acknowledged writes', async () => {
-  const [first, second, third] = cluster.members as [TestMember, TestMember, TestMember]; // three were started
+  // Three were started.
+  const [first, second, third] = cluster.members as [TestMember, TestMember, TestMember];
   await write(first);
   await rollBack(third, async () => {
     await second.stop();
@@ -108,7 +109,8 @@ test('with an outdated disk under a running leader, it logs the loss and catches
 });
 
 test('with an empty disk it does not bootstrap, and explains what to do', async () => {
-  const [first, , third] = cluster.members as [TestMember, TestMember, TestMember]; // three were started
+  // Three were started.
+  const [first, , third] = cluster.members as [TestMember, TestMember, TestMember];
   await third.stop();
   await rm(third.dataDir, { recursive: true });
   const from = (await logOf(third)).length;

@@ -1,4 +1,5 @@
-// The drop-ins in docs/tasks/systemd.md, on data that etcd has written. The test expands them as systemd does, which does not run in CI.
+// The drop-ins in docs/tasks/systemd.md, on data that etcd has written. The test expands them as
+// systemd does, which does not run in CI.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
@@ -29,7 +30,10 @@ describe.skipIf(etcd === undefined)('a unit that is migrated from etcd', () => {
     `--listen-client-urls ${clientUrl} --advertise-client-urls ${clientUrl} --listen-peer-urls ${peerUrl}`;
   const oldFlags = () => `--name m1 --data-dir ${directory}/data ${urlFlags()}`;
 
-  /** What systemd starts for a drop-in over Debian's unit, with the page's addresses and paths replaced. */
+  /**
+   * What systemd starts for a drop-in over Debian's unit, with the page's addresses and paths
+   * replaced.
+   */
   function commandOf(dropIn: string): { args: string[]; env: Record<string, string> } {
     const [, ...args] = /ExecStart=(\S.*)/
       .exec(dropIn)![1]!

@@ -1,4 +1,5 @@
-// Pages without a checksum: members that differ raise an alert, and only an operator overwrites one.
+// Pages without a checksum: members that differ raise an alert, and only an operator overwrites
+// one.
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';

@@ -1,5 +1,5 @@
-// A snapshot restore with the same names and token keeps the cluster's IDs. Members must still share
-// a log only if they start it from the same data.
+// A snapshot restore with the same names and token keeps the cluster's IDs. Members must still
+// share a log only if they start it from the same data.
 import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';

@@ -1,5 +1,5 @@
-// The reconcile job with a real member, real TLS and real restores. The API server is in memory, and
-// this file stands in for the kubelet, the deployment tool and external issuers.
+// The reconcile job with a real member, real TLS and real restores. The API server is in memory,
+// and this file stands in for the kubelet, the deployment tool and external issuers.
 import { X509Certificate } from 'node:crypto';
 import { cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

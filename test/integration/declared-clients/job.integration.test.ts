@@ -1,4 +1,5 @@
-// The job's pass over declared clients. Users go to a real member; Kubernetes and the members' TLS are simulated.
+// The job's pass over declared clients. Users go to a real member; Kubernetes and the members' TLS
+// are simulated.
 import { X509Certificate } from 'node:crypto';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import {

@@ -1,4 +1,5 @@
-// Objects are lost or rolled back, once for clients with certificates and once for those with passwords.
+// Objects are lost or rolled back, once for clients with certificates and once for those with
+// passwords.
 import { expect, test } from 'vitest';
 import { testClient } from '../../../node/src/reconcile/testing/kit.ts';
 import { Installation } from './installation.ts';

@@ -1,5 +1,6 @@
-// Objects are deleted and rolled back, and the store is restored, in random order between configuration
-// changes. After every step, before the job has seen it, every credential that was ever issued is tried.
+// Objects are deleted and rolled back, and the store is restored, in random order between
+// configuration changes. After every step, before the job has seen it, every credential that was
+// ever issued is tried.
 import { X509Certificate } from 'node:crypto';
 import fc from 'fast-check';
 import { expect } from 'vitest';
@@ -25,7 +26,10 @@ const RUNS = Number(process.env['BINNACLE_SIMULATION_RUNS'] ?? 1);
 export const LOST_STATE_TIMEOUT_MS = RUNS * 900_000;
 const PREFIXES = ['/a/', '/b/'];
 const MAPS = ['tls', 'tls-copy', 'config', 'cluster'];
-/** How long a member would take to load these. On a slow machine, the check after the wait is only weaker. */
+/**
+ * How long a member would take to load these. On a slow machine, the check after the wait is only
+ * weaker.
+ */
 const RELOAD_MS: Readonly<Record<string, number>> = {
   tls: 1_200,
   'tls-copy': 1_200,
@@ -66,7 +70,10 @@ class Story {
     this.suffixes = suffixes;
   }
 
-  /** Leaves a past without TLS, without authentication and, with the built-in issuer, under another CA. */
+  /**
+   * Leaves a past without TLS, without authentication and, with the built-in issuer, under another
+   * CA.
+   */
   async begin({ mode, issuer }: Pick<KitTls, 'mode' | 'issuer'>): Promise<void> {
     const { cluster } = this;
     this.keepVersions();

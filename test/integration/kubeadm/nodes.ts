@@ -1,4 +1,5 @@
-// Control plane nodes as plain processes: each has kubeadm's files in a directory of its own, and a member started as `etcd`.
+// Control plane nodes as plain processes: each has kubeadm's files in a directory of its own, and a
+// member started as `etcd`.
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { copyFileSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';

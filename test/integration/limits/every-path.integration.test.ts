@@ -1,5 +1,6 @@
-// Random concurrent requests through all services and transports, compared with what a watcher sees change in the store:
-// no limit is exceeded or changed without root, and the audit log names exactly the keys that changed.
+// Random concurrent requests through all services and transports, compared with what a watcher sees
+// change in the store: no limit is exceeded or changed without root, and the audit log names
+// exactly the keys that changed.
 import fc from 'fast-check';
 import { expect, test, vi } from 'vitest';
 import { latin1FromBytes, utf8FromText as bytes } from '../../../node/src/base/index.ts';

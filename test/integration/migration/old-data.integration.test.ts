@@ -48,7 +48,9 @@ test('v2 keys stop a member until they are deleted or dropped', async ({ skip })
   expect((await client.get('key'))?.text()).toBe('value');
 });
 
-/** Leaves what etcd before 3.5.20 does: a promoted member as a learner, and one that was removed. */
+/**
+ * Leaves what etcd before 3.5.20 does: a promoted member as a learner, and one that was removed.
+ */
 async function spoilMembers({ dataDir }: TestMember): Promise<void> {
   const path = join(dataDir, 'member/snap/db');
   const backend = await Backend.open(realWorld(), path, { logger: SILENT_LOGGER });
@@ -69,7 +71,8 @@ test('a member takes its peers from the v2 store, follows etcd 3.5, and stops at
   const flags = ['--enable-v2', '--snapshot-count=20', '--experimental-snapshot-catchup-entries=5'];
   await using mixed = await MixedCluster.start(['3.5', '3.5', '3.5'], flags);
   await mixed.untilVersion('3.5');
-  const [first, second, third] = mixed.cluster.members as [TestMember, TestMember, TestMember]; // three were started
+  // Three were started.
+  const [first, second, third] = mixed.cluster.members as [TestMember, TestMember, TestMember];
   using client = mixed.client();
   using ofFirst = new Client({ endpoints: [first.clientUrl] });
   const { members } = await client.cluster.list();

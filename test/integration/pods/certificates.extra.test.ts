@@ -1,4 +1,5 @@
-// Pods whose certificates lack names: what they and doctor report, and that correcting the files is enough.
+// Pods whose certificates lack names: what they and doctor report, and that correcting the files is
+// enough.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -193,7 +193,8 @@ test('a learner whose cluster loses its quorum joins the recovered member', asyn
 });
 
 test('a lost quorum is not replaced without the surviving member until an operator requests it', async () => {
-  // A pod that loses its peers asks known clients to reconnect, so the Service can give them another.
+  // A pod that loses its peers asks known clients to reconnect, so the Service can give them
+  // another.
   const session = connect(set.pod(0).clientUrl).on('error', () => {});
   await once(session, 'remoteSettings');
   const watch = { ':method': 'POST', ':path': '/etcdserverpb.Watch/Watch' };

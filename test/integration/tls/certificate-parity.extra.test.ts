@@ -1,5 +1,5 @@
-// One table of certificates and names against etcd and against Binnacle: on the client port, on the peer port, when a member
-// dials a peer, and when the command line dials a member.
+// One table of certificates and names against etcd and against Binnacle: on the client port, on the
+// peer port, when a member dials a peer, and when the command line dials a member.
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer, type AddressInfo, type Socket } from 'node:net';
@@ -77,12 +77,16 @@ function responds(port: number, { cert, key }: Pick<Row, 'cert' | 'key'>): Promi
   });
 }
 
-/** A server with the row's certificate. A client that accepts it sends a request; one that does not keeps reconnecting. */
+/**
+ * A server with the row's certificate. A client that accepts it sends a request; one that does not
+ * keeps reconnecting.
+ */
 async function serve({ cert, key, host }: Row, isExpected: boolean) {
   const sockets = new Set<Socket>();
   let isAccepted = false;
   let closed = 0;
-  // On a busy machine a dial may time out, so a certificate that should be accepted gets any number of attempts.
+  // On a busy machine a dial may time out, so a certificate that should be accepted gets any number
+  // of attempts.
   const isDecided = (): boolean => isAccepted || (!isExpected && closed >= 2);
   const secure = createTlsServer({ cert, key, ciphers, ALPNProtocols: ['http/1.1', 'h2'] });
   secure.on('secureConnection', (socket) => {

@@ -1,4 +1,5 @@
-// Certificates and names, with what etcd does with each. certificate-parity.extra.test.ts runs the table against etcd and Binnacle.
+// Certificates and names, with what etcd does with each. certificate-parity.extra.test.ts runs the
+// table against etcd and Binnacle.
 import {
   extension,
   issue,

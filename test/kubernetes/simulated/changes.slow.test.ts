@@ -1,6 +1,6 @@
-// Commits change several settings at once, and are reverted at any step. The reconciler dies between any
-// two writes, nodes fail and the cluster is stopped for months. Every valid configuration must be
-// reached within a bound, and the newest data must never be deleted.
+// Commits change several settings at once, and are reverted at any step. The reconciler dies
+// between any two writes, nodes fail and the cluster is stopped for months. Every valid
+// configuration must be reached within a bound, and the newest data must never be deleted.
 import { expect, test } from 'vitest';
 import {
   LAST_POD,

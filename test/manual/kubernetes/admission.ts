@@ -1,4 +1,5 @@
-// The admission policy of the security page denies what members do not need, and lets a rolling update finish.
+// The admission policy of the security page denies what members do not need, and lets a rolling
+// update finish.
 import assert from 'node:assert/strict';
 import { until } from '../../e2e/commands.ts';
 import { blocksOf } from '../../support/manual.ts';

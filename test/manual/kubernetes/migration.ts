@@ -1,4 +1,5 @@
-// Migrations from etcd 3.6 on Kubernetes. Bitnami's chart and images need a registry, so etcd-chart stands in for them.
+// Migrations from etcd 3.6 on Kubernetes. Bitnami's chart and images need a registry, so etcd-chart
+// stands in for them.
 import assert from 'node:assert/strict';
 import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,5 @@
-// The user's own certificates: renewals that are right and wrong, and what the cluster does with them.
+// The user's own certificates: renewals that are right and wrong, and what the cluster does with
+// them.
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { until } from '../../e2e/commands.ts';

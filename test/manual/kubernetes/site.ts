@@ -34,7 +34,9 @@ export async function useDefaults(db: Store): Promise<void> {
 export const deploying = (reader: Reader, db: Store, anchor: string) => () =>
   reader.follow(anchor).then(() => db.untilApplied());
 
-/** Exactly the writes after `kept`, or after the revision that the command reports, must be gone. */
+/**
+ * Exactly the writes after `kept`, or after the revision that the command reports, must be gone.
+ */
 export const restoreWith = (
   db: Store,
   command: () => Promise<string>,

@@ -1,5 +1,5 @@
-// What the archive promises: it holds the committed log, a restore equals the cluster's state at that index, and no write that
-// was acknowledged before a timestamp is missing at that timestamp.
+// What the archive promises: it holds the committed log, a restore equals the cluster's state at
+// that index, and no write that was acknowledged before a timestamp is missing at that timestamp.
 import { isDeepStrictEqual } from 'node:util';
 import { timestampOf } from '../../../node/src/apply/index.ts';
 import { loadArchive } from '../../../node/src/backup/archive/catalog.ts';
@@ -105,7 +105,8 @@ export class ArchiveCheck {
       for (const [i, base] of timeline.bases.entries()) {
         const end = timeline.bases[i + 1]?.archive.end ?? timeline.ranges.at(-1)?.to;
         await this.restore(timeline, base, end?.index ?? 0).catch((error: unknown) => {
-          // Only the last upload of an archiver that never came back can stay torn, and it was not reported as archived.
+          // Only the last upload of an archiver that never came back can stay torn, and it was not
+          // reported as archived.
           if (this.isTornEnd(timeline, error)) return;
           this.options.report('archiveRestore', `${timeline.id}: ${messageOf(error)}`);
         });

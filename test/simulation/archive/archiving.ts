@@ -1,4 +1,5 @@
-// Continuous archiving in a run: archivers that crash and whose clocks jump, a bucket that fails, and the checks on the result.
+// Continuous archiving in a run: archivers that crash and whose clocks jump, a bucket that fails,
+// and the checks on the result.
 import type { Checks } from '../checks/checks.ts';
 import type { SimClientParts } from '../clients/index.ts';
 import type { SimCluster } from '../cluster/sim-cluster.ts';

@@ -1,4 +1,5 @@
-// A destination whose requests take time, get lost, arrive twice, arrive late, or leave half an object behind.
+// A destination whose requests take time, get lost, arrive twice, arrive late, or leave half an
+// object behind.
 import { BackupError, type Destination } from '../../../node/src/backup/index.ts';
 import { pagedListing } from '../../../node/src/backup/destinations/paged-listing.ts';
 import { MemoryDestination } from '../../../node/src/backup/testing/memory-destination.ts';
@@ -65,7 +66,8 @@ export class SimBucket {
     if (this.store.lockMs !== undefined) return this.store.put(name, content);
     const land = (bytes = content): void =>
       void this.store.objects.set(name, { bytes: Buffer.from(bytes), modifiedAtMs: this.wallMs() });
-    // A manifest is rewritten, so a late copy of it would be a fault of the destination that nothing can make up for.
+    // A manifest is rewritten, so a late copy of it would be a fault of the destination that
+    // nothing can make up for.
     const isSegment = name.startsWith('log-');
     if (!this.isFaulty()) return land();
     const fault = this.random.pick(isSegment ? UPLOAD_FAULTS : UPLOAD_FAULTS.slice(0, 2));

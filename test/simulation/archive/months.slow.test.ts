@@ -1,4 +1,5 @@
-// Random operator actions and destination faults over simulated months. MONTHS_SEEDS=1-50 runs more of them.
+// Random operator actions and destination faults over simulated months. MONTHS_SEEDS=1-50 runs more
+// of them.
 import { expect, test } from 'vitest';
 import { isFullRun } from '../../../node/src/platform/testing/variants.ts';
 import { checkListedPoints, checkSilentChoices, checkStatus } from './months/invariants.ts';

@@ -30,7 +30,8 @@ function fieldsOf(message: object): string {
   let text = '';
   for (const [name, value] of Object.entries(message)) {
     if (isDefault(value)) continue;
-    const shown = name === 'header' ? headerText(value as object) : textOf(value); // a field's name tells its type
+    // A field's name tells its type.
+    const shown = name === 'header' ? headerText(value as object) : textOf(value);
     const isNested =
       typeof value === 'object' && !(value instanceof Uint8Array) && name !== 'header';
     const framed = isNested && !Array.isArray(value) ? `(${shown})` : shown;

@@ -3,7 +3,10 @@
 import type { Timer } from '../../../node/src/base/index.ts';
 import type { ClientNetwork, ClientScheduler } from './ports.ts';
 
-/** How long a segment may stay without acknowledgement (TCP_USER_TIMEOUT, which gRPC sets to its keep-alive timeout). */
+/**
+ * How long a segment may stay without acknowledgement (TCP_USER_TIMEOUT, which gRPC sets to its
+ * keep-alive timeout).
+ */
 const STALL_MS = 10_000;
 
 interface Segment {

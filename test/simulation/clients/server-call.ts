@@ -133,7 +133,8 @@ export class ServerCall implements ResponseSink, CallContext, ResponseStream<unk
   /** The client read `bytes` more. */
   windowOpened(bytes: number): void {
     this.windowBytes += bytes;
-    while (this.windowBytes > 0 && this.queue.length > 0) this.transmit(this.queue.shift()!); // length > 0
+    // Length > 0.
+    while (this.windowBytes > 0 && this.queue.length > 0) this.transmit(this.queue.shift()!);
     if (this.queue.length === 0 && this.ending !== undefined) this.sendEnd();
     this.wakeDrained();
   }

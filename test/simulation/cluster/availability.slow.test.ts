@@ -1,4 +1,5 @@
-// Failures are hidden from clients, and the mechanisms that hide them leave a healthy cluster alone.
+// Failures are hidden from clients, and the mechanisms that hide them leave a healthy cluster
+// alone.
 import { expect, test } from 'vitest';
 import { utf8FromText } from '../../../node/src/base/index.ts';
 import { PutRequest } from '../../../node/src/wire/gen/rpc.ts';

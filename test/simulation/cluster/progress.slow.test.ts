@@ -16,7 +16,9 @@ const LARGE_BYTES = 4_000;
 const LINK_TIMEOUT_MS = 5_000;
 const UNHEALTHY = 'etcdserver: unhealthy cluster';
 
-/** As with TCP, a large message also holds up what follows on its connection. Returns the repair. */
+/**
+ * As with TCP, a large message also holds up what follows on its connection. Returns the repair.
+ */
 function dropLargePackets(hosts: readonly Host[], links: string): () => void {
   let isBroken = true;
   for (const [from, to] of links.split(' ')) {

@@ -1,4 +1,5 @@
-// A member that cannot serve sends away the clients that come back, and treats the others as etcd does.
+// A member that cannot serve sends away the clients that come back, and treats the others as etcd
+// does.
 import { expect, test } from 'vitest';
 import { messageOf, utf8FromText } from '../../../node/src/base/index.ts';
 import { NOT_CONNECTED } from '../../../node/src/base/resend.ts';
@@ -163,7 +164,10 @@ test('a Go client that keeps sending equal requests has each one rejected prompt
     );
 });
 
-/** Reopens a watch as the Go client does, with a login before each attempt. Resolves when it gives up. */
+/**
+ * Reopens a watch as the Go client does, with a login before each attempt. Resolves when it gives
+ * up.
+ */
 async function keepWatching(host: Host): Promise<string> {
   for (let outcome = await watch(host, GO_WITH_LEADER).catch(messageOf); ;) {
     if (outcome !== NOT_CONNECTED) return String(outcome);

@@ -49,7 +49,9 @@ export class Operator {
     return this.restoring;
   }
 
-  /** Adds a member on an empty machine. A learner is promoted once it is ready, unless it stays one. */
+  /**
+   * Adds a member on an empty machine. A learner is promoted once it is ready, unless it stays one.
+   */
   add(host: Host, isLearner: boolean, staysLearner = false): void {
     host.staysLearner = staysLearner;
     this.work(async () => {

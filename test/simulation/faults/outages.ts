@@ -62,7 +62,9 @@ function oneWay({ nemesis, victim }: Cast, links: Link[]): Link[] {
   return links.filter((link) => link[end] === victim.name);
 }
 
-/** No bound could hold if each retry were lost at random, but a stream that loses packets stalls. */
+/**
+ * No bound could hold if each retry were lost at random, but a stream that loses packets stalls.
+ */
 function flapWithRetransmission(nemesis: Nemesis, links: readonly Link[], spanMs: number): void {
   for (const [from, to] of links) nemesis.parts.cluster.network.retransmitFor(from, to, spanMs);
   flapFor(nemesis, links, spanMs);

@@ -14,7 +14,9 @@ const REJECTION_MS = 100;
 const UNUSED = { key: utf8FromText('probe') };
 
 export interface Expectation {
-  /** The members with a path to a healthy quorum. Every request to them succeeds within the bound. */
+  /**
+   * The members with a path to a healthy quorum. Every request to them succeeds within the bound.
+   */
   readonly serving: readonly Host[];
   readonly boundMs: number;
   /** A running member without one, which must send clients elsewhere. */

@@ -1,4 +1,5 @@
-// Checks that a connected quorum with working disks commits within a bound, while other faults last.
+// Checks that a connected quorum with working disks commits within a bound, while other faults
+// last.
 import { utf8FromText, type MemberId } from '../../../node/src/base/index.ts';
 import { KVService } from '../../../node/src/wire/gen/rpc.ts';
 import { SimClient } from '../clients/index.ts';

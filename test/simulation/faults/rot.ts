@@ -40,8 +40,8 @@ export function canSpare(nemesis: Nemesis, host: Host): boolean {
 }
 
 /**
- * `how` is `value`, `lostWrites` or a CorruptKind. With `durationMs`, the member is down for that long. With
- * `count`, it crashes repeatedly during its rebuild.
+ * `how` is `value`, `lostWrites` or a CorruptKind. With `durationMs`, the member is down for that
+ * long. With `count`, it crashes repeatedly during its rebuild.
  */
 export const rot: FaultMaker = (fault, nemesis) => {
   const host = nemesis.target(fault);

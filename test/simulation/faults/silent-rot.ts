@@ -1,6 +1,6 @@
 // Changes a value in pages that have no checksum, on one member or on a majority, as when one
-// damaged file has been copied. Only the comparison can notice, and nothing may be overwritten until
-// the operator chooses. Clients avoid those members meanwhile.
+// damaged file has been copied. Only the comparison can notice, and nothing may be overwritten
+// until the operator chooses. Clients avoid those members meanwhile.
 import { bytesFromLatin1 } from '../../../node/src/base/index.ts';
 import { withoutChecksums } from '../../../node/src/storage/backend/testing/raw-file.ts';
 import { KVService } from '../../../node/src/wire/gen/rpc.ts';

@@ -1,5 +1,5 @@
-// Disks that are slow or hang for a long time, and what the cluster must have done about it by then.
-// The checks assume that no other fault is active.
+// Disks that are slow or hang for a long time, and what the cluster must have done about it by
+// then. The checks assume that no other fault is active.
 import type { Host } from '../cluster/host.ts';
 import type { FaultMaker, Nemesis } from './nemesis.ts';
 

@@ -46,7 +46,10 @@ export class Ledger implements MemberObserver {
     this.durable.delete(name);
   }
 
-  /** The database is unreadable. Its copy may lag, but must not contradict what an intact log proves. */
+  /**
+   * The database is unreadable. Its copy may lag, but must not contradict what an intact log
+   * proves.
+   */
   rebuilds(host: Host, hasLostEntries: boolean): void {
     if (!hasLostEntries) this.logged.set(host.name, this.durable.get(host.name) ?? []);
     this.forgot(host);

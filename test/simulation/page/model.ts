@@ -96,7 +96,8 @@ function endLeadership(lanes: readonly Lane[]): void {
     .flatMap((lane) => lane.spans.filter(({ term }) => term !== undefined))
     .toSorted((a, b) => a.fromMs - b.fromMs);
   for (const span of leaders) {
-    const next = leaders.find((one) => one.fromMs > span.fromMs && one.term! > span.term!); // all have one
+    // All have one.
+    const next = leaders.find((one) => one.fromMs > span.fromMs && one.term! > span.term!);
     if (next !== undefined) span.toMs = Math.min(span.toMs, next.fromMs);
   }
 }

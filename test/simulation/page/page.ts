@@ -97,7 +97,10 @@ function escapeHtml(text: string): string {
   return text.replace(/[&<>"']/g, (character) => ESCAPES[character]!); // it has all five
 }
 
-/** Inside a script element only `</script` and `<!--` mean anything; in JSON \u003c is the same as `<`. */
+/**
+ * Inside a script element only `</script` and `<!--` mean anything; in JSON \u003c is the same as
+ * `<`.
+ */
 const escapeJson = (json: string): string => json.replace(/</g, '\\u003c');
 
 const textOf = (name: string): string =>

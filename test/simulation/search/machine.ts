@@ -1,4 +1,5 @@
-// A real replica with a model of its disk and database. It checks what one member can violate alone.
+// A real replica with a model of its disk and database. It checks what one member can violate
+// alone.
 import { assert, present, type MemberId } from '../../../node/src/base/index.ts';
 import { SILENT_LOGGER } from '../../../node/src/base/logger.ts';
 import { Log, Replica, type DiskWrite } from '../../../node/src/raft/index.ts';

@@ -1,8 +1,9 @@
 // Visits every state that three replicas can reach within given bounds.
 //
-// Messages, syncs and applies finish in the order in which they began, unless the search delays one.
-// A delayed one finishes at any later point or never, which covers loss and reordering. A repeated
-// message arrives in order, and is delayed too. All other events occur at any point on any member.
+// Messages, syncs and applies finish in the order in which they began, unless the search delays
+// one. A delayed one finishes at any later point or never, which covers loss and reordering. A
+// repeated message arrives in order, and is delayed too. All other events occur at any point on any
+// member.
 import { messageOf } from '../../../node/src/base/index.ts';
 import { describeStep, Graph, type MemberState, type Step } from './graph.ts';
 import { checkCluster } from './invariants.ts';

@@ -106,7 +106,9 @@ export class Network {
     }
   }
 
-  /** Like TCP: for this long, a cut stalls the datagrams of a link instead of losing some of them. */
+  /**
+   * Like TCP: for this long, a cut stalls the datagrams of a link instead of losing some of them.
+   */
   retransmitFor(from: string, to: string, durationMs: number): void {
     this.link(from, to).retransmitsUntilMs = this.scheduler.nowMs + durationMs;
   }

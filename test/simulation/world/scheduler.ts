@@ -2,7 +2,9 @@
 // the next starts.
 import type { Timer } from '../../../node/src/base/index.ts';
 
-/** An event-loop iteration costs as much as an event, but it is what reports unhandled rejections. */
+/**
+ * An event-loop iteration costs as much as an event, but it is what reports unhandled rejections.
+ */
 const EVENTS_PER_ITERATION = 256;
 
 interface Event {

@@ -1,5 +1,5 @@
-// A machine's network interface with limited bandwidth. All of its connections share one queue. Like
-// TCP, each connection delivers in order, and sends more and more until the queue is full.
+// A machine's network interface with limited bandwidth. All of its connections share one queue.
+// Like TCP, each connection delivers in order, and sends more and more until the queue is full.
 import type { Scheduler } from './scheduler.ts';
 
 export interface Bandwidth {

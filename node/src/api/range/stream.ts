@@ -1,5 +1,5 @@
-// RangeStream: sends a range as a series of messages of bounded size, so that neither side holds all
-// of it. Keys are read in pages, and their stored bytes are copied into chunks as in read.ts.
+// RangeStream: sends a range as a series of messages of bounded size, so that neither side holds
+// all of it. Keys are read in pages, and their stored bytes are copied into chunks as in read.ts.
 import { executeRange, sizeOfRange } from '../../apply/index.ts';
 import {
   keyAfter,

@@ -1,5 +1,5 @@
-// A member without raft, disk or network. The store, lease table, applier and watch hub are real, and
-// proposals are applied directly.
+// A member without raft, disk or network. The store, lease table, applier and watch hub are real,
+// and proposals are applied directly.
 import { SILENT_LOGGER, utf8FromText, type EtcdError, type Random } from '../../base/index.ts';
 import { FakeClock } from '../../base/testing/fake-clock.ts';
 import { Alarms, Applier, Membership, Quota } from '../../apply/index.ts';

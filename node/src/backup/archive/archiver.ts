@@ -1,4 +1,5 @@
-// The archiver's main loop: attaches to a timeline, uploads at every interval, and reports to the leader. It retries every failure.
+// The archiver's main loop: attaches to a timeline, uploads at every interval, and reports to the
+// leader. It retries every failure.
 import { GrpcStatus, isEtcdError, messageOf, type Timer } from '../../base/index.ts';
 import { statusOf } from '../../client/errors.ts';
 import { BackupError, isBackupError } from '../errors.ts';
@@ -35,7 +36,8 @@ export class Archiver {
 
   /**
    * Resolves after `stop`, when the remaining log is uploaded.
-   * @throws if the cluster rejects the archiver at its start, or unless all writes are restorable at the end
+   * @throws if the cluster rejects the archiver at its start, or unless all writes are restorable
+   * at the end
    */
   async run(): Promise<void> {
     const { clock, settings } = this.context;
@@ -66,7 +68,8 @@ export class Archiver {
   }
 
   /**
-   * Takes one base backup instead of running, alongside any other archiver. It neither merges nor prunes.
+   * Takes one base backup instead of running, alongside any other archiver. It neither merges nor
+   * prunes.
    * @throws BackupError at the first failure
    */
   async takeBase(): Promise<BaseBackup> {
@@ -135,7 +138,8 @@ export class Archiver {
     if (text === this.reported) return;
     const { previousTimeline } = await source.report(request);
     this.reported = text;
-    // Two archivers that start at the same moment each begin a timeline. Both continue with the greater one.
+    // Two archivers that start at the same moment each begin a timeline. Both continue with the
+    // greater one.
     if (
       previousTimeline !== this.concurrentTimeline &&
       compareTimelines(previousTimeline, writer.id) > 0
@@ -211,7 +215,10 @@ function errorText(error: unknown): string {
   return `the cluster rejects the archiver's credentials (${messageOf(rejection)}). Give it the current password of a user with the root role`;
 }
 
-/** Waiting does not help: the credentials are wrong, the key is missing, or the server is not Binnacle. */
+/**
+ * Waiting does not help: the credentials are wrong, the key is missing, or the server is not
+ * Binnacle.
+ */
 function isRejection(error: unknown): boolean {
   return causesOf(error).some(
     (one) =>

@@ -1,5 +1,6 @@
-// Chooses the timeline to write to. An archiver continues a timeline only if the timeline's last timestamp entry is in the cluster's
-// log. Cluster id, term and index prove nothing: restores and recoveries reuse them.
+// Chooses the timeline to write to. An archiver continues a timeline only if the timeline's last
+// timestamp entry is in the cluster's log. Cluster id, term and index prove nothing: restores and
+// recoveries reuse them.
 import { formatId, hexFromBytes } from '../../base/index.ts';
 import { BackupError, isBackupError } from '../errors.ts';
 import { ownerText } from '../owner.ts';
@@ -67,7 +68,9 @@ export async function attach(context: ArchiveContext, abandoned?: string): Promi
   }
 }
 
-/** An archiver may have died during its last upload, on a destination whose writes are not atomic. */
+/**
+ * An archiver may have died during its last upload, on a destination whose writes are not atomic.
+ */
 async function tornEnd(
   context: ArchiveContext,
   { segments }: Timeline,

@@ -41,7 +41,8 @@ export class BaseSaver {
   }
 
   /**
-   * After a failure, the next call continues with the same copy. One that is given up stays as an ordinary backup.
+   * After a failure, the next call continues with the same copy. One that is given up stays as an
+   * ordinary backup.
    * @throws BackupError
    */
   async save(isRepair: boolean): Promise<BaseBackup> {
@@ -97,7 +98,10 @@ async function archiveBeyond(
   return end;
 }
 
-/** Uploads the segments from the time of the copy again, so that a lifecycle rule cannot expire them before the backup. */
+/**
+ * Uploads the segments from the time of the copy again, so that a lifecycle rule cannot expire them
+ * before the backup.
+ */
 async function renewSegments(
   { destination, key }: ArchiveContext,
   timeline: string,

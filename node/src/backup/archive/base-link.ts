@@ -12,7 +12,10 @@ export type TimelineReason = 'first' | 'gap' | 'diverged' | 'unrelated';
 
 export interface TimelineRecord {
   readonly format: 1;
-  /** `0003-7f3a01c2`: a sequence number at the destination, which does not depend on any clock, and a random part. */
+  /**
+   * `0003-7f3a01c2`: a sequence number at the destination, which does not depend on any clock, and
+   * a random part.
+   */
   readonly id: string;
   readonly cluster: Owner & { readonly id: string };
   readonly reason: TimelineReason;

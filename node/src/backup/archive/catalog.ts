@@ -1,4 +1,5 @@
-// Loads the timelines at a destination. A large archive is listed only as far as the caller needs it.
+// Loads the timelines at a destination. A large archive is listed only as far as the caller needs
+// it.
 import { messageOf } from '../../base/index.ts';
 import { catalogOf, isAccepted, listBackupObjects, type Catalog } from '../catalog.ts';
 import { objectsBetween, type Destination, type Listing } from '../destinations/destination.ts';
@@ -33,7 +34,10 @@ const SEGMENT_LIMIT = 20_000;
 export interface ArchiveCatalog extends Catalog {
   /** The timelines of all clusters at the destination, oldest first. */
   readonly timelines: readonly Timeline[];
-  /** Timelines that have neither a valid record nor a base backup. Each is also listed in `unreadable`. */
+  /**
+   * Timelines that have neither a valid record nor a base backup. Each is also listed in
+   * `unreadable`.
+   */
   readonly brokenTimelines: readonly string[];
 }
 

@@ -1,5 +1,5 @@
-// The archiver's periodic check that the latest point can still be restored. It lists what a restore would list, and reads the
-// objects that are new or have changed.
+// The archiver's periodic check that the latest point can still be restored. It lists what a
+// restore would list, and reads the objects that are new or have changed.
 import { messageOf } from '../../base/index.ts';
 import { catalogOf, listBackupObjects } from '../catalog.ts';
 import type { Destination, StoredObject } from '../destinations/destination.ts';

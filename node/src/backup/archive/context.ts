@@ -1,4 +1,5 @@
-// What the parts of an archiver share. Time, randomness, the cluster and the destination are injected, so that the simulation can run it.
+// What the parts of an archiver share. Time, randomness, the cluster and the destination are
+// injected, so that the simulation can run it.
 import { present, type Clock, type Random } from '../../base/index.ts';
 import type { ArchiveReportResponse } from '../../wire/gen/archive.ts';
 import type { Destination } from '../destinations/destination.ts';
@@ -22,7 +23,10 @@ export interface ArchiveSettings {
   readonly holdMs: number;
   /** Without a key, starts a new timeline after an encrypted one instead of failing. */
   readonly allowsUnencrypted?: boolean;
-  /** Checks read objects again although their size and time are unchanged. A bucket protects them with its own checksums. */
+  /**
+   * Checks read objects again although their size and time are unchanged. A bucket protects them
+   * with its own checksums.
+   */
   readonly rereads?: boolean;
   /** How many small segments are merged into one. */
   readonly mergeCount: number;

@@ -1,9 +1,13 @@
-// How the timelines of one cluster name relate: which continue each other, which were live at the same time, and which is the latest.
+// How the timelines of one cluster name relate: which continue each other, which were live at the
+// same time, and which is the latest.
 import { BackupError } from '../errors.ts';
 import { timeText } from './context.ts';
 import type { Timeline } from './timeline.ts';
 
-/** Two archivers that start together each begin a timeline, and abandon one of them, within this time. */
+/**
+ * Two archivers that start together each begin a timeline, and abandon one of them, within this
+ * time.
+ */
 const SAME_START_MS = 60_000;
 /** A cluster that was there first, and outlived the other by this much, is not the copy. */
 const OUTLIVED_MS = 24 * 3_600_000;
@@ -46,7 +50,10 @@ export function historyOf(timelines: readonly Timeline[], timeline: Timeline): H
   return historiesOf(timelines).find((history) => history.includes(timeline)) ?? [timeline];
 }
 
-/** Other clusters that archived under the same name while this timeline's cluster did, such as a copy from a rehearsal. */
+/**
+ * Other clusters that archived under the same name while this timeline's cluster did, such as a
+ * copy from a rehearsal.
+ */
 export function concurrentHistories(timelines: readonly Timeline[], timeline: Timeline): History[] {
   const own = historyOf(timelines, timeline);
   return historiesOf(timelines).filter(
@@ -80,8 +87,9 @@ export function historyText(history: History): string {
 }
 
 /**
- * The timeline that holds the latest restorable point. A cluster that was bootstrapped empty after a total loss never becomes
- * the latest automatically, and neither does one that was live at the same time as another.
+ * The timeline that holds the latest restorable point. A cluster that was bootstrapped empty after
+ * a total loss never becomes the latest automatically, and neither does one that was live at the
+ * same time as another.
  * @param timelines of one cluster name, oldest first
  * @throws BackupError NotFound, Refused if the operator must choose
  */
@@ -99,7 +107,10 @@ export function latestTimeline(timelines: readonly Timeline[]): Timeline | undef
   );
 }
 
-/** The last timeline with data before the cluster of `timeline` started empty, unless the operator has accepted that. */
+/**
+ * The last timeline with data before the cluster of `timeline` started empty, unless the operator
+ * has accepted that.
+ */
 export function replacedTimeline(
   timelines: readonly Timeline[],
   timeline: Timeline,

@@ -1,4 +1,5 @@
-// Background work that must not delay uploads: one run at a time, with a growing pause after each failure.
+// Background work that must not delay uploads: one run at a time, with a growing pause after each
+// failure.
 import { messageOf } from '../../base/index.ts';
 import type { ArchiveContext } from './context.ts';
 

@@ -10,7 +10,10 @@ import { compressEntries, describeEntries, pointOf, writeSegment } from './segme
 import type { Segment } from './timeline.ts';
 
 const SEGMENT_BYTES = 8 * 1024 ** 2;
-/** So much log without a timestamp entry was written while archiving was off. A new base backup is cheaper than holding it. */
+/**
+ * So much log without a timestamp entry was written while archiving was off. A new base backup is
+ * cheaper than holding it.
+ */
 const MAX_PENDING_BYTES = 128 * 1024 ** 2;
 /** An upload that takes longer is repeated. If the first one completes later, that does no harm. */
 const UPLOAD_TIMEOUT_MS = 15_000;
@@ -19,7 +22,10 @@ const SLOWEST_BYTES_PER_MS = 50;
 const LONGEST_ELECTION_MS = 10_000;
 const PAUSE_TEXT = Buffer.from('The writes in this period have no timestamps.\n');
 
-/** `behind`: there is more to read at once. `broken`: the log does not continue. `unstamped`: it has no timestamp entries. */
+/**
+ * `behind`: there is more to read at once. `broken`: the log does not continue. `unstamped`: it has
+ * no timestamp entries.
+ */
 export type Progress = 'current' | 'behind' | 'broken' | 'unstamped';
 
 export class LogStream {

@@ -52,8 +52,8 @@ export async function merge(context: ArchiveContext, group: readonly Segment[]):
 }
 
 /**
- * Segments that an intact merged segment from before `beforeMs` replaces. They were left behind by an archiver that stopped after a
- * merge, or uploaded by a second one.
+ * Segments that an intact merged segment from before `beforeMs` replaces. They were left behind by
+ * an archiver that stopped after a merge, or uploaded by a second one.
  */
 export async function* replacedObjects(
   { destination, key }: Pick<ArchiveContext, 'destination' | 'key'>,

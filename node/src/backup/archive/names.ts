@@ -1,4 +1,5 @@
-// The names of an archive's objects. A segment's name describes its content, so a listing is enough to plan a restore.
+// The names of an archive's objects. A segment's name describes its content, so a listing is enough
+// to plan a restore.
 //
 //   timeline-<timeline>.json
 //   log-<timeline>-<first index>-<last index>-<first id>-<last id>-<first revision>-<last revision>-<min ms>-<max ms>-<last ms>
@@ -22,11 +23,17 @@ export interface Point {
   /** The entry's random id, as 16 hex digits. */
   readonly id: string;
   readonly timeMs: number;
-  /** The store has at least this revision at `index`, and exactly this one if no write was in flight. */
+  /**
+   * The store has at least this revision at `index`, and exactly this one if no write was in
+   * flight.
+   */
   readonly revision: number;
 }
 
-/** The entries from one timestamp entry to a later one, both included: consecutive segments share one entry. */
+/**
+ * The entries from one timestamp entry to a later one, both included: consecutive segments share
+ * one entry.
+ */
 export interface SegmentInfo {
   readonly timeline: string;
   readonly first: Omit<Point, 'timeMs'>;

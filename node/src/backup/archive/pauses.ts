@@ -1,5 +1,6 @@
-// Finds writes whose time the log does not show. Normally a timestamp entry follows each write within 100 ms, but none is written
-// while archiving is off, or between a leader's failure and the next leader.
+// Finds writes whose time the log does not show. Normally a timestamp entry follows each write
+// within 100 ms, but none is written while archiving is off, or between a leader's failure and the
+// next leader.
 import { IDLE_TIMESTAMP_MS, entryRequest, timestampOf, type Timestamp } from '../../apply/index.ts';
 import { EntryType, type Entry } from '../../wire/gen/raft.ts';
 import type { Point } from './names.ts';

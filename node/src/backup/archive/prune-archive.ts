@@ -1,4 +1,5 @@
-// Deletes what has left the recovery window, and what merges and failed base backups left behind. Locked objects wait for a later run.
+// Deletes what has left the recovery window, and what merges and failed base backups left behind.
+// Locked objects wait for a later run.
 import { objectsBetween, type Destination } from '../destinations/destination.ts';
 import { unlessImmutable } from '../errors.ts';
 import { objectsOf } from '../manifest.ts';
@@ -20,7 +21,10 @@ import { baseFor } from './timeline.ts';
 import { expiriesOf, type Expiry } from './window.ts';
 
 const LEFTOVER_AGE_MS = 3_600_000;
-/** A few objects may have a hold of their own. After this many, the newer ones are assumed to be locked too. */
+/**
+ * A few objects may have a hold of their own. After this many, the newer ones are assumed to be
+ * locked too.
+ */
 const MAX_LOCKED = 20;
 
 /**

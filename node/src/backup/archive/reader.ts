@@ -47,7 +47,8 @@ export async function* readEntries(
       }
     } catch (error) {
       const failed = plan.find(({ last }) => last.index >= cursor.next)?.object ?? '';
-      // Other segments may hold the same entries: a repeated upload, the parts of a merged one, or one merged since the listing.
+      // Other segments may hold the same entries: a repeated upload, the parts of a merged one, or
+      // one merged since the listing.
       const isUnreadable = isBackupError(error, 'Damaged') || isBackupError(error, 'Key');
       if (isUnreadable && !unreadable.has(failed)) unreadable.add(failed);
       else if (isBackupError(error, 'NotFound') && relistedAt !== cursor.next)

@@ -1,5 +1,5 @@
-// A timeline's record: whose history it is, and why it began. Each base backup holds a copy, because a lifecycle rule expires
-// the object long before the timeline ends.
+// A timeline's record: whose history it is, and why it began. Each base backup holds a copy,
+// because a lifecycle rule expires the object long before the timeline ends.
 import { z } from 'zod';
 import { messageOf } from '../../base/index.ts';
 import { isRestored } from '../../client/archive-summary.ts';

@@ -173,7 +173,10 @@ class Connection {
     });
   }
 
-  /** The kit mounts a login shortly before it enables authentication, so waiting for a failure would be too late. */
+  /**
+   * The kit mounts a login shortly before it enables authentication, so waiting for a failure would
+   * be too late.
+   */
   private async current(): Promise<Client> {
     return performance.now() - this.loadedAtMs < ACCESS_RELOAD_MS ? this.client : this.reload();
   }

@@ -1,5 +1,6 @@
-// Lists a part of one timeline's log. Without permission to delete, every small segment stays next to the merged one that replaces
-// it, so the listing skips them: its cost depends on the part, not on the destination.
+// Lists a part of one timeline's log. Without permission to delete, every small segment stays next
+// to the merged one that replaces it, so the listing skips them: its cost depends on the part, not
+// on the destination.
 import { PAGE_OBJECTS, type Listing, type StoredObject } from '../destinations/destination.ts';
 import { damageMarker, parseSegmentObject, segmentPrefix } from './names.ts';
 import type { Segment, Span } from './timeline.ts';
@@ -88,7 +89,8 @@ class Walk {
       const isShort = next === undefined && this.reachedIndex < toIndex;
       size = PAGE_OBJECTS;
       if (skipped !== undefined && (hasHole || isShort)) {
-        // A second archiver's segment can start inside a merged one and be the only one that continues the log.
+        // A second archiver's segment can start inside a merged one and be the only one that
+        // continues the log.
         noSkipBefore = next ?? '~';
         after = skipped;
         skips = [];

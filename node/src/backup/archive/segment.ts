@@ -1,5 +1,5 @@
-// The content of a segment. Blocks are compressed separately, so segments are merged without compressing them again, and
-// read one block at a time.
+// The content of a segment. Blocks are compressed separately, so segments are merged without
+// compressing them again, and read one block at a time.
 //
 //   segment   "BNLOG001" | block | block | … | SHA-256 of the object's name and all of the above; then sealed, if there is a key
 //   block     length u32be | gzip(entry | entry | …)
@@ -96,7 +96,8 @@ export async function writeSegment(
   const body = Buffer.concat([MAGIC, ...blocks.flatMap((block) => [lengthOf(block), block])]);
   const plain = Buffer.concat([body, checksum(object, body)]);
   const stored = key === undefined ? plain : await collect(seal(streamOf(plain), key, object));
-  // An earlier attempt or another archiver has stored the same entries, unless that object is damaged.
+  // An earlier attempt or another archiver has stored the same entries, unless that object is
+  // damaged.
   if (!(await unlessImmutable(destination.put(object, stored))))
     await readSegment(destination, segment, key);
 }

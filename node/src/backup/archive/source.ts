@@ -1,4 +1,5 @@
-// The cluster as the archiver sees it: which member to read from, and whether its log continues the archive.
+// The cluster as the archiver sees it: which member to read from, and whether its log continues the
+// archive.
 import { GrpcStatus, equalBytes, messageOf } from '../../base/index.ts';
 import { statusOf } from '../../client/errors.ts';
 import {
@@ -29,7 +30,10 @@ export interface MemberLink {
  */
 export type Discover = () => Promise<readonly MemberLink[]>;
 
-/** `diverged`: the cluster has another entry at that index, or has not reached it. `purged`: no member can tell any more. */
+/**
+ * `diverged`: the cluster has another entry at that index, or has not reached it. `purged`: no
+ * member can tell any more.
+ */
 export type Discontinuity = 'diverged' | 'purged';
 
 export interface Page {
@@ -46,7 +50,10 @@ export class ClusterSource {
     this.discover = discover;
   }
 
-  /** Reads from an entry that the caller already has, which proves that the log is the same up to there. */
+  /**
+   * Reads from an entry that the caller already has, which proves that the log is the same up to
+   * there.
+   */
   read(from: Point | Entry, maxBytes = PAGE_BYTES): Promise<Page | Discontinuity> {
     return this.withMembers(async (members) => {
       let failure: { error: unknown } | undefined;
@@ -68,7 +75,10 @@ export class ClusterSource {
     });
   }
 
-  /** The ids of the members whose own log has all of these entries. Members that cannot tell are left out. */
+  /**
+   * The ids of the members whose own log has all of these entries. Members that cannot tell are
+   * left out.
+   */
   membersWith(points: readonly Point[]): Promise<string[]> {
     this.members = undefined;
     const has = async (member: MemberLink, point: Point): Promise<boolean> => {

@@ -1,4 +1,5 @@
-// Writes one timeline: the log, and in the background its base backups, checks, merges and retention.
+// Writes one timeline: the log, and in the background its base backups, checks, merges and
+// retention.
 import { messageOf, sizeText } from '../../base/index.ts';
 import { REPLACED } from '../../client/archive-summary.ts';
 import { acceptanceOf } from '../catalog.ts';
@@ -23,7 +24,10 @@ const PRUNE_INTERVAL_MS = 6 * 3_600_000;
 const CHECK_INTERVAL_MS = 4 * 60_000;
 /** Between checks, the base backup's manifest is read after this many uploads. */
 const PROBE_UPLOADS = 60;
-/** A listing that is in progress may have passed the merged segment's name, but not yet those of its parts. */
+/**
+ * A listing that is in progress may have passed the merged segment's name, but not yet those of its
+ * parts.
+ */
 const DELETE_DELAY_MS = 60_000;
 const ACCEPTANCE_POLL_MS = 5_000;
 
@@ -87,7 +91,10 @@ export class TimelineWriter {
     return { timeline: this.id, archivedIndex: index, archivedMs };
   }
 
-  /** What keeps the latest point from being restorable, or from being checked; empty if nothing does. */
+  /**
+   * What keeps the latest point from being restorable, or from being checked; empty if nothing
+   * does.
+   */
   get error(): string {
     const { base, check } = this.jobs;
     const checking = this.base === undefined ? this.problem : check.error;
@@ -104,7 +111,10 @@ export class TimelineWriter {
     this.tend();
   }
 
-  /** Starts the checks and deletions that are due. They also run while uploads fail, because the destination may be full. */
+  /**
+   * Starts the checks and deletions that are due. They also run while uploads fail, because the
+   * destination may be full.
+   */
   tend(): void {
     const { base, jobs } = this;
     const nowMs = this.context.clock.monotonicMs();

@@ -1,5 +1,6 @@
-// A timeline is one unbroken history of one cluster: a record, the segments of its log, and its base backups. This file decides
-// what is restorable, for restores, `backup list` and the archiver's reports alike.
+// A timeline is one unbroken history of one cluster: a record, the segments of its log, and its
+// base backups. This file decides what is restorable, for restores, `backup list` and the
+// archiver's reports alike.
 import type { Manifest } from '../manifest.ts';
 import type { Pause, Point, SegmentInfo } from './names.ts';
 import type { BaseLink, TimelineRecord } from './base-link.ts';
@@ -47,7 +48,10 @@ export interface Timeline extends TimelineRecord, TimelineContent {
   readonly isAccepted?: boolean;
   /** The segments to read, in order. They may overlap. */
   readonly segments: readonly Segment[];
-  /** Segments that others have replaced: merged, or uploaded by a second archiver. Only some parts of each merged one are listed. */
+  /**
+   * Segments that others have replaced: merged, or uploaded by a second archiver. Only some parts
+   * of each merged one are listed.
+   */
   readonly redundant: readonly Segment[];
   /** Oldest first; none until the first base backup is complete. */
   readonly ranges: readonly Range[];
@@ -116,8 +120,8 @@ function overlap(a: Span, b: Span): boolean {
 }
 
 /**
- * Follows the links between segments from the end of the log backwards. That direction drops a late upload from a history that
- * was abandoned: nothing links to it.
+ * Follows the links between segments from the end of the log backwards. That direction drops a late
+ * upload from a history that was abandoned: nothing links to it.
  */
 export function chainOf(all: readonly Segment[]): Segment[] {
   const sorted = all.toSorted(

@@ -4,7 +4,9 @@ import { compareTimelines, concurrentHistories, isEmpty, replacedTimeline } from
 import { pauseObject, timelineObject } from './names.ts';
 import { isUnlisted, type Timeline } from './timeline.ts';
 
-/** A copy with a short window must not delete the history of the cluster that it was copied from. */
+/**
+ * A copy with a short window must not delete the history of the cluster that it was copied from.
+ */
 const CONCURRENT_KEPT_MS = 7 * 24 * 3_600_000;
 
 export interface WindowInput {

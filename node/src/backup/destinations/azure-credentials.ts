@@ -1,4 +1,5 @@
-// Chooses the credentials for Azure Blob Storage: an account key, a SAS token, or an identity in Microsoft Entra ID.
+// Chooses the credentials for Azure Blob Storage: an account key, a SAS token, or an identity in
+// Microsoft Entra ID.
 import { parseEnv } from 'node:util';
 import type { TokenCredential } from '@azure/identity';
 import { StorageSharedKeyCredential } from '@azure/storage-blob';
@@ -15,7 +16,10 @@ export interface AzureLogin {
   readonly query: string;
 }
 
-/** The operator sets the authority, so it need not be confirmed by the public cloud, which may be unreachable. */
+/**
+ * The operator sets the authority, so it need not be confirmed by the public cloud, which may be
+ * unreachable.
+ */
 const OPTIONS = { disableInstanceDiscovery: true };
 
 /** @throws IdentityError */
@@ -42,7 +46,10 @@ async function readVariables(): Promise<Variables> {
   }
 }
 
-/** The default chain is the last resort, because after a refusal it would continue with the node's identity. */
+/**
+ * The default chain is the last resort, because after a refusal it would continue with the node's
+ * identity.
+ */
 async function identityOf(variables: Variables): Promise<TokenCredential> {
   // The SDK is loaded on demand, because an account key does not need it.
   const sdk = await import('@azure/identity');

@@ -64,8 +64,8 @@ class AzureClient implements CloudClient {
   }
 
   /**
-   * startFrom exists since service version 2026-02-06. The listing is flat, because with a delimiter startFrom supports only one
-   * level of a path.
+   * startFrom exists since service version 2026-02-06. The listing is flat, because with a
+   * delimiter startFrom supports only one level of a path.
    */
   async list({ prefix, from, limit, token }: PageRequest, abortSignal: AbortSignal): Promise<Page> {
     const { startFrom, marker }: Position =
@@ -101,7 +101,9 @@ class AzureClient implements CloudClient {
     await blob.upload(bytes, bytes.length, { abortSignal, blobHTTPHeaders });
   }
 
-  /** Blocks belong to the blob's name, so the IDs of one upload must differ from those of any other. */
+  /**
+   * Blocks belong to the blob's name, so the IDs of one upload must differ from those of any other.
+   */
   async startUpload(): Promise<string> {
     return randomBytes(8).toString('hex');
   }
@@ -146,7 +148,8 @@ interface AzureError {
 }
 
 function failureOf(error: unknown): Failure {
-  const { statusCode: status = 0, message = '', details, ...rest } = error as AzureError; // all fields are optional
+  // All fields are optional.
+  const { statusCode: status = 0, message = '', details, ...rest } = error as AzureError;
   const code = details?.errorCode ?? rest.code ?? '';
   const words = [
     message,

@@ -15,7 +15,8 @@ function destinationWith(connect: () => Partial<CloudClient>, outageMs = 0): Clo
     endpoint: 'https://storage.example.com',
     loginUrls: [],
     prefix: '',
-    connect: async () => ({ remove: async () => {}, ...connect() }) as CloudClient, // each test calls only what it provides
+    // Each test calls only what it provides.
+    connect: async () => ({ remove: async () => {}, ...connect() }) as CloudClient,
     failureOf(error: unknown) {
       const { status = 0, message } = error as Error & { status?: number };
       return { status, message, code: '', isMissing: false, hint: undefined };

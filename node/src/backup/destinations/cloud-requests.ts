@@ -1,5 +1,5 @@
-// Timeouts, retries and error messages for a cloud's requests. The SDKs' own retries are off: they differ in what they repeat, and
-// neither notices a connection that has stalled.
+// Timeouts, retries and error messages for a cloud's requests. The SDKs' own retries are off: they
+// differ in what they repeat, and neither notices a connection that has stalled.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '../../base/index.ts';
 import type { ProxySetting } from '../../platform/proxy-settings.ts';
@@ -25,7 +25,9 @@ const MAX_ATTEMPTS = 6;
 const MAX_THROTTLED_ATTEMPTS = 12;
 const LONGEST_DELAY_MS = 5_000;
 const SLOWEST_BYTES_PER_MS = 64;
-/** Credentials that lack one permission are rejected all the time, and a reload requests a token. */
+/**
+ * Credentials that lack one permission are rejected all the time, and a reload requests a token.
+ */
 const RELOAD_INTERVAL_MS = 1_000;
 const THROTTLED = [429, 503];
 const TRANSIENT = [408, 500, 502, 504, ...THROTTLED];
@@ -129,7 +131,9 @@ export class CloudRequests {
     return this.client;
   }
 
-  /** A credentials file may have been replaced. Returns whether the next attempt has a new client. */
+  /**
+   * A credentials file may have been replaced. Returns whether the next attempt has a new client.
+   */
   private reloads(used: Promise<CloudClient>, error: unknown): boolean {
     const { status, isImmutable } = this.service.failureOf(error);
     const isRejected = error instanceof IdentityError || [401, 403].includes(status);

@@ -1,4 +1,5 @@
-// What CloudDestination needs from a cloud's SDK. Each method makes one attempt; keys include the prefix.
+// What CloudDestination needs from a cloud's SDK. Each method makes one attempt; keys include the
+// prefix.
 import type { Readable } from 'node:stream';
 import type { StoredObject } from './destination.ts';
 
@@ -11,7 +12,10 @@ export interface PageRequest {
 }
 
 export interface Page {
-  /** Named by their keys. Objects under a longer prefix are omitted, so a page can be empty before the end. */
+  /**
+   * Named by their keys. Objects under a longer prefix are omitted, so a page can be empty before
+   * the end.
+   */
   readonly objects: StoredObject[];
   readonly token: string | undefined;
 }
@@ -73,7 +77,9 @@ export interface CloudService {
   failureOf(error: unknown): Failure;
 }
 
-/** The cloud has not issued credentials. The message has the advice, followed by the cloud's reason. */
+/**
+ * The cloud has not issued credentials. The message has the advice, followed by the cloud's reason.
+ */
 export class IdentityError extends Error {
   override readonly name = 'IdentityError';
 
@@ -82,6 +88,8 @@ export class IdentityError extends Error {
   }
 }
 
-/** Events and the backup status show a single line, and a proxy may respond with a whole web page. */
+/**
+ * Events and the backup status show a single line, and a proxy may respond with a whole web page.
+ */
 export const oneLine = (text: string): string =>
   text.replaceAll(/\s+/g, ' ').trim().slice(0, 1_500);

@@ -14,7 +14,9 @@ const SOURCE = /^BOOTSTRAP_((?:AWS|AZURE|GOOGLE)_.+)$/;
 /** Each of these variables would take precedence over another kind of Azure credentials. */
 const AZURE_SECRETS = ['AZURE_STORAGE_KEY', 'AZURE_STORAGE_SAS_TOKEN', 'AZURE_CLIENT_SECRET'];
 
-/** The environment for reading bootstrap.from. Without a credentialsSecret, that is the pod's own. */
+/**
+ * The environment for reading bootstrap.from. Without a credentialsSecret, that is the pod's own.
+ */
 export function sourceEnvironment(own: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
   const given = Object.entries(own).flatMap(([prefixed, value]) => {
     const name = SOURCE.exec(prefixed)?.[1];

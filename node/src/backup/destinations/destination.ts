@@ -10,8 +10,9 @@ export interface StoredObject {
 }
 
 /**
- * Returns the first `limit` objects whose names sort after `after`, in that order, and fewer only at the end. It excludes incomplete
- * uploads, and may not show what has changed since its first call.
+ * Returns the first `limit` objects whose names sort after `after`, in that order, and fewer only
+ * at the end. It excludes incomplete uploads, and may not show what has changed since its first
+ * call.
  */
 export type Listing = (after: string, limit: number) => Promise<StoredObject[]>;
 
@@ -30,7 +31,10 @@ export async function* objectsBetween(
   }
 }
 
-/** All methods reject with a BackupError. It is an ImmutableError if an object may not be replaced or removed. */
+/**
+ * All methods reject with a BackupError. It is an ImmutableError if an object may not be replaced
+ * or removed.
+ */
 export interface Destination {
   /** Shown in messages, so it contains no credentials. */
   readonly label: string;

@@ -1,5 +1,5 @@
-// Lists a directory in name order with bounded memory. A file system returns names in any order, so each pass over the directory
-// keeps only the next batch of them.
+// Lists a directory in name order with bounded memory. A file system returns names in any order, so
+// each pass over the directory keeps only the next batch of them.
 import { lstat, opendir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { codeOf } from '../../base/index.ts';

@@ -6,7 +6,10 @@ import { text } from 'node:stream/consumers';
 import { expect, test } from 'vitest';
 import { GcsTransfers } from './gcs-transfers.ts';
 
-/** Sends the last part, bytes 4 to 9. A number is how many bytes the server has stored, and an object its final response. */
+/**
+ * Sends the last part, bytes 4 to 9. A number is how many bytes the server has stored, and an
+ * object its final response.
+ */
 async function requestsOf(...responses: (number | { size: string })[]): Promise<string[]> {
   const requests: string[] = [];
   await using server = createServer((request, response) => {

@@ -1,5 +1,6 @@
-// The large transfers of Google Cloud Storage. The SDK's download hangs when a connection closes early. Its upload has one retry
-// budget for the whole object, and fails if the response to the last part is lost.
+// The large transfers of Google Cloud Storage. The SDK's download hangs when a connection closes
+// early. Its upload has one retry budget for the whole object, and fails if the response to the
+// last part is lost.
 import type { IncomingMessage, OutgoingHttpHeaders } from 'node:http';
 import https from 'node:https';
 import { http, readText, responseTo } from '../../platform/http.ts';
@@ -18,7 +19,10 @@ export class GcsTransfers {
     this.httpsAgent = new https.Agent({ keepAlive: true, proxyEnv });
   }
 
-  /** The session URL authorizes the request. The service ignores bytes that it already has, and may keep only the start of a part. */
+  /**
+   * The session URL authorizes the request. The service ignores bytes that it already has, and may
+   * keep only the start of a part.
+   */
   async sendPart({ uploadId, offset, bytes, isLast }: Part, signal: AbortSignal): Promise<void> {
     const end = offset + bytes.length;
     for (let from = offset; from < end;) {

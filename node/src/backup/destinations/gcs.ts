@@ -80,7 +80,8 @@ class GcsClient implements CloudClient {
       ...(from && { startOffset: from }),
       ...(token && { pageToken: token }),
     });
-    const { kind, items = [], nextPageToken } = response as Listed; // the fields that were requested
+    // The fields that were requested.
+    const { kind, items = [], nextPageToken } = response as Listed;
     // Otherwise the web page of a console or proxy would look like an empty bucket.
     if (kind !== 'storage#objects')
       throw new Error('the endpoint is not the Cloud Storage JSON API. Check its URL and port');
@@ -125,7 +126,10 @@ class GcsClient implements CloudClient {
     }
   }
 
-  /** Called before each request, because without credentials the SDK would continue anonymously. The token is cached. */
+  /**
+   * Called before each request, because without credentials the SDK would continue anonymously. The
+   * token is cached.
+   */
   private async authorization(): Promise<Record<string, string>> {
     if (this.isAnonymous) return {};
     try {
@@ -159,7 +163,10 @@ function identityError(error: unknown): IdentityError {
   );
 }
 
-/** The reason can also be a plain `forbidden`, and then only the message differs from a missing permission. */
+/**
+ * The reason can also be a plain `forbidden`, and then only the message differs from a missing
+ * permission.
+ */
 const IMMUTABLE =
   /retentionPolicyNotMet|objectUnderActiveHold|cannot be deleted(,| or) overwritten/i;
 

@@ -9,7 +9,8 @@ import { parseS3Url } from './s3-url.ts';
 import { URL_FORMS, parseAzureUrl, parseGcsUrl, serviceOf } from './urls.ts';
 
 /**
- * Accepts a path, a `file://` URL or the URL of a bucket. Only then is its SDK loaded, which is slow.
+ * Accepts a path, a `file://` URL or the URL of a bucket. Only then is its SDK loaded, which is
+ * slow.
  * @param outageMs how long a request waits for a service that has become unavailable
  * @throws BackupError Destination for any other URL
  */

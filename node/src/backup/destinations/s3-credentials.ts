@@ -15,7 +15,8 @@ const AGENT_HOSTS = /^(localhost|127(\.\d+){3}|169\.254\.170\.23?|\[::1\]|\[fd00
 type Provider = ReturnType<typeof defaultProvider>;
 
 export function awsCredentials(requestHandler: S3Transport): Provider {
-  // STS and SSO are reached like S3. The instance and container metadata services have their own, direct connections.
+  // STS and SSO are reached like S3. The instance and container metadata services have their own,
+  // direct connections.
   const chain = defaultProvider({ clientConfig: { requestHandler }, ignoreCache: true });
   return async (options) => {
     try {

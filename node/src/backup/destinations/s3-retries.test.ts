@@ -1,4 +1,5 @@
-// The S3 client against a server that fails for a while, or rejects credentials that were valid before.
+// The S3 client against a server that fails for a while, or rejects credentials that were valid
+// before.
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer, type RequestListener, type ServerResponse } from 'node:http';

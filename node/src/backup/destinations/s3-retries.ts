@@ -1,5 +1,6 @@
-// Repeats S3 requests that the SDK has given up on. Its own retries last about two seconds, cover only some errors, and draw on a
-// quota that a long restore can exhaust. It also reads a credentials file only once.
+// Repeats S3 requests that the SDK has given up on. Its own retries last about two seconds, cover
+// only some errors, and draw on a quota that a long restore can exhaust. It also reads a
+// credentials file only once.
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { S3Client } from '@aws-sdk/client-s3';
 import type { S3Failure } from './s3-errors.ts';
@@ -52,7 +53,10 @@ function isRejection({ name = '', $metadata }: S3Failure): boolean {
   return [401, 403].includes($metadata?.httpStatusCode ?? 0) || REJECTED_TOKEN.includes(name);
 }
 
-/** Until a request has succeeded, a network error or an unreadable response more likely means a wrong endpoint. */
+/**
+ * Until a request has succeeded, a network error or an unreadable response more likely means a
+ * wrong endpoint.
+ */
 function isTransient({ name = '', $metadata }: S3Failure, hasSucceeded: boolean): boolean {
   const status = $metadata?.httpStatusCode ?? 0;
   if (status < 300) return hasSucceeded;
@@ -78,7 +82,8 @@ class Credentials {
   async reload(): Promise<string> {
     if (performance.now() - this.reloadedAtMs >= RELOAD_INTERVAL_MS) {
       this.reloadedAtMs = performance.now();
-      // If the file is being rewritten, the server's rejection is reported, and the next one reloads again.
+      // If the file is being rewritten, the server's rejection is reported, and the next one
+      // reloads again.
       this.reloading = this.client.config.credentials({ forceRefresh: true }).catch(() => {});
     }
     await this.reloading;

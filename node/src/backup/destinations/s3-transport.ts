@@ -1,4 +1,5 @@
-// Sends the AWS SDK's requests, each directly or through the proxy that the environment names for its host.
+// Sends the AWS SDK's requests, each directly or through the proxy that the environment names for
+// its host.
 import { Agent as HttpsAgent } from 'node:https';
 import { NodeHttpHandler } from '@smithy/node-http-handler';
 import { http } from '../../platform/http.ts';

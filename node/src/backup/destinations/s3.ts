@@ -265,7 +265,10 @@ function configOf(
   };
 }
 
-/** The SDK's own lookup ignores AWS_DEFAULT_REGION, and without a region it queries the instance metadata service and fails. */
+/**
+ * The SDK's own lookup ignores AWS_DEFAULT_REGION, and without a region it queries the instance
+ * metadata service and fails.
+ */
 function configuredRegion(): () => Promise<string> {
   return loadConfig(
     {
@@ -278,7 +281,10 @@ function configuredRegion(): () => Promise<string> {
   );
 }
 
-/** AWS reserves these suffixes for directory buckets and their access points, which support neither StartAfter nor Content-MD5. */
+/**
+ * AWS reserves these suffixes for directory buckets and their access points, which support neither
+ * StartAfter nor Content-MD5.
+ */
 function isDirectoryBucket({ bucket }: S3Location): boolean {
   return /--xa?-s3$/.test(bucket);
 }

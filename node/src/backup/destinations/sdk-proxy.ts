@@ -1,5 +1,6 @@
-// Azure's and Google's SDKs read the proxy variables themselves, each by its own rules, and would also send requests for metadata
-// services to the proxy. The variables are rewritten so that the SDKs reach the same decisions as the rest of the program.
+// Azure's and Google's SDKs read the proxy variables themselves, each by its own rules, and would
+// also send requests for metadata services to the proxy. The variables are rewritten so that the
+// SDKs reach the same decisions as the rest of the program.
 import { messageOf } from '../../base/index.ts';
 import { proxyFor, type ProxySetting } from '../../platform/proxy-settings.ts';
 import { BackupError } from '../errors.ts';

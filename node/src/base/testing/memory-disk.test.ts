@@ -50,7 +50,8 @@ test('a rename is atomic, and an unsynced file may be lost', async () => {
     [0.5, ['new', 'old'], 1],
     [0.99, ['old'], 2],
   ] as const) {
-    const copy = Object.assign(new MemoryDisk(), disk) as MemoryDisk; // shares the directories: a crash only reads them
+    // Shares the directories: a crash only reads them.
+    const copy = Object.assign(new MemoryDisk(), disk) as MemoryDisk;
     const after = copy.crash(() => chance);
     expect(await after.list('d')).toEqual(names);
     expect(after.contentOf('d/old')[0]).toBe(content);

@@ -142,7 +142,10 @@ export class MemoryInode {
     this.replaced = { page, bytes: this.durable.pageAt(page) };
   }
 
-  /** The file after a power failure: each unsynced change is kept, lost, or kept in some of its sectors. */
+  /**
+   * The file after a power failure: each unsynced change is kept, lost, or kept in some of its
+   * sectors.
+   */
   crash(chance: () => number): MemoryInode {
     const after = this.durable.fork();
     if (this.pending.length === 0) return MemoryInode.whole(after);

@@ -1,4 +1,5 @@
-// `binnacle backup list`: backups, the recoverable ranges of the archive, and the encryption keys that both need.
+// `binnacle backup list`: backups, the recoverable ranges of the archive, and the encryption keys
+// that both need.
 import {
   concurrentHistories,
   coverageOf,

@@ -1,4 +1,5 @@
-// In the directory of a local cluster, backups and restores default to the settings in cluster.yaml.
+// In the directory of a local cluster, backups and restores default to the settings in
+// cluster.yaml.
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { localCluster } from '../../cluster-access/local-cluster.ts';

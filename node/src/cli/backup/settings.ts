@@ -92,7 +92,8 @@ export const choiceFlags = (revision: string): readonly FlagSpec[] => [
 ];
 
 /**
- * Like `kitFile`, but with --secondary, `backup` has the secondary's destination, key and retention.
+ * Like `kitFile`, but with --secondary, `backup` has the secondary's destination, key and
+ * retention.
  * @throws KitFileError, UsageError
  */
 export async function selectedKit(flags: Flags): Promise<SelectedKit | undefined> {
@@ -139,7 +140,10 @@ async function clusterOf(flags: Flags, kit: KitFile | undefined): Promise<Cluste
   );
 }
 
-/** A local cluster keeps its name in a shell with the variables of `binnacle env`, also in another directory. */
+/**
+ * A local cluster keeps its name in a shell with the variables of `binnacle env`, also in another
+ * directory.
+ */
 async function withLocalName(given: ClusterAccess, flags: Flags): Promise<ClusterAccess> {
   if (flags.text('cluster-name') !== '') return given;
   const [, ofCa] = /^(.*\/)\.binnacle\/pki\/ca\.crt$/.exec(flags.text('cacert')) ?? [];

@@ -1,5 +1,6 @@
-// Parses the timestamps that logs, Go, `date`, kubectl and Grafana print. Date.parse is not used, because it guesses: it lets
-// a zone name override an offset, supplies missing years, and turns February 30 into a day in March.
+// Parses the timestamps that logs, Go, `date`, kubectl and Grafana print. Date.parse is not used,
+// because it guesses: it lets a zone name override an offset, supplies missing years, and turns
+// February 30 into a day in March.
 import { durationMs } from '../../server-flags/duration.ts';
 
 export type ParsedTime =
@@ -59,7 +60,10 @@ const LAYOUTS = [
   `${WEEKDAY}${DAY}[ /]${MONTH}[ /]${YEAR}[ :]${CLOCK}${ZONE}`,
 ].map((layout) => new RegExp(`^${layout}$`, 'i'));
 
-/** Go adds the zone's name, or the offset again if it has none. JavaScript adds a name in parentheses. */
+/**
+ * Go adds the zone's name, or the offset again if it has none. JavaScript adds a name in
+ * parentheses.
+ */
 const OFFSET =
   /^(?:UTC|GMT)?(?<offset>[+-](?:\d\d?(?::\d\d)?|\d{4}))(?: (?<name>[a-z]+|[+-]\d\d(?:\d\d)?)| \([^()]+\))?$/i;
 const AGO = /^(?:now ?- ?|-)?(?<duration>\d[\d.a-z]*[dhms])(?: ago)?$/;

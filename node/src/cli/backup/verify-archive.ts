@@ -15,7 +15,10 @@ import type { Flags } from '../../terminal/flags.ts';
 import { formatOf } from '../../terminal/output.ts';
 import { note } from '../../terminal/progress.ts';
 
-/** The newest timeline, and that of each cluster that was live at the same time: any of them may be the one that matters. */
+/**
+ * The newest timeline, and that of each cluster that was live at the same time: any of them may be
+ * the one that matters.
+ */
 function currentTimelines({ timelines }: ArchiveCatalog, owner: Owner | undefined): Timeline[] {
   const newest = ownedBy(timelines, owner).findLast(({ bases }) => bases.length > 0);
   if (newest === undefined) return [];

@@ -1,4 +1,5 @@
-// Turns the measurements of `check` into its report. Scripts match these lines, so they are etcdctl's.
+// Turns the measurements of `check` into its report. Scripts match these lines, so they are
+// etcdctl's.
 import type { LoadResult } from './load.ts';
 
 export interface Report {

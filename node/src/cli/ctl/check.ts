@@ -11,7 +11,9 @@ import { runLoad, type Load, type LoadResult } from './load.ts';
 import { quoted } from './quoted.ts';
 import { clientOptions, endpointsOf, tlsOf, withClient } from './session.ts';
 
-/** The values of --load. Results are comparable with etcdctl's, because the amounts are the same. */
+/**
+ * The values of --load. Results are comparable with etcdctl's, because the amounts are the same.
+ */
 const SIZES = [
   { name: 'small', short: 's', clients: 50, putsPerSecond: 150, puts: 10_000 },
   { name: 'medium', short: 'm', clients: 200, putsPerSecond: 1000, puts: 100_000 },

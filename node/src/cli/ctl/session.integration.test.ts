@@ -24,7 +24,8 @@ test('the password prompt appears once per command and is not counted as latency
     return true;
   });
   vi.spyOn(process.stderr, 'write').mockReturnValue(true);
-  const endpoints = [1, 2, 3].map((port) => `http://127.0.0.1:${port}`).join(); // nothing listens here
+  // Nothing listens here.
+  const endpoints = [1, 2, 3].map((port) => `http://127.0.0.1:${port}`).join();
   const flags = ['--command-timeout', '100ms', '--user', 'alice', '-w', 'json'];
   await runProgram(CTL, ['endpoint', 'health', '--endpoints', endpoints, ...flags]);
   expect(promptPassword).toHaveBeenCalledOnce();

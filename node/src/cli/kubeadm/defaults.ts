@@ -1,4 +1,5 @@
-// On a control plane node and in its pods, commands need no flags to reach the member that kubeadm runs.
+// On a control plane node and in its pods, commands need no flags to reach the member that kubeadm
+// runs.
 import { randomUUID } from 'node:crypto';
 import { CREDENTIALS_FILE_VARIABLES } from '../../backup/destinations/credential-variables.ts';
 import { serviceOf } from '../../backup/destinations/urls.ts';
@@ -20,7 +21,10 @@ export function ownMember(flags: Flags): KubeadmMember | undefined {
 
 const hasCertificate = (flags: Flags): boolean => flags.isGiven('cert') || flags.isGiven('key');
 
-/** For the commands that take etcdctl's flags. With a certificate of the user's, they connect as etcdctl does. */
+/**
+ * For the commands that take etcdctl's flags. With a certificate of the user's, they connect as
+ * etcdctl does.
+ */
 export function nodeDefaults(flags: Flags): Defaults {
   const member = ownMember(flags);
   if (member === undefined) return {};
@@ -44,7 +48,10 @@ export function nodeCluster(flags: Flags): ClusterAccess | undefined {
   };
 }
 
-/** A restored data directory gets this member's name and peer URL, so that etcd.yaml needs no change. */
+/**
+ * A restored data directory gets this member's name and peer URL, so that etcd.yaml needs no
+ * change.
+ */
 export async function restoreDefaults(flags: Flags): Promise<Defaults> {
   const member = kubeadmMember();
   if (member === undefined || flags.text('data-dir') === '' || flags.isGiven('initial-cluster'))
@@ -53,11 +60,15 @@ export async function restoreDefaults(flags: Flags): Promise<Defaults> {
   note(
     `The restored cluster has one member, ${sole}. Do not start it while the members of other control plane nodes are running.`,
   );
-  // With kubeadm's token, the first node would get its old cluster ID again, and former peers could connect to it.
+  // With kubeadm's token, the first node would get its old cluster ID again, and former peers could
+  // connect to it.
   return { 'initial-cluster': sole, 'initial-cluster-token': `restored-${randomUUID()}` };
 }
 
-/** The node's destination. Also points its SDK at the node's credentials, unless the user has set others. */
+/**
+ * The node's destination. Also points its SDK at the node's credentials, unless the user has set
+ * others.
+ */
 export function nodeDestination(): string | undefined {
   const { destination, credentialsFile } = nodeBackup() ?? {};
   // With a directory as the destination, the file serves commands that are given an S3 URL.

@@ -1,5 +1,5 @@
-// Recovers the member of a kubeadm node from the best source: a quorum, else the last member with data, else the backups.
-// kubeadm/startup.ts is the member's side.
+// Recovers the member of a kubeadm node from the best source: a quorum, else the last member with
+// data, else the backups. kubeadm/startup.ts is the member's side.
 import { existsSync } from 'node:fs';
 import { mkdtemp, rename, rm, writeFile } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -96,7 +96,8 @@ async function survey({ statesOf }: NodeRecovery, member: RecordedMember): Promi
 /** A member that has forgotten its votes and its log must return under a new ID. */
 async function rejoin(recovery: NodeRecovery, { cluster }: Client, own: Node, peers: Node[]) {
   const { members: before } = await cluster.list(CALL);
-  // The cluster accepts no new member while another is down, so all that have lost their data are removed.
+  // The cluster accepts no new member while another is down, so all that have lost their data are
+  // removed.
   const lost = own.data === 'lost' ? [own, ...peers.filter(({ data }) => data === 'lost')] : [];
   const former = before.filter((one) => one.name !== '' && lost.some((node) => isOn(one, node)));
   await until(recovery, `${own.name} to be a voting member`, async () => {

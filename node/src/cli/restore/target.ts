@@ -1,4 +1,5 @@
-// Reads the target of a restore from its flags: the running cluster, new data directories, or selected keys.
+// Reads the target of a restore from its flags: the running cluster, new data directories, or
+// selected keys.
 import { join } from 'node:path';
 import type { ClusterAccess } from '../../cluster-access/access.ts';
 import type { KitFile } from '../../kubernetes/index.ts';

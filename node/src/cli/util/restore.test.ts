@@ -36,7 +36,10 @@ beforeEach(async () => {
 
 afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
-/** Five revisions: a and b are put, b is deleted, a is put again, c is put. Returns the store's own hash. */
+/**
+ * Five revisions: a and b are put, b is deleted, a is put again, c is put. Returns the store's own
+ * hash.
+ */
 async function writeDatabase(path: string): Promise<number> {
   const { world, logger } = utility;
   const backend = await Backend.open(world, path, { logger });

@@ -36,7 +36,8 @@ export function choice<const Value extends string>(
   const select = make('select', { ariaLabel });
   for (const [value, text] of Object.entries<string>(options))
     select.append(make('option', { value }, text));
-  select.onchange = () => onChoice(select.value as Value); // the option values are the record's keys
+  // The option values are the record's keys.
+  select.onchange = () => onChoice(select.value as Value);
   return select;
 }
 

@@ -231,7 +231,8 @@ export class KeyTree {
   }
 
   #insert(parent: Row | undefined, rows: readonly Row[]): void {
-    if (parent !== undefined && !(parent.isOpen && this.#rows.includes(parent))) return; // closed in the meantime
+    // Closed in the meantime.
+    if (parent !== undefined && !(parent.isOpen && this.#rows.includes(parent))) return;
     const at = parent === undefined ? this.#rows.length : this.#endOf(this.#rows.indexOf(parent));
     this.#rows.splice(at, 0, ...rows);
     // Keep the active row the same when rows are inserted above it.

@@ -137,7 +137,8 @@ export class KeysArea implements Area {
 
   #search(): void {
     const text = this.#text.value;
-    const where = this.#where.value as keyof typeof WHERE; // the option values are the record's keys
+    // The option values are the record's keys.
+    const where = this.#where.value as keyof typeof WHERE;
     if (text === '') return this.#endSearch();
     if (where === 'name') return this.#shell.go('keys', text);
     if (where === 'start') {

@@ -44,7 +44,10 @@ export function collectProcessMetrics(registry: Registry): void {
   );
 }
 
-/** The largest lag since the last call. `intervals` has the nanoseconds between samples, and is reset. */
+/**
+ * The largest lag since the last call. `intervals` has the nanoseconds between samples, and is
+ * reset.
+ */
 export function takeLagSeconds(intervals: Pick<Histogram, 'max' | 'reset'>): number {
   const lateMs = Math.max(0, intervals.max / 1e6 - LAG_INTERVAL_MS);
   intervals.reset();

@@ -18,7 +18,9 @@ export const STATUS_CHANGED = 409;
 const STATUS_UNKNOWN_PART = 400;
 
 export interface Comparison {
-  /** `changed`: the part was modified meanwhile or is not comparable, so the hashes prove nothing. */
+  /**
+   * `changed`: the part was modified meanwhile or is not comparable, so the hashes prove nothing.
+   */
   readonly verdict: Vote | 'changed';
   readonly part: Part;
   /** The hash of each member that responded, for the operator. */
@@ -85,7 +87,8 @@ export class Comparer {
     if (vote === 'agrees') return { verdict: vote, part, hashes };
     if (vote !== 'outvoted' && found.isChanged) return { verdict: 'changed', part, hashes };
     if (vote === 'unknown' || part.name === 'keys') return { verdict: vote, part, hashes };
-    // Peers read at later indexes. A difference counts only if no entry in between touched the part.
+    // Peers read at later indexes. A difference counts only if no entry in between touched the
+    // part.
     const isComparable = (await reaches(member, found.index)) && own.isCurrent();
     return { verdict: isComparable ? vote : 'changed', part, hashes };
   }

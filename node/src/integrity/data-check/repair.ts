@@ -1,5 +1,5 @@
-// Repairs a running member. It keeps voting and serving its intact pages until a verified copy is on
-// its disk, so it never leaves the cluster for a rebuild that cannot succeed.
+// Repairs a running member. It keeps voting and serving its intact pages until a verified copy is
+// on its disk, so it never leaves the cluster for a rebuild that cannot succeed.
 import { pause } from '../../base/index.ts';
 import type { CheckedMember, PeerQueries } from '../deps.ts';
 import { Download } from './download.ts';

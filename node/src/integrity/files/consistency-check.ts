@@ -149,7 +149,10 @@ export async function assertFilesConsistent(
   }
 }
 
-/** A power failure does not explain such a gap, because a snapshot is taken after the log is written. */
+/**
+ * A power failure does not explain such a gap, because a snapshot is taken after the log is
+ * written.
+ */
 async function hasSnapshotAfter(stored: StoredFiles, lastIndex: number): Promise<boolean> {
   const snapshots = await stored.files.indexes();
   return snapshots.some((at) => at > lastIndex && at <= stored.consistentIndex.index);

@@ -1,6 +1,6 @@
 // The marker of a member that stopped because the cluster's history contradicts its data. It keeps
-// the member from starting, because the evidence may be gone by then, and the leader's next snapshot
-// would overwrite the only copy of some writes.
+// the member from starting, because the evidence may be gone by then, and the leader's next
+// snapshot would overwrite the only copy of some writes.
 import { textFromUtf8, utf8FromText, type Disk } from '../../base/index.ts';
 import { Wal } from '../../storage/index.ts';
 import { dataPaths, type DataPaths, type ServerConfig } from '../../server-flags/index.ts';

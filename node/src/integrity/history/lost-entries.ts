@@ -1,6 +1,6 @@
-// A database can be ahead of its log after a power failure, and the member then waits for the leader
-// to resend the entries. This detects that they will never come, because the cluster has lost them or
-// the database's consistent index is damaged.
+// A database can be ahead of its log after a power failure, and the member then waits for the
+// leader to resend the entries. This detects that they will never come, because the cluster has
+// lost them or the database's consistent index is damaged.
 import { equalBytes, type Timer } from '../../base/index.ts';
 import { mayContain, type Replica } from '../../raft/index.ts';
 import type { HistoryDeps } from '../deps.ts';

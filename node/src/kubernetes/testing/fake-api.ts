@@ -151,7 +151,8 @@ export class FakeApi {
         refuse(response, 409, 'Conflict', 'the object has been modified');
       else reply(response, 200, this.store(path, body));
     } else if (method === 'PATCH' && body !== undefined) {
-      reply(response, 200, this.store(path, merged(found, body) as Stored)); // an object stays an object
+      // An object stays an object.
+      reply(response, 200, this.store(path, merged(found, body) as Stored));
     } else {
       refuse(response, 405, 'MethodNotAllowed', method);
     }

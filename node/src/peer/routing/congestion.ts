@@ -46,7 +46,8 @@ export class Congestion {
    * @param lateMs how late this process has just been in running its timers
    */
   beat(timing: Timing, nowMs: number, lateMs: number, isInDoubt: boolean): Message | undefined {
-    // A queue delays one ping after another, whereas an outage ends with a single burst of late ones.
+    // A queue delays one ping after another, whereas an outage ends with a single burst of late
+    // ones.
     const lastingMs = Math.min(this.roundTripMs ?? 0, this.previousMs);
     this.previousMs = this.roundTripMs ?? this.previousMs;
     this.roundTripMs = undefined;

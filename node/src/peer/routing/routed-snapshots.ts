@@ -1,5 +1,6 @@
-// Sends a snapshot to a member that cannot be dialed. The sender offers it, and the receiver requests
-// one piece at a time, so a relay never holds more than that and the path can change meanwhile.
+// Sends a snapshot to a member that cannot be dialed. The sender offers it, and the receiver
+// requests one piece at a time, so a relay never holds more than that and the path can change
+// meanwhile.
 import { textFromUtf8, type MemberId } from '../../base/index.ts';
 import { EMPTY_BYTES } from '../../base/text.ts';
 import { Message, MessageType } from '../../wire/gen/raft.ts';

@@ -1,6 +1,6 @@
-// Keeps connections from using up the file descriptors or the memory of the process. All ports share
-// one limit. At that limit, a new connection replaces one of the port that has more than its share,
-// so a leak cannot lock out peers, probes or other clients.
+// Keeps connections from using up the file descriptors or the memory of the process. All ports
+// share one limit. At that limit, a new connection replaces one of the port that has more than its
+// share, so a leak cannot lock out peers, probes or other clients.
 import type { Socket } from 'node:net';
 import type { Logger } from '../../base/logger.ts';
 import { resourceShares } from '../../base/resource-shares.ts';
@@ -51,7 +51,10 @@ export class ConnectionBudget {
     return this.limitWith(this.plainCount);
   }
 
-  /** Call for an open connection that turns out not to use TLS, which is most of a connection's cost. */
+  /**
+   * Call for an open connection that turns out not to use TLS, which is most of a connection's
+   * cost.
+   */
   markPlain(socket: Socket): void {
     this.plainCount++;
     socket.once('close', () => this.plainCount--);

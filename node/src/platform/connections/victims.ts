@@ -1,6 +1,7 @@
 // Chooses the connections to close when a port has too many. An address does not identify a client,
 // so it looks first for what a leak leaves behind: many connections that nobody uses. Old
-// connections are kept, as etcd keeps them, and so are the very newest, which have yet to do their work.
+// connections are kept, as etcd keeps them, and so are the very newest, which have yet to do their
+// work.
 
 /** `unused` has never sent a request, and `busy` has one in progress, such as a watch. */
 export type Activity = 'unused' | 'idle' | 'busy';

@@ -13,7 +13,8 @@ test.each(['TCP', 'TLS'])('progress shows within one write over %s', async (prot
   const isSecure = protocol === 'TLS';
   const server = isSecure ? tls.createServer({ cert, key }) : net.createServer();
   await once(server.listen(0, '127.0.0.1'), 'listening');
-  const to = { host: '127.0.0.1', port: (server.address() as net.AddressInfo).port }; // it listens on TCP
+  // It listens on TCP.
+  const to = { host: '127.0.0.1', port: (server.address() as net.AddressInfo).port };
   const reader = isSecure ? tls.connect({ ...to, ca: authority.pem }) : net.connect(to);
   const [writer] = (await once(server, isSecure ? 'secureConnection' : 'connection')) as [
     net.Socket,

@@ -57,8 +57,9 @@ export class Passwords {
   };
 
   /**
-   * A user's password is remembered once it has matched. It still waits in the queue: if it did not,
-   * a client could test guesses at no cost, by canceling each one that is not accepted at once.
+   * A user's password is remembered once it has matched. It still waits in the queue: if it did
+   * not, a client could test guesses at no cost, by canceling each one that is not accepted at
+   * once.
    */
   readonly matches = (
     whole: string,

@@ -8,7 +8,10 @@ import { ffi } from '../c-library.ts';
 /** The index of arg_start in /proc/PID/stat, counted from the field after the name. */
 const ARG_START_FIELD = 45;
 
-/** node/bin/binnacle sets the variable. The image has no wrapper, and Node does not resolve a link in `argv[1]`. */
+/**
+ * node/bin/binnacle sets the variable. The image has no wrapper, and Node does not resolve a link
+ * in `argv[1]`.
+ */
 const programPath = (): string => process.env['BINNACLE_CALLED_AS'] ?? process.argv[1] ?? '';
 
 export const startedAs = (): string => basename(programPath());
@@ -38,7 +41,9 @@ export function showAsProgram(): void {
   }
 }
 
-/** A script receives its path even if it was found in PATH. Only systemd units usually spell it out. */
+/**
+ * A script receives its path even if it was found in PATH. Only systemd units usually spell it out.
+ */
 function typedName(): string {
   const { PATH = '', SYSTEMD_EXEC_PID } = process.env;
   const isInPath = PATH.split(delimiter).includes(dirname(programPath()));

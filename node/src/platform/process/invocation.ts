@@ -37,7 +37,9 @@ function original(file: 'cmdline' | 'environ'): string[] {
   return escapedFromBytes(readFileSync(path)).split('\0').slice(0, -1);
 }
 
-/** @throws Error for an argument with invalid bytes. It is not shown, because it can be a password. */
+/**
+ * @throws Error for an argument with invalid bytes. It is not shown, because it can be a password.
+ */
 export function requireText(args: readonly string[]): void {
   if (!args.every((argument) => argument.isWellFormed()))
     throw new Error(
@@ -54,7 +56,10 @@ export function workingDirectory(): string {
   }
 }
 
-/** A worker thread cannot start in a removed directory. Relative paths fail in /dev/fd as they did there. */
+/**
+ * A worker thread cannot start in a removed directory. Relative paths fail in /dev/fd as they did
+ * there.
+ */
 export function leaveRemovedDirectory(): void {
   try {
     realpathSync.native('.');

@@ -1,4 +1,5 @@
-// Reacts to signals as a Go program does, where Node.js would terminate, dump core or start a debugger.
+// Reacts to signals as a Go program does, where Node.js would terminate, dump core or start a
+// debugger.
 import { constants } from 'node:os';
 import { cLibrary, ffi } from '../c-library.ts';
 
@@ -17,13 +18,16 @@ const REAL_TIME = Array.from({ length: 31 }, (_, i) => 34 + i);
 const EXIT_QUIT = 2;
 const TERMINATING = ['SIGTERM', 'SIGINT', 'SIGHUP'] as const;
 
-/** True under `nohup`, for example. Node resets ignored signals, so node/bin/binnacle records them. */
+/**
+ * True under `nohup`, for example. Node resets ignored signals, so node/bin/binnacle records them.
+ */
 export const wasIgnored = (signal: NodeJS.Signals): boolean =>
   process.env['BINNACLE_IGNORED_SIGNALS']?.includes(signal) === true;
 
 export function handleSignals(): void {
   for (const signal of TERMINATING.filter(wasIgnored)) process.on(signal, () => {});
-  // The kernel drops signals that PID 1 does not handle, so `kubectl delete` would wait out the grace period.
+  // The kernel drops signals that PID 1 does not handle, so `kubectl delete` would wait out the
+  // grace period.
   if (process.pid === 1) exitOnSignals();
   // A core dump would contain private keys and values.
   process.on('SIGQUIT', () => {
@@ -55,7 +59,9 @@ function exitUnlessHandled(signal: NodeJS.Signals): void {
     process.exit(128 + constants.signals[signal]);
 }
 
-/** When the process exits, its parent sees it terminated by `signal`. PID 1 keeps its exit status. */
+/**
+ * When the process exits, its parent sees it terminated by `signal`. PID 1 keeps its exit status.
+ */
 export function raiseAtExit(signal: NodeJS.Signals): void {
   process.once('exit', () => {
     // Removing the last listener restores the default action, even for SIGPIPE.

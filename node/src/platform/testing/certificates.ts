@@ -70,8 +70,8 @@ export const certificateFilesIn = (directory: string): CertificateFiles => ({
 });
 
 /**
- * Writes a new CA and its certificates to `directory`. The server certificate is valid for localhost,
- * 127.0.0.1, ::1 and `addresses`.
+ * Writes a new CA and its certificates to `directory`. The server certificate is valid for
+ * localhost, 127.0.0.1, ::1 and `addresses`.
  */
 export async function makeCertificates(
   directory: string,

@@ -1,6 +1,7 @@
-// Chain building by Go's rules (crypto/x509, Verify), for chains that OpenSSL rejects and etcd accepts. Unlike OpenSSL, Go ignores a
-// leaf's key usage and Netscape type, accepts anyExtendedKeyUsage, treats key identifiers as hints, and tries every CA of a name.
-// A chain with constraints is never accepted here: OpenSSL's result stands.
+// Chain building by Go's rules (crypto/x509, Verify), for chains that OpenSSL rejects and etcd
+// accepts. Unlike OpenSSL, Go ignores a leaf's key usage and Netscape type, accepts
+// anyExtendedKeyUsage, treats key identifiers as hints, and tries every CA of a name. A chain with
+// constraints is never accepted here: OpenSSL's result stands.
 import type { X509Certificate } from 'node:crypto';
 import { parseCertificate, type Certificate, type Role } from './certificate.ts';
 

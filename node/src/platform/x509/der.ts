@@ -1,4 +1,5 @@
-// Just enough DER to read the fields of certificates and revocation lists that Node does not expose.
+// Just enough DER to read the fields of certificates and revocation lists that Node does not
+// expose.
 
 export const INTEGER = 0x02;
 export const SEQUENCE = 0x30;

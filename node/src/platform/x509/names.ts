@@ -1,5 +1,6 @@
-// Host name verification by Go's rules (crypto/x509, VerifyHostname). Node's own check falls back to the common name, accepts partial
-// wildcards such as n*.example.com, and rejects wildcards of short domains such as *.etcd.
+// Host name verification by Go's rules (crypto/x509, VerifyHostname). Node's own check falls back
+// to the common name, accepts partial wildcards such as n*.example.com, and rejects wildcards of
+// short domains such as *.etcd.
 import type { X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
 import type { PeerCertificate } from 'node:tls';
@@ -16,7 +17,8 @@ const HOST_NAME = /^\w[\w-]*(\.\w[\w-]*)*$/;
 export function parseNames(subjectAltName: string | undefined): CertificateNames {
   const dnsNames: string[] = [];
   const ipAddresses: string[] = [];
-  // Node prints a value with commas or quotes as a JSON string with the commas escaped; no host name or address has them.
+  // Node prints a value with commas or quotes as a JSON string with the commas escaped; no host
+  // name or address has them.
   for (const part of (subjectAltName ?? '').split(', ')) {
     if (part.startsWith('DNS:')) dnsNames.push(part.slice(4));
     else if (part.startsWith('IP Address:')) ipAddresses.push(canonicalIp(part.slice(11)));
@@ -52,7 +54,9 @@ export const namesText = (names: readonly string[]): string =>
 export const commonNameIn = (certificate: Partial<PeerCertificate> | undefined): string =>
   [certificate?.subject?.CN ?? ''].flat().at(-1) ?? '';
 
-/** For the `checkServerIdentity` option of a TLS connection. Runbooks search for the first message. */
+/**
+ * For the `checkServerIdentity` option of a TLS connection. Runbooks search for the first message.
+ */
 export function checkServerName(
   host: string,
   certificate: { readonly subjectaltname?: string | undefined },

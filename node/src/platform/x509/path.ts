@@ -1,4 +1,5 @@
-// Which certificates a handshake depends on. Whether they are valid is for OpenSSL and chain.ts to decide.
+// Which certificates a handshake depends on. Whether they are valid is for OpenSSL and chain.ts to
+// decide.
 import type { X509Certificate } from 'node:crypto';
 
 const MAX_PATH_LENGTH = 10;
@@ -34,8 +35,8 @@ export function presentedWith(leaf: X509Certificate | undefined): X509Certificat
 }
 
 /**
- * The first of `presented` and its issuers, up to the last one that is trusted, or all if none is. A
- * trusted copy of a CA takes precedence, and links are not followed.
+ * The first of `presented` and its issuers, up to the last one that is trusted, or all if none is.
+ * A trusted copy of a CA takes precedence, and links are not followed.
  */
 export function pathOf(
   presented: readonly X509Certificate[],
@@ -61,7 +62,10 @@ export const endMs = ({ validTo }: X509Certificate): number => Date.parse(validT
 export const firstToExpire = (all: readonly X509Certificate[]): X509Certificate | undefined =>
   all.toSorted((a, b) => endMs(a) - endMs(b))[0];
 
-/** Certificates are renewed when a third of their lifetime remains, so this one has missed its renewal. */
+/**
+ * Certificates are renewed when a third of their lifetime remains, so this one has missed its
+ * renewal.
+ */
 export function expiresSoon(certificate: X509Certificate, nowMs: number): boolean {
   const lifetimeMs = endMs(certificate) - Date.parse(certificate.validFrom);
   return endMs(certificate) - nowMs < Math.min(lifetimeMs / 6, MAX_WARNING_MS);

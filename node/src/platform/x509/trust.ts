@@ -1,5 +1,5 @@
-// TLS contexts and sockets that trust what etcd trusts: every certificate in a CA file is a trust anchor, and a chain that OpenSSL
-// rejects is accepted if it is valid by Go's rules.
+// TLS contexts and sockets that trust what etcd trusts: every certificate in a CA file is a trust
+// anchor, and a chain that OpenSSL rejects is accepted if it is valid by Go's rules.
 import { X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
 import tls from 'node:tls';
@@ -11,7 +11,9 @@ export const PEM_CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFI
 /** The CA certificates of each context, parsed when first needed. */
 const anchorsOf = new WeakMap<tls.SecureContext, () => readonly X509Certificate[]>();
 
-/** `tls.createSecureContext`, with every certificate in `ca` as a trust anchor, self-signed or not. */
+/**
+ * `tls.createSecureContext`, with every certificate in `ca` as a trust anchor, self-signed or not.
+ */
 export function createTlsContext(options: tls.SecureContextOptions): tls.SecureContext {
   const { ca } = options;
   // The flag would make Node copy its store of public CAs, which are all self-signed.
@@ -29,7 +31,10 @@ export function machineCas(): string[] | undefined {
   return [...new Set([...tls.getCACertificates('default'), ...tls.getCACertificates('system')])];
 }
 
-/** The name for SNI, which may be neither an IP address nor end with a dot (RFC 6066, section 3); empty for none. */
+/**
+ * The name for SNI, which may be neither an IP address nor end with a dot (RFC 6066, section 3);
+ * empty for none.
+ */
 export function serverNameOf(host: string): string {
   return isIP(host) === 0 ? host.replace(/\.$/, '') : '';
 }
@@ -47,8 +52,9 @@ export function isTrustedClient(
 }
 
 /**
- * For a client, before the handshake completes. Node has no hook for chain verification: it calls the handle's `verifyError` on
- * the `secure` event, so that result is replaced for a chain that is valid. If Node stops doing so, OpenSSL's rejection stands.
+ * For a client, before the handshake completes. Node has no hook for chain verification: it calls
+ * the handle's `verifyError` on the `secure` event, so that result is replaced for a chain that is
+ * valid. If Node stops doing so, OpenSSL's rejection stands.
  */
 export function verifyServerLikeGo(
   socket: tls.TLSSocket,
@@ -64,7 +70,10 @@ export function verifyServerLikeGo(
   });
 }
 
-/** Not `getPeerX509Certificate`: it takes the certificates out of the connection, and Node still has to check the name. */
+/**
+ * Not `getPeerX509Certificate`: it takes the certificates out of the connection, and Node still has
+ * to check the name.
+ */
 function presentedBy(socket: tls.TLSSocket): X509Certificate[] {
   const seen = new Set<Partial<tls.DetailedPeerCertificate>>();
   let one: Partial<tls.DetailedPeerCertificate> | undefined = socket.getPeerCertificate(true);

@@ -1,4 +1,5 @@
-// Tracks which members cannot vote or are impaired, and since when, from the leader's point of view.
+// Tracks which members cannot vote or are impaired, and since when, from the leader's point of
+// view.
 import type { World } from '../../base/index.ts';
 import type { PeerClient } from '../peer-client.ts';
 import type { Pods } from '../pods.ts';

@@ -3,7 +3,9 @@ import { expect, test } from 'vitest';
 import type { Strategy } from '../../kubernetes/index.ts';
 import { planRollout, type Rollout, type RolloutPod } from './plan.ts';
 
-/** `up`; without a vote for a minute (`down`) or just now (`starting`); `old`: of another template. */
+/**
+ * `up`; without a vote for a minute (`down`) or just now (`starting`); `old`: of another template.
+ */
 function podOf(text: string, ordinal: number): RolloutPod {
   const has = (word: string): boolean => text.split(' ').includes(word);
   const pod = {

@@ -1,7 +1,8 @@
 // The next step of a rollout, as a pure function of what the leader sees.
 //
-// The StatefulSet controller (updateStatefulSet in Kubernetes' stateful_set_control.go) replaces outdated pods from the highest
-// ordinal down to the partition, and ignores the state of the pods below: with one of those down, it would stop a second member.
+// The StatefulSet controller (updateStatefulSet in Kubernetes' stateful_set_control.go) replaces
+// outdated pods from the highest ordinal down to the partition, and ignores the state of the pods
+// below: with one of those down, it would stop a second member.
 import type { Change, Strategy } from '../../kubernetes/index.ts';
 
 /**
@@ -64,9 +65,9 @@ export function planRollout(rollout: Rollout): RolloutPlan {
 }
 
 /**
- * A pod is updated only while all other members can vote and every other updated pod is ready. Its own
- * state does not count, so a step resumes after a GitOps tool has reset the partition. The step also stays
- * open for a stranded pod, which then keeps the new template if its volume is deleted.
+ * A pod is updated only while all other members can vote and every other updated pod is ready. Its
+ * own state does not count, so a step resumes after a GitOps tool has reset the partition. The step
+ * also stays open for a stranded pod, which then keeps the new template if its volume is deleted.
  */
 function nextStep({ pods, userPartition, change, hasNewTemplate }: Rollout): Strategy {
   const next = pods

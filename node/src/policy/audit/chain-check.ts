@@ -10,7 +10,10 @@ import {
 } from './chain.ts';
 
 export interface AuditFinding {
-  /** `unreadable`: records could not be read at all. `unproved`: records are missing, changed, or not covered by a hash. */
+  /**
+   * `unreadable`: records could not be read at all. `unproved`: records are missing, changed, or
+   * not covered by a hash.
+   */
   readonly kind: 'unreadable' | 'unproved' | 'note';
   /** `FILE:LINE`, or `FILE` */
   readonly place: string;
@@ -74,7 +77,9 @@ export class ChainCheck {
     return records;
   }
 
-  /** @param hasCopy the next file starts at the same record, as a file and its compressed copy do */
+  /**
+   * @param hasCopy the next file starts at the same record, as a file and its compressed copy do
+   */
   beginFile(log: string, hasCopy: boolean): void {
     if (!this.hasCopy) this.seals.clear();
     this.log = log;

@@ -1,5 +1,5 @@
-// The audit log's file: appended to, rotated when it is full, locked against other processes, and reopened when another program
-// deletes, moves or truncates it.
+// The audit log's file: appended to, rotated when it is full, locked against other processes, and
+// reopened when another program deletes, moves or truncates it.
 import { statSync, type BigIntStats } from 'node:fs';
 import { dirname } from 'node:path';
 import type { Clock, Disk, DiskFile, Logger, Timer } from '../../base/index.ts';

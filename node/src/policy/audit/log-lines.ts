@@ -8,7 +8,10 @@ const CHUNK_BYTES = 64 * 1024;
 const GZIP_MAGIC = Buffer.of(0x1f, 0x8b);
 
 export interface Line {
-  /** One character per byte: hashes cover the bytes, and decoding would hide a change to invalid UTF-8. */
+  /**
+   * One character per byte: hashes cover the bytes, and decoding would hide a change to invalid
+   * UTF-8.
+   */
   readonly text: string;
   /** Whether the line ends with a newline. */
   readonly isWhole: boolean;

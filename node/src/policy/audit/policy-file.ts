@@ -52,7 +52,10 @@ export class PolicyFile {
     });
   }
 
-  /** Content that cannot be decoded is reported once, at the second attempt: the first may have seen a partial write. */
+  /**
+   * Content that cannot be decoded is reported once, at the second attempt: the first may have seen
+   * a partial write.
+   */
   private async read(): Promise<string | undefined> {
     const { path, logger } = this.options;
     try {

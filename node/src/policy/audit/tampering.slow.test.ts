@@ -1,4 +1,5 @@
-// Property: however a log is damaged, verification fails, or the span that it reports is intact in the files.
+// Property: however a log is damaged, verification fails, or the span that it reports is intact in
+// the files.
 import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

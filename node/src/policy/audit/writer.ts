@@ -71,7 +71,10 @@ export class AuditWriter {
     this.lastSeq = deps.place.seq;
   }
 
-  /** Why the log cannot be written now. Failed writes are retried, so this clears without further requests. */
+  /**
+   * Why the log cannot be written now. Failed writes are retried, so this clears without further
+   * requests.
+   */
   get failure(): WriteFailure | undefined {
     const nowMs = this.deps.clock.monotonicMs();
     const waitedMs = nowMs - (this.writingSinceMs ?? nowMs);

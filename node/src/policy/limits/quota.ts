@@ -49,7 +49,8 @@ export class PrefixQuota {
   }
 
   /**
-   * Reserves space for the puts of a request, whichever branch it takes, until the returned function is called.
+   * Reserves space for the puts of a request, whichever branch it takes, until the returned
+   * function is called.
    * @throws EtcdError NoSpace; StatusError ResourceExhausted for too many keys
    */
   reserve(operations: readonly KeyOperation[]): (() => void) | undefined {
@@ -72,7 +73,8 @@ export class PrefixQuota {
       const range = rangeOf(operation);
       if (!overlaps(range, this.prefix)) continue;
       const key = range.end === '' ? range.key : UNNAMED;
-      // A lease ID follows the name of a lock, so its key cannot fall into every prefix under that name.
+      // A lease ID follows the name of a lock, so its key cannot fall into every prefix under that
+      // name.
       if (key === UNNAMED && !HEXADECIMAL.test(this.prefix.first.slice(range.key.length))) continue;
       writes.push({ operation, key, bytes: this.bytesOf(operation, key) });
     }

@@ -35,7 +35,10 @@ export class ClientRequest {
     return (this.reduced ??= this.method.operationsOf?.(this.message) ?? NO_OPERATIONS);
   }
 
-  /** The lease whose keys the request deletes. There can be millions of them, so they are not in `operations`. */
+  /**
+   * The lease whose keys the request deletes. There can be millions of them, so they are not in
+   * `operations`.
+   */
   get revokedLease(): LeaseId | undefined {
     if (this.method.verb !== 'lease-revoke') return undefined;
     return (this.message as LeaseRevokeRequest).id;

@@ -60,8 +60,8 @@ export const problemText = ({ client, message }: Problem): string =>
   `clients${client === undefined ? '' : `.${client}`}: ${message}`;
 
 /**
- * Gives a client a new user when its generation rises, or when it is declared again after its removal,
- * and revokes every user that no client has.
+ * Gives a client a new user when its generation rises, or when it is declared again after its
+ * removal, and revokes every user that no client has.
  */
 export function assignUsers(ledger: Ledger, { clients, issuedUsers }: Declaration): Assignment {
   const after = new Map([...ledger.keys()].map((user) => [user, REVOKED]));
@@ -87,7 +87,8 @@ export function assignUsers(ledger: Ledger, { clients, issuedUsers }: Declaratio
       });
       continue;
     }
-    // A generation that was used before may be a retried upgrade, which must not lock the client out.
+    // A generation that was used before may be a retried upgrade, which must not lock the client
+    // out.
     const isRepeated = lowest !== REVOKED && lowest < generation && generation <= newest;
     if (isRepeated && issuedUsers?.includes(user) === false) {
       problems.push({

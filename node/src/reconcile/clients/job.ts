@@ -1,5 +1,5 @@
-// One pass over the declared clients on Kubernetes: first the store, then the Secrets. A certificate
-// that was handed out before authentication is enabled would have access to everything.
+// One pass over the declared clients on Kubernetes: first the store, then the Secrets. A
+// certificate that was handed out before authentication is enabled would have access to everything.
 import { isDeepStrictEqual } from 'node:util';
 import { isEtcdError, messageOf } from '../../base/index.ts';
 import type { ClientOptions } from '../../client/index.ts';
@@ -47,7 +47,9 @@ export class NotYet extends Error {
 }
 
 interface Stored {
-  /** The policy's ConfigMaps, which the reconciler can still write after the last client is removed. */
+  /**
+   * The policy's ConfigMaps, which the reconciler can still write after the last client is removed.
+   */
   readonly maps: readonly ConfigMap[];
   readonly state: ClientState;
 }

@@ -121,7 +121,10 @@ async function syncStore(
   };
 }
 
-/** Changes whenever the store's users, roles or limits do, or the wanted ones. A restore changes the cluster ID. */
+/**
+ * Changes whenever the store's users, roles or limits do, or the wanted ones. A restore changes the
+ * cluster ID.
+ */
 async function versionOf(client: Client, pass: KeeperPass): Promise<string> {
   const { enabled, authRevision } = await client.auth.status();
   const { header, kvs } = await client.range(LIMITS_PREFIX, { prefix: true, keysOnly: true });

@@ -1,4 +1,5 @@
-// Reads and updates the store's record of the users, roles and limits that the configuration manages.
+// Reads and updates the store's record of the users, roles and limits that the configuration
+// manages.
 import {
   MANAGED_ROLE,
   managedKey,

@@ -1,6 +1,6 @@
-// What a client's Secret must contain. It follows the root client's Secret: the same CAs are trusted,
-// and its certificate is reissued when that one is, by the same CA. A rotation therefore needs no
-// steps of its own for clients.
+// What a client's Secret must contain. It follows the root client's Secret: the same CAs are
+// trusted, and its certificate is reissued when that one is, by the same CA. A rotation therefore
+// needs no steps of its own for clients.
 import { posix } from 'node:path';
 import {
   CLIENT_PORT,
@@ -85,7 +85,8 @@ export async function contentsOf(input: ContentsInput): Promise<Contents> {
     else if (policy.accept === 'both' || loaded.some(({ accept }) => accept === 'mutual'))
       own = { pair: heldPair(input), follows: input.follows };
   }
-  // An existing Secret still gets the CAs. A new one is not created, so that the client's pods wait.
+  // An existing Secret still gets the CAs. A new one is not created, so that the client's pods
+  // wait.
   if (own?.problem !== undefined && Object.keys(input.held).length === 0) throw own.problem;
   const connection = {
     endpoints: endpointOf(kit, policy),
@@ -104,7 +105,9 @@ export interface SecretConnection extends Partial<Pair> {
   readonly logsIn: boolean;
 }
 
-/** The endpoints are last, because readers of a directory take them as the sign that it is complete. */
+/**
+ * The endpoints are last, because readers of a directory take them as the sign that it is complete.
+ */
 export function secretEntries(
   { keys, mountPath }: KitClient['secret'],
   { user, password }: Account,

@@ -45,7 +45,8 @@ export class ClientTask implements Task {
       }
       const text = problems.map(problemText).join('; ');
       if (timer.elapsedMs('clients') <= PROBLEM_WAIT_MS) return progressing(text);
-      // One client's problem must not block the deployment for all, unless it locks that client out.
+      // One client's problem must not block the deployment for all, unless it locks that client
+      // out.
       return problems.some(({ isLockedOut }) => isLockedOut) ? failed(text) : degraded(text);
     } catch (error) {
       if (error instanceof NotYet && error.isOpenEnded) return deferred(error.message);

@@ -1,4 +1,5 @@
-// The reconciler: one loop for each task, so that none holds up another, and one that publishes their status.
+// The reconciler: one loop for each task, so that none holds up another, and one that publishes
+// their status.
 import { messageOf } from '../../base/index.ts';
 import {
   CONDITION_TYPES,

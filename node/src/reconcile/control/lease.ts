@@ -1,5 +1,5 @@
-// The Lease that selects one process to reconcile. Safety does not depend on it, because every write is
-// conditional.
+// The Lease that selects one process to reconcile. Safety does not depend on it, because every
+// write is conditional.
 import {
   LEASES,
   isKubernetesError,

@@ -42,7 +42,8 @@ export async function runForever(deps: ControlLoopDeps, options: RunOptions): Pr
 }
 
 /**
- * Requests a new check and waits for its result. Whenever no reconciler holds the Lease, it does the work.
+ * Requests a new check and waits for its result. Whenever no reconciler holds the Lease, it does
+ * the work.
  * @throws ReconcileError if a condition has failed; KubernetesError
  */
 export async function runOnce(deps: ControlLoopDeps, options: RunOptions): Promise<void> {

@@ -1,4 +1,5 @@
-// Combines the tasks' latest outcomes into one status. An outcome counts only for what its step has seen.
+// Combines the tasks' latest outcomes into one status. An outcome counts only for what its step has
+// seen.
 import {
   CONDITION_TYPES,
   RECONCILER_STOPPED,

@@ -1,5 +1,5 @@
-// The ConfigMap <name>-status. The reconciler writes its status there, and `binnacle reconcile` its request
-// for a new check.
+// The ConfigMap <name>-status. The reconciler writes its status there, and `binnacle reconcile` its
+// request for a new check.
 import { z } from 'zod';
 import {
   CONFIG_MAPS,

@@ -1,4 +1,5 @@
-// Takes the steps of one task. It turns errors into outcomes, reports them, and decides when the next step is due.
+// Takes the steps of one task. It turns errors into outcomes, reports them, and decides when the
+// next step is due.
 import { messageOf, printable } from '../../base/index.ts';
 import { isKubernetesError, needsAttention, type ConditionType } from '../../kubernetes/index.ts';
 import {

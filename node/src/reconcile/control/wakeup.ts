@@ -1,11 +1,13 @@
-// Wakes a loop when an object that it has read changes. Objects are never served from a cache, because
-// the planners depend on the order of their reads.
+// Wakes a loop when an object that it has read changes. Objects are never served from a cache,
+// because the planners depend on the order of their reads.
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { KubernetesApi, ObjectName, Resource } from '../../kubernetes/index.ts';
 import { realClock } from '../../platform/index.ts';
 import type { TaskDeps } from '../task.ts';
 
-/** A change of a pod or claim shows in the StatefulSet's status, or happens while a task is polling. */
+/**
+ * A change of a pod or claim shows in the StatefulSet's status, or happens while a task is polling.
+ */
 const WATCHED_KINDS = ['ConfigMap', 'Secret', 'StatefulSet'];
 /** While watches are rejected, the readers poll at this interval. */
 const MIN_WATCH_MS = 10_000;

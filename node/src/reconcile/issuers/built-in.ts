@@ -1,5 +1,5 @@
-// The built-in CA. A CA in the last third of its lifetime is replaced, because renewing it would keep
-// the same key forever.
+// The built-in CA. A CA in the last third of its lifetime is replaced, because renewing it would
+// keep the same key forever.
 import { isDue, reasonToIssue, type Pair } from '../../pki/index.ts';
 import type { AuthorityState } from '../authority-state.ts';
 import { readableCertificates } from '../certificates.ts';
@@ -50,7 +50,10 @@ function replaceLost(input: PlanInput): Action {
   return createNext(input, current, 'the key of the trusted CA is not available');
 }
 
-/** Whether the operator wants a trusted CA replaced, by this configuration or in a rotation under way. */
+/**
+ * Whether the operator wants a trusted CA replaced, by this configuration or in a rotation under
+ * way.
+ */
 function isRequested({ kit: { tls }, observed }: PlanInput): boolean {
   const signers = observed.trust.signers.filter(({ stage }) => stage !== 'removed');
   const oldest = Math.min(...signers.map(({ generation }) => generation));

@@ -1,6 +1,6 @@
-// cert-manager issues into Secrets that nothing mounts. It does not reissue a certificate when its CA
-// changes, so the reconciler requests that by deleting the Secret. No manifest depends on a generation, and
-// a rollback therefore changes nothing.
+// cert-manager issues into Secrets that nothing mounts. It does not reissue a certificate when its
+// CA changes, so the reconciler requests that by deleting the Secret. No manifest depends on a
+// generation, and a rollback therefore changes nothing.
 import type { X509Certificate } from 'node:crypto';
 import type { KitFile } from '../../kubernetes/index.ts';
 import { endMs } from '../../platform/x509/path.ts';
@@ -91,7 +91,9 @@ export function newestIssued(kit: KitFile, { probe, sources }: Observed): Stored
     .toSorted((a, b) => issuedAtMs(b) - issuedAtMs(a))[0];
 }
 
-/** cert-manager's certificates outlive their CA, and keep the copy of it that they were issued with. */
+/**
+ * cert-manager's certificates outlive their CA, and keep the copy of it that they were issued with.
+ */
 function planRenewedCa(input: PlanInput): Action | undefined {
   const { kit, observed, now } = input;
   const chainEndMs = (leaf: StoredLeaf | undefined): number => {

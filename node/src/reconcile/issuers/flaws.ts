@@ -1,4 +1,5 @@
-// What a certificate from an issuer lacks, judged by the code that members and clients verify it with.
+// What a certificate from an issuer lacks, judged by the code that members and clients verify it
+// with.
 import { peerCommonName } from '../../base/index.ts';
 import {
   neededPeerNames,

@@ -99,7 +99,10 @@ export function suppliedOffer(input: PlanInput): Offer {
   });
 }
 
-/** Keeps the certificate and the CAs of each role whose source was rejected. Other roles are renewed. */
+/**
+ * Keeps the certificate and the CAs of each role whose source was rejected. Other roles are
+ * renewed.
+ */
 export function withoutRejected(input: PlanInput, offer: Offer): Offer | Action {
   const { kit, observed, rejections = [] } = input;
   if (rejections.some(({ isFirst }) => isFirst)) {

@@ -17,7 +17,9 @@ import { obstaclesAmong, surplusMembers, viewsOf, type Obstacle } from '../volum
 import { observeCluster, type ClusterState } from '../volumes/observe.ts';
 import { admitPinnedMembers } from './pinned-members.ts';
 
-/** A deployment writes the configuration and the StatefulSet one at a time, within about this long. */
+/**
+ * A deployment writes the configuration and the StatefulSet one at a time, within about this long.
+ */
 const DEPLOYMENT_MS = 120_000;
 
 export function membersTask(deps: TaskDeps, { gateTimeoutMs }: TaskOptions): Task {

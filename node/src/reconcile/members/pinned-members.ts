@@ -1,6 +1,6 @@
-// A DoNotSchedule constraint can be newer than a member's volume, which may tie the member to a node or
-// zone that the constraint rules out. Such a member was running before, so it is let through: the
-// running pods get a label that the constraint ignores, until it is scheduled.
+// A DoNotSchedule constraint can be newer than a member's volume, which may tie the member to a
+// node or zone that the constraint rules out. Such a member was running before, so it is let
+// through: the running pods get a label that the constraint ignores, until it is scheduled.
 import {
   PERSISTENT_VOLUME_CLAIMS,
   PODS,

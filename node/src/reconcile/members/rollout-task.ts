@@ -1,5 +1,5 @@
-// The task for rolling updates. The leader performs them. This task starts one when no member can, and
-// keeps the rollout gate true.
+// The task for rolling updates. The leader performs them. This task starts one when no member can,
+// and keeps the rollout gate true.
 import {
   STATEFUL_SETS,
   gateOf,
@@ -89,8 +89,9 @@ export class RolloutTask implements Task {
   }
 
   /**
-   * A post-renderer or kubectl can change the template without a new gate, so the old one is closed.
-   * While a member has no pod, tools wait anyway, and the gate gives up its share of a ResourceQuota.
+   * A post-renderer or kubectl can change the template without a new gate, so the old one is
+   * closed. While a member has no pod, tools wait anyway, and the gate gives up its share of a
+   * ResourceQuota.
    */
   private async updateGate(kit: KitFile, set: StatefulSet, pods: Pods, isRolling: boolean) {
     const { api, now } = this.deps;

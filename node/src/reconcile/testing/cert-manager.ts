@@ -1,5 +1,5 @@
-// A stand-in for cert-manager with CA and SelfSigned issuers. test/kubernetes/cert-manager checks that it
-// behaves as the real controllers do.
+// A stand-in for cert-manager with CA and SelfSigned issuers. test/kubernetes/cert-manager checks
+// that it behaves as the real controllers do.
 import {
   CERTIFICATES,
   SECRETS,

@@ -24,7 +24,10 @@ export async function createIntermediate(root: Pair, terms: AuthorityTerms): Pro
   return { ...pair, certificate: await sign(x509, fields, publicKey, signer.keys.privateKey) };
 }
 
-/** The leaf gets its whole lifetime, even if the CA expires earlier. tls.crt has every CA but the root. */
+/**
+ * The leaf gets its whole lifetime, even if the CA expires earlier. tls.crt has every CA but the
+ * root.
+ */
 export async function signWithChain(ca: Pair, wanted: WantedLeaf, now: Date): Promise<Pair> {
   const unlimited = { validToDate: new Date(8e15) } as X509Certificate; // only this field is read
   const authority = { ...(await readAuthority(ca)), certificate: unlimited };

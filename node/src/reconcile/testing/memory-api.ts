@@ -127,7 +127,8 @@ export class MemoryApi implements Api {
   }
 
   peek<T extends KubernetesObject>(of: Resource<T>, name: string): T | undefined {
-    return this.objects.get(keyOf(of, name)) as T | undefined; // stored under this resource by `put`
+    // Stored under this resource by `put`.
+    return this.objects.get(keyOf(of, name)) as T | undefined;
   }
 
   put<T extends KubernetesObject>(of: Resource<T>, object: T | (T & Record<string, unknown>)): T {

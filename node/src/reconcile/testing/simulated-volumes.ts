@@ -1,5 +1,5 @@
-// The members of a simulated StatefulSet. They and the controllers act late and in any order, and their
-// nodes fail. The promises of a volume replacement are checked after every change.
+// The members of a simulated StatefulSet. They and the controllers act late and in any order, and
+// their nodes fail. The promises of a volume replacement are checked after every change.
 import {
   CONFIG_MAPS,
   PERSISTENT_VOLUME_CLAIMS as CLAIMS,
@@ -33,7 +33,10 @@ export class SimulatedVolumes extends SimulatedStatefulSet {
   readonly deleted: string[] = [];
   fewestVotes = Infinity;
   hasFaults = false;
-  /** The UIDs of the claims that have the last acknowledged write, and of those with data that was set aside. */
+  /**
+   * The UIDs of the claims that have the last acknowledged write, and of those with data that was
+   * set aside.
+   */
   private newest: string[] = [];
   private setAside: string[] = [];
   private generation = 0;

@@ -1,4 +1,5 @@
-// The claims that the reconciler creates for members, and how an existing one compares with the configuration.
+// The claims that the reconciler creates for members, and how an existing one compares with the
+// configuration.
 import {
   LAST_POD,
   MOVING,
@@ -22,8 +23,8 @@ const REQUESTED_CLASS = 'binnacle.dev/storage-class';
 export const STANDS_IN_FOR = 'binnacle.dev/stands-in-for';
 
 /**
- * Keeps a deleted claim until the reconciler is ready to create its successor. Otherwise the StatefulSet
- * controller would create one first, from its immutable template.
+ * Keeps a deleted claim until the reconciler is ready to create its successor. Otherwise the
+ * StatefulSet controller would create one first, from its immutable template.
  */
 export const HANDOVER = 'binnacle.dev/handover';
 /** On a claim: the epoch up to which it is known to hold nothing but the cluster's own history. */

@@ -45,7 +45,9 @@ export interface ClusterState {
   /** Pod 0, even if the cluster is stopped. */
   readonly first: Slot;
   readonly change: Change;
-  /** Undefined if the cluster state ConfigMap is unusable, or changed while the pods were queried. */
+  /**
+   * Undefined if the cluster state ConfigMap is unusable, or changed while the pods were queried.
+   */
   readonly epoch: string | undefined;
   readonly awaitsRestore: boolean;
 }

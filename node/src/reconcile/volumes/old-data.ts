@@ -1,5 +1,6 @@
-// A restore or recovery sets data aside that may hold the only copy of some writes. A claim that has
-// lived through one is therefore deleted only if its member reports no such data, or a person agrees.
+// A restore or recovery sets data aside that may hold the only copy of some writes. A claim that
+// has lived through one is therefore deleted only if its member reports no such data, or a person
+// agrees.
 import { DATA_EPOCH } from './claims.ts';
 import type { ClusterState, Slot } from './observe.ts';
 import type { Marks, VolumeStep } from './steps.ts';

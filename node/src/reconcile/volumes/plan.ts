@@ -1,7 +1,8 @@
 // The next step in the replacement of volumes, as a pure function of the observed state.
 //
-// A temporary member on a new volume joins first. The member that it stands in for then leaves, gets a
-// new volume and rejoins, and the temporary member is removed. See docs/design/volume-replacement.md.
+// A temporary member on a new volume joins first. The member that it stands in for then leaves,
+// gets a new volume and rejoins, and the temporary member is removed. See
+// docs/design/volume-replacement.md.
 import { sizeText } from '../../base/index.ts';
 import {
   SPREAD_EXEMPT_LABEL,
@@ -26,7 +27,9 @@ import { isEmpty, planStopped, planUpkeep, standsInFor } from './upkeep.ts';
 /** The write-ahead log needs this much besides the database. */
 const LOG_BYTES = 256 * 2 ** 20;
 
-/** With `undo`, no move begins, and the member in progress keeps its old volume if it still has it. */
+/**
+ * With `undo`, no move begins, and the member in progress keeps its old volume if it still has it.
+ */
 export type Goal = 'replace' | 'undo';
 
 export function planVolumes(state: ClusterState, goal: Goal): VolumeStep {
@@ -146,8 +149,8 @@ function removeSpare(state: ClusterState): VolumeStep {
 }
 
 /**
- * Members before 0.5 cannot report, and are not updated until the temporary member has left. Its own
- * view is enough to stop it, but not to delete its volume.
+ * Members before 0.5 cannot report, and are not updated until the temporary member has left. Its
+ * own view is enough to stop it, but not to delete its volume.
  */
 function isRedundant({ change, members, spare }: ClusterState): boolean {
   const [view] = viewsOf([spare]);

@@ -41,7 +41,10 @@ export class VolumeTask implements Task {
   private readonly timer: WaitTimer;
   private revision: string | undefined;
   private warned = '';
-  /** A temporary member blocks node drains, so a move that is stuck is undone, and tried again later. */
+  /**
+   * A temporary member blocks node drains, so a move that is stuck is undone, and tried again
+   * later.
+   */
   private setback: { readonly message: string; readonly retryMs: number } | undefined;
 
   constructor(deps: Deps, { gateTimeoutMs }: Pick<TaskOptions, 'gateTimeoutMs'>) {

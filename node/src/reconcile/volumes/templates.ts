@@ -1,6 +1,8 @@
-// Keeps each member on a pod template that can run where its volume is, while members move to other nodes.
+// Keeps each member on a pod template that can run where its volume is, while members move to other
+// nodes.
 //
-// The controller creates every pod from one revision, so the reconciler creates those that need another.
+// The controller creates every pod from one revision, so the reconciler creates those that need
+// another.
 import {
   LAST_POD,
   MOVING,
@@ -25,7 +27,10 @@ import { isTerminating, type Marks, type Write } from './steps.ts';
 /** Ends the revision of a pod that has the newest template with an earlier placement. */
 const PINNED = '-pin';
 
-/** What a member's claim must record. A template that fails to start does not replace one that worked. */
+/**
+ * What a member's claim must record. A template that fails to start does not replace one that
+ * worked.
+ */
 export function placementMarks({ pod, claim }: Slot, state: ClusterState): Marks {
   const { set, change, spare, members } = state;
   const isOver =

@@ -104,8 +104,8 @@ function handOver(slot: Slot, { kit, set, spare }: ClusterState): VolumeStep | u
 }
 
 /**
- * Claims that the StatefulSet creates have its original class and size, and one of the reconciler's may
- * name a class that cannot provision. Without data, they need no temporary member.
+ * Claims that the StatefulSet creates have its original class and size, and one of the reconciler's
+ * may name a class that cannot provision. Without data, they need no temporary member.
  */
 function replaceEmpty(slot: Slot, state: ClusterState): VolumeStep | undefined {
   const { kit, set } = state;
@@ -126,8 +126,8 @@ function replaceEmpty(slot: Slot, state: ClusterState): VolumeStep | undefined {
 }
 
 /**
- * A pod that was added with a broken template cannot report that its volume is empty, and the corrected
- * template cannot run there. The voters prove that they do not need it.
+ * A pod that was added with a broken template cannot report that its volume is empty, and the
+ * corrected template cannot run there. The voters prove that they do not need it.
  */
 function replaceOutsider(slot: Slot, state: ClusterState): VolumeStep | undefined {
   const { claim, pod, ordinal } = slot;

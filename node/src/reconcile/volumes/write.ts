@@ -1,5 +1,5 @@
-// Performs one write of a volume replacement. Each is conditional on the object that the plan saw, so
-// a reconciler that acts on an outdated view gets a conflict.
+// Performs one write of a volume replacement. Each is conditional on the object that the plan saw,
+// so a reconciler that acts on an outdated view gets a conflict.
 import {
   PERSISTENT_VOLUME_CLAIMS as CLAIMS,
   PODS,

@@ -1,6 +1,6 @@
 // The configuration decides what declared clients may do, so a restore does not roll that back. The
-// restored database is changed before any member serves it: authentication is enabled, declared clients
-// have their current access or none, and the cluster's own tools can log in.
+// restored database is changed before any member serves it: authentication is enabled, declared
+// clients have their current access or none, and the cluster's own tools can log in.
 import { genSaltSync, hashSync } from 'bcryptjs';
 import { AuthRecords, ROOT } from '../../auth/index.ts';
 import {
@@ -33,7 +33,10 @@ export interface TargetAccess {
   readonly certificateUser: string | undefined;
 }
 
-/** Returns a function that makes the same changes to each database. It throws if nobody could log in. */
+/**
+ * Returns a function that makes the same changes to each database. It throws if nobody could log
+ * in.
+ */
 export function accessEditor(target: TargetAccess): (database: string) => Promise<AuthSummary> {
   const salt = genSaltSync();
   return async (database) => {

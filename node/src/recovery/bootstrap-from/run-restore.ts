@@ -1,4 +1,5 @@
-// Runs `binnacle restore` as a child process, which can have other cloud credentials than its parent.
+// Runs `binnacle restore` as a child process, which can have other cloud credentials than its
+// parent.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';

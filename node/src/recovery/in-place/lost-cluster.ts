@@ -1,5 +1,6 @@
-// A restore on Kubernetes when all volumes are empty. One pod bootstraps an empty placeholder that never opens its client port, the
-// backup is restored over it through the peer port, and the other pods join afterwards. No client ever sees an empty cluster.
+// A restore on Kubernetes when all volumes are empty. One pod bootstraps an empty placeholder that
+// never opens its client port, the backup is restored over it through the peer port, and the other
+// pods join afterwards. No client ever sees an empty cluster.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { PeerPort } from '../peer-port.ts';
 import { isOwnedBy, type Manifest } from '../../backup/index.ts';

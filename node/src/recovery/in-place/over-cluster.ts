@@ -1,4 +1,5 @@
-// A restore over the running cluster: builds the data, plans, asks for confirmation, then stages and commits.
+// A restore over the running cluster: builds the data, plans, asks for confirmation, then stages
+// and commits.
 import { X509Certificate } from 'node:crypto';
 import { highestRevision, isOwnedBy, surveyMembers } from '../../backup/index.ts';
 import { openClient, type ClusterAccess } from '../../cluster-access/access.ts';

@@ -24,7 +24,10 @@ export interface RestorePlan {
   readonly participants: readonly Participant[];
   /** Unreachable members, with the reason. */
   readonly absent: readonly { readonly name: string; readonly reason: string }[];
-  /** The current state. The key count comes from one member's index, and is unknown during a CORRUPT alarm. */
+  /**
+   * The current state. The key count comes from one member's index, and is unknown during a CORRUPT
+   * alarm.
+   */
   readonly now: { readonly revision: number; readonly keys: number | undefined };
   /** Lower bound of the revision after the restore. */
   readonly revisionAfter: number;

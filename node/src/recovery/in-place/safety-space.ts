@@ -4,7 +4,10 @@ import { previewSpace, reserveSpace, type SpaceRequest } from '../../backup/volu
 import type { InPlaceTarget, Restore } from '../request.ts';
 import type { SafetySpace } from './safety-backup.ts';
 
-/** Call it before the restored data is built: it may verify a backup, and TMPDIR has space for only one copy. */
+/**
+ * Call it before the restored data is built: it may verify a backup, and TMPDIR has space for only
+ * one copy.
+ */
 export async function planSafetySpace(
   { source, catalog, point, operator, isPlanOnly }: Restore,
   { access, kit }: InPlaceTarget,

@@ -1,4 +1,5 @@
-// A restore into the data directories of a new cluster. It overwrites nothing, so it needs no confirmation.
+// A restore into the data directories of a new cluster. It overwrites nothing, so it needs no
+// confirmation.
 import { highestRevision } from '../../backup/index.ts';
 import { rehearse } from '../point-in-time/restored-state.ts';
 import type { NewClusterTarget, Outcome, Restore } from '../request.ts';
@@ -24,8 +25,9 @@ export async function restoreNewCluster(
 }
 
 /**
- * By default, the jump passes every archived revision, including those of earlier restores. It is a multiple of the default, so
- * that members which are restored separately get the same one while the source keeps writing.
+ * By default, the jump passes every archived revision, including those of earlier restores. It is a
+ * multiple of the default, so that members which are restored separately get the same one while the
+ * source keeps writing.
  */
 function bumpOf({ catalog, point }: Restore, target: NewClusterTarget): number {
   const bump = target.revisionBump;

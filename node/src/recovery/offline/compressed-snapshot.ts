@@ -1,4 +1,5 @@
-// Reads compressed snapshots: zip as k3s, RKE2 and RKE write it, gzip and zstd. The content decides, not the file name.
+// Reads compressed snapshots: zip as k3s, RKE2 and RKE write it, gzip and zstd. The content
+// decides, not the file name.
 import { createReadStream, createWriteStream } from 'node:fs';
 import { open, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';

@@ -7,7 +7,9 @@ import { messageOf } from '../../base/index.ts';
 
 const MAX_ENTRIES = 100_000;
 const CHUNK_BYTES = 1 << 20;
-/** With decodeStrings, yauzl rejects absolute names. Names are only shown here, never used as paths. */
+/**
+ * With decodeStrings, yauzl rejects absolute names. Names are only shown here, never used as paths.
+ */
 const OPTIONS = { autoClose: false, decodeStrings: false };
 
 export interface ZipEntry {

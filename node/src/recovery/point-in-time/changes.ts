@@ -1,5 +1,6 @@
-// Lists what the archived log did to selected keys. Only a replay shows that: the log also holds rejected writes, branches of
-// transactions that were not taken, and range deletes and lease revocations that do not name their keys.
+// Lists what the archived log did to selected keys. Only a replay shows that: the log also holds
+// rejected writes, branches of transactions that were not taken, and range deletes and lease
+// revocations that do not name their keys.
 import { latin1FromBytes } from '../../base/index.ts';
 import { EventType } from '../../wire/gen/kv.ts';
 import { matcherOf, type KeySelection } from '../prefix/selection.ts';
@@ -7,7 +8,10 @@ import type { ArchiveSource, RecoverableRange } from '../../backup/archive/range
 import { replayLog, withBackupOpen } from './replay-log.ts';
 
 export interface Change {
-  /** The first timestamp after the change. A restore to any earlier time does not contain the change. */
+  /**
+   * The first timestamp after the change. A restore to any earlier time does not contain the
+   * change.
+   */
   readonly timeMs: number;
   readonly timeline: string;
   readonly revision: number;

@@ -1,5 +1,5 @@
-// Finds where the log has the last state with a revision. Users, roles and leases change without one, so a revision lasts from
-// its own write until the next.
+// Finds where the log has the last state with a revision. Users, roles and leases change without
+// one, so a revision lasts from its own write until the next.
 import { timestampOf } from '../../apply/index.ts';
 import { historyOf } from '../../backup/archive/history.ts';
 import type { Point } from '../../backup/archive/names.ts';
@@ -65,7 +65,10 @@ function othersWith(timelines: readonly Timeline[], timeline: Timeline, revision
   );
 }
 
-/** Whether no write was in flight at the end of a range, so that the store has exactly its revision there. */
+/**
+ * Whether no write was in flight at the end of a range, so that the store has exactly its revision
+ * there.
+ */
 async function isSettled(
   { destination, key }: ArchiveSource,
   { timeline, from, to, segments }: RecoverableRange,

@@ -1,4 +1,5 @@
-// Finds the timestamp entry for a wall-clock time. The times are those of successive leaders, so they can jump both ways.
+// Finds the timestamp entry for a wall-clock time. The times are those of successive leaders, so
+// they can jump both ways.
 import { historyOf } from '../../backup/archive/history.ts';
 import type { Point } from '../../backup/archive/names.ts';
 import { Intervals, LONGEST_IDLE_MS } from '../../backup/archive/pauses.ts';

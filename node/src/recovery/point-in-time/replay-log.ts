@@ -50,7 +50,10 @@ function explained(error: unknown, path: string): unknown {
   );
 }
 
-/** An interrupted replay starts over, so its commits need not be durable. A restored member syncs the finished file. */
+/**
+ * An interrupted replay starts over, so its commits need not be durable. A restored member syncs
+ * the finished file.
+ */
 class UnsyncedDisk extends RealDisk {
   override async open(path: string, mode: OpenMode): Promise<DiskFile> {
     const file = await super.open(path, mode);
@@ -95,8 +98,9 @@ export interface LogSpan extends ReplayLimit {
 }
 
 /**
- * Continues after the index that is stored in the database, which may be past the revision in the backup's manifest.
- * Returns the time of the first timestamp at or after the place where it stopped, if it has read one.
+ * Continues after the index that is stored in the database, which may be past the revision in the
+ * backup's manifest. Returns the time of the first timestamp at or after the place where it
+ * stopped, if it has read one.
  * @throws BackupError Damaged, NotFound, Key, Destination
  */
 export async function replayLog(
@@ -128,7 +132,10 @@ export async function replayLog(
   return lastMs;
 }
 
-/** A version that applies an entry differently from the one that wrote the archive arrives at other revisions. */
+/**
+ * A version that applies an entry differently from the one that wrote the archive arrives at other
+ * revisions.
+ */
 function revisionCheck({ allowUnverified, note }: ArchiveSource, timeline: Timeline) {
   let hasWarned = false;
   return (

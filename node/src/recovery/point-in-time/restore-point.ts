@@ -1,4 +1,5 @@
-// Turns a name, a time, a revision or "the latest" into a backup and the part of the archived log to apply to it.
+// Turns a name, a time, a revision or "the latest" into a backup and the part of the archived log
+// to apply to it.
 import { durationText } from '../../base/index.ts';
 import type { ArchiveCatalog, Scope } from '../../backup/archive/catalog.ts';
 import {
@@ -68,7 +69,8 @@ export async function findRestorePoint(
   if (choice.name !== undefined) return plainPoint(choose(catalog, choice, label));
   const timelines = selectTimelines(catalog, choice, label);
   const search = (within: readonly Timeline[]) => new Search(source, catalog, choice, within).run();
-  // Missing keys are ignored at first, because they must fail the restore and not change its timeline.
+  // Missing keys are ignored at first, because they must fail the restore and not change its
+  // timeline.
   const first = search(timelines);
   if (choice.time === undefined && choice.revision === undefined) return first;
   const point = await first.catch((error: unknown) => {
@@ -228,7 +230,9 @@ class Search {
     };
   }
 
-  /** Also if the other cluster's archive has a gap at that time: the operator may mean that cluster. */
+  /**
+   * Also if the other cluster's archive has a gap at that time: the operator may mean that cluster.
+   */
   private rejectConcurrentAt(timeMs: number, timeline: Timeline): void {
     const live = concurrentHistories(this.timelines, timeline).filter((one) =>
       wasLiveAt(one, timeMs),
@@ -283,7 +287,10 @@ class Search {
       );
   }
 
-  /** An unreadable timeline may hold the requested point, unless that is the latest and `found` is newer. */
+  /**
+   * An unreadable timeline may hold the requested point, unless that is the latest and `found` is
+   * newer.
+   */
   private rejectBroken(found?: Timeline): void {
     if (this.choice.timeline !== undefined) return;
     const broken = this.catalog.brokenTimelines.findLast(

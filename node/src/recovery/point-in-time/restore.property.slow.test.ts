@@ -34,7 +34,9 @@ const put = fc
   .map((fields) => PutRequest.create(fields));
 const remove = fc.record({ key, rangeEnd: key }).map((fields) => DeleteRangeRequest.create(fields));
 
-/** Its read fails the transaction if the revision is compacted, so compactions affect later writes. */
+/**
+ * Its read fails the transaction if the revision is compacted, so compactions affect later writes.
+ */
 const txn = fc
   .tuple(key, revision, put, remove)
   .map(([key, revision, requestPut, requestDeleteRange]) =>

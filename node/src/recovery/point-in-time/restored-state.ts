@@ -40,7 +40,8 @@ export interface BuiltSnapshot {
 const ALL_KEYS = Uint8Array.of(0);
 
 /**
- * Writes the database of a point to `path`. Returns undefined for a plain backup, which is not opened.
+ * Writes the database of a point to `path`. Returns undefined for a plain backup, which is not
+ * opened.
  * @throws BackupError
  */
 export async function buildDatabase(
@@ -124,7 +125,10 @@ async function advance(
   return timeMs ?? end.timeMs;
 }
 
-/** Alarms name members that the restored cluster does not have. A database that is still too large raises NOSPACE again. */
+/**
+ * Alarms name members that the restored cluster does not have. A database that is still too large
+ * raises NOSPACE again.
+ */
 function finish(replay: Replay, timeMs: number | undefined): RestoredState {
   const { store, leaseTable, auth, alarms } = replay;
   const active = alarms.list();

@@ -1,7 +1,9 @@
-// Every later version must restore archives that earlier ones wrote. Add a directory for a new format; never regenerate one.
+// Every later version must restore archives that earlier ones wrote. Add a directory for a new
+// format; never regenerate one.
 //
-// testdata/format-1 was written by `binnacle archive` for a member that etcdctl wrote to. It has authentication, a transaction, a
-// compaction, an expired lease, a range delete, and encrypted segments. The expected values are that member's responses.
+// testdata/format-1 was written by `binnacle archive` for a member that etcdctl wrote to. It has
+// authentication, a transaction, a compaction, an expired lease, a range delete, and encrypted
+// segments. The expected values are that member's responses.
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { loadArchive } from '../../backup/archive/catalog.ts';

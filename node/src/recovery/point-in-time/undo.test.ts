@@ -3,7 +3,9 @@ import type { Manifest } from '../../backup/manifest.ts';
 import { manifestAt } from '../../backup/testing/manifests.ts';
 import { chooseSafetyBackup } from './undo.ts';
 
-/** Taken on `day` from the cluster with the ID `from`, before a restore that gives it the ID `to`. */
+/**
+ * Taken on `day` from the cluster with the ID `from`, before a restore that gives it the ID `to`.
+ */
 function safety(day: number, from: string, to?: string, more: Partial<Manifest> = {}): Manifest {
   return manifestAt(`2026-01-0${day}T00:00:00Z`, {
     reason: 'before-restore',

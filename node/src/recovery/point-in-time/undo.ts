@@ -1,5 +1,6 @@
-// Selects the backup that undoes the last in-place restore. Each restore gives the cluster a new ID, which its safety backup
-// records, so neither newer backups, nor restores that failed, nor other clusters of the same name can be mistaken for it.
+// Selects the backup that undoes the last in-place restore. Each restore gives the cluster a new
+// ID, which its safety backup records, so neither newer backups, nor restores that failed, nor
+// other clusters of the same name can be mistaken for it.
 import { formatId } from '../../base/index.ts';
 import { openClient, type ClusterAccess } from '../../cluster-access/access.ts';
 import type { ArchiveCatalog } from '../../backup/archive/catalog.ts';

@@ -1,4 +1,5 @@
-// Verifies an archive by using it: replays the log onto one backup, and compares the result with each later backup.
+// Verifies an archive by using it: replays the log onto one backup, and compares the result with
+// each later backup.
 import { messageOf } from '../../base/index.ts';
 import type { Replay } from '../../server/index.ts';
 import { parseSegmentObject } from '../../backup/archive/names.ts';
@@ -27,10 +28,12 @@ export interface ArchiveVerification {
 }
 
 /**
- * Marks the segments and base backups that it finds damaged, so that they are no longer reported as restorable.
+ * Marks the segments and base backups that it finds damaged, so that they are no longer reported as
+ * restorable.
  * @param backups all at the destination
  * @param scope `recent` starts at the base backup before the newest one
- * @throws BackupError Damaged if the log is incomplete or leads to other data; NotFound, Key, Destination
+ * @throws BackupError Damaged if the log is incomplete or leads to other data; NotFound, Key,
+ * Destination
  */
 export async function verifyTimeline(
   source: ArchiveSource,
@@ -100,7 +103,10 @@ function replayFrom(
   });
 }
 
-/** Base backups, and other backups of the cluster from the time of the range, in the order in which replay reaches them. */
+/**
+ * Base backups, and other backups of the cluster from the time of the range, in the order in which
+ * replay reaches them.
+ */
 function laterBackups(
   { timeline, to }: RecoverableRange,
   base: Manifest,

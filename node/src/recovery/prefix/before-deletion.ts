@@ -1,4 +1,5 @@
-// Finds the last point before the deletion of Kubernetes namespaces began, by going back one backup at a time.
+// Finds the last point before the deletion of Kubernetes namespaces began, by going back one backup
+// at a time.
 import { BackupError, isBackupError } from '../../backup/errors.ts';
 import { choose, loadArchive, type ArchiveSource } from '../../backup/index.ts';
 import { latin1FromBytes } from '../../base/index.ts';
@@ -58,7 +59,10 @@ async function pointAt(
   );
 }
 
-/** The revisions that a point's backup and log cover, and the last of them with all namespaces active. */
+/**
+ * The revisions that a point's backup and log cover, and the last of them with all namespaces
+ * active.
+ */
 function scan(source: ArchiveSource, { backup, log }: RestorePoint, keys: readonly string[]) {
   return withBackupOpen(source, backup, async (replay) => {
     const first = replay.revision;

@@ -1,5 +1,6 @@
-// Where encryption at rest hides owner references, no order of writes is certain to put owners first. So the restore looks for
-// objects that the garbage collector has deleted, and writes them again now that all owners exist.
+// Where encryption at rest hides owner references, no order of writes is certain to put owners
+// first. So the restore looks for objects that the garbage collector has deleted, and writes them
+// again now that all owners exist.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { bytesFromLatin1 } from '../../base/index.ts';
 import type { Client } from '../../client/index.ts';

@@ -146,8 +146,9 @@ class Comparison {
 }
 
 /**
- * Namespaces, then the order of creation, which keeps the queues of locks. Encryption at rest hides owner references. An encrypted
- * Secret or ConfigMap may have been adopted, so it follows everything that existed at its last change. Other kinds may be owners.
+ * Namespaces, then the order of creation, which keeps the queues of locks. Encryption at rest hides
+ * owner references. An encrypted Secret or ConfigMap may have been adopted, so it follows
+ * everything that existed at its last change. Other kinds may be owners.
  */
 function writeOrder(keys: Sortable[], root: string): KeyDifference[] {
   const isIn = ({ key }: Sortable, resource: string): boolean =>

@@ -1,4 +1,5 @@
-// The metadata of objects that kube-apiserver stores, and the order in which its controllers can accept them.
+// The metadata of objects that kube-apiserver stores, and the order in which its controllers can
+// accept them.
 import { latin1FromBytes, latin1FromRange, textFromUtf8 } from '../../base/index.ts';
 import { Reader } from '../../wire/index.ts';
 
@@ -71,8 +72,9 @@ function fields(message: Uint8Array, number: number): (Uint8Array | number)[] {
 }
 
 /**
- * Moves each object to directly after its last owner, and otherwise keeps the order. The garbage collector deletes an object
- * whose owner is missing, and a controller replaces a dependent that stays missing.
+ * Moves each object to directly after its last owner, and otherwise keeps the order. The garbage
+ * collector deletes an object whose owner is missing, and a controller replaces a dependent that
+ * stays missing.
  */
 export function ownersFirst<T extends { readonly metadata: ObjectMetadata | undefined }>(
   objects: readonly T[],

@@ -1,5 +1,5 @@
-// What a restore bypasses by writing behind kube-apiserver: restored objects may depend on objects that are gone, or claim
-// what has been given to others since.
+// What a restore bypasses by writing behind kube-apiserver: restored objects may depend on objects
+// that are gone, or claim what has been given to others since.
 import { bytesFromLatin1, latin1FromBytes, printable } from '../../base/index.ts';
 import type { Client } from '../../client/index.ts';
 import { pastValue, type KeyDifference, type PastState } from './difference.ts';

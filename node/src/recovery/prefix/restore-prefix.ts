@@ -1,4 +1,5 @@
-// A restore of selected keys: compares them with the running cluster, and writes them back as transactions.
+// A restore of selected keys: compares them with the running cluster, and writes them back as
+// transactions.
 import { surveyMembers } from '../../backup/index.ts';
 import { openClient } from '../../cluster-access/access.ts';
 import { bytesFromLatin1, printable } from '../../base/index.ts';

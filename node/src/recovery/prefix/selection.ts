@@ -1,4 +1,5 @@
-// Which keys a partial restore or a change listing covers. Keys are latin1 strings here, one character per byte.
+// Which keys a partial restore or a change listing covers. Keys are latin1 strings here, one
+// character per byte.
 import { latin1FromBytes, prefixEnd, utf8FromText } from '../../base/index.ts';
 
 export interface KeySelection {
@@ -83,8 +84,8 @@ async function resourcePrefixes(root: string, firstKey: FirstKey): Promise<strin
 }
 
 /**
- * The part of an object's key before its namespace: `/registry/pods/`, `/registry/services/specs/`, or
- * `/registry/example.com/widgets/` for a custom resource, whose group always contains a dot.
+ * The part of an object's key before its namespace: `/registry/pods/`, `/registry/services/specs/`,
+ * or `/registry/example.com/widgets/` for a custom resource, whose group always contains a dot.
  */
 function resourcePrefix(key: string, root: string): string | undefined {
   if (!key.startsWith(root)) return undefined;

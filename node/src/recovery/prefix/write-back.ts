@@ -1,5 +1,6 @@
-// Writes keys of a restore point into the running cluster. Every write is conditional on the revision that the plan showed, so
-// a concurrent change is never overwritten and an interrupted run can be repeated.
+// Writes keys of a restore point into the running cluster. Every write is conditional on the
+// revision that the plan showed, so a concurrent change is never overwritten and an interrupted run
+// can be repeated.
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
   NO_LEASE,
@@ -13,9 +14,15 @@ import { GrpcStatus, compare, isEtcdError, op, type Client, type Op } from '../.
 import { BackupError } from '../../backup/errors.ts';
 import { leaseExists, pastValue, type KeyDifference, type PastState } from './difference.ts';
 
-/** `keep` restores deleted keys, `overwrite` also modified ones, and `exact` also deletes those created since. */
+/**
+ * `keep` restores deleted keys, `overwrite` also modified ones, and `exact` also deletes those
+ * created since.
+ */
 export const CONFLICT_POLICIES = ['keep', 'overwrite', 'exact'] as const;
-/** For keys whose lease no longer exists: grant it again, leave the keys out, or restore them without a lease. */
+/**
+ * For keys whose lease no longer exists: grant it again, leave the keys out, or restore them
+ * without a lease.
+ */
 export const LEASE_POLICIES = ['regrant', 'skip', 'detach'] as const;
 
 export interface WritePolicy {
@@ -26,7 +33,10 @@ export interface WritePolicy {
 export interface WriteReport {
   written: number;
   deleted: number;
-  /** Keys (latin1) that a client changed, or whose lease expired, after the comparison. They were left as they are. */
+  /**
+   * Keys (latin1) that a client changed, or whose lease expired, after the comparison. They were
+   * left as they are.
+   */
   readonly skipped: string[];
 }
 
@@ -151,7 +161,10 @@ class BatchWriter {
     return succeeded;
   }
 
-  /** Drops keys that have changed. One that has the wanted value may have been written by an attempt whose response was lost. */
+  /**
+   * Drops keys that have changed. One that has the wanted value may have been written by an attempt
+   * whose response was lost.
+   */
   private async withoutChanged(batch: readonly Write[]): Promise<Write[]> {
     const current = await Promise.all(batch.map(({ key }) => this.client.get(key)));
     return batch.filter((write, i) => {

@@ -123,7 +123,8 @@ async function askPod(name: string, host: string, access: ClusterAccess): Promis
     return { disk: diskOf(name, survey), hasLeader: survey.hasLeader };
   } catch (error) {
     const waiting = await volume;
-    if (waiting === undefined) return `unreachable: ${(error as Error).message}`; // PeerPort rejects only with Errors
+    // PeerPort rejects only with Errors.
+    if (waiting === undefined) return `unreachable: ${(error as Error).message}`;
     if (waiting.hasLeft)
       return `unusable: ${name} was removed from the cluster by a scale-down, so its volume is missing all later writes`;
     return { disk: { ...diskOf(name, waiting), copiedFrom: waiting.copiedFrom }, hasLeader: false };
@@ -140,7 +141,8 @@ async function surveyVolume(host: string): Promise<VolumeSurvey | undefined> {
     // timeout.
     await callUrl(PROBE_ROUTES.live, url, { timeoutMs: ALIVE_TIMEOUT_MS });
     const response = await callUrl(PROBE_ROUTES.survey, url, { timeoutMs: VOLUME_TIMEOUT_MS });
-    return JSON.parse(successText(response)) as VolumeSurvey; // the format that the probe port serves
+    // The format that the probe port serves.
+    return JSON.parse(successText(response)) as VolumeSurvey;
   } catch {
     return undefined;
   }
@@ -318,8 +320,8 @@ function diskOf(pod: string, survey: Survey): PodDisk {
 const idOf = (text: string): bigint => present(parseId(text), 'members report their IDs in hex');
 
 /**
- * Requests the recovery that the operator confirmed. The prompt may have been open for a long time, during which members may have
- * returned and regained quorum, so the pods are surveyed again.
+ * Requests the recovery that the operator confirmed. The prompt may have been open for a long time,
+ * during which members may have returned and regained quorum, so the pods are surveyed again.
  * @throws KubernetesError, Error
  */
 export async function recoverPods(

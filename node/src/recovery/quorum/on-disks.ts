@@ -1,4 +1,5 @@
-// Recovery from quorum loss with the data directories of stopped members: the newest becomes a single-member cluster.
+// Recovery from quorum loss with the data directories of stopped members: the newest becomes a
+// single-member cluster.
 import {
   assertMovable,
   forceNewClusterOffline,

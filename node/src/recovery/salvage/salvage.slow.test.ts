@@ -152,7 +152,10 @@ test('whatever is damaged on three members, data differs only if a loss is repor
   );
 });
 
-/** Salvages a member with authentication, 200 users and 400 leases, whose last two commits share those pages. */
+/**
+ * Salvages a member with authentication, 200 users and 400 leases, whose last two commits share
+ * those pages.
+ */
 async function salvagedState(harm: (content: Uint8Array) => void) {
   const world = worldOf(new MemoryDisk());
   const { snapDir, database } = MEMBERS[0]!;

@@ -26,7 +26,9 @@ export interface Salvage {
   readonly revision: number;
   readonly keyCount: number;
   readonly correctedPages: number;
-  /** Inclusive ranges of revisions in which records may be missing. `to` is undefined at the end. */
+  /**
+   * Inclusive ranges of revisions in which records may be missing. `to` is undefined at the end.
+   */
   readonly gaps: readonly { readonly from: number; readonly to: number | undefined }[];
   readonly lost: LostKeys;
   /** Anything else in which the result may differ from the cluster's state. */

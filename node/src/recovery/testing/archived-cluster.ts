@@ -55,7 +55,8 @@ export class ArchivedCluster {
     const state = await StateMachine.open(backend, options);
     membership.recover(backend);
     const events = { progressed() {}, applied() {}, quotaExceeded() {}, isAwaited: () => false };
-    state.bind(events as unknown as StateEvents, observers); // there are no membership changes or elections
+    // There are no membership changes or elections.
+    state.bind(events as unknown as StateEvents, observers);
     return new ArchivedCluster(destination, state);
   }
 

@@ -1,5 +1,6 @@
-// Months of one-second segments at a destination that never deleted any, without storing them: their names are computed when they
-// are listed. They have no content, and a real archive can follow them.
+// Months of one-second segments at a destination that never deleted any, without storing them:
+// their names are computed when they are listed. They have no content, and a real archive can
+// follow them.
 import { segmentObject, type Point } from '../../backup/archive/names.ts';
 import type { Listing, StoredObject } from '../../backup/destinations/destination.ts';
 import { at } from './archived-cluster.ts';

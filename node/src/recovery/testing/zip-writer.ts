@@ -1,4 +1,5 @@
-// Writes zip archives as Go's archive/zip does: deflated, with sizes and checksums after the data instead of before it.
+// Writes zip archives as Go's archive/zip does: deflated, with sizes and checksums after the data
+// instead of before it.
 import { crc32, deflateRawSync } from 'node:zlib';
 
 /** Little-endian integers, as pairs of width and value. */

@@ -98,7 +98,8 @@ export class JsonGateway {
     try {
       call = new JsonCall(this.deps.environment, entry, head, output, this.converter);
     } catch (error) {
-      output.fail(GrpcStatus.InvalidArgument, (error as Error).message); // the constructor throws nothing else
+      // The constructor throws nothing else.
+      output.fail(GrpcStatus.InvalidArgument, (error as Error).message);
       return;
     }
     onGone(() => call.cancel());

@@ -28,7 +28,9 @@ export interface JsonOutput {
    * WebSocket message on its own, so they need a response in one piece.
    */
   startPieces?(totalBytes: number): void;
-  /** Sends a response or a piece. Returns false if the client is not keeping up; wait for `drained`. */
+  /**
+   * Sends a response or a piece. Returns false if the client is not keeping up; wait for `drained`.
+   */
   send(json: Uint8Array): boolean;
   drained(): Promise<void>;
 }

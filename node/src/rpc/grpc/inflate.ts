@@ -12,8 +12,8 @@ const PIECE_BYTES = 64 * 1024;
 const POOL_THREADS = Number(process.env['UV_THREADPOOL_SIZE']) || 4;
 
 /**
- * Shared by all connections. Each job needs 100 KB and a thread of libuv's pool. Half of the threads
- * are left for the disk.
+ * Shared by all connections. Each job needs 100 KB and a thread of libuv's pool. Half of the
+ * threads are left for the disk.
  */
 export const inflations = new FairQueue(Math.max(1, Math.floor(POOL_THREADS / 2)));
 

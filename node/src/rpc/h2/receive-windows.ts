@@ -57,7 +57,9 @@ export class ReceiveWindows {
     }
   }
 
-  /** Every connection can start a request at once. Halving keeps the setting from changing often. */
+  /**
+   * Every connection can start a request at once. Halving keeps the setting from changing often.
+   */
   private get shareBytes(): number {
     const { budget, streamWindowBytes } = this.connection.options;
     const shareBytes = Math.max(budget.partBytes / 2 / budget.accounts.size, NARROW_BYTES);

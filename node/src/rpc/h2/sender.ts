@@ -23,7 +23,9 @@ import { newStreamMap, type Stream } from './stream.ts';
 
 /** DATA is framed only while the socket's backlog is below this. */
 const BACKLOG_BYTES = 256 * 1024;
-/** The same while memory is short. TLS copies the backlog, and there may be thousands of sockets. */
+/**
+ * The same while memory is short. TLS copies the backlog, and there may be thousands of sockets.
+ */
 const SHORT_BACKLOG_BYTES = 16 * 1024;
 
 /** Up to this many parts, shift() is used instead of splice(). */
@@ -57,7 +59,10 @@ export class FlushQueue {
 export class Sender implements DelayedFrameSender {
   readonly delayed: DelayedFrames;
   windowBytes = DEFAULT_WINDOW_BYTES;
-  /** The peer lowered the header table size: the next block must begin with a size update (RFC 7541 section 4.2). */
+  /**
+   * The peer lowered the header table size: the next block must begin with a size update (RFC 7541
+   * section 4.2).
+   */
   owesTableUpdate = false;
   sentBytes = 0;
   private readonly socket: Socket;
@@ -211,7 +216,8 @@ export class Sender implements DelayedFrameSender {
     const { lent, queue, queuedBytes, firstOffset } = stream;
     if (queuedBytes === 0) return;
     this.blocked?.delete(stream.id);
-    const begunBytes = firstOffset > 0 ? (queue[0] as Uint8Array).length : 0; // queuedBytes is positive
+    // queuedBytes is positive.
+    const begunBytes = firstOffset > 0 ? (queue[0] as Uint8Array).length : 0;
     const otherBytes = heldFor(stream) - begunBytes;
     const { hold } = this;
     for (const part of queue) hold.refer(part, -1);

@@ -37,7 +37,8 @@ export class HpackDecoder {
 
   /**
    * @param maxTableSize SETTINGS_HEADER_TABLE_SIZE as announced
-   * @param maxListSize SETTINGS_MAX_HEADER_LIST_SIZE: fields beyond it are dropped, and `tooLarge` is set
+   * @param maxListSize SETTINGS_MAX_HEADER_LIST_SIZE: fields beyond it are dropped, and `tooLarge`
+   * is set
    */
   constructor(maxTableSize: number, maxListSize: number) {
     this.table = new DynamicTable(maxTableSize);

@@ -1,4 +1,5 @@
-// The dynamic table of RFC 7541 section 2.3.2: a ring of fields, newest first, bounded by the sum of their sizes.
+// The dynamic table of RFC 7541 section 2.3.2: a ring of fields, newest first, bounded by the sum
+// of their sizes.
 import { FIELD_OVERHEAD, type HeaderField } from './static-table.ts';
 
 export class DynamicTable {

@@ -12,7 +12,9 @@ export const FieldKind = {
   Scheme: 4,
   /** A pseudo-header that no request may carry. */
   BadPseudo: 5,
-  /** connection, keep-alive, proxy-connection, transfer-encoding, upgrade: RFC 9113 section 8.2.2. */
+  /**
+   * connection, keep-alive, proxy-connection, transfer-encoding, upgrade: RFC 9113 section 8.2.2.
+   */
   ConnectionSpecific: 6,
   Te: 7,
   ContentType: 8,

@@ -93,7 +93,9 @@ export class MemoryAccount {
     return true;
   }
 
-  /** Charges part of a request that cannot wait, unless the connection would hold more than is left. */
+  /**
+   * Charges part of a request that cannot wait, unless the connection would hold more than is left.
+   */
   tryAdd(bytes: number): boolean {
     const { budget } = this;
     if (this.isClosed) return false;

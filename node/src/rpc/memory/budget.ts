@@ -120,7 +120,9 @@ export class ProcessBudget {
     return true;
   }
 
-  /** Clients advance through the queue at the same rate in bytes, whatever their connection count. */
+  /**
+   * Clients advance through the queue at the same rate in bytes, whatever their connection count.
+   */
   enqueue(reservation: Reservation): void {
     const { account, missingBytes } = reservation;
     const { client } = account;

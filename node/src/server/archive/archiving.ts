@@ -1,5 +1,6 @@
-// A member's part in continuous archiving. The leader writes timestamp entries, which carry the archiver's progress; every member
-// learns from them how much log to keep and how far the archive lags. Until an archiver reports, nothing runs and nothing is written.
+// A member's part in continuous archiving. The leader writes timestamp entries, which carry the
+// archiver's progress; every member learns from them how much log to keep and how far the archive
+// lags. Until an archiver reports, nothing runs and nothing is written.
 import {
   IDLE_TIMESTAMP_MS,
   timestampOf,

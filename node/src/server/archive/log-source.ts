@@ -1,4 +1,5 @@
-// Applied entries for the archiver: from memory, or from the log's files once memory has dropped them.
+// Applied entries for the archiver: from memory, or from the log's files once memory has dropped
+// them.
 import { entryRequest } from '../../apply/index.ts';
 import { GrpcStatus, StatusError } from '../../base/index.ts';
 import type { Log } from '../../raft/index.ts';
@@ -9,7 +10,10 @@ import { InternalRaftRequest } from '../../wire/gen/raft-internal.ts';
 import { dataPaths } from '../../server-flags/index.ts';
 import type { Member } from '../member/member.ts';
 
-/** The first byte of a put, a delete and a transaction. Most entries are those, and are passed on without being decoded. */
+/**
+ * The first byte of a put, a delete and a transaction. Most entries are those, and are passed on
+ * without being decoded.
+ */
 const KEY_REQUEST_TAGS = new Set([0x22, 0x2a, 0x32]);
 
 export class LogSource {
@@ -62,7 +66,10 @@ export class LogSource {
   }
 }
 
-/** A simple token is the secret in a login's entry and that entry's index. A login without the secret is replayed without a token. */
+/**
+ * A simple token is the secret in a login's entry and that entry's index. A login without the
+ * secret is replayed without a token.
+ */
 function withoutToken(entry: Entry): Entry {
   const tag = entry.data[0];
   if (entry.type !== EntryType.EntryNormal || tag === undefined || KEY_REQUEST_TAGS.has(tag)) {

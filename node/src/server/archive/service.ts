@@ -14,7 +14,8 @@ export function archiveService(member: Member, archiving: Archiving): Registrati
   return [
     unary(ArchiveService.readLog, async ({ fromIndex, maxBytes }, call) => {
       await access.requireRoot(call);
-      // The caller takes an index beyond the applied one as proof of a different history, so this member must be up to date.
+      // The caller takes an index beyond the applied one as proof of a different history, so this
+      // member must be up to date.
       if (fromIndex > state.appliedIndex) await member.linearizableRead();
       const { appliedIndex } = state;
       const limitBytes = Math.min(maxBytes, MAX_READ_BYTES);

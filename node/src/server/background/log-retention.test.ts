@@ -8,7 +8,10 @@ import { dataPaths } from '../../server-flags/paths.ts';
 import { LogRetention } from './log-retention.ts';
 import { buildConfig } from '../../server-flags/build-config.ts';
 
-/** Six files of 1,000 bytes start at the indexes 0, 16, 32, …; --max-wals is 2. Returns how many are left. */
+/**
+ * Six files of 1,000 bytes start at the indexes 0, 16, 32, …; --max-wals is 2. Returns how many are
+ * left.
+ */
 async function purged(archivedIndex: number | undefined, freeBytes: number): Promise<number> {
   const config = buildConfig(new Map(Object.entries({ 'data-dir': '/data', 'max-wals': '2' })));
   const { walDir } = dataPaths(config);

@@ -1,4 +1,5 @@
-// Keeps log files that the archive or a follower still needs, beyond --max-wals, for as long as the disk can afford them.
+// Keeps log files that the archive or a follower still needs, beyond --max-wals, for as long as the
+// disk can afford them.
 import { parseSegmentName, fileSize } from '../../storage/index.ts';
 import { dataPaths } from '../../server-flags/index.ts';
 import type { Member } from '../member/member.ts';
@@ -22,7 +23,8 @@ export class LogRetention {
   }
 
   /**
-   * How many of the newest files to keep so that the log from `index` on stays readable; 0 if that is not needed or not possible.
+   * How many of the newest files to keep so that the log from `index` on stays readable; 0 if that
+   * is not needed or not possible.
    * @param names of all log files, oldest first
    */
   async filesFrom(index: number | undefined, names: readonly string[]): Promise<number> {

@@ -1,4 +1,5 @@
-// Applies the committed log to the database without a network, so that the database alone holds every acknowledged write.
+// Applies the committed log to the database without a network, so that the database alone holds
+// every acknowledged write.
 import { pause, type Logger, type World } from '../../base/index.ts';
 import type { ServerConfig } from '../../server-flags/index.ts';
 import type { MemberTransport } from '../member/member-transport.ts';

@@ -1,5 +1,5 @@
-// A restore writes one member into DIR, and several into DIR/NAME. A member that is started on the other of the two would
-// bootstrap an empty cluster next to the restored data.
+// A restore writes one member into DIR, and several into DIR/NAME. A member that is started on the
+// other of the two would bootstrap an empty cluster next to the restored data.
 import { existsSync } from 'node:fs';
 import { mkdir, rename } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
@@ -8,7 +8,10 @@ import { syncDirectory } from '../../platform/real-disk.ts';
 import { ConfigError, dataPaths } from '../../server-flags/index.ts';
 import { readIfExists, writeAtomically } from '../restore/siblings.ts';
 
-/** In the `member` directory of a member that was restored directly into DIR. It holds the member's name. */
+/**
+ * In the `member` directory of a member that was restored directly into DIR. It holds the member's
+ * name.
+ */
 const RESTORED_AS = 'restored-as';
 
 export function markRestoredAs(dataDir: string, name: string): Promise<void> {
@@ -53,8 +56,10 @@ export async function rejectMisplacedData(
   const candidates = [join(given, name), ...(basename(given) === name ? [dirname(given)] : [])];
   for (const candidate of candidates) {
     const { database, memberDir } = dataPaths({ dataDir: candidate, walDir: '' });
-    // A directory that a member has run on is not the result of a restore that is still to be started.
-    const exists = (path: string) => disk.exists(path).catch(() => false); // it may be another user's
+    // A directory that a member has run on is not the result of a restore that is still to be
+    // started.
+    // It may be another user's.
+    const exists = (path: string) => disk.exists(path).catch(() => false);
     if (!(await exists(database)) || (await exists(join(memberDir, 'lock')))) continue;
     throw new ConfigError(
       `not bootstrapping an empty cluster: ${given} has no data, but ${candidate} has. Start the member with --data-dir ${candidate}, or choose another directory for a new cluster`,

@@ -68,7 +68,8 @@ function contentOf(options: ReadonlyMap<string, string>, name: string): Uint8Arr
   const path = options.get(name);
   if (path === undefined || path === '') return undefined;
   try {
-    // An HMAC key is the file's exact bytes, as in etcd: all members must derive the same signatures.
+    // An HMAC key is the file's exact bytes, as in etcd: all members must derive the same
+    // signatures.
     const isHmac = options.get('sign-method')?.startsWith('HS') === true;
     return isHmac ? readBinaryFileSync(path, 'key') : readPemFileSync(path, 'key');
   } catch (error) {

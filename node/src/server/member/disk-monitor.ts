@@ -38,8 +38,8 @@ export class DiskMonitor {
   }
 
   /**
-   * The age of the sync in progress, or 0. A process that is paused or short of CPU cannot see a sync
-   * end, so the time by which a tick is late does not count.
+   * The age of the sync in progress, or 0. A process that is paused or short of CPU cannot see a
+   * sync end, so the time by which a tick is late does not count.
    */
   get waitingMs(): number {
     if (!this.isSyncing) return 0;

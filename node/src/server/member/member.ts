@@ -265,7 +265,9 @@ export class Member implements MemberApi {
     };
   }
 
-  /** Runs `callback` once, the next time a leader's first entry of its term is committed locally. */
+  /**
+   * Runs `callback` once, the next time a leader's first entry of its term is committed locally.
+   */
   onFirstCommit(callback: () => void): void {
     this.effects.onFirstCommit(callback);
   }

@@ -1,4 +1,5 @@
-// Does the work that the replica hands out. Writing, sending and applying never wait for each other.
+// Does the work that the replica hands out. Writing, sending and applying never wait for each
+// other.
 import { present, type Clock, type Timer } from '../../base/index.ts';
 import type { DiskWrite, Replica } from '../../raft/index.ts';
 import type { Wal } from '../../storage/index.ts';

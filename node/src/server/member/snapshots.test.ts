@@ -110,7 +110,8 @@ async function setUp(parts: Partial<SnapshotsDeps> = {}) {
       logger: SILENT_LOGGER,
       localId: 1n,
       log,
-      wal: { releaseTo: async (index: number) => void happened.push(`released ${index}`) } as Wal, // only these fields are used
+      // Only these fields are used.
+      wal: { releaseTo: async (index: number) => void happened.push(`released ${index}`) } as Wal,
       saveRecord: async ({ index, term }) => void happened.push(`record ${index} of term ${term}`),
       files,
       state: state as unknown as StateMachine, // only these fields are used

@@ -86,7 +86,9 @@ export class Snapshots {
     this.savedIndex = savedIndex;
   }
 
-  /** Call after applying entries. Compacts the in-memory log, and saves a snapshot if one is due. */
+  /**
+   * Call after applying entries. Compacts the in-memory log, and saves a snapshot if one is due.
+   */
   afterApply(): void {
     const { config, state } = this.deps;
     this.compactMemory(this.hasSaved ? 1 : this.compactionSlack);

@@ -138,7 +138,8 @@ test('authentication stays enabled across a restart, and follows the leader’s 
   await mine.backend.close();
   const again = await open('/data/mine', [], []);
   expect(again.state.auth).toMatchObject({ isEnabled: true, revision: 3 });
-  again.state.bind({ membersChanged: () => {}, progressed: () => {} } as unknown as StateEvents); // no other events occur
+  // No other events occur.
+  again.state.bind({ membersChanged: () => {}, progressed: () => {} } as unknown as StateEvents);
   await again.state.restore(theirs.backend, 40, 3);
   expect(again.state.auth).toMatchObject({ isEnabled: false, revision: 1 });
   for (const { backend } of [again, theirs]) await backend.close();

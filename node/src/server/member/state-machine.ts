@@ -303,7 +303,9 @@ export class StateMachine {
     events.applied(change.id, {});
   }
 
-  /** The list is stored by the next commit, and included in the snapshots that this member sends. */
+  /**
+   * The list is stored by the next commit, and included in the snapshots that this member sends.
+   */
   private publishMembers(): void {
     this.consistentIndex.confState = confStateOf(this.membership.list());
     this.bound().membersChanged(this.consistentIndex.confState);

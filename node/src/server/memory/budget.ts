@@ -25,7 +25,9 @@ const PEAK_SHARE = 0.9;
  */
 const NEW_KEY_SHARE = 0.9;
 
-/** Heap cost of a key (string header and index slot), of its lease table entries, and of a lease. */
+/**
+ * Heap cost of a key (string header and index slot), of its lease table entries, and of a lease.
+ */
 export const KEY_BYTES = 40;
 const LEASED_KEY_BYTES = 80;
 export const LEASE_BYTES = 450;
@@ -37,7 +39,10 @@ const REVISION_BYTES = 46;
  */
 const DELETION_BYTES = 90;
 const REVOCATION_BYTES = 32;
-/** Leases, and the keys of a lease, are listed in arrays, which V8 cannot grow beyond about 112 million elements. */
+/**
+ * Leases, and the keys of a lease, are listed in arrays, which V8 cannot grow beyond about 112
+ * million elements.
+ */
 const MAX_LISTED = 100_000_000;
 
 /** Read on each use: a snapshot from the leader replaces the index. */

@@ -1,4 +1,5 @@
-// Logs when a member starts and stops rejecting writes for lack of memory, and protects it from writes that other members accept.
+// Logs when a member starts and stops rejecting writes for lack of memory, and protects it from
+// writes that other members accept.
 import { atNextPeriod, type Timer } from '../../base/index.ts';
 import type { Member } from '../member/member.ts';
 import { raiseNoSpace } from '../member/no-space.ts';

@@ -6,7 +6,8 @@ import type { Certificates } from '../../tls/certificates.ts';
 import type { LiveTls } from '../../tls/tls-policy.ts';
 
 const until = (notAfter: string) =>
-  ({ summary: () => ({ leaf: '', trust: [], notAfter }) }) as unknown as TlsFiles; // only these fields are used
+  // Only these fields are used.
+  ({ summary: () => ({ leaf: '', trust: [], notAfter }) }) as unknown as TlsFiles;
 
 const NONE: Certificates = { live: undefined, client: undefined, peer: undefined, close() {} };
 

@@ -1,5 +1,6 @@
-// The version that a member reports to its peers. The leader raises the cluster version to the lowest
-// of these, so a member keeps the cluster version by reporting it as its own, whichever program leads.
+// The version that a member reports to its peers. The leader raises the cluster version to the
+// lowest of these, so a member keeps the cluster version by reporting it as its own, whichever
+// program leads.
 import type { Membership } from '../../apply/index.ts';
 import {
   ETCD_VERSION,
@@ -48,7 +49,8 @@ export function versionFields({ allowed, implemented, keepsClusterVersion }: Mem
 
 /** @throws Error unless `body` is a response to `/version` */
 export function versionFromJson(body: string): MemberVersion {
-  const { etcdserver, implemented } = JSON.parse(body) as Record<string, unknown>; // validated below
+  // Validated below.
+  const { etcdserver, implemented } = JSON.parse(body) as Record<string, unknown>;
   if (typeof etcdserver !== 'string') throw new Error('the response has no server version');
   const keepsClusterVersion = typeof implemented === 'string';
   return {

@@ -121,7 +121,8 @@ export class PeerCalls {
    */
   async space({ peerUrls }: ClusterMember): Promise<SpaceResponse> {
     const response = await this.call(PEER_ROUTES.space, peerUrls, { timeoutMs: this.timeoutMs });
-    return spaceFrom(JSON.parse(successText(response)) as Record<string, unknown>); // validated there
+    // Validated there.
+    return spaceFrom(JSON.parse(successText(response)) as Record<string, unknown>);
   }
 
   /**
@@ -220,7 +221,8 @@ const clusterIdTextOf = ({ headers }: PeerResponse): string =>
   String(headers['x-etcd-cluster-id'] ?? '');
 
 function peerHashFrom(text: string): PeerHash {
-  const parsed = JSON.parse(text) as Record<string, unknown>; // missing fields are zero, as in protobuf
+  // Missing fields are zero, as in protobuf.
+  const parsed = JSON.parse(text) as Record<string, unknown>;
   const header = (parsed['header'] ?? {}) as Record<string, unknown>;
   return {
     hash: Number(parsed['hash'] ?? 0),

@@ -34,7 +34,8 @@ function setUp() {
       return 77;
     },
   };
-  const renewals = new Renewals(calls as unknown as PeerCalls, clock); // only these methods are used
+  // Only these methods are used.
+  const renewals = new Renewals(calls as unknown as PeerCalls, clock);
   const renew = (id: bigint, leader = LEADER) => {
     const outcome: { value: unknown } = { value: 'waiting' };
     renewals.renew(leader, id).then(

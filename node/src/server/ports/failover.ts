@@ -1,6 +1,6 @@
 // Sends clients to another member while this one cannot serve, by failing their calls with
-// NOT_CONNECTED. This applies only to the clients in known-clients.ts. All other calls wait and time
-// out as in etcd. See docs/reference/failures.md.
+// NOT_CONNECTED. This applies only to the clients in known-clients.ts. All other calls wait and
+// time out as in etcd. See docs/reference/failures.md.
 import { interceptMethod, requiresLeader, type Registration } from '../../api/index.ts';
 import {
   crc32c,
@@ -29,14 +29,19 @@ import { Returns } from './returns.ts';
 const NO_LEADER_ELECTIONS = 3;
 /** The Go client gives up after 100 attempts, which are at most 25 ms apart. */
 const REJECTION_DELAY_MS = 50;
-/** A call that is still coming back after this long, or a stream after this many returns, has no other member. */
+/**
+ * A call that is still coming back after this long, or a stream after this many returns, has no
+ * other member.
+ */
 const MAX_RETURNING_MS = 2_000;
 const MAX_RETURNS = 10;
 /** Such a call may be held by this many other members before it comes back. */
 const MAX_OTHER_MEMBERS = 6;
 /** The attempts of one call have the same deadline, apart from their time in transit. */
 const DEADLINE_PRECISION_MS = 500;
-/** These take several steps, so a step that is in no log does not show that nothing was executed. */
+/**
+ * These take several steps, so a step that is in no log does not show that nothing was executed.
+ */
 const RECIPES = /^\/v3(lock|election)pb\./;
 
 export class Failover {
@@ -69,7 +74,9 @@ export class Failover {
     );
   }
 
-  /** Calls `end` if the stream should move to another member. Returns a function that unsubscribes. */
+  /**
+   * Calls `end` if the stream should move to another member. Returns a function that unsubscribes.
+   */
   readonly onUnavailable = (call: CallContext, end: (error: Error) => void): (() => void) => {
     this.streams.set(call, end);
     return () => this.streams.delete(call);
@@ -123,8 +130,9 @@ export class Failover {
   }
 
   /**
-   * A call of the Go client that no other member serves waits as long as in etcd, so that its attempts
-   * last as long. Requests have no ID, so an attempt is recognized by its content and its deadline.
+   * A call of the Go client that no other member serves waits as long as in etcd, so that its
+   * attempts last as long. Requests have no ID, so an attempt is recognized by its content and its
+   * deadline.
    */
   private delayMsOf({ kind, method }: Registration, call: CallContext, request: unknown): number {
     if (kind !== 'unary' || knownClientOf(call) !== 'go') return REJECTION_DELAY_MS;

@@ -7,9 +7,9 @@ export type KnownClient = 'go' | 'binnacle';
 export const OWN_CLIENT_HEADER = 'binnacle-reopens';
 
 /**
- * etcd's Go client sets client-api-version in the same interceptors that retry its calls, so a plain
- * grpc-go client lacks it. The user agent excludes libraries that only copy the header. The JSON
- * gateway passes on any header, but none of its clients retries.
+ * etcd's Go client sets client-api-version in the same interceptors that retry its calls, so a
+ * plain grpc-go client lacks it. The user agent excludes libraries that only copy the header. The
+ * JSON gateway passes on any header, but none of its clients retries.
  */
 export function knownClientOf(call: CallContext): KnownClient | undefined {
   if (call.isJson === true) return undefined;
@@ -19,8 +19,8 @@ export function knownClientOf(call: CallContext): KnownClient | undefined {
 }
 
 /**
- * Neither client repeats a server stream, such as RangeStream or Observe. Operators choose the member
- * for the other services, and need them most during a failure.
+ * Neither client repeats a server stream, such as RangeStream or Observe. Operators choose the
+ * member for the other services, and need them most during a failure.
  */
 const REPEATED_METHODS = new RegExp(
   `^/(${[

@@ -1,4 +1,5 @@
-// GET /metrics. Key prefixes are user data, so while authentication is enabled only root sees the series that name them.
+// GET /metrics. Key prefixes are user data, so while authentication is enabled only root sees the
+// series that name them.
 import { Registry } from 'prom-client';
 import type { HttpRequest } from '../../rpc/index.ts';
 import type { Member } from '../member/member.ts';

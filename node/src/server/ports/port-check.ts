@@ -39,7 +39,8 @@ export async function assertPortsFree(urls: readonly string[]): Promise<void> {
 }
 
 function reasonOf(error: unknown, hasOthers: boolean): string {
-  const { code, message } = error as NodeJS.ErrnoException; // the error type of node:net and node:dns
+  // The error type of node:net and node:dns.
+  const { code, message } = error as NodeJS.ErrnoException;
   if (code !== 'EADDRINUSE') return message;
   const self = hasOthers ? ' or by another listen URL' : '';
   return `the address is already in use by another process${self}; stop that process or choose another URL`;

@@ -32,7 +32,10 @@ export function requestPath(deps: RequestPathDeps): Wrapper {
   return (method) => interceptors.reduceRight((inner, wrap) => wrap(inner), method);
 }
 
-/** Rejects suspended clients, calls that a learner does not serve, and calls that require a leader if there is none. */
+/**
+ * Rejects suspended clients, calls that a learner does not serve, and calls that require a leader
+ * if there is none.
+ */
 function admit(member: Member): Interceptor {
   const guard = learnerGuard(member);
   return (call) => {

@@ -1,5 +1,5 @@
-// Applies archived log entries to a copy of the database. There is no Raft, no port and no lease or compaction timer, so
-// nothing happens that the log does not contain.
+// Applies archived log entries to a copy of the database. There is no Raft, no port and no lease or
+// compaction timer, so nothing happens that the log does not contain.
 import {
   Alarms,
   Applier,
@@ -22,7 +22,9 @@ import { NextRevision, withoutKeyWrites } from './same-revision.ts';
 const NO_QUOTA = -1;
 /** A member raises shorter TTLs to its own minimum when it loads the leases. */
 const MIN_TTL_SECONDS = 1;
-/** Each compaction pass reads the whole database, so it waits until the data has grown by this much. */
+/**
+ * Each compaction pass reads the whole database, so it waits until the data has grown by this much.
+ */
 const GROWTH_BEFORE_COMPACTION = { share: 0.1, minBytes: 32 * 1024 * 1024 };
 
 export interface ReplayLimit {

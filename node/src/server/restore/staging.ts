@@ -108,7 +108,8 @@ function urlsOf(members: string, name: string): string[] {
 /** Returns the restore staged for this data directory, if any. */
 export async function stagedRestore(dataDir: string): Promise<StagedRestore | undefined> {
   const text = await readIfExists(siblingPaths(dataDir).marker);
-  return text === undefined ? undefined : (JSON.parse(text) as StagedRestore); // written atomically by writeMarker
+  // Written atomically by writeMarker.
+  return text === undefined ? undefined : (JSON.parse(text) as StagedRestore);
 }
 
 /** Discards the staged restore. Fails if it is already committed. */

@@ -96,7 +96,9 @@ export class SpaceManager {
     };
   }
 
-  /** Undefined if the member is down or impaired, runs etcd, or does not defragment automatically. */
+  /**
+   * Undefined if the member is down or impaired, runs etcd, or does not defragment automatically.
+   */
   private async spaceOfPeer(peer: ClusterMember) {
     const { member, calls } = this.deps;
     if (!member.progress.isSound(peer.id)) return undefined;

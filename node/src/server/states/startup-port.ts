@@ -1,6 +1,6 @@
 // A member opens its client ports only when it can serve. If that takes long, this listens on them
-// meanwhile, so that `binnacle doctor` can ask why. It closes the connections of gRPC and JSON calls,
-// so clients fail over as they do from a closed port.
+// meanwhile, so that `binnacle doctor` can ask why. It closes the connections of gRPC and JSON
+// calls, so clients fail over as they do from a closed port.
 import { messageOf, type Clock, type Logger, type Timer } from '../../base/index.ts';
 import { STATES_PATH, type StateReport } from '../../wire/member-states.ts';
 import { RpcServer, type HttpResponder } from '../../rpc/index.ts';

@@ -39,7 +39,9 @@ export class Startup {
     await Promise.all([this.port.close(), this.reportExit(error)]);
   }
 
-  /** Other fatal errors must end the process at once. A diverged member has stopped its raft node. */
+  /**
+   * Other fatal errors must end the process at once. A diverged member has stopped its raft node.
+   */
   reportingDivergence(onFatal: (error: unknown) => void): (error: unknown) => void {
     return (error) => {
       if (error instanceof DivergedError) void this.reportExit(error).then(() => onFatal(error));

@@ -398,7 +398,8 @@ test('opening makes a killed process’s unsynced file name and commit durable',
 
 /** A copy of the disk with all unsynced data lost. The original is unaffected. */
 function copyAfterPowerFailure(disk: MemoryDisk): MemoryDisk {
-  const copy = Object.assign(new MemoryDisk(), disk) as MemoryDisk; // shares the files: a crash only reads them
+  // Shares the files: a crash only reads them.
+  const copy = Object.assign(new MemoryDisk(), disk) as MemoryDisk;
   return copy.crash(() => 0);
 }
 

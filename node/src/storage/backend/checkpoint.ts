@@ -200,7 +200,9 @@ export class Checkpoint {
     await next.file.datasync();
   }
 
-  /** Deletes the file. Never rejects: a file that remains no longer matches after the next commit. */
+  /**
+   * Deletes the file. Never rejects: a file that remains no longer matches after the next commit.
+   */
   discard(cause: unknown): Promise<void> {
     const { path, totals } = this.options;
     const reason = cause instanceof Error ? cause.message : String(cause);

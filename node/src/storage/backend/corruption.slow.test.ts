@@ -1,4 +1,5 @@
-// Flips bytes in every structural field of a file without checksums. Each flip must be reported or be harmless.
+// Flips bytes in every structural field of a file without checksums. Each flip must be reported or
+// be harmless.
 import { expect, test } from 'vitest';
 import { SILENT_LOGGER, bytesFromLatin1 as bytes } from '../../base/index.ts';
 import { FakeClock } from '../../base/testing/fake-clock.ts';

@@ -212,9 +212,9 @@ export class Node {
   }
 
   /**
-   * The end index of the piece that starts at element `from`. A piece takes the pages that its first
-   * two elements need, and fills them. Unless keys are only appended, the last two pieces share
-   * their elements evenly, so that the next insertion does not split one again.
+   * The end index of the piece that starts at element `from`. A piece takes the pages that its
+   * first two elements need, and fills them. Unless keys are only appended, the last two pieces
+   * share their elements evenly, so that the next insertion does not split one again.
    */
   pieceEnd(from: number, pageBytes: number, isAppended: boolean): number {
     const { count } = this;

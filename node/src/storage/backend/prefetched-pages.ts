@@ -15,7 +15,9 @@ const MAX_PAGE_BYTES = 16 * 1024 * 1024;
 export class PrefetchedPages {
   private readonly file: DiskFile;
   private readonly pageBytes: number;
-  /** A page is undefined if its read failed. The scan then reads it again, and reports the error. */
+  /**
+   * A page is undefined if its read failed. The scan then reads it again, and reports the error.
+   */
   private pages = new Map<number, Uint8Array | undefined>();
   private buffer: Uint8Array = EMPTY_BYTES;
   /** Neighboring leaves usually have as many overflow pages as each other. */

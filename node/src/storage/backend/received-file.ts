@@ -17,8 +17,8 @@ const PAGE_SIZE_AT = PAGE_HEADER_BYTES + 8;
 const MIN_PAGE_BYTES = 256;
 
 /**
- * Reads every page of a file. Unlike checkFile, it accepts flaws that lose no data, such as a leaked
- * page.
+ * Reads every page of a file. Unlike checkFile, it accepts flaws that lose no data, such as a
+ * leaked page.
  * @throws BackendCorruptError, BackendUnsupportedError
  */
 export function verifyFile(world: BackendWorld, path: string): Promise<void> {

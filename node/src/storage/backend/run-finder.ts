@@ -1,5 +1,5 @@
-// Finds runs of free pages, lowest first. It remembers where searches failed, so that the cost of an
-// allocation does not grow with the number of holes that are too small.
+// Finds runs of free pages, lowest first. It remembers where searches failed, so that the cost of
+// an allocation does not grow with the number of holes that are too small.
 
 const BLOCK_SHIFT = 10;
 const BLOCK_PAGES = 1 << BLOCK_SHIFT;
@@ -19,7 +19,9 @@ export class RunFinder {
     this.free = free;
   }
 
-  /** The start of the first run of `length` pages below `end`, or 0. The caller must allocate it. */
+  /**
+   * The start of the first run of `length` pages below `end`, or 0. The caller must allocate it.
+   */
   find(length: number, end: number): number {
     const found = this.search(length, this.searchFrom.get(length) ?? 0, end);
     this.searchFrom.set(length, found === 0 ? end : found + length);

@@ -88,7 +88,9 @@ export async function forEachPointer(
   }
 }
 
-/** The depth of the last leaf. Writes need that one anyway, so damage elsewhere is not in the way. */
+/**
+ * The depth of the last leaf. Writes need that one anyway, so damage elsewhere is not in the way.
+ */
 export function leafDepth(store: PageStore, root: Page, holdsBuckets: boolean): number {
   let depth = 0;
   for (let page = root; !page.isLeaf; depth++)

@@ -1,4 +1,5 @@
-// A point-in-time view of the database that can be read, verified and streamed while writes continue.
+// A point-in-time view of the database that can be read, verified and streamed while writes
+// continue.
 import { EMPTY_BYTES, type Clock } from '../../base/index.ts';
 import { NO_CHECKSUM } from './checksum.ts';
 import { Copy } from './copy.ts';

@@ -200,8 +200,8 @@ export class Spill {
   }
 
   /**
-   * As in bbolt's node.rebalance: less than a quarter full (more while appending), or a branch with too
-   * few keys. Unlike there, a leaf with one large value is not small: merging would rewrite its
+   * As in bbolt's node.rebalance: less than a quarter full (more while appending), or a branch with
+   * too few keys. Unlike there, a leaf with one large value is not small: merging would rewrite its
    * sibling and save nothing.
    */
   private isSmall(tree: Tree, node: Node): boolean {

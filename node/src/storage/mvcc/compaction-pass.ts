@@ -54,7 +54,9 @@ export class CompactionPass {
     if (hasher === undefined) this.prefetchedEnd = this.from;
   }
 
-  /** Reads the next slice's pages without blocking. A hashed database is small enough to be cached. */
+  /**
+   * Reads the next slice's pages without blocking. A hashed database is small enough to be cached.
+   */
   async prefetch(): Promise<void> {
     if (this.hasher !== undefined || this.fromKey !== undefined) return;
     if (this.prefetchedEnd !== undefined && this.prefetchedEnd !== this.from) return;

@@ -1,4 +1,5 @@
-// The minimal backend and lease table interfaces that the store needs, so that tests can supply fakes.
+// The minimal backend and lease table interfaces that the store needs, so that tests can supply
+// fakes.
 import { EMPTY_BYTES, type LeaseId } from '../../base/index.ts';
 import type { Bucket, Finder } from '../backend/bucket.ts';
 import type { Checkpoint } from '../backend/checkpoint.ts';

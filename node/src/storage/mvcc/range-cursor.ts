@@ -16,7 +16,9 @@ export type { EncodedSink };
 export interface CursorOptions extends RangeOptions {
   /** Reads the selected keys from the last to the first. */
   readonly isDescending?: boolean;
-  /** Selects keys by what the index knows, so that no other value is read. It cannot have a limit. */
+  /**
+   * Selects keys by what the index knows, so that no other value is read. It cannot have a limit.
+   */
   readonly accepts?: ((modRevision: number, createRevision: number) => boolean) | undefined;
 }
 

@@ -53,8 +53,8 @@ export class StoreState {
   /** Collects new revisions for the checkpoint, if there is one. Its count includes the file's. */
   changes: RecordWriter | undefined;
   /**
-   * A compaction met a damaged page. The index has forgotten revisions that are still in the bucket,
-   * so a later compaction or checkpoint would leave them there forever.
+   * A compaction met a damaged page. The index has forgotten revisions that are still in the
+   * bucket, so a later compaction or checkpoint would leave them there forever.
    */
   compactionFailure: Error | undefined;
   private readonly meta: Bucket;

@@ -1,4 +1,5 @@
-// The content of a .snap file: a checksummed raftpb.Snapshot (etcd server/etcdserver/api/snap/snapshotter.go).
+// The content of a .snap file: a checksummed raftpb.Snapshot (etcd
+// server/etcdserver/api/snap/snapshotter.go).
 import { crc32c } from '../../base/crc.ts';
 import { decode, encode } from '../../wire/codec.ts';
 import { Snapshot } from '../../wire/gen/raft.ts';

@@ -1,7 +1,8 @@
 // Reads committed entries from the log's files while the log is being written.
 //
-// The files also hold entries that were overwritten later, and entries that a snapshot from the leader replaced. An entry is
-// therefore returned only after a later record has proved that it is committed.
+// The files also hold entries that were overwritten later, and entries that a snapshot from the
+// leader replaced. An entry is therefore returned only after a later record has proved that it is
+// committed.
 import { assert } from '../../base/assert.ts';
 import type { Disk } from '../../base/world.ts';
 import { Entry, HardState } from '../../wire/gen/raft.ts';
@@ -23,7 +24,10 @@ interface Position {
 export class CommittedReader {
   private readonly disk: Disk;
   private readonly directory: string;
-  /** The last entry that was returned: a caller that starts there again does not scan the file from its beginning. */
+  /**
+   * The last entry that was returned: a caller that starts there again does not scan the file from
+   * its beginning.
+   */
   private last: Position | undefined;
 
   constructor(disk: Disk, directory: string) {
@@ -32,8 +36,8 @@ export class CommittedReader {
   }
 
   /**
-   * Consecutive entries from `fromIndex` up to at most `to`, which is committed; after two entries it stops at about `maxBytes`. Empty if the
-   * files do not have the first one.
+   * Consecutive entries from `fromIndex` up to at most `to`, which is committed; after two entries
+   * it stops at about `maxBytes`. Empty if the files do not have the first one.
    * @throws WalCorruptError, or an error of the disk, if fewer than two entries could be read
    */
   async read(fromIndex: number, to: EntryId, maxBytes: number): Promise<Entry[]> {
@@ -89,7 +93,10 @@ class Scan {
   committed = 0;
   isDone = false;
   private committedBytes = 0;
-  /** The index of a snapshot that replaces the uncommitted entries, unless the member crashed before it took effect. */
+  /**
+   * The index of a snapshot that replaces the uncommitted entries, unless the member crashed before
+   * it took effect.
+   */
   private replacedAt = Infinity;
   private readonly fromIndex: number;
   private readonly to: EntryId;

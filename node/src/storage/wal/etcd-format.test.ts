@@ -59,7 +59,8 @@ test('writing the same records gives identical bytes', async () => {
       continue;
     }
     if (reader.type === RecordType.Crc) encoder.addCrc();
-    else encoder.addBytes(reader.type as RecordType, reader.data); // the reader lets no other type through
+    // The reader lets no other type through.
+    else encoder.addBytes(reader.type as RecordType, reader.data);
     const again = encodeAgain(reader.type, reader.data);
     if (again === undefined) continue;
     expect(again).toEqual(new Uint8Array(reader.data));

@@ -69,7 +69,8 @@ class ZeroFile {
         // for these writes.
         await this.file.writevAt([ZEROS.subarray(0, to - this.filledBytes)], this.filledBytes);
         if (to % PIECE_BYTES === 0 || to === this.sizeBytes) await this.file.datasync();
-        this.filledBytes = to; // after the sync, because the WAL may take the file as soon as this is set
+        // After the sync, because the WAL may take the file as soon as this is set.
+        this.filledBytes = to;
       }
     } catch (error) {
       this.filling = undefined;

@@ -394,7 +394,8 @@ test('opening rewrites records that a failed sync left only in the page cache', 
   await expect(wal.save(state(1), [entry(2, 3000)], true)).rejects.toThrow('EIO');
   broken = false;
   const opened = await Wal.open(disk, DIRECTORY, START, options);
-  expect(indexes(opened.state.entries)).toEqual([1, 2]); // and so this member may tell others that it has 2
+  // And so this member may tell others that it has 2.
+  expect(indexes(opened.state.entries)).toEqual([1, 2]);
   const after = disk.crash(() => 0);
   const { entries } = await Wal.read(after, DIRECTORY, START, SILENT_LOGGER);
   expect(indexes(entries)).toEqual([1, 2]);

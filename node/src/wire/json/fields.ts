@@ -4,7 +4,9 @@ import { isPacked, shapeOf, type JsonField } from './shape.ts';
 
 /** 64-bit integers are bigint, enums are numbers, and bytes are views into the message. */
 export type FieldValue = number | bigint | boolean | string | Uint8Array | Fields;
-/** The fields that are set, in the order of the .proto file. Only a repeated one has several values. */
+/**
+ * The fields that are set, in the order of the .proto file. Only a repeated one has several values.
+ */
 export type Fields = [JsonField, FieldValue[]][];
 
 /** @param type the full name of the message */

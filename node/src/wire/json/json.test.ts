@@ -12,7 +12,10 @@ import { jsonFromMessage } from './to-json.ts';
 
 const AS_JSON = { longs: String, enums: String, bytes: String } as const;
 
-/** Repeated fields that are empty, which protobufjs leaves out as well when it is not asked for defaults. */
+/**
+ * Repeated fields that are empty, which protobufjs leaves out as well when it is not asked for
+ * defaults.
+ */
 const typeOf = (name: string): protobuf.Type => root.lookupType(name);
 
 describe.each(Object.keys(JSON_FIELDS))('%s', (name) => {

@@ -1,7 +1,7 @@
-// A stand-in for Pulumi's Docker provider, for machines that cannot download it. It runs the build and
-// the push that a docker.Image describes, on the real Docker engine. Like the real one, it connects
-// whenever it is configured, prefers the host in the state to DOCKER_HOST, ignores Docker contexts,
-// and rebuilds and moves the tag when a name, mode or content in the context changes.
+// A stand-in for Pulumi's Docker provider, for machines that cannot download it. It runs the build
+// and the push that a docker.Image describes, on the real Docker engine. Like the real one, it
+// connects whenever it is configured, prefers the host in the state to DOCKER_HOST, ignores Docker
+// contexts, and rebuilds and moves the tag when a name, mode or content in the context changes.
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import * as fs from 'node:fs';

@@ -1,5 +1,5 @@
-// A stand-in for pulumi-language-nodejs, which a Pulumi that is built from its Go module lacks. Like
-// the real one, it starts the SDK's own runner with the `node` on PATH.
+// A stand-in for pulumi-language-nodejs, which a Pulumi that is built from its Go module lacks.
+// Like the real one, it starts the SDK's own runner with the `node` on PATH.
 import { spawn } from 'node:child_process';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';

@@ -87,7 +87,8 @@ export async function joinControlPlane(first: Node, node: Node): Promise<void> {
 
 export async function assertVoters(node: Node, count: number): Promise<void> {
   const listed = await node.etcdctl('member list --write-out json');
-  const { members } = JSON.parse(listed) as { members: { isLearner?: boolean }[] }; // etcdctl's format
+  // etcdctl's format.
+  const { members } = JSON.parse(listed) as { members: { isLearner?: boolean }[] };
   assert.deepEqual(
     members.map(({ isLearner }) => isLearner === true),
     Array<boolean>(count).fill(false),

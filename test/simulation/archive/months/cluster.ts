@@ -1,4 +1,5 @@
-// A cluster for months of simulated time: the real state machine and the member's real part in archiving, without Raft.
+// A cluster for months of simulated time: the real state machine and the member's real part in
+// archiving, without Raft.
 import { createHash } from 'node:crypto';
 import { buffer } from 'node:stream/consumers';
 import type { MemberLink } from '../../../../node/src/backup/archive/source.ts';

@@ -1,4 +1,5 @@
-// Whatever is reported as restorable restores to the model's state, and no restore gives another state without a warning.
+// Whatever is reported as restorable restores to the model's state, and no restore gives another
+// state without a warning.
 import { expect } from 'vitest';
 import {
   coverageOf,

@@ -1,4 +1,5 @@
-// A production cluster, its copies, their archivers and one bucket. Days pass as leaps of the wall clock.
+// A production cluster, its copies, their archivers and one bucket. Days pass as leaps of the wall
+// clock.
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Archiver } from '../../../../node/src/backup/archive/archiver.ts';

@@ -1,4 +1,5 @@
-// What operators and destinations do to an archive. After each step, the archiver is running and has had its five minutes.
+// What operators and destinations do to an archive. After each step, the archiver is running and
+// has had its five minutes.
 import { expect } from 'vitest';
 import { sealingKey } from '../../../../node/src/backup/encryption.ts';
 import { coverageOf, isBackupError, loadArchive } from '../../../../node/src/backup/index.ts';

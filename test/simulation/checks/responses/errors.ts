@@ -131,7 +131,8 @@ function unjustifiedMissingKey(
 /** True if the response may be older than what other clients have seen. */
 export function isStaleRead({ path, request }: OperationRecord): boolean {
   if (path === MaintenanceService.hashKV.path) return true;
-  if (path === KVService.txn.path) return isSerializable(request as TxnRequest); // the path's request
+  // The path's request.
+  if (path === KVService.txn.path) return isSerializable(request as TxnRequest);
   if (path !== KVService.range.path && path !== KVService.rangeStream.path) return false;
   return (request as RangeRequest).serializable; // the path's request
 }
@@ -145,7 +146,8 @@ function revisionsOf(record: OperationRecord): number[] {
 
 function readsOf({ path, request }: OperationRecord): RangeRequest[] {
   if (path === KVService.txn.path) {
-    return opsOf(request as TxnRequest).flatMap((op) => op.requestRange ?? []); // the path's request
+    // The path's request.
+    return opsOf(request as TxnRequest).flatMap((op) => op.requestRange ?? []);
   }
   if (path !== KVService.range.path && path !== KVService.rangeStream.path) return [];
   return [request as RangeRequest]; // the path's request

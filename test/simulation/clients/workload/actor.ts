@@ -184,7 +184,8 @@ export class Actor {
 /** 0 when the response has none. */
 function revisionOf(response: unknown): number {
   if (typeof response !== 'object' || response === null || !('header' in response)) return 0;
-  const header = response.header as ResponseHeader | undefined; // every response's header is of this type
+  // Every response's header is of this type.
+  const header = response.header as ResponseHeader | undefined;
   return header?.revision ?? 0;
 }
 

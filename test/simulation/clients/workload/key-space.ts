@@ -20,7 +20,8 @@ export class KeySpace {
   /** Biased toward the first few keys, to create contention. */
   any(random: SimRandom): string {
     const few = Math.max(1, Math.floor(this.keys.length / 4));
-    return this.keys[random.chance(0.4) ? random.below(few) : random.below(this.keys.length)]!; // in range
+    // In range.
+    return this.keys[random.chance(0.4) ? random.below(few) : random.below(this.keys.length)]!;
   }
 
   /** Up to `count` distinct keys. */
@@ -35,7 +36,8 @@ export class KeySpace {
     if (kind < 6) return prefixRange('/');
     if (kind < 7) return rangeOf('\0', '\0');
     if (kind < 8) return rangeOf(this.any(random), '\0');
-    const [lo, hi] = [this.any(random), this.any(random)].sort() as [string, string]; // two were sorted
+    // Two were sorted.
+    const [lo, hi] = [this.any(random), this.any(random)].sort() as [string, string];
     return rangeOf(lo, lo === hi ? `${hi}\0` : hi);
   }
 

@@ -11,5 +11,6 @@ export function pickWeighted<T>(random: SimRandom, items: Weighted<T>): T {
     if (at < weight) return item;
     at -= weight;
   }
-  return items[items.length - 1]![1]; // there is at least one item, and `at` is below the sum of weights
+  // There is at least one item, and `at` is below the sum of weights.
+  return items[items.length - 1]![1];
 }

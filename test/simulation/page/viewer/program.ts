@@ -9,7 +9,8 @@ const ZOOM_STEP = 1.3;
 const VIOLATION_WIDTH_MS = 6000;
 const DRAG_PIXELS = 3;
 
-const byId = <T extends HTMLElement>(id: string): T => document.getElementById(id) as T; // page.ts writes them
+// page.ts writes them.
+const byId = <T extends HTMLElement>(id: string): T => document.getElementById(id) as T;
 
 /** Called at the end of the page. */
 export function start(): void {

@@ -1,5 +1,6 @@
-// The process of the backup static pod. It does what a CronJob and a Deployment do for the kit, without the API server: it runs
-// `binnacle backup run` on a schedule, and keeps `binnacle archive` running.
+// The process of the backup static pod. It does what a CronJob and a Deployment do for the kit,
+// without the API server: it runs `binnacle backup run` on a schedule, and keeps `binnacle archive`
+// running.
 import { spawn } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '../../../base/index.ts';
@@ -27,7 +28,9 @@ const SILENCE_MS = 12_000;
 const RESTART_MS = 5_000;
 /** While this node's status shows a problem, which another node may have solved. */
 const REFRESH_MS = 15_000;
-/** Like the deadline of the kit's Jobs, so that a backup that hangs does not block all later ones. */
+/**
+ * Like the deadline of the kit's Jobs, so that a backup that hangs does not block all later ones.
+ */
 const BACKUP_TIMEOUT_MS = 6 * 3_600_000;
 
 export interface AgentOptions {

@@ -1,5 +1,6 @@
-// Decides whether this node runs the archiver. The leader's node does, and another node steps in if the archive is neglected. Two
-// archivers are safe but cost twice the requests, so the nodes need no lock.
+// Decides whether this node runs the archiver. The leader's node does, and another node steps in if
+// the archive is neglected. Two archivers are safe but cost twice the requests, so the nodes need
+// no lock.
 
 /** What a node knows while its member has a leader. */
 export interface NodeView {

@@ -1,5 +1,6 @@
-// Decides when this node takes a scheduled backup. The destination is the only record of what is done, so a missed backup is made
-// up for after a restart, and the other nodes step in only if the leader's backup does not appear.
+// Decides when this node takes a scheduled backup. The destination is the only record of what is
+// done, so a missed backup is made up for after a restart, and the other nodes step in only if the
+// leader's backup does not appear.
 import { nextRunMs, type Schedule } from '../../../kubernetes/schedule.ts';
 
 /** Multiplied by the rank. */
@@ -10,7 +11,10 @@ const LONGEST_RETRY_MS = 3_600_000;
 export interface BackupDutyDeps {
   readonly schedule: Schedule;
   readonly nowMs: () => number;
-  /** When the newest good scheduled backup at the destination was taken; undefined if there is none or it is unknown. */
+  /**
+   * When the newest good scheduled backup at the destination was taken; undefined if there is none
+   * or it is unknown.
+   */
   readonly findNewestMs: () => Promise<number | undefined>;
   /** Resolves with whether it succeeded. */
   readonly takeBackup: () => Promise<boolean>;

@@ -4,7 +4,10 @@ import type { ClusterConfig } from '../../../cluster-config/index.ts';
 import { when, type KeyProblem } from '../../../cluster-config/backup-checks.ts';
 import { agentFlags, isWithin } from './manifest.ts';
 
-/** Mounting the node's directory here would hide the image's own files, or the pod's temporary directory. */
+/**
+ * Mounting the node's directory here would hide the image's own files, or the pod's temporary
+ * directory.
+ */
 const SYSTEM_DIRECTORY =
   /^\/(?:etc|var|var\/lib|tmp|usr|usr\/local|(?:usr\/lib|usr\/local\/bin|lib|lib64|proc|sys|dev)(?:\/.*)?)?$/;
 /** kubeadm reset empties these. */

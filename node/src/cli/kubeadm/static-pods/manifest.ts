@@ -1,5 +1,5 @@
-// The backup pod of a control plane node. It has a manifest of its own, which `kubeadm upgrade` leaves alone, and keeps running
-// while the member is stopped.
+// The backup pod of a control plane node. It has a manifest of its own, which `kubeadm upgrade`
+// leaves alone, and keeps running while the member is stopped.
 import { posix } from 'node:path';
 import { KUBERNETES_DIR } from '../../../kubeadm/pod-flags.ts';
 import { BACKUP_POD, CREDENTIALS_FILE, STATE_DIR } from '../../../kubeadm/backup-settings.ts';
@@ -98,8 +98,8 @@ export const isWithin = (path: string, directory: string): boolean =>
   !`${posix.relative(directory, path)}/`.startsWith('../');
 
 /**
- * Each directory has the same path in the pod as on the node. Directories are mounted, not files, so that the pod sees renewed
- * certificates and rotated keys.
+ * Each directory has the same path in the pod as on the node. Directories are mounted, not files,
+ * so that the pod sees renewed certificates and rotated keys.
  */
 function hostMounts({ config, certificatesDir }: StaticPodOptions) {
   const { destination, encryption } = config.backup;

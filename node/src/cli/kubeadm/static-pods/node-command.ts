@@ -1,4 +1,5 @@
-// `binnacle` for a control plane node that has no Node.js. It needs only the container runtime, not the API server.
+// `binnacle` for a control plane node that has no Node.js. It needs only the container runtime, not
+// the API server.
 import { BACKUP_POD, STATE_DIR } from '../../../kubeadm/backup-settings.ts';
 import { CONTAINER } from './manifest.ts';
 
