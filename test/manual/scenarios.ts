@@ -8,7 +8,7 @@ import { salvage } from './kubernetes/salvage.ts';
 import { corruption, diverged } from './local/damage.ts';
 import { backupNames, localCluster, quickStart } from './local/getting-started.ts';
 import { migration } from './local/migration.ts';
-import { recovery, replacedCluster } from './local/recovery.ts';
+import { compression, recovery, replacedCluster } from './local/recovery.ts';
 
 /** These also run with the integration tests. */
 export const SAMPLE = [recovery(true)];
@@ -20,6 +20,7 @@ export const LOCAL = [
   localCluster,
   backupNames,
   replacedCluster,
+  compression,
   corruption,
   diverged,
   migration('3.6'),

@@ -54,6 +54,7 @@ const effectsOf = (config: ClusterConfig) => [
     one.secret.keys,
   ]),
   [config.members, config.backup.continuous, config.backup.retention, config.backup.verify],
+  config.backup.compression,
   [config.tls.caGeneration, config.tls.certificateGeneration],
   [config.tls.extraSans, config.tls.certificateLifetimeDays],
 ];

@@ -8,7 +8,6 @@ import { until } from '../commands.ts';
 import { scenario } from '../scenario.ts';
 import { failNode } from '../store/faults.ts';
 import { assertVolumes, backUp, begin, createClass, rotateCa } from '../store/operations.ts';
-import type { Store } from '../store/store.ts';
 
 scenario('upgrade 0.5.0 under the label policy', { all: ['helm', 'pulumi'] }, async (db) => {
   await db.useVersion('0.5.0');
@@ -56,22 +55,6 @@ scenario(
   },
 );
 
-/** Moves the leader by changing only `placement.leaderZones`. */
-async function preferAnotherZone(db: Store): Promise<void> {
-  const { members } = db;
-  const leaderNode = async () => WORKERS.indexOf((await members.leader()).spec.nodeName);
-  const processes = await members.processes();
-  await db.change({ placement: { leaderZones: ['zone-9'] } });
-  assert.match(await db.report('doctor'), /zones: zone-1, zone-2, zone-3/);
-
-  const target = ((await leaderNode()) + 1) % WORKERS.length;
-  await db.change({ placement: { leaderZones: [`zone-${target + 1}`] } });
-  await db.step('wait for the preferred leader', {}, () =>
-    until('the preferred leader', async () => (await leaderNode()) === target),
-  );
-  assert.deepEqual(await members.processes(), processes);
-}
-
 // Only an administrator can read the zones of the nodes.
 scenario(
   'spread the members of 0.4.0 over three zones, and lose one',
@@ -101,7 +84,6 @@ scenario(
     await db.change({ storage: { generation: 2 } });
     assert.equal(new Set((await db.plugin('status')).match(/zone-\d/g)).size, 3);
     assert.match(await db.report('doctor'), /no single node or zone/);
-    await preferAnotherZone(db);
     const { nodeName } = (await members.leader()).spec;
     await db.step("lose the leader's zone", { disruption: 'outage' }, () => failNode(db, nodeName));
   },

@@ -75,6 +75,17 @@ export const recovery = (isArchiving: boolean): Scenario => ({
   },
 });
 
+export const compression: Scenario = {
+  title: 'take a compressed backup',
+  blocks: { 'backup-and-restore': ['compress-backups'] },
+  async run(reader) {
+    await put(await startMembers(reader, {}), '/greeting', 'hello');
+    await reader.follow('compress-backups');
+    assert.match(await reader.type('ls backups'), /\.snapshot\.zst$/m);
+    assert.match(await reader.type('binnacle backup export backups'), /"value":"hello"/);
+  },
+};
+
 export const replacedCluster: Scenario = {
   title: 'accept a cluster that started empty',
   blocks: { 'backup-and-restore': ['back-up-a-cluster', 'a-new-cluster-has-replaced-the-old-one'] },
