@@ -211,7 +211,8 @@ test('the restart of an in-place restore loses no record', { timeout: 120_000 },
   try {
     const endpoints = ['--endpoints', cluster.member(0).clientUrl];
     const backups = join(dir, 'backups');
-    expect((await runBinnacle(['backup', 'run', backups, ...endpoints])).code).toBe(0);
+    const backup = ['backup', 'run', backups, '--status-file', join(dir, 'status.json')];
+    expect((await runBinnacle([...backup, ...endpoints])).code).toBe(0);
     const restore = ['restore', '--from', backups, '--in-place', '--yes', 'binnacle'];
     expect((await runBinnacle([...restore, ...endpoints])).code).toBe(0);
 
