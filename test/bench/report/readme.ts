@@ -1,4 +1,5 @@
 /** Generates the figures in README.md. */
+import { isDeepStrictEqual } from 'node:util';
 import type { Results } from '../lib/results.ts';
 import { asMarkdown } from '../lib/table.ts';
 import { findingOf } from './finding.ts';
@@ -19,8 +20,18 @@ const FIGURES = [
   ['idle-1m-plain', 'residentBytes'],
 ] as const;
 
+/** If one earlier run has measured all the README's figures, they are presented as that run's. */
+function ofOneRun(results: Results): Results {
+  const shown = results.rows.filter((row) => FIGURES.some(([name]) => name === row.name));
+  const origin = shown[0]?.origin;
+  if (origin === undefined || shown.some((row) => !isDeepStrictEqual(row.origin, origin)))
+    return results;
+  return { ...origin, rows: shown.map(({ name, rounds }) => ({ name, rounds })) };
+}
+
 /** @throws Error if the markers are missing */
-export function withFigures(readme: string, results: Results): string {
+export function withFigures(readme: string, stored: Results): string {
+  const results = ofOneRun(stored);
   const from = readme.indexOf(BEGIN);
   const to = readme.indexOf(END);
   if (from < 0 || to < from) throw new Error(`README.md must contain ${BEGIN} and ${END}`);
