@@ -1,18 +1,16 @@
 // Writes JSON as UTF-8 bytes. A string would live on the heap, at several times its size while it
 // is built.
+import { base64FromBytes } from '../../base/bytes.ts';
 import { EMPTY_BYTES, utf8FromText, writeLongUtf8 } from '../../base/text.ts';
 
 const BASE64 = utf8FromText('ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/');
 const PADDING = '='.charCodeAt(0);
 /**
- * The engine encodes base64 four times as fast as a loop, but each call costs as much as some
+ * Node.js encodes base64 four times as fast as a loop, but each call costs as much as some
  * hundred bytes. The maximum keeps the strings small, and as a multiple of three needs no padding.
  */
 const MIN_BLOCK_BYTES = 3 * 256;
 const MAX_BLOCK_BYTES = 3 * 16_384;
-
-/** `toBase64` is newer than the compiler's library. */
-type Base64Source = Uint8Array & { toBase64(): string };
 
 export class JsonWriter {
   /** The number of bytes since the last `take`. */
@@ -52,8 +50,8 @@ export class JsonWriter {
     if (buffer === undefined) return;
     let from = start;
     while (end - from >= MIN_BLOCK_BYTES) {
-      const block = source.subarray(from, Math.min(end, from + MAX_BLOCK_BYTES)) as Base64Source;
-      at = writeLongUtf8(block.toBase64(), buffer, at);
+      const block = source.subarray(from, Math.min(end, from + MAX_BLOCK_BYTES));
+      at = writeLongUtf8(base64FromBytes(block), buffer, at);
       from += block.length;
     }
     for (; from + 3 <= end; from += 3, at += 4)
