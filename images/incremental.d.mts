@@ -1,7 +1,7 @@
 /** What the image is built from, relative to the clone. */
 export const SOURCES: readonly string[];
 
-/** Calls `build`, unless the sources, the options and the results are as they were after the last call. */
+/** Calls `build`, unless the sources, options and results are unchanged since the last call. */
 export function unlessCurrent(
   step: {
     readonly sources: readonly string[];

@@ -1,4 +1,5 @@
-// Skips a build step whose files have not changed. It is JavaScript, because infra/launcher.mjs runs it on any Node.js.
+// Skips a build step whose files have not changed. This file is JavaScript, because
+// infra/launcher.mjs runs it on any Node.js.
 import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

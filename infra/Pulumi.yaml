@@ -9,8 +9,8 @@ main: launcher.mjs
 options:
   # The provider does not record an interrupted update, so the state alone can hide a difference.
   refresh: always
-# Pulumi validates these keys. The program validates the nested ones (tls, storage, backup, …), which
-# helm/binnacle/README.md lists.
+# Pulumi validates these keys. The program validates the nested ones (tls, storage, backup, …),
+# which helm/binnacle/README.md lists.
 config:
   namespace:
     type: string

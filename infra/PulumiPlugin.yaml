@@ -1,3 +1,3 @@
-# The components as a package for programs in any language: `pulumi package add <this directory>`, after
-# `npm run build:infra`.
+# The components as a package for programs in any language. Run `npm run build:infra`, then
+# `pulumi package add <this directory>`.
 runtime: nodejs

@@ -1,5 +1,5 @@
-// Loads a Pulumi program, after compiling it if the sources have changed. It is JavaScript, so that it
-// runs on any Node.js and without an install script.
+// Loads a Pulumi program, after compiling it if the sources have changed. This file is JavaScript,
+// so that it runs on any Node.js and without an install script.
 import { execFileSync } from 'node:child_process';
 import { fileURLToPath, pathToFileURL, URL } from 'node:url';
 import { SOURCES, unlessCurrent } from '../images/incremental.mjs';
@@ -13,7 +13,8 @@ export async function runCompiled(name) {
     record: at('infra/dist/programs.current'),
   };
   unlessCurrent(step, () => execFileSync(at('images/npm/run.sh'), ['infra/build.ts']));
-  // The SDK takes a stack trace for each resource, and would parse the source map of every file in it.
+  // Pulumi's SDK takes a stack trace for each resource, and would otherwise parse the source map of
+  // every file in the trace.
   Error.prepareStackTrace = undefined;
   const program = await import(pathToFileURL(at(`infra/dist/${name}.mjs`)).href);
   return program.default();

@@ -1,12 +1,14 @@
-# The Binnacle image, which contains the server, the jobs and the CLI. `npm run image` prepares the build context (the
-# bundle, Node.js for each architecture and the SBOM) and builds it with docker, podman or buildah.
+# The Binnacle image, which contains the server, the jobs and the CLI. `npm run image` prepares the
+# build context (the bundle, Node.js for each architecture and the SBOM) and builds it with docker,
+# podman or buildah.
 #
-# BASE provides apt and dpkg for the first stage. Only the unpacked libraries end up in the image. It is
-# pinned by the digest of the multi-platform index. To update it:
+# BASE provides apt and dpkg for the first stage. Only the unpacked libraries end up in the image.
+# BASE is pinned by the digest of the multi-platform index. To update it:
 #   docker buildx imagetools inspect debian:bookworm-slim --format '{{.Manifest.Digest}}'
 ARG BASE=debian:bookworm-slim@sha256:7c7b2c966bc9ee8cedfeef67e0e279108992c77681fa595db4a9d65c06ccc587
 
-# Runs on the host architecture. Packages are only downloaded and unpacked, so no emulation is needed.
+# This stage runs on the host architecture. It only downloads and unpacks packages, so it needs no
+# emulation.
 FROM --platform=$BUILDPLATFORM ${BASE} AS libraries
 ARG TARGETARCH
 ARG SOURCE_DATE_EPOCH=0
@@ -28,8 +30,11 @@ LABEL org.opencontainers.image.title="Binnacle" \
   org.opencontainers.image.revision="${REVISION}" \
   org.opencontainers.image.created="${CREATED}"
 ENV PATH=/usr/local/bin
-# The same options as in node/bin/binnacle. They are set here because a shebang line takes only one argument.
-ENV MALLOC_ARENA_MAX=2 UV_THREADPOOL_SIZE=8 NODE_OPTIONS="--max-semi-space-size=8 --max-old-space-size-percentage=75"
+# The same options as in node/bin/binnacle. They are set here because a shebang line takes only one
+# argument.
+ENV MALLOC_ARENA_MAX=2 \
+  UV_THREADPOOL_SIZE=8 \
+  NODE_OPTIONS="--max-semi-space-size=8 --max-old-space-size-percentage=75"
 WORKDIR /var/lib/binnacle
 USER 65532:65532
 EXPOSE 2379 2380 2381

@@ -1,6 +1,7 @@
 #!/bin/sh
-# Builds the Debian part of the image: the libraries that Node.js links to, a user and the SBOM. It runs in the
-# Dockerfile's first stage and works for any architecture, because it never executes the downloaded code.
+# Builds the Debian part of the image: the libraries that Node.js links to, a user and the SBOM.
+# It runs in the Dockerfile's first stage and works for any architecture, because it never executes
+# the downloaded code.
 #
 #   unpack-libraries.sh ARCH SBOM-TEMPLATE IMAGE-ROOT
 set -eu
@@ -13,13 +14,16 @@ downloads=$(mktemp -d)
 [ "$architecture" = "$(dpkg --print-architecture)" ] || dpkg --add-architecture "$architecture"
 apt-get update -qq
 # This package holds the license text of GCC's libraries. Its name includes the GCC version.
-packages="$packages $(apt-cache depends "libgcc-s1:$architecture" | grep -o 'gcc-[0-9]*-base' | head -n 1)"
+gcc_base=$(apt-cache depends "libgcc-s1:$architecture" | grep -o 'gcc-[0-9]*-base' | head -n 1)
+packages="$packages $gcc_base"
 cd "$downloads"
 # shellcheck disable=SC2046
 apt-get download -qq $(for package in $packages; do echo "$package:$architecture"; done) 2>/dev/null
 
-# Debian 12 ships libraries in /lib and later releases in /usr/lib. As in both, /lib is a symlink to /usr/lib.
-mkdir -p "$root/usr/lib" "$root/usr/lib64" "$root/usr/share/doc" "$root/usr/share/sbom" "$root/var/lib/dpkg/status.d" "$root/etc"
+# Debian 12 ships libraries in /lib and later releases in /usr/lib. As in both, /lib is a symlink
+# to /usr/lib.
+mkdir -p "$root/usr/lib" "$root/usr/lib64" "$root/usr/share/doc" "$root/usr/share/sbom" \
+  "$root/var/lib/dpkg/status.d" "$root/etc"
 ln -s usr/lib "$root/lib"
 ln -s usr/lib64 "$root/lib64"
 : > components
@@ -36,8 +40,14 @@ for deb in *.deb; do
   version=$(dpkg-deb -f "$deb" Version)
   # Vulnerability scanners read this directory in images without dpkg.
   dpkg-deb -f "$deb" > "$root/var/lib/dpkg/status.d/$name"
-  printf '    ,{"type": "library", "bom-ref": "pkg:deb/debian/%s@%s", "name": "%s", "version": "%s", "purl": "pkg:deb/debian/%s@%s?arch=%s", "hashes": [{"alg": "SHA-256", "content": "%s"}]}\n' \
-    "$name" "$version" "$name" "$version" "$(echo "$name" | sed 's/+/%2B/g')" "$version" "$architecture" "$(sha256sum "$deb" | cut -d' ' -f1)" >> components
+  escaped_name=$(echo "$name" | sed 's/+/%2B/g')
+  checksum=$(sha256sum "$deb" | cut -d' ' -f1)
+  {
+    printf '    ,{"type": "library", "bom-ref": "pkg:deb/debian/%s@%s", ' "$name" "$version"
+    printf '"name": "%s", "version": "%s", ' "$name" "$version"
+    printf '"purl": "pkg:deb/debian/%s@%s?arch=%s", ' "$escaped_name" "$version" "$architecture"
+    printf '"hashes": [{"alg": "SHA-256", "content": "%s"}]}\n' "$checksum"
+  } >> components
   rm -rf unpacked
 done
 # Remove character set converters, documentation and dpkg-only files.
@@ -45,10 +55,13 @@ rm -rf "$root"/usr/lib/*/gconv "$root"/usr/lib/*/audit
 find "$root/usr/share/doc" -mindepth 2 ! -type d ! -name copyright -delete
 find "$root/usr/share/doc" -type d -empty -delete
 # Fail now if a library is missing, instead of when the container starts.
-ls "$root"/usr/lib/*-linux-gnu/libatomic.so.1 "$root"/usr/lib/*-linux-gnu/libstdc++.so.6 "$root"/usr/lib/*-linux-gnu/libc.so.6 >/dev/null
+ls "$root"/usr/lib/*-linux-gnu/libatomic.so.1 \
+  "$root"/usr/lib/*-linux-gnu/libstdc++.so.6 \
+  "$root"/usr/lib/*-linux-gnu/libc.so.6 >/dev/null
 
 cp /etc/os-release "$root/etc/os-release"
-printf 'root:x:0:0:root:/:/none\nbinnacle:x:65532:65532:Binnacle:/var/lib/binnacle:/none\n' > "$root/etc/passwd"
+printf 'root:x:0:0:root:/:/none\nbinnacle:x:65532:65532:Binnacle:/var/lib/binnacle:/none\n' \
+  > "$root/etc/passwd"
 printf 'root:x:0:\nbinnacle:x:65532:\n' > "$root/etc/group"
 printf 'hosts: files dns\n' > "$root/etc/nsswitch.conf"
 sed -e "/@libraries@/{r components

@@ -1,5 +1,5 @@
-# The drop-in replacement for etcd's image. `npm run image -- --etcd` appends this file to ../binnacle/Dockerfile,
-# so the result is the Binnacle image with one more layer.
+# The drop-in replacement for etcd's image. `npm run image -- --etcd` appends this file to
+# ../binnacle/Dockerfile, so the result is the Binnacle image with one more layer.
 
 FROM libraries AS etcd-files
 ARG TARGETARCH

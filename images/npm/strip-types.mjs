@@ -1,4 +1,5 @@
-// `node --import ./strip-types.mjs FILE.ts` runs TypeScript on a Node that cannot strip types itself, such as Node 20.
+// `node --import ./strip-types.mjs FILE.ts` runs TypeScript on a Node that cannot strip types
+// itself, such as Node 20.
 import { readFile } from 'node:fs/promises';
 import { register } from 'node:module';
 import process from 'node:process';

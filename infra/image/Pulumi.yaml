@@ -20,8 +20,10 @@ config:
   tagPrefix:
     type: string
     default: ''
-    description: The start of the tag, which ends in a hash of the contents. Empty uses Binnacle's version.
+    description: >-
+      The start of the tag, which ends in a hash of the contents. Empty uses Binnacle's version.
   base:
     type: string
     default: ''
-    description: The Debian image that provides the libraries. Empty uses the one pinned in the Dockerfile.
+    description: >-
+      The Debian image that provides the libraries. Empty uses the one pinned in the Dockerfile.

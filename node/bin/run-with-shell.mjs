@@ -1,9 +1,11 @@
-// Yarn 2 and later start a package's commands with node. This reruns the entry file as a shell script.
+// Yarn 2 and later start a package's commands with node. This module reruns the entry file as a
+// shell script.
 import { spawn } from 'node:child_process';
 import { constants } from 'node:os';
 import process from 'node:process';
 
-// The bundle imports no package, so it does not need Plug'n'Play's hooks, which may not support its Node.
+// The bundle imports no package, so it does not need Plug'n'Play's hooks, which may not support
+// Binnacle's Node.
 const PNP_HOOK = /--(?:require|experimental-loader) (?:"[^"]*\.pnp\.[^"]*"|\S*\.pnp\.\S*)/g;
 const NODE_OPTIONS = (process.env.NODE_OPTIONS ?? '').replace(PNP_HOOK, '').trim();
 
