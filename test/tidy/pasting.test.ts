@@ -53,7 +53,7 @@ test("the commands in the chart's notes and errors can be pasted", () => {
     .flatMap((path) => {
       const rendered = textOf(path)
         .replaceAll('{{ $upgrade }}', 'helm upgrade')
-        .replaceAll(/\{\{(?:"(?:\\.|[^"\\])*"|.)*?\}\}/g, 'X');
+        .replaceAll(/\{\{(?:"(?:\\.|[^"\\])*"|.)*?\}\}/gs, 'X');
       return adviceIn(rendered).map((text) => ({ path, text }));
     });
   expect(commands.length).toBeGreaterThan(15);

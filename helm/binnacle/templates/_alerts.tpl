@@ -1,4 +1,4 @@
-{{- /* The alerts from infra/objects/alerts.ts that apply to this configuration, as a JSON list. */}}
+{{- /* The alerts of infra/objects/alerts.ts that apply to this configuration, as a JSON list. */}}
 {{- define "binnacle.alerts" -}}
 {{- $hours := int .Values.backup.maxAgeHours }}
 {{- $secondaryHours := int .Values.backup.secondary.maxAgeHours }}
@@ -14,8 +14,12 @@
       | replace "%CERTIFICATE_SECONDS%" (div (mul 24 3600 $lifetimeDays) 12 | toString) }}
 {{- $off := list }}
 {{- if eq .Values.tls.mode "plain" }}{{ $off = append $off "tls" }}{{ end }}
-{{- if not (and .Values.backup.enabled .Values.backup.verify) }}{{ $off = append $off "backup" }}{{ end }}
-{{- if not (and (include "binnacle.hasSecondary" .) .Values.backup.verify) }}{{ $off = append $off "secondary" }}{{ end }}
+{{- if not (and .Values.backup.enabled .Values.backup.verify) }}
+{{- $off = append $off "backup" }}
+{{- end }}
+{{- if not (and (include "binnacle.hasSecondary" .) .Values.backup.verify) }}
+{{- $off = append $off "secondary" }}
+{{- end }}
 {{- if not .Values.backup.continuous }}{{ $off = append $off "archive" }}{{ end }}
 {{- $found := list }}
 {{- range fromJsonArray $text }}

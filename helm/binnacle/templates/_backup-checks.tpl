@@ -1,49 +1,74 @@
-{{- /* Continuous archiving, encryption, backup.secondary and bootstrap.from, as in node/src/cluster-config/backup-checks.ts. */}}
+{{- /*
+Checks of continuous archiving, encryption, backup.secondary and bootstrap.from, as in
+node/src/cluster-config/backup-checks.ts.
+*/}}
 {{- define "binnacle.checkArchive" -}}
 {{- $found := list }}
 {{- $backup := .Values.backup }}
 {{- $destination := $backup.destination }}
 {{- if and $backup.continuous (not $backup.enabled) }}
-{{- $found = append $found "backup.continuous: needs a destination to archive to: set backup.enabled" }}
+{{- $found = append $found
+      "backup.continuous: needs a destination to archive to: set backup.enabled" }}
 {{- end }}
 {{- if eq $destination.kind "directory" }}
 {{- if not $destination.path }}
 {{- $found = append $found "backup.destination.path: is required with kind: directory" }}
 {{- end }}
 {{- else if $destination.path }}
-{{- $found = append $found (printf "backup.destination.path: has no effect with kind: %s; set kind: directory, or remove it" $destination.kind) }}
+{{- $found = append $found (printf
+      "backup.destination.path: has no effect with kind: %s; set kind: directory, or remove it"
+      $destination.kind) }}
 {{- end }}
 {{- if or $backup.enabled $backup.continuous }}
-{{- $found = concat $found (include "binnacle.checkPlaces" (list "backup" $destination "azure.account" "azure.container" "gcs.bucket") | fromJsonArray) }}
+{{- $places := list "backup" $destination "azure.account" "azure.container" "gcs.bucket" }}
+{{- $found = concat $found (include "binnacle.checkPlaces" $places | fromJsonArray) }}
 {{- end }}
 {{- if and $backup.enabled $backup.continuous (eq $destination.kind "volume") }}
 {{- with $destination.volume.existingClaim }}
-{{- $modes := lookup "v1" "PersistentVolumeClaim" $.Release.Namespace . | default dict | dig "spec" "accessModes" (list "ReadWriteMany") }}
+{{- $modes := lookup "v1" "PersistentVolumeClaim" $.Release.Namespace .
+      | default dict | dig "spec" "accessModes" (list "ReadWriteMany") }}
 {{- if not (has "ReadWriteMany" $modes) }}
-{{- $found = append $found (printf "backup.continuous: cannot use claim %s, which is %s: the archiver and the backup Jobs may run on different nodes. Set backup.destination.kind: s3, azure or gcs, or name a ReadWriteMany claim" . (join ", " $modes)) }}
+{{- $found = append $found (printf
+      "backup.continuous: cannot use claim %s, which is %s: the archiver and the backup Jobs may run on different nodes. Set backup.destination.kind: s3, azure or gcs, or name a ReadWriteMany claim"
+      . (join ", " $modes)) }}
 {{- end }}
 {{- else }}
-{{- $found = append $found "backup.continuous: cannot use the default backup volume, which is ReadWriteOnce: the archiver and the backup Jobs may run on different nodes. Set backup.destination.kind: s3, azure or gcs, or name a ReadWriteMany claim in backup.destination.volume.existingClaim" }}
+{{- $found = append $found
+      "backup.continuous: cannot use the default backup volume, which is ReadWriteOnce: the archiver and the backup Jobs may run on different nodes. Set backup.destination.kind: s3, azure or gcs, or name a ReadWriteMany claim in backup.destination.volume.existingClaim" }}
 {{- end }}
 {{- end }}
-{{- range $name, $section := dict "backup" $backup "backup.secondary" $backup.secondary "bootstrap.from" .Values.bootstrap.from }}
+{{- range $name, $section := dict
+      "backup" $backup
+      "backup.secondary" $backup.secondary
+      "bootstrap.from" .Values.bootstrap.from }}
 {{- if and $section.encryption.secret $section.encryption.keyFile }}
-{{- $found = append $found (printf "%s.encryption.keyFile: cannot be combined with secret; to use several keys, put them in one of the two, one per line" $name) }}
+{{- $found = append $found (printf
+      "%s.encryption.keyFile: cannot be combined with secret; to use several keys, put them in one of the two, one per line"
+      $name) }}
 {{- end }}
-{{- range $key, $path := dict "destination.path" $section.destination.path "encryption.keyFile" $section.encryption.keyFile }}
+{{- range $key, $path := dict
+      "destination.path" $section.destination.path
+      "encryption.keyFile" $section.encryption.keyFile }}
 {{- $isMounted := false }}
 {{- range $.Values.extraVolumeMounts }}
-{{- if hasPrefix (printf "%s/" (regexReplaceAll "/+$" (toString .mountPath) "")) (printf "%s/" $path) }}{{ $isMounted = true }}{{ end }}
+{{- $directory := printf "%s/" (regexReplaceAll "/+$" (toString .mountPath) "") }}
+{{- if hasPrefix $directory (printf "%s/" $path) }}{{ $isMounted = true }}{{ end }}
 {{- end }}
 {{- if and $path (not $isMounted) }}
-{{- $found = append $found (printf "%s.%s: %s is not on a volume in the pods; mount it with extraVolumes and extraVolumeMounts" $name $key $path) }}
+{{- $found = append $found (printf
+      "%s.%s: %s is not on a volume in the pods; mount it with extraVolumes and extraVolumeMounts"
+      $name $key $path) }}
 {{- end }}
 {{- end }}
 {{- end }}
 {{- toJson $found }}
 {{- end }}
 
-{{- /* Each KEY is required by its kind, and used by no other. (list SECTION DESTINATION KEY...) */}}
+{{- /*
+Checks that each KEY of a destination is set if it belongs to the destination's kind, and unset
+otherwise.
+(list SECTION DESTINATION KEY...)
+*/}}
 {{- define "binnacle.checkPlaces" -}}
 {{- $found := list }}
 {{- $section := index . 0 }}
@@ -53,9 +78,13 @@
 {{- $value := $destination }}
 {{- range splitList "." $key }}{{ $value = get $value . }}{{ end }}
 {{- if and (eq $destination.kind $own) (not $value) }}
-{{- $found = append $found (printf "%s.destination.%s: is required with kind: %s" $section $key $own) }}
+{{- $found = append $found (printf
+      "%s.destination.%s: is required with kind: %s"
+      $section $key $own) }}
 {{- else if and (ne $destination.kind $own) $value }}
-{{- $found = append $found (printf "%s.destination.%s: has no effect with kind: %s; set kind: %s, or remove it" $section $key $destination.kind $own) }}
+{{- $found = append $found (printf
+      "%s.destination.%s: has no effect with kind: %s; set kind: %s, or remove it"
+      $section $key $destination.kind $own) }}
 {{- end }}
 {{- end }}
 {{- toJson $found }}
@@ -63,17 +92,27 @@
 
 {{- define "binnacle.checkSecondary" -}}
 {{- $destination := .Values.backup.secondary.destination }}
-{{- $found := include "binnacle.checkPlaces" (list "backup.secondary" $destination "volume.existingClaim" "s3.bucket" "azure.account" "azure.container" "gcs.bucket" "path") | fromJsonArray }}
+{{- $places := list "backup.secondary" $destination
+      "volume.existingClaim" "s3.bucket" "azure.account" "azure.container" "gcs.bucket" "path" }}
+{{- $found := include "binnacle.checkPlaces" $places | fromJsonArray }}
 {{- if and $destination.s3.kmsKeyId (ne $destination.s3.serverSideEncryption "aws:kms") }}
-{{- $found = append $found "backup.secondary.destination.s3.kmsKeyId: has no effect unless serverSideEncryption is aws:kms" }}
+{{- $found = append $found
+      "backup.secondary.destination.s3.kmsKeyId: has no effect unless serverSideEncryption is aws:kms" }}
 {{- end }}
-{{- if and (include "binnacle.hasSecondary" .) (eq (include "binnacle.placeId" (list . $destination)) (include "binnacle.placeId" (list . .Values.backup.destination))) }}
-{{- $found = append $found "backup.secondary.destination: is the same place as backup.destination, so each retention would delete the other's backups; use another bucket, prefix, claim or path" }}
+{{- if and
+      (include "binnacle.hasSecondary" .)
+      (eq (include "binnacle.placeId" (list . $destination))
+          (include "binnacle.placeId" (list . .Values.backup.destination))) }}
+{{- $found = append $found
+      "backup.secondary.destination: is the same place as backup.destination, so each retention would delete the other's backups; use another bucket, prefix, claim or path" }}
 {{- end }}
 {{- toJson $found }}
 {{- end }}
 
-{{- /* Equal for two destinations that store their backups in the same place. (list $ DESTINATION) */}}
+{{- /*
+An ID that is equal for two destinations that store their backups in the same place.
+(list $ DESTINATION)
+*/}}
 {{- define "binnacle.placeId" -}}
 {{- $root := index . 0 }}
 {{- $destination := index . 1 }}
@@ -83,8 +122,11 @@
 {{- else if eq $destination.kind "directory" }}
 {{- printf "directory %s" (clean $destination.path) }}
 {{- else }}
-{{- $place := include "binnacle.kitDestination" (list $destination (printf "%s/%s" $root.Release.Namespace $name) "") | fromJson }}
-{{- list $place.kind (regexReplaceAll "/+$" (lower $place.endpoint) "") $place.account $place.container $place.bucket (trimAll "/" $place.prefix) | toJson }}
+{{- $cluster := printf "%s/%s" $root.Release.Namespace $name }}
+{{- $place := include "binnacle.kitDestination" (list $destination $cluster "") | fromJson }}
+{{- $endpoint := regexReplaceAll "/+$" (lower $place.endpoint) "" }}
+{{- $prefix := trimAll "/" $place.prefix }}
+{{- list $place.kind $endpoint $place.account $place.container $place.bucket $prefix | toJson }}
 {{- end }}
 {{- end }}
 
@@ -93,24 +135,30 @@
 {{- $from := .Values.bootstrap.from }}
 {{- $destination := $from.destination }}
 {{- $kind := $destination.kind }}
-{{- $found = include "binnacle.checkPlaces" (list "bootstrap.from" $destination "volume.existingClaim" "s3.bucket" "azure.account" "azure.container" "gcs.bucket" "path") | fromJsonArray }}
+{{- $places := list "bootstrap.from" $destination
+      "volume.existingClaim" "s3.bucket" "azure.account" "azure.container" "gcs.bucket" "path" }}
+{{- $found = include "binnacle.checkPlaces" $places | fromJsonArray }}
 {{- $selectors := list }}
 {{- range list "name" "time" "revision" }}
 {{- if get $from . }}{{ $selectors = append $selectors . }}{{ end }}
 {{- end }}
 {{- if and (eq $kind "none") (or $selectors $from.cluster $from.timeline) }}
-{{- $found = append $found "bootstrap.from.destination.kind: is none, so the cluster would start empty; set it to backup, volume, s3, azure, gcs or directory" }}
+{{- $found = append $found
+      "bootstrap.from.destination.kind: is none, so the cluster would start empty; set it to backup, volume, s3, azure, gcs or directory" }}
 {{- end }}
 {{- if and (eq $kind "backup") (not .Values.backup.enabled) }}
-{{- $found = append $found "bootstrap.from.destination.kind: is backup, but backups are disabled; set backup.enabled, or name another destination" }}
+{{- $found = append $found
+      "bootstrap.from.destination.kind: is backup, but backups are disabled; set backup.enabled, or name another destination" }}
 {{- end }}
 {{- if gt (len $selectors) 1 }}
-{{- $found = append $found (printf "bootstrap.from: sets %s; set only one of name, time and revision" (join " and " $selectors)) }}
+{{- $found = append $found (printf
+      "bootstrap.from: sets %s; set only one of name, time and revision"
+      (join " and " $selectors)) }}
 {{- end }}
 {{- toJson $found }}
 {{- end }}
 
-{{- /* Disks that are too small for a database at its quota. */}}
+{{- /* Warnings about disks that are too small for a database at its quota. */}}
 {{- define "binnacle.diskWarnings" -}}
 {{- $found := list }}
 {{- $backup := .Values.backup }}
@@ -119,16 +167,31 @@
 {{- $hasPods := or $backup.enabled (include "binnacle.hasBootstrap" .) }}
 {{- range $kind := list "limits" "requests" }}
 {{- $amount := get (get $.Values.resources $kind) "ephemeral-storage" }}
-{{- $isUsed := or $storage.ephemeral (and $hasPods (not (hasKey (get $backup.resources $kind) "ephemeral-storage"))) }}
+{{- $isUsed := or
+      $storage.ephemeral
+      (and $hasPods (not (hasKey (get $backup.resources $kind) "ephemeral-storage"))) }}
 {{- if and $isUsed (include "binnacle.exceeds" (list $needed $amount)) }}
-{{- $effect := printf "is raised to %s in pods that store a %s database on their node" $needed $storage.quota }}
-{{- if eq $kind "requests" }}{{ $effect = printf "is used as set, but pods that store a %s database on their node need %s" $storage.quota $needed }}{{ end }}
-{{- $found = append $found (printf "resources.%s.ephemeral-storage: %s %s; backup.resources sets it for backup pods only" $kind (include "binnacle.amount" $amount) $effect) }}
+{{- $effect := printf
+      "is raised to %s in pods that store a %s database on their node"
+      $needed $storage.quota }}
+{{- if eq $kind "requests" }}
+{{- $effect = printf
+      "is used as set, but pods that store a %s database on their node need %s"
+      $storage.quota $needed }}
+{{- end }}
+{{- $found = append $found (printf
+      "resources.%s.ephemeral-storage: %s %s; backup.resources sets it for backup pods only"
+      $kind (include "binnacle.amount" $amount) $effect) }}
 {{- end }}
 {{- end }}
 {{- $size := $backup.destination.volume.size }}
-{{- if and (include "binnacle.backupClaimOwner" .) (lt (include "binnacle.quantity" $size | float64) (include "binnacle.quotaBytes" $storage.quota | float64 | mulf 2.2)) }}
-{{- $found = append $found (printf "backup.destination.volume.size: %s is too small for two backups of a %s database, so backups would stop before the quota is reached; raise it, or back up to object storage" $size $storage.quota) }}
+{{- if and
+      (include "binnacle.backupClaimOwner" .)
+      (lt (include "binnacle.quantity" $size | float64)
+          (include "binnacle.quotaBytes" $storage.quota | float64 | mulf 2.2)) }}
+{{- $found = append $found (printf
+      "backup.destination.volume.size: %s is too small for two backups of a %s database, so backups would stop before the quota is reached; raise it, or back up to object storage"
+      $size $storage.quota) }}
 {{- end }}
 {{- toJson $found }}
 {{- end }}

@@ -1,13 +1,20 @@
 {{- /*
-How a backup pod gets the credentials of its destinations, as in infra/objects/cloud-credentials.ts. The result is JSON with env,
-envFrom, volumes, volumeMounts and labels. (list $ backup|secondary|archive|bootstrap)
+How a backup pod gets the credentials of its destinations, as in infra/objects/cloud-credentials.ts.
+The result is JSON with env, envFrom, volumes, volumeMounts and labels.
+(list $ backup|secondary|archive|bootstrap)
 */}}
 {{- define "binnacle.cloudCredentials" -}}
 {{- $values := (index . 0).Values }}
 {{- $destinations := dict }}
-{{- if $values.backup.enabled }}{{ $_ := set $destinations "backup" $values.backup.destination }}{{ end }}
-{{- if eq (index . 1) "secondary" }}{{ $_ := set $destinations "backup" $values.backup.secondary.destination }}{{ end }}
-{{- if eq (index . 1) "bootstrap" }}{{ $_ := set $destinations "bootstrap" $values.bootstrap.from.destination }}{{ end }}
+{{- if $values.backup.enabled }}
+{{- $_ := set $destinations "backup" $values.backup.destination }}
+{{- end }}
+{{- if eq (index . 1) "secondary" }}
+{{- $_ := set $destinations "backup" $values.backup.secondary.destination }}
+{{- end }}
+{{- if eq (index . 1) "bootstrap" }}
+{{- $_ := set $destinations "bootstrap" $values.bootstrap.from.destination }}
+{{- end }}
 {{- $env := list }}
 {{- $envFrom := list }}
 {{- $volumes := list }}
@@ -19,22 +26,33 @@ envFrom, volumes, volumeMounts and labels. (list $ backup|secondary|archive|boot
 {{- $secret := dig $destination.kind "credentialsSecret" "" $destination }}
 {{- if not $secret }}
 {{- /* Azure's webhook injects the identity only into pods with this label. */}}
-{{- if and (eq $destination.kind "azure") (not $envFrom) }}{{ $_ := set $labels "azure.workload.identity/use" "true" }}{{ end }}
+{{- if and (eq $destination.kind "azure") (not $envFrom) }}
+{{- $_ := set $labels "azure.workload.identity/use" "true" }}
+{{- end }}
 {{- else if eq $destination.kind "s3" }}
 {{- range list "AWS_ACCESS_KEY_ID" "AWS_SECRET_ACCESS_KEY" }}
-{{- $env = append $env (dict "name" (print $prefix .) "valueFrom" (dict "secretKeyRef" (dict "name" $secret "key" .))) }}
+{{- $reference := dict "secretKeyRef" (dict "name" $secret "key" .) }}
+{{- $env = append $env (dict "name" (print $prefix .) "valueFrom" $reference) }}
 {{- end }}
 {{- else if eq $destination.kind "azure" }}
-{{- /* The whole Secret, because each kind of credentials has other variables. */}}
+{{- /* Pass the whole Secret, because each kind of Azure credentials has different variables. */}}
 {{- $source := dict "secretRef" (dict "name" $secret) }}
 {{- with $prefix }}{{ $_ := set $source "prefix" . }}{{ end }}
 {{- $envFrom = append $envFrom $source }}
 {{- else }}
 {{- $name := printf "%s-gcs" $owner }}
-{{- $env = append $env (dict "name" (print $prefix "GOOGLE_APPLICATION_CREDENTIALS") "value" (printf "/etc/binnacle/%s/key.json" $name)) }}
-{{- $volumes = append $volumes (dict "name" $name "secret" (dict "secretName" $secret "defaultMode" 288)) }}
-{{- $mounts = append $mounts (dict "name" $name "mountPath" (printf "/etc/binnacle/%s" $name) "readOnly" true) }}
+{{- $env = append $env (dict
+      "name" (print $prefix "GOOGLE_APPLICATION_CREDENTIALS")
+      "value" (printf "/etc/binnacle/%s/key.json" $name)) }}
+{{- $volumes = append $volumes (dict
+      "name" $name
+      "secret" (dict "secretName" $secret "defaultMode" 288)) }}
+{{- $mounts = append $mounts (dict
+      "name" $name
+      "mountPath" (printf "/etc/binnacle/%s" $name)
+      "readOnly" true) }}
 {{- end }}
 {{- end }}
-{{- dict "env" $env "envFrom" $envFrom "volumes" $volumes "volumeMounts" $mounts "labels" $labels | toJson }}
+{{- dict "env" $env "envFrom" $envFrom "volumes" $volumes "volumeMounts" $mounts "labels" $labels
+      | toJson }}
 {{- end }}

@@ -1,20 +1,31 @@
 {{- /*
-Who creates and grows the backup volume: "reconciler", "chart", "both", or "" when there is none to create.
-`helm rollback` applies an earlier manifest, and Kubernetes rejects a smaller size for a claim, so the claim stays out of a release.
-It is in the manifest when there is no release (helm template, Argo CD: lookups return nothing), or when the release already owns it.
+Who creates and grows the backup volume: "reconciler", "chart", "both", or "" when there is none to
+create. `helm rollback` applies an earlier manifest, and Kubernetes rejects a smaller size for a
+claim, so the claim stays out of a release. It is in the manifest when there is no release (helm
+template, Argo CD: lookups return nothing), or when the release already owns it.
 */}}
 {{- define "binnacle.backupClaimOwner" -}}
 {{- $destination := .Values.backup.destination }}
-{{- if and .Values.backup.enabled (eq $destination.kind "volume") (not $destination.volume.existingClaim) }}
-{{- $claim := lookup "v1" "PersistentVolumeClaim" .Release.Namespace (printf "%s-backup" (include "binnacle.fullname" .)) | default dict }}
-{{- $isOwned := eq (dig "metadata" "annotations" "meta.helm.sh/release-name" "" $claim) .Release.Name }}
+{{- if and
+      .Values.backup.enabled
+      (eq $destination.kind "volume")
+      (not $destination.volume.existingClaim) }}
+{{- $claim := lookup "v1" "PersistentVolumeClaim" .Release.Namespace
+      (printf "%s-backup" (include "binnacle.fullname" .)) | default dict }}
+{{- $isOwned := eq
+      (dig "metadata" "annotations" "meta.helm.sh/release-name" "" $claim)
+      .Release.Name }}
 {{- $isConnected := lookup "v1" "PersistentVolumeClaim" .Release.Namespace "" | empty | not }}
-{{- and $isConnected (not $isOwned) | ternary "reconciler" (include "binnacle.hasJobs" . | empty | ternary "both" "chart") }}
+{{- and $isConnected (not $isOwned)
+      | ternary "reconciler" (include "binnacle.hasJobs" . | empty | ternary "both" "chart") }}
 {{- end }}
 {{- end }}
 
 {{- define "binnacle.backupClass" -}}
-{{ .Values.backup.destination.volume.class | default .Values.global.defaultStorageClass | default .Values.global.storageClass | default "" }}
+{{ .Values.backup.destination.volume.class
+      | default .Values.global.defaultStorageClass
+      | default .Values.global.storageClass
+      | default "" }}
 {{- end }}
 
 {{- define "binnacle.hasBootstrap" -}}
@@ -25,17 +36,24 @@ It is in the manifest when there is no release (helm template, Argo CD: lookups 
 {{- define "binnacle.backupClaim" -}}
 {{- $destination := .Values.backup.destination }}
 {{- if and .Values.backup.enabled (eq $destination.kind "volume") }}
-{{- $destination.volume.existingClaim | default (printf "%s-backup" (include "binnacle.fullname" .)) }}
+{{- $destination.volume.existingClaim
+      | default (printf "%s-backup" (include "binnacle.fullname" .)) }}
 {{- end }}
 {{- end }}
 
-{{- /* The claim that only the bootstrap pod mounts; empty for none. A pod must not mount one claim as two volumes. */}}
+{{- /*
+The claim that only the bootstrap pod mounts; empty for none. A pod must not mount one claim as two
+volumes.
+*/}}
 {{- define "binnacle.bootstrapClaim" -}}
 {{- $claim := .Values.bootstrap.from.destination.volume.existingClaim }}
 {{- if ne $claim (include "binnacle.backupClaim" .) }}{{ $claim }}{{ end }}
 {{- end }}
 
-{{- /* The spec of a pod that reaches both the members and the backup destination. (list $ backup|secondary|archive|bootstrap ARGS) */}}
+{{- /*
+The spec of a pod that reaches both the members and the backup destination.
+(list $ backup|secondary|archive|bootstrap ARGS)
+*/}}
 {{- define "binnacle.backupPodSpec" -}}
 {{- $root := index . 0 }}
 {{- $isSecondary := eq (index . 1) "secondary" }}
@@ -43,22 +61,40 @@ It is in the manifest when there is no release (helm template, Argo CD: lookups 
 {{- $name := include "binnacle.fullname" $root }}
 {{- $backup := $root.Values.backup }}
 {{- $from := $root.Values.bootstrap.from }}
-{{- /* What the pod has of each destination. */}}
+{{- /* The claim and the encryption key that the pod mounts for each destination. */}}
 {{- $places := list }}
 {{- if $isSecondary }}
 {{- $key := (include "binnacle.secondaryEncryption" $root | fromJson).secret }}
-{{- $places = append $places (dict "name" "backup" "path" "/secondary-backup" "keyDir" "secondary-key" "claim" $backup.secondary.destination.volume.existingClaim "key" $key) }}
+{{- $places = append $places (dict
+      "name" "backup"
+      "path" "/secondary-backup"
+      "keyDir" "secondary-key"
+      "claim" $backup.secondary.destination.volume.existingClaim
+      "key" $key) }}
 {{- else if $backup.enabled }}
-{{- $places = append $places (dict "name" "backup" "path" "/backup" "keyDir" "backup-key" "claim" (include "binnacle.backupClaim" $root) "key" $backup.encryption.secret) }}
+{{- $places = append $places (dict
+      "name" "backup"
+      "path" "/backup"
+      "keyDir" "backup-key"
+      "claim" (include "binnacle.backupClaim" $root)
+      "key" $backup.encryption.secret) }}
 {{- end }}
 {{- if eq $component "bootstrap" }}
-{{- $places = append $places (dict "name" "bootstrap" "path" "/bootstrap" "keyDir" "bootstrap-key" "claim" (include "binnacle.bootstrapClaim" $root) "key" $from.encryption.secret) }}
+{{- $places = append $places (dict
+      "name" "bootstrap"
+      "path" "/bootstrap"
+      "keyDir" "bootstrap-key"
+      "claim" (include "binnacle.bootstrapClaim" $root)
+      "key" $from.encryption.secret) }}
 {{- end }}
 {{- $credentials := include "binnacle.cloudCredentials" . | fromJson }}
 {{- $taken := list $root "BINNACLE_KIT_FILE" "BINNACLE_TLS_DIR" }}
 {{- range $credentials.env }}{{ $taken = append $taken .name }}{{ end }}
 {{- $tls := include "binnacle.tlsVolume" (list $root "peer") | fromYaml }}
-{{- /* Deployments start during the installation. The policy is written last, so they start with their certificates. */}}
+{{- /*
+The Deployments start during the installation. The TLS policy is written last, so a pod that waits
+for it starts with its certificates.
+*/}}
 {{- $_ := set (last $tls.projected.sources).configMap "optional" (eq $component "backup") }}
 {{- include "binnacle.podSpec" (list $root (printf "%s-backup" $name)) }}
 containers:
@@ -135,7 +171,10 @@ volumes:
   {{- include "binnacle.commonVolumes" $root | nindent 2 }}
 {{- end }}
 
-{{- /* Both CronJobs have the component label "backup", by which the NetworkPolicies select their pods. (list $ backup|secondary) */}}
+{{- /*
+Both CronJobs have the component label "backup", by which the NetworkPolicies select their pods.
+(list $ backup|secondary)
+*/}}
 {{- define "binnacle.backupCronJob" -}}
 {{- $root := index . 0 }}
 {{- $which := index . 1 }}
@@ -148,7 +187,8 @@ volumes:
 apiVersion: batch/v1
 kind: CronJob
 metadata:
-  {{- include "binnacle.metadata" (list $root (printf "%s-%s" (include "binnacle.fullname" $root) $which) "backup") | nindent 2 }}
+  {{- $name := printf "%s-%s" (include "binnacle.fullname" $root) $which }}
+  {{- include "binnacle.metadata" (list $root $name "backup") | nindent 2 }}
 spec:
   schedule: {{ $backup.schedule | toJson }}
   timeZone: Etc/UTC
@@ -165,24 +205,30 @@ spec:
       activeDeadlineSeconds: {{ include "binnacle.quotaSteps" (list $root 16) | mul 21600 }}
       template:
         metadata:
-          {{- include "binnacle.podMetadata" (list $root "backup" (include "binnacle.cloudCredentials" . | fromJson).labels) | nindent 10 }}
+          {{- $labels := (include "binnacle.cloudCredentials" . | fromJson).labels }}
+          {{- include "binnacle.podMetadata" (list $root "backup" $labels) | nindent 10 }}
         spec:
           restartPolicy: OnFailure
           {{- include "binnacle.backupPodSpec" (list $root $which $args) | nindent 10 }}
 {{- end }}
 
-{{- /* Selector and template of a Deployment whose pod restarts when its SETTINGS in kit.json change. (list $ COMPONENT SPEC SETTINGS) */}}
+{{- /*
+Selector and template of a Deployment whose pod restarts when its SETTINGS in kit.json change.
+(list $ COMPONENT SPEC SETTINGS)
+*/}}
 {{- define "binnacle.recoveryPods" -}}
 {{- $root := index . 0 }}
 {{- $checksum := index . 3 | toRawJson | sha256sum | trunc 8 }}
 selector:
   matchLabels:
-    {{- include "binnacle.selector" $root | fromYaml | merge (dict "app.kubernetes.io/component" (index . 1)) | toYaml | nindent 4 }}
+    {{- $component := dict "app.kubernetes.io/component" (index . 1) }}
+    {{- include "binnacle.selector" $root | fromYaml | merge $component | toYaml | nindent 4 }}
 template:
   metadata:
     {{- $own := dict "annotations" (dict "binnacle.dev/settings-checksum" $checksum) }}
     {{- $labels := (include "binnacle.cloudCredentials" . | fromJson).labels }}
-    {{- include "binnacle.podMetadata" (list $root (index . 1) $labels) | fromYaml | merge $own | toYaml | nindent 4 }}
+    {{- $metadata := include "binnacle.podMetadata" (list $root (index . 1) $labels) | fromYaml }}
+    {{- merge $own $metadata | toYaml | nindent 4 }}
   spec:
     {{- index . 2 | toYaml | nindent 4 }}
 {{- end }}

@@ -1,30 +1,44 @@
 {{- /* Whether the kit creates the CA, itself or through cert-manager. */}}
 {{- define "binnacle.managesCa" -}}
 {{- $tls := .Values.tls }}
-{{- if or (eq $tls.issuer "self") (and (eq $tls.issuer "cert-manager") (not $tls.certManager.issuerName)) }}true{{ end }}
+{{- if or
+      (eq $tls.issuer "self")
+      (and (eq $tls.issuer "cert-manager") (not $tls.certManager.issuerName)) }}true{{ end }}
 {{- end }}
 
-{{- /* Without TLS, their names are optional. */}}
+{{- /* Whether the user provides all three Secrets. Without TLS, their names are optional. */}}
 {{- define "binnacle.hasProvidedSecrets" -}}
-{{- if and (eq .Values.tls.issuer "provided") (not (has "" (values .Values.tls.provided))) }}true{{ end }}
+{{- if and
+      (eq .Values.tls.issuer "provided")
+      (not (has "" (values .Values.tls.provided))) }}true{{ end }}
 {{- end }}
 
-{{- /* Fields common to all certificates. They renew when a third of the lifetime remains. (list $ DAYS ROTATIONPOLICY) */}}
+{{- /*
+Fields common to all certificates. They renew when a third of the lifetime remains.
+(list $ DAYS ROTATIONPOLICY)
+*/}}
 {{- define "binnacle.certificate" -}}
 duration: {{ mul 24 (index . 1) }}h
 renewBefore: {{ mul 8 (index . 1) }}h
 {{- $values := (first .).Values }}
-{{- $labels := dict "app.kubernetes.io/name" "binnacle" "app.kubernetes.io/instance" (include "binnacle.fullname" (first .)) "app.kubernetes.io/managed-by" "binnacle" }}
-{{- $annotations := merge (include "binnacle.outlivesRelease" . | fromYaml) $values.commonAnnotations }}
-{{- /* cert-manager rejects its own annotations here. */}}
-{{- range keys $annotations }}{{ if hasPrefix "cert-manager.io/" . }}{{ $_ := unset $annotations . }}{{ end }}{{ end }}
+{{- $labels := dict
+      "app.kubernetes.io/name" "binnacle"
+      "app.kubernetes.io/instance" (include "binnacle.fullname" (first .))
+      "app.kubernetes.io/managed-by" "binnacle" }}
+{{- $outlivesRelease := include "binnacle.outlivesRelease" . | fromYaml }}
+{{- $annotations := merge $outlivesRelease $values.commonAnnotations }}
+{{- /* cert-manager rejects its own annotations in a secretTemplate. */}}
+{{- range keys $annotations }}
+{{- if hasPrefix "cert-manager.io/" . }}{{ $_ := unset $annotations . }}{{ end }}
+{{- end }}
 secretTemplate:
   labels:
-    {{- omit $values.commonLabels "app.kubernetes.io/component" | merge $labels | toYaml | nindent 4 }}
+    {{- $commonLabels := omit $values.commonLabels "app.kubernetes.io/component" }}
+    {{- merge $labels $commonLabels | toYaml | nindent 4 }}
   annotations:
     {{- toYaml $annotations | nindent 4 }}
 {{- /* The CA keeps its key, and so its key type. */}}
-{{- $algorithm := eq (last .) "Never" | ternary "ECDSA" (first .).Values.tls.certManager.keyAlgorithm }}
+{{- $algorithm := eq (last .) "Never" | ternary "ECDSA" $values.tls.certManager.keyAlgorithm }}
 privateKey:
   algorithm: {{ $algorithm }}
   size: {{ eq $algorithm "RSA" | ternary 2048 256 }}
@@ -41,7 +55,11 @@ usages: [digital signature, client auth]
 {{- $domains := list }}
 {{- $addresses := list }}
 {{- range $names }}
-{{- if regexMatch "^[0-9.]+$|:" . }}{{ $addresses = append $addresses . }}{{ else }}{{ $domains = append $domains . }}{{ end }}
+{{- if regexMatch "^[0-9.]+$|:" . }}
+{{- $addresses = append $addresses . }}
+{{- else }}
+{{- $domains = append $domains . }}
+{{- end }}
 {{- end }}
 commonName: {{ include "binnacle.fullname" (index . 0) }}-{{ index . 1 }}
 usages: [digital signature, server auth, client auth]
@@ -59,20 +77,35 @@ ipAddresses:
 {{- $name := include "binnacle.fullname" . }}
 {{- $space := .Release.Namespace }}
 {{- $domain := printf "%s.svc.%s" $space .Values.tls.clusterDomain }}
-{{- $services := list $name (printf "%s.%s" $name $space) (printf "%s.%s.svc" $name $space) (printf "%s.%s" $name $domain) (printf "%s-headless.%s" $name $domain) }}
-{{- concat (list "localhost" "127.0.0.1" "::1") $services (include "binnacle.podNames" . | fromJsonArray) .Values.tls.extraSans | toJson }}
+{{- $services := list
+      $name
+      (printf "%s.%s" $name $space)
+      (printf "%s.%s.svc" $name $space)
+      (printf "%s.%s" $name $domain)
+      (printf "%s-headless.%s" $name $domain) }}
+{{- $pods := include "binnacle.podNames" . | fromJsonArray }}
+{{- concat (list "localhost" "127.0.0.1" "::1") $services $pods .Values.tls.extraSans | toJson }}
 {{- end }}
 
-{{- /* Members check only the common name, but other tools may check these. */}}
+{{- /*
+The names in the peer certificate. Members check only the common name, but other tools may check
+these.
+*/}}
 {{- define "binnacle.peerNames" -}}
+{{- $name := include "binnacle.fullname" . }}
+{{- $headless := include "binnacle.headless" . }}
+{{- $domain := printf "%s.svc.%s" .Release.Namespace .Values.tls.clusterDomain }}
 {{- $pods := list }}
 {{- range until 9 }}
-{{- $pods = append $pods (printf "%s-%d.%s.%s.svc.%s" (include "binnacle.fullname" $) . (include "binnacle.headless" $) $.Release.Namespace $.Values.tls.clusterDomain) }}
+{{- $pods = append $pods (printf "%s-%d.%s.%s" $name . $headless $domain) }}
 {{- end }}
 {{- concat (list "localhost") (include "binnacle.podNames" . | fromJsonArray) $pods | toJson }}
 {{- end }}
 
-{{- /* Short pod names are listed individually, because OpenSSL and Node.js reject a wildcard followed by a single label. */}}
+{{- /*
+Short pod names are listed individually, because OpenSSL and Node.js reject a wildcard followed by a
+single label.
+*/}}
 {{- define "binnacle.podNames" -}}
 {{- $headless := include "binnacle.headless" . }}
 {{- $any := printf "*.%s.%s" $headless .Release.Namespace }}
@@ -80,5 +113,9 @@ ipAddresses:
 {{- range until 9 }}
 {{- $names = append $names (printf "%s-%d.%s" (include "binnacle.fullname" $) . $headless) }}
 {{- end }}
-{{- concat $names (list $any (printf "%s.svc" $any) (printf "%s.svc.%s" $any .Values.tls.clusterDomain)) | toJson }}
+{{- $wildcards := list
+      $any
+      (printf "%s.svc" $any)
+      (printf "%s.svc.%s" $any .Values.tls.clusterDomain) }}
+{{- concat $names $wildcards | toJson }}
 {{- end }}

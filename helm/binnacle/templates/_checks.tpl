@@ -1,4 +1,7 @@
-{{- /* Reports all conflicts between keys at once, with the same messages as node/src/cluster-config/checks.ts. */}}
+{{- /*
+Reports all conflicts between keys at once, with the same messages as
+node/src/cluster-config/checks.ts.
+*/}}
 {{- define "binnacle.check" -}}
 {{- $found := concat
       (include "binnacle.checkNames" . | fromJsonArray)
@@ -25,25 +28,33 @@
 {{- $name := include "binnacle.fullname" . }}
 {{- $shared := .Values.name | default "" }}
 {{- if and .Chart.IsRoot $shared .Values.fullnameOverride (ne $shared .Values.fullnameOverride) }}
-{{- $found = append $found (printf "fullnameOverride: is %s, but its alias name is %s; remove one of them" .Values.fullnameOverride $shared) }}
+{{- $found = append $found (printf
+      "fullnameOverride: is %s, but its alias name is %s; remove one of them"
+      .Values.fullnameOverride $shared) }}
 {{- end }}
 {{- if gt (len $name) 40 }}
-{{- $found = append $found (printf "the name %s must be at most 40 characters; set fullnameOverride" $name) }}
+{{- $found = append $found (printf
+      "the name %s must be at most 40 characters; set fullnameOverride"
+      $name) }}
 {{- end }}
 {{- if not (regexMatch "^[a-z]([a-z0-9-]*[a-z0-9])?$" $name) }}
-{{- $found = append $found (printf "the name %s must contain only lowercase letters, digits and dashes, such as binnacle; set fullnameOverride" $name) }}
+{{- $found = append $found (printf
+      "the name %s must contain only lowercase letters, digits and dashes, such as binnacle; set fullnameOverride"
+      $name) }}
 {{- end }}
 {{- $spare := div (sub .Values.members 1) 2 | max 1 }}
 {{- $budget := .Values.disruptionBudget }}
 {{- if and $budget.enabled (gt (int $budget.maxUnavailable) (int $spare)) }}
-{{- $found = append $found (printf "disruptionBudget.maxUnavailable: would allow loss of quorum: %v members tolerate %v unavailable; set it to %v or less" .Values.members (div (sub .Values.members 1) 2) $spare) }}
+{{- $found = append $found (printf
+      "disruptionBudget.maxUnavailable: would allow loss of quorum: %v members tolerate %v unavailable; set it to %v or less"
+      .Values.members (div (sub .Values.members 1) 2) $spare) }}
 {{- end }}
 {{- toJson $found }}
 {{- end }}
 
 {{- /*
-A different name would make Helm delete the existing cluster and create an empty one. StatefulSets are listed only if
-none has this name, so a normal upgrade does not need the list permission.
+A different name would make Helm delete the existing cluster and create an empty one. StatefulSets
+are listed only if none has this name, so a normal upgrade does not need the list permission.
 */}}
 {{- define "binnacle.checkExisting" -}}
 {{- $found := list }}
@@ -52,9 +63,14 @@ none has this name, so a normal upgrade does not need the list permission.
 {{- range (lookup "apps/v1" "StatefulSet" .Release.Namespace "").items }}
 {{- $isOurs := eq (dig "metadata" "annotations" "meta.helm.sh/release-name" "" .) $.Release.Name }}
 {{- $alias := regexReplaceAll "-v?[0-9]+[.].*" (dig "metadata" "labels" "helm.sh/chart" "" .) "" }}
-{{- if and $isOurs (eq (dig "metadata" "labels" "app.kubernetes.io/name" "" .) "binnacle") (not (include "binnacle.hasSibling" (list $ $alias))) }}
+{{- if and
+      $isOurs
+      (eq (dig "metadata" "labels" "app.kubernetes.io/name" "" .) "binnacle")
+      (not (include "binnacle.hasSibling" (list $ $alias))) }}
 {{- $there := .metadata.name }}
-{{- $found = append $found (printf "name, fullnameOverride, nameOverride: these values would rename the cluster from %s to %s, which deletes it and creates an empty one. To keep it, set fullnameOverride=%s and unset name. For a second cluster, install another release" $there $name $there) }}
+{{- $found = append $found (printf
+      "name, fullnameOverride, nameOverride: these values would rename the cluster from %s to %s, which deletes it and creates an empty one. To keep it, set fullnameOverride=%s and unset name. For a second cluster, install another release"
+      $there $name $there) }}
 {{- end }}
 {{- end }}
 {{- end }}
@@ -67,32 +83,46 @@ none has this name, so a normal upgrade does not need the list permission.
 {{- $bytes := include "binnacle.quantity" $storage.size | float64 }}
 {{- $quota := include "binnacle.quotaBytes" $storage.quota | float64 }}
 {{- $volume := .Values.backup.destination.volume.size }}
-{{- range $key, $size := dict "storage.size" $storage.size "storage.templateSize" ($storage.templateSize | default "8Gi") "backup.destination.volume.size" $volume }}
+{{- range $key, $size := dict
+      "storage.size" $storage.size
+      "storage.templateSize" ($storage.templateSize | default "8Gi")
+      "backup.destination.volume.size" $volume }}
 {{- if lt (include "binnacle.quantity" $size | float64) 134217728.0 }}
-{{- $found = append $found (printf "%s: must be at least 128Mi, such as %s" $key (hasPrefix "backup" $key | ternary "10Gi" "8Gi")) }}
+{{- $found = append $found (printf
+      "%s: must be at least 128Mi, such as %s"
+      $key (hasPrefix "backup" $key | ternary "10Gi" "8Gi")) }}
 {{- end }}
 {{- end }}
 {{- if lt $quota 16777216.0 }}
-{{- $found = append $found "storage.quota: must be a size of at least 16MiB, such as 512MiB or 2GiB" }}
+{{- $found = append $found
+      "storage.quota: must be a size of at least 16MiB, such as 512MiB or 2GiB" }}
 {{- end }}
 {{- if ge $quota $bytes }}
-{{- $found = append $found (printf "storage.quota: does not fit on a volume of %s; lower it to half of storage.size, or increase storage.size" $storage.size) }}
+{{- $found = append $found (printf
+      "storage.quota: does not fit on a volume of %s; lower it to half of storage.size, or increase storage.size"
+      $storage.size) }}
 {{- end }}
 {{- $isFirstGeneration := eq (int $storage.generation) 1 }}
 {{- with $storage.templateSize }}
 {{- if and $isFirstGeneration (gt (include "binnacle.quantity" . | float64) $bytes) }}
-{{- $found = append $found (printf "storage.templateSize: exceeds storage.size (%s); set it to the size used at first installation" $storage.size) }}
+{{- $found = append $found (printf
+      "storage.templateSize: exceeds storage.size (%s); set it to the size used at first installation"
+      $storage.size) }}
 {{- end }}
 {{- end }}
-{{- $existing := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "binnacle.fullname" .) | default dict }}
+{{- $existing := lookup "apps/v1" "StatefulSet" .Release.Namespace
+      (include "binnacle.fullname" .) | default dict }}
 {{- $hasVolumes := dig "spec" "volumeClaimTemplates" list $existing | empty | not }}
 {{- if and $storage.ephemeral .Values.stopped }}
-{{- $found = append $found "stopped: would delete the data, because storage.ephemeral is true; set it to false, or uninstall the cluster" }}
+{{- $found = append $found
+      "stopped: would delete the data, because storage.ephemeral is true; set it to false, or uninstall the cluster" }}
 {{- end }}
 {{- if and $storage.ephemeral $hasVolumes }}
-{{- $found = append $found "storage.ephemeral: is true, but the members have persistent volumes, which cannot be removed from a StatefulSet; set it to false, or install another release without volumes" }}
+{{- $found = append $found
+      "storage.ephemeral: is true, but the members have persistent volumes, which cannot be removed from a StatefulSet; set it to false, or install another release without volumes" }}
 {{- else if and $existing (not $storage.ephemeral) (not $hasVolumes) }}
-{{- $found = append $found "storage.ephemeral: is false, but the members were created without persistent volumes, which cannot be added to a StatefulSet; set it to true, or restore a backup into a new release" }}
+{{- $found = append $found
+      "storage.ephemeral: is false, but the members were created without persistent volumes, which cannot be added to a StatefulSet; set it to true, or restore a backup into a new release" }}
 {{- end }}
 {{- range dig "spec" "volumeClaimTemplates" list $existing }}
 {{- $first := .spec.resources.requests.storage }}
@@ -100,15 +130,21 @@ none has this name, so a normal upgrade does not need the list permission.
 {{- $smallest := (index $.Values "binnacle.found").smallestClaim | default $first }}
 {{- if include "binnacle.exceeds" (list $smallest $first) }}{{ $smallest = $first }}{{ end }}
 {{- if and $isFirstGeneration (include "binnacle.exceeds" (list $smallest $storage.size)) }}
-{{- $found = append $found (printf "storage.size: %s is less than the original size of the member volumes (%s); volumes cannot shrink, so raise storage.generation to replace them" $storage.size $smallest) }}
+{{- $found = append $found (printf
+      "storage.size: %s is less than the original size of the member volumes (%s); volumes cannot shrink, so raise storage.generation to replace them"
+      $storage.size $smallest) }}
 {{- end }}
 {{- $class := .spec.storageClassName | default "" }}
 {{- if and (kindIs "string" $storage.templateClass) (ne (toString $storage.templateClass) $class) }}
-{{- $found = append $found (printf "storage.templateClass: must be %q, the class that the StatefulSet was created with" $class) }}
+{{- $found = append $found (printf
+      "storage.templateClass: must be %q, the class that the StatefulSet was created with"
+      $class) }}
 {{- end }}
 {{- with $storage.templateSize }}
 {{- if ne (include "binnacle.quantity" .) (include "binnacle.quantity" $first) }}
-{{- $found = append $found (printf "storage.templateSize: must be %s, the size that the StatefulSet was created with" $first) }}
+{{- $found = append $found (printf
+      "storage.templateSize: must be %s, the size that the StatefulSet was created with"
+      $first) }}
 {{- end }}
 {{- end }}
 {{- end }}
@@ -119,19 +155,29 @@ none has this name, so a normal upgrade does not need the list permission.
 {{- $found := list }}
 {{- $mode := .Values.autoCompaction.mode }}
 {{- $retention := .Values.autoCompaction.retention }}
-{{- if and (eq $mode "periodic") (not (regexMatch "^([0-9]+[mhd]|[1-9][0-9]*)$" (include "binnacle.retention" .))) }}
-{{- $found = append $found "autoCompaction.retention: must be a duration in m, h or d with mode: periodic, such as 1h, or a number of hours" }}
-{{- else if and (eq $mode "revision") (not (regexMatch "^[1-9][0-9]*$" (include "binnacle.retention" .))) }}
-{{- $found = append $found "autoCompaction.retention: must be a number of revisions with mode: revision, such as 1000" }}
+{{- if and
+      (eq $mode "periodic")
+      (not (regexMatch "^([0-9]+[mhd]|[1-9][0-9]*)$" (include "binnacle.retention" .))) }}
+{{- $found = append $found
+      "autoCompaction.retention: must be a duration in m, h or d with mode: periodic, such as 1h, or a number of hours" }}
+{{- else if and
+      (eq $mode "revision")
+      (not (regexMatch "^[1-9][0-9]*$" (include "binnacle.retention" .))) }}
+{{- $found = append $found
+      "autoCompaction.retention: must be a number of revisions with mode: revision, such as 1000" }}
 {{- else if and (eq $mode "none") (not (kindIs "invalid" $retention)) }}
-{{- $found = append $found "autoCompaction.retention: has no effect with mode: none; remove it, or set mode to periodic or revision" }}
+{{- $found = append $found
+      "autoCompaction.retention: has no effect with mode: none; remove it, or set mode to periodic or revision" }}
 {{- end }}
 {{- toJson $found }}
 {{- end }}
 
 {{- define "binnacle.checkSchedules" -}}
 {{- $found := list }}
-{{- range $key, $schedule := dict "tls.renewal.schedule" .Values.tls.renewal.schedule "backup.schedule" .Values.backup.schedule "backup.secondary.schedule" .Values.backup.secondary.schedule }}
+{{- range $key, $schedule := dict
+      "tls.renewal.schedule" .Values.tls.renewal.schedule
+      "backup.schedule" .Values.backup.schedule
+      "backup.secondary.schedule" .Values.backup.secondary.schedule }}
 {{- with include "binnacle.scheduleProblem" $schedule }}
 {{- $found = append $found (printf "%s: %s" $key .) }}
 {{- end }}
@@ -145,15 +191,19 @@ none has this name, so a normal upgrade does not need the list permission.
 {{- if and (eq $tls.issuer "provided") (ne $tls.mode "plain") }}
 {{- range list "serverSecret" "peerSecret" "clientSecret" }}
 {{- if not (index $tls.provided .) }}
-{{- $found = append $found (printf "tls.provided.%s: is required with issuer: provided; set it to a Secret with tls.crt, tls.key and ca.crt" .) }}
+{{- $found = append $found (printf
+      "tls.provided.%s: is required with issuer: provided; set it to a Secret with tls.crt, tls.key and ca.crt"
+      .) }}
 {{- end }}
 {{- end }}
 {{- end }}
 {{- if and (ne (int $tls.caGeneration) 1) (not (include "binnacle.managesCa" .)) }}
-{{- $found = append $found "tls.caGeneration: has no effect with your own CA; set it to 1. Replace the CA at its source, and Binnacle rotates to it" }}
+{{- $found = append $found
+      "tls.caGeneration: has no effect with your own CA; set it to 1. Replace the CA at its source, and Binnacle rotates to it" }}
 {{- end }}
 {{- if and (ne (int $tls.certificateGeneration) 1) (eq $tls.issuer "provided") }}
-{{- $found = append $found "tls.certificateGeneration: has no effect with issuer: provided; set it to 1, and put new certificates in your Secrets" }}
+{{- $found = append $found
+      "tls.certificateGeneration: has no effect with issuer: provided; set it to 1, and put new certificates in your Secrets" }}
 {{- end }}
 {{- toJson $found }}
 {{- end }}
@@ -164,18 +214,24 @@ none has this name, so a normal upgrade does not need the list permission.
 {{- $s3 := $destination.s3 }}
 {{- if not .Values.backup.enabled }}
 {{- if .Values.backup.waitForRestore }}
-{{- $found = append $found "backup.waitForRestore: requires a destination to restore from; set backup.enabled: true" }}
+{{- $found = append $found
+      "backup.waitForRestore: requires a destination to restore from; set backup.enabled: true" }}
 {{- end }}
 {{- else if and (ne $destination.kind "s3") $s3.bucket }}
-{{- $found = append $found (printf "backup.destination.kind: is %s, but s3.bucket is set; set kind: s3 or remove the bucket" $destination.kind) }}
+{{- $found = append $found (printf
+      "backup.destination.kind: is %s, but s3.bucket is set; set kind: s3 or remove the bucket"
+      $destination.kind) }}
 {{- else if and (ne $destination.kind "volume") $destination.volume.existingClaim }}
-{{- $found = append $found (printf "backup.destination.kind: is %s, but volume.existingClaim is set; set kind: volume or remove the claim" $destination.kind) }}
+{{- $found = append $found (printf
+      "backup.destination.kind: is %s, but volume.existingClaim is set; set kind: volume or remove the claim"
+      $destination.kind) }}
 {{- else if eq $destination.kind "s3" }}
 {{- if not $s3.bucket }}
 {{- $found = append $found "backup.destination.s3.bucket: is required with kind: s3" }}
 {{- end }}
 {{- if and $s3.kmsKeyId (ne $s3.serverSideEncryption "aws:kms") }}
-{{- $found = append $found "backup.destination.s3.kmsKeyId: has no effect unless serverSideEncryption is aws:kms" }}
+{{- $found = append $found
+      "backup.destination.s3.kmsKeyId: has no effect unless serverSideEncryption is aws:kms" }}
 {{- end }}
 {{- end }}
 {{- toJson $found }}
@@ -187,41 +243,63 @@ none has this name, so a normal upgrade does not need the list permission.
 {{- range $key, $rule := (.Files.Get "files/rules.json" | fromJson).properties.service.properties }}
 {{- $types := $rule.forTypes | default (list $service.type) }}
 {{- if and (get $service $key) (not (has $service.type $types)) }}
-{{- $why := len $types | eq 1 | ternary (printf "unless type is %s" (first $types)) (printf "with type: %s" $service.type) }}
+{{- $why := len $types | eq 1 | ternary
+      (printf "unless type is %s" (first $types))
+      (printf "with type: %s" $service.type) }}
 {{- $found = append $found (printf "service.%s: has no effect %s" $key $why) }}
 {{- end }}
 {{- end }}
-{{- range $path, $resources := dict "resources" (include "binnacle.memberResources" . | fromJson) "reconcile.resources" .Values.reconcile.resources "backup.resources" .Values.backup.resources }}
+{{- range $path, $resources := dict
+      "resources" (include "binnacle.memberResources" . | fromJson)
+      "reconcile.resources" .Values.reconcile.resources
+      "backup.resources" .Values.backup.resources }}
 {{- range $kind, $amounts := $resources }}
 {{- range $resource, $amount := $amounts }}
-{{- if and $amount (le (include "binnacle.amount" $amount | include "binnacle.quantity" | float64) 0.0) }}
-{{- $found = append $found (printf "%s.%s.%s: must be a Kubernetes quantity greater than zero" $path $kind $resource) }}
+{{- if and
+      $amount
+      (le (include "binnacle.amount" $amount | include "binnacle.quantity" | float64) 0.0) }}
+{{- $found = append $found (printf
+      "%s.%s.%s: must be a Kubernetes quantity greater than zero"
+      $path $kind $resource) }}
 {{- end }}
 {{- end }}
 {{- end }}
 {{- range $key, $value := $resources.requests }}
 {{- $limit := get $resources.limits $key | default $value | include "binnacle.amount" }}
 {{- $value = include "binnacle.amount" $value }}
-{{- if and $value (gt (include "binnacle.quantity" $value | float64) (include "binnacle.quantity" $limit | float64)) }}
-{{- $found = append $found (printf "%s.requests.%s: %s exceeds the limit of %s" $path $key $value $limit) }}
+{{- if and
+      $value
+      (gt (include "binnacle.quantity" $value | float64)
+          (include "binnacle.quantity" $limit | float64)) }}
+{{- $found = append $found (printf
+      "%s.requests.%s: %s exceeds the limit of %s"
+      $path $key $value $limit) }}
 {{- end }}
 {{- end }}
 {{- end }}
 {{- toJson $found }}
 {{- end }}
 
-{{- /* Mirrors auditPathProblem in node/src/cluster-config/audit.ts: the innermost mount must be writable. */}}
+{{- /*
+Mirrors auditPathProblem in node/src/cluster-config/audit.ts: the innermost mount must be writable.
+*/}}
 {{- define "binnacle.checkAudit" -}}
 {{- $found := list }}
 {{- if hasPrefix "/" .Values.audit.path }}
 {{- $file := printf "%s/" (clean .Values.audit.path) }}
 {{- $readOnly := list }}
 {{- range .Values.extraVolumes }}
-{{- if or .configMap .secret .projected .downwardAPI .image }}{{ $readOnly = append $readOnly .name }}{{ end }}
+{{- if or .configMap .secret .projected .downwardAPI .image }}
+{{- $readOnly = append $readOnly .name }}
+{{- end }}
 {{- end }}
 {{- $innermost := "" }}
 {{- $isWritable := false }}
-{{- range concat (list (dict "mountPath" "/var/lib/binnacle") (dict "mountPath" "/tmp") (dict "mountPath" "/dev")) .Values.extraVolumeMounts }}
+{{- $builtIn := list
+      (dict "mountPath" "/var/lib/binnacle")
+      (dict "mountPath" "/tmp")
+      (dict "mountPath" "/dev") }}
+{{- range concat $builtIn .Values.extraVolumeMounts }}
 {{- $directory := printf "%s/" (toString .mountPath | clean) }}
 {{- if and (hasPrefix $directory $file) (gt (len $directory) (len $innermost)) }}
 {{- $innermost = $directory }}
@@ -229,7 +307,9 @@ none has this name, so a normal upgrade does not need the list permission.
 {{- end }}
 {{- end }}
 {{- if not $isWritable }}
-{{- $found = append $found (printf "audit.path: %s is on a read-only file system in the members' pods; use stdout, a file under /var/lib/binnacle/audit, or a writable volume in extraVolumeMounts" .Values.audit.path) }}
+{{- $found = append $found (printf
+      "audit.path: %s is on a read-only file system in the members' pods; use stdout, a file under /var/lib/binnacle/audit, or a writable volume in extraVolumeMounts"
+      .Values.audit.path) }}
 {{- end }}
 {{- end }}
 {{- toJson $found }}
@@ -240,7 +320,9 @@ none has this name, so a normal upgrade does not need the list permission.
 {{- $found := list }}
 {{- range $index, $volume := .Values.extraVolumes }}
 {{- if has $volume.name (list "backup-status" "kit" "tls" "tmp") }}
-{{- $found = append $found (printf "extraVolumes.%d: the volume name %s is reserved; choose another name" $index $volume.name) }}
+{{- $found = append $found (printf
+      "extraVolumes.%d: the volume name %s is reserved; choose another name"
+      $index $volume.name) }}
 {{- end }}
 {{- end }}
 {{- range $index, $each := .Values.extraFlags }}
@@ -250,7 +332,9 @@ none has this name, so a normal upgrade does not need the list permission.
 {{- if and (hasSuffix "*" .) (hasPrefix (trimSuffix "*" .) $flag) }}{{ $taken = true }}{{ end }}
 {{- end }}
 {{- if $taken }}
-{{- $found = append $found (printf "extraFlags.%d: --%s is managed by Binnacle and cannot be overridden; remove it" $index $flag) }}
+{{- $found = append $found (printf
+      "extraFlags.%d: --%s is managed by Binnacle and cannot be overridden; remove it"
+      $index $flag) }}
 {{- end }}
 {{- end }}
 {{- toJson $found }}

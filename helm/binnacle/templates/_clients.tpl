@@ -1,4 +1,7 @@
-{{- /* The declared clients as kit.json lists them, with defaults applied. Mirrors kitClientsOf in node/src/cluster-config/clients.ts. */}}
+{{- /*
+The declared clients as kit.json lists them, with defaults applied. Mirrors kitClientsOf in
+node/src/cluster-config/clients.ts.
+*/}}
 {{- define "binnacle.clients" -}}
 {{- $clients := list }}
 {{- range $name, $client := .Values.clients }}
@@ -6,21 +9,35 @@
 {{- $permissions := list }}
 {{- range $client.permissions }}
 {{- $permission := dict "access" "read" }}
-{{- range $key, $value := . }}{{ if kindIs "string" $value }}{{ $_ := set $permission $key $value }}{{ end }}{{ end }}
+{{- range $key, $value := . }}
+{{- if kindIs "string" $value }}{{ $_ := set $permission $key $value }}{{ end }}
+{{- end }}
 {{- $permissions = append $permissions $permission }}
 {{- end }}
 {{- $isApiServer := kindIs "map" $client.kubernetesApiServer }}
 {{- if $isApiServer }}
-{{- $prefix := $client.kubernetesApiServer.prefix | default "/registry" | trimSuffix "/" | printf "%s/" }}
+{{- $prefix := $client.kubernetesApiServer.prefix
+      | default "/registry" | trimSuffix "/" | printf "%s/" }}
 {{- $permissions = append $permissions (dict "access" "readwrite" "prefix" $prefix) }}
 {{- end }}
 {{- $limits := dict }}
 {{- range $key, $amount := $client.limits }}
-{{- if $amount }}{{ $_ := set $limits $key (include "binnacle.amount" $amount | trimSuffix "B" | include "binnacle.quantity" | float64 | int64) }}{{ end }}
+{{- if $amount }}
+{{- $quantity := include "binnacle.amount" $amount | trimSuffix "B" }}
+{{- $_ := set $limits $key (include "binnacle.quantity" $quantity | float64 | int64) }}
+{{- end }}
 {{- end }}
 {{- $secret := $client.secret | default dict }}
-{{- $keys := dict "ca" "ca.crt" "certificate" "tls.crt" "key" "tls.key" "endpoints" "endpoints" "username" "username" "password" "password" }}
-{{- range $item, $key := $secret.keys }}{{ if $key }}{{ $_ := set $keys $item $key }}{{ end }}{{ end }}
+{{- $keys := dict
+      "ca" "ca.crt"
+      "certificate" "tls.crt"
+      "key" "tls.key"
+      "endpoints" "endpoints"
+      "username" "username"
+      "password" "password" }}
+{{- range $item, $key := $secret.keys }}
+{{- if $key }}{{ $_ := set $keys $item $key }}{{ end }}
+{{- end }}
 {{- $clients = append $clients (dict
       "name" $name
       "namespace" ($client.namespace | default "")
@@ -42,18 +59,27 @@
 {{- define "binnacle.clientPeers" -}}
 {{- $peers := list }}
 {{- range include "binnacle.clients" . | fromJsonArray }}
-{{- $peer := dict "namespaceSelector" (dict "matchLabels" (dict "kubernetes.io/metadata.name" (.namespace | default $.Release.Namespace))) }}
-{{- with (get $.Values.clients .name).podLabels }}{{ $_ := set $peer "podSelector" (dict "matchLabels" .) }}{{ end }}
+{{- $labels := dict "kubernetes.io/metadata.name" (.namespace | default $.Release.Namespace) }}
+{{- $peer := dict "namespaceSelector" (dict "matchLabels" $labels) }}
+{{- with (get $.Values.clients .name).podLabels }}
+{{- $_ := set $peer "podSelector" (dict "matchLabels" .) }}
+{{- end }}
 {{- $peers = append $peers $peer }}
 {{- end }}
 {{- toJson $peers }}
 {{- end }}
 
-{{- /* Non-empty if the client's namespace is missing or being deleted. Without cluster access, no namespace is found at all. (list $ CLIENT) */}}
+{{- /*
+Non-empty if the client's namespace is missing or being deleted. Without cluster access, no
+namespace is found at all.
+(list $ CLIENT)
+*/}}
 {{- define "binnacle.lacksNamespace" -}}
 {{- $namespace := (last .).namespace }}
 {{- if and $namespace (ne $namespace (first .).Release.Namespace) }}
 {{- $found := lookup "v1" "Namespace" "" $namespace }}
-{{- if $found }}{{ dig "metadata" "deletionTimestamp" "" $found }}{{ else if lookup "v1" "Namespace" "" "kube-system" }}true{{ end }}
+{{- if $found }}{{ dig "metadata" "deletionTimestamp" "" $found }}
+{{- else if lookup "v1" "Namespace" "" "kube-system" }}true
+{{- end }}
 {{- end }}
 {{- end }}

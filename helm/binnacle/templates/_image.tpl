@@ -1,13 +1,19 @@
 {{- /*
-The full image reference. A digest takes precedence over the tag. The first path segment is a registry if it contains a
-dot or a port.
+The full image reference. A digest takes precedence over the tag. The first path segment is a
+registry if it contains a dot or a port.
 */}}
 {{- define "binnacle.image" -}}
 {{- $image := .Values.image }}
 {{- $registry := .Values.global.imageRegistry | default $image.registry }}
-{{- if and (eq $registry "localhost") (regexMatch "^(localhost|[^/]*[.:][^/]*)/" $image.repository) }}{{ $registry = "" }}{{ end }}
-{{- $registry | empty | ternary "" (printf "%s/" (trimSuffix "/" $registry)) }}{{ $image.repository }}
-{{- $image.digest | empty | ternary (printf ":%s" (include "binnacle.tag" .)) (printf "@%s" $image.digest) }}
+{{- if and
+      (eq $registry "localhost")
+      (regexMatch "^(localhost|[^/]*[.:][^/]*)/" $image.repository) }}
+{{- $registry = "" }}
+{{- end }}
+{{- $registry | empty | ternary "" (printf "%s/" (trimSuffix "/" $registry)) }}
+{{- $image.repository }}
+{{- $image.digest | empty
+      | ternary (printf ":%s" (include "binnacle.tag" .)) (printf "@%s" $image.digest) }}
 {{- end }}
 
 {{- define "binnacle.tag" -}}

@@ -23,7 +23,10 @@
 {{- with include "binnacle.commonMetadata" . }}{{ $_ := set $kit "common" (fromJson .) }}{{ end }}
 {{- with .Values.storage }}
 {{- if gt (int .generation) 1 }}{{ $_ := set $kit.storage "generation" (int .generation) }}{{ end }}
-{{- range $key, $value := dict "class" (include "binnacle.storageClass" $) "labels" .labels "annotations" .annotations }}
+{{- range $key, $value := dict
+      "class" (include "binnacle.storageClass" $)
+      "labels" .labels
+      "annotations" .annotations }}
 {{- if $value }}{{ $_ := set $kit.storage $key $value }}{{ end }}
 {{- end }}
 {{- end }}
@@ -33,8 +36,12 @@
 {{- with int $tls.oldCaIdleMinutes }}{{ $_ := set $kit.tls "oldCaIdleMinutes" . }}{{ end }}
 {{- if $tls.rotateInBackground }}{{ $_ := set $kit.tls "rotateInBackground" true }}{{ end }}
 {{- if $tls.pinIssuer }}{{ $_ := set $kit.tls "pinIssuer" true }}{{ end }}
-{{- if eq $tls.issuer "cert-manager" }}{{ $_ := set $kit.tls "certManager" (pick $tls.certManager "issuerName" "issuerKind") }}{{ end }}
-{{- if include "binnacle.hasProvidedSecrets" . }}{{ $_ := set $kit.tls "provided" $tls.provided }}{{ end }}
+{{- if eq $tls.issuer "cert-manager" }}
+{{- $_ := set $kit.tls "certManager" (pick $tls.certManager "issuerName" "issuerKind") }}
+{{- end }}
+{{- if include "binnacle.hasProvidedSecrets" . }}
+{{- $_ := set $kit.tls "provided" $tls.provided }}
+{{- end }}
 {{- if $tls.trustBundle.name }}{{ $_ := set $kit.tls "trustBundle" $tls.trustBundle }}{{ end }}
 {{- if include "binnacle.hasSecondary" . }}
 {{- $_ := set $kit "secondaryBackup" (include "binnacle.kitSecondary" . | fromJson) }}
@@ -70,43 +77,58 @@
       "kmsKeyId" ($s3.kmsKeyId | default "") | toRawJson }}
 {{- else if has $destination.kind (list "azure" "gcs") }}
 {{- $place := get $destination $destination.kind }}
-{{- $own := dict "kind" $destination.kind "prefix" ($place.prefix | default (printf "%s/" (index . 1))) }}
+{{- $prefix := $place.prefix | default (printf "%s/" (index . 1)) }}
+{{- $own := dict "kind" $destination.kind "prefix" $prefix }}
 {{- merge $own (pick $place "account" "container" "bucket" "endpoint") | toRawJson }}
 {{- else }}
-{{- dict "kind" "volume" "path" (eq $destination.kind "directory" | ternary $destination.path (index . 2)) | toRawJson }}
+{{- $path := eq $destination.kind "directory" | ternary $destination.path (index . 2) }}
+{{- dict "kind" "volume" "path" $path | toRawJson }}
 {{- end }}
 {{- end }}
 
 {{- define "binnacle.kitBootstrap" -}}
 {{- $from := .Values.bootstrap.from }}
 {{- $isOwn := eq $from.destination.kind "backup" }}
-{{- $source := $from.cluster | default (printf "%s/%s" .Release.Namespace (include "binnacle.fullname" .)) }}
+{{- $source := $from.cluster
+      | default (printf "%s/%s" .Release.Namespace (include "binnacle.fullname" .)) }}
 {{- $volumePath := include "binnacle.bootstrapClaim" . | empty | ternary "/backup" "/bootstrap" }}
+{{- $place := ternary .Values.backup.destination $from.destination $isOwn }}
+{{- $destination := include "binnacle.kitDestination" (list $place $source $volumePath) }}
+{{- $keyFile := ne $from.encryption.secret ""
+      | ternary "/etc/binnacle/bootstrap-key/key" $from.encryption.keyFile }}
 {{- dict
-      "destination" (include "binnacle.kitDestination" (list (ternary .Values.backup.destination $from.destination $isOwn) $source $volumePath) | fromJson)
+      "destination" (fromJson $destination)
       "cluster" (ternary $source $from.cluster $isOwn)
       "name" $from.name
       "time" $from.time
       "revision" (int64 $from.revision)
       "timeline" $from.timeline
-      "encryptionKeyFile" (ternary "/etc/binnacle/bootstrap-key/key" $from.encryption.keyFile (ne $from.encryption.secret ""))
+      "encryptionKeyFile" $keyFile
       "allowUnverified" (not .Values.backup.verify) | toRawJson }}
 {{- end }}
 
 {{- define "binnacle.kitBackup" -}}
 {{- $backup := .Values.backup }}
 {{- $cluster := printf "%s/%s" .Release.Namespace (include "binnacle.fullname" .) }}
+{{- $destination := include "binnacle.kitDestination"
+      (list $backup.destination $cluster "/backup") }}
+{{- $keyFile := ne $backup.encryption.secret ""
+      | ternary "/etc/binnacle/backup-key/key" $backup.encryption.keyFile }}
 {{- $kit := dict
-      "destination" (include "binnacle.kitDestination" (list $backup.destination $cluster "/backup") | fromJson)
+      "destination" (fromJson $destination)
       "retention" $backup.retention
-      "encryptionKeyFile" (ternary "/etc/binnacle/backup-key/key" $backup.encryption.keyFile (ne $backup.encryption.secret ""))
+      "encryptionKeyFile" $keyFile
       "verify" $backup.verify }}
-{{- if ne $backup.compression "none" }}{{ $_ := set $kit "compression" $backup.compression }}{{ end }}
+{{- if ne $backup.compression "none" }}
+{{- $_ := set $kit "compression" $backup.compression }}
+{{- end }}
 {{- if $backup.waitForRestore }}{{ $_ := set $kit "waitForRestore" true }}{{ end }}
 {{- $claimOwner := include "binnacle.backupClaimOwner" . }}
 {{- if $claimOwner }}{{ $_ := set $kit "pruneWhenFull" true }}{{ end }}
 {{- if has $claimOwner (list "reconciler" "both") }}
-{{- $_ := set $kit "claim" (dict "size" $backup.destination.volume.size "storageClass" (include "binnacle.backupClass" .)) }}
+{{- $_ := set $kit "claim" (dict
+      "size" $backup.destination.volume.size
+      "storageClass" (include "binnacle.backupClass" .)) }}
 {{- end }}
 {{- toRawJson $kit }}
 {{- end }}

@@ -45,8 +45,11 @@ ports:
   - name: metrics
     containerPort: 2381
     protocol: TCP
-{{- if .Values.storage.ephemeral }}{{ include "binnacle.resourcesWithDisk" (list . .Values.storage.size) | fromJson | include "binnacle.resources" }}
-{{- else }}{{ include "binnacle.memberResources" . | fromJson | include "binnacle.resources" }}
+{{- if .Values.storage.ephemeral }}
+{{- include "binnacle.resourcesWithDisk" (list . .Values.storage.size)
+      | fromJson | include "binnacle.resources" }}
+{{- else }}
+{{- include "binnacle.memberResources" . | fromJson | include "binnacle.resources" }}
 {{- end }}
 # Allow 30 minutes per 4 GiB of quota to join or receive certificates. A restart would not help.
 startupProbe:
@@ -88,24 +91,34 @@ volumeMounts:
 {{- end }}
 
 {{- define "binnacle.storageClass" -}}
-{{ .Values.storage.class | default .Values.global.defaultStorageClass | default .Values.global.storageClass | default "" }}
+{{ .Values.storage.class
+      | default .Values.global.defaultStorageClass
+      | default .Values.global.storageClass
+      | default "" }}
 {{- end }}
 
 {{- /*
-The claim template is immutable, so an existing one is kept and the reconciler expands or replaces the claims. Tools that
-render without cluster access (GitOps) set storage.templateSize and storage.templateClass instead.
+The claim template is immutable, so an existing one is kept and the reconciler expands or replaces
+the claims. Tools that render without cluster access (GitOps) set storage.templateSize and
+storage.templateClass instead.
 */}}
 {{- define "binnacle.claimTemplate" -}}
 {{- $size := .Values.storage.templateSize | default .Values.storage.size }}
 {{- $class := include "binnacle.storageClass" . }}
-{{- if kindIs "string" .Values.storage.templateClass }}{{ $class = .Values.storage.templateClass }}{{ end }}
-{{- $annotations := merge (include "binnacle.outlivesRelease" . | fromYaml) .Values.storage.annotations }}
+{{- if kindIs "string" .Values.storage.templateClass }}
+{{- $class = .Values.storage.templateClass }}
+{{- end }}
+{{- $outlivesRelease := include "binnacle.outlivesRelease" . | fromYaml }}
+{{- $annotations := merge $outlivesRelease .Values.storage.annotations }}
 {{- $labels := merge (include "binnacle.selector" . | fromYaml) .Values.storage.labels }}
-{{- $existing := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "binnacle.fullname" .) }}
+{{- $existing := lookup "apps/v1" "StatefulSet" .Release.Namespace
+      (include "binnacle.fullname" .) }}
 {{- range dig "spec" "volumeClaimTemplates" list ($existing | default dict) }}
 {{- /* The API server stores 1.5Gi as 1536Mi, which `helm diff` would report. */}}
 {{- $live := .spec.resources.requests.storage }}
-{{- if ne (include "binnacle.quantity" $live) (include "binnacle.quantity" $size) }}{{ $size = $live }}{{ end }}
+{{- if ne (include "binnacle.quantity" $live) (include "binnacle.quantity" $size) }}
+{{- $size = $live }}
+{{- end }}
 {{- $class = .spec.storageClassName | default "" }}
 {{- $annotations = .metadata.annotations }}
 {{- $labels = .metadata.labels }}

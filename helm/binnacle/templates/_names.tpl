@@ -1,7 +1,10 @@
 {{- /* The prefix of all resource names. */}}
 {{- define "binnacle.fullname" -}}
 {{- $shared := .Values.name | default "" }}
-{{- /* With Bitnami-style values, a `name` equal to the chart name only names the dependency, as in the Milvus chart. */}}
+{{- /*
+With Bitnami-style values, a `name` equal to the chart name only names the dependency, as in the
+Milvus chart.
+*/}}
 {{- if and (hasKey .Values "replicaCount") (eq $shared .Chart.Name) }}{{ $shared = "" }}{{ end }}
 {{- $override := .Values.fullnameOverride | default $shared }}
 {{- if $override }}{{ $override }}
@@ -41,7 +44,8 @@ app.kubernetes.io/component: member
 {{- $labels := include "binnacle.podLabels" (list $root (index . 2)) | fromYaml }}
 {{- $_ := set $labels "app.kubernetes.io/version" $root.Chart.AppVersion }}
 {{- $_ := set $labels "app.kubernetes.io/managed-by" $root.Release.Service }}
-{{- $_ := set $labels "helm.sh/chart" (printf "%s-%s" $root.Chart.Name ($root.Chart.Version | replace "+" "_")) }}
+{{- $chartVersion := $root.Chart.Version | replace "+" "_" }}
+{{- $_ := set $labels "helm.sh/chart" (printf "%s-%s" $root.Chart.Name $chartVersion) }}
 {{- $own := concat (slice . 3) (list dict dict) }}
 {{- $labels = mergeOverwrite $labels (index $own 0) }}
 name: {{ index . 1 | quote }}
@@ -55,8 +59,8 @@ annotations:
 {{- end }}
 
 {{- /*
-Annotations for objects that hold data. They carry the release's label, so Argo CD would otherwise delete them when it
-prunes or when the Application is deleted.
+Annotations for objects that hold data. They carry the release's label, so Argo CD would otherwise
+delete them when it prunes or when the Application is deleted.
 */}}
 {{- define "binnacle.outlivesRelease" -}}
 argocd.argoproj.io/sync-options: Prune=false,Delete=false
@@ -67,12 +71,17 @@ argocd.argoproj.io/compare-options: IgnoreExtraneous
 {{ include "binnacle.fullname" . }}.{{ .Release.Namespace }}.svc.{{ .Values.tls.clusterDomain }}
 {{- end }}
 
-{{- /* The name of a TLS Secret that pods mount. The reconciler writes it, so it must not be the user's. (list $ server|peer|client) */}}
+{{- /*
+The name of a TLS Secret that pods mount. The reconciler writes it, so it must not be the user's.
+(list $ server|peer|client)
+*/}}
 {{- define "binnacle.tlsSecret" -}}
 {{- $root := index . 0 }}
 {{- $tls := $root.Values.tls }}
 {{- $prefix := printf "%s-%s" (include "binnacle.fullname" $root) (index . 1) }}
-{{- $isTaken := and (eq $tls.issuer "provided") (has (printf "%s-tls" $prefix) (values $tls.provided)) }}
+{{- $isTaken := and
+      (eq $tls.issuer "provided")
+      (has (printf "%s-tls" $prefix) (values $tls.provided)) }}
 {{- printf "%s-%s" $prefix (ternary "active" "tls" $isTaken) }}
 {{- end }}
 

@@ -4,7 +4,9 @@
 {{- $upgrade := printf "helm upgrade %s CHART -n %s --reset-then-reuse-values" .Release.Name $ns }}
 {{- $scheme := eq .Values.tls.mode "plain" | ternary "http" "https" }}
 {{- $spare := div (sub .Values.members 1) 2 }}
-The cluster has {{ .Values.members }} member{{ if gt (int .Values.members) 1 }}s{{ end }} and tolerates {{ $spare }} failure{{ if ne (int $spare) 1 }}s{{ end }}. Clients inside Kubernetes connect to:
+{{- $members := gt (int .Values.members) 1 | ternary "members" "member" }}
+{{- $failures := ne (int $spare) 1 | ternary "failures" "failure" }}
+The cluster has {{ .Values.members }} {{ $members }} and tolerates {{ $spare }} {{ $failures }}. Clients inside Kubernetes connect to:
   {{ $scheme }}://{{ include "binnacle.host" . }}:2379
 {{- if .Values.stopped }}
 
@@ -32,11 +34,16 @@ To troubleshoot:
 {{- if ne .Values.tls.mode "plain" }}
 {{- $secret := include "binnacle.tlsSecret" (list . "client") }}
 
-{{ if eq .Values.tls.mode "mutual" }}Clients must present the certificate in Secret {{ $secret }} and trust its ca.crt{{ else }}Clients must trust the ca.crt in Secret {{ $secret }}{{ end }}:
+{{ if eq .Values.tls.mode "mutual" -}}
+Clients must present the certificate in Secret {{ $secret }} and trust its ca.crt:
+{{- else -}}
+Clients must trust the ca.crt in Secret {{ $secret }}:
+{{- end }}
   kubectl -n {{ $ns }} get secret {{ $secret }} -o go-template='{{ "{{range $k, $v := .data}}{{$k}}: {{len $v}} bytes{{\"\\n\"}}{{end}}" }}'
   kubectl -n {{ $ns }} get secret {{ $secret }} -o go-template='{{ "{{index .data \"ca.crt\" | base64decode}}" }}' > ca.crt
 {{- if include "binnacle.managesCa" . }}
-{{- $next := include "binnacle.usedGeneration" (list . "tls.caGeneration") | splitList " " | first | max .Values.tls.caGeneration | add1 }}
+{{- $next := include "binnacle.usedGeneration" (list . "tls.caGeneration")
+      | splitList " " | first | max .Values.tls.caGeneration | add1 }}
 To rotate the CA without downtime:
   {{ $upgrade }} --set tls.caGeneration={{ $next }},tls.oldCaIdleMinutes=60
 After a leak, to disconnect the clients of the old CA instead of waiting for them:

@@ -1,8 +1,11 @@
 {{- /*
-Parent charts such as APISIX and Milvus depend on Bitnami's etcd chart and derive the client address from its keys.
-Those keys apply unless the user sets this chart's equivalent, which values.yaml leaves commented out for that reason.
-Bitnami's keys stay in the values, because the parent chart reads them too. Translating a further key would change running releases,
-such as their CA, placement or claim template, so the notes list it instead (node/src/cluster-config/other-charts.ts).
+Parent charts such as APISIX and Milvus depend on Bitnami's etcd chart and derive the client address
+from its keys. Those keys apply unless the user sets this chart's equivalent, which values.yaml
+leaves commented out for that reason.
+
+Bitnami's keys stay in the values, because the parent chart reads them too. Translating a further
+key would change running releases, such as their CA, placement or claim template, so the notes list
+it instead (node/src/cluster-config/other-charts.ts).
 */}}
 {{- define "binnacle.takeFromParent" -}}
 {{- $replicas := .Values.replicaCount }}
@@ -14,11 +17,15 @@ such as their CA, placement or claim template, so the notes list it instead (nod
 {{- include "binnacle.takeCompaction" . }}
 {{- include "binnacle.takeService" . }}
 {{- include "binnacle.takeImage" . }}
-{{- range list "commonAnnotations" "extraVolumeMounts" "extraVolumes" "initContainers" "podAnnotations" "service.annotations" "serviceAccount.annotations" "sidecars" }}
+{{- range list
+      "commonAnnotations" "extraVolumeMounts" "extraVolumes" "initContainers" "podAnnotations"
+      "service.annotations" "serviceAccount.annotations" "sidecars" }}
 {{- $value := $.Values }}
 {{- range splitList "." . }}{{ $value = and (kindIs "map" $value) (index $value .) }}{{ end }}
 {{- if contains "{{" (toJson $value) }}
-{{- include "binnacle.warn" (list $ (printf "%s: is used as written, without rendering {{ }}; if that is a Helm template, replace it with its result" .)) }}
+{{- include "binnacle.warn" (list $ (printf
+      "%s: is used as written, without rendering {{ }}; if that is a Helm template, replace it with its result"
+      .)) }}
 {{- end }}
 {{- end }}
 {{- end }}
@@ -32,7 +39,8 @@ such as their CA, placement or claim template, so the notes list it instead (nod
 {{- $_ := merge $.Values (dict "tls" (dict "mode" $mode)) }}
 {{- else }}
 {{- if and (or .Values.replicaCount .Values.persistence) (not (.Values.tls).mode) }}
-{{- include "binnacle.warn" (list . "tls.mode: is mutual, because the parent chart has no auth values; if its clients connect without TLS, as they do to Bitnami's etcd by default, set it to plain") }}
+{{- include "binnacle.warn" (list .
+      "tls.mode: is mutual, because the parent chart has no auth values; if its clients connect without TLS, as they do to Bitnami's etcd by default, set it to plain") }}
 {{- end }}
 {{- end }}
 {{- end }}
@@ -42,73 +50,95 @@ such as their CA, placement or claim template, so the notes list it instead (nod
 {{- $storage := dict "ephemeral" (eq (toString $persistence.enabled) "false") }}
 {{- with $persistence.size }}{{ $_ := set $storage "size" (include "binnacle.amount" .) }}{{ end }}
 {{- if eq (toString $persistence.storageClass) "-" }}
-{{- include "binnacle.warn" (list . "persistence.storageClass: - is ignored, so new claims use storage.class or the default class; to use volumes without a class, create the claims first") }}
+{{- include "binnacle.warn" (list .
+      "persistence.storageClass: - is ignored, so new claims use storage.class or the default class; to use volumes without a class, create the claims first") }}
 {{- else if $persistence.storageClass }}
 {{- $_ := set $storage "class" $persistence.storageClass }}
 {{- with (.Values.global).storageClass }}
 {{- if ne . $persistence.storageClass }}
-{{- include "binnacle.warn" (list $ "persistence.storageClass: takes precedence over global.storageClass, unlike in Bitnami's chart; use storage.class to choose one") }}
+{{- include "binnacle.warn" (list $
+      "persistence.storageClass: takes precedence over global.storageClass, unlike in Bitnami's chart; use storage.class to choose one") }}
 {{- end }}
 {{- end }}
 {{- end }}
 {{- $_ := merge .Values (dict "storage" $storage) }}
 {{- end }}
 
-{{- /* Takes the variables that have a key in this chart, and lists the others. Their values may be secret. */}}
+{{- /*
+Applies the extraEnvVars that have a key in this chart, and lists the others by name only, because
+their values may be secret.
+*/}}
 {{- define "binnacle.takeVariables" -}}
 {{- $found := index .Values "binnacle.found" }}
 {{- $variables := .Values.extraEnvVars | default list }}
 {{- if not (kindIs "slice" $variables) }}
-{{- include "binnacle.warn" (list . "extraEnvVars: is ignored, because it is not a list; use extraEnv") }}
+{{- include "binnacle.warn" (list .
+      "extraEnvVars: is ignored, because it is not a list; use extraEnv") }}
 {{- $variables = list }}
 {{- end }}
-{{- $own := .Files.Get "files/own-flags.txt" | trim | replace "\n" "|" | replace "*" ".*" | replace "-" "_" | upper }}
+{{- $own := .Files.Get "files/own-flags.txt"
+      | trim | replace "\n" "|" | replace "*" ".*" | replace "-" "_" | upper }}
 {{- range $variables }}
 {{- $name := toString .name }}
 {{- $value := kindIs "invalid" .value | ternary "" (include "binnacle.amount" .value) }}
 {{- $advice := "" }}
 {{- if eq $name "ETCD_QUOTA_BACKEND_BYTES" }}
 {{- if not $.Values.storage.quota }}{{ $_ := unset $.Values.storage "quota" }}{{ end }}
-{{- if ge (int64 .value) 16777216 }}{{ $_ := set $found "parentQuota" (printf "%dMiB" (div .value 1048576)) }}
-{{- else }}{{ $advice = "use storage.quota" }}
+{{- if ge (int64 .value) 16777216 }}
+{{- $_ := set $found "parentQuota" (printf "%dMiB" (div .value 1048576)) }}
+{{- else }}
+{{- $advice = "use storage.quota" }}
 {{- end }}
 {{- else if hasPrefix "ETCD_AUTO_COMPACTION_" $name }}
 {{- if and $value (regexMatch "_(MODE|RETENTION)$" $name) }}{{ $_ := set $found $name $value }}
 {{- else }}{{ $advice = "use autoCompaction" }}
 {{- end }}
 {{- else if regexMatch "^(ETCD_ROOT_PASSWORD|ALLOW_NONE_AUTHENTICATION)" $name }}
-{{- $advice = get ($.Files.Get "files/parent-values.json" | fromJson).ignored "auth.rbac.rootPassword" }}
+{{- $ignored := ($.Files.Get "files/parent-values.json" | fromJson).ignored }}
+{{- $advice = get $ignored "auth.rbac.rootPassword" }}
 {{- else if regexMatch (printf "^ETCD_(%s)$" $own) $name }}
-{{- $advice = regexMatch "TLS|CERT|KEY|CA_|CRL" $name | ternary "use tls" "remove it; Binnacle manages this setting" }}
+{{- $advice = regexMatch "TLS|CERT|KEY|CA_|CRL" $name
+      | ternary "use tls" "remove it; Binnacle manages this setting" }}
 {{- else }}{{ $advice = "use extraEnv" }}
 {{- end }}
-{{- with $advice }}{{ include "binnacle.warn" (list $ (printf "extraEnvVars: %s is ignored: %s" $name .)) }}{{ end }}
+{{- with $advice }}
+{{- include "binnacle.warn" (list $ (printf "extraEnvVars: %s is ignored: %s" $name .)) }}
+{{- end }}
 {{- end }}
 {{- end }}
 
-{{- /* As in etcd, the default mode is periodic, and a retention that is 0 or unset disables compaction. */}}
+{{- /*
+As in etcd, the default mode is periodic, and a retention that is 0 or unset disables compaction.
+*/}}
 {{- define "binnacle.takeCompaction" -}}
 {{- $found := index .Values "binnacle.found" }}
 {{- $own := .Values.autoCompaction | default dict }}
 {{- $given := $found.ETCD_AUTO_COMPACTION_MODE | default .Values.autoCompactionMode }}
 {{- $mode := $given | default "periodic" | toString }}
-{{- $written := $found.ETCD_AUTO_COMPACTION_RETENTION | default .Values.autoCompactionRetention | default "0" | include "binnacle.amount" }}
+{{- $written := $found.ETCD_AUTO_COMPACTION_RETENTION
+      | default .Values.autoCompactionRetention | default "0" | include "binnacle.amount" }}
 {{- $retention := "" }}
 {{- if eq $mode "revision" }}{{ $retention = regexFind "^[1-9][0-9]*$" $written }}
 {{- else if eq $mode "periodic" }}{{ $retention = include "binnacle.periodicRetention" $written }}
 {{- end }}
 {{- if $own.mode }}
 {{- else if and $own.retention (or $given $retention) }}
-{{- $_ := merge .Values (dict "autoCompaction" (dict "mode" (.Values.autoCompactionMode | default $mode))) }}
+{{- $parentMode := .Values.autoCompactionMode | default $mode }}
+{{- $_ := merge .Values (dict "autoCompaction" (dict "mode" $parentMode)) }}
 {{- else if regexMatch "^(0+[a-z]*)+$" $written }}
 {{- else if $retention }}
 {{- $_ := merge .Values (dict "autoCompaction" (dict "mode" $mode "retention" $retention)) }}
 {{- else }}
-{{- include "binnacle.warn" (list . (printf "autoCompactionRetention: %s is not valid with the mode %s, so the history is not compacted and grows to the quota; use autoCompaction.mode and autoCompaction.retention" $written $mode)) }}
+{{- include "binnacle.warn" (list . (printf
+      "autoCompactionRetention: %s is not valid with the mode %s, so the history is not compacted and grows to the quota; use autoCompaction.mode and autoCompaction.retention"
+      $written $mode)) }}
 {{- end }}
 {{- end }}
 
-{{- /* A retention in etcd's syntax, such as 1h30m, as autoCompaction.retention. Rounds up to minutes. Empty if it is invalid. */}}
+{{- /*
+A retention in etcd's syntax, such as 1h30m, as autoCompaction.retention. Rounds up to minutes.
+Empty if it is invalid.
+*/}}
 {{- define "binnacle.periodicRetention" -}}
 {{- $part := `([0-9]+\.?[0-9]*|\.[0-9]+)(ms|s|m|h)` }}
 {{- if regexMatch "^0*[1-9][0-9]*$" . }}{{ atoi . }}h
@@ -117,13 +147,17 @@ such as their CA, placement or claim template, so the notes list it instead (nod
 {{- $seconds := 0.0 }}
 {{- range regexFindAll $part . -1 }}
 {{- $unit := regexFind "[a-z]+" . }}
-{{- $seconds = mulf (trimSuffix $unit . | float64) (get (dict "ms" 0.001 "s" 1 "m" 60 "h" 3600) $unit) | addf $seconds }}
+{{- $unitSeconds := get (dict "ms" 0.001 "s" 1 "m" 60 "h" 3600) $unit }}
+{{- $seconds = mulf (trimSuffix $unit . | float64) $unitSeconds | addf $seconds }}
 {{- end }}
 {{- divf $seconds 60 | ceil | int }}m
 {{- end }}
 {{- end }}
 
-{{- /* Bitnami's chart has defaults for these keys, and skips them for Service types that they do not apply to. */}}
+{{- /*
+Removes the Service keys that are empty or unused. Bitnami's chart has defaults for them, and skips
+them for Service types that they do not apply to.
+*/}}
 {{- define "binnacle.takeService" -}}
 {{- $service := .Values.service | default dict }}
 {{- $type := $service.type | default "ClusterIP" }}
@@ -136,17 +170,23 @@ such as their CA, placement or claim template, so the notes list it instead (nod
 {{- if or (not (get $service .)) $isUnused }}{{ $_ := unset $service . }}{{ end }}
 {{- end }}
 {{- with ($service.ports).client }}
-{{- if ne (int .) 2379 }}{{ include "binnacle.warn" (list $ "service.ports.client: is ignored; the client port is 2379") }}{{ end }}
+{{- if ne (int .) 2379 }}
+{{- include "binnacle.warn" (list $ "service.ports.client: is ignored; the client port is 2379") }}
+{{- end }}
 {{- end }}
 {{- end }}
 
-{{- /* An image of etcd cannot run the members. */}}
+{{- /* Drops image values that name an image of etcd, which cannot run the members. */}}
 {{- define "binnacle.takeImage" -}}
 {{- $image := .Values.image | default dict }}
-{{- if or (hasSuffix "/etcd" (toString $image.repository)) (regexMatch `^3\.[0-9.]+-debian-` (toString $image.tag)) }}
+{{- if or
+      (hasSuffix "/etcd" (toString $image.repository))
+      (regexMatch `^3\.[0-9.]+-debian-` (toString $image.tag)) }}
 {{- $own := omit $image "repository" "tag" "digest" }}
-{{- $_ := set .Values "image" (eq (toString $own.registry) "docker.io" | ternary (omit $own "registry") $own) }}
-{{- include "binnacle.warn" (list . "image.repository, image.tag, image.digest: are ignored, because they name an image of etcd; use image.registry, or set all of them for an image of Binnacle") }}
+{{- $isDockerHub := eq (toString $own.registry) "docker.io" }}
+{{- $_ := set .Values "image" ($isDockerHub | ternary (omit $own "registry") $own) }}
+{{- include "binnacle.warn" (list .
+      "image.repository, image.tag, image.digest: are ignored, because they name an image of etcd; use image.registry, or set all of them for an image of Binnacle") }}
 {{- end }}
 {{- end }}
 
@@ -158,17 +198,28 @@ such as their CA, placement or claim template, so the notes list it instead (nod
 {{- end }}
 {{- end }}
 
-{{- /* Lists the keys at and below PATH that request something and are not honored. Unknown globals are for other charts. (list OUT PATH VALUE) */}}
+{{- /*
+Lists the keys at and below PATH that request something and are not honored. Unknown globals are for
+other charts.
+(list OUT PATH VALUE)
+*/}}
 {{- define "binnacle.listIgnored" -}}
 {{- $out := index . 0 }}
 {{- $path := index . 1 }}
 {{- $value := index . 2 }}
 {{- $advice := get $out.parent.ignored $path }}
-{{- /* This is the only key where false requests something. */}}
-{{- $isRequest := or $value (and (eq $path "auth.rbac.allowNoneAuthentication") (kindIs "bool" $value)) }}
+{{- /* allowNoneAuthentication is the only key where false requests something. */}}
+{{- $isRequest := or
+      $value
+      (and (eq $path "auth.rbac.allowNoneAuthentication") (kindIs "bool" $value)) }}
 {{- if or (not $isRequest) (has $path $out.parent.honored) }}
-{{- else if and (kindIs "map" $value) (not $advice) (include "binnacle.isParentValue" (list $out $path)) }}
-{{- range $key, $each := $value }}{{ include "binnacle.listIgnored" (list $out (printf "%s.%s" $path $key) $each) }}{{ end }}
+{{- else if and
+      (kindIs "map" $value)
+      (not $advice)
+      (include "binnacle.isParentValue" (list $out $path)) }}
+{{- range $key, $each := $value }}
+{{- include "binnacle.listIgnored" (list $out (printf "%s.%s" $path $key) $each) }}
+{{- end }}
 {{- else if or $advice (not (hasPrefix "global." $path)) }}
 {{- $text := printf "%s: is ignored: %s" $path ($advice | default "this chart has no such key") }}
 {{- $_ := set $out "foreign" (append $out.foreign $text) }}
@@ -181,7 +232,9 @@ such as their CA, placement or claim template, so the notes list it instead (nod
 {{- $users := ((.Values.auth).rbac) | default dict }}
 {{- range list "create" "enabled" }}
 {{- if get $users . }}
-{{- $found = append $found (printf "auth.rbac.%s: this chart does not create users; set it to false, or install the chart as a separate release, create the users there and point externalEtcd at it" .) }}
+{{- $found = append $found (printf
+      "auth.rbac.%s: this chart does not create users; set it to false, or install the chart as a separate release, create the users there and point externalEtcd at it"
+      .) }}
 {{- end }}
 {{- end }}
 {{- $port := (.Values.service).port | default ((.Values.service).ports).client | default 2379 }}

@@ -7,7 +7,9 @@
 {{- end }}
 {{- end }}
 
-{{- /* The members' affinity and topology spread constraints. Mirrors infra/objects/placement.ts. */}}
+{{- /*
+The members' affinity and topology spread constraints. Mirrors infra/objects/placement.ts.
+*/}}
 {{- define "binnacle.memberPlacement" -}}
 {{- $placement := .Values.placement }}
 {{- $node := "kubernetes.io/hostname" }}
@@ -20,18 +22,28 @@
 {{- $constraint := dict "maxSkew" 1 "topologyKey" . "whenUnsatisfiable" "ScheduleAnyway" }}
 {{- if and (eq . $placement.topologyKey) (eq $placement.whenUnsatisfiable "DoNotSchedule") }}
 {{- /* With fewer domains than minDomains, each takes one member. */}}
-{{- $constraint = mergeOverwrite $constraint (dict "whenUnsatisfiable" "DoNotSchedule" "minDomains" (eq . $node | ternary 9 3)) }}
+{{- $constraint = mergeOverwrite $constraint (dict
+      "whenUnsatisfiable" "DoNotSchedule"
+      "minDomains" (eq . $node | ternary 9 3)) }}
 {{- end }}
 {{- $usual = append $usual $constraint }}
-{{- $term := dict "topologyKey" . "labelSelector" (merge (dict "matchExpressions" (list $notSpare)) $members) }}
+{{- $term := dict
+      "topologyKey" .
+      "labelSelector" (merge (dict "matchExpressions" (list $notSpare)) $members) }}
 {{- $terms = append $terms (dict "weight" (eq . $node | ternary 10 100) "podAffinityTerm" $term) }}
 {{- end }}
 {{- $affinity := deepCopy $placement.affinity }}
-{{- /* Soft constraints have no effect on nodes without a zone label, but anti-affinity has. Autopilot rejects it in small pods. */}}
-{{- if and (not $placement.topologySpreadConstraints) (ne (include "binnacle.platform" .) "gke-autopilot") }}
+{{- /*
+Soft spread constraints have no effect on nodes without a zone label, so add anti-affinity, which
+does. GKE Autopilot rejects anti-affinity in small pods.
+*/}}
+{{- if and
+      (not $placement.topologySpreadConstraints)
+      (ne (include "binnacle.platform" .) "gke-autopilot") }}
 {{- $anti := $affinity.podAntiAffinity | default dict }}
 {{- $preferred := "preferredDuringSchedulingIgnoredDuringExecution" }}
-{{- $_ := set $affinity "podAntiAffinity" (set $anti $preferred (concat (get $anti $preferred | default list) $terms)) }}
+{{- $allTerms := concat (get $anti $preferred | default list) $terms }}
+{{- $_ := set $affinity "podAntiAffinity" (set $anti $preferred $allTerms) }}
 {{- end }}
 {{- with $affinity }}
 affinity:
@@ -42,8 +54,10 @@ topologySpreadConstraints:
   {{- $selector := .labelSelector | default $members | deepCopy }}
   {{- $ignored := append ($selector.matchExpressions | default list) $notSpare }}
   {{- if eq (toString .whenUnsatisfiable) "DoNotSchedule" }}
-  {{- $ignored = append $ignored (dict "key" "binnacle.dev/spread-exempt" "operator" "DoesNotExist") }}
+  {{- $notExempt := dict "key" "binnacle.dev/spread-exempt" "operator" "DoesNotExist" }}
+  {{- $ignored = append $ignored $notExempt }}
   {{- end }}
-  - {{- set (deepCopy .) "labelSelector" (set $selector "matchExpressions" $ignored) | toYaml | nindent 4 }}
+  - {{- set (deepCopy .) "labelSelector" (set $selector "matchExpressions" $ignored)
+          | toYaml | nindent 4 }}
   {{- end }}
 {{- end }}

@@ -4,7 +4,9 @@
 {{- define "binnacle.podSecurity" -}}
 securityContext:
   runAsNonRoot: true
-  {{- if and .Values.podSecurityContext.fixedUser (ne (include "binnacle.platform" .) "openshift") }}
+  {{- if and
+        .Values.podSecurityContext.fixedUser
+        (ne (include "binnacle.platform" .) "openshift") }}
   runAsUser: 65532
   runAsGroup: 65532
   fsGroup: 65532
@@ -38,16 +40,25 @@ tolerations:
 {{- end }}
 {{- end }}
 
-{{- /* Tolerations, as JSON. By default, a pod on a failed node is replaced only after five minutes. */}}
+{{- /*
+Tolerations, as JSON. By default, a pod on a failed node is replaced only after five minutes.
+*/}}
 {{- define "binnacle.leavingFailedNodes" -}}
 {{- $tolerations := list }}
 {{- range list "not-ready" "unreachable" }}
-{{- $tolerations = append $tolerations (dict "key" (printf "node.kubernetes.io/%s" .) "operator" "Exists" "effect" "NoExecute" "tolerationSeconds" 10) }}
+{{- $tolerations = append $tolerations (dict
+      "key" (printf "node.kubernetes.io/%s" .)
+      "operator" "Exists"
+      "effect" "NoExecute"
+      "tolerationSeconds" 10) }}
 {{- end }}
 {{- concat $tolerations .Values.placement.tolerations | toJson }}
 {{- end }}
 
-{{- /* A container of a job or Deployment. Verifying a backup can keep the process busy for a while. (list $ NAME) */}}
+{{- /*
+A container of a job or Deployment. Verifying a backup can keep the process busy for a while.
+(list $ NAME)
+*/}}
 {{- define "binnacle.container" -}}
 {{- include "binnacle.containerWithoutProbes" . }}
 livenessProbe:
@@ -84,14 +95,17 @@ terminationMessagePolicy: FallbackToLogsOnError
 {{- end }}
 
 {{- /*
-extraEnv, followed by the pod's name and namespace. Drops duplicates, which server-side apply rejects. (list $ NAME...),
-where NAME lists the other variables that the container sets.
+extraEnv, followed by the pod's name and namespace. Drops duplicates, which server-side apply
+rejects. (list $ NAME...), where NAME lists the other variables that the container sets.
 */}}
 {{- define "binnacle.commonEnv" -}}
 {{- $taken := concat (rest .) (list "POD_NAME" "POD_NAMESPACE") }}
 {{- $own := list }}
 {{- range reverse (first .).Values.extraEnv }}
-{{- if not (has .name $taken) }}{{ $own = prepend $own . }}{{ $taken = append $taken .name }}{{ end }}
+{{- if not (has .name $taken) }}
+{{- $own = prepend $own . }}
+{{- $taken = append $taken .name }}
+{{- end }}
 {{- end }}
 {{- with $own }}
 {{- toYaml . }}
@@ -126,19 +140,25 @@ where NAME lists the other variables that the container sets.
 {{- /* (list $ COMPONENT [LABELS]) */}}
 {{- define "binnacle.podMetadata" -}}
 labels:
-  {{- include "binnacle.podLabels" . | fromYaml | merge (slice . 2 | first | default dict) | toYaml | nindent 2 }}
+  {{- $extraLabels := slice . 2 | first | default dict }}
+  {{- include "binnacle.podLabels" . | fromYaml | merge $extraLabels | toYaml | nindent 2 }}
 annotations:
   {{- /* The cluster autoscaler does not remove a node whose pods have other emptyDir volumes. */}}
   {{- $evictable := dict "cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes" "tmp" }}
   {{- mergeOverwrite $evictable (first .).Values.podAnnotations | toYaml | nindent 2 }}
 {{- end }}
 
-{{- /* A container's resources, from `resources` or `reconcile.resources`. Empty quantities are omitted. */}}
+{{- /*
+A container's resources, from `resources` or `reconcile.resources`. Empty quantities are omitted.
+*/}}
 {{- define "binnacle.resources" -}}
 {{- $resources := dict }}
 {{- range $kind, $amounts := . }}
 {{- range $resource, $amount := $amounts }}
-{{- if $amount }}{{ $resources = merge $resources (dict $kind (dict $resource (include "binnacle.amount" $amount))) }}{{ end }}
+{{- if $amount }}
+{{- $quantity := include "binnacle.amount" $amount }}
+{{- $resources = merge $resources (dict $kind (dict $resource $quantity)) }}
+{{- end }}
 {{- end }}
 {{- end }}
 {{- with $resources }}
@@ -147,24 +167,33 @@ resources:
 {{- end }}
 {{- end }}
 
-{{- /* The disk space for one copy of a full database, with its WAL and growth beyond the quota. */}}
+{{- /*
+The disk space for one copy of a full database, with its WAL and growth beyond the quota.
+*/}}
 {{- define "binnacle.databaseDisk" -}}
-{{ divf (include "binnacle.quotaBytes" .Values.storage.quota | float64) 1048576 | ceil | add 512 }}Mi
+{{- $quotaBytes := include "binnacle.quotaBytes" .Values.storage.quota | float64 -}}
+{{ divf $quotaBytes 1048576 | ceil | add 512 }}Mi
 {{- end }}
 
 {{- /*
-Resources, as JSON, for a pod that stores a database on the node's disk. Some cloud providers give a pod only the ephemeral
-storage that it requests. A limit that would evict the pod is raised, with a warning. (list $ MINIMUM-DEFAULT-LIMIT)
+Resources, as JSON, for a pod that stores a database on the node's disk. Some cloud providers give a
+pod only the ephemeral storage that it requests. A limit that would evict the pod is raised, with a
+warning.
+(list $ MINIMUM-DEFAULT-LIMIT)
 */}}
 {{- define "binnacle.resourcesWithDisk" -}}
 {{- $least := include "binnacle.databaseDisk" (index . 0) }}
 {{- $resources := include "binnacle.memberResources" (index . 0) | fromJson }}
-{{- if not (hasKey $resources.requests "ephemeral-storage") }}{{ $_ := set $resources.requests "ephemeral-storage" $least }}{{ end }}
+{{- if not (hasKey $resources.requests "ephemeral-storage") }}
+{{- $_ := set $resources.requests "ephemeral-storage" $least }}
+{{- end }}
 {{- /* Always set a limit, because a smaller LimitRange default would make the pod invalid. */}}
 {{- if not (hasKey $resources.limits "ephemeral-storage") }}
 {{- $limit := index . 1 | default $least }}
 {{- $request := get $resources.requests "ephemeral-storage" }}
-{{- $_ := set $resources.limits "ephemeral-storage" (include "binnacle.exceeds" (list $request $limit) | empty | ternary $limit $request) }}
+{{- $larger := include "binnacle.exceeds" (list $request $limit)
+      | empty | ternary $limit $request }}
+{{- $_ := set $resources.limits "ephemeral-storage" $larger }}
 {{- end }}
 {{- if include "binnacle.exceeds" (list $least (get $resources.limits "ephemeral-storage")) }}
 {{- $_ := set $resources.limits "ephemeral-storage" $least }}
@@ -172,7 +201,10 @@ storage that it requests. A limit that would evict the pod is raised, with a war
 {{- toJson $resources }}
 {{- end }}
 
-{{- /* The volume at /etc/binnacle/tls. Sources are optional and appear once they exist. (list $ server|peer...) */}}
+{{- /*
+The volume at /etc/binnacle/tls. Sources are optional and appear once they exist.
+(list $ server|peer...)
+*/}}
 {{- define "binnacle.tlsVolume" -}}
 {{- $root := index . 0 }}
 name: tls
@@ -190,7 +222,8 @@ projected:
             path: {{ $directory }}/{{ . }}
           {{- end }}
     {{- end }}
-    # Created by the user: credentials for Binnacle's tools, for when no client certificate identifies them.
+    # Created by the user: credentials for Binnacle's tools, for when no client certificate
+    # identifies them.
     - secret:
         name: {{ include "binnacle.fullname" $root }}-login
         optional: true
@@ -199,7 +232,10 @@ projected:
           - key: {{ . }}
             path: login/{{ . }}
           {{- end }}
-    {{- range list (list "tls" "clients" "clients") (list "tls-copy" "policy" "policy-copy") (list "tls" "policy" "policy") }}
+    {{- range list
+          (list "tls" "clients" "clients")
+          (list "tls-copy" "policy" "policy-copy")
+          (list "tls" "policy" "policy") }}
     - configMap:
         name: {{ include "binnacle.fullname" $root }}-{{ index . 0 }}
         optional: true

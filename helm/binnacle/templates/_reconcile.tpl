@@ -32,28 +32,32 @@ spec:
 {{- end }}
 
 {{- /*
-Not empty if the release includes Jobs. Without cluster access, there is no revision to name them after, and a tool that changes
-their image afterwards would be rejected.
+Not empty if the release includes Jobs. Without cluster access, there is no revision to name them
+after, and a tool that changes their image afterwards would be rejected.
 */}}
 {{- define "binnacle.hasJobs" -}}
 {{- if or .Values.renderJobs (lookup "apps/v1" "Deployment" .Release.Namespace "") }}true{{ end }}
 {{- end }}
 
 {{- /*
-The release's revision, or empty for the first. `helm diff` renders an upgrade at revision 1, and gets the deployed revision instead.
-The ConfigMap records it, because finished Jobs may be deleted, and a rollback reuses the manifest of an earlier revision.
+The release's revision, or empty for the first. `helm diff` renders an upgrade at revision 1, and
+gets the deployed revision instead. The ConfigMap records it, because finished Jobs may be deleted,
+and a rollback reuses the manifest of an earlier revision.
 */}}
 {{- define "binnacle.revision" -}}
 {{- if gt .Release.Revision 1 }}{{ .Release.Revision }}
 {{- else if .Release.IsUpgrade }}
-{{- $live := lookup "v1" "ConfigMap" .Release.Namespace (printf "%s-config" (include "binnacle.fullname" .)) | default dict }}
+{{- $live := lookup "v1" "ConfigMap" .Release.Namespace
+      (printf "%s-config" (include "binnacle.fullname" .)) | default dict }}
 {{- dig "metadata" "annotations" "binnacle.dev/revision" "" $live }}
 {{- end }}
 {{- end }}
 
 {{- /*
-A Job, whose name ends with a hash of its spec, INPUT and the revision, because Jobs are immutable and run once. It has its own selector:
-`helm upgrade --force` replaces the object, which would remove a generated one. (list $ NAME COMPONENT SPEC INPUT...)
+A Job, whose name ends with a hash of its spec, INPUT and the revision, because Jobs are immutable
+and run once. It has its own selector: `helm upgrade --force` replaces the object, which would
+remove a generated one.
+(list $ NAME COMPONENT SPEC INPUT...)
 */}}
 {{- define "binnacle.job" -}}
 {{- $spec := set (index . 3) "manualSelector" true }}

@@ -40,32 +40,39 @@ spec:
 {{- end }}
 
 {{- /*
-The name of the rollout gate: each pod template has its own, which is created unready. One that is left from an earlier attempt with
-this template may be scaled to zero already, so it is not used again. A release without Jobs has one gate, so that nothing needs pruning.
+The name of the rollout gate: each pod template has its own, which is created unready. One that is
+left from an earlier attempt with this template may be scaled to zero already, so it is not used
+again. A release without Jobs has one gate, so that nothing needs pruning.
 */}}
 {{- define "binnacle.rolloutGate" -}}
 {{- $name := include "binnacle.fullname" . }}
-{{- $gate := printf "%s-rollout-%s" $name (include "binnacle.memberPod" . | fromYaml | toRawJson | sha256sum | trunc 8) }}
+{{- $checksum := include "binnacle.memberPod" . | fromYaml | toRawJson | sha256sum | trunc 8 }}
+{{- $gate := printf "%s-rollout-%s" $name $checksum }}
 {{- $live := lookup "apps/v1" "StatefulSet" .Release.Namespace $name | default dict }}
 {{- $inUse := dig "metadata" "annotations" "binnacle.dev/rollout-gate" "" $live }}
 {{- if not (include "binnacle.hasJobs" .) }}{{ $name }}-rollout
 {{- else if hasPrefix $gate $inUse }}{{ $inUse }}
-{{- else if lookup "apps/v1" "Deployment" .Release.Namespace $gate }}{{ $gate }}-{{ .Release.Revision }}
+{{- else if lookup "apps/v1" "Deployment" .Release.Namespace $gate }}
+{{- $gate }}-{{ .Release.Revision }}
 {{- else }}{{ $gate }}
 {{- end }}
 {{- end }}
 
 {{- /*
-Not empty when server-side apply (Helm 4) would reject the partition: members of 0.2 still own that field after they have lifted a
-hold. They guard this one upgrade as before, and the new members set the partition.
+Not empty when server-side apply (Helm 4) would reject the partition: members of 0.2 still own that
+field after they have lifted a hold. They guard this one upgrade as before, and the new members set
+the partition.
 */}}
 {{- define "binnacle.isPartitionTaken" -}}
-{{- $live := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "binnacle.fullname" .) | default dict }}
+{{- $live := lookup "apps/v1" "StatefulSet" .Release.Namespace
+      (include "binnacle.fullname" .) | default dict }}
 {{- $isApplied := false }}
 {{- $isOwned := false }}
 {{- range dig "metadata" "managedFields" list $live }}
 {{- if eq .operation "Apply" }}{{ $isApplied = true }}{{ end }}
-{{- if and (eq .manager "binnacle") (dig "fieldsV1" "f:spec" "f:updateStrategy" "" .) }}{{ $isOwned = true }}{{ end }}
+{{- if and (eq .manager "binnacle") (dig "fieldsV1" "f:spec" "f:updateStrategy" "" .) }}
+{{- $isOwned = true }}
+{{- end }}
 {{- end }}
 {{- $isHeld := eq (dig "spec" "updateStrategy" "rollingUpdate" "partition" 0 $live | int) 1000 }}
 {{- $hasGate := dig "metadata" "annotations" "binnacle.dev/rollout-gate" "" $live }}
@@ -75,9 +82,15 @@ hold. They guard this one upgrade as before, and the new members set the partiti
 {{- define "binnacle.statefulSetAnnotations" -}}
 {{- $name := include "binnacle.fullname" . }}
 {{- $secrets := list }}
-{{- range list "server" "peer" "client" }}{{ $secrets = append $secrets (include "binnacle.tlsSecret" (list $ .)) }}{{ end }}
-# Members reload these while they run.
-configmaps.exclude.reloader.stakater.com/reload: {{ $name }}-config,{{ $name }}-tls,{{ $name }}-tls-copy,{{ $name }}-backup-status
+{{- range list "server" "peer" "client" }}
+{{- $secrets = append $secrets (include "binnacle.tlsSecret" (list $ .)) }}
+{{- end }}
+{{- $maps := list }}
+{{- range list "config" "tls" "tls-copy" "backup-status" }}
+{{- $maps = append $maps (printf "%s-%s" $name .) }}
+{{- end }}
+# Members reload these ConfigMaps and Secrets while they run.
+configmaps.exclude.reloader.stakater.com/reload: {{ join "," $maps }}
 secrets.exclude.reloader.stakater.com/reload: {{ join "," $secrets }},{{ $name }}-login
 binnacle.dev/rollout-gate: {{ include "binnacle.rolloutGate" . | quote }}
 {{- with include "binnacle.commonMetadata" . }}

@@ -1,4 +1,7 @@
-{{- /* RBAC rules. Each ServiceAccount gets only the verbs it uses, restricted by resource name where Kubernetes allows it. */}}
+{{- /*
+RBAC rules. Each ServiceAccount gets only the verbs it uses, restricted by resource name where
+Kubernetes allows it.
+*/}}
 
 {{- /* One rule. VERBS is a space-separated string. (list APIGROUP RESOURCE VERBS NAME...) */}}
 {{- define "binnacle.rule" -}}
@@ -20,7 +23,8 @@
 {{- $claims = append $claims (printf "data-%s-%d" $name .) }}
 {{- end -}}
 {{ include "binnacle.rule" (list "apps" "statefulsets" "get patch" $name) }}
-{{ include "binnacle.rule" (list "apps" "deployments" "get patch" (include "binnacle.rolloutGate" .)) }}
+{{- $gate := include "binnacle.rolloutGate" . }}
+{{ include "binnacle.rule" (list "apps" "deployments" "get patch" $gate) }}
 {{ include "binnacle.rule" (concat (list "" "pods" "get delete") $pods) }}
 {{ include "binnacle.rule" (concat (list "" "persistentvolumeclaims" "get") $claims) }}
 {{ include "binnacle.rule" (list "discovery.k8s.io" "endpointslices" "list") }}
@@ -43,9 +47,11 @@
 {{- $claims = append $claims (printf "data-%s-%d" $name .) }}
 {{- end -}}
 {{ include "binnacle.rule" (list "apps" "statefulsets" "get watch patch" $name) }}
-{{ include "binnacle.rule" (list "apps" "deployments" "get patch" (include "binnacle.rolloutGate" .)) }}
+{{- $gate := include "binnacle.rolloutGate" . }}
+{{ include "binnacle.rule" (list "apps" "deployments" "get patch" $gate) }}
 {{ include "binnacle.rule" (list "coordination.k8s.io" "leases" "create") }}
-{{ include "binnacle.rule" (list "coordination.k8s.io" "leases" "get update" (printf "%s-reconciler" $name)) }}
+{{- $lease := printf "%s-reconciler" $name }}
+{{ include "binnacle.rule" (list "coordination.k8s.io" "leases" "get update" $lease) }}
 {{ include "binnacle.rule" (concat (list "" "pods" "get patch delete") $pods) }}
 {{- /* `create` is restricted by name too, because the reconciler uses server-side apply. */}}
 {{ include "binnacle.rule" (concat (list "" "pods" "create") $pods) }}
@@ -53,9 +59,12 @@
 {{ include "binnacle.rule" (concat (list "" "persistentvolumeclaims" "get patch delete") $claims) }}
 {{ include "binnacle.rule" (list "" "persistentvolumeclaims" "create") }}
 {{- if has (include "binnacle.backupClaimOwner" .) (list "reconciler" "both") }}
-{{ include "binnacle.rule" (list "" "persistentvolumeclaims" "get patch" (printf "%s-backup" $name)) }}
+{{ include "binnacle.rule" (list "" "persistentvolumeclaims" "get patch"
+      (printf "%s-backup" $name)) }}
 {{- end }}
-{{- if eq .Values.tls.issuer "self" }}{{ $secrets = prepend $secrets (printf "%s-ca" $name) }}{{ end }}
+{{- if eq .Values.tls.issuer "self" }}
+{{- $secrets = prepend $secrets (printf "%s-ca" $name) }}
+{{- end }}
 {{ include "binnacle.rule" (list "" "secrets" "create") }}
 {{ include "binnacle.rule" (concat (list "" "secrets" "get watch update") $secrets) }}
 {{ include "binnacle.rule" (list "" "secrets" "get watch update" (printf "%s-ca-copy" $name)) }}
@@ -63,18 +72,25 @@
 {{- $clients := include "binnacle.clients" . | fromJsonArray }}
 {{- $read := list }}
 {{- /* Without mutual TLS, the reconciler needs the login to remove the last client. */}}
-{{- if or $clients (ne .Values.tls.mode "mutual") }}{{ $read = append $read (printf "%s-login" $name) }}{{ end }}
+{{- if or $clients (ne .Values.tls.mode "mutual") }}
+{{- $read = append $read (printf "%s-login" $name) }}
+{{- end }}
 {{- if $clients }}{{ $read = append $read (printf "%s-clients" $name) }}{{ end }}
 {{- with $read }}
 {{ include "binnacle.rule" (concat (list "" "secrets" "get watch") .) }}
 {{- end }}
 {{ include "binnacle.rule" (list "" "configmaps" "create") }}
-{{ include "binnacle.rule" (list "" "configmaps" "get watch" (printf "%s-config" $name) (printf "%s-cluster" $name) (printf "%s-backup-status" $name)) }}
-{{ include "binnacle.rule" (list "" "configmaps" "get watch update" (printf "%s-tls" $name) (printf "%s-tls-copy" $name) (printf "%s-status" $name)) }}
+{{ include "binnacle.rule" (list "" "configmaps" "get watch"
+      (printf "%s-config" $name) (printf "%s-cluster" $name) (printf "%s-backup-status" $name)) }}
+{{ include "binnacle.rule" (list "" "configmaps" "get watch update"
+      (printf "%s-tls" $name) (printf "%s-tls-copy" $name) (printf "%s-status" $name)) }}
 {{ include "binnacle.rule" (list "" "events" "create patch list") }}
 {{- end }}
 
-{{- /* The reconciler reads what the issuer supplies. It deletes a Secret of cert-manager to have it reissued. */}}
+{{- /*
+The reconciler reads what the issuer supplies. It deletes a Secret of cert-manager to have it
+reissued.
+*/}}
 {{- define "binnacle.issuerRules" -}}
 {{- $name := include "binnacle.fullname" . }}
 {{- $tls := .Values.tls }}
@@ -82,11 +98,14 @@
 {{ include "binnacle.rule" (list "" (printf "%ss" (lower $tls.trustBundle.kind)) "get watch" .) }}
 {{- end }}
 {{- if include "binnacle.hasProvidedSecrets" . }}
-{{ include "binnacle.rule" (list "" "secrets" "get watch" $tls.provided.serverSecret $tls.provided.peerSecret $tls.provided.clientSecret) }}
+{{ include "binnacle.rule" (list "" "secrets" "get watch"
+      $tls.provided.serverSecret $tls.provided.peerSecret $tls.provided.clientSecret) }}
 {{- end }}
 {{- if eq $tls.issuer "cert-manager" }}
 {{- $own := include "binnacle.managesCa" . | empty | ternary list (list (printf "%s-ca" $name)) }}
-{{- range list "server" "peer" "client" "probe" }}{{ $own = append $own (printf "%s-%s-issued" $name .) }}{{ end }}
+{{- range list "server" "peer" "client" "probe" }}
+{{- $own = append $own (printf "%s-%s-issued" $name .) }}
+{{- end }}
 {{- $deployed := list }}
 {{- $copies := list }}
 {{- range include "binnacle.clients" . | fromJsonArray }}
@@ -97,7 +116,8 @@
 {{- if $deployed }}
 {{ include "binnacle.rule" (concat (list "cert-manager.io" "certificates" "get") $deployed) }}
 {{- /* `create` is restricted by name too, because the reconciler uses server-side apply. */}}
-{{ include "binnacle.rule" (concat (list "cert-manager.io" "certificates" "get create patch") $copies) }}
+{{ include "binnacle.rule"
+      (concat (list "cert-manager.io" "certificates" "get create patch") $copies) }}
 {{- end }}
 {{- end }}
 {{- end }}

@@ -1,6 +1,6 @@
 {{- /*
-Validates each schedule field, like node/src/cluster-config/cron.ts. The API server would reject it only midway through an
-installation.
+Validates each schedule field, like node/src/cluster-config/cron.ts. The API server would reject it
+only midway through an installation.
 */}}
 
 {{- /* Why a schedule is invalid, or empty if Kubernetes accepts it. */}}
@@ -9,15 +9,19 @@ installation.
       (dict "name" "minute" "least" 0 "most" 59 "words" list)
       (dict "name" "hour" "least" 0 "most" 23 "words" list)
       (dict "name" "day of the month" "least" 1 "most" 31 "words" list)
-      (dict "name" "month" "least" 1 "most" 12 "words" (splitList " " "jan feb mar apr may jun jul aug sep oct nov dec"))
-      (dict "name" "day of the week" "least" 0 "most" 6 "words" (splitList " " "sun mon tue wed thu fri sat") "hint" " (Sunday is 0)") }}
+      (dict "name" "month" "least" 1 "most" 12
+        "words" (splitList " " "jan feb mar apr may jun jul aug sep oct nov dec"))
+      (dict "name" "day of the week" "least" 0 "most" 6
+        "words" (splitList " " "sun mon tue wed thu fri sat") "hint" " (Sunday is 0)") }}
 {{- $problem := "" }}
 {{- if not (hasPrefix "@" .) }}
 {{- range $index, $part := regexSplit " +" (trim .) -1 }}
 {{- $field := index $fields $index }}
 {{- range splitList "," $part }}
 {{- if and (not $problem) (not (include "binnacle.isTerm" (list . $field))) }}
-{{- $problem = printf "invalid schedule: %s is not a valid %s; use %d to %d%s" $part $field.name $field.least $field.most ($field.hint | default "") }}
+{{- $problem = printf
+      "invalid schedule: %s is not a valid %s; use %d to %d%s"
+      $part $field.name $field.least $field.most ($field.hint | default "") }}
 {{- end }}
 {{- end }}
 {{- end }}
@@ -37,7 +41,11 @@ installation.
 {{- range splitList "-" $range }}
 {{- $ends = append $ends (include "binnacle.cronValue" (list . $field) | int) }}
 {{- end }}
-{{- if and (le (len $ends) 2) (ge (first $ends) (int $field.least)) (le (last $ends) (int $field.most)) (le (first $ends) (last $ends)) }}yes{{ end }}
+{{- if and
+      (le (len $ends) 2)
+      (ge (first $ends) (int $field.least))
+      (le (last $ends) (int $field.most))
+      (le (first $ends) (last $ends)) }}yes{{ end }}
 {{- end }}
 {{- end }}
 {{- end }}
@@ -50,6 +58,8 @@ installation.
 {{- range $index, $word := $field.words }}
 {{- if eq $word $text }}{{ $value = add $index (eq (int $field.least) 1 | ternary 1 0) }}{{ end }}
 {{- end }}
-{{- if regexMatch "^[0-9]+$" $text }}{{ $value = regexReplaceAll "^0+([0-9])" $text "${1}" }}{{ end }}
+{{- if regexMatch "^[0-9]+$" $text }}
+{{- $value = regexReplaceAll "^0+([0-9])" $text "${1}" }}
+{{- end }}
 {{- $value }}
 {{- end }}

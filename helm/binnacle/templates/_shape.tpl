@@ -1,8 +1,8 @@
 {{- /*
-Validates each value against files/rules.json, with the same messages as for cluster.yaml. Helm's own schema validation
-is not used, because it runs before the templates and can only print patterns. A parent chart may put its own keys in
-this chart's section. In that case only likely typos are rejected: _parents.tpl applies the keys it knows, and
-the notes list the rest.
+Validates each value against files/rules.json, with the same messages as for cluster.yaml. Helm's
+own schema validation is not used, because it runs before the templates and can only print patterns.
+A parent chart may put its own keys in this chart's section. In that case only likely typos are
+rejected: _parents.tpl applies the keys it knows, and the notes list the rest.
 */}}
 {{- define "binnacle.checkShape" -}}
 {{- $out := dict "wrong" list "foreign" list "isRoot" .Chart.IsRoot
@@ -12,7 +12,8 @@ the notes list the rest.
 {{- include "binnacle.takeFromParent" . }}
 {{- $_ := set $out "wrong" (include "binnacle.missedByParent" . | fromJsonArray) }}
 {{- end }}
-{{- include "binnacle.walk" (list $out "" (omit .Values "binnacle.found") (.Files.Get "files/rules.json" | fromJson)) }}
+{{- $rules := .Files.Get "files/rules.json" | fromJson }}
+{{- include "binnacle.walk" (list $out "" (omit .Values "binnacle.found") $rules) }}
 {{- with $out.wrong }}
 {{- fail (printf "invalid values:\n  %s\n%s\n" (join "\n  " .) ($out.guide | default "")) }}
 {{- end }}
@@ -29,18 +30,24 @@ the notes list the rest.
 {{- else if include "binnacle.misfit" (list $value $rule) }}
 {{- $said := $rule.said | default dict }}
 {{- $kind := kindIs "string" $value | ternary "text" "other" }}
-{{- $sentence := get ($said.special | default dict) (toString $value) | default (get $said $kind) | default "is invalid" }}
-{{- $shown := or (kindIs "map" $value) (kindIs "slice" $value) | ternary "" (printf " (got %s)" (toRawJson $value)) }}
+{{- $sentence := get ($said.special | default dict) (toString $value)
+      | default (get $said $kind) | default "is invalid" }}
+{{- $shown := or (kindIs "map" $value) (kindIs "slice" $value)
+      | ternary "" (printf " (got %s)" (toRawJson $value)) }}
 {{- $_ := set $out "wrong" (append $out.wrong (printf "%s: %s%s" $path $sentence $shown)) }}
 {{- else if kindIs "slice" $value }}
 {{- range $index, $each := $value }}
-{{- include "binnacle.walk" (list $out (printf "%s.%d" $path $index) $each ($rule.items | default dict)) }}
+{{- $itemPath := printf "%s.%d" $path $index }}
+{{- include "binnacle.walk" (list $out $itemPath $each ($rule.items | default dict)) }}
 {{- end }}
-{{- else if and (kindIs "map" $value) (hasKey $rule "properties" | or (hasKey $rule "additionalProperties")) }}
+{{- else if and
+      (kindIs "map" $value)
+      (hasKey $rule "properties" | or (hasKey $rule "additionalProperties")) }}
 {{- $known := $rule.properties | default dict }}
 {{- range $key, $each := $value }}
 {{- if and $rule.propertyNames (not (regexMatch $rule.propertyNames.pattern $key)) }}
-{{- $_ := set $out "wrong" (append $out.wrong (printf "%s: %s (got %s)" $path $rule.propertyNames.said.text (toRawJson $key))) }}
+{{- $message := printf "%s: %s (got %s)" $path $rule.propertyNames.said.text (toRawJson $key) }}
+{{- $_ := set $out "wrong" (append $out.wrong $message) }}
 {{- end }}
 {{- $below := $path | empty | ternary $key (printf "%s.%s" $path $key) }}
 {{- if hasKey $known $key }}
@@ -71,10 +78,13 @@ the notes list the rest.
 {{- $advice := get $out.advice $path }}
 {{- if $advice }}
 {{- $advice = printf "is a key from another chart: %s" $advice }}
-{{- $_ := set $out "guide" "To migrate data from the Bitnami chart, see docs/tasks/migrate-from-bitnami.md." }}
+{{- $_ := set $out "guide"
+      "To migrate data from the Bitnami chart, see docs/tasks/migrate-from-bitnami.md." }}
 {{- else if $nearest }}
 {{- $advice = printf "unknown key; did you mean %s?" $nearest }}
-{{- $isWrong = or $isWrong (include "binnacle.isTypo" (list $out $value (get $rules $nearest)) | empty | not) }}
+{{- $isWrong = or
+      $isWrong
+      (include "binnacle.isTypo" (list $out $value (get $rules $nearest)) | empty | not) }}
 {{- else if and (not $out.isRoot) (eq $path (index . 2)) }}
 {{- $advice = "unknown key; it has no effect unless the parent chart reads it" }}
 {{- else }}
@@ -86,17 +96,24 @@ the notes list the rest.
 {{- end }}
 
 {{- /*
-A parent chart's own key may resemble one of this chart. It is a typo only if it sets something that would be valid under the
-similar key. (list OUT VALUE RULE)
+A parent chart's own key may resemble one of this chart. It is a typo only if it sets something that
+would be valid under the similar key.
+(list OUT VALUE RULE)
 */}}
 {{- define "binnacle.isTypo" -}}
 {{- $value := index . 1 }}
-{{- $trial := merge (dict "wrong" list "foreign" list "isRoot" true) (pick (first .) "advice" "parent") }}
+{{- $trial := merge
+      (dict "wrong" list "foreign" list "isRoot" true)
+      (pick (first .) "advice" "parent") }}
 {{- include "binnacle.walk" (list $trial "similar" $value (last .)) }}
 {{- if and (or $value (kindIs "bool" $value)) (not $trial.wrong) }}true{{ end }}
 {{- end }}
 
-{{- /* The known key that differs by one letter, a transposition or case. Short keys may differ only by case. (list KEY KNOWN) */}}
+{{- /*
+The known key that differs by one letter, a transposition or case. Short keys may differ only by
+case.
+(list KEY KNOWN)
+*/}}
 {{- define "binnacle.nearest" -}}
 {{- $key := first . }}
 {{- $found := "" }}
@@ -107,7 +124,9 @@ similar key. (list OUT VALUE RULE)
 {{- $before := substr 0 $at $known }}
 {{- $after := trimPrefix (substr 0 (add1 $at | int) $known) $known }}
 {{- $afterNext := trimPrefix (substr 0 (add $at 2 | int) $known) $known }}
-{{- if regexMatch (printf "(?i)^%s(.{0,2}%s|..%s)$" $before $after $afterNext) $key }}{{ $found = $known }}{{ end }}
+{{- if regexMatch (printf "(?i)^%s(.{0,2}%s|..%s)$" $before $after $afterNext) $key }}
+{{- $found = $known }}
+{{- end }}
 {{- end }}
 {{- end }}
 {{- end }}
@@ -146,7 +165,9 @@ similar key. (list OUT VALUE RULE)
 {{- else if and (eq $rule.type "integer") (ne (float64 $value) (floor $value)) }}no
 {{- else if and (hasKey $rule "minimum") (lt (float64 $value) (float64 $rule.minimum)) }}no
 {{- else if and (hasKey $rule "maximum") (gt (float64 $value) (float64 $rule.maximum)) }}no
-{{- else if and (hasKey $rule "exclusiveMinimum") (le (float64 $value) (float64 $rule.exclusiveMinimum)) }}no
+{{- else if and
+      (hasKey $rule "exclusiveMinimum")
+      (le (float64 $value) (float64 $rule.exclusiveMinimum)) }}no
 {{- end }}
 {{- end }}
 {{- end }}

@@ -1,7 +1,8 @@
 {{- /*
 Not empty if the parent chart still includes this chart under another alias. (list $ ALIAS)
-Helm names each file's template after its path, and an empty definition never replaces an existing one. The word at the end of
-this file is therefore the result if that copy is enabled.
+
+Helm names each file's template after its path, and an empty definition never replaces an existing
+one. The word at the end of this file is therefore the result if that copy is enabled.
 */}}
 {{- define "binnacle.hasSibling" -}}
 {{- $root := first . }}

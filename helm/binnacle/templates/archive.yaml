@@ -1,15 +1,21 @@
 {{- include "binnacle.defaults" . }}
 {{- $backup := .Values.backup }}
 {{- if and $backup.enabled $backup.continuous }}
-{{- $args := list "archive" (printf "--interval=%s" $backup.archive.interval) (printf "--window=%s" $backup.archive.recoveryWindow) }}
+{{- $name := printf "%s-archive" (include "binnacle.fullname" .) }}
+{{- $args := list
+      "archive"
+      (printf "--interval=%s" $backup.archive.interval)
+      (printf "--window=%s" $backup.archive.recoveryWindow) }}
 {{- $pod := include "binnacle.backupPodSpec" (list . "archive" $args) | fromYaml }}
 {{- $_ := set $pod "tolerations" (include "binnacle.leavingFailedNodes" . | fromJsonArray) }}
-# Streams the log to the backup destination. Two archivers may overlap, so a rolling update leaves no pause.
+# Streams the log to the backup destination. Two archivers may overlap, so a rolling update leaves
+# no pause.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
-  {{- include "binnacle.metadata" (list . (printf "%s-archive" (include "binnacle.fullname" .)) "archive") | nindent 2 }}
+  {{- include "binnacle.metadata" (list . $name "archive") | nindent 2 }}
 spec:
   replicas: {{ ternary 0 1 .Values.stopped }}
-  {{- include "binnacle.recoveryPods" (list . "archive" $pod (pick (include "binnacle.kit" . | fromJson) "backup")) | nindent 2 }}
+  {{- $settings := pick (include "binnacle.kit" . | fromJson) "backup" }}
+  {{- include "binnacle.recoveryPods" (list . "archive" $pod $settings) | nindent 2 }}
 {{- end }}

@@ -2,7 +2,10 @@
 {{- $tls := .Values.tls }}
 {{- $name := include "binnacle.fullname" . }}
 {{- $ca := printf "%s-ca" $name }}
-{{- $issuer := dict "name" $tls.certManager.issuerName "kind" $tls.certManager.issuerKind "group" $tls.certManager.issuerGroup }}
+{{- $issuer := dict
+      "name" $tls.certManager.issuerName
+      "kind" $tls.certManager.issuerKind
+      "group" $tls.certManager.issuerGroup }}
 {{- if eq $tls.issuer "cert-manager" }}
 {{- if not $tls.certManager.issuerName }}
 {{- $issuer = dict "name" $ca "kind" "Issuer" "group" "cert-manager.io" }}
@@ -41,9 +44,14 @@ spec:
 {{- end }}
 {{- range list "server" "peer" "client" "probe" }}
 {{- /* The probe has the server's subject, which the issuer's policy already allows. */}}
-{{- $subject := include "binnacle.subject" (list $ (eq . "probe" | ternary "server" .)) | fromYaml }}
+{{- $role := eq . "probe" | ternary "server" . }}
+{{- $subject := include "binnacle.subject" (list $ $role) | fromYaml }}
 ---
-# {{ eq . "probe" | ternary "Reissued in each run of the reconciler, to show which CA the issuer signs with." "The reconciler copies it to the Secret that pods mount, once its CA is trusted." }}
+{{- if eq . "probe" }}
+# Reissued in each run of the reconciler, to show which CA the issuer signs with.
+{{- else }}
+# The reconciler copies it to the Secret that pods mount, once its CA is trusted.
+{{- end }}
 apiVersion: cert-manager.io/v1
 kind: Certificate
 metadata:

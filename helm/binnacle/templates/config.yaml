@@ -1,10 +1,13 @@
 {{- include "binnacle.defaults" . }}
+{{- $name := printf "%s-config" (include "binnacle.fullname" .) }}
 {{- $annotations := dict }}
-{{- with include "binnacle.revision" . }}{{ $annotations = dict "binnacle.dev/revision" . }}{{ end }}
+{{- with include "binnacle.revision" . }}
+{{- $annotations = dict "binnacle.dev/revision" . }}
+{{- end }}
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  {{- include "binnacle.metadata" (list . (printf "%s-config" (include "binnacle.fullname" .)) "member" dict $annotations) | nindent 2 }}
+  {{- include "binnacle.metadata" (list . $name "member" dict $annotations) | nindent 2 }}
 data:
   {{- if .Values.audit.path }}
   audit-policy.yaml: {{ toRawJson .Values.audit.policy | toJson }}

@@ -4,8 +4,8 @@
 {{- $monitor := $monitoring.serviceMonitor }}
 {{- $isScraped := or $monitor.enabled $monitoring.scrapedOtherwise }}
 {{- if $monitor.enabled }}
-# Scrapes through the headless Service, which includes members that are not ready. The Service is matched by name,
-# because Argo CD can overwrite the `instance` label with the Application name.
+# Scrapes through the headless Service, which includes members that are not ready. The Service is
+# matched by name, because Argo CD can overwrite the `instance` label with the Application name.
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:
@@ -61,7 +61,9 @@ spec:
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  {{- include "binnacle.metadata" (list $ (printf "%s-dashboard" $name) "member" (dict "grafana_dashboard" "1" | merge dict .labels)) | nindent 2 }}
+  {{- $dashboard := printf "%s-dashboard" $name }}
+  {{- $labels := dict "grafana_dashboard" "1" | merge dict .labels }}
+  {{- include "binnacle.metadata" (list $ $dashboard "member" $labels) | nindent 2 }}
 data:
   binnacle-{{ $place }}.json: {{ toRawJson $text }}
 {{- end }}

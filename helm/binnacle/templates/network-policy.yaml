@@ -4,9 +4,14 @@
 {{- $ownPods := dict "podSelector" (dict "matchLabels" (dict
       "app.kubernetes.io/name" "binnacle"
       "app.kubernetes.io/instance" (include "binnacle.fullname" .))) }}
-{{- /* DNS and the API server, which no pod selector can match. OpenShift's DNS pods listen on 5353. */}}
+{{- /*
+The ports of DNS and the API server, which no pod selector can match. OpenShift's DNS pods listen on
+5353.
+*/}}
 {{- $needed := list (dict "port" 53 "protocol" "UDP") (dict "port" 5353 "protocol" "UDP") }}
-{{- range list 53 5353 443 6443 }}{{ $needed = append $needed (dict "port" . "protocol" "TCP") }}{{ end }}
+{{- range list 53 5353 443 6443 }}
+{{- $needed = append $needed (dict "port" . "protocol" "TCP") }}
+{{- end }}
 {{- $egress := concat (list (dict "to" (list $ownPods)) (dict "ports" $needed)) $policy.egress }}
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
@@ -30,7 +35,8 @@ spec:
           protocol: TCP
       {{- with $policy.clients }}
       from:
-        {{- concat (list $ownPods) . (include "binnacle.clientPeers" $ | fromJsonArray) | toYaml | nindent 8 }}
+        {{- $declared := include "binnacle.clientPeers" $ | fromJsonArray }}
+        {{- concat (list $ownPods) . $declared | toYaml | nindent 8 }}
       {{- end }}
     # Metrics and probes.
     - ports:
@@ -46,7 +52,8 @@ spec:
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  {{- include "binnacle.metadata" (list . (printf "%s-egress" (include "binnacle.fullname" .)) "member") | nindent 2 }}
+  {{- $name := printf "%s-egress" (include "binnacle.fullname" .) }}
+  {{- include "binnacle.metadata" (list . $name "member") | nindent 2 }}
 spec:
   {{- toYaml $ownPods | nindent 2 }}
   policyTypes: [Egress]
@@ -57,7 +64,8 @@ spec:
 {{- $ports := list 443 }}
 {{- range list $kit.backup $kit.secondaryBackup $kit.bootstrap }}
 {{- with dig "destination" "endpoint" "" (. | default dict) }}
-{{- $port := regexFind ":[0-9]+$" (urlParse .).host | trimPrefix ":" | default (hasPrefix "http:" . | ternary 80 443) }}
+{{- $defaultPort := hasPrefix "http:" . | ternary 80 443 }}
+{{- $port := regexFind ":[0-9]+$" (urlParse .).host | trimPrefix ":" | default $defaultPort }}
 {{- $ports = append $ports (int $port) | uniq }}
 {{- end }}
 {{- end }}
@@ -66,7 +74,8 @@ spec:
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  {{- include "binnacle.metadata" (list . (printf "%s-backup" (include "binnacle.fullname" .)) "backup") | nindent 2 }}
+  {{- $name := printf "%s-backup" (include "binnacle.fullname" .) }}
+  {{- include "binnacle.metadata" (list . $name "backup") | nindent 2 }}
 spec:
   {{- toYaml $ownPods | nindent 2 }}
     matchExpressions:

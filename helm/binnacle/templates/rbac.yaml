@@ -10,7 +10,8 @@ apiVersion: v1
 kind: ServiceAccount
 metadata:
   {{- $own := get $.Values.serviceAccount (printf "%sAnnotations" $component) }}
-  {{- include "binnacle.metadata" (list $ $account $component dict (mergeOverwrite dict $.Values.serviceAccount.annotations $own)) | nindent 2 }}
+  {{- $annotations := mergeOverwrite dict $.Values.serviceAccount.annotations $own }}
+  {{- include "binnacle.metadata" (list $ $account $component dict $annotations) | nindent 2 }}
 automountServiceAccountToken: false
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -20,7 +21,8 @@ metadata:
 rules:
   {{- include (printf "binnacle.%sRules" $component) $ | nindent 2 }}
   {{- if and (ne $component "reconcile") (include "binnacle.hasBootstrap" $) }}
-  {{- include "binnacle.rule" (list "apps" "deployments/scale" "patch" (printf "%s-bootstrap" $name)) | nindent 2 }}
+  {{- $bootstrap := printf "%s-bootstrap" $name }}
+  {{- include "binnacle.rule" (list "apps" "deployments/scale" "patch" $bootstrap) | nindent 2 }}
   {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1

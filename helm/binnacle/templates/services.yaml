@@ -36,7 +36,9 @@ metadata:
   {{- include "binnacle.metadata" (list . $name "member" dict $service.annotations) | nindent 2 }}
 spec:
   type: {{ $service.type | quote }}
-  {{- /* Copy the remaining known keys to the spec. A parent chart may add its own keys to this section. */}}
+  {{- /*
+  Copy the remaining known keys to the spec. A parent chart may add its own keys to this section.
+  */}}
   {{- $known := (.Files.Get "files/rules.json" | fromJson).properties.service.properties }}
   {{- range $key, $value := omit $service "type" "annotations" "nodePort" "appProtocol" }}
   {{- if and $value (hasKey $known $key) }}
@@ -66,7 +68,9 @@ apiVersion: v1
 kind: Service
 metadata:
   {{- $annotations := dict }}
-  {{- range $key, $value := $.Values.memberServices.annotations }}{{ $_ := set $annotations $key (replace "%POD%" $pod $value) }}{{ end }}
+  {{- range $key, $value := $.Values.memberServices.annotations }}
+  {{- $_ := set $annotations $key (replace "%POD%" $pod $value) }}
+  {{- end }}
   {{- include "binnacle.metadata" (list $ $pod "member" dict $annotations) | nindent 2 }}
 spec:
   type: {{ $.Values.memberServices.type | quote }}

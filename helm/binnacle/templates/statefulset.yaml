@@ -3,15 +3,16 @@
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  {{- include "binnacle.metadata" (list . $name "member" dict (include "binnacle.statefulSetAnnotations" . | fromYaml)) | nindent 2 }}
+  {{- $annotations := include "binnacle.statefulSetAnnotations" . | fromYaml }}
+  {{- include "binnacle.metadata" (list . $name "member" dict $annotations) | nindent 2 }}
 spec:
   replicas: {{ ternary 0 .Values.members .Values.stopped }}
   serviceName: {{ include "binnacle.headless" . | quote }}
   podManagementPolicy: Parallel
   minReadySeconds: 2
   {{- if not (include "binnacle.isPartitionTaken" .) }}
-  # This partition stops the controller from replacing pods. The leader lowers it one pod at a time, while all members are
-  # voting.
+  # This partition stops the controller from replacing pods. The leader lowers it one pod at a time,
+  # while all members are voting.
   updateStrategy:
     type: RollingUpdate
     rollingUpdate:
@@ -23,7 +24,8 @@ spec:
   selector:
     matchLabels:
       {{- include "binnacle.selector" . | nindent 6 }}
-  # Nothing below depends on members, tls.mode, tls.caGeneration or backup: those change without a restart.
+  # Nothing below depends on members, tls.mode, tls.caGeneration or backup: those change without a
+  # restart.
   template:
     {{- include "binnacle.memberPod" . | nindent 4 }}
   {{- if not .Values.storage.ephemeral }}
