@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
-# build-pulumi.sh SCRIPTS: runs SCRIPTS/install.sh, which builds Pulumi and its Kubernetes provider from their Go modules.
+# build-pulumi.sh SCRIPTS: runs SCRIPTS/install.sh, which builds Pulumi and its Kubernetes provider
+# from their Go modules.
 #
-# The provider imports 25 MB of generated Go for one function, which only its YAML and Helm components call. Binnacle uses
-# neither, so the build replaces that function.
+# The provider imports 25 MB of generated Go for one function, which only its YAML and Helm
+# components call. Binnacle uses neither, so the build replaces that function.
 set -euo pipefail
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
@@ -26,7 +27,9 @@ import (
 	"github.com/pulumi/pulumi/sdk/v3/go/pulumi"
 )
 
-func RegisterResource(*pulumi.Context, string, string, string, kubernetes.UntypedArgs, ...pulumi.ResourceOption) (pulumi.CustomResource, error) {
+func RegisterResource(
+	*pulumi.Context, string, string, string, kubernetes.UntypedArgs, ...pulumi.ResourceOption,
+) (pulumi.CustomResource, error) {
 	return nil, errors.New("this build of the provider has no YAML and Helm components")
 }
 GO

@@ -1,16 +1,19 @@
 # shellcheck shell=bash disable=SC2034,SC2046,SC2154
 # The phases of .ci/run. Each is a function phase_NAME that runs under `set -e`.
 #
-# An optional function prepare_NAME downloads and builds what the phase needs, or skips the phase. It runs at low priority
-# during earlier phases, so it must not write to the checkout.
+# An optional function prepare_NAME downloads and builds what the phase needs, or skips the phase.
+# It runs at low priority during earlier phases, so it must not write to the checkout.
 
-DEFAULT_PHASES=(unit unit-rest e2e pulumi processes conformance clients robustness kubeadm compat simulation fuzz)
+DEFAULT_PHASES=(
+  unit unit-rest e2e pulumi processes conformance clients robustness kubeadm compat simulation fuzz
+)
 SLOW_PHASES=(extra bench kubernetes certificates image package manual tutorial)
-# These are deterministic, so they can run at idle priority while other phases wait for their members.
+# These phases are deterministic, so they can run at idle priority while other phases wait for their
+# members.
 IDLE_PHASES=(simulation fuzz)
 
-# Prints the phase that runs at the same time as this one. kubeadm mostly waits for the kubelet, and only its repetitions
-# measure time.
+# Prints the phase that runs at the same time as the given one. kubeadm mostly waits for the
+# kubelet, and only its repetitions measure time.
 companion_of() { repeats || [ "$1" != kubeadm ] || echo compat; }
 
 node=node_modules/.bin/node
@@ -38,11 +41,14 @@ oracles() { step test/conformance/build-oracles.sh "$@"; }
 require_go() { has go || skip "Go 1.26 or later is required to build etcd's tools"; }
 
 require_history() {
-  [ "$(git rev-parse --is-shallow-repository 2>&1)" = false ] || skip "the released versions require the full Git history"
+  [ "$(git rev-parse --is-shallow-repository 2>&1)" = false ] ||
+    skip "the released versions require the full Git history"
 }
 
 require() { for program; do has "$program" || skip "$program is not installed"; done; }
-require_root() { is_root || sudo -n true 2>/dev/null || skip "$1 requires root, or sudo without a password"; }
+require_root() {
+  is_root || sudo -n true 2>/dev/null || skip "$1 requires root, or sudo without a password"
+}
 as_root() { if is_root; then "$@"; else sudo -E env "PATH=$PATH" "$@"; fi; }
 
 # Returns false if the machine must have the tools on PATH instead.
@@ -54,7 +60,10 @@ built_here() {
 require_kubernetes() { built_here kubernetes "$@" || require "$@"; }
 
 install_packages() {
-  local packages=(openssl curl iproute2 util-linux procps buildah debootstrap gcc libc6-dev libatomic1 strace iptables jq)
+  local packages=(
+    openssl curl iproute2 util-linux procps buildah debootstrap gcc libc6-dev libatomic1 strace
+    iptables jq
+  )
   local missing=() package
   if ! is_root || ! has apt-get; then
     echo "not installing system packages, which requires root and apt-get"
@@ -66,7 +75,8 @@ install_packages() {
   has mvn || packages+=(maven)
   compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null || has initdb || packages+=(postgresql)
   for package in "${packages[@]}"; do
-    dpkg-query -W -f '${Status}' "$package" 2>/dev/null | grep -q 'ok installed' || missing+=("$package")
+    dpkg-query -W -f '${Status}' "$package" 2>/dev/null | grep -q 'ok installed' ||
+      missing+=("$package")
   done
   [ ${#missing[@]} -gt 0 ] || return 0
   apt-get update -qq
@@ -107,7 +117,12 @@ phase_unit-rest() {
   npm run --silent test:unit -- $files
 }
 
-prepare_processes() { ! has go || { oracles etcd-last-release etcd-3.5 versitygw && step test/integration/backup/emulators/install.sh; }; }
+prepare_processes() {
+  ! has go || {
+    oracles etcd-last-release etcd-3.5 versitygw &&
+      step test/integration/backup/emulators/install.sh
+  }
+}
 
 phase_processes() { npm run test:integration; }
 
@@ -136,8 +151,10 @@ prepare_robustness() {
 }
 
 phase_robustness() {
-  # One scenario for each kind of traffic. The chaos tests also replace members and break the network.
-  local each_traffic='^(Kill/EtcdHighTraffic/.*1|Pause/EtcdTrafficDelete|KillUntilSnapshot/KubernetesHigh)'
+  # One scenario for each kind of traffic. The chaos tests also replace members and break the
+  # network.
+  local each_traffic='^(Kill/EtcdHighTraffic/.*1|Pause/EtcdTrafficDelete'
+  each_traffic+='|KillUntilSnapshot/KubernetesHigh)'
   npm run --silent test:robustness -- --only "$(repeats || echo "$each_traffic")"
 }
 
@@ -161,7 +178,8 @@ phase_compat() {
 
 require_kind() {
   if ! built_here kind; then
-    [ "$(uname)" = Linux ] || skip "the test connects to the kind nodes' addresses, which requires Linux"
+    [ "$(uname)" = Linux ] ||
+      skip "the test connects to the kind nodes' addresses, which requires Linux"
     require docker kind kubectl
     docker info >/dev/null 2>&1 || skip "the Docker engine is not reachable (docker info failed)"
   fi
@@ -186,9 +204,14 @@ phase_simulation() {
   step npm run --silent sim:mutants -- --recorded --quiet "${mutants[@]}"
 }
 
-# A bound on executions makes the default run repeatable: a faster machine tries no inputs that a slower one did not reach.
+# A bound on executions makes the default run repeatable: a faster machine tries no inputs that a
+# slower one did not reach.
 phase_fuzz() {
-  if repeats; then npm run --silent fuzz -- --seconds 60; else npm run --silent fuzz -- --executions 3000; fi
+  if repeats; then
+    npm run --silent fuzz -- --seconds 60
+  else
+    npm run --silent fuzz -- --executions 3000
+  fi
 }
 
 phase_bench() {
@@ -229,7 +252,8 @@ phase_image() {
   require_go
   require buildah
   require_root "running the image with runc"
-  built_here base-image "$base" || base=docker.io/library/$(sed -n 's/^ARG BASE=debian:[^@]*/debian/p' images/binnacle/Dockerfile)
+  built_here base-image "$base" ||
+    base=docker.io/library/$(sed -n 's/^ARG BASE=debian:[^@]*/debian/p' images/binnacle/Dockerfile)
   oracles cosign registry
   as_root "$node" test/image/run.ts --base "$base"
 }
@@ -251,7 +275,8 @@ phase_manual() {
   npm run --silent test:manual -- --on kubernetes
 }
 
-# The ends of the peer range. The README's commands run with a recent SDK, so the default run adds only the oldest.
+# Prints the oldest and the newest Pulumi SDK of the peer range. The README's commands run with a
+# recent SDK, so the default run adds only the oldest.
 pulumi_sdks() { if repeats; then echo 3.142.0 latest; else echo 3.142.0; fi; }
 
 # Unpacked, because installing Debian's package would start a registry service.
@@ -281,8 +306,8 @@ prepare_pulumi() {
   require_pulumi
   kubernetes=$("$node" -p 'require("./package.json").devDependencies["@pulumi/kubernetes"]')
   for version in $(pulumi_sdks); do
-    step npm install --prefix "$cache/pulumi-sdk-$version" --silent --no-audit --ignore-scripts --save-exact \
-      "@pulumi/pulumi@$version" "@pulumi/kubernetes@$kubernetes"
+    step npm install --prefix "$cache/pulumi-sdk-$version" --silent --no-audit --ignore-scripts \
+      --save-exact "@pulumi/pulumi@$version" "@pulumi/kubernetes@$kubernetes"
   done
 }
 
@@ -292,6 +317,8 @@ phase_tutorial() { npm run --silent test:manual -- --on kind; }
 
 phase_pulumi() {
   local version
-  for version in $(pulumi_sdks); do PULUMI_SDK=$cache/pulumi-sdk-$version step npx vitest run --project pulumi engine; done
+  for version in $(pulumi_sdks); do
+    PULUMI_SDK=$cache/pulumi-sdk-$version step npx vitest run --project pulumi engine
+  done
   step npx vitest run --project pulumi $(repeats || echo options)
 }

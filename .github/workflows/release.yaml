@@ -1,4 +1,5 @@
-# Builds the release for a version tag and attaches it to a draft. Publishing is a manual step: see docs/tasks/release.md.
+# Builds the release for a version tag and attaches it to a draft. Publishing is a manual step: see
+# docs/tasks/release.md.
 name: Release
 
 on:

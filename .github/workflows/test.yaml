@@ -83,8 +83,11 @@ jobs:
             curl -fsSLo "$RUNNER_TEMP/$name" "https://dl.k8s.io/v1.36.3/bin/linux/amd64/$name"
             sudo install "$RUNNER_TEMP/$name" /usr/local/bin
           done
-      - name: Allow the user namespaces that Ubuntu 24.04 restricts, for unshare and Chromium's sandbox
+      - name: >-
+          Allow the user namespaces that Ubuntu 24.04 restricts, for unshare and Chromium's sandbox
         run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
       # The runner image includes Docker, Buildah, kind, kubectl, Chromium, Maven and PostgreSQL.
       # Some tests need root, and a skipped test fails its phase.
-      - run: sudo -E env "PATH=$PATH" .ci/run ${{ github.event_name == 'schedule' && '--all' || '' }} ${{ matrix.phases }}
+      - run: >-
+          sudo -E env "PATH=$PATH" .ci/run
+          ${{ github.event_name == 'schedule' && '--all' || '' }} ${{ matrix.phases }}

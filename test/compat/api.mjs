@@ -54,7 +54,8 @@ function describe(path, type, at, depth) {
       const is = checker.getTypeOfSymbolAtLocation(member, at);
       const name = `${path}.${member.name.replace(/^__@(\w+)@\d+$/, '[$1]')}`;
       lines.add(`${name}${member.flags & ts.SymbolFlags.Optional ? '?' : ''}\t${text(is, at)}`);
-      const inner = checker.getNonNullableType(is); // named types are described under their own name
+      // Named types are described under their own name.
+      const inner = checker.getNonNullableType(is);
       if (
         inner.isUnion() ||
         (inner.symbol?.name === '__type' && inner.getCallSignatures().length === 0)
@@ -75,10 +76,10 @@ for (const [module, file] of Object.entries(ENTRIES)) {
       describe(path, checker.getDeclaredTypeOfSymbol(symbol), source, 0);
     if (symbol.flags & ts.SymbolFlags.Value) {
       const value = checker.getTypeOfSymbolAtLocation(symbol, source);
-      for (const signature of [...value.getCallSignatures(), ...value.getConstructSignatures()])
-        lines.add(
-          `${path}()\t${tidy(checker.signatureToString(signature, source, ts.TypeFormatFlags.NoTruncation))}`,
-        );
+      for (const signature of [...value.getCallSignatures(), ...value.getConstructSignatures()]) {
+        const shown = checker.signatureToString(signature, source, ts.TypeFormatFlags.NoTruncation);
+        lines.add(`${path}()\t${tidy(shown)}`);
+      }
       describe(path, value, source, 0);
     }
   }

@@ -1,5 +1,6 @@
-// cli.mjs OLD MAIN [FILTER]: checks that every released command and flag is still accepted, with the
-// same default. Each command gets all its flags plus --help, so the line is parsed but nothing runs.
+// cli.mjs OLD MAIN [FILTER]: checks that every released command and flag is still accepted, with
+// the same default. Each command gets all its flags plus --help, so the line is parsed but nothing
+// runs.
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { pathToFileURL } from 'node:url';
@@ -40,10 +41,10 @@ async function compare(title, start, words, flags) {
       left = left.filter((flag) => flag !== unknown);
       continue;
     }
-    if (!ok)
-      return void problems.add(
-        `rejected: ${title}: ${text.split('\n').find((line) => /error|binnacle/i.test(line)) ?? text.trim()}`,
-      );
+    if (!ok) {
+      const reason = text.split('\n').find((line) => /error|binnacle/i.test(line)) ?? text.trim();
+      return void problems.add(`rejected: ${title}: ${reason}`);
+    }
     const now = new Map(flagsIn(text).map((flag) => [flag.name, flag]));
     for (const { name, short, fallback, given } of left) {
       const is = now.get(name);

@@ -1,5 +1,5 @@
-// config-keys.mjs CHECKOUT: prints every key, default and allowed value of the chart, cluster.yaml and
-// the Pulumi program.
+// config-keys.mjs CHECKOUT: prints every key, default and allowed value of the chart, cluster.yaml
+// and the Pulumi program.
 import * as fs from 'node:fs';
 import { createRequire } from 'node:module';
 import { pathToFileURL } from 'node:url';

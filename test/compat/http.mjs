@@ -4,7 +4,8 @@ import * as fs from 'node:fs';
 
 const [old, oldUrl, mainUrl] = process.argv.slice(2);
 const problems = [];
-const isStream = (path) => /watch|keepalive|observe|campaign|lock\/lock/.test(path); // these never finish, so only their presence is checked
+// Streaming routes never finish, so only their presence is checked.
+const isStream = (path) => /watch|keepalive|observe|campaign|lock\/lock/.test(path);
 async function ask(url, path, init) {
   const signal = AbortSignal.timeout(isStream(path) ? 2_000 : 60_000);
   try {
@@ -78,7 +79,8 @@ const [was, is] = [
   metrics((await ask(oldUrl, '/metrics')).text),
   new Set(metrics((await ask(mainUrl, '/metrics')).text)),
 ];
-const hasValues = new Set([...is].map((metric) => metric.split('{')[0])); // some have no samples until an event occurs
+// Some metrics have no samples until an event occurs.
+const hasValues = new Set([...is].map((metric) => metric.split('{')[0]));
 for (const metric of new Set(was))
   if (!is.has(metric) && (!metric.includes('{') || hasValues.has(metric.split('{')[0])))
     problems.push(`removed: metric ${metric}`);

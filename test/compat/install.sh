@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# install.sh RELEASE: installs a released commit into the cache unless it is there, and prints its directory.
+# install.sh RELEASE: installs a released commit into the cache unless it is there, and prints its
+# directory.
 set -euo pipefail
 main=$(cd "$(dirname "$0")/../.." && pwd)
 cache=${BINNACLE_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/binnacle}
@@ -20,7 +21,10 @@ exec 9>"$cache/released/lock"
 if [ ! -e "$directory/.ready" ]; then
   echo "installing release $release" >&2
   rm -rf "$directory"
-  (git clone -q --no-checkout "$main" "$directory" && cd "$directory" && git checkout -q "$commit" && npm ci && touch .ready) \
-    >"$cache/log/released.log" 2>&1 || fatal "cannot install release $release; see $cache/log/released.log"
+  (
+    git clone -q --no-checkout "$main" "$directory" && cd "$directory" &&
+      git checkout -q "$commit" && npm ci && touch .ready
+  ) >"$cache/log/released.log" 2>&1 ||
+    fatal "cannot install release $release; see $cache/log/released.log"
 fi
 echo "$directory"

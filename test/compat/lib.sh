@@ -1,5 +1,6 @@
 # shellcheck shell=bash
-# Shared by data.sh and surface.sh: installs the released version, counts results, and stops what was started.
+# Shared by data.sh and surface.sh: installs the released version, counts results, and stops what
+# was started.
 set -uo pipefail
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 MAIN=$(cd "$here/../.." && pwd)
@@ -86,7 +87,9 @@ released_node() { "$old/node_modules/.bin/node" --disable-warning=ExperimentalWa
 
 # ports COUNT: prints the first of that many consecutive free ports.
 ports() {
-  released_node -e 'require(process.argv[1]).freePortRange(Number(process.argv[2])).then((port) => console.log(`${port}`))' \
+  released_node -e 'require(process.argv[1])
+    .freePortRange(Number(process.argv[2]))
+    .then((port) => console.log(`${port}`))' \
     "$MAIN/node/src/platform/testing/ports.ts" "$1"
 }
 
@@ -95,7 +98,8 @@ ports() {
 member() {
   local checkout=$1 name=$2 client=http://127.0.0.1:$3 peer=http://127.0.0.1:$(($3 + 1)) cluster=$4
   shift 4
-  "$checkout/node_modules/.bin/binnacle" --name "$name" --data-dir "$name.etcd" --initial-cluster "$cluster" \
+  "$checkout/node_modules/.bin/binnacle" --name "$name" --data-dir "$name.etcd" \
+    --initial-cluster "$cluster" \
     --listen-client-urls "$client" --advertise-client-urls "$client" \
     --listen-peer-urls "$peer" --initial-advertise-peer-urls "$peer" "$@" >>"$name.log" 2>&1 &
   pid=$!
@@ -121,7 +125,8 @@ stop() {
   wait "$1" 2>/dev/null || true
 }
 
-# gone OLD NEW: prints the lines of OLD that NEW lacks, compared up to the first tab. A trailing ? marks an optional name.
+# gone OLD NEW: prints the lines of OLD that NEW lacks, compared up to the first tab. A trailing ?
+# marks an optional name.
 gone() {
   awk -F'\t' '
     NR == FNR { now[$1]; next }

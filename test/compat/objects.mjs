@@ -1,6 +1,6 @@
-// objects.mjs helm|pulumi OLD MAIN VALUES: prints each Kubernetes object that an upgrade with the same
-// values would replace, delete or orphan, and each permission that it adds. It exits with status 1
-// if there is one.
+// objects.mjs helm|pulumi OLD MAIN VALUES: prints each Kubernetes object that an upgrade with the
+// same values would replace, delete or orphan, and each permission that it adds. It exits with
+// status 1 if there is one.
 import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { createRequire } from 'node:module';
@@ -165,7 +165,8 @@ function pulumi() {
     urns: [urn],
     inputs,
   } of before.resources) {
-    const next = after.resources.find(({ urns }) => urns.includes(urn)); // by its name, or by an alias
+    // `urns` has the resource's name and its aliases.
+    const next = after.resources.find(({ urns }) => urns.includes(urn));
     if (next === undefined) problems.push(`removed without an alias: ${urn}`);
     else if (inputs.kind !== undefined) {
       compare(urn.split('::').slice(2).join(' '), inputs, next.inputs);

@@ -1,5 +1,5 @@
-// program.mjs CHECKOUT VALUES: runs a checkout's compiled Pulumi program under the SDK's mocks. Prints
-// each resource with its URN and aliases, and the names of the outputs.
+// program.mjs CHECKOUT VALUES: runs a checkout's compiled Pulumi program under the SDK's mocks.
+// Prints each resource with its URN and aliases, and the names of the outputs.
 import * as fs from 'node:fs';
 import { createRequire } from 'node:module';
 import { pathToFileURL } from 'node:url';

@@ -1,7 +1,9 @@
 // Writes and reads a cluster for data.sh, using the released client in OLD_DIR.
-//   state.mjs fill URLS           writes keys, history, deletions, a compaction, leases, users and roles
+//   state.mjs fill URLS           writes keys, history, deletions, a compaction, leases, users
+//                                 and roles
 //   state.mjs dump URLS           prints all of that in a form that can be compared
-//   state.mjs load URLS FILE MS   writes every MS milliseconds until SIGTERM; FILE lists acknowledged keys
+//   state.mjs load URLS FILE MS   writes every MS milliseconds until SIGTERM; FILE lists
+//                                 acknowledged keys
 //   state.mjs verify URLS FILE    checks that every key in FILE exists
 //   state.mjs lead URLS NAME      transfers leadership to that member
 // PKI is a directory with ca.crt, client.crt and client.key. LOGIN is name:password.
@@ -33,7 +35,8 @@ const sha = (...parts) =>
     .slice(0, 16);
 const hex = (bytes) => Buffer.from(bytes).toString('hex').slice(0, 80);
 const shown = ({ key, value, createRevision, modRevision, version, lease }) =>
-  `${hex(key)} ${sha(key)} ${sha(value)} ${value.length} bytes, created ${createRevision}, changed ${modRevision}, version ${version}, lease ${lease}`;
+  `${hex(key)} ${sha(key)} ${sha(value)} ${value.length} bytes, ` +
+  `created ${createRevision}, changed ${modRevision}, version ${version}, lease ${lease}`;
 
 async function fill() {
   const SIZES = [0, 1, 30, 300, 3_000, 12_000];
@@ -53,7 +56,8 @@ async function fill() {
     if (round === 1) await client.compact((await client.range('k')).revision, { physical: true });
   }
   await client.put('large', Buffer.alloc(1_400_000, 'large '));
-  await client.put(Buffer.from([0, 255, 254, 10, 0]), Buffer.from([0, 1, 2, 255])); // not valid UTF-8
+  // This key and value are not valid UTF-8.
+  await client.put(Buffer.from([0, 255, 254, 10, 0]), Buffer.from([0, 1, 2, 255]));
   await client.put('long'.repeat(1_000), 'a long key');
   await client.delete('k/0100', { prefix: true });
   await client.put('k/01005', 'again');
@@ -75,7 +79,8 @@ async function fill() {
 
 async function eventsFrom(startRevision, revision) {
   const events = [];
-  const asking = setInterval(() => client.requestProgress(), 1_000); // progress notifications end the loop when no events remain
+  // Progress notifications end the loop when no events remain.
+  const asking = setInterval(() => client.requestProgress(), 1_000);
   const signal = AbortSignal.timeout(180_000);
   for await (const response of client.watch('', {
     prefix: true,
@@ -115,23 +120,26 @@ async function dump() {
     const { kvs, count } = await client.range('', { prefix: true, revision: at });
     say(`history: ${count} keys at ${at}, ${sha(...kvs.map(shown))}`);
   }
+  // A restored backup has no history.
   if (compacted < revision)
-    say(`history: ${await eventsFrom(Math.max(1, compacted + 1), revision)}`); // a restored backup has none
+    say(`history: ${await eventsFrom(Math.max(1, compacted + 1), revision)}`);
   for (const id of (await client.leases.list()).sort()) {
     const { ttl, grantedTtl, keys } = await client.leases.timeToLive(id, { keys: true });
-    say(
-      `lease ${id}: ${grantedTtl} s${ttl > grantedTtl - 3_600 ? '' : `, but ${ttl} left`}, ${keys.length} keys ${sha(...keys.map(hex).sort())}`,
-    );
+    const left = ttl > grantedTtl - 3_600 ? '' : `, but ${ttl} left`;
+    const digest = sha(...keys.map(hex).sort());
+    say(`lease ${id}: ${grantedTtl} s${left}, ${keys.length} keys ${digest}`);
   }
   for (const { id, name, peerUrls, clientUrls, isLearner } of (await client.cluster.list()).members)
     say(`member ${id} ${name} ${peerUrls} ${clientUrls}${isLearner ? ' learner' : ''}`);
   const { auth } = client;
   say(`auth ${JSON.stringify(await auth.status())}`);
   for (const name of await auth.users()) say(`user ${name}: ${await auth.rolesOf(name)}`);
-  for (const role of await auth.roles())
-    say(
-      `role ${role}: ${(await auth.permissionsOf(role)).map(({ access, key, rangeEnd }) => `${access} ${hex(key)}-${hex(rangeEnd)}`)}`,
+  for (const role of await auth.roles()) {
+    const permissions = (await auth.permissionsOf(role)).map(
+      ({ access, key, rangeEnd }) => `${access} ${hex(key)}-${hex(rangeEnd)}`,
     );
+    say(`role ${role}: ${permissions}`);
+  }
   for (const { memberId, alarm } of await client.maintenance.alarms())
     say(`alarm ${memberId} ${alarm}`);
   fs.writeSync(1, `${lines.join('\n')}\n`);
@@ -190,9 +198,8 @@ async function verify(file) {
   const { kvs } = await client.range('load/', { prefix: true });
   const there = new Map(kvs.map((kv) => [kv.keyText(), kv.text()]));
   const lost = keys.filter((key) => there.get(key) !== `${key} `.repeat(20));
-  console.log(
-    `${lost.length} of ${keys.length} acknowledged writes are lost${lost.length > 0 ? `, ${lost[0]} first` : ''}`,
-  );
+  const first = lost.length > 0 ? `, ${lost[0]} first` : '';
+  console.log(`${lost.length} of ${keys.length} acknowledged writes are lost${first}`);
   process.exitCode = lost.length > 0 || keys.length === 0 ? 1 : 0;
 }
 

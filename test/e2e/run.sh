@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # npm run test:e2e -- [--all] [--keep] [FILE...] [-t TITLE]
 #
-# --all adds the slow scenarios and the other installers. --keep leaves the cluster for the next run with --keep.
+# --all adds the slow scenarios and the other installers.
+# --keep leaves the cluster for the next run with --keep.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 selection=()
@@ -13,7 +14,8 @@ for word; do
   esac
 done
 
-test/conformance/build-oracles.sh any-helm writer etcdctl etcd-last-release ${REPETITIONS:+helm4 argo versitygw}
+test/conformance/build-oracles.sh any-helm writer etcdctl etcd-last-release \
+  ${REPETITIONS:+helm4 argo versitygw}
 if [ -n "${REPETITIONS:-}" ]; then
   grep -oE '[0-9a-f]{8}' test/e2e/cluster/releases.ts | xargs -n 1 test/compat/install.sh >/dev/null
   test/conformance/cert-manager/build.sh
@@ -24,13 +26,15 @@ fi
 cache=${BINNACLE_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/binnacle}
 mkdir -p "$cache/e2e"
 # The tests never see the user's clusters.
-export KUBECONFIG=$cache/e2e/kubeconfig PATH=$PWD/node_modules/.bin:$PATH:$cache/docker-registry/usr/bin E2E=1
+export KUBECONFIG=$cache/e2e/kubeconfig
+export PATH=$PWD/node_modules/.bin:$PATH:$cache/docker-registry/usr/bin E2E=1
 if [ "${1:-}" = --times ]; then
   test/compat/install.sh "$(sed -n '1s/ .*//p' test/compat/releases.txt)" >/dev/null
   exec .ci/with-tools node test/e2e/deployment-times.ts
 fi
 # Most files have scenarios only with --all, so Vitest itself must accept a run without tests.
-.ci/with-tools vitest run --project e2e --passWithNoTests "${selection[@]}" | tee "$cache/e2e/last-run.txt"
+.ci/with-tools vitest run --project e2e --passWithNoTests "${selection[@]}" |
+  tee "$cache/e2e/last-run.txt"
 grep -aq 'Tests.* passed' "$cache/e2e/last-run.txt" && exit
 echo "no scenario matches '$*'; check the names, or add --all" >&2
 exit 2

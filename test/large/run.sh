@@ -64,7 +64,8 @@ healthy() {
 probe() {
   while sleep 1; do
     for n in $all; do
-      curl -s -m 5 "$(client "$n")/version" >/dev/null || [ $? != 28 ] || echo "m$n" >>"$work/unresponsive"
+      curl -s -m 5 "$(client "$n")/version" >/dev/null || [ $? != 28 ] ||
+        echo "m$n" >>"$work/unresponsive"
     done
   done
 }
@@ -72,7 +73,8 @@ probe() {
 step() { # NAME COMMAND...
   local began=$SECONDS
   "${@:2}" || fail "$1"
-  [ ! -e "$work/unresponsive" ] || fail "$(sort -u "$work/unresponsive" | xargs) did not respond for 5 s during: $1"
+  [ ! -e "$work/unresponsive" ] ||
+    fail "$(sort -u "$work/unresponsive" | xargs) did not respond for 5 s during: $1"
   echo "$1: $((SECONDS - began)) s"
 }
 
@@ -80,16 +82,23 @@ step() { # NAME COMMAND...
 content() { # MEMBER
   ctl --endpoints "$(client "$1")" get fill/ --prefix --count-only -w fields | grep Count
   for part in 0 1 2 3 4 5 6 7 8 9; do
-    ctl --endpoints "$(client "$1")" get "$(printf 'fill/%09d' $((keys * part / 10)))" --from-key --limit 100
+    ctl --endpoints "$(client "$1")" get "$(printf 'fill/%09d' $((keys * part / 10)))" \
+      --from-key --limit 100
   done | cksum
 }
-unchanged() { for n in $all; do [ "$(content "$n")" = "$expected" ] || fail "the content of m$n has changed"; done; }
+unchanged() {
+  for n in $all; do
+    [ "$(content "$n")" = "$expected" ] || fail "the content of m$n has changed"
+  done
+}
 
 fill() { # KEYS [PREFIX]
-  "$tools/load" fill --endpoints "$(client 1)" --keys "$1" --prefix "${2:-fill/}" --value-size 10000 --writers 4 >/dev/null
+  "$tools/load" fill --endpoints "$(client 1)" --keys "$1" --prefix "${2:-fill/}" \
+    --value-size 10000 --writers 4 >/dev/null
 }
 compact() {
-  ctl --endpoints "$(client 1)" compact --physical "$(ctl --endpoints "$(client 1)" get x -w fields | awk '/"Revision"/ { print $3 }')"
+  ctl --endpoints "$(client 1)" compact --physical \
+    "$(ctl --endpoints "$(client 1)" get x -w fields | awk '/"Revision"/ { print $3 }')"
 }
 restart() { # SIGNAL
   for n in $all; do
@@ -101,10 +110,12 @@ restart() { # SIGNAL
   done
 }
 restore_in_place() {
-  "$binnacle" restore --from "$work/backups" --in-place --endpoints "$endpoints" --no-safety-backup --yes binnacle
+  "$binnacle" restore --from "$work/backups" --in-place --endpoints "$endpoints" \
+    --no-safety-backup --yes binnacle
 }
 restore_new() {
-  "$binnacle" restore --from "$work/backups" --data-dir "$work/m1" --member m1 --initial-cluster "$cluster" && start 1 && healthy
+  "$binnacle" restore --from "$work/backups" --data-dir "$work/m1" --member m1 \
+    --initial-cluster "$cluster" && start 1 && healthy
 }
 
 for n in $all; do start "$n"; done
@@ -125,8 +136,10 @@ if [ "$members" = 1 ]; then
   step verification "$binnacle" backup verify "$work/backups"
   step restore restore_new && unchanged
 else
-  ! grep -q 'copied the database for a follower' "$work"/*.log || fail "a restarted member needed a snapshot"
-  ! grep -q 'with a faster disk' "$work"/*.log || fail "leadership has moved between members on the same disk"
+  ! grep -q 'copied the database for a follower' "$work"/*.log ||
+    fail "a restarted member needed a snapshot"
+  ! grep -q 'with a faster disk' "$work"/*.log ||
+    fail "leadership has moved between members on the same disk"
   step "backup with verification" "$binnacle" backup run "$work/backups" --endpoints "$endpoints"
   ctl --endpoints "$(client 1)" del fill/ --prefix >/dev/null
   step "restore in place" restore_in_place && healthy && unchanged

@@ -1,6 +1,7 @@
 #!/bin/sh
-# Builds cert-manager's controllers at the version in go.mod, and copies its CRDs. They go to bin/cert-manager and
-# cert-manager-crds/ in ${BINNACLE_CACHE:-~/.cache/binnacle}. Go's build cache makes a second run quick.
+# Builds cert-manager's controllers at the version in go.mod, and copies its CRDs. They go to
+# bin/cert-manager and cert-manager-crds/ in ${BINNACLE_CACHE:-~/.cache/binnacle}. Go's build cache
+# makes a second run quick.
 set -eu
 cache=${BINNACLE_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/binnacle}
 cd "$(dirname "$0")"

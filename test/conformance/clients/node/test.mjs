@@ -1,5 +1,6 @@
 /**
- * The npm package etcd3 1.1.2, unmodified, over mTLS: prints `ok NAME` or `FAIL NAME: why` for each test.
+ * The npm package etcd3 1.1.2, unmodified, over mTLS: prints `ok NAME` or `FAIL NAME: why` for each
+ * test.
  *
  * ENDPOINTS (comma-separated), CA_FILE, CERT_FILE and KEY_FILE are in the environment.
  */

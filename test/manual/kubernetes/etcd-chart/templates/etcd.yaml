@@ -29,7 +29,12 @@ spec:
   template:
     metadata: { labels: { app.kubernetes.io/name: etcd } }
     spec:
-      securityContext: { fsGroup: 1001, runAsUser: 1001, runAsGroup: 1001, runAsNonRoot: true, seccompProfile: { type: RuntimeDefault } }
+      securityContext:
+        fsGroup: 1001
+        runAsUser: 1001
+        runAsGroup: 1001
+        runAsNonRoot: true
+        seccompProfile: { type: RuntimeDefault }
       containers:
         - name: etcd
           image: localhost/etcd:manual-test
