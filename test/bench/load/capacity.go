@@ -27,8 +27,9 @@ const (
 	capacityAPIServers   = 3
 )
 
-// kubernetesCapacity searches for the largest Kubernetes profile that the cluster sustains through two compactions. It
-// starts below the saturation rate, then steps up until a trial fails, or down until one passes.
+// kubernetesCapacity searches for the largest Kubernetes profile that the cluster sustains through
+// two compactions. It starts below the saturation rate, then steps up until a trial fails, or down
+// until one passes.
 func kubernetesCapacity(args []string) (result, error) {
 	flags := flag.NewFlagSet("kubernetes-capacity", flag.ExitOnError)
 	env := environmentFlags(flags)
@@ -82,7 +83,8 @@ func mixOfNodes(nodes int) mix {
 	return mix{nodes: nodes, podsPerSecond: nodes / nodesPerPodPerSecond}
 }
 
-// saturationNodes converts the closed-loop throughput into nodes. The first of its two runs warms up the members.
+// saturationNodes converts the closed-loop throughput into nodes. The first of its two runs warms
+// up the members.
 func (s capacitySearch) saturationNodes(nodes int) (float64, error) {
 	if err := s.createLeases(nodes); err != nil {
 		return 0, err
@@ -146,7 +148,8 @@ func (s capacitySearch) trial(nodes int) (result, error) {
 		busiest = max(busiest, (seconds-mainBefore[n])/loop.elapsed().Seconds())
 	}
 	loop.stop()
-	fmt.Printf("trial: %d nodes take %.2f cores per member, and %.2f in the load generator\n", nodes, cores, ownCores)
+	fmt.Printf("trial: %d nodes take %.2f cores per member, and %.2f in the load generator\n",
+		nodes, cores, ownCores)
 	if err != nil {
 		return result{}, err
 	}
@@ -165,13 +168,17 @@ func (s capacitySearch) trial(nodes int) (result, error) {
 		time.Sleep(10 * time.Millisecond)
 	}
 	outcome.Extra = map[string]float64{
-		"nodes": float64(nodes), "leaseUpdatesPerSecond": float64(nodes / renewalSeconds), "memberCores": cores,
-		"generatorCores": ownCores, "mainThreadCores": busiest,
+		"nodes":                 float64(nodes),
+		"leaseUpdatesPerSecond": float64(nodes / renewalSeconds),
+		"memberCores":           cores,
+		"generatorCores":        ownCores,
+		"mainThreadCores":       busiest,
 	}
 	return outcome, nil
 }
 
-// compactTwice works like kube-apiserver: in each interval, it compacts up to the revision of the previous interval.
+// compactTwice works like kube-apiserver: in each interval, it compacts up to the revision of the
+// previous interval.
 func (s capacitySearch) compactTwice(ctx context.Context) error {
 	client := s.env.conns[0]
 	ticker := time.NewTicker(s.interval)
@@ -201,7 +208,8 @@ func (s capacitySearch) compactTwice(ctx context.Context) error {
 	}
 }
 
-// mainThreadSeconds has the CPU time of each member's first thread, which limits a Binnacle cluster.
+// mainThreadSeconds returns the CPU time of each member's first thread, which limits a Binnacle
+// cluster.
 func (s capacitySearch) mainThreadSeconds() []float64 {
 	seconds := make([]float64, len(s.pids))
 	for n, pid := range s.pids {
@@ -219,7 +227,8 @@ func cpuSeconds(pids []string) float64 {
 		if err != nil {
 			continue // The member has exited, so the trial fails.
 		}
-		for _, field := range strings.Fields(string(stat[strings.LastIndexByte(string(stat), ')')+1:]))[11:13] {
+		afterName := string(stat[strings.LastIndexByte(string(stat), ')')+1:])
+		for _, field := range strings.Fields(afterName)[11:13] {
 			value, _ := strconv.Atoi(field)
 			ticks += value
 		}

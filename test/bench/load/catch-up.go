@@ -10,8 +10,8 @@ import (
 
 func init() { register("catch-up", catchUp) }
 
-// catchUp waits until a new member serves the revision that the cluster had a moment earlier. extra.timedOut is 1 if it
-// never does.
+// catchUp waits until a new member serves the revision that the cluster had a moment earlier.
+// extra.timedOut is 1 if it never does.
 func catchUp(args []string) (result, error) {
 	flags := flag.NewFlagSet("catch-up", flag.ExitOnError)
 	target := targetFlags(flags)
@@ -29,10 +29,15 @@ func catchUp(args []string) (result, error) {
 			break
 		}
 	}
-	return result{Operations: 1, Seconds: time.Since(began).Seconds(), Extra: map[string]float64{"timedOut": timedOut}}, nil
+	return result{
+		Operations: 1,
+		Seconds:    time.Since(began).Seconds(),
+		Extra:      map[string]float64{"timedOut": timedOut},
+	}, nil
 }
 
-// revisionOf returns 0 if there is no response. It uses a new connection, to avoid gRPC's reconnection backoff.
+// revisionOf returns 0 if there is no response. It uses a new connection, to avoid gRPC's
+// reconnection backoff.
 func revisionOf(to *target, endpoints []string) int64 {
 	client, err := to.dialTo(endpoints)
 	if err != nil {

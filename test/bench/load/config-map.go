@@ -6,7 +6,8 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 )
 
-// configMap returns the key and the value under which kube-apiserver stores a ConfigMap with this binary data.
+// configMap returns the key and the value under which kube-apiserver stores a ConfigMap with this
+// binary data.
 func configMap(number int, data string) (key, value string) {
 	name := fmt.Sprintf("object-%09d", number)
 	uid := fmt.Sprintf("00000000-0000-0000-0000-%012d", number)
@@ -18,5 +19,6 @@ func configMap(number int, data string) (key, value string) {
 
 // field encodes a length-delimited protobuf field.
 func field(number protowire.Number, content string) string {
-	return string(protowire.AppendString(protowire.AppendTag(nil, number, protowire.BytesType), content))
+	tag := protowire.AppendTag(nil, number, protowire.BytesType)
+	return string(protowire.AppendString(tag, content))
 }

@@ -14,7 +14,8 @@ import (
 	"google.golang.org/grpc"
 )
 
-// environment is what every closed-loop load has: connections, how many clients share them, and the signal to begin.
+// environment is what every closed-loop load has: connections, how many clients share them, and the
+// signal to begin.
 type environment struct {
 	target                      *target
 	connections, clients, total int

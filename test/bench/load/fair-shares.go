@@ -16,9 +16,10 @@ import (
 
 func init() { register("fair-shares", fairShares) }
 
-// fairShares lets --others clients send a few requests a second each, half of them puts and half linearizable reads,
-// first alone and then beside one client that sends all it can. Each client has an address of its own where the servers
-// are on loopback. extra.growth is the others' 99th percentile beside the flood over that before.
+// fairShares lets --others clients send a few requests a second each, half of them puts and half
+// linearizable reads, first alone and then beside one client that sends all it can. Each client has
+// an address of its own where the servers are on loopback. extra.growth is the others' 99th
+// percentile beside the flood over that before.
 func fairShares(args []string) (result, error) {
 	flags := flag.NewFlagSet("fair-shares", flag.ExitOnError)
 	env := environmentFlags(flags)
@@ -26,12 +27,14 @@ func fairShares(args []string) (result, error) {
 	rate := flags.Int("rate", 20, "requests of each of them a second")
 	calm := flags.Duration("calm", 5*time.Second, "time without the flood")
 	flooded := flags.Duration("flooded", 5*time.Second, "time beside the flood")
-	kind := flags.String("flood", "puts", "what the flood consists of: puts, lists, watches or nothing")
+	kind := flags.String("flood", "puts",
+		"what the flood consists of: puts, lists, watches or nothing")
 	if err := flags.Parse(args); err != nil {
 		return result{}, err
 	}
 	for n := range *others {
-		client, err := env.target.dialFrom(fmt.Sprintf("127.0.1.%d", n+1), env.target.endpoints()[n%len(env.target.endpoints()):][:1])
+		endpoint := env.target.endpoints()[n%len(env.target.endpoints()):][:1]
+		client, err := env.target.dialFrom(fmt.Sprintf("127.0.1.%d", n+1), endpoint)
 		if err != nil {
 			return result{}, err
 		}
@@ -73,23 +76,27 @@ func fairShares(args []string) (result, error) {
 	outcome.GeneratorCPUUs = env.generatorCPUUs()
 	outcome.Extra = map[string]float64{
 		"calmP50Ms": calmly.P50Ms, "calmP99Ms": calmly.P99Ms,
-		"putP99Ms": meanwhile.ofKind("put").result().P99Ms, "calmPutP99Ms": before.ofKind("put").result().P99Ms,
-		"readP99Ms": meanwhile.ofKind("read").result().P99Ms, "calmReadP99Ms": before.ofKind("read").result().P99Ms,
-		"p50Growth": outcome.P50Ms / calmly.P50Ms, "growth": outcome.P99Ms / calmly.P99Ms,
+		"putP99Ms":      meanwhile.ofKind("put").result().P99Ms,
+		"calmPutP99Ms":  before.ofKind("put").result().P99Ms,
+		"readP99Ms":     meanwhile.ofKind("read").result().P99Ms,
+		"calmReadP99Ms": before.ofKind("read").result().P99Ms,
+		"p50Growth":     outcome.P50Ms / calmly.P50Ms, "growth": outcome.P99Ms / calmly.P99Ms,
 		"floodPerSecond": done / (to - calmEnd).Seconds(),
 	}
 	return outcome, nil
 }
 
-// dialFrom makes a client with an address of its own, where the server is on loopback and all of 127/8 is there.
+// dialFrom creates a client with its own source address, if the server is on loopback and all of
+// 127/8 is available.
 func (to *target) dialFrom(address string, endpoints []string) (*clientv3.Client, error) {
-	return to.dialTo(endpoints, grpc.WithContextDialer(func(ctx context.Context, server string) (net.Conn, error) {
+	dial := func(ctx context.Context, server string) (net.Conn, error) {
 		dialer := net.Dialer{}
 		if host, _, err := net.SplitHostPort(server); err == nil && net.ParseIP(host).IsLoopback() {
 			dialer.LocalAddr = &net.TCPAddr{IP: net.ParseIP(address)}
 		}
 		return dialer.DialContext(ctx, "tcp", server)
-	}))
+	}
+	return to.dialTo(endpoints, grpc.WithContextDialer(dial))
 }
 
 type floodProcess struct {
@@ -97,7 +104,8 @@ type floodProcess struct {
 	output  *os.File
 }
 
-// startFlood runs the flood in a process of its own, on what the machine has left: what is measured is the server.
+// startFlood runs the flood in a separate process, on the CPU time that is left over, so that the
+// server is what is measured.
 func startFlood(kind string, to *target) (*floodProcess, error) {
 	if kind == "nothing" {
 		return &floodProcess{}, nil

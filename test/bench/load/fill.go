@@ -14,8 +14,8 @@ import (
 
 func init() { register("fill", fill) }
 
-// fill puts --keys keys, PREFIX000000000 and on, --revisions times over, in transactions of --per-txn puts. The server
-// needs --max-txn-ops of at least that.
+// fill puts --keys keys, PREFIX000000000 and on, --revisions times over, in transactions of
+// --per-txn puts. The server needs --max-txn-ops of at least that.
 func fill(args []string) (result, error) {
 	flags := flag.NewFlagSet("fill", flag.ExitOnError)
 	target := targetFlags(flags)
@@ -25,7 +25,8 @@ func fill(args []string) (result, error) {
 	revisions := flags.Int("revisions", 1, "how often each key is put")
 	perTxn := flags.Int("per-txn", 100, "puts in one transaction")
 	writers := flags.Int("writers", 8, "transactions under way at once")
-	configMaps := flags.Bool("config-maps", false, "store Kubernetes ConfigMaps, instead of keys under the prefix")
+	configMaps := flags.Bool("config-maps", false,
+		"store Kubernetes ConfigMaps, instead of keys under the prefix")
 	if err := flags.Parse(args); err != nil {
 		return result{}, err
 	}
@@ -35,7 +36,9 @@ func fill(args []string) (result, error) {
 	}
 	defer client.Close()
 
-	entry := func(number int, data string) (string, string) { return numberedKey(*prefix, number), data }
+	entry := func(number int, data string) (string, string) {
+		return numberedKey(*prefix, number), data
+	}
 	if *configMaps {
 		entry = configMap
 	}
@@ -54,7 +57,8 @@ func fill(args []string) (result, error) {
 					if first >= *keys {
 						return
 					}
-					if err := putMany(client, entry, first, min(first+*perTxn, *keys), *valueSize, random); err != nil {
+					end := min(first+*perTxn, *keys)
+					if err := putMany(client, entry, first, end, *valueSize, random); err != nil {
 						failed.Store(err)
 					}
 				}
@@ -72,7 +76,9 @@ func fill(args []string) (result, error) {
 type entryOf func(number int, data string) (key, value string)
 
 // putMany puts the keys [first, end) in one transaction, or with a put where there is one alone.
-func putMany(client *clientv3.Client, entry entryOf, first, end, valueSize int, random *rand.Rand) error {
+func putMany(
+	client *clientv3.Client, entry entryOf, first, end, valueSize int, random *rand.Rand,
+) error {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
 	puts := make([]clientv3.Op, 0, end-first)

@@ -11,7 +11,8 @@ import (
 
 func init() { register("first-read", firstRead) }
 
-// firstRead waits until a server that is starting answers one linearizable read, and tells when that was: extra.unixMs.
+// firstRead waits until a starting server serves one linearizable read, and reports the time in
+// extra.unixMs.
 func firstRead(args []string) (result, error) {
 	flags := flag.NewFlagSet("first-read", flag.ExitOnError)
 	target := targetFlags(flags)
@@ -37,7 +38,11 @@ func firstRead(args []string) (result, error) {
 		now := time.Now()
 		if err == nil {
 			unixMs := float64(now.UnixMicro()) / 1000
-			return result{Operations: 1, Seconds: now.Sub(began).Seconds(), Extra: map[string]float64{"unixMs": unixMs}}, nil
+			return result{
+				Operations: 1,
+				Seconds:    now.Sub(began).Seconds(),
+				Extra:      map[string]float64{"unixMs": unixMs},
+			}, nil
 		}
 		if now.After(deadline) {
 			return result{}, fmt.Errorf("no answer in %v: %w", *timeout, err)

@@ -34,7 +34,8 @@ const floodStreamCount = 100
 // watchersOfStream are opened before a stream ends with all of them.
 const watchersOfStream = 1000
 
-// flood is one client that sends all it can until it is interrupted. Prints how many requests were answered.
+// flood is one client that sends all it can until it is interrupted. Prints how many requests were
+// answered.
 func flood(args []string) (result, error) {
 	flags := flag.NewFlagSet("flood", flag.ExitOnError)
 	target := targetFlags(flags)

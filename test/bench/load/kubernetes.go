@@ -15,9 +15,10 @@ import (
 
 func init() { register("kubernetes-profile", kubernetesProfile) }
 
-// kubernetesProfile is what the API servers of a cluster of --nodes do for `total` requests, at the rate at which they
-// come: each node's lease is renewed every 10 s, pods are made, change four times and go, and every API server watches
-// every resource. Half of the requests that are not renewals are of pods.
+// kubernetesProfile sends `total` requests as the API servers of a cluster of --nodes would, at
+// their rate: each node's lease is renewed every 10 s, pods are created, updated four times and
+// deleted, and every API server watches every resource. Half of the requests that are not renewals
+// are for pods.
 func kubernetesProfile(args []string) (result, error) {
 	flags := flag.NewFlagSet("kubernetes-profile", flag.ExitOnError)
 	env := environmentFlags(flags)
@@ -51,17 +52,21 @@ func kubernetesProfile(args []string) (result, error) {
 		return result{}, err
 	}
 	events.Store(0)
-	loop := startOpenLoop(requests.rate(), func(n int) (string, error) { return profile.send(requests, n) })
+	loop := startOpenLoop(requests.rate(), func(n int) (string, error) {
+		return profile.send(requests, n)
+	})
 	time.Sleep(time.Duration(env.total) * time.Second / time.Duration(requests.rate()))
 	loop.stop()
 	all := loop.window(0, 1<<62)
 	if failed := all.errors(); failed > 0 {
-		return result{}, fmt.Errorf("%d of %d requests failed: %v", failed, len(all), profile.failure.Load())
+		return result{}, fmt.Errorf("%d of %d requests failed: %v",
+			failed, len(all), profile.failure.Load())
 	}
 	outcome := all.result()
 	outcome.GeneratorCPUUs = env.generatorCPUUs()
 	outcome.Extra = map[string]float64{
-		"renewalP99Ms": all.ofKind("renewal").result().P99Ms, "podP99Ms": all.ofKind("pod").result().P99Ms,
+		"renewalP99Ms":     all.ofKind("renewal").result().P99Ms,
+		"podP99Ms":         all.ofKind("pod").result().P99Ms,
 		"eventsPerRequest": float64(events.Load()) / float64(outcome.Operations),
 	}
 	return outcome, nil
@@ -78,12 +83,15 @@ type mix struct{ nodes, podsPerSecond int }
 func (m mix) rate() int { return m.nodes/renewalSeconds + m.podsPerSecond*len(podSteps) }
 
 var resources = []string{
-	"pods", "leases/kube-node-lease", "minions", "services/specs", "services/endpoints", "endpointslices", "configmaps",
-	"secrets", "serviceaccounts", "namespaces", "events", "deployments", "replicasets", "statefulsets", "daemonsets", "jobs",
-	"cronjobs", "persistentvolumes", "persistentvolumeclaims", "storageclasses", "csinodes", "csidrivers", "volumeattachments",
-	"ingress", "networkpolicies", "roles", "rolebindings", "clusterroles", "clusterrolebindings", "priorityclasses",
-	"poddisruptionbudgets", "horizontalpodautoscalers", "limitranges", "resourcequotas", "controllerrevisions", "podtemplates",
-	"mutatingwebhookconfigurations", "validatingwebhookconfigurations", "flowschemas", "prioritylevelconfigurations",
+	"pods", "leases/kube-node-lease", "minions", "services/specs", "services/endpoints",
+	"endpointslices", "configmaps", "secrets", "serviceaccounts", "namespaces", "events",
+	"deployments", "replicasets", "statefulsets", "daemonsets", "jobs", "cronjobs",
+	"persistentvolumes", "persistentvolumeclaims", "storageclasses", "csinodes", "csidrivers",
+	"volumeattachments", "ingress", "networkpolicies", "roles", "rolebindings", "clusterroles",
+	"clusterrolebindings", "priorityclasses", "poddisruptionbudgets", "horizontalpodautoscalers",
+	"limitranges", "resourcequotas", "controllerrevisions", "podtemplates",
+	"mutatingwebhookconfigurations", "validatingwebhookconfigurations", "flowschemas",
+	"prioritylevelconfigurations",
 }
 
 // object is a key whose requests come one after the other.
@@ -103,7 +111,8 @@ type profile struct {
 	failure atomic.Value
 }
 
-// newProfile takes the number of pods that exist at a time. It must be a multiple of the 20 namespaces.
+// newProfile takes the number of pods that exist at a time. It must be a multiple of the 20
+// namespaces.
 func newProfile(env *environment, nodes, pods int) *profile {
 	random := rand.New(rand.NewSource(1))
 	made := &profile{env: env, leases: make([]object, nodes), pods: make([]object, pods)}
@@ -152,7 +161,8 @@ func (p *profile) stepPod(n int) error {
 	pod := &p.pods[n%len(p.pods)]
 	pod.mutex.Lock()
 	defer pod.mutex.Unlock()
-	key := fmt.Appendf(nil, "/registry/pods/namespace-%02d/pod-%04d-%06d", n%20, n%len(p.pods), pod.life)
+	key := fmt.Appendf(nil, "/registry/pods/namespace-%02d/pod-%04d-%06d",
+		n%20, n%len(p.pods), pod.life)
 	size := podSteps[pod.step]
 	var value []byte
 	if size > 0 {
@@ -186,7 +196,8 @@ func (p *profile) write(n int, key []byte, object *object, value []byte) error {
 	if err != nil {
 		p.failure.Store(err.Error())
 		// The write may have been applied, so the next one needs the current revision.
-		if current, err := p.env.kv(n).Range(context.Background(), &pb.RangeRequest{Key: key}); err == nil {
+		read := &pb.RangeRequest{Key: key}
+		if current, err := p.env.kv(n).Range(context.Background(), read); err == nil {
 			object.modRevision = 0
 			for _, kv := range current.Kvs {
 				object.modRevision = kv.ModRevision
@@ -198,15 +209,16 @@ func (p *profile) write(n int, key []byte, object *object, value []byte) error {
 	return nil
 }
 
-// watchAll opens a watch for each resource of each API server, with the previous value and progress notifications.
-// It returns a counter of the events received.
+// watchAll opens a watch for each resource of each API server, with the previous value and progress
+// notifications. It returns a counter of the events received.
 func (p *profile) watchAll(ctx context.Context, apiServers int) *atomic.Int64 {
 	var received atomic.Int64
 	for server := range apiServers {
 		for r, resource := range resources {
 			client := p.env.conns[(server+r)%len(p.env.conns)]
 			events := client.Watch(clientv3.WithRequireLeader(ctx), "/registry/"+resource+"/",
-				clientv3.WithPrefix(), clientv3.WithPrevKV(), clientv3.WithProgressNotify(), clientv3.WithCreatedNotify())
+				clientv3.WithPrefix(), clientv3.WithPrevKV(),
+				clientv3.WithProgressNotify(), clientv3.WithCreatedNotify())
 			<-events
 			go func() {
 				for answer := range events {

@@ -93,7 +93,8 @@ func mixed(args []string) (result, error) {
 	})
 }
 
-// put puts random ones of 100,000 keys of 32 bytes, as etcd's benchmark does with `--key-size 32 --key-space-size 100000`.
+// put writes keys chosen at random from 100,000 keys of 32 bytes, as etcd's benchmark does with
+// `--key-size 32 --key-space-size 100000`.
 func put(args []string) (result, error) {
 	flags := flag.NewFlagSet("put", flag.ExitOnError)
 	env := environmentFlags(flags)

@@ -14,12 +14,14 @@ import (
 
 func init() { register("lease-expiry", leaseExpiry) }
 
-// leaseExpiry grants `total` leases with a key each, lets all of them end at once, and tells how long it takes until all
-// keys are gone, and what others wait meanwhile. --rate is that of the others' requests.
+// leaseExpiry grants `total` leases with a key each and lets all of them expire at once. It reports
+// how long it takes until all keys are gone, and the latency of other requests meanwhile, which are
+// sent at --rate.
 func leaseExpiry(args []string) (result, error) {
 	flags := flag.NewFlagSet("lease-expiry", flag.ExitOnError)
 	env := environmentFlags(flags)
-	ttl := flags.Duration("ttl", 20*time.Second, "time to live of the leases, at least as long as it takes to grant them")
+	ttl := flags.Duration("ttl", 20*time.Second,
+		"time to live of the leases, at least as long as it takes to grant them")
 	rate := flags.Int("rate", 500, "requests of others a second")
 	if err := flags.Parse(args); err != nil {
 		return result{}, err
@@ -59,7 +61,9 @@ func leaseExpiry(args []string) (result, error) {
 	outcome.Extra["othersStallMs"] = outcome.Extra["longestStallMs"]
 	delete(outcome.Extra, "longestStallMs") // which is the name of stalls that have a target
 	outcome.Extra["allGoneMs"] = toMs(time.Since(renewed.Add(*ttl)) - (loop.elapsed() - at))
-	outcome.Operations, outcome.Seconds, outcome.GeneratorCPUUs = len(leases), (at - lead).Seconds(), env.generatorCPUUs()
+	outcome.Operations = len(leases)
+	outcome.Seconds = (at - lead).Seconds()
+	outcome.GeneratorCPUUs = env.generatorCPUUs()
 	return outcome, nil
 }
 
@@ -74,7 +78,8 @@ func grantWithKeys(env *environment, ttlSeconds int64) ([]clientv3.LeaseID, erro
 				return err
 			}
 			leases[i] = granted.ID
-			_, err = client.Put(context.Background(), "leased/"+strconv.Itoa(i), "x", clientv3.WithLease(granted.ID))
+			key := "leased/" + strconv.Itoa(i)
+			_, err = client.Put(context.Background(), key, "x", clientv3.WithLease(granted.ID))
 			return err
 		}
 	}
@@ -86,7 +91,8 @@ func grantWithKeys(env *environment, ttlSeconds int64) ([]clientv3.LeaseID, erro
 func watchDeletions(client *clientv3.Client, count int) <-chan error {
 	gone := make(chan error, 1)
 	ctx := clientv3.WithRequireLeader(context.Background())
-	events := client.Watch(ctx, "leased/", clientv3.WithPrefix(), clientv3.WithFilterPut(), clientv3.WithCreatedNotify())
+	events := client.Watch(ctx, "leased/",
+		clientv3.WithPrefix(), clientv3.WithFilterPut(), clientv3.WithCreatedNotify())
 	<-events
 	go func() {
 		for answer := range events {

@@ -30,8 +30,8 @@ func leaseGrant(args []string) (result, error) {
 	})
 }
 
-// leaseKeepAlive keeps one lease a client alive, over a stream that stays open as clients keep theirs. (etcd's own
-// benchmark opens a stream for each keep-alive.)
+// leaseKeepAlive renews one lease per client, over a stream that stays open as in real clients.
+// (etcd's own benchmark opens a stream for each keep-alive.)
 func leaseKeepAlive(args []string) (result, error) {
 	flags := flag.NewFlagSet("lease-keepalive", flag.ExitOnError)
 	env := environmentFlags(flags)
@@ -40,7 +40,8 @@ func leaseKeepAlive(args []string) (result, error) {
 	}
 	return closedLoop(env, func(n int) (func(int) error, error) {
 		leases := pb.NewLeaseClient(env.raw(n))
-		granted, err := leases.LeaseGrant(context.Background(), &pb.LeaseGrantRequest{TTL: leaseTTLSeconds})
+		grant := &pb.LeaseGrantRequest{TTL: leaseTTLSeconds}
+		granted, err := leases.LeaseGrant(context.Background(), grant)
 		if err != nil {
 			return nil, err
 		}

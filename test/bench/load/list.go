@@ -16,8 +16,8 @@ func init() { register("list", list) }
 // maxAnswer is as much as a list may bring at once: etcd's client for Go has no other limit either.
 const maxAnswer = 1<<31 - 1
 
-// list reads all keys of a prefix `total` times as kube-apiserver does: in pages of --limit at the revision of the first,
-// or whole. Operations are keys; times are those of one request.
+// list reads all keys of a prefix `total` times as kube-apiserver does: in pages of --limit at the
+// revision of the first, or whole. Operations are keys; times are those of one request.
 func list(args []string) (result, error) {
 	flags := flag.NewFlagSet("list", flag.ExitOnError)
 	env := environmentFlags(flags)

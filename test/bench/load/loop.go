@@ -7,8 +7,9 @@ import (
 	"time"
 )
 
-// closedLoop opens the connections and lets all clients work until `total` operations are done, each with its next one
-// as soon as the last has been answered. `client` makes what client n does for operation i.
+// closedLoop opens the connections and runs all clients until `total` operations are done. Each
+// client sends its next operation as soon as the last has completed. `client` creates the function
+// that client n calls for operation i.
 func closedLoop(env *environment, client func(n int) (func(i int) error, error)) (result, error) {
 	if err := env.dial(); err != nil {
 		return result{}, err

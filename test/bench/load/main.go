@@ -2,9 +2,10 @@
 //
 //	load NAME --endpoints URL,… [--cacert FILE --cert FILE --key FILE] [FLAGS OF NAME]
 //
-// Prints one line of JSON: operations, seconds, p50Ms, p99Ms, p999Ms, maxMs, generatorCpuUs, extra. A load that is to be
-// measured from outside prints `ready` first and waits for a line on stdin; after its result it keeps its connections
-// until stdin ends, so that what their end costs is not measured.
+// Prints one line of JSON: operations, seconds, p50Ms, p99Ms, p999Ms, maxMs, generatorCpuUs, extra.
+// A load that is to be measured from outside prints `ready` first and waits for a line on stdin;
+// after its result it keeps its connections until stdin ends, so that what their end costs is not
+// measured.
 package main
 
 import (
@@ -63,8 +64,16 @@ func latencies(waits []time.Duration) result {
 		return result{}
 	}
 	slices.Sort(waits)
-	at := func(share float64) float64 { return toMs(waits[min(len(waits)-1, int(share*float64(len(waits))))]) }
-	return result{Operations: len(waits), P50Ms: at(0.5), P99Ms: at(0.99), P999Ms: at(0.999), MaxMs: at(1)}
+	at := func(share float64) float64 {
+		return toMs(waits[min(len(waits)-1, int(share*float64(len(waits))))])
+	}
+	return result{
+		Operations: len(waits),
+		P50Ms:      at(0.5),
+		P99Ms:      at(0.99),
+		P999Ms:     at(0.999),
+		MaxMs:      at(1),
+	}
 }
 
 func toMs(duration time.Duration) float64 { return float64(duration.Microseconds()) / 1000 }

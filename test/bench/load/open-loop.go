@@ -6,8 +6,9 @@ import (
 	"time"
 )
 
-// openLoop sends requests when they are due, however long earlier ones take: latency counts from the due time, so that a
-// server that stands still is charged with all who would have come meanwhile.
+// openLoop sends requests when they are due, however long earlier ones take. Latency counts from
+// the due time, so that a stalled server is charged for every request that would have arrived
+// meanwhile.
 type openLoop struct {
 	began   time.Time
 	stopped chan struct{}

@@ -32,8 +32,9 @@ func overwrite(args []string) (result, error) {
 	})
 }
 
-// sustainedOverwrite creates `total` keys at the maximum rate, then overwrites a tenth of them at half that rate.
-// extra.growthPercent is the growth of the file in the second half of that time, relative to the bytes written in it.
+// sustainedOverwrite creates `total` keys at the maximum rate, then overwrites a tenth of them at
+// half that rate. extra.growthPercent is the growth of the file in the second half of that time,
+// relative to the bytes written in it.
 func sustainedOverwrite(args []string) (result, error) {
 	flags := flag.NewFlagSet("sustained-overwrite", flag.ExitOnError)
 	env := environmentFlags(flags)
@@ -62,7 +63,9 @@ func sustainedOverwrite(args []string) (result, error) {
 		return result{}, err
 	}
 	rate := max(1, int(maxRate/2))
-	loop := startOpenLoop(rate, func(int) (string, error) { return "put", put(rand.Intn(max(1, env.total/10))) })
+	loop := startOpenLoop(rate, func(int) (string, error) {
+		return "put", put(rand.Intn(max(1, env.total/10)))
+	})
 	var sizes [2]float64
 	for n := range sizes {
 		time.Sleep(*duration / 2)
@@ -79,7 +82,10 @@ func sustainedOverwrite(args []string) (result, error) {
 	}
 	outcome := all.result()
 	written := float64(rate**valueSize) * duration.Seconds() / 2
-	outcome.Extra = map[string]float64{"fileBytes": sizes[1], "growthPercent": 100 * (sizes[1] - sizes[0]) / written}
+	outcome.Extra = map[string]float64{
+		"fileBytes":     sizes[1],
+		"growthPercent": 100 * (sizes[1] - sizes[0]) / written,
+	}
 	return outcome, nil
 }
 
@@ -87,7 +93,8 @@ func sustainedOverwrite(args []string) (result, error) {
 func putter(env *environment, valueSize int) func(key int) error {
 	value := []byte(randomValue(rand.New(rand.NewSource(1)), valueSize))
 	return func(key int) error {
-		_, err := env.kv(key).Put(context.Background(), &pb.PutRequest{Key: []byte(numberedKey("fill/", key)), Value: value})
+		request := &pb.PutRequest{Key: []byte(numberedKey("fill/", key)), Value: value}
+		_, err := env.kv(key).Put(context.Background(), request)
 		return err
 	}
 }

@@ -95,7 +95,8 @@ func pressure(args []string) (result, error) {
 			failures.note("writes", err)
 		}
 	})
-	written, err := clients[0].Get(ctx, pressurePrefix, clientv3.WithPrefix(), clientv3.WithCountOnly())
+	written, err := clients[0].Get(ctx, pressurePrefix,
+		clientv3.WithPrefix(), clientv3.WithCountOnly())
 	if failures.note("lists", err); err == nil {
 		each(clients[:*watchers], func(n int, _ *clientv3.Client) {
 			failures.note("watches", receiveAll(watches[n], int(written.Count)))

@@ -20,8 +20,8 @@ func init() {
 // actionTimeout also limits a request, because etcd blocks requests for a whole defragmentation.
 const actionTimeout = 4 * time.Minute
 
-// steady puts and reads at a fixed rate, does one thing to the servers meanwhile (--action), and tells how long requests
-// had to wait during that, and how long before. --clients and --total do not count.
+// steady puts and reads at a fixed rate while it performs one --action on the servers. It reports
+// the latency of requests during the action and before it. --clients and --total are ignored.
 func steady(args []string) (result, error) {
 	flags := flag.NewFlagSet("steady", flag.ExitOnError)
 	env := environmentFlags(flags)
@@ -33,7 +33,8 @@ func steady(args []string) (result, error) {
 	rate := flags.Int("rate", 1000, "requests a second, whether or not earlier ones are answered")
 	before := flags.Duration("before", 3*time.Second, "load before the action")
 	after := flags.Duration("after", time.Second, "load after the action")
-	action := flags.String("action", "none", "compact, defragment, hash, wait (for a line on stdin) or none")
+	action := flags.String("action", "none",
+		"compact, defragment, hash, wait (for a line on stdin) or none")
 	if err := flags.Parse(args); err != nil {
 		return result{}, err
 	}
@@ -82,8 +83,8 @@ func compact(args []string) (result, error) {
 	return result{}, doAction("compact", client, nil)
 }
 
-// stallResult has the latency of requests in [from, to), and as extra the longest stall and how it was before. Its
-// operations are all requests, for CPU is that of all.
+// stallResult returns the latency of requests in [from, to), with the longest stall and the earlier
+// latency as extra. It counts all requests as operations, because the CPU time covers all of them.
 func (loop *openLoop) stallResult(from, to time.Duration) (result, error) {
 	before := func(each answer) bool { return each.at < from }
 	calm := loop.window(0, from).where(before).result()
@@ -115,8 +116,8 @@ type steadyLoad struct {
 	failures                    atomic.Int64
 }
 
-// request is sent again when a server refuses it: what counts is how long its sender waits. An etcd that defragments its
-// leader fails some.
+// request retries when a server rejects it, because what counts is how long the sender waits. etcd
+// fails some requests while it defragments its leader.
 func (load *steadyLoad) request(client *clientv3.Client, n int, put bool) error {
 	ctx, cancel := context.WithTimeout(context.Background(), actionTimeout)
 	defer cancel()

@@ -19,7 +19,9 @@ type target struct {
 }
 
 func targetFlags(flags *flag.FlagSet) *target {
-	to := &target{urls: flags.String("endpoints", "http://127.0.0.1:2379", "client URLs, with commas between")}
+	to := &target{
+		urls: flags.String("endpoints", "http://127.0.0.1:2379", "client URLs, with commas between"),
+	}
 	flags.StringVar(&to.tls.TrustedCAFile, "cacert", "", "authority of the servers")
 	flags.StringVar(&to.tls.CertFile, "cert", "", "the client's certificate")
 	flags.StringVar(&to.tls.KeyFile, "key", "", "the key of that")
@@ -31,7 +33,8 @@ func targetFlags(flags *flag.FlagSet) *target {
 func (to *target) words() []string {
 	words := []string{"--endpoints", *to.urls}
 	if to.tls.TrustedCAFile != "" {
-		words = append(words, "--cacert", to.tls.TrustedCAFile, "--cert", to.tls.CertFile, "--key", to.tls.KeyFile)
+		words = append(words,
+			"--cacert", to.tls.TrustedCAFile, "--cert", to.tls.CertFile, "--key", to.tls.KeyFile)
 	}
 	return words
 }

@@ -17,8 +17,9 @@ import (
 
 func init() { register("watch-fan-out", watchFanOut) }
 
-// watchFanOut puts keys under watched prefixes. A put counts as done when all its watchers have its event, and at most
-// `window` puts are under way. Operations are delivered events; times are from the put's call to an event's arrival.
+// watchFanOut puts keys under watched prefixes. A put counts as done when all its watchers have its
+// event, and at most `window` puts are under way. Operations are delivered events; times are from
+// the put's call to an event's arrival.
 func watchFanOut(args []string) (result, error) {
 	flags := flag.NewFlagSet("watch-fan-out", flag.ExitOnError)
 	env := environmentFlags(flags)
@@ -31,14 +32,19 @@ func watchFanOut(args []string) (result, error) {
 		return result{}, err
 	}
 	if *watchers%*prefixes != 0 || *watchers%*streams != 0 || *valueSize < 16 {
-		return result{}, errors.New("--watchers must be a multiple of --prefixes and of --streams, --value-size at least 16")
+		return result{}, errors.New(
+			"--watchers must be a multiple of --prefixes and of --streams, --value-size at least 16")
 	}
 	if err := env.dial(); err != nil {
 		return result{}, err
 	}
 	fan := &fanOut{
-		env: env, prefixes: *prefixes, perPut: int64(*watchers / *prefixes), arrived: make([]atomic.Int64, env.total),
-		done: make(chan struct{}, *window), times: make([][]time.Duration, *streams),
+		env:      env,
+		prefixes: *prefixes,
+		perPut:   int64(*watchers / *prefixes),
+		arrived:  make([]atomic.Int64, env.total),
+		done:     make(chan struct{}, *window),
+		times:    make([][]time.Duration, *streams),
 	}
 	if err := fan.watch(*watchers / *streams); err != nil {
 		return result{}, err
@@ -132,7 +138,8 @@ func (f *fanOut) putAll(window, valueSize int) error {
 		binary.LittleEndian.PutUint64(value, uint64(time.Now().UnixNano()))
 		binary.LittleEndian.PutUint64(value[8:], uint64(i))
 		key := fmt.Appendf(nil, "%s%06d", watchedPrefix(i%f.prefixes), i%1000)
-		if _, err := f.env.kv(i).Put(context.Background(), &pb.PutRequest{Key: key, Value: value}); err != nil {
+		request := &pb.PutRequest{Key: key, Value: value}
+		if _, err := f.env.kv(i).Put(context.Background(), request); err != nil {
 			return err
 		}
 		underWay++

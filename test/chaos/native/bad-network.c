@@ -1,17 +1,20 @@
-// A network of bad links between network namespaces, for machines whose kernel has no netem (and for those that do).
+// Simulates bad links between network namespaces. It also works on kernels that have no netem.
 //
 //   bad-network SEED PREFIX COUNT     for example: bad-network 7 10.250.3 3
 //
-// Makes COUNT namespaces, each with a tap device, loopback and the address PREFIX.1, PREFIX.2 …, and one more tap in the
-// namespace it was started in, with PREFIX.254. Port 0 is that one. Prints `ready` and the namespaces' descriptors, which
-// others enter by /proc/PID/fd/N. Then it carries frames, each direction of each pair of ports by its own rules, which
-// come as lines on standard input:
+// Creates COUNT namespaces, each with a tap device, loopback and the address PREFIX.1, PREFIX.2 …,
+// and one more tap in the namespace it was started in, with PREFIX.254. That tap is port 0. Prints
+// `ready` and the namespaces' descriptors, which other processes enter by /proc/PID/fd/N. Then it
+// forwards frames. Each direction of each pair of ports has its own rules, which are set by lines
+// on standard input:
 //
-//   link FROM TO DELAY_US JITTER_US LOSS DUPLICATE REORDER CORRUPT MAX_BYTES     (chances in millionths; 0 bytes is no limit)
-//   stats                                                              prints what it did so far
+//   link FROM TO DELAY_US JITTER_US LOSS DUPLICATE REORDER CORRUPT MAX_BYTES
+//       sets the rules; chances are in millionths, and 0 bytes is no limit
+//   stats
+//       prints the counts so far
 //
-// Nothing of it has a name on the machine but one tap, and the kernel removes everything when the process ends, which it
-// does when its standard input does. Needs CAP_NET_ADMIN and CAP_SYS_ADMIN.
+// Only the one tap has a name on the machine, and the kernel removes everything when the process
+// exits, which it does when its standard input ends. Needs CAP_NET_ADMIN and CAP_SYS_ADMIN.
 #define _GNU_SOURCE
 #include <arpa/inet.h>
 #include <errno.h>
@@ -87,7 +90,8 @@ static void swap(int i, int j) {
 static void push(struct frame *frame) {
   int at = queued++;
   queue[at] = frame;
-  for (; at > 0 && is_before(queue[at], queue[(at - 1) / 2]); at = (at - 1) / 2) swap(at, (at - 1) / 2);
+  for (; at > 0 && is_before(queue[at], queue[(at - 1) / 2]); at = (at - 1) / 2)
+    swap(at, (at - 1) / 2);
 }
 static struct frame *pop(void) {
   struct frame *first = queue[0];
@@ -220,13 +224,14 @@ static void obey(char *line) {
   int from, to;
   struct link link = {0};
   if (strcmp(line, "stats") == 0) {
-    printf("{\"carried\":%llu,\"lost\":%llu,\"duplicated\":%llu,\"reordered\":%llu,\"corrupted\":%llu,"
-           "\"delayed\":%llu}\n",
+    printf("{\"carried\":%llu,\"lost\":%llu,\"duplicated\":%llu,\"reordered\":%llu,"
+           "\"corrupted\":%llu,\"delayed\":%llu}\n",
            (unsigned long long)stats.carried, (unsigned long long)stats.lost,
            (unsigned long long)stats.duplicated, (unsigned long long)stats.reordered,
            (unsigned long long)stats.corrupted, (unsigned long long)stats.delayed);
-  } else if (sscanf(line, "link %d %d %u %u %u %u %u %u %u", &from, &to, &link.delay_us, &link.jitter_us,
-                    &link.loss, &link.duplicate, &link.reorder, &link.corrupt, &link.max_bytes) == 9 &&
+  } else if (sscanf(line, "link %d %d %u %u %u %u %u %u %u", &from, &to, &link.delay_us,
+                    &link.jitter_us, &link.loss, &link.duplicate, &link.reorder, &link.corrupt,
+                    &link.max_bytes) == 9 &&
              from >= 0 && from < ports && to >= 0 && to < ports) {
     links[from][to] = link;
     printf("ok\n");
@@ -269,7 +274,8 @@ static void run(void) {
       uint64_t wait_us = queue[0]->due_us - now;
       wait = (struct timespec){wait_us / MILLION, wait_us % MILLION * 1000};
     }
-    if (ppoll(polled, ports + 1, queued > 0 ? &wait : NULL, NULL) < 0 && errno != EINTR) fail("poll");
+    if (ppoll(polled, ports + 1, queued > 0 ? &wait : NULL, NULL) < 0 && errno != EINTR)
+      fail("poll");
     if (polled[0].revents != 0 && !read_commands()) return;
     for (int i = 0; i < ports; i++) {
       if (polled[i + 1].revents != 0) receive(i);

@@ -1,10 +1,11 @@
-// A disk that can lose what was not synced, for a process that does not know: loaded with LD_PRELOAD.
+// Simulates a disk that can lose what was not synced. An unmodified process loads it by LD_PRELOAD.
 //
-// Every change of a file or name below LOSSY_DISK_ROOT is executed, and what is needed to undo it is appended to a log in
-// LOSSY_DISK_STATE: the bytes that a write covers, the name that a file had. fsync and fdatasync append which changes are
-// safe from now on, and need not reach the real disk. The log outlives the process: when it was killed, test/chaos/disk
-// takes back what a power failure may take. Files that are unlinked go on living in LOSSY_DISK_STATE/grave, so that no
-// inode number comes twice. LOSSY_DISK_STATE/control holds the faults to come.
+// Every change of a file or name below LOSSY_DISK_ROOT is executed, and what is needed to undo it
+// is appended to a log in LOSSY_DISK_STATE: the bytes that a write covers, the name that a file
+// had. fsync and fdatasync append which changes are safe from now on, and need not reach the real
+// disk. The log outlives the process: after a kill, test/chaos/disk undoes what a power failure
+// could lose. Unlinked files are kept in LOSSY_DISK_STATE/grave, so that no inode number is reused.
+// LOSSY_DISK_STATE/control holds the faults to come.
 #define _GNU_SOURCE
 #include "lossy-disk.h"
 
@@ -126,7 +127,7 @@ static void die(void) {
   for (;;) RAW(SYS_sched_yield);
 }
 
-/** Counts a change that is about to happen; does not return when the process is to die before it. */
+/** Counts a change that is about to happen. Does not return if the process must die before it. */
 enum crash begin_change(void) {
   control->changes++;
   if (control->crash_after <= 0 || --control->crash_after > 0) return CRASH_NOT;
@@ -155,7 +156,8 @@ int sync_tracked(uint64_t inode) {
   int result = 0;
   if (control->fail_syncs > 0) {
     control->fail_syncs--;
-    // The kernel drops the pages it could not write and reports it once: a later sync does not make up for it.
+    // The kernel drops the pages that it could not write and reports that once, so a later sync
+    // does not make up for it.
     record.kind = RECORD_FAILED_SYNC;
     result = -1;
   }

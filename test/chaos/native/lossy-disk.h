@@ -1,5 +1,5 @@
-// What lossy-disk.c, lossy-names.c and lossy-files.c share; disk/undo-log.ts reads the records, disk/lossy-disk.ts writes
-// the control file.
+// What lossy-disk.c, lossy-names.c and lossy-files.c share; disk/undo-log.ts reads the records,
+// disk/lossy-disk.ts writes the control file.
 #ifndef LOSSY_DISK_H
 #define LOSSY_DISK_H
 #include <errno.h>
@@ -31,7 +31,8 @@ struct control {
 
 #define RECORD_MAGIC 0x4b534944u
 enum kind {
-  RECORD_WRITE = 1,    // inode; first: offset; second: length; third: size before; data: what was there, none for zeros
+  RECORD_WRITE = 1,    // inode; first: offset; second: length; third: size before;
+                       // data: what was there, none for zeros
   RECORD_CUT = 2,      // like RECORD_WRITE: bytes that the RECORD_TRUNCATE behind it takes away
   RECORD_TRUNCATE = 3, // inode; first: size after; third: size before
   RECORD_SYNC = 4,     // inode of a file or directory; first: the latest record that is safe
@@ -40,7 +41,8 @@ enum kind {
   RECORD_MAKE = 7,     // a directory: directory, name, inode
   RECORD_UNLINK = 8,   // directory, name, inode; first: its number in the grave
   RECORD_RMDIR = 9,    // directory, name, inode
-  RECORD_RENAME = 10,  // directory, name, inode; second: directory and `other`: name it got; first: what was overwritten, in the grave
+  RECORD_RENAME = 10,  // directory, name, inode; second: directory and `other`: name it got;
+                       // first: what was overwritten, in the grave
 };
 
 struct record {

@@ -80,13 +80,17 @@ static size_t room_for(int fd, off_t offset, size_t length, off_t size) {
   return (size_t)(hole - offset) < length ? (size_t)(hole - offset) : length;
 }
 
-/** The kernel copies a write page by page, so what a kill interrupts ends with one; here with a sector. */
+/**
+ * The kernel copies a write page by page, so a write that a kill interrupts ends at a page
+ * boundary. Here it ends at a sector boundary.
+ */
 static size_t half_of(off_t offset, size_t length) {
   off_t end = (offset + (off_t)length / 2) / SECTOR_BYTES * SECTOR_BYTES;
   return end > offset ? (size_t)(end - offset) : 0;
 }
 
-static ssize_t write_part(int fd, const struct iovec *parts, int count, off_t offset, size_t limit) {
+static ssize_t write_part(int fd, const struct iovec *parts, int count, off_t offset,
+                          size_t limit) {
   char *bytes = malloc(limit);
   size_t done = 0;
   for (int i = 0; i < count && done < limit; i++) {

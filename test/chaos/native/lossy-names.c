@@ -111,9 +111,11 @@ int unlinkat(int directory, const char *path, int flags) {
   if (inode_at(full, &info)) {
     const char *name;
     bool is_directory = (flags & AT_REMOVEDIR) != 0;
-    struct record record = {.kind = is_directory ? RECORD_RMDIR : RECORD_UNLINK, .inode = info.st_ino};
+    struct record record = {.kind = is_directory ? RECORD_RMDIR : RECORD_UNLINK,
+                            .inode = info.st_ino};
     record.directory = directory_of(full, &name);
-    if (!is_directory && (record.first = bury(full)) == 0) give_up("an unlinked file can't be kept");
+    if (!is_directory && (record.first = bury(full)) == 0)
+      give_up("an unlinked file can't be kept");
     append(record, name, NULL, NULL);
   }
   int result = RAW(SYS_unlinkat, AT_FDCWD, full, flags);
@@ -131,7 +133,8 @@ int remove(const char *path) {
   return unlinkat(AT_FDCWD, path, is_directory ? AT_REMOVEDIR : 0);
 }
 
-int renameat2(int from_directory, const char *from, int to_directory, const char *to, unsigned flags) {
+int renameat2(int from_directory, const char *from, int to_directory, const char *to,
+              unsigned flags) {
   char source[PATH_MAX], target[PATH_MAX];
   bool leaves = tracked_path(from_directory, from, source);
   bool arrives = tracked_path(to_directory, to, target);

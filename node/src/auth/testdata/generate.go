@@ -1,6 +1,7 @@
 // Writes etcd-interval-tree.jsonl: what etcd's interval tree says of ranges.
 //
-//	cp generate.go test/conformance/go.mod test/conformance/go.sum FOLDER && cd FOLDER && go run -mod=mod generate.go > etcd-interval-tree.jsonl
+//	cp generate.go test/conformance/go.mod test/conformance/go.sum FOLDER && cd FOLDER &&
+//	  go run -mod=mod generate.go > etcd-interval-tree.jsonl
 package main
 
 import (
@@ -11,7 +12,8 @@ import (
 	"go.etcd.io/etcd/pkg/v3/adt"
 )
 
-// Tree holds intervals in the order of their insertion, and for each query whether they intersect it and contain it.
+// Tree holds intervals in the order of their insertion, and for each query whether they intersect
+// it and contain it.
 type Tree struct {
 	Intervals [][2]string `json:"intervals"`
 	Queries   [][2]string `json:"queries"`

@@ -1,7 +1,9 @@
-"""Clients that have only HTTP, over mTLS: Patroni, which keeps its PostgreSQL clusters in etcd, and OpenStack's etcd3gw.
+"""Clients that have only HTTP, over mTLS: Patroni, which keeps its PostgreSQL clusters in etcd, and
+OpenStack's etcd3gw.
 
-Prints `ok NAME` or `FAIL NAME: why` for each test. ENDPOINTS (comma-separated), CA_FILE, CERT_FILE and KEY_FILE are in the
-environment. With LOGIN_USER and LOGIN_PASSWORD, only Patroni is tested, as that user.
+Prints `ok NAME` or `FAIL NAME: why` for each test. ENDPOINTS (comma-separated), CA_FILE, CERT_FILE
+and KEY_FILE are in the environment. With LOGIN_USER and LOGIN_PASSWORD, only Patroni is tested, as
+that user.
 """
 
 import json
@@ -21,12 +23,23 @@ for variable in ("REQUESTS_CA_BUNDLE", "CURL_CA_BUNDLE"):
 
 ADDRESSES = [url.removeprefix("https://") for url in os.environ["ENDPOINTS"].split(",")]
 CA_FILE, CERT_FILE, KEY_FILE = (os.environ[name] for name in ("CA_FILE", "CERT_FILE", "KEY_FILE"))
-LOGIN = {"username": os.environ["LOGIN_USER"], "password": os.environ["LOGIN_PASSWORD"]} if "LOGIN_USER" in os.environ else {}
+LOGIN = (
+    {"username": os.environ["LOGIN_USER"], "password": os.environ["LOGIN_PASSWORD"]}
+    if "LOGIN_USER" in os.environ
+    else {}
+)
 
 
 def patroni(name):
-    """Patroni's view of its store, as the node `name` has it. It reads the variables that the manual sets."""
-    settings = {"hosts": ",".join(ADDRESSES), "protocol": "https", "cacert": CA_FILE, "cert": CERT_FILE, "key": KEY_FILE, **LOGIN}
+    """Patroni's view of its store on the node `name`. It reads the variables from the manual."""
+    settings = {
+        "hosts": ",".join(ADDRESSES),
+        "protocol": "https",
+        "cacert": CA_FILE,
+        "cert": CERT_FILE,
+        "key": KEY_FILE,
+        **LOGIN,
+    }
     os.environ.update({f"PATRONI_ETCD3_{key.upper()}": value for key, value in settings.items()})
     etcd3 = Config("", validator=None)["etcd3"]
     timing = {"ttl": 20, "loop_wait": 5, "retry_timeout": 5}
@@ -47,7 +60,8 @@ def patroni_elects_a_leader():
     assert sorted(member.name for member in cluster.members) == ["pg-1", "pg-2"], cluster
     assert first.update_leader(first.get_cluster(), 4711)
 
-    # A node that waits is woken by the watch when the leader leaves, long before its loop would look again.
+    # A node that waits is woken by the watch when the leader leaves, long before its loop would
+    # look again.
     second.event.clear()
     woken = threading.Thread(target=second.watch, args=(cluster.leader.version, 15))
     began = time.monotonic()
@@ -73,7 +87,13 @@ def gateway_client():
     """By name, with HTTPS and a certificate."""
     host, port = ADDRESSES[0].split(":")
     return etcd3gw.client(
-        host=host, port=int(port), protocol="https", ca_cert=CA_FILE, cert_cert=CERT_FILE, cert_key=KEY_FILE, timeout=10
+        host=host,
+        port=int(port),
+        protocol="https",
+        ca_cert=CA_FILE,
+        cert_cert=CERT_FILE,
+        cert_key=KEY_FILE,
+        timeout=10,
     )
 
 

@@ -1,4 +1,5 @@
-// The Go client go.etcd.io/etcd/client/v3, over mTLS: prints `ok NAME` or `FAIL NAME: why` for each test.
+// The Go client go.etcd.io/etcd/client/v3, over mTLS: prints `ok NAME` or `FAIL NAME: why` for each
+// test.
 //
 // ENDPOINTS (comma-separated), CA_FILE, CERT_FILE and KEY_FILE are in the environment.
 package main
@@ -26,7 +27,9 @@ func main() {
 		runMatrix()
 	}
 	info := transport.TLSInfo{
-		CertFile: os.Getenv("CERT_FILE"), KeyFile: os.Getenv("KEY_FILE"), TrustedCAFile: os.Getenv("CA_FILE"),
+		CertFile:      os.Getenv("CERT_FILE"),
+		KeyFile:       os.Getenv("KEY_FILE"),
+		TrustedCAFile: os.Getenv("CA_FILE"),
 	}
 	config, err := info.ClientConfig()
 	if err != nil {
@@ -47,10 +50,20 @@ func main() {
 		name string
 		run  check
 	}{
-		{"put and get", putAndGet}, {"range options", rangeOptions}, {"stream of a range", getStream}, {"delete", deletes}, {"nested transaction", transaction},
-		{"watch", watch}, {"watch of a compacted revision", compactedWatch}, {"watch progress", progress},
-		{"lease", lease}, {"errors by code", errorCodes}, {"mutex", mutex}, {"election", election},
-		{"software transactional memory", memory}, {"cluster and maintenance", maintenance},
+		{"put and get", putAndGet},
+		{"range options", rangeOptions},
+		{"stream of a range", getStream},
+		{"delete", deletes},
+		{"nested transaction", transaction},
+		{"watch", watch},
+		{"watch of a compacted revision", compactedWatch},
+		{"watch progress", progress},
+		{"lease", lease},
+		{"errors by code", errorCodes},
+		{"mutex", mutex},
+		{"election", election},
+		{"software transactional memory", memory},
+		{"cluster and maintenance", maintenance},
 	}
 	failed := false
 	for _, test := range tests {
@@ -70,7 +83,8 @@ func main() {
 
 // printHash prints what Maintenance.Hash answers: etcdctl has no command for it.
 func printHash(client *clientv3.Client) {
-	answer, err := pb.NewMaintenanceClient(client.ActiveConnection()).Hash(context.Background(), &pb.HashRequest{})
+	maintenance := pb.NewMaintenanceClient(client.ActiveConnection())
+	answer, err := maintenance.Hash(context.Background(), &pb.HashRequest{})
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
@@ -120,7 +134,8 @@ func rangeOptions(ctx context.Context, c *clientv3.Client) error {
 	if err != nil {
 		return err
 	}
-	count, err := c.Get(ctx, "go/r/", clientv3.WithPrefix(), clientv3.WithCountOnly(), clientv3.WithSerializable())
+	count, err := c.Get(ctx, "go/r/",
+		clientv3.WithPrefix(), clientv3.WithCountOnly(), clientv3.WithSerializable())
 	if err != nil {
 		return err
 	}
@@ -144,7 +159,11 @@ func getStream(ctx context.Context, c *clientv3.Client) error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(expect("keys", len(whole.Kvs), 100), expect("count", whole.Count, 100), expect("more", whole.More, false))
+	return errors.Join(
+		expect("keys", len(whole.Kvs), 100),
+		expect("count", whole.Count, 100),
+		expect("more", whole.More, false),
+	)
 }
 
 func deletes(ctx context.Context, c *clientv3.Client) error {
@@ -155,7 +174,10 @@ func deletes(ctx context.Context, c *clientv3.Client) error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(expect("deleted", gone.Deleted, 1), expect("value", string(gone.PrevKvs[0].Value), "x"))
+	return errors.Join(
+		expect("deleted", gone.Deleted, 1),
+		expect("value", string(gone.PrevKvs[0].Value), "x"),
+	)
 }
 
 func transaction(ctx context.Context, c *clientv3.Client) error {
@@ -167,7 +189,10 @@ func transaction(ctx context.Context, c *clientv3.Client) error {
 		[]clientv3.Op{clientv3.OpPut("go/t2", "inner")}, nil,
 	)
 	result, err := c.Txn(ctx).
-		If(clientv3.Compare(clientv3.Version("go/t"), ">", 0), clientv3.Compare(clientv3.CreateRevision("go/none"), "=", 0)).
+		If(
+			clientv3.Compare(clientv3.Version("go/t"), ">", 0),
+			clientv3.Compare(clientv3.CreateRevision("go/none"), "=", 0),
+		).
 		Then(inner, clientv3.OpGet("go/t2"), clientv3.OpDelete("go/t")).Commit()
 	if err != nil {
 		return err
@@ -183,7 +208,8 @@ func transaction(ctx context.Context, c *clientv3.Client) error {
 func watch(ctx context.Context, c *clientv3.Client) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	events := c.Watch(clientv3.WithRequireLeader(ctx), "go/w/", clientv3.WithPrefix(), clientv3.WithPrevKV())
+	events := c.Watch(clientv3.WithRequireLeader(ctx), "go/w/",
+		clientv3.WithPrefix(), clientv3.WithPrevKV())
 	for _, step := range []func() error{
 		func() error { _, err := c.Put(ctx, "go/w/a", "1"); return err },
 		func() error { _, err := c.Put(ctx, "go/w/a", "2"); return err },
@@ -237,7 +263,8 @@ func progress(ctx context.Context, c *clientv3.Client) error {
 			return err
 		}
 		response := <-events
-		if err := errors.Join(response.Err(), expect("progress", response.IsProgressNotify(), true)); err != nil {
+		err := errors.Join(response.Err(), expect("progress", response.IsProgressNotify(), true))
+		if err != nil {
 			return err
 		}
 		if response.Header.Revision >= put.Header.Revision {
@@ -277,7 +304,10 @@ func lease(ctx context.Context, c *clientv3.Client) error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(expect("keys", string(info.Keys[0]), "go/leased"), expect("after expiry", got.Count, 0))
+	return errors.Join(
+		expect("keys", string(info.Keys[0]), "go/leased"),
+		expect("after expiry", got.Count, 0),
+	)
 }
 
 func errorCodes(ctx context.Context, c *clientv3.Client) error {
@@ -287,8 +317,10 @@ func errorCodes(ctx context.Context, c *clientv3.Client) error {
 	_, twice := c.Txn(ctx).Then(clientv3.OpPut("x", "1"), clientv3.OpPut("x", "2")).Commit()
 	_, noMember := c.MemberRemove(ctx, 1)
 	return errors.Join(
-		expect("error", future, rpctypes.ErrFutureRev), expect("error", noLease, rpctypes.ErrLeaseNotFound),
-		expect("error", noKey, rpctypes.ErrEmptyKey), expect("error", twice, rpctypes.ErrDuplicateKey),
+		expect("error", future, rpctypes.ErrFutureRev),
+		expect("error", noLease, rpctypes.ErrLeaseNotFound),
+		expect("error", noKey, rpctypes.ErrEmptyKey),
+		expect("error", twice, rpctypes.ErrDuplicateKey),
 		expect("error", noMember, rpctypes.ErrMemberNotFound),
 	)
 }
@@ -334,7 +366,8 @@ func election(ctx context.Context, c *clientv3.Client) error {
 	}
 	_, none := elected.Leader(ctx)
 	return errors.Join(
-		expect("leader", string(leader.Kvs[0].Value), "captain"), expect("then", none, concurrency.ErrElectionNoLeader),
+		expect("leader", string(leader.Kvs[0].Value), "captain"),
+		expect("then", none, concurrency.ErrElectionNoLeader),
 	)
 }
 
@@ -379,12 +412,16 @@ func maintenance(ctx context.Context, c *clientv3.Client) error {
 		if err != nil {
 			return err
 		}
-		problems = append(problems, expect("version", status.Version, "3.7.3"), expect("hash is 0", hash.Hash == 0, false))
+		problems = append(problems,
+			expect("version", status.Version, "3.7.3"),
+			expect("hash is 0", hash.Hash == 0, false),
+		)
 	}
 	snapshot, err := c.SnapshotWithVersion(ctx)
 	if err != nil {
 		return err
 	}
 	size, err := io.Copy(io.Discard, snapshot.Snapshot)
-	return errors.Join(append(problems, err, expect("rest after 512-byte blocks: a SHA-256", size%512, 32))...)
+	problems = append(problems, err, expect("rest after 512-byte blocks: a SHA-256", size%512, 32))
+	return errors.Join(problems...)
 }

@@ -1,4 +1,7 @@
-"""Drives the Python library that the argument names. test/clients/drivers.ts describes the input and the output."""
+"""Drives the Python library that the argument names.
+
+test/clients/drivers.ts describes the input and the output.
+"""
 
 import asyncio
 import os
@@ -6,8 +9,9 @@ import sys
 import threading
 import time
 
-TIMEOUT, INTERVAL, TTL = (float(os.environ[name]) for name in ("TIMEOUT_SECONDS", "INTERVAL_SECONDS", "TTL_SECONDS"))
-TTL = int(TTL)
+TIMEOUT = float(os.environ["TIMEOUT_SECONDS"])
+INTERVAL = float(os.environ["INTERVAL_SECONDS"])
+TTL = int(float(os.environ["TTL_SECONDS"]))
 SIGNAL = os.environ["SIGNAL_KEY"]
 
 
@@ -55,11 +59,15 @@ async def hold(place, watch, write, renew):
         if await renew() <= 0:
             report(place, "lease", "lost")
 
-    await asyncio.gather(watch_until_it_ends(), repeat(place, "write", write), repeat(place, "lease", renew_or_report))
+    await asyncio.gather(
+        watch_until_it_ends(),
+        repeat(place, "write", write),
+        repeat(place, "lease", renew_or_report),
+    )
 
 
 def grpc_target(urls):
-    """These libraries join a host and a port into a gRPC target, which may list several addresses."""
+    """gRPC libraries join a host and a port into a target, which may list several addresses."""
     host, port = ("ipv4:" + ",".join(url.removeprefix("http://") for url in urls)).rsplit(":", 1)
     # Otherwise the clients in this process would share connections.
     return host, int(port), {"grpc.use_local_subchannel_pool": 1}
@@ -72,7 +80,11 @@ async def python_etcd3(place, urls):
     tls = {}
     if directory := os.environ.get("TLS_DIR"):
         host, port = urls[0].removeprefix("https://").split(":")
-        tls = dict(ca_cert=f"{directory}/ca.crt", cert_cert=f"{directory}/tls.crt", cert_key=f"{directory}/tls.key")
+        tls = dict(
+            ca_cert=f"{directory}/ca.crt",
+            cert_cert=f"{directory}/tls.crt",
+            cert_key=f"{directory}/tls.key",
+        )
     client = etcd3.client(host, port, timeout=TIMEOUT, grpc_options=list(options.items()), **tls)
     lease = await in_thread(client.lease, TTL)
 
@@ -102,7 +114,9 @@ async def aetcd(place, urls):
     async def renew():
         return (await lease.refresh()).TTL
 
-    await hold(place, watch, lambda: client.put(f"aetcd/{place}".encode(), b"value", lease=lease.id), renew)
+    await hold(
+        place, watch, lambda: client.put(f"aetcd/{place}".encode(), b"value", lease=lease.id), renew
+    )
 
 
 async def etcd3gw(place, urls):
@@ -113,7 +127,10 @@ async def etcd3gw(place, urls):
     addresses = [url.removeprefix("http://").split(":") for url in urls]
 
     def connect(timeout):
-        return [etcd3gw.client(host, int(port), timeout=timeout, api_path="/v3/") for host, port in addresses]
+        return [
+            etcd3gw.client(host, int(port), timeout=timeout, api_path="/v3/")
+            for host, port in addresses
+        ]
 
     lease = await in_thread(connect(TIMEOUT)[0].lease, TTL)
 
@@ -146,9 +163,12 @@ async def etcd_client_py(place, urls):
     import etcd_client
     import requests
 
-    grant = await in_thread(lambda: requests.post(f"{urls[0]}/v3/lease/grant", json={"TTL": TTL}, timeout=TIMEOUT))
+    grant = await in_thread(
+        lambda: requests.post(f"{urls[0]}/v3/lease/grant", json={"TTL": TTL}, timeout=TIMEOUT)
+    )
     lease = int(grant.json()["ID"])
-    async with etcd_client.Client(urls).connect() as writer, etcd_client.Client(urls).connect() as keeper:
+    async with etcd_client.Client(urls).connect() as writer, \
+            etcd_client.Client(urls).connect() as keeper:
 
         async def watch(deliver):
             async with etcd_client.Client(urls).connect() as watcher:
@@ -160,7 +180,9 @@ async def etcd_client_py(place, urls):
             return TTL  # it raises an error if the lease has expired
 
         key = f"etcd-client-py/{place}".encode()
-        await hold(place, watch, lambda: asyncio.wait_for(writer.put(key, b"value"), TIMEOUT), renew)
+        await hold(
+            place, watch, lambda: asyncio.wait_for(writer.put(key, b"value"), TIMEOUT), renew
+        )
 
 
 async def main(drive):
@@ -168,5 +190,10 @@ async def main(drive):
     await asyncio.gather(*(drive(name, urls.split(",")) for name, urls in places))
 
 
-DRIVERS = {"python-etcd3": python_etcd3, "aetcd": aetcd, "etcd3gw": etcd3gw, "etcd-client-py": etcd_client_py}
+DRIVERS = {
+    "python-etcd3": python_etcd3,
+    "aetcd": aetcd,
+    "etcd3gw": etcd3gw,
+    "etcd-client-py": etcd_client_py,
+}
 asyncio.run(main(DRIVERS[sys.argv[1]]))

@@ -1,7 +1,8 @@
 """The Python client aetcd 1.0.0 over mTLS: prints `ok NAME` or `FAIL NAME: why` for each test.
 
 ENDPOINTS (comma-separated), CA_FILE, CERT_FILE and KEY_FILE are in the environment.
-aetcd opens its channel without TLS and offers no way to say otherwise, so the test hands it a channel that has TLS.
+aetcd opens its channel without TLS and has no option to change that, so the test hands it a channel
+that has TLS.
 """
 
 import asyncio

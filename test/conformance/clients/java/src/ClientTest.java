@@ -27,7 +27,8 @@ import java.util.concurrent.TimeUnit;
 /**
  * The Java client io.etcd:jetcd-core over mTLS: prints `ok NAME` or `FAIL NAME: why` for each test.
  *
- * <p>ENDPOINTS (comma-separated), CA_FILE, CERT_FILE and KEY_FILE are in the environment. KEY_FILE is PKCS #8.
+ * <p>ENDPOINTS (comma-separated), CA_FILE, CERT_FILE and KEY_FILE are in the environment. KEY_FILE
+ * is PKCS #8.
  */
 public final class ClientTest {
   private interface Check {
@@ -52,7 +53,8 @@ public final class ClientTest {
           System.out.println("ok " + test.getKey());
         } catch (Exception | AssertionError error) {
           failed = true;
-          System.out.println("FAIL " + test.getKey() + ": " + error + " at " + Arrays.toString(error.getStackTrace()));
+          String trace = Arrays.toString(error.getStackTrace());
+          System.out.println("FAIL " + test.getKey() + ": " + error + " at " + trace);
         }
       }
     }
@@ -85,22 +87,26 @@ public final class ClientTest {
 
   private static void putAndGet(Client client) throws Exception {
     await(client.getKVClient().put(bytes("java/a"), bytes("one")));
-    var put = await(client.getKVClient().put(bytes("java/a"), bytes("two"), PutOption.builder().withPrevKV().build()));
+    var withPrevious = PutOption.builder().withPrevKV().build();
+    var put = await(client.getKVClient().put(bytes("java/a"), bytes("two"), withPrevious));
     expect("previous value", put.getPrevKv().getValue(), "one");
-    expect("value", await(client.getKVClient().get(bytes("java/a"))).getKvs().get(0).getValue(), "two");
+    var got = await(client.getKVClient().get(bytes("java/a")));
+    expect("value", got.getKvs().get(0).getValue(), "two");
   }
 
   private static void rangeAndDelete(Client client) throws Exception {
     for (String name : List.of("x", "y", "z")) {
       await(client.getKVClient().put(bytes("java/r/" + name), bytes(name)));
     }
-    var prefix = GetOption.builder().isPrefix(true).withLimit(2).withSortField(GetOption.SortTarget.KEY)
+    var prefix = GetOption.builder().isPrefix(true).withLimit(2)
+        .withSortField(GetOption.SortTarget.KEY)
         .withSortOrder(GetOption.SortOrder.DESCEND).build();
     var found = await(client.getKVClient().get(bytes("java/r/"), prefix));
     expect("first", found.getKvs().get(0).getValue(), "z");
     expect("count", found.getCount(), 3);
     expect("more", found.isMore(), true);
-    var gone = await(client.getKVClient().delete(bytes("java/r/"), DeleteOption.builder().isPrefix(true).build()));
+    var wholePrefix = DeleteOption.builder().isPrefix(true).build();
+    var gone = await(client.getKVClient().delete(bytes("java/r/"), wholePrefix));
     expect("deleted", gone.getDeleted(), 3);
   }
 
@@ -112,7 +118,9 @@ public final class ClientTest {
           .Then(Op.put(bytes("java/t"), bytes("2"), PutOption.DEFAULT))
           .Else(Op.get(bytes("java/t"), GetOption.DEFAULT)).commit());
       expect("succeeded", response.isSucceeded(), succeeds);
-      if (!succeeds) expect("read", response.getGetResponses().get(0).getKvs().get(0).getValue(), "2");
+      if (!succeeds) {
+        expect("read", response.getGetResponses().get(0).getKvs().get(0).getValue(), "2");
+      }
     }
   }
 
@@ -121,7 +129,8 @@ public final class ClientTest {
     CompletableFuture<List<String>> done = new CompletableFuture<>();
     long next = await(client.getKVClient().get(bytes("java/w"))).getHeader().getRevision() + 1;
     var options = WatchOption.builder().isPrefix(true).withRevision(next).withPrevKV(true).build();
-    try (Watch.Watcher ignored = client.getWatchClient().watch(bytes("java/w/"), options, response -> {
+    var watches = client.getWatchClient();
+    try (Watch.Watcher ignored = watches.watch(bytes("java/w/"), options, response -> {
       for (WatchEvent event : response.getEvents()) {
         events.add(event.getEventType() + " " + event.getKeyValue().getValue());
         if (event.getEventType() == WatchEvent.EventType.DELETE) done.complete(events);
@@ -139,7 +148,8 @@ public final class ClientTest {
     var option = PutOption.builder().withLeaseId(id).build();
     await(client.getKVClient().put(bytes("java/leased"), bytes("x"), option));
     expect("renewed to", await(client.getLeaseClient().keepAliveOnce(id)).getTTL(), 10);
-    var info = await(client.getLeaseClient().timeToLive(id, LeaseOption.builder().withAttachedKeys().build()));
+    var withKeys = LeaseOption.builder().withAttachedKeys().build();
+    var info = await(client.getLeaseClient().timeToLive(id, withKeys));
     expect("keys", info.getKeys().get(0), "java/leased");
     await(client.getLeaseClient().revoke(id));
     expect("count", await(client.getKVClient().get(bytes("java/leased"))).getCount(), 0);
@@ -161,10 +171,11 @@ public final class ClientTest {
   private static void election(Client client) throws Exception {
     long id = await(client.getLeaseClient().grant(10)).getID();
     var election = client.getElectionClient();
-    LeaderKey key = await(election.campaign(bytes("java/election"), id, bytes("captain"))).getLeader();
-    expect("leader", await(election.leader(bytes("java/election"))).getKv().getValue(), "captain");
+    var name = bytes("java/election");
+    LeaderKey key = await(election.campaign(name, id, bytes("captain"))).getLeader();
+    expect("leader", await(election.leader(name)).getKv().getValue(), "captain");
     await(election.proclaim(key, bytes("commodore")));
-    expect("leader", await(election.leader(bytes("java/election"))).getKv().getValue(), "commodore");
+    expect("leader", await(election.leader(name)).getKv().getValue(), "commodore");
     await(election.resign(key));
     await(client.getLeaseClient().revoke(id));
   }
@@ -172,7 +183,8 @@ public final class ClientTest {
   private static void maintenance(Client client) throws Exception {
     expect("members", await(client.getClusterClient().listMember()).getMembers().size(), 3);
     String endpoint = System.getenv("ENDPOINTS").split(",")[0];
-    expect("version", await(client.getMaintenanceClient().statusMember(endpoint)).getVersion(), "3.7.3");
+    var status = await(client.getMaintenanceClient().statusMember(endpoint));
+    expect("version", status.getVersion(), "3.7.3");
     expect("alarms", await(client.getMaintenanceClient().listAlarms()).getAlarms().size(), 0);
   }
 }

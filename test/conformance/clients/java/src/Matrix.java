@@ -38,7 +38,8 @@ public final class Matrix {
         error -> System.err.println(place + " watch: " + error),
         () -> report(place + " watch lost")));
     PutOption option = PutOption.builder().withLeaseId(lease).build();
-    repeat(place + " write", () -> client.getKVClient().put(bytes("jetcd/" + place), bytes("value"), option));
+    repeat(place + " write",
+        () -> client.getKVClient().put(bytes("jetcd/" + place), bytes("value"), option));
     repeat(place + " lease", () -> client.getLeaseClient().keepAliveOnce(lease));
   }
 
