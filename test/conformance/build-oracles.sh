@@ -1,15 +1,21 @@
 #!/bin/sh
-# Builds etcd's own programs, which decide what is right, helm, which renders the chart, versitygw, an S3 server for the
-# backups, and cosign with a registry, which take a release, from the Go module proxy.
+# Builds the programs that the tests run, from the Go module proxy: etcd's own, which decide what is
+# right; helm, which renders the chart; versitygw, an S3 server for the backups; and cosign with a
+# registry, which take a release.
 #
-#   build-oracles.sh [NAME...]     etcd etcd-last-release etcd-3.5 etcdctl etcdutl bbolt benchmark behaviour.test e2e.test helm
-#                                  versitygw cosign registry, which are the default; helm4, writer and argo (Argo CD's engine)
-#                                  any-helm, which is any Helm 3. It and helm4 are downloaded if possible, to save the build
+#   build-oracles.sh [NAME...]
 #
-# The go.mod here and those of the folders beside it pin the versions. Programs go to
-# ${BINNACLE_CACHE:-~/.cache/binnacle}/bin, each beside a NAME.stamp that holds the checksum of the files that pin it: what
-# is up to date is kept, so a second run takes a second. behaviour.test and e2e.test are etcd's suites
-# (tests/v3/common and tests/v3/e2e, tag e2e); the folders of their module that they read are copied to behaviour/ beside bin/.
+# The default names are etcd, etcd-last-release, etcd-3.5, etcdctl, etcdutl, bbolt, benchmark,
+# behaviour.test, e2e.test, helm, versitygw, cosign and registry. The others are writer, argo
+# (Argo CD's engine), helm4 and any-helm (any Helm 3). The last two are downloaded if possible, to
+# save the build.
+#
+# The go.mod here and those in the subdirectories pin the versions. Programs go to
+# ${BINNACLE_CACHE:-~/.cache/binnacle}/bin, each with a NAME.stamp that holds the checksum of the
+# files that pin it. A program that is up to date is kept, so a second run takes a second.
+#
+# behaviour.test and e2e.test are etcd's suites (tests/v3/common and tests/v3/e2e, tag e2e). The
+# directories of their module that they read are copied to behaviour/, next to bin/.
 set -eu
 here=$(cd "$(dirname "$0")" && pwd)
 cache=${BINNACLE_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/binnacle}
@@ -20,7 +26,10 @@ mkdir -p "$bin"
 exec 9>"$cache/build.lock"
 flock 9
 
-stamp() { cat "$1/go.mod" "$1/go.sum" "$1"/*.go "$1"/writer/*.go "$here/build-oracles.sh" 2>/dev/null | cksum; }
+stamp() {
+  cat "$1/go.mod" "$1/go.sum" "$1"/*.go "$1"/writer/*.go "$here/build-oracles.sh" 2>/dev/null |
+    cksum
+}
 
 build() { # NAME MODULE-FOLDER build|test PACKAGE
   now=$(stamp "$here/$2")
@@ -47,10 +56,12 @@ copy_fixtures() { # PACKAGE
   chmod -R u+w "$cache/behaviour"
 }
 
-# helm takes the Kubernetes version that it renders for without a cluster from its linker, as its Makefile has it.
+# Without a cluster, helm renders for the Kubernetes version that its linker flags set, as in its
+# Makefile.
 helm_ldflags() {
   for package in chartutil lint/rules; do
-    printf ' -X helm.sh/helm/v3/pkg/%s.k8sVersionMajor=1 -X helm.sh/helm/v3/pkg/%s.k8sVersionMinor=36' $package $package
+    printf ' -X helm.sh/helm/v3/pkg/%s.k8sVersionMajor=1' $package
+    printf ' -X helm.sh/helm/v3/pkg/%s.k8sVersionMinor=36' $package
   done
 }
 
@@ -59,13 +70,15 @@ download_helm() { # NAME VERSION
   [ ! -e "$bin/$1.stamp" ] || return 1
   [ ! -x "$bin/$1" ] || return 0
   command -v micromamba >/dev/null &&
-    micromamba create -y -q -p "$cache/conda-helm" --override-channels -c conda-forge "kubernetes-helm=$2" >&2 &&
+    micromamba create -y -q -p "$cache/conda-helm" --override-channels -c conda-forge \
+      "kubernetes-helm=$2" >&2 &&
     mv "$cache/conda-helm/bin/helm" "$bin/$1" && rm -r "$cache/conda-helm"
 }
 
 build_helm() { ldflags=$(helm_ldflags) build helm helm build helm.sh/helm/v3/cmd/helm; }
 
-[ $# -gt 0 ] || set -- etcd etcd-last-release etcd-3.5 etcdctl etcdutl bbolt benchmark behaviour.test e2e.test helm versitygw cosign registry
+[ $# -gt 0 ] || set -- etcd etcd-last-release etcd-3.5 etcdctl etcdutl bbolt benchmark \
+  behaviour.test e2e.test helm versitygw cosign registry
 for name in "$@"; do
   case $name in
     etcd) build etcd . build go.etcd.io/etcd/server/v3 ;;

@@ -1,6 +1,6 @@
-// Keeps a namespace in sync with a file of manifests, using Argo CD's engine. Like an Application with
-// automated sync and selfHeal, it prunes nothing and ignores no field. It prints a line of JSON whenever
-// its status changes.
+// Keeps a namespace in sync with a file of manifests, using Argo CD's engine. Like an Application
+// with automated sync and selfHeal, it prunes nothing and ignores no field. It prints a line of
+// JSON whenever its status changes.
 //
 //	argo [-replace] NAMESPACE FILE
 package main
@@ -61,8 +61,11 @@ func read(path string) (objects, string) {
 	return targets, fmt.Sprintf("%x", sha256.Sum256(text))
 }
 
-func compare(cluster cache.ClusterCache, targets objects, namespace string) (outOfSync, unhealthy []string) {
-	pairs := sync.Reconcile(targets, must(cluster.GetManagedLiveObjs(targets, isTracked)), namespace, cluster)
+func compare(
+	cluster cache.ClusterCache, targets objects, namespace string,
+) (outOfSync, unhealthy []string) {
+	managed := must(cluster.GetManagedLiveObjs(targets, isTracked))
+	pairs := sync.Reconcile(targets, managed, namespace, cluster)
 	for i, target := range pairs.Target {
 		live := pairs.Live[i]
 		switch {
@@ -76,7 +79,8 @@ func compare(cluster cache.ClusterCache, targets objects, namespace string) (out
 		if live == nil {
 			continue
 		}
-		if found := must(health.GetResourceHealth(live, nil)); found != nil && found.Status != health.HealthStatusHealthy {
+		found := must(health.GetResourceHealth(live, nil))
+		if found != nil && found.Status != health.HealthStatusHealthy {
 			unhealthy = append(unhealthy, live.GetKind()+"/"+live.GetName())
 		}
 	}
@@ -89,10 +93,14 @@ func main() {
 	namespace, path, quiet := flag.Arg(0), flag.Arg(1), logr.Discard()
 	config := must(clientcmd.BuildConfigFromFlags("", os.Getenv("KUBECONFIG")))
 	config.QPS, config.Burst = 50, 100
-	cluster := cache.NewClusterCache(config, cache.SetNamespaces([]string{namespace}), cache.SetLogr(quiet),
-		cache.SetPopulateResourceInfoHandler(func(live *unstructured.Unstructured, isRoot bool) (any, bool) {
-			return isRoot && live.GetAnnotations()[tracking] != "", true
-		}))
+	describe := func(live *unstructured.Unstructured, isRoot bool) (any, bool) {
+		return isRoot && live.GetAnnotations()[tracking] != "", true
+	}
+	cluster := cache.NewClusterCache(config,
+		cache.SetNamespaces([]string{namespace}),
+		cache.SetLogr(quiet),
+		cache.SetPopulateResourceInfoHandler(describe),
+	)
 	argo := engine.NewEngine(config, cluster, engine.WithLogr(quiet))
 	must(argo.Run())
 

@@ -1,6 +1,7 @@
-// The suite's checker searches for an order of the requests. The search is exponential in the number of writes that timed out, and
-// can exceed its five minutes on a few hundred requests. The Raft log already holds the order of the writes, so this file derives
-// the whole order from it and leaves the checker only that order to verify.
+// The suite's checker searches for an order of the requests. The search is exponential in the
+// number of writes that timed out, and can exceed its five minutes on a few hundred requests. The
+// Raft log already holds the order of the writes, so this file derives the whole order from it and
+// leaves the checker only that order to verify.
 package robustness
 
 import (
@@ -27,7 +28,8 @@ type call struct {
 
 func (c *call) failed() bool { return c.response.Error != "" }
 
-// deadlineNs is the latest time at which the request can take effect. A write that failed may still be applied later.
+// deadlineNs is the latest time at which the request can take effect. A write that failed may still
+// be applied later.
 func (c *call) deadlineNs() int64 {
 	if c.failed() {
 		return math.MaxInt64
@@ -41,7 +43,8 @@ type order struct {
 	nowNs   int64
 }
 
-// candidates returns the calls that may come next: those that started before any pending call returned.
+// candidates returns the calls that may come next: those that started before any pending call
+// returned.
 func (o *order) candidates() []*call {
 	firstReturnNs := int64(math.MaxInt64)
 	for i, c := range o.pending {
@@ -53,7 +56,8 @@ func (o *order) candidates() []*call {
 	return o.pending
 }
 
-// placeFirst appends the first candidate that is accepted to the order, and reports whether there was one.
+// placeFirst appends the first candidate that is accepted to the order, and reports whether there
+// was one.
 func (o *order) placeFirst(accept func(*call) bool) bool {
 	i := slices.IndexFunc(o.candidates(), accept)
 	if i < 0 {
@@ -80,8 +84,9 @@ func (o *order) placeReads() {
 	}
 }
 
-// placeWrite places the call that a log entry came from. A lease grant whose response was lost matches no call, and is skipped.
-// The result is false for an entry that changed nothing and whose response was lost.
+// placeWrite places the call that a log entry came from. A lease grant whose response was lost
+// matches no call, and is skipped. The result is false for an entry that changed nothing and whose
+// response was lost.
 func (o *order) placeWrite(entry model.EtcdRequest) bool {
 	sent := func(c *call) bool { return cmp.Equal(c.request, entry, cmpopts.EquateEmpty()) }
 	if o.placeFirst(func(c *call) bool { return o.explains(c) && sent(c) }) {
@@ -94,18 +99,26 @@ func (o *order) placeWrite(entry model.EtcdRequest) bool {
 	return true
 }
 
-// orderByLog returns the reports with no two requests overlapping, or an error that names a request that does not fit the log.
-// It also returns the log without the entries that nobody observed, from which the suite would infer times that contradict the order.
+// orderByLog returns the reports with no two requests overlapping, or an error that names a request
+// that does not fit the log. It also returns the log without the entries that nobody observed, from
+// which the suite would infer times that contradict the order.
 //
-// It cannot hide a violation. It only narrows a request to a moment within its duration, and decides whether a failed write was
-// applied, so an order that is valid for the result is also valid for the original.
-func orderByLog(reports []report.ClientReport, log []model.EtcdRequest) ([]report.ClientReport, []model.EtcdRequest, error) {
+// It cannot hide a violation. It only narrows a request to a moment within its duration, and
+// decides whether a failed write was applied, so an order that is valid for the result is also
+// valid for the original.
+func orderByLog(
+	reports []report.ClientReport, log []model.EtcdRequest,
+) ([]report.ClientReport, []model.EtcdRequest, error) {
 	calls := make([][]*call, len(reports))
 	var o order
 	operations := []porcupine.Operation{}
 	for i, client := range reports {
 		for _, op := range client.KeyValue {
-			c := &call{Operation: op, request: op.Input.(model.EtcdRequest), response: op.Output.(model.MaybeEtcdResponse)}
+			c := &call{
+				Operation: op,
+				request:   op.Input.(model.EtcdRequest),
+				response:  op.Output.(model.MaybeEtcdResponse),
+			}
 			if !c.failed() || !c.request.IsRead() {
 				calls[i] = append(calls[i], c)
 			}
@@ -116,7 +129,10 @@ func orderByLog(reports []report.ClientReport, log []model.EtcdRequest) ([]repor
 		operations = append(operations, porcupine.Operation{Input: entry})
 	}
 	o.state = model.DeterministicModel(model.ModelKeys(operations)).Init().(model.EtcdState)
-	o.pending = slices.SortedFunc(slices.Values(slices.Concat(calls...)), func(a, b *call) int { return int(a.Call - b.Call) })
+	o.pending = slices.SortedFunc(
+		slices.Values(slices.Concat(calls...)),
+		func(a, b *call) int { return int(a.Call - b.Call) },
+	)
 
 	var observed []model.EtcdRequest
 	o.placeReads()
@@ -151,6 +167,8 @@ func narrowed(reports []report.ClientReport, calls [][]*call) ([]report.ClientRe
 	if misfit == nil {
 		return result, nil
 	}
-	description := model.DeterministicModel(nil).DescribeOperation(misfit.request, misfit.response.EtcdResponse)
-	return nil, fmt.Errorf("the Raft log does not explain %s (stream %d, %d to %d ns)", description, misfit.ClientId, misfit.Call, misfit.Return)
+	description := model.DeterministicModel(nil).
+		DescribeOperation(misfit.request, misfit.response.EtcdResponse)
+	return nil, fmt.Errorf("the Raft log does not explain %s (stream %d, %d to %d ns)",
+		description, misfit.ClientId, misfit.Call, misfit.Return)
 }

@@ -19,12 +19,18 @@ import (
 var keys = []string{"a", "b", "z"}
 
 func txn(operation model.EtcdOperation) model.EtcdRequest {
-	return model.EtcdRequest{Type: model.Txn, Txn: &model.TxnRequest{OperationsOnSuccess: []model.EtcdOperation{operation}}}
+	return model.EtcdRequest{
+		Type: model.Txn,
+		Txn:  &model.TxnRequest{OperationsOnSuccess: []model.EtcdOperation{operation}},
+	}
 }
 
 func randomRequest(random *rand.Rand, id int) model.EtcdRequest {
 	key := keys[random.Intn(2)]
-	put := txn(model.EtcdOperation{Type: model.PutOperation, Put: model.PutOptions{Key: key, Value: model.ToValueOrHash(fmt.Sprint(id))}})
+	put := txn(model.EtcdOperation{
+		Type: model.PutOperation,
+		Put:  model.PutOptions{Key: key, Value: model.ToValueOrHash(fmt.Sprint(id))},
+	})
 	switch random.Intn(5) {
 	case 0:
 		return put
@@ -32,17 +38,29 @@ func randomRequest(random *rand.Rand, id int) model.EtcdRequest {
 		put.Txn.Conditions = []model.EtcdCondition{{Key: key}}
 		return put
 	case 2:
-		return txn(model.EtcdOperation{Type: model.DeleteOperation, Delete: model.DeleteOptions{Key: key}})
+		return txn(model.EtcdOperation{
+			Type:   model.DeleteOperation,
+			Delete: model.DeleteOptions{Key: key},
+		})
 	case 3:
-		return model.EtcdRequest{Type: model.Compact, Compact: &model.CompactRequest{Revision: int64(id/8*random.Intn(2) + random.Intn(3))}}
+		return model.EtcdRequest{
+			Type:    model.Compact,
+			Compact: &model.CompactRequest{Revision: int64(id/8*random.Intn(2) + random.Intn(3))},
+		}
 	}
 	return list
 }
 
-var list = model.EtcdRequest{Type: model.Range, Range: &model.RangeRequest{RangeOptions: model.RangeOptions{Start: "a", End: "z"}}}
+var list = model.EtcdRequest{
+	Type:  model.Range,
+	Range: &model.RangeRequest{RangeOptions: model.RangeOptions{Start: "a", End: "z"}},
+}
 
-// history is a linearizable run in which requests overlap, and a third of the writes time out. Half of those are applied anyway.
-func history(random *rand.Rand, length int) (operations []porcupine.Operation, log []model.EtcdRequest) {
+// history is a linearizable run in which requests overlap, and a third of the writes time out. Half
+// of those are applied anyway.
+func history(
+	random *rand.Rand, length int,
+) (operations []porcupine.Operation, log []model.EtcdRequest) {
 	state := model.DeterministicModel(keys).Init().(model.EtcdState)
 	for id := range length {
 		request, atNs := randomRequest(random, id), int64(id+10)*1000
@@ -50,7 +68,13 @@ func history(random *rand.Rand, length int) (operations []porcupine.Operation, l
 			request = list
 		}
 		next, response := state.Step(request)
-		op := porcupine.Operation{ClientId: id, Input: request, Output: response, Call: atNs - 100 - random.Int63n(4000), Return: atNs + 100 + random.Int63n(4000)}
+		op := porcupine.Operation{
+			ClientId: id,
+			Input:    request,
+			Output:   response,
+			Call:     atNs - 100 - random.Int63n(4000),
+			Return:   atNs + 100 + random.Int63n(4000),
+		}
 		timedOut := !request.IsRead() && random.Intn(3) == 0
 		if timedOut {
 			op.Output, op.Return = model.MaybeEtcdResponse{Error: "context deadline exceeded"}, op.Call+50
@@ -64,7 +88,9 @@ func history(random *rand.Rand, length int) (operations []porcupine.Operation, l
 }
 
 func linearization(reports []report.ClientReport, log []model.EtcdRequest) validate.ResultStatus {
-	return validate.ValidateAndReturnVisualize(zap.NewNop(), validate.Config{}, reports, log, time.Minute).Linearization.Status
+	return validate.ValidateAndReturnVisualize(
+		zap.NewNop(), validate.Config{}, reports, log, time.Minute,
+	).Linearization.Status
 }
 
 func TestLogOrderAcceptsLongHistories(t *testing.T) {
@@ -93,7 +119,9 @@ func TestLogOrderHidesNoViolation(t *testing.T) {
 				operations[len(operations)-1].Output = operations[0].Output
 			}
 		case 3: // a write that no client sent
-			operations = slices.DeleteFunc(operations, func(op porcupine.Operation) bool { return op.ClientId == 5 })
+			operations = slices.DeleteFunc(operations, func(op porcupine.Operation) bool {
+				return op.ClientId == 5
+			})
 		}
 		reports := []report.ClientReport{{KeyValue: operations}}
 		if linearization(reports, nil) == validate.Failure {
@@ -106,12 +134,21 @@ func TestLogOrderHidesNoViolation(t *testing.T) {
 }
 
 func TestLogOrderRejectsWriteAppliedTwice(t *testing.T) {
-	put := txn(model.EtcdOperation{Type: model.PutOperation, Put: model.PutOptions{Key: "a", Value: model.ToValueOrHash("1")}})
+	put := txn(model.EtcdOperation{
+		Type: model.PutOperation,
+		Put:  model.PutOptions{Key: "a", Value: model.ToValueOrHash("1")},
+	})
 	once, _ := model.DeterministicModel(keys).Init().(model.EtcdState).Step(put)
 	twice, _ := once.Step(put)
 	_, read := twice.Step(list)
 	_, _, err := orderByLog([]report.ClientReport{{KeyValue: []porcupine.Operation{
-		{ClientId: 1, Input: put, Output: model.MaybeEtcdResponse{Error: "context deadline exceeded"}, Call: 100, Return: 200},
+		{
+			ClientId: 1,
+			Input:    put,
+			Output:   model.MaybeEtcdResponse{Error: "context deadline exceeded"},
+			Call:     100,
+			Return:   200,
+		},
 		{ClientId: 2, Input: list, Output: read, Call: 300, Return: 400},
 	}}}, []model.EtcdRequest{put, put})
 	require.ErrorContains(t, err, "the Raft log does not explain")

@@ -40,7 +40,11 @@ func main() {
 	if len(os.Args) > 4 {
 		files := os.Args[4]
 		config.Endpoints[0] = "https://localhost:2379"
-		config.TLS = must(transport.TLSInfo{TrustedCAFile: files + "/ca.crt", CertFile: files + "/tls.crt", KeyFile: files + "/tls.key"}.ClientConfig())
+		config.TLS = must(transport.TLSInfo{
+			TrustedCAFile: files + "/ca.crt",
+			CertFile:      files + "/tls.crt",
+			KeyFile:       files + "/tls.key",
+		}.ClientConfig())
 	}
 	client := must(clientv3.New(config))
 	go watch(client, prefix, must(strconv.ParseInt(os.Args[3], 10, 64)))
@@ -87,7 +91,9 @@ func read(config clientv3.Config, key string, revision int64) {
 
 func watch(client *clientv3.Client, prefix string, from int64) {
 	for ; ; time.Sleep(time.Second) {
-		for response := range client.Watch(context.Background(), prefix, clientv3.WithPrefix(), clientv3.WithRev(from)) {
+		for response := range client.Watch(
+			context.Background(), prefix, clientv3.WithPrefix(), clientv3.WithRev(from),
+		) {
 			if response.CompactRevision != 0 {
 				from = response.CompactRevision
 				fmt.Println("compacted", prefix, from)
