@@ -9,10 +9,11 @@ export interface Finished {
   readonly stderr: string;
 }
 
-/** Whether a program is on PATH. */
+/** Whether a program that this user can execute is on PATH. */
 export function isInstalled(program: string): boolean {
   const { error } = spawnSync(program, ['version'], { stdio: 'ignore', timeout: 20_000 });
-  return codeOf(error) !== 'ENOENT';
+  // A missing program gives EACCES instead if PATH has a directory that the user cannot search.
+  return codeOf(error) !== 'ENOENT' && codeOf(error) !== 'EACCES';
 }
 
 /**
