@@ -3,7 +3,8 @@ import { describe, expect, it } from 'vitest';
 import { clusterSchema } from '../../node/src/cluster-config/index.ts';
 import { clusterObjects, type KubernetesObject } from '../objects/index.ts';
 import { needsHelm, NAMESPACE, template } from './testing/helm.ts';
-import { configurations, unusedKeys } from './testing/matrix.ts';
+import { unusedKeys } from './testing/key-coverage.ts';
+import { configurations } from './testing/matrix.ts';
 
 /** What belongs to helm alone. */
 const isHelms = (key: string): boolean => key.startsWith('helm.sh/');
@@ -49,6 +50,6 @@ describe.concurrent('helm template', () => {
 
 describe('the configurations that are compared', () => {
   it('set every key to something other than its default at least once', () => {
-    expect(unusedKeys()).toEqual([]);
+    expect(unusedKeys(configurations().map(([, input]) => input))).toEqual([]);
   });
 });

@@ -1,8 +1,8 @@
 // Configurations for comparing the chart with infra/objects: each key on its own, plus pairwise
 // combinations of the settings that add or remove objects.
-import { clusterSchema, type ClusterConfigInput } from '../../../node/src/cluster-config/index.ts';
-import { shownProperties, type JsonSchema } from '../schema.ts';
+import type { ClusterConfigInput } from '../../../node/src/cluster-config/index.ts';
 import { CLIENTS } from './clients.ts';
+import { derivedConfigurations } from './key-coverage.ts';
 import { RECOVERY } from './recovery.ts';
 import { SECONDARY } from './secondary.ts';
 
@@ -69,7 +69,7 @@ const AFFINITY = {
   },
 };
 
-/** Every other key, one at a time. */
+/** Every other key, one at a time. Booleans, enums and integers that are missing are derived. */
 const SINGLE: readonly Input[] = [
   {},
   { image: { registry: '' } },
@@ -114,7 +114,6 @@ const SINGLE: readonly Input[] = [
   { storage: { size: '5Gi', templateSize: '8Gi', class: 'new', templateClass: '', generation: 2 } },
   { storage: { templateClass: 'old', generation: 3 } },
   { platform: 'openshift', backup: { enabled: true } },
-  { platform: 'gke-autopilot' },
   { placement: { whenUnsatisfiable: 'DoNotSchedule' } },
   { placement: { topologyKey: 'example.com/rack', whenUnsatisfiable: 'DoNotSchedule' } },
   {
@@ -304,7 +303,6 @@ const SINGLE: readonly Input[] = [
       ],
     },
   },
-  { monitoring: { scrapedOtherwise: true } },
   ...RECOVERY,
   ...SECONDARY,
   ...CLIENTS,
@@ -312,7 +310,11 @@ const SINGLE: readonly Input[] = [
 ];
 
 export function configurations(): Named[] {
-  return [...SINGLE, ...pairs(CHOICES)].map((input) => [JSON.stringify(input), input]);
+  const written = [...SINGLE, ...pairs(CHOICES)];
+  return [...written, ...derivedConfigurations(written)].map((input) => [
+    JSON.stringify(input),
+    input,
+  ]);
 }
 
 /** Two choices can both set keys in the tls section. */
@@ -365,32 +367,4 @@ function chooseRow(
     row.set(list, meets.indexOf(Math.max(...meets)));
   }
   return lists.map((_, list) => row.get(list) ?? 0);
-}
-
-/** Keys that no configuration above sets to a non-default value. */
-export function unusedKeys(): string[] {
-  const inputs = configurations().map(([, input]) => input);
-  const defaults: unknown = clusterSchema.parse({});
-  const shared = new Set(Object.keys(clusterSchema.shape));
-  return shownProperties()
-    .filter(([key]) => shared.has(key))
-    .flatMap(([key, schema]) => leaves(key, schema))
-    .filter((path) => {
-      const usual = JSON.stringify(valueAt(defaults, path));
-      return !inputs.some((input) => {
-        const value = valueAt(input, path);
-        return value !== undefined && JSON.stringify(value) !== usual;
-      });
-    });
-}
-
-function leaves(path: string, schema: JsonSchema): string[] {
-  if (schema.properties === undefined) return [path];
-  return Object.entries(schema.properties).flatMap(([key, each]) => leaves(`${path}.${key}`, each));
-}
-
-function valueAt(value: unknown, path: string): unknown {
-  return path
-    .split('.')
-    .reduce((at: unknown, key) => (at as Record<string, unknown> | undefined)?.[key], value);
 }
