@@ -44,7 +44,8 @@ export function sbomTemplate(input: SbomInput): string {
     },
   };
   const lines = components.map((component) => `    ${JSON.stringify(component)}`).join(',\n');
-  return `${JSON.stringify(head, undefined, 2).slice(0, -2)},\n  "components": [\n${lines}\n${LIBRARIES_MARK}\n  ]\n}\n`;
+  const opening = JSON.stringify(head, undefined, 2).slice(0, -2);
+  return `${opening},\n  "components": [\n${lines}\n${LIBRARIES_MARK}\n  ]\n}\n`;
 }
 
 function nodeComponent({ nodeVersion, nodeHashes }: SbomInput): Component {

@@ -52,8 +52,18 @@ export function chooseTool(wanted: Tool | undefined): Tool {
 }
 
 /** What builders print when the base image cannot be pulled. */
-const BASE_UNAVAILABLE =
-  /failed to resolve source metadata|failed to create LLB definition|pull access denied|manifest unknown|manifest for .* not found|pinging container registry|initializing source|Get "?https:\/\/[^ ]*\/v2\//;
+const BASE_UNAVAILABLE = new RegExp(
+  [
+    'failed to resolve source metadata',
+    'failed to create LLB definition',
+    'pull access denied',
+    'manifest unknown',
+    'manifest for .* not found',
+    'pinging container registry',
+    'initializing source',
+    'Get "?https://[^ ]*/v2/',
+  ].join('|'),
+);
 
 /** Streams the builder's progress to the terminal. */
 export async function build(tool: Tool, options: BuildOptions): Promise<void> {

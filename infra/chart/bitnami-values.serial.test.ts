@@ -44,10 +44,13 @@ const HONORED: readonly (readonly [path: string, value: unknown, effect: string]
 
 /** The other keys in the sections of Bitnami's chart 12 that are partly honored. */
 const LISTED = `
-  auth.rbac.allowNoneAuthentication auth.rbac.rootPassword auth.rbac.existingSecret auth.rbac.existingSecretPasswordKey
+  auth.rbac.allowNoneAuthentication auth.rbac.rootPassword
+  auth.rbac.existingSecret auth.rbac.existingSecretPasswordKey
   auth.token.enabled auth.token.type auth.token.privateKey auth.token.signMethod auth.token.ttl
-  auth.client.useAutoTLS auth.client.existingSecret auth.client.certFilename auth.client.certKeyFilename auth.client.caFilename
-  auth.peer.secureTransport auth.peer.useAutoTLS auth.peer.existingSecret auth.peer.enableAuthentication
+  auth.client.useAutoTLS auth.client.existingSecret
+  auth.client.certFilename auth.client.certKeyFilename auth.client.caFilename
+  auth.peer.secureTransport auth.peer.useAutoTLS
+  auth.peer.existingSecret auth.peer.enableAuthentication
   auth.peer.certFilename auth.peer.certKeyFilename auth.peer.caFilename
   persistence.annotations persistence.labels persistence.accessModes persistence.selector
   service.ports.peer service.ports.metrics

@@ -14,26 +14,38 @@ function said(path: string): string {
 
 /** Keys of Bitnami's chart version 12, including those in sections that both charts have. */
 const BITNAMI = `
-  affinity args auth autoCompactionMode autoCompactionRetention automountServiceAccountToken command configuration
-  containerPorts containerSecurityContext customLivenessProbe customReadinessProbe customStartupProbe defrag diagnosticMode
-  disasterRecovery existingConfigmap extraEnvVars extraEnvVarsCM extraEnvVarsSecret extraVolumeClaimTemplates hostAliases
-  initialClusterToken kubeVersion lifecycleHooks livenessProbe logLevel maxProcs metrics namespaceOverride nodeAffinityPreset
-  nodeSelector pdb persistence persistentVolumeClaimRetentionPolicy podAffinityPreset podAntiAffinityPreset podLabels
-  podManagementPolicy preUpgradeJob priorityClassName readinessProbe replicaCount resourcesPreset runtimeClassName schedulerName
-  shareProcessNamespace startFromSnapshot startupProbe terminationGracePeriodSeconds tolerations topologySpreadConstraints
+  affinity args auth autoCompactionMode
+  autoCompactionRetention automountServiceAccountToken command configuration
+  containerPorts containerSecurityContext customLivenessProbe
+  customReadinessProbe customStartupProbe defrag diagnosticMode
+  disasterRecovery existingConfigmap extraEnvVars
+  extraEnvVarsCM extraEnvVarsSecret extraVolumeClaimTemplates hostAliases
+  initialClusterToken kubeVersion lifecycleHooks livenessProbe
+  logLevel maxProcs metrics namespaceOverride nodeAffinityPreset
+  nodeSelector pdb persistence
+  persistentVolumeClaimRetentionPolicy podAffinityPreset podAntiAffinityPreset podLabels
+  podManagementPolicy preUpgradeJob priorityClassName readinessProbe
+  replicaCount resourcesPreset runtimeClassName schedulerName
+  shareProcessNamespace startFromSnapshot startupProbe
+  terminationGracePeriodSeconds tolerations topologySpreadConstraints
   updateStrategy usePasswordFiles volumePermissions image.debug
-  networkPolicy.allowExternal networkPolicy.allowExternalEgress networkPolicy.extraEgress networkPolicy.extraIngress
+  networkPolicy.allowExternal networkPolicy.allowExternalEgress
+  networkPolicy.extraEgress networkPolicy.extraIngress
   networkPolicy.ingressNSMatchLabels networkPolicy.ingressNSPodMatchLabels
   podSecurityContext.enabled podSecurityContext.fsGroup podSecurityContext.fsGroupChangePolicy
   podSecurityContext.supplementalGroups podSecurityContext.sysctls
-  service.clientPortNameOverride service.clusterIP service.enabled service.externalIPs service.extraPorts service.headless
-  service.loadBalancerIP service.metricsPortNameOverride service.nodePorts service.peerPortNameOverride service.ports
+  service.clientPortNameOverride service.clusterIP service.enabled
+  service.externalIPs service.extraPorts service.headless
+  service.loadBalancerIP service.metricsPortNameOverride
+  service.nodePorts service.peerPortNameOverride service.ports
   service.sessionAffinity service.sessionAffinityConfig
-  serviceAccount.automountServiceAccountToken serviceAccount.create serviceAccount.labels serviceAccount.name`;
+  serviceAccount.automountServiceAccountToken serviceAccount.create
+  serviceAccount.labels serviceAccount.name`;
 
 /** Keys of the chart that `helm create` generates. */
 const CREATED = `
-  autoscaling httpRoute imagePullSecrets ingress securityContext volumeMounts volumes serviceAccount.automount serviceMonitor
+  autoscaling httpRoute imagePullSecrets ingress
+  securityContext volumeMounts volumes serviceAccount.automount serviceMonitor
   podSecurityContext.runAsUser`;
 
 /** The default key of Argo CD Image Updater. */

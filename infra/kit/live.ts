@@ -69,7 +69,11 @@ export async function existingObjects(
 
 /** The objects that the kit created for this cluster. */
 export async function owned(kubectl: Kubectl, cluster: string): Promise<KubernetesObject[]> {
-  const labels = `app.kubernetes.io/name=binnacle,app.kubernetes.io/instance=${cluster},app.kubernetes.io/managed-by=Pulumi`;
+  const labels = [
+    'app.kubernetes.io/name=binnacle',
+    `app.kubernetes.io/instance=${cluster}`,
+    'app.kubernetes.io/managed-by=Pulumi',
+  ].join(',');
   const found = await kubectl.list<KubernetesObject>(REMOVABLE.join(','), labels);
   for (const kind of OPERATORS) found.push(...(await kubectl.list<KubernetesObject>(kind, labels)));
   const deployed = await deployedKitFile(kubectl, cluster);

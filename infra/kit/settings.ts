@@ -74,7 +74,8 @@ export class SettingsFile {
         problems
           .map(({ at, message }) => {
             const where = positionOf(this.document, this.lines, at);
-            return `${this.path}${where}: ${at.filter((key) => key !== 'config').join('.')}: ${message}`;
+            const path = at.filter((key) => key !== 'config').join('.');
+            return `${this.path}${where}: ${path}: ${message}`;
           })
           .join('\n'),
       );

@@ -61,7 +61,8 @@ function leadership(params: AlertParams): Alert[] {
   const or = `or vector(${params.members}))`;
   const up = `(count(up${selector(params)} == 1) or vector(0))`;
   const isStalled = `binnacle_server_advancing${selector(params)} == 0`;
-  const working = `(count(up${selector(params)} == 1 unless on (instance) ${isStalled}) or vector(0))`;
+  const isUp = `up${selector(params)} == 1`;
+  const working = `(count(${isUp} unless on (instance) ${isStalled}) or vector(0))`;
   const wanted = `(max(binnacle_wanted_members${selector(params)}) ${or}`;
   const isVoter = selector(params).replace('}', ',role="voter"}');
   const voters = `(max(binnacle_cluster_members${isVoter}) ${or}`;
@@ -113,16 +114,18 @@ function leadership(params: AlertParams): Alert[] {
       runbook: 'leader-changes',
       severity: 'warning',
       for: '5m',
-      expr: `max(increase(etcd_server_leader_changes_seen_total${selector(params)}[15m])) >= ${LEADER_CHANGES}`,
+      expr:
+        `max(increase(etcd_server_leader_changes_seen_total${selector(params)}[15m])) ` +
+        `>= ${LEADER_CHANGES}`,
       summary: 'The leader changed {{ $value }} times in the last 15 minutes.',
     },
   ];
 }
 
-function disk(params: AlertParams): Alert[] {
+function database(params: AlertParams): Alert[] {
   const size = `etcd_mvcc_db_total_size_in_bytes${selector(params)}`;
   const quota = `etcd_server_quota_backend_bytes${selector(params)}`;
-  const claims = `{namespace="${params.namespace}",persistentvolumeclaim=~"data-${params.name}-[0-9]"}`;
+  const rebuilt = `binnacle_data_check_last_rebuild_timestamp_seconds${selector(params)}`;
   return [
     {
       alert: 'BinnacleDatabaseNearQuota',
@@ -146,7 +149,11 @@ function disk(params: AlertParams): Alert[] {
       runbook: 'data-corrupt',
       severity: 'critical',
       for: '1m',
-      expr: `max(binnacle_corrupt_alarm${selector(params)}) == 1 or max(binnacle_database_damaged${selector(params)}) == 1 or time() - max(binnacle_data_check_last_rebuild_timestamp_seconds${selector(params)}) < ${REBUILD_SECONDS}`,
+      expr: [
+        `max(binnacle_corrupt_alarm${selector(params)}) == 1`,
+        `max(binnacle_database_damaged${selector(params)}) == 1`,
+        `time() - max(${rebuilt}) < ${REBUILD_SECONDS}`,
+      ].join(' or '),
       summary:
         'A member has a damaged database or was rebuilt, or the cluster is rejecting requests (CORRUPT alarm).',
     },
@@ -159,12 +166,21 @@ function disk(params: AlertParams): Alert[] {
       summary:
         'Members have different data, and no checksum shows whose is correct. Compare them and choose one.',
     },
+  ];
+}
+
+function disk(params: AlertParams): Alert[] {
+  const claimName = `data-${params.name}-[0-9]`;
+  const claims = `{namespace="${params.namespace}",persistentvolumeclaim=~"${claimName}"}`;
+  const available = `kubelet_volume_stats_available_bytes${claims}`;
+  const fsyncs = `etcd_disk_wal_fsync_duration_seconds_bucket${selector(params)}`;
+  return [
     {
       alert: 'BinnacleVolumeNearlyFull',
       runbook: 'volume-nearly-full',
       severity: 'warning',
       for: '10m',
-      expr: `kubelet_volume_stats_available_bytes${claims} / kubelet_volume_stats_capacity_bytes${claims} < ${VOLUME_LEFT}`,
+      expr: `${available} / kubelet_volume_stats_capacity_bytes${claims} < ${VOLUME_LEFT}`,
       summary:
         'Volume {{ $labels.persistentvolumeclaim }} has only {{ $value | humanizePercentage }} free space.',
     },
@@ -181,7 +197,7 @@ function disk(params: AlertParams): Alert[] {
       runbook: 'slow-fsync',
       severity: 'warning',
       for: '10m',
-      expr: `histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket${selector(params)}[5m])) > ${SLOW_FSYNC_SECONDS}`,
+      expr: `histogram_quantile(0.99, rate(${fsyncs}[5m])) > ${SLOW_FSYNC_SECONDS}`,
       summary:
         'The 99th percentile WAL fsync latency on {{ $labels.pod }} is {{ $value | humanizeDuration }}.',
     },
@@ -215,12 +231,15 @@ function memory(params: AlertParams): Alert[] {
 function backupAge(params: AlertParams, verified: string, windowHours: string): string {
   // Without a verified backup, measure from the earliest process start in the window, so that
   // restarts do not postpone the alert.
-  const begin = `min(min_over_time(process_start_time_seconds${selector(params)}[${windowHours}h]))`;
+  const started = `process_start_time_seconds${selector(params)}`;
+  const begin = `min(min_over_time(${started}[${windowHours}h]))`;
   return `time() - (max(${verified}) or ${begin} or vector(0))`;
 }
 
 function maintenance(params: AlertParams): Alert[] {
   const verified = `binnacle_backup_last_verified_timestamp_seconds${selector(params)}`;
+  const expiry = `binnacle_certificate_expiry_timestamp_seconds${selector(params)}`;
+  const outdated = 'binnacle_certificate_outdated_client_expiry_timestamp_seconds';
   const secondary = `binnacle_backup_secondary_last_verified_timestamp_seconds${selector(params)}`;
   return [
     {
@@ -229,7 +248,7 @@ function maintenance(params: AlertParams): Alert[] {
       runbook: 'certificate-near-expiry',
       severity: 'critical',
       for: '1h',
-      expr: `binnacle_certificate_expiry_timestamp_seconds${selector(params)} - time() < ${params.certificateSeconds}`,
+      expr: `${expiry} - time() < ${params.certificateSeconds}`,
       summary:
         'The {{ $labels.certificate }} certificate of {{ $labels.pod }} expires in {{ $value | humanizeDuration }}.',
     },
@@ -239,7 +258,7 @@ function maintenance(params: AlertParams): Alert[] {
       runbook: 'client-certificate-outdated',
       severity: 'warning',
       for: '1h',
-      expr: `min by (user, address, reason) (binnacle_certificate_outdated_client_expiry_timestamp_seconds${selector(params)})`,
+      expr: `min by (user, address, reason) (${outdated}${selector(params)})`,
       summary:
         'The client {{ $labels.user }} at {{ $labels.address }} has not loaded its new certificate ({{ $labels.reason }}).',
     },
@@ -274,7 +293,11 @@ function archiveLag(params: AlertParams): Alert {
     runbook: 'archive-lag',
     severity: 'critical',
     for: '5m',
-    expr: `max(${lag}) > ${ARCHIVE_LAG_SECONDS} or time() - max(${reported}) > ${ARCHIVE_SILENCE_SECONDS} or absent(${lag})`,
+    expr: [
+      `max(${lag}) > ${ARCHIVE_LAG_SECONDS}`,
+      `time() - max(${reported}) > ${ARCHIVE_SILENCE_SECONDS}`,
+      `absent(${lag})`,
+    ].join(' or '),
     summary: 'Continuous archiving is behind or has stopped: recent writes cannot be restored.',
   };
 }
@@ -290,7 +313,10 @@ function notConverged(params: AlertParams): Alert {
     runbook: 'not-converged',
     severity: 'warning',
     for: '15m',
-    expr: `max(max_over_time(binnacle_reconciler_condition${isFailing}[10m])) > 0 or time() - max(${probed}) > ${STALE_STATUS_MS / 1000}`,
+    expr: [
+      `max(max_over_time(binnacle_reconciler_condition${isFailing}[10m])) > 0`,
+      `time() - max(${probed}) > ${STALE_STATUS_MS / 1000}`,
+    ].join(' or '),
     summary: 'The reconciler is down, or cannot apply the configuration.',
   };
 }
@@ -299,6 +325,7 @@ function notConverged(params: AlertParams): Alert {
 export function alertsIn(params: AlertParams): Alert[] {
   return [
     ...leadership(params),
+    ...database(params),
     ...disk(params),
     ...memory(params),
     ...maintenance(params),

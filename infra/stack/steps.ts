@@ -45,8 +45,22 @@ export function membersLine(state: ReconcilerState | undefined): string {
   return members === undefined ? 'waiting for the reconciler' : conditionLine(members);
 }
 
-const REJECTED_PULL =
-  /no basic auth|unauthorized|denied|forbidden|authorization failed|not found|manifest unknown|no match for platform|invalid reference|policy of Never|"localhost\//i;
+const REJECTED_PULL = new RegExp(
+  [
+    'no basic auth',
+    'unauthorized',
+    'denied',
+    'forbidden',
+    'authorization failed',
+    'not found',
+    'manifest unknown',
+    'no match for platform',
+    'invalid reference',
+    'policy of Never',
+    '"localhost/',
+  ].join('|'),
+  'i',
+);
 
 /** A kubelet waits only a second for a pull Secret, and then tries without it. */
 function hasPulledOnceWithoutSecret(object: string, events: readonly WorkloadEvent[]): boolean {

@@ -1,18 +1,19 @@
 // Generates the code that sizes, writes and reads one field of a message.
 import type protobuf from 'protobufjs';
 
+const wordsOf = (text: string): ReadonlySet<string> => new Set(text.trim().split(/\s+/));
+
 /** Fields whose values may not fit in a double, such as IDs, by their names in the .proto files. */
-const BIG_FIELDS = new Set(
-  `ID id lease member_id member_ID memberID cluster_id watch_id targetID leader to from vote node_id voters
-   learners voters_outgoing learners_next NodeID ClusterID time_nanos int_value`.split(/\s+/),
-);
+const BIG_FIELDS = wordsOf(`
+  ID id lease member_id member_ID memberID cluster_id watch_id targetID leader to from vote node_id
+  voters learners voters_outgoing learners_next NodeID ClusterID time_nanos int_value
+`);
 /** Limits, durations and bounds, where a huge value means "no bound" rather than an error. */
-const SATURATED_FIELDS = new Set(
-  `limit TTL RemainingTTL Remaining_TTL revision start_revision min_mod_revision max_mod_revision
-   min_create_revision max_create_revision Compare.version Compare.create_revision Compare.mod_revision`.split(
-    /\s+/,
-  ),
-);
+const SATURATED_FIELDS = wordsOf(`
+  limit TTL RemainingTTL Remaining_TTL revision start_revision min_mod_revision max_mod_revision
+  min_create_revision max_create_revision
+  Compare.version Compare.create_revision Compare.mod_revision
+`);
 
 /** `grantedTTL` → `grantedTtl`, `member_ID` → `memberId`. `raftAppliedIndex` is unchanged. */
 export function camelCase(name: string): string {

@@ -42,7 +42,10 @@ async function applyOne(cluster: EtcdctlCluster, random: (limit: number) => numb
       const a = random(10);
       const b = 10 + random(10);
       const c = 20 + random(10);
-      const script = `version("history/${a}") > "0"\n\nput history/${b} ${value()}\ndel history/${c}\n\nput history/${a} ${value()}\nput history/${c} ${value()}\n\n`;
+      const compare = `version("history/${a}") > "0"`;
+      const success = `put history/${b} ${value()}\ndel history/${c}`;
+      const failure = `put history/${a} ${value()}\nput history/${c} ${value()}`;
+      const script = `${compare}\n\n${success}\n\n${failure}\n\n`;
       const outcome = await cluster.etcdctl(['txn'], { input: script });
       if (outcome.code !== 0) throw new Error(`txn: ${outcome.stderr}`);
       return;

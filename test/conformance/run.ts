@@ -19,8 +19,10 @@ import { run } from '../support/process.ts';
 import { Report } from '../support/report.ts';
 
 /** etcd's suites repeat each test for up to a dozen cluster configurations. */
-const SAMPLE =
-  /^Test(KV|Txn|Watch$|Lease(?!Revoke_)|Compact$|Alarm$|Status|MemberList|AuthTxn|CurlV3Watch|ReleaseUpgrade.|V3Metrics)/;
+const SAMPLE = new RegExp(
+  '^Test(KV|Txn|Watch$|Lease(?!Revoke_)|Compact$|Alarm$|Status|MemberList|AuthTxn|' +
+    'CurlV3Watch|ReleaseUpgrade.|V3Metrics)',
+);
 const tests = process.argv.includes('sample') ? SAMPLE : /^/;
 
 const parts: Record<string, (report: Report) => Promise<void>> = {

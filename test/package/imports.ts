@@ -84,7 +84,8 @@ async function compile(
  */
 const UNDER_MOCKS = `
 const pulumi = require('@pulumi/pulumi');
-const newResource = ({ name, inputs }) => ({ id: name, state: { ...inputs, repoDigest: 'image@sha256:' + '0'.repeat(64) } });
+const repoDigest = 'image@sha256:' + '0'.repeat(64);
+const newResource = ({ name, inputs }) => ({ id: name, state: { ...inputs, repoDigest } });
 const main = async () => {
   await pulumi.runtime.setMocks({ newResource, call: ({ inputs }) => inputs }, 'shop', 'test');
   await pulumi.runtime.runInPulumiStack(async () => {

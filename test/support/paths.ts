@@ -2,7 +2,8 @@
  * Paths of the reference tools, the server under test, and scratch directories.
  *
  *   BINNACLE_CACHE  the build and download cache (default ~/.cache/binnacle)
- *   BINNACLE_BIN    the server under test (default node_modules/.bin/binnacle); set it to etcd to validate the tests
+ *   BINNACLE_BIN    the server under test (default node_modules/.bin/binnacle). Set it to etcd to
+ *                   validate the tests
  */
 import { existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -60,8 +60,11 @@ test('no object literal is spread into another to save lines', () => {
 });
 
 /** Names that tools or other languages require. */
-const GIVEN_NAMES =
-  /^(LICENSE|NOTICE|Dockerfile|[A-Z]+\.md|Chart\.yaml|NOTES\.txt|_[a-z-]+\.tpl|Pulumi(Plugin|\.[a-z]+)?\.yaml|(ClientTest|Matrix)\.java|[a-z]+_test\.go|tsconfig\..+\.json|[a-z_]+\.(proto|txt|py))$/;
+const GIVEN_NAMES = new RegExp(
+  String.raw`^(LICENSE|NOTICE|Dockerfile|[A-Z]+\.md|Chart\.yaml|NOTES\.txt|_[a-z-]+\.tpl|` +
+    String.raw`Pulumi(Plugin|\.[a-z]+)?\.yaml|(ClientTest|Matrix)\.java|[a-z]+_test\.go|` +
+    String.raw`tsconfig\..+\.json|[a-z_]+\.(proto|txt|py))$`,
+);
 
 test('names are in kebab-case', () => {
   const wrong = allFiles.filter((path) => {

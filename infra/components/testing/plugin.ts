@@ -24,7 +24,10 @@ const { Struct } = load('google-protobuf/google/protobuf/struct_pb.js') as {
 
 const PLUGIN = `import { provider } from '@pulumi/pulumi';
 import * as components from '../index.ts';
-const construct = (name, type, inputs, opts) => ({ urn: new components[type](name, inputs, opts).urn, state: {} });
+const construct = (name, type, inputs, opts) => {
+  const { urn } = new components[type](name, inputs, opts);
+  return { urn, state: {} };
+};
 await provider.main({ construct }, process.argv.slice(1));`;
 
 const responding =

@@ -100,7 +100,10 @@ async function digestInRegistry(inputs: Publication): Promise<string | undefined
   throw new Error(`Cannot check whether the registry ${registry} has ${image}: ${text}`);
 }
 
-/** Never moves a tag: each build has another digest, and other stacks may run the one that is there. */
+/**
+ * A push never moves a tag: each build has another digest, and other stacks may run the one that is
+ * there.
+ */
 async function pushUnlessPresent(inputs: Publication): Promise<string> {
   const { image, registry, password } = inputs;
   await daemonArchitecture(image);
@@ -142,8 +145,8 @@ const publisher = (): pulumi.dynamic.ResourceProvider<
 });
 
 /**
- * The input from which Pulumi loads a dynamic provider. `pulumi.dynamic.Resource` would create it with
- * the TypeScript compiler and the debugger, which takes seconds in every run.
+ * The input from which Pulumi loads a dynamic provider. `pulumi.dynamic.Resource` would create it
+ * with the TypeScript compiler and the debugger, which takes seconds in every run.
  */
 function providerInput(provider: () => object, ...own: ((...args: never[]) => unknown)[]) {
   const functions = [run, daemonArchitecture, buildUnlessPresent, ...own];

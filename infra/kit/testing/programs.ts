@@ -19,33 +19,66 @@ const print = (value) => process.stdout.write(JSON.stringify(value) + '\\n');
 const list = (items) => print({ kind: 'List', items });
 const condition = [{ type: 'Complete', status: 'True' }];
 const served = (o) => {
-  if (o.kind === 'Job') return { ...o, metadata: { ...o.metadata, creationTimestamp: '2026' }, status: { conditions: condition } };
+  if (o.kind === 'Job') {
+    const metadata = { ...o.metadata, creationTimestamp: '2026' };
+    return { ...o, metadata, status: { conditions: condition } };
+  }
   if (o.kind !== 'StatefulSet') return o;
-  const n = o.spec.replicas;
-  return { ...o, metadata: { ...o.metadata, generation: 1 }, status: { observedGeneration: 1, replicas: n, readyReplicas: n } };
+  const { replicas } = o.spec;
+  const status = { observedGeneration: 1, replicas, readyReplicas: replicas };
+  return { ...o, metadata: { ...o.metadata, generation: 1 }, status };
 };
 if (verb === 'get' && has('--raw')) {
-  if (process.env.FAKE_DOWN) { console.error('connection refused'); process.exit(1); }
+  if (process.env.FAKE_DOWN) {
+    console.error('connection refused');
+    process.exit(1);
+  }
   print({});
-} else if (verb === 'get' && has('-f')) list(input().items.filter((o) => objects[key(o)]).map((o) => served(objects[key(o)])));
-else if (verb === 'get' && has('-l')) {
+} else if (verb === 'get' && has('-f')) {
+  const found = input().items.filter((o) => objects[key(o)]);
+  list(found.map((o) => served(objects[key(o)])));
+} else if (verb === 'get' && has('-l')) {
   const kinds = rest[0].replace(/s(?=,|$)/g, '').split(',');
   list(Object.values(objects).filter((o) => kinds.includes(o.kind.toLowerCase())).map(served));
-} else if (verb === 'get') { const found = objects[rest[0] + '/' + rest[1]]; if (found) print(served(found)); }
-else if (verb === 'create' && rest[0] === 'namespace') { objects['namespace/' + rest[1]] = { kind: 'Namespace', metadata: { name: rest[1] } }; save(); }
-else if (verb === 'create' && has('--dry-run=server')) input();
-else if (verb === 'create') {
-  const job = input(); // of which a pod runs at once
-  objects[key(job)] = job;
-  objects['pod/' + job.metadata.name] = { kind: 'Pod', metadata: { name: job.metadata.name }, status: { phase: 'Succeeded' } };
+} else if (verb === 'get') {
+  const found = objects[rest[0] + '/' + rest[1]];
+  if (found) print(served(found));
+} else if (verb === 'create' && rest[0] === 'namespace') {
+  objects['namespace/' + rest[1]] = { kind: 'Namespace', metadata: { name: rest[1] } };
   save();
-} else if (verb === 'logs') process.stdout.write(process.env.FAKE_POD_LOG + '\\n');
-else if (verb === 'diff') {
-  const changed = input().items.filter((o) => JSON.stringify(o) !== JSON.stringify(objects[key(o)]));
+} else if (verb === 'create' && has('--dry-run=server')) {
+  input();
+} else if (verb === 'create') {
+  // The Job's pod runs at once.
+  const job = input();
+  const { name } = job.metadata;
+  objects[key(job)] = job;
+  objects['pod/' + name] = { kind: 'Pod', metadata: { name }, status: { phase: 'Succeeded' } };
+  save();
+} else if (verb === 'logs') {
+  process.stdout.write(process.env.FAKE_POD_LOG + '\\n');
+} else if (verb === 'diff') {
+  const isChanged = (o) => JSON.stringify(o) !== JSON.stringify(objects[key(o)]);
+  const changed = input().items.filter(isChanged);
   for (const o of changed) console.log('~ ' + key(o));
   process.exit(changed.length > 0 ? 1 : 0);
-} else if (verb === 'apply') { for (const o of input().items) { objects[key(o)] = o; console.log(key(o) + ' applied'); } save(); } else if (verb === 'delete' && has('-f')) { for (const o of input().items) { delete objects[key(o)]; console.log(key(o) + ' deleted'); } save(); }
-else if (verb === 'delete' && !has('-l')) { delete objects[rest[0].toLowerCase() + '/' + rest[1]]; save(); console.log(rest[1] + ' deleted'); }
+} else if (verb === 'apply') {
+  for (const o of input().items) {
+    objects[key(o)] = o;
+    console.log(key(o) + ' applied');
+  }
+  save();
+} else if (verb === 'delete' && has('-f')) {
+  for (const o of input().items) {
+    delete objects[key(o)];
+    console.log(key(o) + ' deleted');
+  }
+  save();
+} else if (verb === 'delete' && !has('-l')) {
+  delete objects[rest[0].toLowerCase() + '/' + rest[1]];
+  save();
+  console.log(rest[1] + ' deleted');
+}
 `;
 
 /** Logs its arguments and saves a copy of the stack file. */
@@ -53,7 +86,8 @@ const RECORDER = `
 const fs = require('node:fs');
 const file = process.argv[process.argv.indexOf('--config-file') + 1];
 if (process.argv.includes('--config-file')) fs.copyFileSync(file, process.env.FAKE_LOG + '.yaml');
-fs.appendFileSync(process.env.FAKE_LOG, process.argv.slice(1).map((a) => process.env.FAKE_WHOLE_PATHS ? a : a.split('/').pop()).join(' ') + '\\n');
+const shown = (word) => (process.env.FAKE_WHOLE_PATHS ? word : word.split('/').pop());
+fs.appendFileSync(process.env.FAKE_LOG, process.argv.slice(1).map(shown).join(' ') + '\\n');
 `;
 
 export class Programs {

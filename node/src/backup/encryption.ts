@@ -5,7 +5,8 @@
 //
 //   file      "BNSEAL01" | chunk size u32be | salt (32 bytes) | chunk | chunk | … | last chunk
 //   chunk     ciphertext (chunk size; 0 to chunk size for the last chunk) | tag (16 bytes)
-//   key       HKDF-SHA-256(key file, salt, "binnacle backup v1"); unique per file, so nonces can be counters
+//   key       HKDF-SHA-256(key file, salt, "binnacle backup v1").
+//             Each file has its own key, so nonces can be counters.
 //   nonce     0 0 0 | chunk number u64be | 1 for the last chunk, otherwise 0
 //   AAD       the first 44 bytes of the file, then the backup name
 import {

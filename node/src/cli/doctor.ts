@@ -74,13 +74,12 @@ async function examine(flags: Flags): Promise<void> {
     ...diagnose(seen),
     ...reported.filter((one) => !ready.includes(one)),
   ];
-  if (format === 'json')
-    process.stdout.write(
-      printableLines(
-        `${JSON.stringify([...findings, ...ready, ...memberNotes(seen), ...migrationNotes(migration)], undefined, 2)}\n`,
-      ),
-    );
-  else process.stdout.write(migrationLine(migration) + report(seen, findings, ready));
+  if (format === 'json') {
+    const all = [...findings, ...ready, ...memberNotes(seen), ...migrationNotes(migration)];
+    process.stdout.write(printableLines(`${JSON.stringify(all, undefined, 2)}\n`));
+  } else {
+    process.stdout.write(migrationLine(migration) + report(seen, findings, ready));
+  }
   if (findings.some(({ severity }) => severity !== 'note')) process.exitCode = 1;
 }
 

@@ -45,11 +45,11 @@ const RULES = new Map(
       (value) => isNumeric(value) && isFinite64(value),
       (value) => typeof value === 'object' && isFinite64(value),
     ],
-    [`timeoutMs keepAliveTimeMs keepAliveTimeoutMs syncIntervalMs connectTimeoutMs maxReconnectDelayMs`]:
-      ['a number', isNumber, (value) => typeof value !== 'bigint'],
+    [`timeoutMs keepAliveTimeMs keepAliveTimeoutMs syncIntervalMs connectTimeoutMs
+      maxReconnectDelayMs`]: ['a number', isNumber, (value) => typeof value !== 'bigint'],
     maxBufferedEvents: ['a number', isNumber, () => true],
-    [`prefix fromKey serializable keysOnly countOnly prevKv ignoreValue ignoreLease physical keys noPut
-      noDelete progressNotify fragment skipHashCheck`]: [
+    [`prefix fromKey serializable keysOnly countOnly prevKv ignoreValue ignoreLease physical keys
+      noPut noDelete progressNotify fragment skipHashCheck`]: [
       'a boolean',
       (value) => typeof value === 'boolean',
       () => true,

@@ -69,7 +69,8 @@ class Scope {
  * methods of the client; the other services are its properties. Call `close` when you are done,
  * because open connections keep the process running.
  * @example
- * using client = new Client({ endpoints: ['http://127.0.0.1:2379'] }); // closed at the end of the block
+ * // `using` closes the client at the end of the block.
+ * using client = new Client({ endpoints: ['http://127.0.0.1:2379'] });
  */
 export class Client extends KvClient implements Disposable {
   readonly leases: LeaseClient;

@@ -4,8 +4,16 @@ import { GrpcStatus, StatusError } from '../base/errors.ts';
 import { messageOf } from '../base/thrown.ts';
 import { connectReason } from './connect-reason.ts';
 
-const LOST_CONNECTION =
-  /^(?:Connection dropped|Call cancelled|Received RST_STREAM|(?:read|write) E[A-Z]+|Write error|Stream refused|Received GOAWAY)/i;
+const LOST_CONNECTION_TEXTS = [
+  'Connection dropped',
+  'Call cancelled',
+  'Received RST_STREAM',
+  '(?:read|write) E[A-Z]+',
+  'Write error',
+  'Stream refused',
+  'Received GOAWAY',
+];
+const LOST_CONNECTION = new RegExp(`^(?:${LOST_CONNECTION_TEXTS.join('|')})`, 'i');
 
 export function plainMessageOf(error: unknown): string {
   const message = messageOf(error);

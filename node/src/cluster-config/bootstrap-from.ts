@@ -11,8 +11,11 @@ import {
   optionalText,
 } from './fields.ts';
 
-const TIME =
-  /^(\d{4}-(0[1-9]|1[0-2])-(0[1-9]|[12]\d|3[01])[T ]([01]\d|2[0-3]):[0-5]\d:[0-5]\d(\.\d+)?(Z| ?[+-]([01]\d|2[0-3])(:?[0-5]\d)?)|(\d{1,4}[dhms])+)$/;
+const DATE = String.raw`\d{4}-(0[1-9]|1[0-2])-(0[1-9]|[12]\d|3[01])`;
+const CLOCK = String.raw`([01]\d|2[0-3]):[0-5]\d:[0-5]\d(\.\d+)?`;
+const ZONE = String.raw`(Z| ?[+-]([01]\d|2[0-3])(:?[0-5]\d)?)`;
+const AGE = String.raw`(\d{1,4}[dhms])+`;
+const TIME = new RegExp(`^(${DATE}[T ]${CLOCK}${ZONE}|${AGE})$`);
 const CLUSTER = /^([a-z0-9][a-z0-9-]*\/)?[A-Za-z0-9][\w.-]*$/;
 
 const volume = section({

@@ -2,9 +2,10 @@
 import { parseSchedule } from '../kubernetes/schedule.ts';
 import { pattern, text } from './fields.ts';
 
-/** Checks the syntax only, not the ranges. */
-const SHAPE =
-  /^(@(yearly|annually|monthly|weekly|daily|midnight|hourly)|[0-9a-zA-Z*?,/-]+( +[0-9a-zA-Z*?,/-]+){4})$/;
+const MACRO = '@(yearly|annually|monthly|weekly|daily|midnight|hourly)';
+const FIELD = '[0-9a-zA-Z*?,/-]+';
+/** A schedule's syntax. It does not check the ranges of the fields. */
+const SHAPE = new RegExp(`^(${MACRO}|${FIELD}( +${FIELD}){4})$`);
 
 /** Why a schedule is invalid, or undefined if Kubernetes accepts it. */
 export function cronProblem(schedule: string): string | undefined {

@@ -35,11 +35,13 @@ export const LOCAL_KEYS: Readonly<Record<string, string>> = {
 };
 
 /** The keys in those sections that describe Kubernetes objects. */
-const OF_KUBERNETES =
-  /\.(credentialsSecret|destination\.volume|encryption\.secret)\b|^clients\.[^.]+\.(namespace|commonName|podLabels|secret\.(name|mountPath))\b/;
+const OF_KUBERNETES = [
+  /\.(credentialsSecret|destination\.volume|encryption\.secret)\b/,
+  /^clients\.[^.]+\.(namespace|commonName|podLabels|secret\.(name|mountPath))\b/,
+];
 
 /** Undefined for a key that applies only to Kubernetes. */
 export function localEffectOf(key: string): string | undefined {
-  if (OF_KUBERNETES.test(key)) return undefined;
+  if (OF_KUBERNETES.some((pattern) => pattern.test(key))) return undefined;
   return Object.entries(LOCAL_KEYS).find(([own]) => `${key}.`.startsWith(`${own}.`))?.[1];
 }

@@ -1,45 +1,98 @@
 // Keys from other etcd charts, mainly Bitnami's, and their equivalents here.
 // docs/tasks/migrate-from-bitnami.md explains how to migrate the data.
 
-const all = (keys: string, advice: string): Readonly<Record<string, string>> =>
-  Object.fromEntries(keys.split(' ').map((key) => [key, advice]));
+const all = (keys: readonly string[], advice: string): Readonly<Record<string, string>> =>
+  Object.fromEntries(keys.map((key) => [key, advice]));
 
 export const OTHER_CHARTS: Readonly<Record<string, string>> = {
   ...all(
-    'command diagnosticMode hostAliases lifecycleHooks maxProcs runtimeClassName schedulerName shareProcessNamespace',
+    [
+      'command',
+      'diagnosticMode',
+      'hostAliases',
+      'lifecycleHooks',
+      'maxProcs',
+      'runtimeClassName',
+      'schedulerName',
+      'shareProcessNamespace',
+    ],
     'remove it; there is no equivalent',
   ),
   ...all(
-    'customLivenessProbe customReadinessProbe customStartupProbe livenessProbe readinessProbe startupProbe',
+    [
+      'customLivenessProbe',
+      'customReadinessProbe',
+      'customStartupProbe',
+      'livenessProbe',
+      'readinessProbe',
+      'startupProbe',
+    ],
     'remove it; the probes are built in',
   ),
   ...all(
-    'automountServiceAccountToken serviceAccount.automount serviceAccount.automountServiceAccountToken serviceAccount.create serviceAccount.name',
+    [
+      'automountServiceAccountToken',
+      'serviceAccount.automount',
+      'serviceAccount.automountServiceAccountToken',
+      'serviceAccount.create',
+      'serviceAccount.name',
+    ],
     'remove it; members and jobs get their own ServiceAccounts with the permissions they need',
   ),
   ...all(
-    'service.clientPortNameOverride service.clusterIP service.enabled service.externalIPs service.extraPorts service.headless service.loadBalancerIP service.metricsPortNameOverride service.peerPortNameOverride service.sessionAffinity service.sessionAffinityConfig',
+    [
+      'service.clientPortNameOverride',
+      'service.clusterIP',
+      'service.enabled',
+      'service.externalIPs',
+      'service.extraPorts',
+      'service.headless',
+      'service.loadBalancerIP',
+      'service.metricsPortNameOverride',
+      'service.peerPortNameOverride',
+      'service.sessionAffinity',
+      'service.sessionAffinityConfig',
+    ],
     'remove it, or add your own Service in extraDeploy',
   ),
   ...all(
-    'containerSecurityContext podSecurityContext.fsGroupChangePolicy podSecurityContext.supplementalGroups podSecurityContext.sysctls securityContext',
+    [
+      'containerSecurityContext',
+      'podSecurityContext.fsGroupChangePolicy',
+      'podSecurityContext.supplementalGroups',
+      'podSecurityContext.sysctls',
+      'securityContext',
+    ],
     'remove it; pods use the restricted Pod Security profile',
   ),
   ...all(
-    'podSecurityContext.enabled podSecurityContext.fsGroup podSecurityContext.runAsGroup podSecurityContext.runAsUser',
+    [
+      'podSecurityContext.enabled',
+      'podSecurityContext.fsGroup',
+      'podSecurityContext.runAsGroup',
+      'podSecurityContext.runAsUser',
+    ],
     'use podSecurityContext.fixedUser: false if the platform assigns user IDs',
   ),
-  ...all('networkPolicy.allowExternalEgress networkPolicy.extraEgress', 'use networkPolicy.egress'),
   ...all(
-    'networkPolicy.allowExternal networkPolicy.extraIngress networkPolicy.ingressNSMatchLabels networkPolicy.ingressNSPodMatchLabels',
+    ['networkPolicy.allowExternalEgress', 'networkPolicy.extraEgress'],
+    'use networkPolicy.egress',
+  ),
+  ...all(
+    [
+      'networkPolicy.allowExternal',
+      'networkPolicy.extraIngress',
+      'networkPolicy.ingressNSMatchLabels',
+      'networkPolicy.ingressNSPodMatchLabels',
+    ],
     'use networkPolicy.clients',
   ),
   ...all(
-    'metrics monitoring.enabled serviceMonitor',
+    ['metrics', 'monitoring.enabled', 'serviceMonitor'],
     'use monitoring.serviceMonitor.enabled: true',
   ),
   ...all(
-    'httpRoute ingress',
+    ['httpRoute', 'ingress'],
     'use service.type: LoadBalancer, or add your own route in extraDeploy',
   ),
   affinity: 'use placement.affinity',
@@ -104,6 +157,24 @@ export const OTHER_CHARTS: Readonly<Record<string, string>> = {
 const OWN_CERTIFICATES =
   'use tls.issuer: provided and tls.provided; otherwise the certificates come from another CA, which your clients must trust';
 
+const URGENT_PREFIXES = [
+  'auth',
+  'autoCompaction',
+  'client',
+  'peer',
+  'persisten',
+  'disasterRecovery',
+  'startFromSnapshot',
+  'extraVolumeClaimTemplates',
+  'networkPolicy',
+  'configuration',
+  'existingConfigmap',
+  'extraEnvVars',
+  'args',
+  'storage',
+  'tls',
+];
+
 /**
  * How the chart treats Bitnami's values when it is a subchart (templates/_parents.tpl). A section
  * that appears here is examined key by key. The notes list every key that is not honored, with the
@@ -129,32 +200,52 @@ export const PARENT_VALUES = {
   ],
   ignored: {
     ...all(
-      'auth.client.existingSecret auth.peer.existingSecret auth.tls.existingSecret',
+      ['auth.client.existingSecret', 'auth.peer.existingSecret', 'auth.tls.existingSecret'],
       OWN_CERTIFICATES,
     ),
     ...all(
-      'auth.client.caFilename auth.client.certFilename auth.client.certKeyFilename auth.peer.caFilename auth.peer.certFilename auth.peer.certKeyFilename auth.tls.certFilename auth.tls.certKeyFilename',
+      [
+        'auth.client.caFilename',
+        'auth.client.certFilename',
+        'auth.client.certKeyFilename',
+        'auth.peer.caFilename',
+        'auth.peer.certFilename',
+        'auth.peer.certKeyFilename',
+        'auth.tls.certFilename',
+        'auth.tls.certKeyFilename',
+      ],
       'use tls.provided, whose Secrets have the keys tls.crt, tls.key and ca.crt',
     ),
     ...all(
-      'auth.client.useAutoTLS auth.peer.useAutoTLS',
+      ['auth.client.useAutoTLS', 'auth.peer.useAutoTLS'],
       'use tls.issuer: self, the default, which issues certificates unless tls.mode is plain',
     ),
     ...all(
-      'auth.peer.enableAuthentication auth.peer.secureTransport peer.secureTransport',
+      ['auth.peer.enableAuthentication', 'auth.peer.secureTransport', 'peer.secureTransport'],
       'use tls.mode: server or mutual; with plain, traffic between members is neither encrypted nor authenticated',
     ),
     'client.secureTransport': 'use tls.mode: server or mutual',
     ...all(
-      'auth.rbac.allowNoneAuthentication auth.rbac.existingSecret auth.rbac.existingSecretPasswordKey auth.rbac.rootPassword',
+      [
+        'auth.rbac.allowNoneAuthentication',
+        'auth.rbac.existingSecret',
+        'auth.rbac.existingSecretPasswordKey',
+        'auth.rbac.rootPassword',
+      ],
       'this chart neither creates root nor enables authentication; use tls.mode: mutual, or binnacle ctl user add and auth enable',
     ),
     ...all(
-      'auth.token.enabled auth.token.privateKey auth.token.signMethod auth.token.ttl auth.token.type',
+      [
+        'auth.token.enabled',
+        'auth.token.privateKey',
+        'auth.token.signMethod',
+        'auth.token.ttl',
+        'auth.token.type',
+      ],
       'use extraFlags: [--auth-token=…], and extraVolumes for a signing key',
     ),
     ...all(
-      'persistence.accessMode persistence.accessModes',
+      ['persistence.accessMode', 'persistence.accessModes'],
       'remove it; volumes are always ReadWriteOnce',
     ),
     'persistence.annotations': 'use storage.annotations',
@@ -169,6 +260,5 @@ export const PARENT_VALUES = {
     'global.security.allowInsecureImages': 'this chart accepts any image',
   },
   /** The notes list these first, because they concern security or data. */
-  urgent:
-    '^(auth|autoCompaction|client|peer|persisten|disasterRecovery|startFromSnapshot|extraVolumeClaimTemplates|networkPolicy|configuration|existingConfigmap|extraEnvVars|args|storage|tls)',
+  urgent: `^(${URGENT_PREFIXES.join('|')})`,
 } as const;

@@ -36,7 +36,8 @@ export async function previewOf(value: Uint8Array): Promise<string> {
   const text = [0, 1, 2, 3]
     .map((less) => textFromUtf8(part.subarray(0, part.length - less)))
     .find((one) => one !== undefined);
-  if (text !== undefined && !/[\0-\x08]/.test(text)) return text.replaceAll(/\s+/g, ' '); // oxlint-disable-line no-control-regex -- detects binary data
+  // oxlint-disable-next-line no-control-regex -- detects binary data
+  if (text !== undefined && !/[\0-\x08]/.test(text)) return text.replaceAll(/\s+/g, ' ');
   // Shows the readable strings in binary data such as protobuf.
   return Buffer.from(part)
     .toString('latin1')

@@ -62,9 +62,11 @@ async function formsOf(value: Uint8Array): Promise<Forms> {
   if (text === undefined) return { forms: { hex } };
   const plain = (): string => text;
   const object = objectOf(text);
-  // Control characters are invisible, so prefer hex.
-  if (object === undefined)
-    return { forms: /[\0-\x08\x0e-\x1f]/.test(text) ? { hex, text: plain } : { text: plain, hex } }; // oxlint-disable-line no-control-regex -- matches control characters on purpose
+  if (object === undefined) {
+    // oxlint-disable-next-line no-control-regex -- control characters are invisible, so prefer hex
+    const prefersHex = /[\0-\x08\x0e-\x1f]/.test(text);
+    return { forms: prefersHex ? { hex, text: plain } : { text: plain, hex } };
+  }
   const json = (): string => indented(text);
   const type = typeOf(object);
   const yaml = (): string => yamlOf(type === undefined ? object : withoutManagers(object));

@@ -117,7 +117,8 @@ test.each<[Partial<StatusModel>, RegExp]>([
 
 test('color does not change the text', () => {
   const painted = statusLines(model, NOW, true).join('\n');
-  expect(painted.replaceAll(/\x1b\[\d+m/g, '')).toBe(textOf({})); // eslint-disable-line no-control-regex -- colours are control characters
+  // oxlint-disable-next-line no-control-regex -- colours are control characters
+  expect(painted.replaceAll(/\x1b\[\d+m/g, '')).toBe(textOf({}));
 });
 
 test('the archive is shown with its lag, also when it has not started or is unknown', () => {

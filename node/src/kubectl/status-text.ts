@@ -35,9 +35,10 @@ const RIGHT = [3, 4, 5];
 
 export function statusLines(model: StatusModel, now: Date, color: boolean): string[] {
   const ready = model.members.filter(({ state }) => state === 'ready').length;
+  const summary = model.desired === 0 ? 'stopped' : `${ready} of ${model.desired} members ready`;
   const [titles, ...rows] = alignedLines([HEADERS, ...model.members.map(cellsOf)], '   ', RIGHT);
   return [
-    `${paint(model.name, 'bold', color)}  ${model.desired === 0 ? 'stopped' : `${ready} of ${model.desired} members ready`} · ${model.image}`,
+    `${paint(model.name, 'bold', color)}  ${summary} · ${model.image}`,
     '',
     paint(`  ${titles}`, 'dim', color),
     ...rows.map((row, i) => painted(`  ${row}`, model.members[i]!, color)),
@@ -119,7 +120,8 @@ function tlsLine(model: StatusModel, now: Date): Line {
     policy.accept === 'both' ? 'changing: both TLS and plaintext are accepted' : policy.accept;
   if (notAfter === undefined) return [`TLS         ${mode} · cannot read the certificates`];
   const days = Math.floor((notAfter.getTime() - now.getTime()) / DAY_MS);
-  const until = `certificates expire ${notAfter.toISOString().slice(0, 10)} (${days} days)${renewalText(configured?.issuer)}`;
+  const date = notAfter.toISOString().slice(0, 10);
+  const until = `certificates expire ${date} (${days} days)${renewalText(configured?.issuer)}`;
   return [`TLS         ${mode} · ${until}`, days < 7 ? 'red' : undefined];
 }
 
@@ -148,12 +150,18 @@ function backupResultLines(
   const { lastVerified = null, lastVerifiedAt = null, verifiedBackups = 0 } = backup;
   const { lastError = '', lastWarning = '', destination = 'the destination' } = backup;
   const lines: Line[] = [];
-  if (lastVerified === null || lastVerifiedAt === null)
+  if (lastVerified === null || lastVerifiedAt === null) {
     lines.push([`${label} none verified yet`, 'yellow']);
-  else
-    lines.push([
-      `${label} verified: ${lastVerified.name}, ${ageText(now.getTime() - Date.parse(lastVerifiedAt))} ago, revision ${lastVerified.revision.toLocaleString('en-US')}, ${keysText(lastVerified.keys)}, ${sizeText(lastVerified.bytes)} · ${verifiedBackups} in ${destination}`,
-    ]);
+  } else {
+    const facts = [
+      lastVerified.name,
+      `${ageText(now.getTime() - Date.parse(lastVerifiedAt))} ago`,
+      `revision ${lastVerified.revision.toLocaleString('en-US')}`,
+      keysText(lastVerified.keys),
+      sizeText(lastVerified.bytes),
+    ];
+    lines.push([`${label} verified: ${facts.join(', ')} · ${verifiedBackups} in ${destination}`]);
+  }
   if (lastError !== '') lines.push([`            the last run failed: ${lastError}`, 'red']);
   if (lastWarning !== '')
     lines.push([`            warning from the last run: ${lastWarning}`, 'yellow']);

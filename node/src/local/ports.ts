@@ -42,7 +42,8 @@ function describe(
 ): string {
   const first = use === 'client' ? state.clientPort : state.peerPort;
   const offset = (ordinalOf(member) - 1) * PORT_STEP;
-  const origin = `local.${use}Port in cluster.yaml${offset === 0 ? '' : `, ${first}, plus ${offset}`}`;
+  const arithmetic = offset === 0 ? '' : `, ${first}, plus ${offset}`;
+  const origin = `local.${use}Port in cluster.yaml${arithmetic}`;
   const what = code === 'EADDRINUSE' ? 'is already in use' : `cannot be used (${code})`;
   return `Port ${port} ${what}: ${member.name} needs it for its ${use}s (${origin}).`;
 }

@@ -41,11 +41,15 @@ export async function showStatus(paths: Paths, asJson: boolean): Promise<boolean
   const clients =
     supervisor === undefined ? [] : clientStatuses(readClientState(paths.root), Date.now());
   const configuration = await readConfigStatus(paths);
-  if (asJson)
-    process.stdout.write(
-      `${JSON.stringify({ ...jsonStatus(paths, state, views), configuration, archive, ...(clients.length > 0 && { clients }) }, undefined, 2)}\n`,
-    );
-  else {
+  if (asJson) {
+    const status = {
+      ...jsonStatus(paths, state, views),
+      configuration,
+      archive,
+      ...(clients.length > 0 && { clients }),
+    };
+    process.stdout.write(`${JSON.stringify(status, undefined, 2)}\n`);
+  } else {
     const uptimeMs = startedAt === undefined ? undefined : Date.now() - Date.parse(startedAt);
     printTable(state, views, uptimeMs, supervisor);
     if (configuration !== undefined) {

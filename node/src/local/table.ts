@@ -122,12 +122,10 @@ function headline(model: TableModel, { width, color }: TableStyle): string {
 
 /** The errors that members report, deduplicated because every member reports each alarm. */
 function alarms(members: readonly MemberView[]): string[] {
+  const toName = (_: string, id: string): string => nameOf(members, BigInt(id));
   return [...new Set(members.flatMap((view) => view.status?.errors ?? []))]
     .filter((text) => !text.includes('no leader'))
-    .map(
-      (text) =>
-        `! ${printable(text).replace(/memberID:(\d+)/, (_, id: string) => nameOf(members, BigInt(id)))}`,
-    );
+    .map((text) => `! ${printable(text).replace(/memberID:(\d+)/, toName)}`);
 }
 
 function nameOf(members: readonly MemberView[], id: bigint): string {

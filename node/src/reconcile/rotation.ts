@@ -1,9 +1,11 @@
 // Brings the Secrets that members and clients mount to what the issuer offers. Whatever the issuer,
 // a new CA takes three steps:
 //
-//   1 trust both  add the new CA to every ca.crt         gate: members trust it; clients had time, or have a link
-//   2 reissue     write the certificates that it signed  gate: members present them; clients had time, and reconnected
-//   3 remove old  remove the old CA, and retire it
+//   1. Trust both: add the new CA to every ca.crt. Then wait until the members trust it, and until
+//      clients have had time to load it, unless a cross-signed link makes that unnecessary.
+//   2. Reissue: write the certificates that the new CA signed. Then wait until the members present
+//      them, and until clients have had time to load theirs and have reconnected.
+//   3. Remove the old CA, and retire it.
 import type { X509Certificate } from 'node:crypto';
 import { rotationKindText } from '../kubernetes/index.ts';
 import { bundleOf } from '../pki/index.ts';

@@ -186,7 +186,6 @@ function warnOfUnknownVariables({
 export function exactly(args: readonly string[], command: string, ...names: string[]): string[] {
   if (args.length === names.length) return [...args];
   if (names.length === 0) throw new UsageError(`${command} takes no arguments: ${args.join(' ')}`);
-  throw new UsageError(
-    `${command} needs ${names.length === 1 ? 'one argument' : `${names.length} arguments`}: ${names.join(' ')}`,
-  );
+  const count = names.length === 1 ? 'one argument' : `${names.length} arguments`;
+  throw new UsageError(`${command} needs ${count}: ${names.join(' ')}`);
 }

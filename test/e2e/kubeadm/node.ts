@@ -9,7 +9,9 @@ export const LIMIT_MS = 10 * 60_000;
 const PRELUDE = `set -euo pipefail
 export KUBECONFIG=/etc/kubernetes/admin.conf
 cd
-crictl() { if [ "$1" = pull ]; then command crictl inspecti "$2" >/dev/null; else command crictl "$@"; fi; }
+crictl() {
+  if [ "$1" = pull ]; then command crictl inspecti "$2" >/dev/null; else command crictl "$@"; fi
+}
 `;
 
 function stdoutOf({ code, stdout, stderr }: Outcome, command: string): string {

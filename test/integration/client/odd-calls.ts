@@ -101,58 +101,100 @@ function inTransaction(client: Client): object {
   return new Proxy({}, { get });
 }
 
+const CLIENT_METHODS = `get key ${RANGE};
+  range key ${RANGE};
+  count key ${RANGE};
+  getAll key {pageSize,prefix};
+  pages key {revision};
+  put key value {lease,prevKv,ignoreLease};
+  delete key {prevKv};
+  compact revision {physical};
+  namespace prefix;
+  watch key {startRevision,rangeEnd,noPut,maxBufferedEvents} listener;
+  session {ttl};
+  setEndpoints endpoints;
+  transaction work {};
+  mirror prefix {schema};
+  getJson key schema {revision};
+  putJson key schema json {lease};
+  putWithTtl key value ttl {prevKv};
+  withLock name work {ttl}`;
+
+const LEASES_METHODS = `grant ttl {id};
+  hold ttl {};
+  adopt lease {};
+  keepAliveOnce lease {};
+  revoke lease {};
+  timeToLive lease {keys};
+  list {};
+  release lease`;
+
+const AUTH_METHODS = `enable {};
+  disable {};
+  status {};
+  addUser name password {};
+  deleteUser name {};
+  changePassword name password {};
+  grantRole user role {};
+  revokeRole user role {};
+  rolesOf name {};
+  users {};
+  roles {};
+  addRole name {};
+  deleteRole role {};
+  permissionsOf role {};
+  grantPermission role access key {rangeEnd};
+  revokePermission role key {rangeEnd}`;
+
+const CLUSTER_METHODS = `list {serializable};
+  add peerUrls {};
+  addLearner peerUrls {};
+  promote id {};
+  update id peerUrls {};
+  remove id {}`;
+
+const MAINTENANCE_METHODS = `status endpoint {};
+  hashKv endpoint {revision};
+  defragment endpoint;
+  snapshot {skipHashCheck};
+  moveLeader id {};
+  leaderEndpoint {};
+  alarms {};
+  listAlarms {};
+  disarm alarm {}`;
+
+const COMPARE_METHODS = `version key relation version {prefix};
+  createRevision key relation revision;
+  modRevision key relation revision;
+  value key relation value;
+  lease key relation lease;
+  exists key;
+  missing key`;
+
+const TX_METHODS = `get key;
+  getBytes key;
+  getJson key schema;
+  put key value {lease};
+  putJson key schema json;
+  delete key;
+  require conditions`;
+
 /**
  * The methods of each object, with their parameters. Options are in braces, besides those of every
  * call.
  */
 const signatures = (api: Api, client: Client, session: Session): [string, object, string][] => [
-  [
-    'client',
-    client,
-    `get key ${RANGE}; range key ${RANGE}; count key ${RANGE}; getAll key {pageSize,prefix}; pages key {revision};
-    put key value {lease,prevKv,ignoreLease}; delete key {prevKv}; compact revision {physical}; namespace prefix;
-    watch key {startRevision,rangeEnd,noPut,maxBufferedEvents} listener; session {ttl}; setEndpoints endpoints;
-    transaction work {}; mirror prefix {schema}; getJson key schema {revision}; putJson key schema json {lease};
-    putWithTtl key value ttl {prevKv}; withLock name work {ttl}`,
-  ],
-  [
-    'leases',
-    client.leases,
-    'grant ttl {id}; hold ttl {}; adopt lease {}; keepAliveOnce lease {}; revoke lease {}; timeToLive lease {keys}; list {}; release lease',
-  ],
-  [
-    'auth',
-    client.auth,
-    `enable {}; disable {}; status {}; addUser name password {}; deleteUser name {}; changePassword name password {};
-    grantRole user role {}; revokeRole user role {}; rolesOf name {}; users {}; roles {}; addRole name {}; deleteRole role {};
-    permissionsOf role {}; grantPermission role access key {rangeEnd}; revokePermission role key {rangeEnd}`,
-  ],
-  [
-    'cluster',
-    client.cluster,
-    'list {serializable}; add peerUrls {}; addLearner peerUrls {}; promote id {}; update id peerUrls {}; remove id {}',
-  ],
-  [
-    'maintenance',
-    client.maintenance,
-    `status endpoint {}; hashKv endpoint {revision}; defragment endpoint; snapshot {skipHashCheck}; moveLeader id {};
-    leaderEndpoint {}; alarms {}; listAlarms {}; disarm alarm {}`,
-  ],
+  ['client', client, CLIENT_METHODS],
+  ['leases', client.leases, LEASES_METHODS],
+  ['auth', client.auth, AUTH_METHODS],
+  ['cluster', client.cluster, CLUSTER_METHODS],
+  ['maintenance', client.maintenance, MAINTENANCE_METHODS],
   ['usage', client.usage, 'report endpoint {limit}'],
   ['archive', client.archive, 'status {}; disable endpoint {}'],
   ['txn', client.txn(), 'if conditions; thenDo ops; elseDo ops; commit {}'],
   ['op', api.op, `get key ${RANGE}; put key value {lease}; delete key {prevKv}; txn txn`],
-  [
-    'compare',
-    api.compare,
-    `version key relation version {prefix}; createRevision key relation revision; modRevision key relation revision;
-    value key relation value; lease key relation lease; exists key; missing key`,
-  ],
-  [
-    'tx',
-    inTransaction(client),
-    'get key; getBytes key; getJson key schema; put key value {lease}; putJson key schema json; delete key; require conditions',
-  ],
+  ['compare', api.compare, COMPARE_METHODS],
+  ['tx', inTransaction(client), TX_METHODS],
   ['mutex', new api.Mutex(session, 'lock'), 'lock {}; tryLock {}'],
   ['election', new api.Election(session, 'election'), 'campaign value {}; leader {}'],
 ];

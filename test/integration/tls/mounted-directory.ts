@@ -1,7 +1,9 @@
 // A directory laid out like a kubelet projected volume: all reads go through one symbolic link,
 // which is swapped atomically.
 //
-//   server -> ..data/server     peer, client and login likewise     policy.json -> ..data/policy.json     ..data -> ..3
+//   server -> ..data/server     peer, client and login likewise
+//   policy.json -> ..data/policy.json
+//   ..data -> ..3
 import { mkdirSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { PemPair } from '../../../node/src/platform/testing/certificates.ts';

@@ -10,7 +10,15 @@ import { Writer } from '../../support/writer.ts';
 import { LiveCluster, PEER_NAME, writeUser } from './live-cluster.ts';
 
 const MUTUAL = { accept: 'mutual', advertise: 'https' } as const;
-const UPGRADE = `GET /v3/watch HTTP/1.1\r\nHost: localhost\r\nConnection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\nSec-WebSocket-Key: ${btoa('0123456789abcdef')}\r\n\r\n`;
+const UPGRADE = [
+  'GET /v3/watch HTTP/1.1',
+  'Host: localhost',
+  'Connection: Upgrade',
+  'Upgrade: websocket',
+  'Sec-WebSocket-Version: 13',
+  `Sec-WebSocket-Key: ${btoa('0123456789abcdef')}`,
+  '\r\n',
+].join('\r\n');
 
 test('a client with new files sees no failure, and the others are named and then disconnected', async () => {
   const old = await Authority.create('old');

@@ -15,7 +15,9 @@ export async function compareWithSecondRun(report: RunReport, runner: Runner): P
   if (report.traceHash === '') return report; // it never came to its end: nothing to compare
   const { report: second } = await runner.run({ scenario, keep: 'none', isFresh: true });
   if (second.traceHash === report.traceHash) return report;
-  const text = `trace ${report.traceHash} (${report.events} events) became ${second.traceHash} (${second.events} events) in a second run: ${await explain(scenario, runner)}`;
+  const first = `${report.traceHash} (${report.events} events)`;
+  const again = `${second.traceHash} (${second.events} events)`;
+  const text = `trace ${first} became ${again} in a second run: ${await explain(scenario, runner)}`;
   const violation = { check: RunnerCheck.Determinism, atMs: 0, text };
   return { ...report, violations: [...report.violations, violation] };
 }

@@ -15,7 +15,14 @@ export interface DiskRates {
 
 /** Operations that can change what the disk holds after a crash. */
 export type ChangingOperation =
-  | 'create' | 'write' | 'truncate' | 'datasync' | 'makeDirectory' | 'rename' | 'remove' | 'syncDirectory'; // prettier-ignore
+  | 'create'
+  | 'write'
+  | 'truncate'
+  | 'datasync'
+  | 'makeDirectory'
+  | 'rename'
+  | 'remove'
+  | 'syncDirectory';
 export type ReadingOperation = 'open' | 'read' | 'list' | 'exists' | 'lock';
 
 /** When a crash happens relative to its operation. */

@@ -83,7 +83,8 @@ export function wasLiveAt(history: History, timeMs: number): boolean {
 
 export function historyText(history: History): string {
   const { id, cluster, end } = history.at(-1)!;
-  return `timeline ${id} (cluster ID ${cluster.id}, ${timeText(history[0].start.timeMs)} to ${timeText(endMsOf(history))}, last revision ${end.revision})`;
+  const period = `${timeText(history[0].start.timeMs)} to ${timeText(endMsOf(history))}`;
+  return `timeline ${id} (cluster ID ${cluster.id}, ${period}, last revision ${end.revision})`;
 }
 
 /**

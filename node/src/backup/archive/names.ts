@@ -2,7 +2,8 @@
 // to plan a restore.
 //
 //   timeline-<timeline>.json
-//   log-<timeline>-<first index>-<last index>-<first id>-<last id>-<first revision>-<last revision>-<min ms>-<max ms>-<last ms>
+//   log-<timeline>-<first index>-<last index>-<first id>-<last id>
+//       -<first revision>-<last revision>-<min ms>-<max ms>-<last ms>
 //       .<segment|merged>[.<key id>.sealed]
 //   <segment>.damaged
 //   pause-<timeline>-<index>-<from ms>-<to ms>-<from revision>-<to revision>
@@ -13,8 +14,8 @@ const PAUSE = new RegExp(String.raw`^pause-(${TIMELINE})((?:-\d{1,16}){5})$`);
 const SEGMENT_START = new RegExp(`^log-(${TIMELINE})-`);
 const DAMAGED_SUFFIX = '.damaged';
 const SEGMENT = new RegExp(
-  String.raw`^log-(${TIMELINE})-(\d{12,15})-(\d{12,15})-([0-9a-f]{16})-([0-9a-f]{16})((?:-\d{1,16}){5})` +
-    String.raw`\.(segment|merged)(?:\.([0-9a-f]{16})\.sealed)?$`,
+  String.raw`^log-(${TIMELINE})-(\d{12,15})-(\d{12,15})-([0-9a-f]{16})-([0-9a-f]{16})` +
+    String.raw`((?:-\d{1,16}){5})\.(segment|merged)(?:\.([0-9a-f]{16})\.sealed)?$`,
 );
 
 /** A timestamp entry in the log. */

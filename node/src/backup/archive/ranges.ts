@@ -100,5 +100,6 @@ export const timeText = (timeMs: number): string => new Date(timeMs).toISOString
 
 export function rangeText({ timeline, from, to, firstRevision }: RecoverableRange): string {
   const revisions = `revisions ${firstRevision} to ${Math.max(to.revision, firstRevision)}`;
-  return `${timeText(from.timeMs)} to ${timeText(to.timeMs)} (timeline ${timeline.id}, ${revisions})`;
+  const period = `${timeText(from.timeMs)} to ${timeText(to.timeMs)}`;
+  return `${period} (timeline ${timeline.id}, ${revisions})`;
 }

@@ -1,7 +1,8 @@
 // The content of a segment. Blocks are compressed separately, so segments are merged without
 // compressing them again, and read one block at a time.
 //
-//   segment   "BNLOG001" | block | block | … | SHA-256 of the object's name and all of the above; then sealed, if there is a key
+//   segment   "BNLOG001" | block | block | … | SHA-256 of the object's name and all of the above.
+//             If there is a key, the whole segment is then sealed.
 //   block     length u32be | gzip(entry | entry | …)
 //   entry     length u32be | raftpb.Entry
 import { createHash } from 'node:crypto';

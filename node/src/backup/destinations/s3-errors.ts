@@ -14,8 +14,11 @@ const TOO_LARGE =
  * The errors for an immutable object in a bucket without versions, from versitygw, Cloudflare and
  * Google. Amazon adds a version or a delete marker instead.
  */
-const IMMUTABLE =
-  /protected by object lock|^(ObjectLockedByBucketPolicy|RetentionPolicyNotMet|ObjectUnderActiveHold) /i;
+const IMMUTABLE = new RegExp(
+  'protected by object lock|' +
+    '^(ObjectLockedByBucketPolicy|RetentionPolicyNotMet|ObjectUnderActiveHold) ',
+  'i',
+);
 
 export interface S3Failure {
   readonly name?: string;

@@ -16,7 +16,15 @@ export interface MemoryDiskOptions {
 }
 
 export type DiskOperation =
-  | 'open' | 'write' | 'truncate' | 'datasync' | 'rename' | 'remove' | 'makeDirectory' | 'syncDirectory' | 'read'; // prettier-ignore
+  | 'open'
+  | 'write'
+  | 'truncate'
+  | 'datasync'
+  | 'rename'
+  | 'remove'
+  | 'makeDirectory'
+  | 'syncDirectory'
+  | 'read';
 
 export class MemoryDisk implements Disk {
   options: MemoryDiskOptions;

@@ -41,14 +41,17 @@ const YEAR = String.raw`(?<year>\d{4})`;
 const MONTH = '(?<month>[a-z]{3,9})';
 const DAY = String.raw`(?<day>\d\d?)`;
 const FRACTION = String.raw`(?:[.,](?<fraction>\d+))?`;
-const CLOCK = String.raw`(?<hour>\d\d?):(?<minute>\d\d)(?::(?<second>\d\d)${FRACTION})?(?: ?(?<half>[ap]m)\b)?`;
+const SECONDS = String.raw`(?::(?<second>\d\d)${FRACTION})?`;
+const HALF_OF_DAY = String.raw`(?: ?(?<half>[ap]m)\b)?`;
+const CLOCK = String.raw`(?<hour>\d\d?):(?<minute>\d\d)${SECONDS}${HALF_OF_DAY}`;
+const COMPACT_CLOCK = String.raw`(?<hour>\d\d)(?<minute>\d\d)(?<second>\d\d)${FRACTION}`;
 const ZONE = '(?: ?(?<zone>[a-z+-].*))?';
 
 const LAYOUTS = [
   // RFC 3339, Go, systemd, Grafana
   String.raw`${WEEKDAY}${YEAR}[-/](?<month>\d\d)[-/](?<day>\d\d)(?:[t ]${CLOCK}${ZONE})?`,
   // The start of a backup's name
-  String.raw`${YEAR}(?<month>\d\d)(?<day>\d\d)t(?<hour>\d\d)(?<minute>\d\d)(?<second>\d\d)${FRACTION}${ZONE}`,
+  String.raw`${YEAR}(?<month>\d\d)(?<day>\d\d)t${COMPACT_CLOCK}${ZONE}`,
   // `date`, in American and British order
   `${WEEKDAY}${MONTH} ${DAY} ${CLOCK}${ZONE} ${YEAR}`,
   `${WEEKDAY}${DAY} ${MONTH} ${CLOCK}${ZONE} ${YEAR}`,
@@ -61,11 +64,14 @@ const LAYOUTS = [
 ].map((layout) => new RegExp(`^${layout}$`, 'i'));
 
 /**
- * Go adds the zone's name, or the offset again if it has none. JavaScript adds a name in
- * parentheses.
+ * After an offset, Go adds the zone's name, or the offset again if it has none. JavaScript adds a
+ * name in parentheses.
  */
-const OFFSET =
-  /^(?:UTC|GMT)?(?<offset>[+-](?:\d\d?(?::\d\d)?|\d{4}))(?: (?<name>[a-z]+|[+-]\d\d(?:\d\d)?)| \([^()]+\))?$/i;
+const AFTER_OFFSET = String.raw`(?: (?<name>[a-z]+|[+-]\d\d(?:\d\d)?)| \([^()]+\))?`;
+const OFFSET = new RegExp(
+  String.raw`^(?:UTC|GMT)?(?<offset>[+-](?:\d\d?(?::\d\d)?|\d{4}))${AFTER_OFFSET}$`,
+  'i',
+);
 const AGO = /^(?:now ?- ?|-)?(?<duration>\d[\d.a-z]*[dhms])(?: ago)?$/;
 /** Seconds as `date -d` takes them, or milliseconds as in Grafana's URLs. */
 const UNIX = /^(?:@(?<seconds>\d{1,10})(?:\.(?<fraction>\d+))?|(?<ms>\d{13}))$/;

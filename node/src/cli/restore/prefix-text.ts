@@ -63,10 +63,10 @@ function listOf(
 ): string {
   const sorted = keys.toSorted((a, b) => (a.key < b.key ? -1 : 1));
   const shown = isComplete ? sorted : sorted.slice(0, MAX_KEYS_PER_KIND);
-  const lines = shown.map(
-    (one) =>
-      `  ${actionOf(one).padEnd(12)}${one.change.padEnd(10)}${displayed(bytesFromLatin1(one.key))}\n`,
-  );
+  const lines = shown.map((one) => {
+    const key = displayed(bytesFromLatin1(one.key));
+    return `  ${actionOf(one).padEnd(12)}${one.change.padEnd(10)}${key}\n`;
+  });
   const more = keys.length - shown.length;
   return lines.join('') + (more > 0 ? `  … and ${more} more; --plan lists all\n` : '');
 }

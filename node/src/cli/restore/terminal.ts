@@ -100,9 +100,8 @@ export function printOutcome(outcome: Outcome): void {
     }
     case 'prefix': {
       const { written, deleted, skipped } = outcome.report;
-      print(
-        `Restored ${countText(written, 'key')}${deleted > 0 ? ` and deleted ${deleted}` : ''} from ${pointName(outcome.point)}`,
-      );
+      const deletions = deleted > 0 ? ` and deleted ${deleted}` : '';
+      print(`Restored ${countText(written, 'key')}${deletions} from ${pointName(outcome.point)}`);
       for (const key of skipped)
         print(`  changed during the restore, left as it is: ${displayed(bytesFromLatin1(key))}`);
       if (skipped.length > 0 && outcome.policy.onConflict !== 'keep') process.exitCode = 1;

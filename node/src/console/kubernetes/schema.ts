@@ -5,7 +5,8 @@ export interface Field {
   /** The JSON name, or `[]` if the message is only a list wrapper. */
   readonly name: string;
   /**
-   * `s`tring, `i`nteger, `b`ool, `d`ouble, b`y`tes in base64, `r`aw bytes, or a message: `core.v1/Pod`.
+   * `s`tring, `i`nteger, `b`ool, `d`ouble, b`y`tes in base64, `r`aw bytes, or a message:
+   * `core.v1/Pod`.
    */
   readonly type: string;
   /** `inline`: the fields are merged into the enclosing message. */

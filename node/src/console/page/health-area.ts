@@ -138,9 +138,9 @@ function memberCard(member: MemberHealth): HTMLElement {
 }
 
 function databaseText({ dbBytes = 0, usedBytes = 0, quotaBytes = 0 }: MemberHealth): Node[] {
-  const text = document.createTextNode(
-    `${sizeText(dbBytes)}, ${sizeText(usedBytes)} in use${quotaBytes > 0 ? `, quota ${sizeText(quotaBytes)}` : ''}`,
-  );
+  const quota = quotaBytes > 0 ? `, quota ${sizeText(quotaBytes)}` : '';
+  const usage = `${sizeText(dbBytes)}, ${sizeText(usedBytes)} in use${quota}`;
+  const text = document.createTextNode(usage);
   if (quotaBytes <= 0) return [text];
   const meter = make('meter', { max: quotaBytes, value: dbBytes, ariaLabel: 'Quota usage' });
   meter.high = quotaBytes * 0.8;

@@ -29,7 +29,9 @@ export function spanText(seconds: number): string {
 }
 
 /** Control characters, bidirectional formatting characters, and invalid bytes (see key-text.ts). */
-const UNSEEN = /[\0-\x1f\x7f-\x9f\u200b-\u200f\u2028-\u202e\u2060-\u2069\ufeff\udc80-\udcff]/gu; // oxlint-disable-line no-control-regex -- matches control characters on purpose
+const UNSEEN =
+  // oxlint-disable-next-line no-control-regex -- matches control characters on purpose
+  /[\0-\x1f\x7f-\x9f\u200b-\u200f\u2028-\u202e\u2060-\u2069\ufeff\udc80-\udcff]/gu;
 
 /** Escapes invisible characters, so that different keys never look the same. */
 export function keyLabel(key: KeyText): string {

@@ -16,8 +16,10 @@ export interface SpanContext {
   readonly state: string;
 }
 
-const TRACEPARENT =
-  /^(?<version>[0-9a-f]{2})-(?<trace>[0-9a-f]{32})-(?<span>[0-9a-f]{16})-(?<flags>[0-9a-f]{2})(?<more>-.*)?$/;
+const TRACEPARENT = new RegExp(
+  '^(?<version>[0-9a-f]{2})-(?<trace>[0-9a-f]{32})-(?<span>[0-9a-f]{16})' +
+    '-(?<flags>[0-9a-f]{2})(?<more>-.*)?$',
+);
 
 /** Returns the client's span for `call`, or undefined if the header is missing or invalid. */
 export function parentOf(call: CallContext): SpanContext | undefined {

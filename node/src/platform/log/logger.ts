@@ -129,7 +129,9 @@ function jsonLine(
   message: string,
   fields: LogFields | undefined,
 ): string {
-  let line = `{"level":"${level}","ts":"${timestamp}","caller":${JSON.stringify(caller)},"msg":${JSON.stringify(message)}`;
+  let line =
+    `{"level":"${level}","ts":"${timestamp}",` +
+    `"caller":${JSON.stringify(caller)},"msg":${JSON.stringify(message)}`;
   if (fields !== undefined) {
     const json = JSON.stringify(fields, toPlain);
     if (json.length > 2) line += `,${json.slice(1, -1)}`;

@@ -5,8 +5,15 @@ import { codeOf, messageOf } from '../../base/index.ts';
  * The codes of OpenSSL's verification errors and alerts, and of the name checks. Node.js has no
  * code for some errors, such as a violated name constraint, and calls them UNSPECIFIED.
  */
-const CERTIFICATE_CODE =
-  /CERT|^UNABLE_TO_|^INVALID_(CA|PURPOSE)$|^(PATH_LENGTH_EXCEEDED|UNSPECIFIED)$|^ERR_SSL_.*UNKNOWN_CA$/;
+const CERTIFICATE_CODE = new RegExp(
+  [
+    'CERT',
+    '^UNABLE_TO_',
+    '^INVALID_(CA|PURPOSE)$',
+    '^(PATH_LENGTH_EXCEEDED|UNSPECIFIED)$',
+    '^ERR_SSL_.*UNKNOWN_CA$',
+  ].join('|'),
+);
 const PROTOCOL_CODE = /^ERR_SSL_|^EPROTO$/;
 
 /** Whether either side rejected the certificate of the other. */

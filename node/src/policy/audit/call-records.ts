@@ -216,10 +216,8 @@ export class RequestRecord implements CallObserver, LazyRecord {
     const at = revision === 0 ? '' : `,"revision":${revision}`;
     const changed = changes === undefined ? '' : this.format.changesField(changes, this.scope);
     const gone = this.isClientGone ? ',"clientGone":true' : '';
-    return this.format.records.textOf(
-      `${this.describeRequest()}${first}${result}${at}${changed}${more}${gone},"latencyMicros":${micros}`,
-      endedMs,
-    );
+    const outcome = `${first}${result}${at}${changed}${more}${gone},"latencyMicros":${micros}`;
+    return this.format.records.textOf(this.describeRequest() + outcome, endedMs);
   }
 
   private written(seq: number, code: string): Promise<void> | undefined {

@@ -2,9 +2,9 @@
 // covers the file's text from the previous hash up to its own position. Each file starts with a
 // header that links it to the previous file.
 //
-//   {"chain":"qM0…","after":1041,"hash":"9fQ…"}      header: follows record 1041, whose hash was 9fQ…
-//   {"seq":1042,"time":"…",…}                        ┐
-//   {"seq":1043,"time":"…",…,"hash":"b2X…"}          ┴ sha256 of `9fQ…"}⏎{"seq":1042,…}⏎{"seq":1043,…`
+//   {"chain":"qM0…","after":1041,"hash":"9fQ…"}  header: follows record 1041, whose hash was 9fQ…
+//   {"seq":1042,"time":"…",…}                    ┐
+//   {"seq":1043,"time":"…",…,"hash":"b2X…"}      ┴ sha256 of `9fQ…"}⏎{"seq":1042,…}⏎{"seq":1043,…`
 //
 // Hashing every record would cost more than the rest of auditing, so on a busy member one hash
 // covers up to 16 records.

@@ -84,7 +84,8 @@ function describeRequest(
   const name = certificate === '' ? '' : `"certificate":${quoted(certificate)},`;
   const address = quoted(`${socket.remoteAddress?.replace(MAPPED, '')}:${socket.remotePort}`);
   const asked = quoted(`${method} ${url}`);
-  return `${name}"address":${address},"via":"peer","verb":"${verb}","requestId":"${requestId}","asked":${asked}`;
+  const origin = `${name}"address":${address},"via":"peer"`;
+  return `${origin},"verb":"${verb}","requestId":"${requestId}","asked":${asked}`;
 }
 
 function commonNameOf({ socket }: IncomingMessage): string {

@@ -62,7 +62,8 @@ export class RolloutTask implements Task {
     const isOld = (pod: Pod | undefined) => pod !== undefined && isOutdated(pod, updateRevision);
     const isDue = updatedReplicas < pods.length - userPartition(set);
     await this.updateGate(kit, set, pods, isDue && pods.some(isOld));
-    const updated = `${pods.filter((pod) => pod && !isOld(pod)).length} of ${pods.length} members updated`;
+    const updatedPods = pods.filter((pod) => pod && !isOld(pod));
+    const updated = `${updatedPods.length} of ${pods.length} members updated`;
     if (pods.every((pod) => pod !== undefined && !isOld(pod))) return upToDate(updated);
     if (strategyOf(set) === 'manual')
       return deferred(`${updated}; the strategy is OnDelete, so delete the other pods`);

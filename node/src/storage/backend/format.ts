@@ -4,7 +4,8 @@
 //   page    id u64 | flags u16 | count u16 | overflow u32 | elements | keys and values
 //   branch  element: pos u32 | keySize u32 | pageId u64       pos counts from the element itself
 //   leaf    element: flags u32 | pos u32 | keySize u32 | valueSize u32
-//   bucket  a leaf value of the root tree: root u64 | sequence u64 | (root = 0: the bucket's only page, inline)
+//   bucket  a leaf value of the root tree: root u64 | sequence u64
+//           If root is 0, the bucket's only page follows inline.
 //
 // checksum.ts describes what Binnacle adds.
 

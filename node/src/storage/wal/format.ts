@@ -5,7 +5,8 @@
 //
 //   segment:  crc record | metadata record | hard state record | … records … | zeros up to its size
 //   record:   length u64le | walpb.Record | 0–7 bytes of padding to a multiple of 8
-//   length:   bits 0–55 size of the walpb.Record; if padded, bit 63 is set and bits 56–58 hold the padding
+//   length:   bits 0–55 are the size of the walpb.Record. If it is padded, bit 63 is set, and bits
+//             56–58 hold the size of the padding.
 //
 // Each record's CRC continues the previous one, even across segments: the crc record at the start
 // of a segment holds the running value. A segment is renamed to its final name only after its

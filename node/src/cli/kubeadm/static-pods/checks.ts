@@ -8,8 +8,11 @@ import { agentFlags, isWithin } from './manifest.ts';
  * Mounting the node's directory here would hide the image's own files, or the pod's temporary
  * directory.
  */
-const SYSTEM_DIRECTORY =
-  /^\/(?:etc|var|var\/lib|tmp|usr|usr\/local|(?:usr\/lib|usr\/local\/bin|lib|lib64|proc|sys|dev)(?:\/.*)?)?$/;
+const SYSTEM_DIRECTORY = new RegExp(
+  '^/(?:etc|var|var/lib|tmp|usr|usr/local|' +
+    // For these, any subdirectory too.
+    '(?:usr/lib|usr/local/bin|lib|lib64|proc|sys|dev)(?:/.*)?)?$',
+);
 /** kubeadm reset empties these. */
 const EMPTIED = [
   '/var/lib/etcd',

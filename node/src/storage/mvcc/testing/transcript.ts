@@ -2,7 +2,8 @@
 // tests and against a real etcd in test/transcripts, so the expected output is etcd's.
 //
 //   put KEY VALUE [lease=N] | del KEY [END] | range KEY [END] [rev=N] [limit=N] [count] [keys]
-//   txn (with put and del lines below) | compact REV | hashkv [REV] | events FROM | lease N | reopen
+//   txn (with put and del lines below) | compact REV | hashkv [REV] | events FROM
+//   lease N | reopen
 //
 // END is the exclusive end of the range, or * for unbounded.
 import { assert, latin1FromBytes, messageOf, utf8FromText } from '../../../base/index.ts';
