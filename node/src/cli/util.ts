@@ -138,7 +138,8 @@ export const UTIL: Program = {
 async function runCheck(path: string, walDir: string): Promise<void> {
   const { checked, problems } = await check(tool(), path, walDir);
   for (const problem of problems) process.stdout.write(`${problem}\n`);
-  if (problems.length > 0) throw new Error(`${path}: ${problems.length} problems found`);
+  if (problems.length === 1) throw new Error(`${path}: 1 problem found`);
+  if (problems.length > 1) throw new Error(`${path}: ${problems.length} problems found`);
   for (const one of checked) process.stdout.write(`${one}: ok\n`);
 }
 

@@ -63,7 +63,8 @@ async function saveNewPassword(path: string): Promise<Uint8Array> {
 function reportLines(result: Salvage, output: string): string[] {
   const { revision, keyCount, correctedPages, gaps, lost, warnings } = result;
   const lines = [`Saved ${keyCount} keys at revision ${revision} to ${output}.`];
-  if (correctedPages > 0)
+  if (correctedPages === 1) lines.push('Corrected one flipped bit in 1 page.');
+  if (correctedPages > 1)
     lines.push(`Corrected one flipped bit in each of ${correctedPages} pages.`);
   for (const { from, to } of gaps)
     lines.push(`Records are missing between revision ${from} and ${to ?? 'the end'}.`);
