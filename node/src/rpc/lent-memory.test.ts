@@ -85,9 +85,19 @@ async function full(): Promise<void> {
   }
 }
 
-test('is released if the call is reset while the socket is full and nothing is written afterwards', async () => {
+/** Corks the server's end, because the kernel can take more from a full socket at any time. */
+async function startCorked() {
+  let accepted: Socket | undefined;
+  const onAccept = (message: unknown) => (accepted = (message as { socket: Socket }).socket);
+  subscribe('net.server.socket', onAccept);
   const client = await start();
-  client.socket.pause();
+  unsubscribe('net.server.socket', onAccept);
+  accepted!.cork();
+  return { client, uncork: () => accepted!.uncork() };
+}
+
+test('is released if the call is reset while the socket is full and nothing is written afterwards', async () => {
+  const { client, uncork } = await startCorked();
   client.send(openWindow);
   ask(client);
   await expect.poll(() => responses.made).toBe(1);
@@ -96,20 +106,14 @@ test('is released if the call is reset while the socket is full and nothing is w
   await full();
   expect(responses.released).toBe(0);
   expect(fixture.server.heldBytes).toBeGreaterThan(RESPONSE_BYTES / 2);
-  client.socket.resume();
+  uncork();
   await expect.poll(() => responses.released).toBe(1);
   expect(fixture.server.heldBytes).toBeLessThan(10_000);
   client.close();
 });
 
 test('is released immediately if the call is reset before any of it is sent', async () => {
-  // The kernel can take more from a full socket at any time, so the server's end is corked instead.
-  let accepted: Socket | undefined;
-  const onAccept = (message: unknown) => (accepted = (message as { socket: Socket }).socket);
-  subscribe('net.server.socket', onAccept);
-  const client = await start();
-  unsubscribe('net.server.socket', onAccept);
-  accepted!.cork();
+  const { client } = await startCorked();
   client.send(openWindow);
   ask(client);
   await expect.poll(() => responses.made).toBe(1);
