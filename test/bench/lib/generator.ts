@@ -27,12 +27,12 @@ export function binaryOf(server: Server): string {
   return server === 'ours' ? serverBinary : oracle('etcd');
 }
 
-/** Builds the generators if they are missing or out of date. */
+/** Builds the generators, etcd and an S3 server if they are missing or out of date. */
 export async function buildGenerators(): Promise<void> {
   const options = { timeoutMs: 20 * 60_000, echo: true };
-  const oracles = ['etcd', 'etcdctl', 'benchmark'];
+  const oracles = ['etcd', 'etcdctl', 'benchmark', 'versitygw'];
   const built = await run(join(conformanceDirectory, 'build-oracles.sh'), oracles, options);
-  if (built.code !== 0) throw new Error('etcd’s programs could not be built');
+  if (built.code !== 0) throw new Error(`could not build ${oracles.join(', ')}`);
   const directory = join(import.meta.dirname, '../load');
   const words = ['build', '-C', directory, '-mod=readonly', '-trimpath', '-buildvcs=false'];
   const own = await run('go', [...words, '-o', loadBinary, '.'], {

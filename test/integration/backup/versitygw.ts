@@ -51,7 +51,8 @@ export async function startVersitygw(
     ? ['--versioning-dir', mkdtempSync(join(directory, 'versions-'))]
     : [];
   const child = spawn(
-    versitygw ?? 'versitygw',
+    // The benchmark builds the program after it has loaded this module.
+    oracle('versitygw') ?? 'versitygw',
     [
       '--port',
       `127.0.0.1:${port}`,
