@@ -65,7 +65,7 @@ async function respond(cluster: EtcdctlCluster, command: string): Promise<string
     .replaceAll(/127\.0\.0\.1:\d+/g, 'HOST')
     .replaceAll(/"(cluster_id|member_id|raft_term|leader|dbSize\w*|raft\w+)":\d+,?/g, '')
     .replaceAll(/\b[0-9a-f]{10,16}\b/g, 'ID')
-    .replaceAll(/took [\d.]+\w+/g, 'took');
+    .replaceAll(/took [\d.]+[µm]?s/g, 'took');
 }
 
 /** Reads the auth buckets. Password hashes are salted, so users are compared by name only. */
