@@ -138,10 +138,13 @@ async function main(options: Options): Promise<void> {
   } else if (options.isRecovery) {
     for (const benchmark of RECOVERY_BENCHMARKS)
       console.log(`\n${asText(await benchmark(options.scale))}`);
-  } else {
+  } else if (options.isShort) {
     await buildGenerators();
-    if (options.isShort) failures.push(...(await checkRegressions(options, log)));
-    else await (options.isSelection ? measureSelection(selection(), options) : publish(options));
+    failures.push(...(await checkRegressions(options, log)));
+  } else {
+    // The backup job's workloads need an S3 server.
+    await buildGenerators(['versitygw']);
+    await (options.isSelection ? measureSelection(selection(), options) : publish(options));
   }
 }
 

@@ -27,10 +27,10 @@ export function binaryOf(server: Server): string {
   return server === 'ours' ? serverBinary : oracle('etcd');
 }
 
-/** Builds the generators, etcd and an S3 server if they are missing or out of date. */
-export async function buildGenerators(): Promise<void> {
+/** Builds the generators, etcd and `otherOracles` if they are missing or out of date. */
+export async function buildGenerators(otherOracles: readonly string[] = []): Promise<void> {
   const options = { timeoutMs: 20 * 60_000, echo: true };
-  const oracles = ['etcd', 'etcdctl', 'benchmark', 'versitygw'];
+  const oracles = ['etcd', 'etcdctl', 'benchmark', ...otherOracles];
   const built = await run(join(conformanceDirectory, 'build-oracles.sh'), oracles, options);
   if (built.code !== 0) throw new Error(`could not build ${oracles.join(', ')}`);
   const directory = join(import.meta.dirname, '../load');
