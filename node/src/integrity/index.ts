@@ -11,12 +11,12 @@ export {
   assertKnownVersion,
 } from './files/consistency-check.ts';
 export {
-  commitIndexOf,
   entryUpTo,
   startLogAtDatabase,
   withTerm,
   type StoredLog,
 } from './files/database-position.ts';
+export { recoverLog } from './files/recover-log.ts';
 export { surveyDisk, surveyMembership, type DiskSurvey } from './files/disk-survey.ts';
 export {
   DivergedError,
@@ -27,6 +27,7 @@ export {
 export { HistoryCheck } from './history/history-check.ts';
 export { LandmarkFile } from './history/landmark-file.ts';
 export { jsonFromLandmarks, landmarksFromJson, type Landmark } from './history/landmarks.ts';
+export { readSmallFile, writeSmallFile } from './history/small-file.ts';
 export { membersOnDisk } from './stale-disk-check/known-members.ts';
 export { jsonFromPeerReport, peerReportFromJson } from './stale-disk-check/peer-report-json.ts';
 export { StaleDiskCheck, type Reply } from './stale-disk-check/stale-disk-check.ts';

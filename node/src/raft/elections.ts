@@ -137,6 +137,7 @@ export class Elections {
     if (role.kind !== 'candidate' || !role.hasWon) return;
     if (role.round === 'pre-vote') return this.campaign('vote');
     this.role = new Leader(state);
+    state.join.onLeader(state.term, state.log.committed);
     state.options.logger.info(`${formatId(state.id)} became leader at term ${state.term}`);
   }
 

@@ -9,7 +9,8 @@
 // most up-to-date log. That member has every committed entry, so no voter's log, database or
 // reported commit index rules it out. It can only lack uncommitted entries that a peer has
 // reported. Either that peer can be elected itself, or the stale-disk check stops waiting for those
-// entries. Every other condition below clears without help from a peer.
+// entries. A member that has just joined may need a leader to catch up first (join.ts). Every other
+// condition below clears without help from a peer.
 import { isBefore, mayContain, type EntryId } from './entry-id.ts';
 import type { DiskCheck } from './disk-check.ts';
 import type { State } from './state.ts';
@@ -20,6 +21,7 @@ export function mayCampaign(state: State, diskCheck: DiskCheck): boolean {
   if (!state.isVoter || state.isDiskStalled) return false;
   // The list of voters may be outdated until the snapshot or the membership changes are applied.
   if (state.snapshot !== undefined || log.unappliedChanges(log.committed).length > 0) return false;
+  if (state.join.mayBeOutdated) return false;
   return !gate.isBehindDatabase && diskCheck.covers(log.last);
 }
 

@@ -93,6 +93,8 @@ export class Inbox {
       this.check.addLost({ index: commit, term });
       return this.endTerm(`expects index ${commit}, but the log ends at ${log.lastIndex}`);
     }
+    // Only an append carries the leader's own commit index.
+    if (type === MessageType.MsgApp) state.join.onLeader(term, commit);
     elections.follow().receive(message);
   }
 

@@ -60,6 +60,12 @@ export interface DiskCheckOptions {
   readonly timeoutTicks: number | undefined;
 }
 
+/** The cluster's members when this one joined it with an empty disk. */
+export interface JoinedList extends Members {
+  /** Knows the removals that this member has applied. */
+  readonly applied: { isRemoved(id: MemberId): boolean };
+}
+
 export interface ReplicaOptions {
   readonly id: MemberId;
   readonly log: Log;
@@ -70,6 +76,8 @@ export interface ReplicaOptions {
   readonly stored: EntryId;
   /** Undefined if the member has no peers to check its disk with. */
   readonly diskCheck: DiskCheckOptions | undefined;
+  /** Set until the member has caught up after joining. */
+  readonly joined?: JoinedList | undefined;
   /** The election timeout. A tick is one heartbeat interval. */
   readonly electionTicks: number;
   readonly preVote: boolean;

@@ -110,6 +110,11 @@ export class Replica {
     return feeds?.some((feed) => feed.isInTransit) ?? this.state.linkTo(this.leader).isArriving;
   }
 
+  /** Whether the member has joined and durably caught up, so that its joined list can be deleted. */
+  get hasFinishedJoin(): boolean {
+    return this.state.join.isDurable;
+  }
+
   /** For the stale-disk check of a starting peer. */
   reportOn(peer: MemberId): PeerReport {
     return reportOn(peer, this.state, this.elections.leading);
@@ -284,6 +289,7 @@ export class Replica {
     assert(log.applied < index && index <= log.committed, 'committed entries are applied in order');
     log.applied = index;
     if (index >= log.base.index) this.state.snapshot = undefined;
+    this.state.join.onApplied();
   }
 
   private concludeDiskCheck(): void {

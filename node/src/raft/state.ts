@@ -2,6 +2,7 @@
 import { NO_MEMBER, assert, type MemberId } from '../base/index.ts';
 import type { Entry, HardState, Message, Snapshot } from '../wire/gen/raft.ts';
 import { HistoryGate } from './gate.ts';
+import { Join } from './join.ts';
 import type { Log } from './log.ts';
 import { DEFAULT_LIMITS, type Limits, type LinkState, type ReplicaOptions } from './options.ts';
 import { newMessage } from './protocol.ts';
@@ -24,6 +25,7 @@ export class State {
   readonly id: MemberId;
   readonly log: Log;
   readonly gate: HistoryGate;
+  readonly join: Join;
   term: number;
   vote: MemberId;
   voters: ReadonlySet<MemberId>;
@@ -46,6 +48,7 @@ export class State {
     this.id = options.id;
     this.log = options.log;
     this.gate = new HistoryGate(options.log, options.stored);
+    this.join = new Join(this);
     this.term = options.hardState.term;
     this.vote = options.hardState.vote;
     this.onDisk = options.hardState;
@@ -149,6 +152,7 @@ export class State {
     const mayVote = this.writing.term > term || vote === NO_MEMBER;
     assert(mayVote || this.writing.vote === vote, 'a vote on disk stays for its term');
     this.onDisk = this.writing;
+    this.join.onSynced(this.writing.commit);
     this.log.durable = this.log.written;
     this.writing = undefined;
     this.writeTicks = 0;

@@ -12,6 +12,8 @@ export interface DataPaths {
   readonly history: string;
   /** Exists if the member has stopped because its data contradicts the cluster's history. */
   readonly diverged: string;
+  /** Exists while a member that has joined a cluster catches up. */
+  readonly joined: string;
 }
 
 export function dataPaths(config: Pick<ServerConfig, 'dataDir' | 'walDir'>): DataPaths {
@@ -26,5 +28,6 @@ export function dataPaths(config: Pick<ServerConfig, 'dataDir' | 'walDir'>): Dat
     checkpoint: join(memberDir, 'checkpoint'),
     history: join(memberDir, 'history'),
     diverged: join(memberDir, 'diverged'),
+    joined: join(memberDir, 'joined'),
   };
 }

@@ -35,7 +35,7 @@ export class StaleDiskCheck {
   private readonly learned = new Map<MemberId, ClusterMember>();
   private readonly responded = new Set<MemberId>();
   private readonly unsupported = new Map<MemberId, string>();
-  private readonly querying = new Set<MemberId>();
+  private readonly querying = new Set<string>();
   private timer: Timer | undefined;
   private startedMs = 0;
   private warnedMs = 0;
@@ -92,17 +92,17 @@ export class StaleDiskCheck {
     );
   }
 
+  /** A peer is queried at each of its known addresses, because any source may be outdated. */
   private peers(): ClusterMember[] {
-    const all = new Map(this.learned);
-    for (const member of this.deps.members()) all.set(member.id, member);
-    all.delete(this.deps.replica.status.id);
-    return [...all.values()];
+    const { members, replica } = this.deps;
+    return [...this.learned.values(), ...members()].filter(({ id }) => id !== replica.status.id);
   }
 
   private query(member: ClusterMember): void {
-    const { id } = member;
-    if (this.querying.has(id)) return;
-    this.querying.add(id);
+    const { id, peerUrls } = member;
+    const address = `${id} ${peerUrls.join()}`;
+    if (this.querying.has(address)) return;
+    this.querying.add(address);
     this.deps
       .fetchReport(member)
       .then((reply) => this.onReply(id, reply))
@@ -112,7 +112,7 @@ export class StaleDiskCheck {
           error: String(error),
         });
       })
-      .finally(() => this.querying.delete(id));
+      .finally(() => this.querying.delete(address));
   }
 
   private onReply(asked: MemberId, reply: Reply): void {

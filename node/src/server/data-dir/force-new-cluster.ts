@@ -16,6 +16,7 @@ import {
 import { ConfigError, type DataPaths } from '../../server-flags/index.ts';
 import { forgetHistory, startLogAtDatabase, type StoredLog } from '../../integrity/index.ts';
 import { confChangeOf } from '../member/member-change.ts';
+import { forgetJoined } from './joined-file.ts';
 
 const RESTORE_DATABASE =
   'run binnacle util snapshot restore member/snap/db --skip-hash-check with a different data directory';
@@ -59,6 +60,7 @@ export async function forcedNewCluster(options: ForceNewClusterOptions): Promise
   }));
   const hardState = HardState.create({ ...state.hardState, commit: commit + changes.length });
   await wal.save(hardState, added, true);
+  await forgetJoined(disk, paths);
   await forgetHistory(disk, paths);
   logger.info('forced a new one-member cluster', { 'local-member-id': formatId(localId) });
   return { start: state.start, hardState, entries: [...state.entries, ...added] };

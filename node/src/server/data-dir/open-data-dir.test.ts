@@ -5,10 +5,11 @@ import { FakeClock } from '../../base/testing/fake-clock.ts';
 import { MemoryDisk } from '../../base/testing/memory-disk.ts';
 import { Backend } from '../../storage/index.ts';
 import { jsonFromMember } from '../../apply/index.ts';
+import { writeSmallFile } from '../../integrity/index.ts';
 import { encode } from '../../wire/index.ts';
 import { ConfChange, ConfState, Entry, EntryType, Snapshot } from '../../wire/gen/raft.ts';
 import type { Bootstrapped } from '../member/member-deps.ts';
-import { bootstrap } from './open-data-dir.ts';
+import { bootstrap, type BootstrapOptions } from './open-data-dir.ts';
 import { StateMachine } from '../member/state-machine.ts';
 import { buildConfig } from '../../server-flags/build-config.ts';
 
@@ -32,7 +33,7 @@ const worldOn = (disk: MemoryDisk): World => ({
   random: { uint32: () => 4, bytes: (length) => new Uint8Array(length) },
 });
 
-function start(world: World): Promise<Bootstrapped> {
+function start(world: World, options: Partial<BootstrapOptions> = {}): Promise<Bootstrapped> {
   return bootstrap({
     config,
     world,
@@ -42,6 +43,7 @@ function start(world: World): Promise<Bootstrapped> {
     onFatal() {},
     onWalSync() {},
     walSegmentBytes: 16_384,
+    ...options,
   });
 }
 
@@ -177,3 +179,52 @@ test.each([false, true])(
       await expect(restartWith({ ...log, added, listed: [7n] })).rejects.toThrow('another cluster');
   },
 );
+
+const JOINED = '/data/member/joined';
+const PLAN = {
+  clusterId: 9n,
+  localId: 1n,
+  members: [1n, 2n].map((id) => ({
+    id,
+    name: `m${id}`,
+    peerUrls: [`http://m${id}:2380`],
+    clientUrls: [],
+    isLearner: false,
+  })),
+  remotes: [],
+};
+
+/** The disk of a member that has joined, and has stored a term but no entry. */
+async function justJoined(): Promise<World> {
+  const world = worldOn(new MemoryDisk());
+  const { wal, backend } = await start(world, {
+    config: { ...config, initialClusterState: 'existing' },
+    bootstrapPlan: PLAN,
+  });
+  await wal.save({ term: 2, vote: 0n, commit: 0 }, [], true);
+  await Promise.all([wal.close(), backend.close()]);
+  return world;
+}
+
+test('a member that restarts before it has caught up knows whom it joined', async () => {
+  const { joined, members } = await start(await justJoined());
+  expect([joined, members]).toEqual([PLAN.members, PLAN.members]);
+});
+
+test('--force-new-cluster deletes the joined list', async () => {
+  const world = await justJoined();
+  const { joined } = await start(world, { config: { ...config, forceNewCluster: true } });
+  expect([joined, await world.disk.exists(JOINED)]).toEqual([undefined, false]);
+});
+
+test('the joined list of another member is deleted, and a damaged one stops the start', async () => {
+  const other = await justJoined();
+  await writeSmallFile(other.disk, JOINED, utf8FromText('member 1 of cluster 8\n[]\n'));
+  expect((await start(other)).joined).toBeUndefined();
+  expect(await other.disk.exists(JOINED)).toBe(false);
+  for (const text of ['', 'member 1 of cluster 9\n[{']) {
+    const world = await justJoined();
+    await writeSmallFile(world.disk, JOINED, utf8FromText(text));
+    await expect(start(world)).rejects.toThrow(`cannot read the member list in ${JOINED}`);
+  }
+});

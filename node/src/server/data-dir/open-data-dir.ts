@@ -2,7 +2,6 @@
 import { resolve } from 'node:path';
 import { formatId, type Logger, type World } from '../../base/index.ts';
 import { Membership, type ClusterMember, ConsistentIndex, confStateOf } from '../../apply/index.ts';
-import { Log } from '../../raft/index.ts';
 import {
   Backend,
   BackendTimes,
@@ -15,7 +14,6 @@ import {
 } from '../../storage/index.ts';
 import { decode, encode } from '../../wire/index.ts';
 import { Metadata } from '../../wire/gen/etcdserver.ts';
-import { HardState } from '../../wire/gen/raft.ts';
 import {
   ConfigError,
   LostDatabaseError,
@@ -27,15 +25,15 @@ import type { Bootstrapped } from '../member/member-deps.ts';
 import {
   assertConsistent,
   assertKnownVersion,
-  commitIndexOf,
   entryUpTo,
   withTerm,
-  membersOnDisk,
 } from '../../integrity/index.ts';
 import { findData } from './found-data.ts';
 import { forcedNewCluster } from './force-new-cluster.ts';
 import { planNewCluster, planJoin, type BootstrapPlan, type PeerGet } from './bootstrap-plan.ts';
 import { rejectMisplacedData } from './misplaced-data.ts';
+import { forgetJoined, readJoined, saveJoined } from './joined-file.ts';
+import { firstStartState, restartState } from './start-state.ts';
 import { saveMissingSnapshotFile } from '../migration/snapshot-file.ts';
 import { adoptV2Store } from '../migration/v2-store.ts';
 
@@ -113,6 +111,9 @@ async function createMember(options: BootstrapOptions, paths: DataPaths): Promis
     nodeId: bootstrapPlan.localId,
     clusterId: bootstrapPlan.clusterId,
   });
+  // This precedes the log, so that no restart finds a log without the list that belongs to it.
+  if (isNew) await forgetJoined(world.disk, paths);
+  else await saveJoined(world.disk, paths, bootstrapPlan);
   const opened = await openStores(options, paths, bootstrapPlan);
   const wal = await Wal.create(world.disk, paths.walDir, metadata, walOptions(options));
   logger.info('starting a new member', {
@@ -126,14 +127,10 @@ async function createMember(options: BootstrapOptions, paths: DataPaths): Promis
     localId: bootstrapPlan.localId,
     wal,
     logConfirmed: Promise.resolve(),
-    log: new Log(),
-    hardState: HardState.create(),
+    ...firstStartState(bootstrapPlan.members, !isNew),
     snapshotIndex: 0,
-    appliedIndex: 0,
     appliedTerm: 0,
-    stored: { index: 0, term: 0 },
     peers: isNew ? bootstrapPlan.members : [],
-    members: bootstrapPlan.members,
     remotes: bootstrapPlan.remotes,
   };
 }
@@ -175,7 +172,9 @@ async function restart(options: BootstrapOptions, paths: DataPaths): Promise<Boo
     : found;
   // A forced start accepts the log's term, even if the database has another.
   const stored = isForced ? entryUpTo(log, position.index) : position;
-  const commit = commitIndexOf(log, stored);
+  const joined = await readJoined(world.disk, paths, { clusterId, localId: nodeId });
+  const start = restartState({ localId: nodeId, log, stored, membership, joined });
+  if (start.joined === undefined) await forgetJoined(world.disk, paths);
   logger.info(
     config.forceNewCluster ? 'restarting as the only member' : 'restarting from the data directory',
     {
@@ -184,7 +183,6 @@ async function restart(options: BootstrapOptions, paths: DataPaths): Promise<Boo
       'commit-index': log.hardState.commit,
     },
   );
-  const appliedIndex = Math.min(stored.index, commit);
   // A database restored by etcdutl still has the configuration of its original cluster.
   consistentIndex.confState = confStateOf(membership.list());
   return {
@@ -194,17 +192,11 @@ async function restart(options: BootstrapOptions, paths: DataPaths): Promise<Boo
     localId: nodeId,
     wal,
     logConfirmed: confirmed,
-    appliedIndex,
+    ...start,
     appliedTerm: consistentIndex.term,
-    stored,
-    log: new Log(log.start, log.entries, commit, appliedIndex),
-    hardState: { ...log.hardState, commit },
     snapshotIndex: log.start.index,
     peers: [],
-    members: [
-      ...(options.knownPeers ?? []),
-      ...membersOnDisk(membership.list(), consistentIndex.index, log),
-    ],
+    members: [...(options.knownPeers ?? []), ...start.members],
     remotes: [],
   };
 }

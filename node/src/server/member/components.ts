@@ -1,10 +1,10 @@
 // Creates a member's replica, and the components around it, from the flags and the data directory.
-import { confStateOf } from '../../apply/index.ts';
 import { StaleDiskCheck } from '../../integrity/index.ts';
 import { Timekeeper, type LeaseClock, type TimekeeperDeps } from '../../lease/index.ts';
 import { Replica, type ReplicaHost } from '../../raft/index.ts';
 import type { BackendSnapshot } from '../../storage/index.ts';
 import type { ConfState } from '../../wire/gen/raft.ts';
+import { replicaStartOptions } from '../data-dir/start-state.ts';
 import { Progress } from '../progress/progress.ts';
 import { CatchUp } from './catch-up.ts';
 import type { DiskMonitor } from './disk-monitor.ts';
@@ -38,19 +38,9 @@ export function newReplica(
   { config, world, logger, boot, raftLimits }: MemberDeps,
   host: ReplicaHost,
 ): Replica {
-  const { heartbeatIntervalMs, vouchTimeoutMs } = config;
-  const peers = boot.members.map(({ id }) => id).filter((id) => id !== boot.localId);
-  const timeoutTicks =
-    vouchTimeoutMs === 0 ? undefined : Math.ceil(vouchTimeoutMs / heartbeatIntervalMs);
   const replica = new Replica({
-    id: boot.localId,
-    log: boot.log,
-    hardState: boot.hardState,
-    members: confStateOf(boot.membership.list()),
-    stored: boot.stored,
-    // A single member, including one forced by --force-new-cluster, has no peers to check with.
-    diskCheck: config.forceNewCluster || peers.length === 0 ? undefined : { peers, timeoutTicks },
-    electionTicks: Math.floor(config.electionTimeoutMs / heartbeatIntervalMs),
+    ...replicaStartOptions(boot, config),
+    electionTicks: Math.floor(config.electionTimeoutMs / config.heartbeatIntervalMs),
     preVote: config.preVote,
     limits: raftLimits,
     random: world.random,

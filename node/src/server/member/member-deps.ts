@@ -2,17 +2,17 @@
 import type { Logger, MemberId, World } from '../../base/index.ts';
 import type { SignedTokens } from '../../api/index.ts';
 import type { ClusterMember, Membership, ConsistentIndex } from '../../apply/index.ts';
-import type { Limits, Log } from '../../raft/index.ts';
-import type { HardState } from '../../wire/gen/raft.ts';
+import type { Limits } from '../../raft/index.ts';
 import type { Backend, Wal } from '../../storage/index.ts';
 import type { ServerConfig } from '../../server-flags/index.ts';
+import type { StartState } from '../data-dir/start-state.ts';
 import type { MemberObservers } from './observers.ts';
 import type { StateMachine } from './state-machine.ts';
 import type { LandmarkFile, OpenedFiles } from '../../integrity/index.ts';
 import type { PeerCalls } from '../peer-api/peer-calls.ts';
 
 /** What `data-dir/open-data-dir.ts` loaded from disk or created. */
-export interface Bootstrapped extends OpenedFiles {
+export interface Bootstrapped extends OpenedFiles, StartState {
   readonly wal: Wal;
   /**
    * Resolves once the whole log is known to be durable. Nothing in it may be exposed to clients or
@@ -23,11 +23,6 @@ export interface Bootstrapped extends OpenedFiles {
   readonly openBackend: () => Promise<Backend>;
   readonly consistentIndex: ConsistentIndex;
   readonly membership: Membership;
-  readonly log: Log;
-  /** As it was at startup. */
-  readonly hardState: HardState;
-  /** The last entry that is in both the backend and the log. Raft resumes after it. */
-  readonly appliedIndex: number;
   readonly appliedTerm: number;
   /** The initial members, if this start bootstraps a new cluster. */
   readonly peers: readonly ClusterMember[];

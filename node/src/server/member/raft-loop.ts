@@ -1,10 +1,11 @@
 // Feeds a member's replica with messages, ticks and requests, and passes what it produces to the
 // peers, the state machine and the snapshots. `ReplicaDriver` decides when each of these runs.
-import { NO_MEMBER, durationText, type MemberId } from '../../base/index.ts';
+import { NO_MEMBER, durationText, messageOf, type MemberId } from '../../base/index.ts';
 import type { HistoryCheck } from '../../integrity/index.ts';
 import { LeaseClock, type Timekeeper } from '../../lease/index.ts';
 import type { Replica } from '../../raft/index.ts';
 import { MessageType, type Message } from '../../wire/gen/raft.ts';
+import { forgetJoined } from '../data-dir/joined-file.ts';
 import type { DiskMonitor } from './disk-monitor.ts';
 import type { LeaderWatch } from './leader-watch.ts';
 import type { Leadership } from './leadership.ts';
@@ -44,6 +45,7 @@ export class RaftLoop {
   readonly leaseClock: LeaseClock;
   private readonly deps: MemberDeps;
   private readonly member: DrivenMember;
+  private hasForgottenJoin = false;
 
   constructor(deps: MemberDeps, member: DrivenMember) {
     const { config, world, boot, state, onFatal } = deps;
@@ -129,6 +131,16 @@ export class RaftLoop {
     proposer.tick();
     reads.tick();
     this.driver.run();
+    if (replica.hasFinishedJoin && !this.hasForgottenJoin) this.forgetJoin();
+  }
+
+  private forgetJoin(): void {
+    const { world, boot, logger } = this.deps;
+    this.hasForgottenJoin = true;
+    // If the file remains, the next start catches up again and then deletes it.
+    forgetJoined(world.disk, boot.paths).catch((error: unknown) => {
+      logger.warn('failed to delete a file', { path: boot.paths.joined, error: messageOf(error) });
+    });
   }
 
   private warnIfLate(sinceLastMs: number): void {

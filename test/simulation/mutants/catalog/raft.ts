@@ -155,7 +155,7 @@ export const raftMutants: readonly Mutant[] = [
     bug: 'A member skips the stale-disk check, and votes again in terms in which it voted before its disk was rolled back.',
     like: 'etcd #10254',
     profiles: ['amnesia'],
-    file: 'server/member/components.ts',
+    file: 'server/data-dir/start-state.ts',
     find: 'config.forceNewCluster || peers.length === 0',
     replace: 'true',
   },
