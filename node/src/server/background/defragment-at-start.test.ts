@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { SILENT_LOGGER } from '../../base/index.ts';
+import { ReplaceDeniedError } from '../../storage/index.ts';
 import { defragmentAtStart } from './defragment-at-start.ts';
 import type { Member } from '../member/member.ts';
 import { buildConfig } from '../../server-flags/build-config.ts';
@@ -14,9 +15,10 @@ function memberWith(defragment: () => Promise<void>): Parameters<typeof defragme
   return { config, logger: SILENT_LOGGER, stored, defragment };
 }
 
-test('a member starts if the disk is too full to defragment, but not after any other failure', async () => {
+test('a member starts if the disk is full or cannot replace the database, but not after any other failure', async () => {
   const failing = (code: string) => () =>
     Promise.reject(Object.assign(new Error('no copy'), { code }));
   await defragmentAtStart(memberWith(failing('ENOSPC')));
+  await defragmentAtStart(memberWith(() => Promise.reject(new ReplaceDeniedError('db', 'EACCES'))));
   await expect(defragmentAtStart(memberWith(failing('EIO')))).rejects.toThrow('no copy');
 });

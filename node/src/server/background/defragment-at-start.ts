@@ -1,13 +1,14 @@
 // Implements --bootstrap-defrag-threshold-megabytes. Startup is a good time to defragment because
 // no client is waiting yet.
 import { isDiskFull, sizeText } from '../../base/index.ts';
+import { ReplaceDeniedError } from '../../storage/index.ts';
 import type { Member } from '../member/member.ts';
 
 const BYTES_PER_MEGABYTE = 1024 * 1024;
 
 /**
- * Does nothing if the flag is unset or too little space would be reclaimed. If the disk is full,
- * the member starts without defragmenting.
+ * Does nothing if the flag is unset or too little space would be reclaimed. If the disk is full
+ * or cannot replace the database, the member starts without defragmenting.
  */
 export async function defragmentAtStart(
   member: Pick<Member, 'config' | 'logger' | 'stored' | 'defragment'>,
@@ -28,6 +29,8 @@ export async function defragmentAtStart(
   try {
     await member.defragment();
   } catch (error) {
+    if (error instanceof ReplaceDeniedError)
+      return member.logger.warn('skipped defragmentation at startup', { ...fields, error });
     if (!isDiskFull(error)) throw error;
     member.logger.warn('skipped defragmentation at startup; the disk is full', {
       ...fields,

@@ -21,14 +21,21 @@ const isBusy = ({ state }: SpaceMember): boolean => state.backend.isDefragmentin
 
 export function spaceOf(member: SpaceMember): SpaceResponse {
   const { sizeBytes, sizeInUseBytes } = member.stored();
-  return { sizeBytes, inUseBytes: sizeInUseBytes, isDefragmenting: isBusy(member) };
+  return {
+    sizeBytes,
+    inUseBytes: sizeInUseBytes,
+    isDefragmenting: isBusy(member),
+    cannotDefragment: member.state.backend.wasDefragmentationDenied,
+  };
 }
 
 /**
- * Starts defragmentation unless it is already running. The leader polls `spaceOf` for completion.
+ * Starts defragmentation unless it is already running or cannot succeed. The leader polls
+ * `spaceOf` for completion.
  */
 export function beginDefragmentation(member: SpaceMember): void {
-  if (isBusy(member)) return;
+  // A leader before 0.9 ignores `cannotDefragment`.
+  if (isBusy(member) || member.state.backend.wasDefragmentationDenied) return;
   const { logger } = member;
   const before = spaceOf(member).sizeBytes;
   member.defragment().then(

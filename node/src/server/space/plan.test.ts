@@ -84,3 +84,9 @@ test('a database full of live data stays read-only, and reports it', () => {
   const full = [member(1, 2048, 2040), member(2, 2048, 2040)];
   expect(planSpace(view(full, { isFull: true }))).toEqual({ kind: 'give-up', id: 1n });
 });
+
+test('a member whose file system cannot replace the database is not asked again', () => {
+  const members = [member(1, 2000, 100, { cannotDefragment: true }), member(2, 2000, 100)];
+  for (const isFull of [false, true])
+    expect(planSpace(view(members, { isFull }))).toEqual({ kind: 'defragment', id: 2n });
+});

@@ -37,6 +37,8 @@ export type SpaceStep =
 
 const NOTHING: SpaceStep = { kind: 'nothing' };
 
+const mayTry = (member: MemberSpace): boolean => !member.isTried && !member.cannotDefragment;
+
 export function planSpace(view: SpaceView): SpaceStep {
   const members = view.members.filter((member) => member !== undefined);
   // Defragment one member at a time, and only while all members are available.
@@ -50,11 +52,12 @@ export function planSpace(view: SpaceView): SpaceStep {
  * again.
  */
 function whileServing({ quotaBytes }: SpaceView, members: readonly MemberSpace[]): SpaceStep {
-  const pays = ({ sizeBytes, inUseBytes, isTried }: MemberSpace): boolean => {
+  const pays = (member: MemberSpace): boolean => {
+    const { sizeBytes, inUseBytes } = member;
     const freeBytes = sizeBytes - inUseBytes;
     const isWaste = freeBytes >= 128 * MEGABYTE && freeBytes >= sizeBytes / 2;
     const isNearQuota = sizeBytes >= 0.8 * quotaBytes && freeBytes >= 0.25 * sizeBytes;
-    return !isTried && (isWaste || isNearQuota);
+    return mayTry(member) && (isWaste || isNearQuota);
   };
   const next = members.find(pays);
   return next === undefined ? NOTHING : { kind: 'defragment', id: next.id };
@@ -71,9 +74,7 @@ function whileFull(view: SpaceView, members: readonly MemberSpace[]): SpaceStep 
   if (crowded.length === 0) return { kind: 'disarm' };
   if (compactTo !== undefined) return { kind: 'compact', revision: compactTo };
   if (isSettling) return NOTHING;
-  const next = crowded.find(
-    ({ sizeBytes, inUseBytes, isTried }) => !isTried && inUseBytes <= 0.9 * sizeBytes,
-  );
+  const next = crowded.find((one) => mayTry(one) && one.inUseBytes <= 0.9 * one.sizeBytes);
   if (next !== undefined) return { kind: 'defragment', id: next.id };
   // If only the largest writes do not fit, allow the others.
   const tight = crowded.find(isTight);

@@ -280,12 +280,16 @@ export class Backend {
   /**
    * Copies the live data into a new file and swaps it in, without blocking reads or writes. A
    * failure before the swap leaves the old file in use and rejects; a failure during the swap is
-   * fatal.
+   * fatal, except for a ReplaceDeniedError.
    * @param ownsDisk nothing else writes to the disk, so the copy may use all free space
    */
   defragment(ownsDisk = false): Promise<void> {
     if (this.retirement !== undefined) return Promise.reject(new EtcdError('Stopped'));
     return this.defragmentation.run(ownsDisk);
+  }
+
+  get wasDefragmentationDenied(): boolean {
+    return this.defragmentation.wasDenied;
   }
 
   get isDefragmenting(): boolean {

@@ -136,6 +136,37 @@ test('a failure before the swap leaves the old file in use', async () => {
   expect(await checkFile({ disk, clock: new FakeClock() }, '/db')).toEqual([]);
 });
 
+test.each([
+  ['EACCES', false],
+  ['EPERM', false],
+  ['EBUSY', false],
+  ['EIO', true],
+])('a rename that fails with %s is fatal: %s', async (code, isFatal) => {
+  const world = { disk: new MemoryDisk(), clock: new FakeClock() };
+  const failures: unknown[] = [];
+  const backend = await openBackend(world, { onFatal: (error) => failures.push(error) });
+  fill(backend);
+  world.disk.options = {
+    before: (operation, path) => {
+      if (operation !== 'rename') return;
+      thin(backend);
+      throw new DiskError(code, path);
+    },
+  };
+  await expect(backend.defragment()).rejects.toThrow(code);
+  expect([failures.length > 0, backend.wasDefragmentationDenied]).toEqual([isFatal, !isFatal]);
+  if (isFatal) return;
+  const expected = contentOf(backend);
+  await backend.commitNow();
+  expect(await world.disk.list('/')).toEqual(['db']);
+  expect(contentOf(await openBackend({ ...world, disk: world.disk.clone() }))).toEqual(expected);
+
+  world.disk.options = {};
+  await backend.defragment();
+  expect([contentOf(backend), backend.wasDefragmentationDenied]).toEqual([expected, false]);
+  await backend.close();
+});
+
 test('deleting most keys shrinks the tree, not only its pages', async () => {
   const backend = await openBackend({ disk: new MemoryDisk(), clock: new FakeClock() });
   fill(backend);

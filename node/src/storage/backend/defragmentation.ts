@@ -1,9 +1,10 @@
 // Online defragmentation: replaces the backend's file with a compact copy. Concurrent writes are
 // journaled and replayed into the new file.
-import { createFreeSpaceCheck } from '../../base/index.ts';
+import { codeOf, createFreeSpaceCheck } from '../../base/index.ts';
 import type { CommitQueue } from './commit-queue.ts';
 import { Database, type Write } from './database.ts';
 import { defragmentInto } from './defragment.ts';
+import { ReplaceDeniedError } from './errors.ts';
 import {
   databaseOptions,
   type BackendOptions,
@@ -12,6 +13,9 @@ import {
 } from './options.ts';
 import { directoryOf, temporaryPath } from './paths.ts';
 import type { BackendSnapshot } from './snapshot.ts';
+
+/** What Windows and SMB shares report if the target of a rename is open. */
+const DENIALS = new Set<unknown>(['EACCES', 'EPERM', 'EBUSY', 'ETXTBSY', 'EEXIST']);
 
 export interface DefragmentationDeps {
   readonly world: BackendWorld;
@@ -30,6 +34,8 @@ export interface DefragmentationDeps {
 }
 
 export class Defragmentation {
+  /** Whether the file system denied the last swap, and so will probably deny the next. */
+  wasDenied = false;
   private readonly deps: DefragmentationDeps;
   private journal: Write[] | undefined;
   private running: Promise<void> | undefined;
@@ -122,15 +128,30 @@ export class Defragmentation {
     const recorded = record(target);
     await committed.finally(() => recorded);
     try {
-      await world.disk.rename(temporary, path);
+      await this.rename(temporary);
       await world.disk.syncDirectory(directoryOf(path));
     } catch (error) {
-      commits.fail(error);
+      // The old database has received every write, so it can continue if it is still in place.
+      if (!(error instanceof ReplaceDeniedError)) commits.fail(error);
       throw error;
     }
     target.store.path = path;
     target.replay(this.takeJournal());
     this.journal = undefined;
     replace(target);
+  }
+
+  /** @throws ReplaceDeniedError only if both files are where they were */
+  private async rename(temporary: string): Promise<void> {
+    const { world, path } = this.deps;
+    const { disk } = world;
+    try {
+      await disk.rename(temporary, path);
+      this.wasDenied = false;
+    } catch (error) {
+      this.wasDenied =
+        DENIALS.has(codeOf(error)) && (await disk.exists(temporary)) && (await disk.exists(path));
+      throw this.wasDenied ? new ReplaceDeniedError(path, error) : error;
+    }
   }
 }

@@ -1,5 +1,5 @@
 // Errors for database files that cannot be used.
-import { DataLossError } from '../../base/index.ts';
+import { DataLossError, messageOf } from '../../base/index.ts';
 
 /** The file is corrupt. No data from the corrupt page has been used. */
 export class BackendCorruptError extends DataLossError {
@@ -14,6 +14,17 @@ export class BackendCorruptError extends DataLossError {
     this.path = path;
     this.pageId = pageId;
     this.offset = offset;
+  }
+}
+
+/** The file system does not let a rename replace an open file. The database is unchanged. */
+export class ReplaceDeniedError extends Error {
+  constructor(path: string, cause: unknown) {
+    super(
+      `cannot replace ${path} with its defragmented copy: ${messageOf(cause)}. The database is unchanged. Some file systems, such as Windows shares, cannot replace an open file; move the data directory to a local disk`,
+      { cause },
+    );
+    this.name = 'ReplaceDeniedError';
   }
 }
 

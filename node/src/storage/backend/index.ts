@@ -1,7 +1,7 @@
 // A B+tree database in bbolt's file format.
 export { Backend } from './backend.ts';
 export { BackendTimes, CheckpointTotals } from './options.ts';
-export { BackendCorruptError, BackendUnsupportedError } from './errors.ts';
+export { BackendCorruptError, BackendUnsupportedError, ReplaceDeniedError } from './errors.ts';
 export { SCRUB_START, type BackendSnapshot, type ScrubPosition } from './snapshot.ts';
 export { checkFile } from './check.ts';
 export { ReceivedFile, verifyFile } from './received-file.ts';

@@ -3,7 +3,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { utf8FromText } from '../../base/index.ts';
-import { MemoryDisk } from '../../base/testing/memory-disk.ts';
+import { DiskError, MemoryDisk } from '../../base/testing/memory-disk.ts';
 import { checkFile } from '../backend/index.ts';
 import { CHECKPOINT, DATABASE, describeStore, openStore } from './testing/checkpointed-store.ts';
 import type { OpenStore } from './testing/checkpointed-store.ts';
@@ -23,6 +23,7 @@ const action = fc.oneof(
   { weight: 4, arbitrary: fc.record({ from: key, to: key }) },
   { weight: 4, arbitrary: fc.record({ compactBack: fc.nat(3) }) },
   { weight: 1, arbitrary: fc.constant('defragment' as const) },
+  { weight: 1, arbitrary: fc.constant('denyRenames' as const) },
   { weight: 1, arbitrary: fc.constant('restart' as const) },
   { weight: 1, arbitrary: fc.constant('otherProgram' as const) },
   { weight: 3, arbitrary: fc.record({ crashSeed: fc.nat(), losesPower: fc.boolean() }) },
@@ -32,7 +33,8 @@ const step = fc.record({ action, turns: fc.constantFrom(0, 3, 10, 25, 60, 150, 4
 type Action = typeof action extends fc.Arbitrary<infer T> ? T : never;
 
 function write({ store, backend }: OpenStore, action: Action): void {
-  if (action === 'defragment') backend.defragment().catch(() => undefined);
+  if (action === 'defragment' || action === 'denyRenames')
+    backend.defragment().catch(() => undefined);
   if (typeof action === 'string' || 'crashSeed' in action) return;
   if ('compactBack' in action) {
     const revision = store.revision - action.compactBack;
@@ -46,6 +48,10 @@ function write({ store, backend }: OpenStore, action: Action): void {
     for (const { key, bytes, lease } of action.puts)
       txn.put(utf8FromText(key), new Uint8Array(bytes), lease);
   txn.end();
+}
+
+function denyReplacement(operation: string, path: string): void {
+  if (operation === 'rename' && !path.startsWith(CHECKPOINT)) throw new DiskError('EACCES', path);
 }
 
 /** Returns whether the checkpoint was used. */
@@ -66,6 +72,7 @@ test('a store opened from the checkpoint equals one opened by a full scan', asyn
     let disk = new MemoryDisk();
     let open = await openStore(disk, SETTINGS);
     for (const { action, turns } of steps) {
+      if (action === 'denyRenames') disk.options = { before: denyReplacement };
       write(open, action);
       if (action === 'restart' || action === 'otherProgram') {
         await open.close();
