@@ -22,6 +22,8 @@ export class Countdown {
   private readonly waits = new Map<Lease, PromiseWithResolvers<void>>();
   /** A proposed checkpoint can be applied at any time, even after its proposal has timed out. */
   private readonly checkpointed = new LargeSet<LeaseId>();
+  /** The TTL of every inherited lease has started by this time. */
+  private readonly lastInheritedStartMs: number;
   private sweep: Iterator<Lease> | undefined = undefined;
 
   /** Starts the TTL of every lease at `startMs`, or later if too many would expire together. */
@@ -32,11 +34,17 @@ export class Countdown {
       const slotMs = (inherited[at - INHERITED_EXPIRIES_PER_SECOND]?.expiryMs ?? -Infinity) + 1000;
       this.expireAt(lease, Math.max(startMs + lease.inheritedMs, slotMs));
     }
+    this.lastInheritedStartMs = startMs + (1000 * inherited.length) / INHERITED_EXPIRIES_PER_SECOND;
     assert(this.wakes.size === inherited.length, 'the leader tracks the expiry of every lease');
   }
 
   start(lease: Lease, startMs: number): void {
     this.expireAt(lease, startMs + 1000 * lease.ttlSeconds);
+  }
+
+  /** Whether the lease was last granted or renewed before this term, or at its very start. */
+  isInherited(lease: Lease): boolean {
+    return lease.expiryMs - 1000 * lease.ttlSeconds <= this.lastInheritedStartMs;
   }
 
   drop(lease: Lease): void {

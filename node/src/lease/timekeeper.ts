@@ -76,6 +76,8 @@ export class Timekeeper implements LeaseObserver {
   private readonly deps: TimekeeperDeps;
   /** Exists while this member leads. */
   private countdown: Countdown | undefined = undefined;
+  /** For each renewal that waits for a quorum to confirm the leader, its unexpired leases. */
+  private readonly unconfirmed = new Set<readonly Lease[]>();
 
   constructor(deps: TimekeeperDeps) {
     this.deps = deps;
@@ -91,6 +93,7 @@ export class Timekeeper implements LeaseObserver {
   endTerm(): void {
     this.countdown?.end();
     this.countdown = undefined;
+    this.unconfirmed.clear();
   }
 
   added(lease: Lease): void {
@@ -126,7 +129,7 @@ export class Timekeeper implements LeaseObserver {
     this.noteArrival(id);
     if (table.lookup(id) === undefined) await member.caughtUp();
     for (;;) {
-      const countdown = this.countdownIf(await member.confirmLeadership());
+      const countdown = this.countdownIf(await this.confirmFor([id]));
       const renewal = this.decide(id, countdown);
       if (typeof renewal === 'number') return renewal;
       const lease = table.mustFind(id);
@@ -147,7 +150,7 @@ export class Timekeeper implements LeaseObserver {
     const { member } = this.deps;
     for (const id of ids) this.noteArrival(id);
     await member.caughtUp();
-    const countdown = this.countdownIf(await member.confirmLeadership());
+    const countdown = this.countdownIf(await this.confirmFor(ids));
     return ids.map((id) => this.decide(id, countdown));
   }
 
@@ -166,11 +169,21 @@ export class Timekeeper implements LeaseObserver {
     return this.countdown === undefined ? all : all.sort((a, b) => a.expiryMs - b.expiryMs);
   }
 
+  /** Whether a lease with a TTL in this range has not been renewed since this member's election. */
+  hasUnrenewedLease(minTtlMs: number, maxTtlMs: number): boolean {
+    for (const lease of this.deps.table.values()) {
+      const ttlMs = 1000 * lease.ttlSeconds;
+      if (ttlMs >= minTtlMs && ttlMs <= maxTtlMs && this.countdown?.isInherited(lease)) return true;
+    }
+    return false;
+  }
+
   /** Proposes the revocations and checkpoints that are due. */
   async poll(): Promise<void> {
     const { countdown } = this;
     const { member, table, takesCheckpoints } = this.deps;
     if (countdown === undefined) return;
+    for (const leases of this.unconfirmed) this.restart(leases);
     const expired = countdown.expired(this.nowMs);
     if (expired.length > 0) {
       const exists = (lease: Lease): boolean => table.lookup(lease.id) === lease;
@@ -205,6 +218,26 @@ export class Timekeeper implements LeaseObserver {
   private noteArrival(id: LeaseId): void {
     const lease = this.deps.table.lookup(id);
     if (lease !== undefined && !this.hasExpired(lease)) this.countdown?.start(lease, this.nowMs);
+  }
+
+  /** Confirms leadership. However late the responses are, the leases do not expire meanwhile. */
+  private async confirmFor(ids: readonly LeaseId[]): Promise<boolean> {
+    const { table, member } = this.deps;
+    if (member.isConfirmedLeader) return true;
+    const leases = ids
+      .flatMap((id) => table.lookup(id) ?? [])
+      .filter((one) => !this.hasExpired(one));
+    this.unconfirmed.add(leases);
+    try {
+      return await member.confirmLeadership();
+    } finally {
+      if (this.unconfirmed.delete(leases)) this.restart(leases);
+    }
+  }
+
+  private restart(leases: readonly Lease[]): void {
+    for (const lease of leases)
+      if (this.deps.table.lookup(lease.id) === lease) this.countdown?.start(lease, this.nowMs);
   }
 
   private decide(id: LeaseId, countdown: Countdown): Renewal {

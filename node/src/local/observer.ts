@@ -1,6 +1,6 @@
 // Polls the members for their status.
 import { Client } from '../client/index.ts';
-import { binnacleVersionIn, samplesIn } from '../client/metrics-text.ts';
+import { binnacleVersionIn, dataCheckIn, samplesIn } from '../client/metrics-text.ts';
 import { roleOf, type RaftRole } from '../status/member-notes.ts';
 import type { StatusResponse } from '../wire/gen/rpc.ts';
 import { accessTo, clientOptionsOf, clientUrl, peerUrl } from './member-flags.ts';
@@ -94,6 +94,15 @@ export class Observer {
         };
       }),
     );
+  }
+
+  /** The names of the members that report a damaged database. */
+  async damaged(state: ClusterState): Promise<string[]> {
+    const names = state.members.map(async (member) => {
+      const { metrics = '' } = await this.query(state, member, true);
+      return dataCheckIn(metrics).isDamaged ? [member.name] : [];
+    });
+    return (await Promise.all(names)).flat();
   }
 
   /** Closes the client of a removed member, or all clients after the credentials have changed. */

@@ -22,9 +22,9 @@ class Model {
     this.leaderId = this.cluster[0]!.id;
   }
 
-  next(desired: number): Step {
+  next(desired: number, damaged: string[] = []): Step {
     const { members, cluster, leaderId } = this;
-    return nextStep({ desired, members, cluster, leaderId, peerUrlOf });
+    return nextStep({ desired, members, cluster, leaderId, damaged, peerUrlOf });
   }
 
   /** With `isCut`, the supervisor dies after changing the cluster and before recording it. */
@@ -97,6 +97,9 @@ describe('scaling', () => {
     model.leaderId = model.cluster[2]!.id;
     model.apply(model.next(2));
     expect(model.next(2)).toMatchObject({ kind: 'remove', successor: model.cluster[0]!.id });
+    const names = model.cluster.map(({ name }) => name);
+    expect(model.next(2, names.slice(0, 1))).toMatchObject({ successor: model.cluster[1]!.id });
+    expect(model.next(2, names)).toMatchObject({ successor: model.cluster[0]!.id });
   });
 
   it('abandons a joining member that is no longer wanted', () => {

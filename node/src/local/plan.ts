@@ -32,6 +32,8 @@ export interface Situation {
   readonly cluster: readonly Member[];
   /** 0 if there is no leader. */
   readonly leaderId: bigint;
+  /** The names of the members whose database is damaged. */
+  readonly damaged?: readonly string[];
   readonly peerUrlOf: (member: MemberState) => string;
 }
 
@@ -70,9 +72,9 @@ export function nextStep(situation: Situation): Step {
   return { kind: 'none' };
 }
 
-/** The voter that would be removed last. */
+/** The voter that would be removed last, and a damaged one only if there is no other. */
 function successorOf(
-  { members, cluster, peerUrlOf }: Situation,
+  { members, cluster, peerUrlOf, damaged = [] }: Situation,
   leaverId: bigint,
 ): bigint | undefined {
   const rank = ({ name, peerUrls }: Member) => {
@@ -80,7 +82,8 @@ function successorOf(
     return own === undefined ? 0 : ordinalOf(own); // members that we do not run are never removed
   };
   const candidates = cluster.filter((each) => each.id !== leaverId && !each.isLearner);
-  return candidates.sort((a, b) => rank(a) - rank(b))[0]?.id;
+  candidates.sort((a, b) => rank(a) - rank(b));
+  return (candidates.find(({ name }) => !damaged.includes(name)) ?? candidates[0])?.id;
 }
 
 /** The lowest unused ordinal, starting at 1. */

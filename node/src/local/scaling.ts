@@ -35,11 +35,13 @@ export async function scaleOnce(host: ScalingHost): Promise<boolean> {
   const leader = (await host.poll(false)).find(({ role }) => role === 'leader');
   if (leader?.status === undefined) throw new Error('the cluster has no leader');
   const { members: cluster } = await observer.client(state, leader.name).cluster.list();
+  const isLeaving = state.members.some(({ phase }) => phase === 'leaving');
   const step = nextStep({
     desired: host.desired,
     members: state.members,
     cluster,
     leaderId: leader.status.leader,
+    damaged: isLeaving ? await observer.damaged(state) : [],
     peerUrlOf: (member) => peerUrl(state, member),
   });
   await execute(host, step, leader.name);

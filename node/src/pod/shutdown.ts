@@ -214,15 +214,18 @@ async function hasLeft({ member, pods, client, isRemoved }: ShutdownDeps): Promi
 }
 
 /**
- * Transfers leadership to an eligible member, if there is one. Preferred successors come first, and
- * then those that have been connected longest.
+ * Transfers leadership to an eligible member, if there is one. Preferred successors come first, then
+ * those that have been connected longest, and damaged members last.
  */
 async function transferLeadership(
   deps: ShutdownDeps,
   mayLead: (id: MemberId) => boolean,
 ): Promise<void> {
   const { member, logger } = deps;
-  const rank = (id: MemberId): number => (member.preferredLeader.isSuccessor(id) ? 0 : 1);
+  const rank = (id: MemberId): number => {
+    if (member.progress.isDamaged(id)) return 2;
+    return member.preferredLeader.isSuccessor(id) ? 0 : 1;
+  };
   const candidates = member.membership
     .voters()
     .map(({ id }) => id)

@@ -57,7 +57,9 @@ test('no renewal follows a revocation that a follower applied first, while other
   const { story, leader, first } = await withLeases();
   applySlowly(leader);
   await story.result(memberOn(first).propose({ leaseRevoke: { id: REVOKED } }));
-  expect(memberOn(leader).timekeeper.renewNow(OTHER)).toBe(600);
+  const { timekeeper, leases } = memberOn(leader);
+  expect(await story.result(timekeeper.renew(OTHER))).toBe(600);
+  expect(leases.lookup(REVOKED)).toBeDefined();
   await expectNoRenewal(story, leader);
 });
 

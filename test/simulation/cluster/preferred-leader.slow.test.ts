@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { pause, utf8FromText } from '../../../node/src/base/index.ts';
 import { variants } from '../../../node/src/platform/testing/variants.ts';
-import { PutRequest } from '../../../node/src/wire/gen/rpc.ts';
+import { LeaseGrantRequest, PutRequest } from '../../../node/src/wire/gen/rpc.ts';
 import { memberOn, Story } from '../testing/story.ts';
 import { SimRandom } from '../world/random.ts';
 import type { Host } from './host.ts';
@@ -10,10 +10,12 @@ import type { Host } from './host.ts';
 const SEEDS = variants([1, 2, 3, 4, 5, 6]);
 const MINUTE_MS = 60_000;
 const DISTANCE_MS = 15;
+/** Makes hours of simulated time affordable. */
+const SLOW_TICKS = { 'heartbeat-interval': '1000', 'election-timeout': '5000' };
 
 /** A cluster whose leader is its last member. Only that member is far from the others. */
-async function distantLeader(isPreferred: readonly boolean[]) {
-  const flags = isPreferred.map((each) => ({ 'preferred-leader': String(each) }));
+async function distantLeader(isPreferred: readonly boolean[], timing = {}) {
+  const flags = isPreferred.map((each) => ({ ...timing, 'preferred-leader': String(each) }));
   const story = new Story({ members: isPreferred.length, spareHosts: 0, flags });
   const { hosts, network } = story.cluster;
   const distant = hosts.at(-1)!;
@@ -156,4 +158,47 @@ test.each(SEEDS)('a preferred member leads after random faults (seed %i)', async
   await story.forMs(2 * MINUTE_MS);
   expect(story.leader).toBe(leader);
   expect(transfers()).toBeLessThanOrEqual(1);
+});
+
+test.each([
+  [1_000, 2, 3],
+  [3_600, 2, 3],
+  [1_200, 18, 3],
+  [1_000, 2, 5],
+])(
+  'a lease of %i s expires although the preferred member crashes every %i minutes (%i members)',
+  async (ttl, minutes, members) => {
+    const isPreferred = Array.from({ length: members }, (_, at) => at === 0);
+    const { story, hosts } = await distantLeader(isPreferred, SLOW_TICKS);
+    const leaseGrant = LeaseGrantRequest.create({ id: 1n, ttl });
+    await story.result(memberOn(story.leader).propose({ leaseGrant }));
+    await story.forMs(2_000);
+    const exists = () => memberOn(hosts[1]!).leases.lookup(1n) !== undefined;
+    let passedMs = 0;
+    for (; exists() && passedMs < 4_000 * ttl; passedMs += MINUTE_MS) {
+      await story.forMs(MINUTE_MS);
+      if ((passedMs / MINUTE_MS + 1) % minutes !== 0) continue;
+      hosts[0]!.kill('process');
+      await story.forMs(15_000);
+      await story.start([hosts[0]!]);
+    }
+    expect(passedMs).toBeGreaterThan(1_000 * ttl);
+    expect(passedMs).toBeLessThan(3_000 * ttl);
+    await story.forMs(17 * MINUTE_MS);
+    expect(story.leader).toBe(hosts[0]);
+  },
+);
+
+test('a long lease delays neither the first transfer, nor one after a long tenure', async () => {
+  const { story, hosts, distant, moveTo } = await distantLeader([true, false, false], SLOW_TICKS);
+  const grant = (id: bigint) =>
+    story.result(memberOn(story.leader).propose({ leaseGrant: { id, ttl: 1_000 } }));
+  await grant(1n);
+  await story.forMs(70_000);
+  expect(story.leader).toBe(hosts[0]);
+  await story.forMs(20 * MINUTE_MS);
+  await grant(2n);
+  await moveTo(distant);
+  await story.forMs(70_000);
+  expect(story.leader).toBe(hosts[0]);
 });

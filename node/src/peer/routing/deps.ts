@@ -30,6 +30,7 @@ export interface RoutedMember {
   readonly logger: Logger;
   readonly progress: {
     readonly diskStalledMs: number;
+    isDamaged(id: MemberId): boolean;
     seesStalled(id: MemberId): boolean;
     isWaitingFor(id: MemberId): boolean;
   };

@@ -156,6 +156,7 @@ export class LinkMap {
     let conditions = this.member.progress.diskStalledMs > 0 ? Condition.DiskStalled : 0;
     if (this.member.leader === NO_MEMBER) conditions |= Condition.Searching;
     if (this.member.preferredLeader.isAnnounced) conditions |= Condition.Preferred;
+    if (this.member.progress.isDamaged(this.member.localId)) conditions |= Condition.Damaged;
     for (const one of this.neighbors.values()) {
       if (!one.isMember) conditions |= Condition.Joining;
       const isWell = one.isSteady && one.outbound?.cost === STREAM_COST;

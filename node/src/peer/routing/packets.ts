@@ -50,6 +50,8 @@ export const Condition = {
   Joining: 4,
   /** The member is preferred as the leader. Versions before 0.8 forward the bit, but ignore it. */
   Preferred: 8,
+  /** The member has found damage in its database. Versions before 0.9 only forward the bit. */
+  Damaged: 16,
 } as const;
 
 export interface Timing {

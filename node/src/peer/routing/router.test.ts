@@ -32,7 +32,12 @@ function newNode(localId: bigint) {
       config: { heartbeatIntervalMs: 100, electionTimeoutMs: 200 },
       world: realWorld(),
       logger: port.logger,
-      progress: { diskStalledMs: 0, seesStalled: () => false, isWaitingFor: () => false },
+      progress: {
+        diskStalledMs: 0,
+        isDamaged: () => false,
+        seesStalled: () => false,
+        isWaitingFor: () => false,
+      },
       preferredLeader: { isAnnounced: false },
       membership: { isRemoved: (id) => id === 9n },
       snapshots: {

@@ -179,6 +179,10 @@ export class Router {
     return this.map.neighbors.get(id)?.has(Condition.Preferred) === true;
   }
 
+  isReportedDamaged(id: MemberId): boolean {
+    return this.map.neighbors.get(id)?.has(Condition.Damaged) === true;
+  }
+
   /** Whether there are paths to the peer, but all of them drop large packets. */
   dropsLargePacketsTo(id: MemberId): boolean {
     return this.map.neighbors.get(id)?.hasOnlySmallPath === true;

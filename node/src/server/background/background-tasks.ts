@@ -51,6 +51,8 @@ export class BackgroundTasks {
     ];
     if (hooks === undefined) return;
     this.integrity = new Integrity(member, boot, calls, hooks);
+    const { scrubber } = this.integrity;
+    member.progress.hasOwnDamage = () => scrubber.damage !== undefined;
     this.endpoints = this.integrity.endpoints;
     this.tasks.push(this.integrity);
   }

@@ -1,6 +1,7 @@
 // Tracks the current leader, and transfers leadership on request.
 import { EtcdError, NO_MEMBER, formatId, pause, type MemberId } from '../../base/index.ts';
 import type { Replica } from '../../raft/index.ts';
+import type { Progress } from '../progress/progress.ts';
 import type { MemberDeps } from './member-deps.ts';
 
 const HANDOVER_TIMEOUT_MS = 1_000;
@@ -9,6 +10,7 @@ interface LeadingMember extends Pick<MemberDeps, 'config' | 'world' | 'logger'> 
   readonly replica: Replica;
   readonly requestTimeoutMs: number;
   readonly preferredLeader: { isSuccessor(id: MemberId): boolean };
+  readonly progress: Pick<Progress, 'of' | 'isDamaged'>;
   activeSinceMs(id: MemberId): number;
 }
 
@@ -62,13 +64,25 @@ export class Leadership {
   }
 
   /**
-   * Transfers leadership to a preferred successor, or else to the most up-to-date reachable voter.
-   * Gives up after a second.
+   * The other reachable voters, the best target of a transfer first. A damaged member follows every
+   * healthy one, but precedes those that are too far behind to take over.
    */
+  successors(): MemberId[] {
+    const { replica, preferredLeader, progress } = this.member;
+    const rankOf = (id: MemberId): number => {
+      if (progress.of(id) !== 'advancing' || replica.progressOf(id)?.isReceivingSnapshot) return 3;
+      if (progress.isDamaged(id)) return 2;
+      return preferredLeader.isSuccessor(id) ? 0 : 1;
+    };
+    return this.reachableVoters.sort(
+      (a, b) => rankOf(a) - rankOf(b) || replica.matchOf(b) - replica.matchOf(a),
+    );
+  }
+
+  /** Transfers leadership to the best successor. Gives up after a second. */
   async transferAway(): Promise<void> {
-    const { replica, logger, world, config, preferredLeader } = this.member;
-    const voters = this.reachableVoters.sort((a, b) => replica.matchOf(b) - replica.matchOf(a));
-    const target = voters.find((id) => preferredLeader.isSuccessor(id)) ?? voters[0];
+    const { logger, world, config } = this.member;
+    const [target] = this.successors();
     if (target === undefined)
       return logger.info('skipped leadership transfer; no other voting member is reachable');
     await this.move(target, HANDOVER_TIMEOUT_MS).catch((error: unknown) => {

@@ -27,6 +27,8 @@ interface Reader {
   readonly resolve: () => void;
   readonly reject: (error: Error) => void;
   readonly call: CallContext | undefined;
+  /** It needs only the quorum's confirmation, and not the entries. */
+  readonly skipsApply?: boolean;
 }
 
 /** A request, and the reads that began between the previous one and it. */
@@ -70,6 +72,18 @@ export class LinearizableReads {
     });
   }
 
+  /**
+   * Resolves once a quorum has confirmed a leader after this call, even if entries are unapplied.
+   * @throws EtcdError Timeout, Stopped
+   */
+  confirmLeader(): Promise<void> {
+    if (this.stopped) return Promise.reject(new EtcdError('Stopped'));
+    return new Promise((resolve, reject) => {
+      this.waiting.push({ resolve, reject, call: undefined, skipsApply: true });
+      if (this.requested.length === 0) this.deps.wake();
+    });
+  }
+
   /** Sends one request for all waiting reads, unless a recent one is in flight. */
   gather(): void {
     if (this.requested.length === 0 ? this.waiting.length === 0 : this.ticksUntilRetry > 0) return;
@@ -93,6 +107,7 @@ export class LinearizableReads {
     for (const batch of this.requested.splice(0, count)) {
       batch.index = index;
       this.confirmed.push(batch);
+      for (const reader of batch.readers) if (reader.skipsApply) reader.resolve();
     }
     this.dropEmptyRetries();
     this.onApplied();

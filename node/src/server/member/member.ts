@@ -143,7 +143,7 @@ export class Member implements MemberApi {
     this.disk = new DiskMonitor(clock, logger, config.heartbeatIntervalMs);
     this.peers = new Peers(deps);
     this.loop = new RaftLoop(deps, this);
-    const { driver, ticker, leaseClock } = this.loop;
+    const { driver, leaseClock } = this.loop;
     const { wake } = driver;
     this.effects = new ApplyEffects(deps, this, wake);
     this.slowLeader = new SlowLeader(this, driver);
@@ -156,7 +156,7 @@ export class Member implements MemberApi {
     this.snapshots = newSnapshots(deps, this, driver, () => this.effects.confState);
     this.reconfiguration = reconfigurationOf(deps, this);
     this.leadership = new Leadership(this, wake);
-    this.contact = new QuorumContact({ config, clock, replica, ticker, reads: this.reads });
+    this.contact = new QuorumContact({ config, clock, replica, reads: this.reads });
     this.timekeeper = newTimekeeper(deps, this, leaseClock);
     this.staleDiskCheck = newStaleDiskCheck(deps, replica, wake);
     this.history = new HistoryCheck(deps, replica, (held) => this.receive(held));

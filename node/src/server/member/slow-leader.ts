@@ -19,6 +19,8 @@ const COOLDOWN_MS = 60_000;
 interface SlowLeaderDeps extends Pick<MemberDeps, 'config' | 'world' | 'logger' | 'state'> {
   readonly replica: Replica;
   readonly disk: DiskMonitor;
+  readonly progress: { isDamaged(id: MemberId): boolean };
+  readonly leadership: { successors(): MemberId[] };
   /** Resolves when `target` is the leader. */
   moveLeader(target: MemberId): Promise<void>;
 }
@@ -58,13 +60,20 @@ export class SlowLeader {
 
   tick(): void {
     const { replica } = this.deps;
-    const { committed } = replica.log;
     if (!replica.isLeader || this.isTransferring) return;
     if (!this.isLogBehindQuorum && !this.isOnlyDatabaseStalled) return;
-    const [target] = [...replica.status.voters]
-      .filter((id) => replica.matchOf(id) >= committed)
-      .sort((one, other) => replica.matchOf(other) - replica.matchOf(one));
+    const target = this.chooseTarget();
     if (target !== undefined) void this.transfer(target);
+  }
+
+  /** The fastest voter, unless it is damaged and a healthy one can catch up. */
+  private chooseTarget(): MemberId | undefined {
+    const { replica, progress, leadership } = this.deps;
+    const [fastest] = [...replica.status.voters]
+      .filter((id) => replica.matchOf(id) >= replica.log.committed)
+      .sort((one, other) => replica.matchOf(other) - replica.matchOf(one));
+    if (fastest === undefined || !progress.isDamaged(fastest)) return fastest;
+    return leadership.successors()[0];
   }
 
   private get isLogBehindQuorum(): boolean {

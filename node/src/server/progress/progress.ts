@@ -34,6 +34,7 @@ export type Links = Pick<
   | 'linkTo'
   | 'brokenLinks'
   | 'isReportedStalled'
+  | 'isReportedDamaged'
   | 'dropsLargePacketsTo'
 >;
 
@@ -59,6 +60,8 @@ export class Progress {
   obstacle: string | undefined = undefined;
   /** Called after each heartbeat interval, when the answers may have changed. */
   readonly onUpdate = new Set<() => void>();
+  /** Set by the scrub: whether it has found damage in the database that is in use. */
+  hasOwnDamage = (): boolean => false;
   private readonly deps: ProgressDeps;
   private readonly electionTicks: number;
   private readonly lag: Lag;
@@ -148,6 +151,12 @@ export class Progress {
     const ends = this.links?.brokenLinks().map(({ from, to }) => [from, to]) ?? [];
     const isBroken = ends.some((link) => link.includes(id) && !link.some((end) => end === ignored));
     return !isBroken && this.of(id) === 'advancing';
+  }
+
+  /** Whether the member knows that its database is damaged. etcd and 0.8 do not report it. */
+  isDamaged(id: MemberId): boolean {
+    if (id === this.deps.membership.localId) return this.hasOwnDamage();
+    return this.links?.isReportedDamaged(id) === true;
   }
 
   /** What this member knows at first hand: about itself, and as the leader about every member. */
